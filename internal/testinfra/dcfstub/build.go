@@ -33,13 +33,13 @@ func BuildOld(ctx context.Context, dir string, flags ...string) (string, error) 
 	return path, compile(ctx, dir, path, func(name string) bool { return name != "bench.c" }, flags...)
 }
 
-// BuildBench compiles a program that writes from C, see bench.c.
+// BuildBench compiles a benchmark program that writes entries from C; see bench.c.
 func BuildBench(ctx context.Context, dir string) (string, error) {
 	path := filepath.Join(dir, "dcfbench")
 	return path, compile(ctx, dir, path, func(name string) bool { return name == "bench.c" }, "-pthread", "-ldl")
 }
 
-// compile builds out from the selected sources, and puts all files in dir.
+// compile writes all source files to dir, and compiles the selected ones into the file out.
 func compile(ctx context.Context, dir, out string, wanted func(string) bool, flags ...string) error {
 	entries, err := sources.ReadDir("csrc")
 	if err != nil {

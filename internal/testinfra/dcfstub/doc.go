@@ -5,12 +5,16 @@
 // and the behavior of the real library.
 //
 // [Build] compiles it with the local C compiler. The nodes of a group communicate over TCP, within
-// one process or several; each copy of the file is a separate library. The stand-in elects,
-// replicates, keeps its log in files, and can lose its majority and run without one. It reproduces
-// behavior measured on the real library: one error per thread, which many functions do not reset;
-// rejections without a reason; a second dcf_start that does nothing and reports success; entries of
-// an earlier term that only the other callback delivers; a priority change that is ignored within
-// one second; and a crash of all nodes when one that has just joined is removed.
+// one process or across several. Each copy of the library file is a separate instance. The stand-in
+// holds elections, replicates, stores its log in files, and can lose its majority and run without
+// one. It reproduces this behavior, which was observed on the real library:
+//
+//   - Each thread has one error value, which many functions do not reset.
+//   - Some requests are rejected without a reason.
+//   - A second dcf_start does nothing and reports success.
+//   - Entries from an earlier term are delivered only through the other callback.
+//   - A priority change is ignored within one second of the previous one.
+//   - All nodes crash when a node that has just joined is removed.
 //
 // # Not promised
 //

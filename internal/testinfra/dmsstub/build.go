@@ -20,7 +20,7 @@ var source []byte // read-only
 type Version struct {
 	Number int  // 0 means 179
 	Sizes  int  // offset of the sizes in its profile; 0 means 1480, as in 7.0.0-RC2
-	Old    bool // it cannot estimate memory
+	Old    bool // lacks the memory estimate
 	Fails  bool // the estimate fails with an error
 }
 

@@ -18,8 +18,8 @@ var sources embed.FS // read-only
 
 // Files holds the paths of the files that Build created.
 type Files struct {
-	Library string // as libdssapi.so
-	Server  string // the program
+	Library string // path of libdssapi.so
+	Server  string // path of the server executable
 }
 
 // Build compiles the library and the server into dir. flags, such as "-fsanitize=address", are
@@ -52,7 +52,7 @@ func BuildManners(ctx context.Context, dir string) (string, error) {
 	return path, compile(ctx, dir, path, "manners.c", "-ldl")
 }
 
-// compile builds out from a source file, which it writes to dir.
+// compile writes a source file to dir and compiles it into the file out.
 func compile(ctx context.Context, dir, out, source string, flags ...string) error {
 	for _, name := range []string{"stub.h", source} {
 		text, err := sources.ReadFile("csrc/" + name)

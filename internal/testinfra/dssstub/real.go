@@ -20,7 +20,7 @@ import (
 type Real struct {
 	Program string
 	Command string
-	Library string // directory of the libraries that both need; may be empty
+	Library string // directory of the libraries that both programs need; may be empty
 	CM      string // path of CM's library, for StartStandby
 }
 
@@ -87,7 +87,7 @@ func (r Real) command(dir string, args ...string) (string, error) {
 	return string(out), err
 }
 
-// wait polls until the server is open, because the server buffers its output.
+// wait polls until the server is open. It cannot watch the server's output, which is buffered.
 func (r Real) wait(s *Server) error {
 	deadline := time.Now().Add(2 * time.Minute)
 	tick := time.NewTicker(100 * time.Millisecond)

@@ -33,8 +33,8 @@ const (
 	maxRTO      = 2 * time.Minute
 )
 
-// lateness returns a random delay for n bytes that were sent together, if each packet is lost with
-// probability p.
+// lateness returns a random delay for n bytes that were sent together, given that each packet is
+// lost with probability p.
 func lateness(rng *rand.Rand, n int, p float64) time.Duration {
 	worst := time.Duration(0)
 	segments := max(1, (n+segmentSize-1)/segmentSize)

@@ -25,7 +25,7 @@ type Proxy struct {
 		conns  map[net.Conn]struct{}
 		fault  fault
 		change chan struct{} // closed when fault changes
-		made   uint64        // connections
+		made   uint64        // number of connections
 		closed bool
 	}
 }
@@ -161,7 +161,8 @@ func (p *Proxy) accept() {
 	}
 }
 
-// number numbers the directions of connections, so that each has its own random source.
+// number assigns a number to each direction of each connection, so that each has its own random
+// source.
 func (p *Proxy) number() uint64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -60,8 +60,8 @@ func newServer(name, dir, client, peer string, options []Option) *Server {
 	return &Server{cfg: cfg}
 }
 
-// WithTLS makes clients connect with TLS. The files are in PEM format. With ca, clients must
-// present a certificate that it has signed.
+// WithTLS makes clients connect with TLS. The files are in PEM format. If ca is set, clients must
+// present a certificate signed by that CA.
 func WithTLS(cert, key, ca string) Option {
 	return func(cfg *embed.Config) {
 		for i := range cfg.ListenClientUrls {

@@ -23,9 +23,9 @@ func Programs() []string {
 }
 
 // Install builds the programs and installs them in dir/bin. It needs the go command in $PATH, and
-// must be called inside this module or one that requires it, as every test is. If the caller was
-// built with the race detector, so is the server, and races appear as "DATA RACE" in its log
-// (pg_log/gaussdb.log).
+// the working directory must be inside this module or one that requires it, which is true for every
+// test. If the caller was built with the race detector, so is the server, and races appear as "DATA
+// RACE" in its log (pg_log/gaussdb.log).
 func Install(ctx context.Context, dir string) error {
 	return install(ctx, dir, raceDetector)
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
 )
 
-// MakeVolume creates a shared volume with the database from a data directory whose server is
-// stopped. Real servers get it from gs_initdb --enable-dss or from a build. The volume is
+// MakeVolume creates a shared volume from the database in a data directory, whose server must be
+// stopped. With real servers, gs_initdb --enable-dss or a build does this. The volume is
 // world-writable, because the servers may run as another user.
 func MakeVolume(volume, dataDir string) error {
 	data := datadir.Dir(dataDir)

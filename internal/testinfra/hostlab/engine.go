@@ -186,13 +186,13 @@ func (e *Engine) Stop(how ha.StopMode) error { return e.ask("stop", how, nil) }
 // Promote makes the standby the primary.
 func (e *Engine) Promote(spec ha.PromoteSpec) error { return e.ask("promote", spec, nil) }
 
-// Follow changes its upstream.
+// Follow changes the standby's upstream.
 func (e *Engine) Follow(up ha.Upstream) error { return e.ask("follow", up, nil) }
 
 // Detach disconnects the standby from its upstream.
 func (e *Engine) Detach() error { return e.ask("detach", nil, nil) }
 
-// Rejoin makes the data a standby of another member.
+// Rejoin turns the local database into a standby of another member.
 func (e *Engine) Rejoin(spec ha.RejoinSpec) error { return e.ask("rejoin", spec, nil) }
 
 // SetSync changes the synchronous set.

@@ -36,11 +36,11 @@ type Host struct {
 	pid  int    // a process in the host's network namespace
 }
 
-// New creates a network with n hosts, starting at 10.77.0.1; the test itself is at 10.77.0.254. If
-// the test is not in such a network yet, New reruns it in one, reports its result and returns nil,
-// and the caller must then return.
+// New creates a network with n hosts, starting at 10.77.0.1. The test itself is at 10.77.0.254. If
+// the test is not running in such a network yet, New reruns it in one, reports the result, and
+// returns nil. The caller must then return.
 //
-// It skips the test if namespaces cannot be created, which requires root and the programs ip and
+// New skips the test if it cannot create namespaces, which requires root and the programs ip and
 // nsenter.
 func New(t *testing.T, n int) *LAN {
 	t.Helper()
@@ -145,8 +145,8 @@ func (h *Host) Unplug(t *testing.T) { configure(t, "link set "+h.link+" down") }
 // Plug connects the host again.
 func (h *Host) Plug(t *testing.T) { configure(t, "link set "+h.link+" up") }
 
-// CutPower kills all processes on the host as a power failure would, so other hosts see no
-// connection close. Plug restores only the network.
+// CutPower kills all processes on the host as a power failure would, so other hosts do not see its
+// connections close. Plug restores only the network.
 func (h *Host) CutPower(t *testing.T) {
 	t.Helper()
 	h.Unplug(t)

@@ -108,7 +108,7 @@ func Modules(ctx context.Context, root, dir string) ([]string, error) {
 }
 
 // Foreign returns a finding for each dependency of the package in dir that is outside the allowed
-// directories of module, and that users of a value package would therefore have to compile.
+// directories of module. Users of a value package would have to compile such dependencies.
 func Foreign(module, dir string, allowedDirs, deps []string) []Finding {
 	var found []Finding
 	for _, d := range deps {

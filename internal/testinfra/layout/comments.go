@@ -10,9 +10,8 @@ import (
 	"unicode"
 )
 
-// Comments finds leftovers of edits in comments: a line that is repeated, and a comment that starts
-// with the name of a different function, type, constant, variable or field than the one it
-// documents.
+// Comments finds editing leftovers in comments: repeated lines, and doc comments that start with
+// the name of another function, type, constant, variable or field.
 func Comments(f *File) []Finding {
 	var found []Finding
 	for _, g := range f.AST.Comments {

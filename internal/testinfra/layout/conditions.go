@@ -37,8 +37,8 @@ func MixedConditions(f *File) []Finding {
 	return found
 }
 
-// conditions returns the outermost && and || expressions of f. One inside an operand, such as the
-// argument of a call, is a condition of its own.
+// conditions returns the outermost && and || expressions of f. An expression nested in an operand,
+// such as in a call argument, counts as a separate condition.
 func conditions(f *File) []*ast.BinaryExpr {
 	if f.IsTest() {
 		return nil
@@ -62,7 +62,8 @@ func conditions(f *File) []*ast.BinaryExpr {
 
 func isLogical(e *ast.BinaryExpr) bool { return e.Op == token.LAND || e.Op == token.LOR }
 
-// logical returns the && or || expression that e is, ignoring parentheses and negations, or nil.
+// logical returns e as an && or || expression, ignoring parentheses and negations. It returns nil
+// for any other expression.
 func logical(e ast.Expr) *ast.BinaryExpr {
 	switch e := ast.Unparen(e).(type) {
 	case *ast.UnaryExpr:

@@ -43,8 +43,8 @@ func ScriptLicence(t Text) []Finding {
 // vagueNames lists package names that do not describe the package's content.
 var vagueNames = []string{"util", "utils", "common", "base", "helper", "helpers", "misc", "shared", "manager"}
 
-// PackageComments finds packages that lack exactly one package comment, whose comment does not
-// follow the go doc convention, or whose name is vague. files holds all files of the tree.
+// PackageComments finds packages that do not have exactly one package comment, whose comment does
+// not follow the go doc convention, or whose name is vague. files holds all files of the tree.
 func PackageComments(files []*File) []Finding {
 	type pkg struct {
 		first *File

@@ -10,8 +10,9 @@ import (
 )
 
 // Except compares findings with a list of exceptions, which gives the number of known findings for
-// each key. It returns all findings of a key that has more than that. It also reports a key that has
-// fewer, so that the list shrinks with the code and leaves no room for new findings.
+// each key. If a key has more findings than listed, Except returns all of them. It also reports
+// keys with fewer findings, so that the list shrinks as the code improves and cannot hide new
+// findings.
 func Except(found map[string][]Finding, known map[string]int) []Finding {
 	var left []Finding
 	for _, key := range slices.Sorted(maps.Keys(found)) {

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// Exposed finds types of internal packages in a package's public API: in the signatures of
-// functions and methods, in fields and in type definitions. Users can neither name such a type nor
-// read its documentation. An alias provides a name, and its comment must describe the type's
+// Exposed finds types of internal packages in a package's public API: in function and method
+// signatures, fields and type definitions. Users can neither name such a type nor read its
+// documentation. An exported alias solves this, provided that its comment describes the type's
 // content.
 func Exposed(f *File) []Finding {
 	if f.IsTest() || f.IsMain() || strings.Contains("/"+f.Path, "/internal/") {

@@ -52,10 +52,10 @@ var hostNames = []string{"SplitHostPort", "JoinHostPort", "ParseIP", "ParseCIDR"
 
 const pureAdvice = "hand the fact in as a value and give the deed back as a value; the shell around the pure files acts"
 
-// Pure finds what a pure file must not contain: clocks, goroutines, channels, select statements,
-// printing, imports for I/O, randomness or logging, and imports from outside the standard library
-// other than those in values, which hold plain values. From package sync, only OnceValue and its
-// variants are allowed, for lazily built tables.
+// Pure finds constructs that a pure file must not contain: clocks, goroutines, channels, select
+// statements, printing, and imports for I/O, randomness or logging. Imports from outside the
+// standard library are allowed only for the value packages listed in values. From package sync,
+// only OnceValue and its variants are allowed, for lazily built tables.
 func Pure(f *File, values ...string) []Finding {
 	var found []Finding
 	add := func(pos token.Pos, what string) {

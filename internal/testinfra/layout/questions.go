@@ -86,7 +86,7 @@ func (p *program) writes(f *function) string {
 	return what
 }
 
-// own returns the variables of a function that point to memory that it allocated.
+// own returns the variables that point to memory allocated by the function itself.
 func (p *program) own(d *ast.FuncDecl) map[types.Object]bool {
 	own := map[types.Object]bool{}
 	ast.Inspect(d.Body, func(n ast.Node) bool {
@@ -118,8 +118,8 @@ func (p *program) fresh(e ast.Expr, own map[types.Object]bool) bool {
 	return false
 }
 
-// outlives reports whether e refers to memory that outlives the function: behind a pointer, or in a
-// slice or map, that the function did not create.
+// outlives reports whether e refers to memory that outlives the function, that is, memory reached
+// through a pointer, slice or map that the function did not create.
 func (p *program) outlives(e ast.Expr, own map[types.Object]bool) bool {
 	switch e := e.(type) {
 	case *ast.ParenExpr:

@@ -12,9 +12,10 @@ import (
 	"unicode"
 )
 
-// References finds broken references: tests, examples, Go files, linked files and headings that
-// pages name, and pages and headings that comments name, as in "docs/safety.md#assumptions". The
-// changelog is skipped, because it also describes removed things.
+// References finds broken references. In pages, it checks the names of tests, examples and Go
+// files, and links to files and headings. In comments, it checks references to pages and headings,
+// such as "docs/safety.md#assumptions". The changelog is skipped, because it also describes removed
+// features.
 func References(files []*File, texts []Text) []Finding {
 	exists, functions := map[string]bool{}, map[string]bool{}
 	add := func(name string) {

@@ -37,7 +37,7 @@ func NoInit(f *File) []Finding {
 // assignments to a table are.
 func NoPackageState(files []*File) []Finding {
 	var found []Finding
-	tables := map[string]bool{} // name to whether it is marked
+	tables := map[string]bool{} // the value says whether the table is marked read-only
 	for _, f := range files {
 		if f.IsTest() {
 			continue
@@ -186,7 +186,7 @@ func packages(files []*File) map[string][]*File {
 }
 
 // resolve resolves the names in a package. Imports are not loaded, which causes type errors but
-// does not prevent that.
+// does not affect name resolution.
 func resolve(files []*File) *types.Info {
 	info := &types.Info{Uses: map[*ast.Ident]types.Object{}, Defs: map[*ast.Ident]types.Object{}}
 	conf := types.Config{Error: func(error) {}, Importer: noImports{}, FakeImportC: true}
@@ -206,8 +206,8 @@ func (noImports) Import(path string) (*types.Package, error) {
 	return nil, fmt.Errorf("layout: %s is not loaded", path)
 }
 
-// rootTable returns the table that e, a chain of indexes, fields and
-// dereferences, starts at.
+// rootTable returns the table at the root of e, which is a chain of indexes, fields and
+// dereferences.
 func rootTable(info *types.Info, e ast.Expr, tables map[string]bool) (string, bool) {
 	for {
 		switch x := e.(type) {

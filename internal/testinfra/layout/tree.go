@@ -68,8 +68,8 @@ func ParseFile(fset *token.FileSet, path string, src []byte) (*File, error) {
 }
 
 // Load reads the tree below root: all Go files, including those of nested modules, and all other
-// text files. Directories named testdata, vendor or bin and hidden directories contain no project
-// Go code; of these, only testdata and .ci are read, as text.
+// text files. It skips hidden directories and those named vendor or bin. Files in testdata and .ci
+// are read, but only as text.
 func Load(root string) ([]*File, []Text, error) {
 	var files []*File
 	var texts []Text
@@ -168,8 +168,8 @@ func isSelector(e ast.Expr, pkg string, names ...string) (string, bool) {
 	return "", false
 }
 
-// hasMark reports whether a comment group has a line that starts with mark followed by text or, if
-// alone is true, consists only of mark.
+// hasMark reports whether a comment group has a line that starts with mark and continues with text.
+// If alone is true, a line that consists only of mark also counts.
 func hasMark(mark string, alone bool, groups ...*ast.CommentGroup) bool {
 	for _, g := range groups {
 		if g == nil {

@@ -17,8 +17,9 @@ import (
 const maxWriters = 2
 
 // FieldWriters finds the fields of a struct that are assigned in more than two files of the package
-// in dir. Taking a field's address counts as an assignment, unless the field is a struct or an array:
-// those group state, and their parts are not checked. The findings are keyed by field name.
+// in dir. Taking a field's address counts as an assignment, unless the field is a struct or an
+// array. Such fields only group state, and their elements are not checked. The findings are keyed
+// by field name.
 func FieldWriters(module, dir, typeName string, files []*File) map[string][]Finding {
 	p := analyse(module, files, dir)
 	fields := p.structOf(dir, typeName)

@@ -5,7 +5,8 @@ package mutation
 
 import "github.com/gausskit/gausskit/ha/hatest"
 
-// awayBugs make a member rely on facts from before it, its store or its primary became unreachable.
+// awayBugs make a member rely on information that predates an outage of the member, its store or
+// its primary.
 func awayBugs() []Mutation {
 	return []Mutation{
 		{
@@ -63,7 +64,7 @@ func awayBugs() []Mutation {
 	}
 }
 
-// earlierBugs forget what was confirmed, pledged, requested or observed earlier.
+// earlierBugs make a member forget earlier confirmations, pledges, requests or observations.
 func earlierBugs() []Mutation {
 	return []Mutation{
 		{

@@ -8,7 +8,7 @@ import "github.com/gausskit/gausskit/ha/hatest"
 // cascadeBugs are bugs in the handling of cascade standbys.
 func cascadeBugs() []Mutation {
 	const (
-		tail    = int(hatest.ThemeTail) // one in eight of its clusters also has cascade standbys
+		tail    = int(hatest.ThemeTail) // one in eight clusters of this theme also has cascade standbys
 		cascade = int(hatest.ThemeCascade)
 	)
 	return []Mutation{

@@ -5,7 +5,7 @@ package mutation
 
 import "github.com/gausskit/gausskit/ha/hatest"
 
-// partnerBugs are bugs in how a cluster reacts to a partner that was promoted in its place.
+// partnerBugs are bugs in how a cluster reacts after its partner cluster has been promoted.
 func partnerBugs() []Mutation {
 	const (
 		theme = int(hatest.ThemeSource)

@@ -6,15 +6,15 @@ package mutation
 import "slices"
 
 // Hole is a defect of another database manager, or of a component that managers use, together with
-// the evidence that gausskit does not have it. If the state machine could have the defect, it is
-// planted ([Hole.Bugs]) and the simulator catches it. Otherwise Why gives the reason, and Tests
-// names the tests that protect it.
+// the evidence that gausskit is not affected. If the state machine could have the defect, the
+// defect is planted ([Hole.Bugs]) and the simulator must catch it. Otherwise, Why explains what
+// rules it out, and Tests names the tests that verify this.
 type Hole struct {
 	Name   string   // the defect
 	Source string   // the affected projects, with the issue, pull request or release if there is one
 	Bugs   []string // names of the planted bugs that reproduce it in gausskit
-	Why    string   // what prevents it, instead of or in addition to planted bugs
-	Tests  []string // names of the test functions that prevent it
+	Why    string   // what prevents the defect, instead of or in addition to planted bugs
+	Tests  []string // names of the test functions that guard against the defect
 }
 
 // Holes returns the known defects of other managers, by project.

@@ -172,7 +172,7 @@ func repmgrHoles() []Hole {
 	}
 }
 
-// buildingHoles lists the defects of libraries that managers in Go are built on.
+// buildingHoles lists the defects of the libraries that Go-based managers are built on.
 func buildingHoles() []Hole {
 	return []Hole{
 		{

@@ -13,8 +13,8 @@ import (
 	"strings"
 )
 
-// Mutation is one planted bug. Most are a single edit, but if two parts of the machine protect the
-// same rule, both must be removed.
+// Mutation is one planted bug. Most bugs are a single edit, but if two checks in the state machine
+// protect the same rule, the bug must remove both.
 type Mutation struct {
 	Name  string
 	Theme int // theme of the schedules that search for it; see hatest.Theme
@@ -24,7 +24,7 @@ type Mutation struct {
 	// shortly before a seed that is known to fail.
 	First uint64
 	// Play names a transcript in ha/hatest/testdata that is run instead of seeds, for a bug that
-	// they rarely trigger; see hatest.PlayedRule.
+	// random schedules rarely trigger; see hatest.PlayedRule.
 	Play  string
 	Edits []Edit
 	// Breaks names the simulator's rules, one of which must be violated. A rule's name is the word
@@ -75,8 +75,8 @@ func (m Mutation) plant(root, dir string) (map[string]string, error) {
 	return overlay, nil
 }
 
-// Build compiles a package of the repository at root, with the bug planted, into the program out.
-// dir is an empty working directory.
+// Build compiles a package of the repository at root with the bug planted, and writes the
+// executable to out. dir is an empty working directory.
 func (m Mutation) Build(ctx context.Context, root, dir, pkg, out string) error {
 	replace, err := m.plant(root, dir)
 	if err != nil {

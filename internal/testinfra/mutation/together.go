@@ -102,7 +102,7 @@ func (p parsed) between(from, to token.Pos) string { return string(p.text[p.at(f
 type change struct {
 	file          string // path from the root of the repository
 	before, after parsed
-	functions     []int // the functions that differ; nil if other declarations do
+	functions     []int // the changed functions; nil if other declarations changed
 }
 
 // changes returns a bug's effect on each file.
@@ -138,7 +138,7 @@ func (m Mutation) changes(root string) ([]change, error) {
 	return out, nil
 }
 
-// differing returns the functions that differ, or none if anything else differs.
+// differing returns the functions that differ. It returns none if any other declaration differs.
 func (c *change) differing() []int {
 	was, is := c.before.file.Decls, c.after.file.Decls
 	if len(was) != len(is) {

@@ -12,8 +12,8 @@ import (
 // Options describe a cluster. The zero value is one server with the settings that the manual
 // recommends: lossless semi-synchronous replication, fast heartbeats, read-only after a restart.
 type Options struct {
-	// Parents has the index of each replica's source. Server 0 is the primary, so {0, 0, 1}
-	// is two replicas and a cascade below the first.
+	// Parents holds the index of each replica's source. Server 0 is the primary, so {0, 0, 1} means
+	// two direct replicas, and a third that follows the first.
 	Parents []int
 	// Async leaves semi-synchronous replication off.
 	Async bool
@@ -109,7 +109,7 @@ func (c *Cluster) Follow(replica, source *Server) {
 	replica.Exec("STOP REPLICA", change, "START REPLICA")
 }
 
-// Sync waits until the replicas have applied all that source has logged.
+// Sync waits until the replicas have applied everything in the binary log of source.
 func (c *Cluster) Sync(source *Server, replicas ...*Server) {
 	source.t.Helper()
 	position, wait := "SELECT @@global.gtid_executed", "SELECT WAIT_FOR_EXECUTED_GTID_SET('%s', 1)"

@@ -130,7 +130,7 @@ func (f Flavor) template(t testing.TB) string {
 	}
 	must(t, os.RemoveAll(filepath.Join(data, "auto.cnf"))) // each copy gets its own UUID
 	if err := os.Rename(data, dir); err != nil {
-		_, err = os.Stat(dir) // another test may have been faster
+		_, err = os.Stat(dir) // another test may have created it first
 		must(t, err)
 	}
 	return dir

@@ -22,7 +22,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
-// patience bounds every wait. It is long because a test machine may be overloaded.
+// patience is the timeout for every wait. It is long because a test machine may be overloaded.
 const patience = 2 * time.Minute
 
 // Server is one server process. Its methods fail the test on errors, and are not safe for
@@ -242,7 +242,7 @@ func (f Flavor) Status(name string) string {
 	return "SELECT variable_value FROM " + schema + ".global_status WHERE variable_name = '" + name + "'"
 }
 
-// Dialect translates a statement from the vocabulary of MySQL 8.4.
+// Dialect translates a statement from MySQL 8.4 syntax to that of this flavor.
 func (f Flavor) Dialect(statement string) string {
 	if f != MariaDB {
 		return statement

@@ -204,7 +204,8 @@ func (s *Server) Configure(lines ...string) {
 	s.c.must(os.WriteFile(path, append(text, strings.Join(lines, "\n")+"\n"...), 0o600))
 }
 
-// Start starts the server as its data directory says, and waits until it accepts connections.
+// Start starts the server in the role that its data directory specifies, and waits until it accepts
+// connections.
 func (s *Server) Start() {
 	s.c.t.Helper()
 	s.c.Run("pg_ctl", "start", "-D", s.DataDir, "-l", s.DataDir+".log", "-t", "120")

@@ -99,7 +99,7 @@ func (l *Lab) losePrimaryAndMonitor(random *rand.Rand) time.Duration {
 		l.Kill(address)
 		for timeout := time.After(time.Minute); ; {
 			changed := active.Changed()
-			v, _ := active.Cluster(Name) // it is configured
+			v, _ := active.Cluster(Name) // the cluster is always configured
 			if (v.Running != nil && len(v.Running.Log) >= steps) || v.Primary != address {
 				break
 			}
@@ -153,7 +153,7 @@ func (l *Lab) loseIntermediate(random *rand.Rand) time.Duration {
 	})
 	l.Start(parent)
 	l.Settle()
-	if random.IntN(2) == 0 { // later faults then meet a cascade
+	if random.IntN(2) == 0 { // later faults then hit a cascading topology
 		l.cascade(random)
 	}
 	return first.acked.Sub(start)

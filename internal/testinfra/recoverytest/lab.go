@@ -29,7 +29,7 @@ import (
 type Cluster struct {
 	Addresses []string
 	Driver    topology.Driver // it must be able to rejoin or rebuild a former primary
-	// Start starts a killed server as its files say, as systemd would.
+	// Start restarts a killed server with its existing configuration, as systemd would.
 	Kill, Start, Freeze, Thaw func(address string)
 	// Write commits a row on one server as an ordinary user. It returns nil only if the server
 	// acknowledged the commit. Calls for one address are sequential.
@@ -161,7 +161,7 @@ func (l *Lab) Active() *monitor.Monitor {
 }
 
 func (l *Lab) view() monitor.Cluster {
-	v, _ := l.Active().Cluster(Name) // it is configured
+	v, _ := l.Active().Cluster(Name) // the cluster is always configured
 	return v
 }
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// Golden compares got with a file, or writes the file.
+// Golden compares got with a golden file, or updates the file.
 func Golden(t testing.TB, update bool, path, got string) {
 	t.Helper()
 	if update {

@@ -16,7 +16,7 @@ type table struct {
 	rows []*row
 }
 
-// row holds the cost of one call from C and with each other method.
+// row holds the cost of one call, from C and through each of the other calling methods.
 type row struct {
 	bench, call string
 	values      map[string]float64 // ns per call, or writes per second
@@ -55,8 +55,8 @@ func (t *table) row(bench, call string) *row {
 	return r
 }
 
-// aim is the target for a calling method: the allowed overhead over C in nanoseconds and, for 8 KiB
-// of data or more, the required fraction of C's speed.
+// aim is the target for a calling method. It specifies the allowed overhead over C in nanoseconds
+// and, for 8 KiB of data or more, the required fraction of C's speed.
 type aim struct {
 	way, title string
 	more       float64

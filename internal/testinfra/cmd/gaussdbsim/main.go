@@ -1,9 +1,9 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Command gaussdbsim is the programs of the simulated openGauss in one: which
-// one it is depends on the name it is called by. gaussdbsim.Install makes an
-// installation of it.
+// Command gaussdbsim implements all programs of the simulated openGauss in one executable. The name
+// under which it is invoked selects the program. gaussdbsim.Install creates an installation from
+// it.
 package main
 
 import (

@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Command haexplore tries every deviation, and every pair of deviations, from a three-member
-// cluster's recovery from a fault, in lease and quorum mode: "go run
+// Command haexplore explores how a three-member cluster recovers from a fault, in lease and quorum
+// mode. It tries every deviation from the normal recovery, and every pair of deviations: "go run
 // ./internal/testinfra/cmd/haexplore -window 24". It prints the number of runs and of distinct
 // states. If a rule is violated, it prints the event log and exits with status 1.
 package main

@@ -19,7 +19,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// printDigests prints one hash of all decisions per batch of every seeds.
+// printDigests prints one hash of all decisions for each batch of seeds. The argument every is the
+// batch size.
 func printDigests(p plan, every int, texts bool, out io.Writer) int {
 	p.all = true // otherwise the set of seeds would depend on scheduling
 	hashes := make([]hash.Hash64, p.seeds)
@@ -43,8 +44,9 @@ func printDigests(p plan, every int, texts bool, out io.Writer) int {
 }
 
 // digest hashes a decision: its findings, its actions with their reasons, and its next wake-up
-// time. The node's memory is omitted, because it affects later decisions wherever it matters.
-// Without texts, the hash does not depend on the wording of reasons and problems.
+// time. The node's internal state is omitted, because any relevant difference in it shows up in
+// later decisions. If texts is false, the hash does not depend on the wording of reasons and
+// problems.
 func digest(h hash.Hash64, in *ha.Input, d *ha.Decision, texts bool) {
 	io.WriteString(h, string(in.Self.Name))
 	if texts {

@@ -1,10 +1,10 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Command haway counts the functions of package ha that a reader needs in order to understand a
-// change of primary: all that run from the primary's failure, or from a call to Admin.Switchover,
-// until another member's server is promoted. With -v it lists them. It runs three members with
-// simulated servers.
+// Command haway counts the functions of package ha that a reader must know to understand a change
+// of primary. These are all functions that run between the primary's failure, or a call to
+// Admin.Switchover, and the promotion of another member's server. With -v it lists them. It runs
+// three members with simulated servers.
 package main
 
 import (
@@ -117,7 +117,7 @@ func run(ctx context.Context, failover bool, dir string) error {
 	if err != nil {
 		return err
 	}
-	if failover { // both its manager and its server fail
+	if failover { // both the primary's manager and its server fail
 		lines[primary].cut.Store(true)
 		servers.Server(primary).Kill()
 		ended, cancel := context.WithCancel(ctx)

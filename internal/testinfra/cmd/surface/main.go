@@ -2,16 +2,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Command surface prints the parts of a source tree's interface that apidiff does not see:
-// commands, flags, JSON names, configuration keys, routes and metrics, one per line, sorted.
-// "make compat" fails when a line of a release is missing from the current tree.
+// commands, flags, JSON names, configuration keys, routes and metrics, one per line, sorted. "make
+// compat" fails if a line printed for a release is missing for the current tree.
 //
 // Usage:
 //
 //	go run ./internal/testinfra/cmd/surface DIR
 //
-// Configuration keys are the JSON names of the fields of member.Config and ha.Settings.
-// Routes come from openapi.json and metrics from the tables in docs; tests in their packages
-// keep both equal to the code.
+// Configuration keys are the JSON names of the fields of member.Config and ha.Settings. Routes come
+// from openapi.json, and metrics from the tables in docs. Tests in the respective packages verify
+// that both match the code.
 package main
 
 import (
@@ -155,7 +155,7 @@ func metrics(tree fs.FS) (lines []string, err error) {
 	return lines, nil
 }
 
-// commandLine builds the command gausskit and lists what its help texts offer.
+// commandLine builds the gausskit command and lists the commands and flags in its help texts.
 func commandLine(ctx context.Context, dir string) ([]string, error) {
 	if _, err := os.Stat(filepath.Join(dir, "cmd", "gausskit")); errors.Is(err, fs.ErrNotExist) {
 		return nil, nil // the first release has no command
@@ -175,7 +175,7 @@ func commandLine(ctx context.Context, dir string) ([]string, error) {
 	}, nil)
 }
 
-// commands lists the command that args name, its flags, and its subcommands.
+// commands lists the command selected by args, its flags, and its subcommands.
 func commands(help func(args []string) (string, error), args []string) ([]string, error) {
 	name := strings.Join(slices.Concat([]string{"gausskit"}, args), " ")
 	text, err := help(args)

@@ -31,14 +31,14 @@ type report struct {
 	out     io.Writer
 	output  map[testID][]string // what running tests have printed so far
 	build   map[string][]string // compiler output by import path
-	skips   map[skip][]string   // the tests
+	skips   map[skip][]string   // names of the skipped tests
 	slow    []slow
 	fails   []string
 	passed  int
 	skipped int
 }
 
-// skip is a reason for which tests of a package were skipped.
+// skip identifies a package and a reason for skipping tests in it.
 type skip struct{ pkg, reason string }
 
 // slow is a test with its duration, excluding the time spent waiting for other tests.
@@ -117,8 +117,8 @@ func (r *report) finish(action string, id testID) {
 	}
 }
 
-// finishPackage prints the remaining output of a failed package: that of the test that was running
-// when the process died, and the shuffle seed.
+// finishPackage prints the remaining output of a failed package: the output of the test that was
+// running when the process died, and the shuffle seed.
 func (r *report) finishPackage(action, pkg string) {
 	var open []testID
 	for id := range r.output {
@@ -150,7 +150,7 @@ func (r *report) print(lines []string) {
 func (r *report) failed() bool { return len(r.fails) > 0 }
 
 const (
-	namesShown = 3 // names listed for the tests of a package that were skipped for the same reason
+	namesShown = 3 // maximum number of test names shown per package and skip reason
 	slowShown  = 10
 	slowFrom   = 2 * time.Second
 )

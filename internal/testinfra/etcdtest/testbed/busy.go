@@ -14,7 +14,7 @@ import (
 // Busy is the CPU time that a member has used.
 type Busy struct {
 	Manager time.Duration
-	Server  time.Duration // all its processes, including those that have exited
+	Server  time.Duration // all server processes, including those that have exited
 }
 
 // Busy returns the CPU time of the manager and the server since they started. It needs Linux.

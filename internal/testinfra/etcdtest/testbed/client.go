@@ -149,8 +149,9 @@ func PrepareTable(ctx context.Context, conn *pgx.Conn, table string) error {
 	return err
 }
 
-// AppConfig returns the application's configuration for the servers at addresses (host:port). It
-// uses the first that accepts writes, and waits one second for each unresponsive one.
+// AppConfig returns the application's configuration for the servers at addresses (host:port). The
+// application uses the first server that accepts writes, and waits one second for each unresponsive
+// one.
 func AppConfig(addrs ...string) (*pgx.ConnConfig, error) {
 	return postgresDialect().appConfig(addrs)
 }

@@ -28,7 +28,7 @@ import (
 type Config struct {
 	Name     string // name in the store and of the table; letters a-z only
 	Dir      string // holds all files; see MakeDir
-	Keep     bool   // the directory
+	Keep     bool   // keep the directory after Close
 	Members  []ha.MemberID
 	Settings ha.Settings
 	// Binaries selects PostgreSQL, and Gauss selects an openGauss installation. With neither, the
@@ -158,8 +158,8 @@ func (c *Cluster) makeSimulated() error {
 	return nil
 }
 
-// ports selects the members' ports and, where they cannot be arbitrary, the ports of the proxies
-// between members.
+// ports selects the members' ports. It also selects the ports of the proxies between members if the
+// engine restricts them.
 func (c *Cluster) ports() (members, between []int, err error) {
 	n := len(c.cfg.Members)
 	if c.cfg.Gauss.Home == "" {
@@ -218,7 +218,7 @@ func (c *Cluster) makeReal() error {
 	return nil
 }
 
-// Member returns the member with a name, or nil.
+// Member returns the member with the given name, or nil.
 func (c *Cluster) Member(name ha.MemberID) Member {
 	for _, m := range c.Members {
 		if m.Name() == name {
@@ -353,5 +353,5 @@ func (c *Cluster) Close() error {
 	return err
 }
 
-// Records returns the store as operators reach it.
+// Records returns the store through the operator's connection.
 func (c *Cluster) Records() dcs.Store { return c.store }

@@ -22,8 +22,8 @@ import (
 
 const storeSecret = "only on loopback"
 
-// StoreNode is a member's node of the embedded store. The testbed supervises it instead of
-// the manager, so that a fault can keep it down.
+// StoreNode is a member's node of the embedded store. The testbed, not the manager, supervises the
+// node, so that a fault can keep it down.
 type StoreNode struct {
 	launcher control.Launcher
 	cfg      control.Config
@@ -56,8 +56,8 @@ func (c *Cluster) startStoreNodes(ctx context.Context) error {
 
 // storeAccess specifies how a party reaches the store through its proxies.
 type storeAccess struct {
-	Endpoint string         `json:"etcd"`       // of an external etcd
-	Nodes    []control.Peer `json:"storeNodes"` // of the embedded store
+	Endpoint string         `json:"etcd"`       // for an external etcd
+	Nodes    []control.Peer `json:"storeNodes"` // for the embedded store
 }
 
 // connectStore creates the proxies from a party to the store. The nodes reach each other
@@ -175,7 +175,7 @@ func (n *StoreNode) Kill() error {
 // Wipe kills the node and deletes its directory.
 func (n *StoreNode) Wipe() error { return errors.Join(n.Kill(), os.RemoveAll(n.cfg.Dir)) }
 
-// Freeze stops the node's process, and returns the function that continues it.
+// Freeze suspends the node's process, and returns a function that resumes it.
 func (n *StoreNode) Freeze() (thaw func() error, err error) {
 	return func() error { return n.signal(syscall.SIGCONT) }, n.signal(syscall.SIGSTOP)
 }

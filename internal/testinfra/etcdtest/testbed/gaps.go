@@ -33,7 +33,7 @@ var gapEdges = [...]time.Duration{ // read-only
 func (Histogram) Edges() []time.Duration { return append([]time.Duration(nil), gapEdges[:]...) }
 
 // Add records an acknowledgement and returns the time since the previous one, or since the start of
-// the measurement. The very first has no gap.
+// the measurement. The very first acknowledgement has no gap.
 func (g *Gaps) Add(now time.Duration) time.Duration {
 	g.mu.Lock()
 	defer g.mu.Unlock()

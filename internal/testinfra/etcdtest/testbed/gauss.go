@@ -49,11 +49,11 @@ func FindGauss(ctx context.Context, dir string) (Gauss, error) {
 // gaussPorts lists the additional ports that an openGauss server uses.
 func gaussPorts() []int { return []int{1, 4, 5} }
 
-// addGauss creates the proxies from one member to another, for SQL and for replication. Their ports
-// are as far apart as the server's own, because the engine derives one from the other. An openGauss
-// server checks that a peer is in its list of channels, but ignores the port (postmaster.cpp:
-// IsChannelAdapt), so a proxy on the same address works. The server's own heartbeats have no proxy
-// and are not needed.
+// addGauss creates two proxies from one member to another, for SQL and for replication. Their ports
+// have the same offset as the server's own ports, because the engine derives one port from the
+// other. An openGauss server checks that a peer is in its list of channels, but ignores the port
+// (postmaster.cpp: IsChannelAdapt), so a proxy on the same address works. The server's own
+// heartbeats have no proxy and are not needed.
 func (n *Network) addGauss(port int, from, to ha.MemberID, addr string) error {
 	_, text, err := net.SplitHostPort(addr)
 	if err != nil {

@@ -39,10 +39,10 @@ func (s spec) open(log *zap.Logger) (database, ha.Engine, error) {
 // dialect holds the differences between the two databases.
 type dialect struct {
 	parse func(connString string) (*pgx.ConnConfig, error)
-	// passwords of the application and of the testbed's own sessions; "" for none.
+	// app and own are the passwords of the application and of the testbed's sessions; "" for none.
 	app, own string
-	// probe queries whether a server accepts writes, which run of it this is and, if it accepts
-	// writes, where its WAL ends.
+	// probe returns whether a server accepts writes, the identity of its current run and, if it
+	// accepts writes, the end of its WAL.
 	probe func(ctx context.Context, conn *pgx.Conn) (Probe, error)
 	// prepare creates the table and the application's user on a primary.
 	prepare func(ctx context.Context, conn *pgx.Conn, table string) error
@@ -113,8 +113,9 @@ func prepareGauss(ctx context.Context, conn *pgx.Conn, table string) error {
 	return nil
 }
 
-// appConfig returns the application's configuration for the servers at addresses (host:port). It
-// uses the first that accepts writes, and waits one second for each unresponsive one.
+// appConfig returns the application's configuration for the servers at addresses (host:port). The
+// application uses the first server that accepts writes, and waits one second for each unresponsive
+// one.
 func (d dialect) appConfig(addrs []string) (*pgx.ConnConfig, error) {
 	hosts, ports := make([]string, len(addrs)), make([]string, len(addrs))
 	for i, a := range addrs {

@@ -24,7 +24,7 @@ type Ledger struct {
 	mu   sync.Mutex
 	next int64
 	acks []Ack
-	lost map[int64]bool // missing at the last check that looked for them
+	lost map[int64]bool // rows that were missing when last checked
 }
 
 // NewLedger returns an empty ledger.
@@ -59,8 +59,8 @@ func (l *Ledger) Snapshot() []Ack {
 	return l.acks[:len(l.acks):len(l.acks)]
 }
 
-// Compare takes the sorted rows of a primary, read after the snapshot was taken, and returns the
-// acknowledged rows that have gone missing since the last comparison.
+// Compare returns the acknowledged rows that have gone missing since the last comparison. The
+// primary's rows must be sorted, and must have been read after the snapshot was taken.
 func (l *Ledger) Compare(acks []Ack, rows []int64) (lost []Ack) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -91,8 +91,8 @@ func (l *Ledger) Missing() []Ack {
 }
 
 // BehindBacks returns the rows that a server acknowledged after its successor had certainly
-// acknowledged one. A demoted server is restarted, so this is never legitimate within one run of a
-// server. Only the run that started to acknowledge first is blamed.
+// acknowledged a row. This is never legitimate within one run of a server, because a demoted server
+// is restarted. Of two such runs, only the one that started acknowledging first is reported.
 func BehindBacks(acks []Ack) []Ack {
 	type key struct {
 		member ha.MemberID

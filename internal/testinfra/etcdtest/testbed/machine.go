@@ -11,9 +11,9 @@ import (
 	"time"
 )
 
-// MakeDir creates a temporary directory that the servers' user can enter; the servers' own
-// directories in it are private. inMemory prefers a sufficiently large memory file system unless
-// TMPDIR is set, because a short run spends most of its time copying small files.
+// MakeDir creates a temporary directory that the servers' user can access. The servers' own
+// directories in it are private. With inMemory it prefers a sufficiently large memory file system
+// unless TMPDIR is set, because a short run spends most of its time copying small files.
 func MakeDir(pattern string, inMemory bool) (string, error) {
 	const memory, enough = "/dev/shm", 2 << 30
 	var fs syscall.Statfs_t
@@ -28,8 +28,7 @@ func MakeDir(pattern string, inMemory bool) (string, error) {
 	return dir, os.Chmod(dir, 0o755)
 }
 
-// RemoveAll removes a directory, and allows for children of killed programs that are still writing
-// to it.
+// RemoveAll removes a directory, even if children of killed programs are still writing to it.
 func RemoveAll(dir string) error {
 	const patience = 5 * time.Second
 	for began := time.Now(); ; {

@@ -26,8 +26,8 @@ import (
 	"github.com/gausskit/gausskit/ha/httpapi"
 )
 
-// managerVariable is the environment variable that makes a program the manager of one member, as a
-// process that can be killed and frozen.
+// managerVariable is the environment variable that makes the program run as the manager of one
+// member. A separate process can be killed and frozen.
 const managerVariable = "GAUSSKIT_TESTBED_MANAGER"
 
 // stopWord on standard input asks a manager to shut down gracefully. EOF without it means that the

@@ -22,11 +22,11 @@ type manager struct {
 	stdin io.WriteCloser
 	meant chan struct{} // closed when its exit is expected
 	done  chan struct{} // closed when it has exited
-	err   error         // then: how
+	err   error         // exit error; valid after done is closed
 }
 
-// startManager starts a program, by default this one, as the manager of a member, and returns once
-// it has sent the specification. ended is called if the manager exits unexpectedly.
+// startManager starts a program, by default this one, as the manager of a member, and sends it the
+// specification. ended is called if the manager exits unexpectedly.
 func startManager(program string, s spec, told func(report), ended func(error)) (_ *manager, err error) {
 	if program == "" {
 		if program, err = os.Executable(); err != nil {

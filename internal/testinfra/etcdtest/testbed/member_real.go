@@ -26,7 +26,7 @@ type Real struct {
 	hooks  Hooks
 	table  string
 	engine database  // the testbed's own engine, for connections and cleanup
-	conn   *pgx.Conn // the watcher's
+	conn   *pgx.Conn // the watcher's connection
 
 	program string   // program for the next manager; empty for this program
 	manager *manager // nil while no manager is running
@@ -51,7 +51,7 @@ func (m *Real) Name() ha.MemberID { return m.spec.Name }
 // release that can act as a manager. Empty means this program.
 func (m *Real) RunBy(program string) { m.program = program }
 
-// Start starts the manager and returns once it has sent the specification.
+// Start starts the manager and sends it the specification.
 func (m *Real) Start(context.Context) error {
 	p, err := startManager(m.program, m.spec, m.told, m.hooks.Failed)
 	if p != nil {

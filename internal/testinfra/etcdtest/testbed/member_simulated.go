@@ -95,9 +95,9 @@ func (m *Simulated) KillServer() error {
 	return nil
 }
 
-// Crash imitates a kill, because the node is part of this process. It cuts the node's connection to
-// etcd, so that the lease expires, kills the server, and discards the node without a graceful
-// shutdown.
+// Crash can only imitate a kill, because the node is part of this process. It cuts the node's
+// connection to etcd so that the lease expires, kills the server, and discards the node without a
+// graceful shutdown.
 func (m *Simulated) Crash() error {
 	if m.node == nil {
 		return nil
@@ -183,7 +183,7 @@ func (m *Simulated) Rows(context.Context) ([]int64, error) {
 type simulatedClient struct {
 	members []*Simulated
 	now     func() time.Duration
-	first   int // of members
+	first   int // index of the member to try first
 }
 
 var errNoPrimary = errors.New("no server accepts writes")

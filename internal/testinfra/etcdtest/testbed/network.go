@@ -31,7 +31,8 @@ type Link struct {
 // Network holds a proxy for each ordered pair of parties.
 type Network struct{ links []*Link }
 
-// Add creates the proxy from one party to another that listens at addr.
+// Add creates the proxy for connections from one party to another. addr is the destination's
+// address.
 func (n *Network) Add(from, to Party, addr string) error { return n.AddAt(0, from, to, addr) }
 
 // AddAt creates a proxy on the given port of 127.0.0.1. All proxies between the same two parties
@@ -76,10 +77,10 @@ func (n *Network) Close() {
 	}
 }
 
-// Trouble is a kind of fault on the connections between two parties.
+// Trouble is a kind of network fault between two parties.
 type Trouble uint8
 
-// The kinds of trouble.
+// The kinds of network faults.
 const (
 	TroubleCut    Trouble = iota // connections are closed and refused
 	TroubleSilent                // nothing arrives in either direction, not even a close
@@ -91,7 +92,7 @@ const (
 
 var troubleNames = [NumTroubles]string{"cut", "silent", "one way", "slow", "lossy"} // read-only
 
-// String names the trouble.
+// String returns the name of the fault.
 func (t Trouble) String() string { return troubleNames[t] }
 
 // slowBy is the additional delay on a slow connection.

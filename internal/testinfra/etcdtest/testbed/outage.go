@@ -61,7 +61,7 @@ func StopEtcd(etcd *etcdtest.Server, net *Network) (start func() error) {
 	}
 	etcd.Stop()
 	return func() error {
-		// Another connection may briefly occupy its port.
+		// Another connection may briefly occupy the store's port.
 		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 		defer cancel()
 		err := etcd.Restart(ctx)

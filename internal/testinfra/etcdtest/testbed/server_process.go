@@ -15,8 +15,8 @@ import (
 	"syscall"
 )
 
-// ServerProcess controls the processes of the server on a data directory, and the shared memory
-// segment that outlives them.
+// ServerProcess controls the processes of the server that runs on a data directory, and the shared
+// memory segment that they leave behind.
 type ServerProcess struct {
 	dir string
 
@@ -27,7 +27,7 @@ type ServerProcess struct {
 // segment is a System V shared memory segment.
 type segment struct{ key, id int }
 
-// NewServerProcess returns the server on a data directory, which need not be running.
+// NewServerProcess returns a ServerProcess for a data directory. The server need not be running.
 func NewServerProcess(dir string) *ServerProcess {
 	return &ServerProcess{dir: dir, segments: map[segment]bool{}}
 }
@@ -134,7 +134,8 @@ func (s *ServerProcess) Kill() error {
 	return err
 }
 
-// KillPostmaster sends SIGKILL only to the postmaster, and leaves its children to notice.
+// KillPostmaster sends SIGKILL only to the postmaster. Its children must detect the exit
+// themselves.
 func (s *ServerProcess) KillPostmaster() error {
 	s.Note()
 	pid, err := s.postmaster()
@@ -153,14 +154,14 @@ func (s *ServerProcess) Freeze() error {
 	return err
 }
 
-// Thaw resumes them.
+// Thaw resumes all processes.
 func (s *ServerProcess) Thaw() error {
 	_, err := s.signalAll(syscall.SIGCONT)
 	return err
 }
 
-// FreezeReceiver suspends only the WAL receiver. The returned function resumes it if it still
-// exists.
+// FreezeReceiver suspends only the WAL receiver. The returned function resumes the receiver if it
+// still exists.
 func (s *ServerProcess) FreezeReceiver() (thaw func() error, err error) {
 	pids, err := s.processes()
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// spec describes a member to its manager, in the first line of its input.
+// spec describes a member. The manager reads it from the first line of standard input.
 type spec struct {
 	storeAccess // through this member's proxies
 

@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 )
 
-// Store is a store that closes its client.
+// Store wraps a store so that closing it also closes its etcd client.
 type Store struct {
 	*etcd.Store
 	client *clientv3.Client // nil if the store owns its connection

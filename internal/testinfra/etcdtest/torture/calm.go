@@ -27,7 +27,7 @@ func calmSettings(quorum bool) ha.Settings {
 	return s
 }
 
-// calm holds the parameters and the counters of such a run.
+// calm holds the parameters and counters of a run with -calm.
 type calm struct {
 	losses time.Duration // duration of each period of packet loss
 	rest   time.Duration // maximum time between two pauses
@@ -38,7 +38,7 @@ type calm struct {
 	lossy  time.Duration
 }
 
-// pause is the pause of one component.
+// pause describes how to pause one component.
 type pause struct {
 	what  string
 	begin func(*stage) (end func() error, err error)

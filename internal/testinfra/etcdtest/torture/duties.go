@@ -18,7 +18,8 @@ import (
 type duties struct {
 	now func() time.Duration
 	mu  sync.Mutex
-	// absent: the manager was killed or frozen. deaf: it could not reach etcd.
+	// absent holds the periods in which a manager was killed or frozen, and deaf those in which it
+	// could not reach etcd.
 	absent, deaf map[ha.MemberID][]*testbed.Interval
 }
 
@@ -68,9 +69,10 @@ func (d *duties) holes(m ha.MemberID, opts *options) []testbed.Interval {
 // guardLate is how long a guard may need to stop the server after the lease expires.
 const guardLate = 200 * time.Millisecond
 
-// holes computes those periods. A lease that was renewed until the fault began cannot expire before
-// lead has passed, so the server is legitimate until then. A manager that returns before its
-// deadline stops the server in time. One that returns later needs a moment to notice and stop it.
+// holes computes the periods in which a server may have been writable without a lease. A lease that
+// was renewed until the fault began cannot expire before lead has passed, so the server may accept
+// writes until then. A manager that returns before its deadline stops the server in time. A manager
+// that returns later needs a moment to detect the expiry and stop the server.
 func holes(absent, deaf []testbed.Interval, set ha.Settings) []testbed.Interval {
 	set = set.WithDefaults()
 	lead := set.TTL - set.Heartbeat - set.StoreLimit
@@ -89,7 +91,7 @@ func holes(absent, deaf []testbed.Interval, set ha.Settings) []testbed.Interval 
 	return merge(out, 0)
 }
 
-// merge joins intervals that are at most near apart.
+// merge joins intervals whose distance does not exceed the argument near.
 func merge(all []testbed.Interval, near time.Duration) []testbed.Interval {
 	slices.SortFunc(all, func(a, b testbed.Interval) int { return int(a.From - b.From) })
 	var out []testbed.Interval

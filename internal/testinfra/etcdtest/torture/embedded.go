@@ -35,8 +35,8 @@ func (s *stage) storeParts(k kind, victim ha.MemberID) []string {
 	return parts
 }
 
-// hitStore applies a fault to a member's store node, and returns the function that undoes it.
-// Traffic between the nodes passes no proxy, so the node of an isolated member is frozen.
+// hitStore applies a fault to a member's store node, and returns a function that undoes it. Traffic
+// between store nodes does not pass through a proxy, so isolation is imitated by freezing the node.
 func (s *stage) hitStore(ctx context.Context, k kind, victim ha.MemberID) (undo func() error, err error) {
 	node := s.cluster.StoreNode(victim)
 	start := func() error { return node.Start(ctx) }
@@ -55,7 +55,7 @@ func (s *stage) hitStore(ctx context.Context, k kind, victim ha.MemberID) (undo 
 	}, node.Wipe()
 }
 
-// hitHost isolates a member with its store node, and with vanish kills both.
+// hitHost isolates a member and its store node. For the fault vanish, it also kills both.
 func (s *stage) hitHost(ctx context.Context, k kind, m *testbed.Real) (undo func() error, err error) {
 	heal := s.cluster.Isolate(m.Name())
 	undoStore, err := s.hitStore(ctx, k, m.Name())

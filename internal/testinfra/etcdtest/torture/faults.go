@@ -25,13 +25,13 @@ const (
 	freezeServer
 	freezeManager
 	freezeBoth
-	breakLink  // between two parties
-	isolate    // a member, from all other parties
+	breakLink  // impair the connections between two parties
+	isolate    // isolate a member from all other parties
 	vanish     // isolate a member and kill it, as in a power failure
-	stopEtcd   // and restart it
-	switchover // not a fault, but a bad moment for one
+	stopEtcd   // stop etcd and restart it
+	switchover // not a fault, but a sensitive moment for other faults
 	restart    // a graceful restart of a member
-	killStore  // a member's node of the embedded store; this and the following need that store
+	killStore  // kill a member's store node; this and the following kinds need the embedded store
 	freezeStore
 	wipeStore // kill the node and delete its directory
 	numKinds
@@ -74,21 +74,21 @@ func parseKinds(text string) ([]kind, error) {
 	return kinds, nil
 }
 
-// fault is one randomly selected fault. The seed determines all its fields, but its target also
+// fault is one randomly selected fault. The seed determines all its fields, but the target also
 // depends on which member is primary at the time.
 type fault struct {
 	kind    kind
-	after   time.Duration   // since the start of its round
-	hold    time.Duration   // until it is undone
+	after   time.Duration   // delay from the start of the round
+	hold    time.Duration   // time until the fault is undone
 	primary bool            // targets the primary, if there is one
-	member  int             // otherwise this member, possibly counted from the primary
+	member  int             // selects the target otherwise; relative to the primary, if there is one
 	other   int             // the other party of a link, as an index into others()
-	trouble testbed.Trouble // of a link
-	gentle  bool            // kill only the postmaster, and leave its children to notice
+	trouble testbed.Trouble // the kind of link fault
+	gentle  bool            // kill only the postmaster, not its children
 	reverse bool            // reverses the direction of a one-way fault
 }
 
-// draw selects the faults of one round. It always consumes the same amount of random numbers.
+// draw selects the faults of one round. It always consumes the same number of random values.
 func draw(rng *rand.Rand, kinds []kind) []fault {
 	faults := make([]fault, 0, 3)
 	n := 1 + []int{0, 1, 1, 2, 2}[rng.IntN(5)]
@@ -122,7 +122,8 @@ func pick(rng *rand.Rand, kinds []kind) kind {
 	return kinds[0]
 }
 
-// holdTime returns a duration that is very short, or shorter or longer than a lease.
+// holdTime returns a random duration from one of three ranges: very short, shorter than a lease, or
+// longer than a lease.
 func holdTime(rng *rand.Rand) time.Duration {
 	from, to := [...]int{50, 1000, 4000, 8000}, [...]int{1000, 4000, 8000, 14000}
 	class, share := []int{0, 0, 1, 1, 2, 2, 3}[rng.IntN(7)], rng.Float64()

@@ -83,7 +83,7 @@ func (s *stage) inflict(ctx context.Context, f fault) error {
 	}
 	parts = append(parts, s.storeParts(f.kind, m.Name())...)
 	if f.kind == wipeStore && s.cluster.StoreProblem() != "" {
-		return nil // the store has no voter to spare
+		return nil // the store cannot afford to lose a voter
 	}
 	if !s.claim(parts...) {
 		return nil

@@ -49,14 +49,14 @@ type options struct {
 	settings ha.Settings
 	logs     string             // directory for the event log and the logs of a failed run; empty for none
 	calm     *calm              // pauses and lost packets instead of random faults
-	script   func(*stage) error // instead of random faults
+	script   func(*stage) error // if set, runs instead of random faults
 	embedded control.Launcher   // nil for an external etcd
 	bare     bool               // without guards for the servers
 }
 
-// settingsOf returns the cluster's settings: one standby must have each acknowledged commit,
-// frequent failovers do not stop the automation, standbys query the primary before they suspect it,
-// and all else is the default.
+// settingsOf returns the cluster's settings. They differ from the defaults in three ways: one
+// standby must have each acknowledged commit, frequent failovers do not stop the automation, and
+// standbys query the primary before they suspect it.
 func settingsOf(quorum bool) ha.Settings {
 	return ha.Settings{Durability: ha.Durability{K: 1, Quorum: quorum}, FailoverLimit: -1, AskPrimary: quorum}
 }

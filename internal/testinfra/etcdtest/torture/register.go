@@ -165,10 +165,10 @@ func judgeRegisters(history []access) registerVerdict {
 }
 
 // operations converts one register's history for the checker. An operation with an unknown outcome
-// may take effect at any time or never, and each one doubles the checker's work. Values are unique,
-// however. A write whose value was never read can be dropped, because it affects no ordering of the
-// others. A write whose value was read took effect by the end of that read. Reads without a
-// response are dropped.
+// may take effect at any time or never, and each one doubles the checker's work. Because values are
+// unique, such operations can be resolved in advance. A write whose value was never read is
+// dropped, because it does not affect the order of the others. A write whose value was read took
+// effect by the end of that read. Reads without a response are dropped.
 func operations(own []access) []porcupine.Operation {
 	seen := map[int64]time.Duration{} // the earliest end of a read of each value
 	clients := 0
@@ -188,8 +188,8 @@ func operations(own []access) []porcupine.Operation {
 			if !a.isWrite || !ok {
 				continue
 			}
-			// Its client continued meanwhile, so it gets its own client ID. A value that was read
-			// before it was written remains a violation.
+			// The client issued further operations in the meantime, so this write gets its own
+			// client ID. A value that was read before it was written is still a violation.
 			op.ClientId, op.Return = clients, int64(max(at, a.when.From))
 			clients++
 		}

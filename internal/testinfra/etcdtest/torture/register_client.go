@@ -22,7 +22,7 @@ const (
 )
 
 // Both statements commit, and a commit waits for the synchronous standbys. A read is therefore
-// confirmed like a write: a former primary may have an old value, but cannot return it.
+// confirmed like a write, so a former primary cannot return a stale value.
 type registerSQL struct{ write, read string }
 
 var registerStatements = [numEngines]registerSQL{ // read-only
@@ -62,7 +62,7 @@ func (c *registerClient) ask(ctx context.Context, statement string, args ...any)
 	}
 	err = c.session.Ask(ctx, &value, statement, args...)
 	var pg *pgconn.PgError
-	refused := errors.As(err, &pg) && pg.Code == "25006" // by a standby
+	refused := errors.As(err, &pg) && pg.Code == "25006" // rejected by a standby
 	if err != nil && !(refused && c.loyal) {
 		c.close()
 	}

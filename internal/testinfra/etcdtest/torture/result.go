@@ -23,7 +23,7 @@ type result struct {
 	Seed     uint64
 	Quorum   bool
 	Good     bool
-	Why      []string // not
+	Why      []string // reasons why the run failed
 	Duration time.Duration
 
 	Acknowledged int
@@ -39,7 +39,8 @@ type result struct {
 	gaps         testbed.Histogram
 }
 
-// tally counts violations, and separately those that an absent manager excuses.
+// tally counts violations. Those that are excused because a manager was absent are counted
+// separately.
 type tally struct{ Bad, InHole int }
 
 func (t *tally) add(inHole bool) {
@@ -89,8 +90,9 @@ func (s *stage) result() *result {
 	return r
 }
 
-// covered reports whether two servers may be writable at the same time: in quorum mode, where only
-// one can acknowledge, or if the manager of one was absent for the whole period.
+// covered reports whether two servers were allowed to be writable at the same time. That is the
+// case in quorum mode, where only one can acknowledge writes, or if the manager of one server was
+// absent for the whole period.
 func (s *stage) covered(o testbed.Overlap) bool {
 	if s.quorum() {
 		return true

@@ -127,7 +127,7 @@ func (s *stage) check(ctx context.Context) error {
 			continue
 		}
 		rows, err := m.Rows(ctx)
-		if err != nil { // it was just killed, which has not been detected yet
+		if err != nil { // the primary was just killed, and the status does not show it yet
 			failed = fmt.Errorf("check: read the rows of %s: %w", m.Name(), err)
 			testbed.Wait(ctx, 100*time.Millisecond)
 			continue
@@ -146,7 +146,7 @@ func (s *stage) check(ctx context.Context) error {
 	return errors.Join(context.Cause(ctx), failed)
 }
 
-// tellLost reports the first lost rows, and all whose loss is not excused.
+// tellLost reports the first few lost rows, and every row whose loss is not excused.
 func (s *stage) tellLost(lost []testbed.Ack) {
 	const enough = 5
 	for i, a := range lost {
@@ -176,8 +176,8 @@ func (s *stage) inHole(a testbed.Ack) bool {
 	return slices.ContainsFunc(s.duties.holes(a.Member, &s.opts), a.When.Meets)
 }
 
-// finish stops the writers. If the run has passed, it also compares all members and shuts them down
-// gracefully.
+// finish stops the writers. If the run has passed, it also compares the rows of all members and
+// shuts them down gracefully.
 func (s *stage) finish(well bool) error {
 	if !well {
 		s.stopWriting()

@@ -26,7 +26,7 @@ func newStory(live io.Writer) *story { return &story{began: time.Now(), live: li
 // now is the time since the start.
 func (s *story) now() time.Duration { return time.Since(s.began) }
 
-// say adds a line. who is a member, "app", "etcd", "check" or similar.
+// say adds a line. The argument who is a member name, "app", "etcd", "check" or similar.
 func (s *story) say(who, format string, args ...any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

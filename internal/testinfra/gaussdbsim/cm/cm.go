@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package cm talks to CM's agent as CM's library does in dssserver and gaussdb: over the agent's
-// socket, one request at a time.
+// Package cm is a client for CM's agent. Like CM's library in dssserver and gaussdb, it sends one
+// request at a time over the agent's socket.
 package cm
 
 import (
@@ -34,15 +34,15 @@ type Instance struct {
 type Client struct {
 	socket net.Conn
 	List   []Instance
-	list   uint64 // its version
+	list   uint64 // version of List
 }
 
 const patience = 5 * time.Second
 
 var errNo = errors.New("cm: the agent does not know this instance")
 
-// Dial connects and identifies the program. Like the library, it first opens a log, for which it
-// creates only the last directory of the path.
+// Dial connects to the agent and registers the program. Like the library, it first opens a log
+// file, and creates only the last directory of the log's path.
 func Dial(resource string, id uint32) (*Client, error) {
 	if err := os.Mkdir(filepath.Join(os.Getenv("GAUSSLOG"), "cm", "cm_client"), 0o700); err != nil && !errors.Is(err, os.ErrExist) {
 		return nil, fmt.Errorf("open log file failed: %w", err)
@@ -85,8 +85,8 @@ func (c *Client) send(kind uint32, body []byte) error {
 
 var sizes = map[uint32]int{141: 0, 142: 1328, 143: 1328, 144: 8, 159: 8, 161: 40} // read-only
 
-// until reads messages until one of the given kind arrives, and processes any instance lists before
-// it.
+// until reads messages until one of the given kind arrives. It also processes any instance lists
+// that arrive first.
 func (c *Client) until(kinds ...uint32) ([]byte, error) {
 	if err := c.socket.SetReadDeadline(time.Now().Add(patience)); err != nil {
 		return nil, err

@@ -171,7 +171,7 @@ func (d Dir) RemovePID() error { return os.Remove(d.Path(pidFile)) }
 // PIDPath returns the path of postmaster.pid.
 func (d Dir) PIDPath() string { return d.Path(pidFile) }
 
-// IsServer reports whether the process is running on this directory. Its PID may have been reused
+// IsServer reports whether the process is the server of this directory. A PID may have been reused
 // by another program or server.
 func (d Dir) IsServer(pid int) bool {
 	if pid <= 0 || syscall.Kill(pid, 0) != nil {
@@ -206,7 +206,7 @@ func (d Dir) WriteOpts(argv []string) error {
 	return d.Write(optsFile, []byte(b.String()+"\n"))
 }
 
-// ReadOpts reads postmaster.opts: the line, and its words.
+// ReadOpts reads postmaster.opts and returns the command line, both whole and split into words.
 func (d Dir) ReadOpts() (line string, argv []string, err error) {
 	b, err := os.ReadFile(d.Path(optsFile))
 	if err != nil {

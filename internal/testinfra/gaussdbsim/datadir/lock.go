@@ -21,8 +21,8 @@ func (d Dir) LockServer() (*os.File, error) {
 // LockCtl takes the lock of gs_ctl until the file is closed.
 func (d Dir) LockCtl() (*os.File, error) { return Lock(d.Path(CtlLock)) }
 
-// ofdSetlk is F_OFD_SETLK. The real programs use F_SETLK, which excludes the same processes but not
-// other threads of the lock's holder.
+// ofdSetlk is F_OFD_SETLK. The real programs use F_SETLK, which excludes other processes in the
+// same way, but does not exclude other threads of the process that holds the lock.
 const ofdSetlk = 37
 
 // lockSize is the length of the range that the real programs lock.

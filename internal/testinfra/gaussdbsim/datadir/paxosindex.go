@@ -20,7 +20,7 @@ const (
 	paxosCRC  = 24
 )
 
-// PaxosIndex is the content of these files.
+// PaxosIndex is the content of the files in PaxosFiles.
 func PaxosIndex(applied uint64) []byte {
 	b := make([]byte, paxosSize)
 	binary.LittleEndian.PutUint32(b, 1)

@@ -22,8 +22,8 @@ import (
 // ErrFenced means that the host is not registered with the volume.
 var ErrFenced = errors.New("disk: reservation conflict")
 
-// State holds the volume's content and the messages between the servers, for which real servers use
-// their interconnect. The maps hold process IDs by instance.
+// State holds the volume's content and the messages between the servers. Real servers send such
+// messages over their interconnect. The maps hold process IDs by instance.
 type State struct {
 	Hosts   []int // the hosts that may write
 	Primary int   // 1 + the instance that the last reform made primary
@@ -54,7 +54,7 @@ type Control struct {
 // LogDir returns the WAL directory of the database on a volume.
 func LogDir(volume string) string { return volume + ".log" }
 
-// Of returns the entry volume of the first group of a DSS_HOME.
+// Of returns the entry volume of the first volume group in a DSS_HOME.
 func Of(home string) (string, error) {
 	name := home + "/cfg/dss_vg_conf.ini"
 	text, err := os.ReadFile(name)

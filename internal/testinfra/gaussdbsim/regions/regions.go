@@ -72,8 +72,8 @@ func New(t testing.TB, installation, name string, addresses ...string) *Cluster 
 	return On(t, installation, name, hosts...)
 }
 
-// On is like New with members on separate hosts. If the caller is root, their programs run as the
-// user nobody, because real servers refuse to run as root.
+// On is like New, but places the members on separate hosts. If the caller is root, their programs
+// run as the user "nobody", because real servers refuse to run as root.
 func On(t testing.TB, installation, name string, hosts ...Host) *Cluster {
 	t.Helper()
 	base, err := os.MkdirTemp(place(), "gk") // short, because of the length limit for socket paths
@@ -135,9 +135,10 @@ func On(t testing.TB, installation, name string, hosts ...Host) *Cluster {
 	return c
 }
 
-// create creates a member's database. A real one takes minutes on a busy machine, so only the first
-// member of a cluster gets one, and the others are built from it. $GAUSSKIT_TEST_POOL caches it,
-// separately for each cluster, because no two clusters share a database.
+// create creates a member's database. With real servers this takes minutes on a busy machine, so
+// only the first member of a cluster gets a new database, and the others are built from it. The
+// database is cached in $GAUSSKIT_TEST_POOL, with one entry per cluster because clusters must not
+// share a database.
 func (c *Cluster) create(m Member) {
 	c.t.Helper()
 	initdb := func() {
@@ -184,7 +185,8 @@ func (c *Cluster) copyDir(from, to string) {
 	}
 }
 
-// trust admits the cluster's user from all members, as openGauss's installer does.
+// trust allows the cluster's user to connect from all members without a password, as openGauss's
+// installer does.
 func (c *Cluster) trust(m Member) {
 	c.t.Helper()
 	f, err := os.OpenFile(filepath.Join(m.Dir, "pg_hba.conf"), os.O_APPEND|os.O_WRONLY, 0)
@@ -210,7 +212,8 @@ func place() string {
 	return ""
 }
 
-// link creates a member's installation. Only bin, which holds the keys, is not shared.
+// link creates a member's installation. All directories are shared except bin, which holds the
+// keys.
 func (c *Cluster) link(m Member, installation string) {
 	c.t.Helper()
 	const programs = "bin"

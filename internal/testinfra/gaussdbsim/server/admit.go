@@ -86,8 +86,8 @@ func (c *client) isOf(name string) bool {
 	return err == nil && u.Username == name
 }
 
-// isInternal imitates is_node_internal_connection: the client's address equals the address that it
-// connects to, or occurs in the text of a channel.
+// isInternal imitates is_node_internal_connection. It reports whether the client's address equals
+// the address that the client connected to, or occurs in the text of a channel.
 func (c *client) isInternal() bool {
 	from := c.peer().String()
 	if to, err := netip.ParseAddrPort(c.conn.LocalAddr().String()); err == nil && to.Addr().Unmap().String() == from {

@@ -128,7 +128,7 @@ func (v verifier) challenge(method, user string, minor int) (body []byte, check 
 		}, nil
 	}
 	if method == "md5" {
-		// The response of real clients to this also fails on the real server.
+		// Real clients fail this challenge on the real server as well.
 		body = append([]byte{0, 0, 0, 11}, v.salt...)
 		return append(body, token...), func(string) bool { return false }, nil
 	}
@@ -161,8 +161,8 @@ func (v verifier) proves(answer string, token []byte) bool {
 
 func same(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
 
-// stranger returns the verifier for a nonexistent user. It is constant for each name and matches no
-// password.
+// stranger returns the verifier for a nonexistent user. The verifier is constant for each name and
+// matches no password.
 func (s *Server) stranger(user string) verifier {
 	h := mac(s.secret[:], user)
 	n, err := strconv.Atoi(s.cfg.text("auth_iteration_count"))

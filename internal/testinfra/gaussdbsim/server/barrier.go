@@ -24,15 +24,15 @@ const maintenanceFile = "cluster_maintance"
 // kindBarrier is the record of that barrier.
 const kindBarrier = 'b'
 
-// parting is a server's progress in such a switchover. A restart resets it.
+// parting is a server's progress in a switchover between clusters. A restart resets it.
 type parting struct {
 	barrier uint64 // end of the last barrier in the WAL
 	marked  bool   // a main standby was queried for the barrier
-	agreed  bool   // both have the same WAL end
+	agreed  bool   // the primary and the main standby have the same WAL end
 }
 
-// putBarrier implements gs_streaming_dr_in_switchover(). It never releases the writer, so a second
-// call hangs like any other write.
+// putBarrier implements gs_streaming_dr_in_switchover(). It never releases the writer lock, so a
+// second call hangs like any other write.
 func putBarrier(e *env, _ []any) ([][]any, error) {
 	s := e.c.s
 	if !s.maintained || s.inRecovery() {
@@ -73,8 +73,8 @@ func askTruncation(e *env, _ []any) ([][]any, error) {
 	return [][]any{{p.agreed}}, nil
 }
 
-// hasBarrier implements gs_streaming_dr_get_switchover_barrier(). The first call on a main standby
-// only enables its response to the primary.
+// hasBarrier implements gs_streaming_dr_get_switchover_barrier(). On a main standby, the first call
+// only allows the server to respond to the primary.
 func hasBarrier(e *env, _ []any) ([][]any, error) {
 	s := e.c.s
 	s.mu.Lock()
@@ -106,14 +106,14 @@ func (r *receiver) agree(body []byte) error {
 }
 
 // lagFields are the columns of gs_hadr_local_rto_and_rpo_stat(). The view in dbe_perf lacks the
-// middle four.
+// four middle columns.
 const (
 	lagNames = "hadr_sender_node_name hadr_receiver_node_name "
 	lagPeers = "source_ip source_port:int4 dest_ip dest_port:int4 "
 	lagTimes = "current_rto:int8 target_rto:int8 current_rpo:int8 target_rpo:int8 rto_sleep_time:int8 rpo_sleep_time:int8"
 )
 
-// lagOf returns one row per main standby. Lag is measured from when it last had all WAL.
+// lagOf returns one row per main standby. Lag is the time since that standby last had all WAL.
 func lagOf(withPeers bool) func(e *env, _ []any) ([][]any, error) {
 	return func(e *env, _ []any) ([][]any, error) {
 		s := e.c.s

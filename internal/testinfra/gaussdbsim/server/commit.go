@@ -82,7 +82,7 @@ func (s *Server) standbysLocked(level int) []standby {
 }
 
 // commit writes the current transaction to the WAL and waits until it is as durable as level
-// requires. It returns the position, or 0 if nothing was written. The caller holds the writer,
+// requires. It returns the position, or 0 if nothing was written. The caller holds the writer lock,
 // which commit releases.
 func (s *Server) commit(ctx context.Context, level int) (at uint64, warning *sql.Error, err error) {
 	ops := s.db.Changes()
@@ -131,7 +131,8 @@ func (s *Server) commit(ctx context.Context, level int) (at uint64, warning *sql
 	return at, nil, err
 }
 
-// appendChanges writes the record and stamps the rows, unless the server may no longer write.
+// appendChanges writes the record and assigns its position to the rows, unless the server may no
+// longer write.
 func (s *Server) appendChanges(payload []byte) (uint64, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -149,7 +150,7 @@ func (s *Server) appendChanges(payload []byte) (uint64, error) {
 }
 
 // checkpoint writes a record on the leader of a group even if nothing has changed. A manager uses
-// it to detect which members receive WAL.
+// the record to detect which members receive WAL.
 func (s *Server) checkpoint() error {
 	s.mu.Lock()
 	if s.dcf == nil || s.writableLocked("CHECKPOINT") != nil {

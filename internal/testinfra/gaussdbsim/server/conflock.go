@@ -10,7 +10,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/datadir"
 )
 
-// lockConf takes the same lock as gs_guc. The real server ignores a reload while the lock is held.
+// lockConf takes the same lock as gs_guc. The real server ignores a reload while another process
+// holds the lock.
 func lockConf(path string) (*os.File, error) {
 	return datadir.Lock(filepath.Clean(path) + ".lock")
 }

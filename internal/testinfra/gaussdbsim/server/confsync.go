@@ -19,8 +19,9 @@ import (
 // with it, except for the member-specific lines (walsender.cpp: SendConfigFile; walreceiver.cpp:
 // ProcessConfigFileMessage).
 
-// The values of sync_config_strategy. Each server uses the value that it was started with: the
-// upstream on a reload, and the standby when it connects. A file that is sent is always accepted.
+// The values of sync_config_strategy. Each server uses the value that it was started with. The
+// upstream's value decides whether it sends the file on a reload, and the standby's value decides
+// whether it requests the file when it connects. A standby always accepts a file that it receives.
 const (
 	syncAll  = "all_node"
 	syncSync = "only_sync_node"
@@ -33,7 +34,8 @@ const confPause = time.Second
 // confAgain is how long a sender waits if the file is locked.
 const confAgain = 20 * time.Millisecond
 
-// maxOwnLine is the maximum length of a standby's line, including the newline (MAX_PARAM_LEN).
+// maxOwnLine is the maximum length of a member-specific line, including the newline
+// (MAX_PARAM_LEN).
 const maxOwnLine = 1024
 
 // askConf requests the upstream's file, which a standby does after each connection.
@@ -156,8 +158,9 @@ func (c *config) adopt(theirs []byte) error {
 	return atomicfile.Write(c.path, []byte(text), 0o600, atomicfile.OwnerOf(info))
 }
 
-// mergeConf returns the upstream's file with the member-specific lines. For each name, the last
-// active line, or else the last commented one, replaces the corresponding line of the upstream.
+// mergeConf returns the upstream's file with the standby's member-specific lines. For each
+// parameter, the standby's last active line replaces the upstream's line. If there is no active
+// line, the last commented one is used.
 func mergeConf(theirs, own string) (string, error) {
 	lines, mine := confLines(theirs), confLines(own)
 	kept := 0

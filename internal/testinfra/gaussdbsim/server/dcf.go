@@ -30,7 +30,7 @@ var errDemoted = errors.New("exit postmaster when demoting")
 type member struct {
 	ID   int
 	Addr string
-	Role dcf.Role // configured
+	Role dcf.Role // the configured role
 }
 
 // progress is a leader's view of a member.
@@ -39,9 +39,9 @@ type progress struct {
 	heard                time.Time
 }
 
-// consensus replicates the WAL by majority, in place of senders and receivers. It elects a leader
-// with terms, one vote per term and a pre-vote. A record is committed when a majority has it on
-// disk. Records are WAL records with DCF's term.
+// consensus replicates the WAL by majority, in place of senders and receivers. Its leader election
+// uses terms, one vote per term, and a pre-vote. A record is committed when a majority has it on
+// disk. The log entries are WAL records that carry DCF's term.
 type consensus struct {
 	s     *Server
 	self  int
@@ -64,7 +64,7 @@ type consensus struct {
 		heard    time.Time // last message from a leader
 		peers    map[int]*progress
 		minority bool
-		votes    int // in minority mode
+		votes    int // number of votes required in minority mode
 		jump     bool
 		first    uint64
 		ready    bool
@@ -118,8 +118,8 @@ func newConsensus(s *Server) (*consensus, error) {
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("%s: %w", c.file(), err)
 	}
-	// Every WAL begins with the record from gs_initdb. It is the same on all members or on none, so
-	// it is never in doubt.
+	// Every WAL begins with the record from gs_initdb. Members either share this record or share no
+	// history at all, so it always counts as committed.
 	_, first, err := s.log.Read(s.log.Base(), s.log.End().LSN, 1)
 	if err != nil {
 		return nil, err
@@ -186,7 +186,7 @@ func (c *consensus) member(id int) (member, bool) {
 
 func (m member) votes() bool { return m.Role != dcf.RolePassive }
 
-// needed returns the number of votes for a decision. c.mu is held.
+// needed returns the number of votes that a decision requires. c.mu is held.
 func (c *consensus) needed() int {
 	if c.mu.minority {
 		return max(c.mu.votes, 1)
@@ -212,9 +212,9 @@ func (c *consensus) resting() dcf.Role {
 	return dcf.RoleFollower
 }
 
-// single reports whether the group has only one node. The library treats it as leader from the
-// start but sends no notification (DCF, elc_stream.c: get_current_node_role), so the server remains
-// a standby forever. c.mu is held.
+// single reports whether the group has only one node. The library treats that node as the leader
+// from the start but sends no notification (DCF, elc_stream.c: get_current_node_role), so the
+// server remains a standby forever. c.mu is held.
 func (c *consensus) single() bool { return len(c.mu.members) == 1 }
 
 // start joins the group, unless the server was started as a primary. Such a server does not run DCF

@@ -185,8 +185,8 @@ func (c *consensus) judge(b ballot) ballotAnswer {
 	return ballotAnswer{c.mu.term, true}
 }
 
-// lead makes this node the leader of a term. It becomes primary once one of its own records is
-// committed.
+// lead makes this node the leader of a term. The server becomes primary once a record of that term
+// is committed.
 func (c *consensus) lead(term uint64) bool {
 	s := c.s
 	c.mu.Lock()
@@ -238,12 +238,12 @@ func (c *consensus) attend() {
 	}
 }
 
-// advance commits the records that enough voters have. A record of an earlier term is committed
-// only by a later record of this term.
+// advance commits the records that enough voters have stored. A record from an earlier term is
+// committed only together with a later record from the current term.
 func (c *consensus) advance() {
 	s := c.s
 	c.mu.Lock()
-	if c.mu.role != dcf.RoleLeader || c.mu.first == 0 { // 0: it was not elected
+	if c.mu.role != dcf.RoleLeader || c.mu.first == 0 { // first is 0 if this node was not elected
 		c.mu.Unlock()
 		return
 	}

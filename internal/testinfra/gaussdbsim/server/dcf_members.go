@@ -77,8 +77,8 @@ func (c *consensus) setRole(w wish) error {
 	})
 }
 
-// askedToChange runs a change that was requested from the postmaster, which blocks until it is
-// done.
+// askedToChange runs a membership change on behalf of the postmaster, which blocks until the change
+// is done.
 func (c *consensus) askedToChange(change func([]member) []member) error {
 	c.one.Lock()
 	defer c.one.Unlock()
@@ -108,8 +108,8 @@ func (c *consensus) awaitChange() {
 	}
 }
 
-// greeter sends a heartbeat to all members once per second. The first one opens the connection
-// between two nodes.
+// greeter sends a heartbeat to all members once per second. The first heartbeat opens the
+// connection between two nodes.
 func (c *consensus) greeter() {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()

@@ -19,8 +19,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/sql"
 )
 
-// requests reads the files that gs_ctl writes for DCF, and reports whether there was one. Other
-// request files are ignored here.
+// requests reads the request files that gs_ctl writes for DCF, and reports whether it found one. It
+// ignores other request files.
 func (c *consensus) requests() bool {
 	d := c.s.dir
 	c.mu.Lock()
@@ -127,8 +127,8 @@ func (c *consensus) addMember(b []byte) {
 	c.s.out.printf("dcf: add member %d: %v", m.ID, err)
 }
 
-// changeRole asks the leader for another role, given as "role_group_priority". A leader that
-// rejects it does not respond, and the node waits until its timeout.
+// changeRole asks the leader for another role, given as "role_group_priority". If the leader
+// rejects the request, it does not respond, and the node waits until its timeout.
 func (c *consensus) changeRole(b []byte) {
 	var role, group, priority int
 	limit, timed := c.s.dir.Take(datadir.Timeout)

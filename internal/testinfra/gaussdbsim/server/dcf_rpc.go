@@ -140,7 +140,7 @@ func (c *consensus) serve(conn net.Conn, kind byte, body []byte) error {
 	return WriteFrame(conn, kind, answer)
 }
 
-// feed sends the WAL to a member while this node leads the term.
+// feed sends the WAL to a member for as long as this node is the leader of the term.
 func (c *consensus) feed(m member, p *progress, term uint64) {
 	s := c.s
 	var conn net.Conn
@@ -242,7 +242,8 @@ func (c *consensus) deliver(conn net.Conn, rd *bufio.Reader, p *progress, term, 
 	return caughtUp, nil
 }
 
-// take runs on a follower and writes the leader's entries after their common prefix.
+// take runs on a follower. It writes the leader's entries that follow the common prefix of both
+// logs.
 func (c *consensus) take(e entries) entriesAnswer {
 	s := c.s
 	c.mu.Lock()
@@ -281,7 +282,8 @@ func (c *consensus) take(e entries) entriesAnswer {
 	return a
 }
 
-// join writes entries, and truncates any that conflict with them. c.mu is held.
+// join writes the leader's entries, and truncates any local entries that conflict with them. c.mu
+// is held.
 func (c *consensus) join(e entries) error {
 	l := c.s.log
 	records, err := l.Records(e.Prev.LSN, e.Bytes)

@@ -9,14 +9,15 @@ import (
 	"time"
 )
 
-// DeafSessions is a file in the data directory that makes the server's sessions ignore its next
+// DeafSessions is a file in the data directory that makes the server's sessions ignore the next
 // fast shutdown. On the real server this happens to a session that is being created at that moment:
 // its thread has no signal slot yet, so the SIGTERM is lost ("no signal slot for thread"). The
 // server then accepts no connections and waits for the client to disconnect (postmaster.cpp:
 // PM_WAIT_BACKENDS).
 const DeafSessions = "simulated_deaf_sessions"
 
-// outlast waits until such sessions have ended, or an immediate shutdown is requested.
+// outlast waits until the sessions that ignored the shutdown have ended, or an immediate shutdown
+// is requested.
 func (s *Server) outlast(signals <-chan os.Signal) error {
 	if _, deaf := s.dir.Take(DeafSessions); !deaf {
 		return nil

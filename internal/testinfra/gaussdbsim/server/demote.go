@@ -50,8 +50,8 @@ func (s *Server) stepDown(snd *sender, fast bool) {
 	})
 }
 
-// stepDownEnd approves the peer's promotion once it has all WAL, and makes this server a standby.
-// Otherwise the server keeps its role.
+// stepDownEnd approves the peer's promotion once the peer has all WAL, and makes this server a
+// standby. If the peer does not catch up, this server keeps its role.
 func (s *Server) stepDownEnd(snd *sender, end uint64, err error) {
 	s.mu.Lock()
 	approved := err == nil && s.mu.senders[snd] && !snd.cancelled && snd.ack.Replay >= end

@@ -21,20 +21,21 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/sql"
 )
 
-// sharing is a server with ss_enable_dms. Its role depends on the holder of the database lock, as
-// CM's agent reports it, and on the reforms that the holder starts (reform.go). All servers share
-// one WAL, next to the shared volume, which the leader writes and the others apply. A primary's
-// rows on the volume are evidence of its role.
+// sharing is the state of a server with ss_enable_dms. The server's role depends on the holder of
+// the database lock, as reported by CM's agent, and on the reforms that the holder starts
+// (reform.go). All servers share one WAL, which is stored next to the shared volume. The leader
+// writes it and the others apply it. A primary also writes rows to the volume as evidence of its
+// role.
 type sharing struct {
 	s      *Server
 	id     int
 	volume string
 	link   *cm.Client
-	// following means that it was started as a server of a standby cluster (-z).
+	// following means that the server was started as part of a standby cluster (-z).
 	following bool
-	asks      chan struct{} // gs_ctl switchover
-	takes     bool          // it was asked to take over the lock and does not have it yet
-	joined    chan struct{} // closed when its first reform has ended, see accept
+	asks      chan struct{} // requests from gs_ctl switchover
+	takes     bool          // the server was asked to take over the lock and does not have it yet
+	joined    chan struct{} // closed when the server's first reform has ended; see accept
 	stuck     atomic.Bool   // a member is lost, and no reform has completed without it
 	reform    atomic.Bool   // this server has started a reform
 }
@@ -48,9 +49,9 @@ const (
 
 var errStorage = errors.New("the storage's server is gone")
 
-// newSharing waits for the storage's master, as the first access to a file on the volume does:
-// indefinitely, and before the server has written its PID. Like dms_init, it fails if no agent
-// responds.
+// newSharing waits for the storage master, as the real server does when it first accesses a file on
+// the volume. The wait has no timeout, and happens before the server writes its PID. Like dms_init,
+// newSharing fails if no agent responds.
 func newSharing(s *Server, following bool) (*sharing, error) {
 	d := &sharing{s: s, following: following, id: s.cfg.int("ss_instance_id"), asks: make(chan struct{}, 1), joined: make(chan struct{})}
 	var err error
@@ -73,7 +74,7 @@ func newSharing(s *Server, following bool) (*sharing, error) {
 	return d, d.open()
 }
 
-// hasMaster reports whether the master that this host's dssserver uses is running.
+// hasMaster reports whether the storage master used by this host's dssserver is running.
 func (d *sharing) hasMaster() bool {
 	status, err := os.ReadFile(os.Getenv("DSS_HOME") + "/status")
 	if err != nil {
@@ -263,7 +264,7 @@ func (d *sharing) opened(ctx context.Context) bool {
 	}
 }
 
-// serves blocks a session while a lost member holds pages that it may need.
+// serves blocks a session while a failed member holds pages that the session may need.
 func (d *sharing) serves(ctx context.Context) error {
 	if d == nil || !d.stuck.Load() {
 		return nil

@@ -110,8 +110,8 @@ func (s *Server) inRecovery() bool {
 	return s.mu.mode != opengauss.ModePrimary && s.mu.mode != opengauss.ModeNormal
 }
 
-// replayLocation returns the term and the position. For a primary, that is where it was promoted,
-// or 0/0 if it was started as a primary.
+// replayLocation returns the term and the replay position. A primary returns the position at which
+// it was promoted, or 0/0 if it was started as a primary.
 func (s *Server) replayLocation() []any {
 	recovery := s.inRecovery()
 	s.mu.Lock()
@@ -190,7 +190,7 @@ func disableConn(e *env, args []any) ([][]any, error) {
 	s.mu.Lock()
 	done := s.mu.redoDone
 	s.mu.Unlock()
-	if d.Mode == 2 && !done { // and the receiver keeps running
+	if d.Mode == 2 && !done { // the receiver keeps running in this case
 		return nil, sql.Errorf("XX000", "could not add lock when DN is not redo all xlog, redo done flag is false")
 	}
 	if err := s.dir.WriteDisconnect(d); err != nil {
@@ -210,8 +210,8 @@ func (r *receiver) followsLocked(d datadir.Disconnect) bool {
 	return ch.RemoteHost == d.Host && ch.RemotePort == d.Port
 }
 
-// readDisableConn returns the value in memory, which is "polling" after a start until a receiver
-// has read the file.
+// readDisableConn returns the value in memory. After a start, that value is "polling" until a
+// receiver has read the file.
 func readDisableConn(e *env, _ []any) ([][]any, error) {
 	s := e.c.s
 	ch, ok := s.cfg.channels()[1]

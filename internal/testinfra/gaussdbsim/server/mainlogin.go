@@ -65,8 +65,8 @@ func (s *Server) login() (user, password string, err error) {
 	return user, password, nil
 }
 
-// reachesItself tests the connection over which a main standby reads that value from its own
-// database. It uses local_bind_address, whether or not the server listens there.
+// reachesItself tests the connection over which a main standby reads hadr_user_info from its own
+// database. The connection uses local_bind_address, whether or not the server listens there.
 func (s *Server) reachesItself() error {
 	const patience = 5 * time.Second
 	conn, err := net.DialTimeout("tcp", net.JoinHostPort(s.cfg.text("local_bind_address"), s.cfg.text("port")), patience)
@@ -76,9 +76,10 @@ func (s *Server) reachesItself() error {
 	return conn.Close()
 }
 
-// mainMethod returns the authentication method for all connections from the other cluster: that of
-// the first host line with the word replication, regardless of its user and address. Without such a
-// line there is no authentication (hba.cpp: check_hba_replication).
+// mainMethod returns the authentication method for all connections from the other cluster. The
+// method comes from the first host line that contains the word "replication", regardless of its
+// user and address. Without such a line there is no authentication (hba.cpp:
+// check_hba_replication).
 func (s *Server) mainMethod() string {
 	h, err := conf.OpenHBA(s.dir.Path("pg_hba.conf"))
 	if err != nil {

@@ -10,13 +10,13 @@ import (
 
 // In streaming disaster recovery, the main standby is a standby that was started with -M
 // hadr_main_standby, or a promoted cascade standby. It has that role only if a channel has
-// iscrossregion=true. The main standby on shared storage, which a reform selects, is different
-// (sharedlog.go).
+// iscrossregion=true. On shared storage the term has a different meaning, and a reform selects the
+// main standby (sharedlog.go).
 
-// hadrPrefix is the name prefix of a main standby's sender, for which no commit waits.
+// hadrPrefix is the name prefix of a main standby's sender. Commits never wait for such a sender.
 const hadrPrefix = "hadr_"
 
-// crossesRegions reports whether this server is part of such a recovery.
+// crossesRegions reports whether this server takes part in streaming disaster recovery.
 func (c *config) crossesRegions() bool {
 	for _, ch := range c.channels() {
 		if ch.IsCrossRegion {

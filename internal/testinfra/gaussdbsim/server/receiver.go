@@ -36,8 +36,8 @@ type receiver struct {
 	received uint64
 }
 
-// try connects over one channel and receives until the connection closes. It returns why the peer
-// could not be followed, or RebuildNone for a reason that the real server does not record.
+// try connects over one channel and receives until the connection closes. It returns the reason why
+// the peer could not be followed, or RebuildNone if the real server does not record that reason.
 func (r *receiver) try(ctx context.Context, n int) (opengauss.Rebuild, error) {
 	s := r.s
 	ch := s.upstreams()[n]
@@ -119,8 +119,8 @@ func (r *receiver) ack(conn net.Conn, ask bool) error {
 }
 
 // await waits for a frame. After half of wal_receiver_timeout it requests a heartbeat, and after
-// the full timeout it gives up. With heartbeats, which have their own connection on the real
-// server, it gives up when they have been missing for half of the timeout.
+// the full timeout it gives up. If channel heartbeats are enabled, it gives up once they have been
+// missing for half of the timeout. The real server sends them over a separate connection.
 func (r *receiver) await(conn net.Conn, rd *bufio.Reader) error {
 	for asked := false; ; asked = true {
 		half := r.s.cfg.duration("wal_receiver_timeout", 6*time.Second) / 2
@@ -249,7 +249,7 @@ func (s *Server) demand(mode int32) {
 	}
 }
 
-// undemand withdraws that request.
+// undemand withdraws the request to step down.
 func (s *Server) undemand() {
 	s.mu.Lock()
 	r := s.mu.receiver

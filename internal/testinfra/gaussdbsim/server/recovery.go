@@ -21,7 +21,7 @@ import (
 // The durations of those phases on the real server.
 const (
 	endNoticed     = 5 * time.Millisecond   // from the end of a receiver to "redo done"
-	beforeReceiver = 50 * time.Millisecond  // from there to the request for a receiver
+	beforeReceiver = 50 * time.Millisecond  // from "redo done" to the request for a receiver
 	barredPause    = 500 * time.Millisecond // while no receiver may be started
 	threadMade     = 5 * time.Millisecond   // from the request until the thread is visible
 	threadStart    = 10 * time.Millisecond
@@ -60,7 +60,7 @@ func onThread(name string, do func()) {
 	go func() {
 		defer close(done)
 		runtime.LockOSThread()
-		if !nameThread(name) { // the main thread, whose name is that of the process
+		if !nameThread(name) { // this is the main thread, which must keep the process name
 			onThread(name, do)
 			runtime.UnlockOSThread()
 			return
@@ -70,7 +70,7 @@ func onThread(name string, do func()) {
 	<-done
 }
 
-// rest sleeps, and reports whether the role continues.
+// rest sleeps, and reports whether the server still has the same role.
 func rest(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):
@@ -79,8 +79,8 @@ func rest(ctx context.Context, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// nap sleeps until a reload, which imitates a signal to the real thread. It reports whether the
-// role continues.
+// nap sleeps, but a reload wakes it early, as a signal wakes the real thread. It reports whether
+// the server still has the same role.
 func (s *Server) nap(ctx context.Context, d time.Duration) bool {
 	s.mu.Lock()
 	woken := s.mu.woken
@@ -101,9 +101,9 @@ func (s *Server) wake() {
 	s.mu.woken = make(chan struct{})
 }
 
-// barred reports whether no receiver may start, because connections are prohibited or a receiver
-// has found that a build is needed. That verdict remains until a connection succeeds or the server
-// restarts, even if the upstream changes.
+// barred reports whether receivers are barred from starting, because connections are prohibited or
+// a receiver has found that a build is needed. The need for a build is remembered until a
+// connection succeeds or the server restarts, even if the upstream changes.
 func (r *receiver) barred() bool {
 	r.s.mu.Lock()
 	defer r.s.mu.Unlock()
@@ -121,7 +121,8 @@ func (r *receiver) live(ctx context.Context) {
 	prohibited := s.mu.disconn.Mode == 2
 	s.mu.Unlock()
 	if prohibited {
-		// It exits before it has marked itself as running, and the caller waits for it.
+		// The receiver exits before it has marked itself as running, so the caller waits until the
+		// startup timeout.
 		s.out.printf("Refuse WAL streaming when starting")
 		select {
 		case <-time.After(startTimeout):

@@ -29,7 +29,7 @@ func reformTime() time.Duration {
 var errFirstReform = errors.New("first startup fail and exit: the first reform has failed")
 
 // follow takes part in reforms that other servers have started. The server accepts no connections
-// until its first reform has completed, and exits if that fails.
+// until its first reform has completed, and exits if that reform fails.
 func (d *sharing) follow(v *disk.State) error {
 	me := os.Getpid()
 	isIn := v.Stable[d.id] == me
@@ -59,9 +59,9 @@ func (d *sharing) pause() {
 	}
 }
 
-// members returns the databases that would take part in a reform, by instance, and whether one can
-// start. It cannot start while a listed instance is offline or unresponsive, or without this
-// instance. The very first reform has only one member.
+// members returns the databases that would take part in a reform, by instance, and whether a reform
+// can start. A reform cannot start while a listed instance is offline or unresponsive, or if this
+// instance is not included. The very first reform has only one member.
 func (d *sharing) members(v *disk.State) (map[int]int, bool) {
 	set := map[int]int{}
 	for _, x := range d.link.List {

@@ -77,8 +77,8 @@ func (s *Server) failover() {
 	s.promote()
 }
 
-// SlowPromotion is a file in the data directory that delays the start of the next promotion by the
-// duration in it, as if much WAL had to be applied.
+// SlowPromotion is a file in the data directory that contains a duration. It delays the next
+// promotion by that duration, as if a lot of WAL had to be applied.
 const SlowPromotion = "simulated_slow_promotion"
 
 // reload handles SIGHUP. A file that is locked or has an error changes nothing.

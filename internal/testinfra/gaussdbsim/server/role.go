@@ -62,7 +62,7 @@ func (s *Server) leave() error {
 	return nil
 }
 
-// promote makes a standby the primary, or a cascade standby a standby.
+// promote promotes a standby to primary, or a cascade standby to standby.
 func (s *Server) promote() {
 	s.mu.Lock()
 	mode := s.mu.mode
@@ -90,8 +90,8 @@ func (s *Server) promote() {
 	}
 }
 
-// takeTerm returns the term for a new primary: the one that gs_ctl wrote, unless the WAL has a
-// higher one.
+// takeTerm returns the term for a new primary. This is the term that gs_ctl wrote, unless the WAL
+// has a higher one.
 func (s *Server) takeTerm() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -227,8 +227,8 @@ func (s *Server) roleName() string {
 	return s.roleLocked()
 }
 
-// saveControl writes the control file as a checkpoint does. A standby has only the checkpoints that
-// it received in the WAL, and otherwise keeps the previous one.
+// saveControl writes the control file as a checkpoint does. A standby records only checkpoints that
+// it has received in the WAL. Without a new one, it keeps the previous checkpoint.
 func (s *Server) saveControl(state opengauss.ControlState) error {
 	if s.dms != nil {
 		return s.dms.saveControl(state)

@@ -89,16 +89,16 @@ func (s *Server) controlAtEnd() opengauss.ControlState {
 }
 
 // The thread "global stats" notices a shutdown while it sleeps, but not while it reads statistics,
-// which it always does in the first second after a start. It then sleeps once more before it checks
-// (globalstats.cpp: GlobalStatsTrackerMain). Here each second of that sleep takes a twentieth of a
-// second.
+// which it always does in the first second after a start. In that case it sleeps once more before
+// it checks (globalstats.cpp: GlobalStatsTrackerMain). The simulation runs that sleep twenty times
+// faster.
 const (
 	readsStatistics = time.Second
 	sleepsFor       = 20 // seconds, unless ustore_attr overrides it
 	napPerSecond    = time.Second / 20
 )
 
-// stopStatistics waits for that thread.
+// stopStatistics waits for the "global stats" thread to exit.
 func (s *Server) stopStatistics() {
 	if time.Since(s.started) > readsStatistics {
 		return
@@ -114,8 +114,8 @@ func (s *Server) stopStatistics() {
 	time.Sleep(time.Duration(seconds) * napPerSecond)
 }
 
-// SlowStart is a file in the data directory that delays the next start by the duration in it,
-// before the server becomes visible.
+// SlowStart is a file in the data directory that contains a duration. It delays the next start by
+// that duration, before the server becomes visible.
 const SlowStart = "simulated_slow_start"
 
 // start opens the ports and assumes the role from the command line.
@@ -250,7 +250,7 @@ func (s *Server) listen(port int, socketDir string) error {
 	}
 	for _, p := range places {
 		if p.network == "unix" {
-			_ = os.Remove(p.address) // left by a killed server; this one holds the lock
+			_ = os.Remove(p.address) // left by a killed server; safe to remove because this server holds the lock
 		}
 		l, err := net.Listen(p.network, p.address)
 		if err != nil {
@@ -336,7 +336,7 @@ func (s *Server) shutdown() {
 		select {
 		case <-s.writer:
 			held = true
-		case do := <-s.events: // a demotion holds the writer until it completes here
+		case do := <-s.events: // a demotion holds the writer lock until it completes here
 			do()
 		case <-ctx.Done():
 			return
@@ -377,7 +377,7 @@ func (s *Server) stop(cause error) {
 		if errors.Is(cause, errImmediate) {
 			conn.Close()
 		} else {
-			_ = conn.SetReadDeadline(time.Unix(1, 0)) // it is closed below if that fails
+			_ = conn.SetReadDeadline(time.Unix(1, 0)) // on failure, the connection is closed below
 		}
 	}
 	for snd := range s.mu.senders {

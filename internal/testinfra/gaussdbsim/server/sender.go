@@ -178,7 +178,7 @@ func (s *Server) refuse(h Hello) Refusal {
 	}
 	m, _, found := s.log.At(h.At.LSN)
 	switch {
-	case term < h.At.Term: // the standby's own check, for which it records no reason
+	case term < h.At.Term: // the real standby makes this check itself, and records no reason
 		return Refusal{opengauss.RebuildMode, fmt.Sprintf("remote term smaller than local. remote term[%d], local term[%d]", term, h.At.Term)}
 	case !isSlotName(h.Name):
 		return Refusal{opengauss.RebuildConnect, fmt.Sprintf("replication slot name %q contains invalid character", h.Name)}
@@ -288,8 +288,8 @@ func (snd *sender) hear(rd *bufio.Reader) {
 				return
 			}
 		case FrameAskConf:
-			// A request while the file is locked gets no response, and is repeated at the next
-			// connection.
+			// A request that arrives while the file is locked gets no response. The standby repeats
+			// it when it reconnects.
 			if _, err := snd.sendConf(); err != nil {
 				return
 			}

@@ -55,10 +55,10 @@ type Server struct {
 	out        *logger
 	started    time.Time
 	systemID   uint64
-	control    opengauss.ControlData // as at the start
+	control    opengauss.ControlData // as read at startup
 	opened     uint64                // the end of the WAL at the start
-	writer     chan struct{}         // holds a token while no transaction writes
-	events     chan func()           // for the postmaster
+	writer     chan struct{}         // the writer lock; holds a token while no transaction writes
+	events     chan func()           // work queue of the postmaster
 	replayAt   atomic.Uint64         // the WAL is applied up to here
 	bin        string                // the program's directory
 	secret     [16]byte              // for the salts of nonexistent users
@@ -91,12 +91,12 @@ type Server struct {
 		endRole    context.CancelCauseFunc
 		saved      opengauss.StateFile
 		lastXact   time.Time
-		received   uint64 // by a receiver, since the start
+		received   uint64 // WAL position received since startup
 		promotedAt uint64
 		disconn    datadir.Disconnect
-		redoDone   bool              // a standby without upstream has applied what it has
+		redoDone   bool              // a standby without an upstream has applied all its WAL
 		woken      chan struct{}     // closed by a reload, see nap
-		lag        map[string]uint64 // by slot, the position of its standby
+		lag        map[string]uint64 // position of each slot's standby
 		parting    parting
 
 		failedLogins map[string]int // consecutive failures by user
@@ -231,7 +231,7 @@ func (s *Server) changedLocked() {
 	s.mu.changed = make(chan struct{})
 }
 
-// wait returns when cond holds, which it calls with s.mu locked.
+// wait blocks until cond is true. It calls cond with s.mu locked.
 func (s *Server) wait(ctx context.Context, cond func() bool) error {
 	for {
 		s.mu.Lock()

@@ -42,10 +42,10 @@ type session struct {
 
 	mu     sync.Mutex
 	query  string                  // the current statement, for pg_stat_activity
-	asked  time.Time               // its start time
+	asked  time.Time               // start time of the current statement
 	cancel context.CancelCauseFunc // cancels the current statement; nil between statements
 
-	// waits is this session's view of whether commits wait for standbys. It reloads the
+	// waits is this session's view of whether commits wait for standbys. The session reloads the
 	// configuration before each command, not during one.
 	waits bool
 
@@ -242,8 +242,8 @@ func (c *session) failed(err error) {
 	c.rollback()
 }
 
-// statement starts a statement. Its context is canceled by a cancel request, the statement timeout
-// or the end of the session.
+// statement starts a statement. The statement's context is canceled by a cancel request, the
+// statement timeout or the end of the session.
 func (c *session) statement(text string) context.Context {
 	c.rest()
 	ctx, cancel := context.WithCancelCause(c.ctx)

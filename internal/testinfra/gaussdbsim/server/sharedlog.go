@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// The WAL that the servers on shared storage have in common, and how the main standby on one
-// storage receives it from the primary on another.
+// This file implements the WAL that servers on shared storage have in common, and its replication
+// from the primary on one storage to the main standby on another.
 
 // open reads the database from the volume instead of the data directory.
 func (d *sharing) open() error {
@@ -56,7 +56,8 @@ func (d *sharing) apply() error {
 	return nil
 }
 
-// enter sets the server's role, in the postmaster. A server applies all WAL before it leads.
+// enter sets the server's role, and runs in the postmaster. A server applies all WAL before it
+// becomes the leader.
 func (d *sharing) enter(mode opengauss.ServerMode) error {
 	s := d.s
 	if d.role() == opengauss.ModePrimary {

@@ -86,8 +86,8 @@ func splitNames(list string) ([]string, bool) {
 	return names, true
 }
 
-// place returns the first group that names a standby, and its priority in that group, or 0 if no
-// group names it.
+// place returns the first group that lists a standby, and the standby's priority in that group. The
+// priority is 0 if no group lists it.
 func place(groups []syncGroup, name string) (group, priority int) {
 	for g, gr := range groups {
 		for i, n := range gr.names {
@@ -106,7 +106,7 @@ func place(groups []syncGroup, name string) (group, priority int) {
 type standby struct {
 	name string
 	at   uint64 // its position for the requested level
-	live bool   // streams
+	live bool   // the standby is streaming
 }
 
 // syncState is a standby's state: Sync, Potential, Quorum or Async.

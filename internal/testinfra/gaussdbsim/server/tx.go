@@ -15,7 +15,7 @@ import (
 type tx struct {
 	explicit bool // BEGIN
 	failed   bool
-	writing  bool // holds the writer
+	writing  bool // holds the writer lock
 	readOnly bool
 	saves    []save
 	local    map[string]string // the values that SET LOCAL replaced; "\x00" means unset
@@ -33,7 +33,7 @@ func (c *session) begin() {
 	}
 }
 
-// write makes the transaction the writing one.
+// write acquires the writer lock for the transaction.
 func (c *session) write(ctx context.Context, what string) error {
 	c.begin()
 	if c.tx.readOnly || isOn(c.setting("transaction_read_only")) {
@@ -55,13 +55,13 @@ func (c *session) write(ctx context.Context, what string) error {
 		return context.Cause(ctx)
 	}
 	c.tx.writing = true
-	// The role may have changed while this transaction waited for the writer.
+	// The role may have changed while this transaction waited for the writer lock.
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.writableLocked(what)
 }
 
-// finish commits.
+// finish commits the transaction.
 func (c *session) finish(ctx context.Context) error {
 	t := c.tx
 	c.tx = nil

@@ -67,7 +67,7 @@ func lookup(name string, isCall bool) (view, bool) {
 		return view{fieldsOf("rolname usename rolcanlogin:bool rolsystemadmin:bool userepl:bool"), 0, roles}, true
 	case "dbe_perf.global_streaming_hadr_rto_and_rpo_stat":
 		return view{fieldsOf(lagNames + lagTimes), 0, lagOf(false)}, true
-	case globalConfig: // while it is still empty
+	case globalConfig: // used until the table has been created
 		return view{fieldsOf("name value"), 0, func(*env, []any) ([][]any, error) { return nil, nil }}, true
 	case "pg_database":
 		return view{fieldsOf("oid:oid datname"), 0, one(func(*Server) []any { return []any{int64(15000), "postgres"} })}, true
@@ -332,7 +332,7 @@ func pgSettings(e *env, _ []any) ([][]any, error) {
 			row(conf.Param{Name: n, Kind: conf.KindText, Default: value}, "user")
 		}
 	}
-	// The server derives these from the node name if they are not set (syslogger.cpp:
+	// If these parameters are not set, the server derives them from the node name (syslogger.cpp:
 	// init_instr_log_directory).
 	for _, n := range []string{"asp_log", "perf", "query_log"} {
 		if name := n + "_directory"; !e.c.s.cfg.isSet(name) {

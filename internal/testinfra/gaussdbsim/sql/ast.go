@@ -26,7 +26,7 @@ type (
 		args     []Expr
 		star     bool
 		distinct bool
-		order    Expr // ORDER BY, of string_agg; nil without
+		order    Expr // ORDER BY clause of string_agg, or nil
 	}
 	cast struct {
 		x   Expr
@@ -79,7 +79,7 @@ type (
 		where         Expr
 		order         []order
 		limit, offset Expr
-		// Locks says FOR UPDATE or FOR SHARE.
+		// Locks is set for FOR UPDATE and FOR SHARE.
 		Locks bool
 	}
 	// Insert adds rows.
@@ -128,7 +128,7 @@ type (
 	Rollback struct{ To string }
 	// Savepoint sets a savepoint.
 	Savepoint struct{ Name string }
-	// Release forgets a savepoint.
+	// Release releases a savepoint.
 	Release struct{ Name string }
 	// Set sets a parameter; a nil Value resets it.
 	Set struct {

@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/table"
 )
 
-// CopyFields returns the columns that a COPY moves.
+// CopyFields returns the columns that a COPY statement transfers.
 func CopyFields(env Env, c *Copy) ([]Field, error) {
 	r := &run{env: env}
 	sc, err := r.tableScope(c.Table)

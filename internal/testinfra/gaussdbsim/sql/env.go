@@ -22,13 +22,13 @@ type Relation struct {
 type Env interface {
 	// Columns returns the columns of a table.
 	Columns(name string) ([]table.Column, bool)
-	// Scan returns its rows.
+	// Scan returns the rows of a table.
 	Scan(name string) ([]*table.Row, bool)
 	// Fields returns the columns of a view or function without computing it.
 	Fields(name string, isCall bool) ([]Field, bool)
 	// Relation computes a view or function.
 	Relation(name string, args []any, isCall bool) (Relation, error)
-	// Find returns the row with a primary key.
+	// Find returns the row with the given primary key.
 	Find(name string, values []any) (*table.Row, bool)
 	// Do applies a change.
 	Do(op table.Op) error

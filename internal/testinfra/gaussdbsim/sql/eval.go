@@ -258,7 +258,7 @@ func toFloat(v any) (float64, bool) {
 	return 0, false
 }
 
-// convert turns a value into one of a type.
+// convert converts a value to the given type.
 func convert(v any, oid uint32) (any, error) {
 	switch {
 	case v == nil:

@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/table"
 )
 
-// Run runs a query or a change of rows. types are those of the parameters.
+// Run runs a query or a statement that modifies rows. types holds the parameter types.
 func Run(env Env, s Stmt, params []any, types []uint32) (Result, error) {
 	r := &run{env: env, params: params, types: types}
 	switch s := s.(type) {
@@ -172,7 +172,7 @@ func (r *run) sort(s *Select, sc *scope, rows [][]any) error {
 		var k []any
 		for _, o := range s.order {
 			e := o.expr
-			if l, ok := e.(lit); ok { // a number names a column of the result
+			if l, ok := e.(lit); ok { // a number refers to a result column
 				if n, ok := l.value.(int64); ok && n >= 1 && int(n) <= len(s.items) && !s.items[n-1].star {
 					e = s.items[n-1].expr
 				} else if ok && n >= 1 && int(n) <= len(row) {
@@ -404,8 +404,8 @@ func (r *run) put(name string, cols []table.Column, values []any) error {
 	return err
 }
 
-// replace writes a new version of a row. It evaluates sets in the scope, which
-// holds the old values.
+// replace writes a new version of a row. It evaluates the assignments in the scope, which holds the
+// old values.
 func (r *run) replace(name string, sc *scope, cols []table.Column, old *table.Row, sets []assign) error {
 	values := slices.Clone(old.Values)
 	for _, a := range sets {

@@ -12,7 +12,7 @@ import (
 	"sync"
 )
 
-// Positions that no record has.
+// These special positions never belong to a record.
 const (
 	Writing = math.MaxUint64 - 1 // written by the current transaction
 	Forever = math.MaxUint64
@@ -73,7 +73,7 @@ type DB struct {
 	marked []*Row // versions that the writing transaction created or deleted
 }
 
-// New gives an empty database.
+// New returns an empty database.
 func New() *DB {
 	return &DB{tables: map[string]*Table{}, roles: map[string]Role{}, bases: map[string]bool{}}
 }
@@ -138,8 +138,8 @@ func (db *DB) Tables() []string {
 	return names
 }
 
-// Scan returns the rows of a table as they were at a position; Writing is what
-// the writing transaction sees.
+// Scan returns the rows of a table as of a position. With the position Writing, it returns the rows
+// that the writing transaction sees.
 func (db *DB) Scan(name string, at uint64) ([]*Row, bool) {
 	db.mu.RLock()
 	defer db.mu.RUnlock()
@@ -377,7 +377,7 @@ func (t *Table) delete(id int64, at uint64) (func(), error) {
 	}, nil
 }
 
-// Find returns the live version with a primary key, as the writer sees it.
+// Find returns the live version with the given primary key, as the writing transaction sees it.
 func (db *DB) Find(name string, values []any) (*Row, bool) {
 	db.mu.RLock()
 	defer db.mu.RUnlock()

@@ -33,8 +33,8 @@ type ctl struct {
 // withValue lists the options of gs_ctl that take a value.
 const withValue = "DMmtTbrClopZUPxvuieORLaInQ"
 
-// Pause is the environment variable that sets gs_ctl's interval between checks of a server, such as
-// "20ms", for tests that do not depend on it. The real gs_ctl waits one second.
+// Pause is the environment variable that sets gs_ctl's polling interval, such as "20ms". Tests that
+// do not depend on the interval can shorten it. The real gs_ctl waits one second.
 const Pause = "SIMULATED_PAUSE"
 
 // gsCtl is the program gs_ctl.
@@ -169,8 +169,8 @@ func (c *ctl) run() int {
 	return do()
 }
 
-// lock takes gs_ctl's lock of the data directory. It is held until the process
-// ends; a started server does not inherit it.
+// lock takes gs_ctl's lock on the data directory. The lock is held until the process exits, and a
+// started server does not inherit it.
 func (c *ctl) lock(what string) bool {
 	if _, err := os.Stat(string(c.dir)); err != nil {
 		return true

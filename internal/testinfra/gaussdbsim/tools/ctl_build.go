@@ -318,7 +318,7 @@ func (b *builder) progress(done, total uint64, percent int32) error {
 
 // mark marks the data directory as incomplete.
 func (b *builder) mark() error {
-	_ = os.Remove(b.dir.Path(datadir.BuildDone)) // of an earlier build
+	_ = os.Remove(b.dir.Path(datadir.BuildDone)) // left by an earlier build
 	return b.dir.Write(datadir.BuildStart, nil)
 }
 

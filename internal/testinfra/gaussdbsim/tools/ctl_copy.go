@@ -126,9 +126,9 @@ func hostOf(conn net.Conn) string {
 	return host
 }
 
-// takeHBA copies the source's client rules, unless the source is treated as part of another cluster
-// (backup.cpp: forbid_write, fetch.cpp: executeFileMap). For a main standby, that is the case only
-// if gs_ctl has a user and a password (pg_build.cpp: check_and_conn).
+// takeHBA copies the source's pg_hba.conf, unless the source is treated as part of another cluster
+// (backup.cpp: forbid_write, fetch.cpp: executeFileMap). A main standby treats its source that way
+// only if gs_ctl was given a user and a password (pg_build.cpp: check_and_conn).
 func (b *builder) takeHBA() error {
 	if b.cross || b.flags["U"] != "" && b.flags["P"] != "" {
 		return nil

@@ -66,7 +66,7 @@ func (c *ctl) setRunMode() int {
 		return 1
 	}
 	c.log("DCF going to set run mode with xmode %d vote num %d!", mode, votes)
-	_ = os.Remove(c.dir.Path(datadir.SetRunModeStatus)) // of an earlier run
+	_ = os.Remove(c.dir.Path(datadir.SetRunModeStatus)) // left by an earlier run
 	b := binary.LittleEndian.AppendUint32(nil, uint32(votes))
 	if !c.request(pid, datadir.StartMinority, binary.LittleEndian.AppendUint32(b, mode)) {
 		return 1
@@ -156,7 +156,7 @@ func (c *ctl) changeRole() int {
 		c.log(" could not write the timeout: %v", err)
 		return 1
 	}
-	_ = os.Remove(c.dir.Path(datadir.ChangeRoleStatus)) // of an earlier run
+	_ = os.Remove(c.dir.Path(datadir.ChangeRoleStatus)) // left by an earlier run
 	if !c.request(pid, datadir.ChangeRole, fmt.Appendf(nil, "%d_%d_%d", role, -1, -1)) {
 		return 1
 	}
@@ -174,7 +174,7 @@ func (c *ctl) changeRole() int {
 
 // switchoverDCF asks DCF to make the local node leader.
 func (c *ctl) switchoverDCF(pid int, mode int32) int {
-	_ = os.Remove(c.dir.Path(datadir.SwitchoverStatus)) // of an earlier run
+	_ = os.Remove(c.dir.Path(datadir.SwitchoverStatus)) // left by an earlier run
 	if !c.request(pid, datadir.Switchover, datadir.Int32(mode)) {
 		return 1
 	}

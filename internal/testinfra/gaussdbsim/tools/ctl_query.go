@@ -25,7 +25,7 @@ import (
 // connectTime is how long gs_ctl waits for an answer.
 const connectTime = 5 * time.Second
 
-// connect opens a tool session, on the port after the database's.
+// connect opens a tool session on the database port plus one.
 func (c *ctl) connect(ctx context.Context) (*pgconn.PgConn, error) {
 	p, err := c.dir.ReadPID()
 	if err != nil {
@@ -212,8 +212,8 @@ func (c *ctl) queryLSN(text string) int {
 	return 0
 }
 
-// openLogCopy opens a copy of the WAL, because opening truncates a partial record, which a running
-// server may be writing.
+// openLogCopy opens a copy of the WAL. Opening the original would truncate a partial record that a
+// running server may be writing.
 func openLogCopy(d datadir.Dir) (*xlog.Log, error) {
 	b, err := os.ReadFile(d.Path(datadir.XLogDir + "/" + xlog.FileName))
 	if err != nil {

@@ -24,7 +24,7 @@ const (
 
 func alive(pid int) bool { return pid > 0 && syscall.Kill(pid, 0) == nil }
 
-// term reads -T; 1 without it.
+// term returns the value of -T, which defaults to 1.
 func (c *ctl) term() (uint32, bool) {
 	t, ok := c.flags["T"]
 	if !ok {
@@ -46,7 +46,7 @@ func (c *ctl) request(pid int, name string, content []byte) bool {
 	}
 	if err != nil {
 		c.log(" could not signal the server (PID: %d): %v", pid, err)
-		_ = os.Remove(c.dir.Path(name)) // nobody will
+		_ = os.Remove(c.dir.Path(name)) // the server will not consume the request
 	}
 	return err == nil
 }

@@ -35,8 +35,8 @@ func dssInstance(home string) (int, error) {
 	return 0, nil
 }
 
-// dssServer is the dssserver process. It manages no files, only the lock that lets one instance
-// write the volume's metadata.
+// dssServer is the dssserver process. It manages no files. It only takes part in the lock that
+// allows one instance to write the volume's metadata.
 func dssServer(argv []string, stdout, stderr io.Writer) int {
 	home := os.Getenv("DSS_HOME")
 	if i := slices.Index(argv, "-D"); i > 0 && i+1 < len(argv) {
@@ -106,8 +106,8 @@ func serveDSS(home string, stdout io.Writer) error {
 	}
 }
 
-// dssRole queries the lock's holder, and takes the lock if it is free. Another holder must respond
-// before this server opens.
+// dssRole queries the lock's holder, and takes the lock if it is free. If another instance holds
+// the lock, this server opens only while that instance is running.
 func dssRole(link *cm.Client, volume string, id int) (string, error) {
 	const lock = "dss cm lock"
 	if err := link.Refresh(); err != nil {

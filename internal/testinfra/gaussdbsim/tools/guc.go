@@ -267,8 +267,8 @@ func (g *guc) edit() int {
 	return g.summary(true)
 }
 
-// change applies edit to a file, under its lock file. It tries the lock three times, one second
-// apart (pg_guc.cpp: get_file_lock).
+// change applies edit to a file while holding its lock file. It tries to take the lock three times,
+// one second apart (pg_guc.cpp: get_file_lock).
 func (g *guc) change(name string, edit func(text string) (string, error)) error {
 	const tries = 3
 	path := g.dir.Path(name + ".lock")

@@ -68,7 +68,7 @@ func gsInitdb(argv []string, stdout io.Writer) int {
 	}
 	if err := i.create(); err != nil {
 		i.print("%v\ngs_initdb: removing data directory %q\n", err, i.dir)
-		_ = os.RemoveAll(string(i.dir)) // the message above reports this
+		_ = os.RemoveAll(string(i.dir)) // the message above has announced the removal
 		return 1
 	}
 	return 0

@@ -40,7 +40,7 @@ var ErrCorrupt = errors.New("xlog: not a record of this log")
 type Record struct {
 	Start, End uint64
 	Term       uint64
-	Chain      uint64 // of all records up to End
+	Chain      uint64 // hash chain over all records up to End
 	Kind       byte
 	Payload    []byte
 }
@@ -48,7 +48,7 @@ type Record struct {
 // Mark is a position between two records.
 type Mark struct {
 	LSN   uint64
-	Term  uint64 // of the record before it
+	Term  uint64 // term of the preceding record
 	Chain uint64
 }
 
@@ -57,7 +57,7 @@ type Log struct {
 	f       *os.File
 	base    uint64
 	flushMu sync.Mutex
-	guard   func(write func() error) error // of a shared log
+	guard   func(write func() error) error // set for a shared log
 
 	mu      sync.Mutex
 	marks   []Mark // the base, and the end of every record
@@ -116,8 +116,8 @@ func (l *Log) load() error {
 	return l.Refresh()
 }
 
-// Refresh reads the records after the last known one. An incomplete record is either being written
-// or left by a crash, in which case the next record overwrites it.
+// Refresh reads the records after the last known one. An incomplete record is either still being
+// written or was left by a crash. In the latter case, the next record overwrites it.
 func (l *Log) Refresh() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -231,8 +231,8 @@ func (l *Log) notify() {
 	l.changed = make(chan struct{})
 }
 
-// At returns the mark at a position, and its number: 0 is the base, n the end of
-// the n-th record. ok is false when no record ends there.
+// At returns the mark at a position and its index, where 0 is the base and n is the end of the n-th
+// record. ok is false if no record ends at that position.
 func (l *Log) At(lsn uint64) (m Mark, index int, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -282,7 +282,7 @@ func (l *Log) Append(term uint64, kind byte, payload []byte) (Record, error) {
 	return r, nil
 }
 
-// AppendRaw writes records from another log's Read. They must continue this log.
+// AppendRaw writes records that Read returned for another log. They must continue this log.
 func (l *Log) AppendRaw(b []byte) ([]Record, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -327,8 +327,8 @@ func (l *Log) Flush(lsn uint64) error {
 	return nil
 }
 
-// Read returns complete records from a position up to at most to: about limit bytes, and at least
-// one record.
+// Read returns complete records between the positions from and to. It returns about limit bytes,
+// but at least one record.
 func (l *Log) Read(from, to uint64, limit int) (b []byte, next uint64, err error) {
 	l.mu.Lock()
 	i := l.find(from)
