@@ -12,9 +12,9 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 )
 
-// FuzzParse: a text that is accepted prints back byte for byte, its canonical
-// form means the same and has no findings beside its length, it is JSON, and the
-// library agrees on every node or Lint says so.
+// FuzzParse checks every accepted text. It must print back byte for byte and be valid JSON. Its
+// canonical form must be equivalent and have no findings except for its length. The library must
+// agree on every node, unless Lint reports the difference.
 func FuzzParse(f *testing.F) {
 	for _, text := range realValues(f) {
 		f.Add(text)
@@ -77,8 +77,8 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// FuzzEdit changes one value of any accepted text: what is printed then reads
-// back as the changed configuration.
+// FuzzEdit changes one value in an accepted text. The printed result must parse as the changed
+// configuration.
 func FuzzEdit(f *testing.F) {
 	for _, text := range realValues(f) {
 		f.Add(text, uint8(0), uint8(0), uint8(3))
@@ -121,7 +121,7 @@ func FuzzEdit(f *testing.F) {
 	})
 }
 
-// FuzzGroups: what is accepted prints back, but for leading zeros.
+// FuzzGroups verifies that accepted text prints back unchanged, except for leading zeros.
 func FuzzGroups(f *testing.F) {
 	f.Add("1,2")
 	f.Add("")

@@ -11,8 +11,7 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 )
 
-// TestLimitsAreInclusive tries the last value that is right and the first that
-// is wrong of each limit.
+// TestLimitsAreInclusive tries the last valid and the first invalid value of each limit.
 func TestLimitsAreInclusive(t *testing.T) {
 	one := func(key, value string) string { return "[" + element(key, value) + "]" }
 	for _, tt := range []struct{ key, last, wrong string }{
@@ -36,7 +35,7 @@ func TestLimitsAreInclusive(t *testing.T) {
 		t.Errorf("63 bytes of address: %+v", got)
 	}
 
-	// An address of 63 bytes, with a zone, and one that is a byte longer.
+	// Try a 63-byte address with a zone, and an address that is one byte longer.
 	zone := "fe80::1%" + strings.Repeat("z", 63-len("fe80::1%"))
 	if _, err := dcf.Parse(one("ip", `"`+zone+`"`)); err != nil {
 		t.Errorf("63 bytes of address: %v", err)
@@ -47,13 +46,13 @@ func TestLimitsAreInclusive(t *testing.T) {
 }
 
 func TestLengthLimitsOfFiles(t *testing.T) {
-	// sized makes a valid value of that many bytes.
+	// sized returns a valid value of n bytes.
 	sized := func(n int) string {
 		empty := "[" + element("x", `""`) + "]"
 		return "[" + element("x", `"`+strings.Repeat("y", n-len(empty))+`"`) + "]"
 	}
-	// "dcf_config = ''" takes 15 of the 1023 bytes of a line, gs_guc counts the
-	// quotes only and accepts 1024.
+	// "dcf_config = ''" takes 15 of the 1023 bytes of a line. gs_guc counts only the quotes and
+	// accepts 1024 bytes.
 	for _, tt := range []struct {
 		size          int
 		line, toolong bool

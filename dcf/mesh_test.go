@@ -118,7 +118,7 @@ func TestRebuildFindsContradictions(t *testing.T) {
 	tests := []struct {
 		name   string
 		change func([]dcf.NodeSettings)
-		want   []string // errors, without "(code)"
+		want   []string // errors, without the "(code)" suffix
 	}{
 		{"other port", func(n []dcf.NodeSettings) { edit(n, 1, "dcf_config", replace("16683", "16684")) },
 			[]string{`node db2: port: "16684": differs from another node's list: node 1 has 16683 in the list of db1 (nodes-differ)`}},

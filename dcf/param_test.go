@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 )
 
-// pgSettings returns the rows of a real server by name: setting, unit, context,
-// boot value.
+// pgSettings returns a real server's pg_settings rows by name: setting, unit, context and boot
+// value.
 func pgSettings(t *testing.T) map[string][]string {
 	t.Helper()
 	rows, err := csv.NewReader(strings.NewReader(read(t, "pg_settings.csv"))).ReadAll()
@@ -60,15 +60,15 @@ func TestParamsMatchARealServer(t *testing.T) {
 		t.Errorf("%d parameters, the server has %d; sorted: %v", len(names), len(server), slices.IsSorted(names))
 	}
 	for range dcf.Params() {
-		break // an iteration may stop early
+		break // the iterator must support an early exit
 	}
 	if _, ok := dcf.ParamByName("dcf_nosuch"); ok {
 		t.Error("dcf_nosuch exists")
 	}
 }
 
-// TestParamsMatchTheLibrary compares with what libdcf answered. Its own
-// ranges are a little wider than the server's in two places.
+// TestParamsMatchTheLibrary compares the table with recorded responses of libdcf. Two of the
+// library's ranges are slightly wider than the server's.
 func TestParamsMatchTheLibrary(t *testing.T) {
 	byLibrary := map[string]dcf.Param{}
 	for p := range dcf.Params() {
@@ -98,7 +98,7 @@ func TestParamsMatchTheLibrary(t *testing.T) {
 func TestParamCheck(t *testing.T) {
 	tests := []struct {
 		name, text string
-		want       dcf.Reason // 0 when it is right
+		want       dcf.Reason // 0 if the value is valid
 	}{
 		{"enable_dcf", "on", 0}, {"enable_dcf", "TRUE", 0}, {"enable_dcf", "y", 0}, {"enable_dcf", "1", 0}, {"enable_dcf", "of", 0},
 		{"enable_dcf", "o", dcf.ReasonBadValue}, {"enable_dcf", "", dcf.ReasonBadValue}, {"enable_dcf", "2", dcf.ReasonBadValue},
@@ -128,7 +128,7 @@ func TestParamCheck(t *testing.T) {
 	}
 }
 
-// good returns settings of node 1 without any problem.
+// good returns valid settings for node 1.
 func good(t testing.TB) dcf.Settings {
 	return dcf.Settings{"enable_dcf": "on", "dcf_node_id": "1", "dcf_data_path": "/data/dcf", "dcf_log_path": "/log/dcf", "dcf_config": article(t)}
 }
@@ -136,7 +136,7 @@ func good(t testing.TB) dcf.Settings {
 func TestSettingsCheck(t *testing.T) {
 	tests := []struct {
 		name string
-		set  dcf.Settings // what differs from good
+		set  dcf.Settings // overrides for the result of good
 		want []dcf.Reason
 	}{
 		{"good", nil, nil},

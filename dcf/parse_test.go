@@ -18,7 +18,7 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 )
 
-// article is the list in the openGauss article, three nodes.
+// article returns the three-node list from the openGauss article.
 func article(t testing.TB) string {
 	t.Helper()
 	conf := read(t, "article.conf")
@@ -39,7 +39,7 @@ func read(t testing.TB, name string) string {
 	return string(b)
 }
 
-// realValues returns every dcf_config of testdata by name.
+// realValues returns every dcf_config value in testdata, by name.
 func realValues(t testing.TB) map[string]string {
 	t.Helper()
 	rows, err := csv.NewReader(strings.NewReader(read(t, "pg_settings.csv"))).ReadAll()
@@ -95,7 +95,7 @@ func TestRealValuesRoundTripExactly(t *testing.T) {
 func TestRealClustersAreValid(t *testing.T) {
 	for name, text := range realValues(t) {
 		err := mustParse(t, text).Validate()
-		if name == "all fields" { // one node, written to try the keys
+		if name == "all fields" { // a single node that exercises every key
 			var found dcf.Problems
 			if !errors.As(err, &found) || len(found) != 1 || found[0].Reason != dcf.ReasonFewVoters {
 				t.Errorf("%s: Validate = %v", name, err)
@@ -131,7 +131,7 @@ func TestChangePreservesTheRemainingText(t *testing.T) {
 	tests := []struct {
 		name     string
 		change   func(*dcf.Config)
-		old, new string // what is replaced in text
+		old, new string // the replacement to apply to text
 	}{
 		{"nothing", func(*dcf.Config) {}, "", ""},
 		{"defaults spelled out", func(c *dcf.Config) { c.Nodes[0].Weight, c.Nodes[1].Weight = 0, 0 }, "", ""},
@@ -201,7 +201,7 @@ func TestWithExtra(t *testing.T) {
 		t.Errorf("after removal: %s", n)
 	}
 	for range n.Extras() {
-		break // an iteration may stop early
+		break // the iterator must support an early exit
 	}
 	for _, bad := range [][2]string{{"Port", "1"}, {"zone", "not json"}} {
 		if _, err := n.WithExtra(bad[0], bad[1]); err == nil {
@@ -210,7 +210,7 @@ func TestWithExtra(t *testing.T) {
 	}
 }
 
-// element writes an element with one key replaced, added or, with "", left out.
+// element formats an element with one key replaced or added. An empty value omits the key.
 func element(key, value string) string {
 	keys := []string{"stream_id", "node_id", "ip", "port", "role"}
 	values := map[string]string{"stream_id": "1", "node_id": "1", "ip": `"10.0.0.1"`, "port": "5", "role": `"LEADER"`}
@@ -233,7 +233,7 @@ func TestParseRefuses(t *testing.T) {
 		text   string
 		reason dcf.Reason
 		key    string
-		at     string // what stands at the offset
+		at     string // the text at the reported offset
 	}{
 		{"", dcf.ReasonSyntax, "", ""},
 		{"garbage", dcf.ReasonSyntax, "", "garbage"},

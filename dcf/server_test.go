@@ -11,10 +11,10 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 )
 
-// answer is a question to libdcf and what it said.
+// answer is a request to libdcf and its response.
 type answer struct{ question, result string }
 
-// libraryAnswers reads the captured session: a question, then a line "RES ...".
+// libraryAnswers reads the captured session, in which each request is followed by a "RES ..." line.
 func libraryAnswers(t *testing.T, verb string) []answer {
 	t.Helper()
 	var answers []answer
@@ -35,17 +35,17 @@ func libraryAnswers(t *testing.T, verb string) []answer {
 	return answers
 }
 
-// TestParseServerAgreesWithTheLibrary compares with what the real library said
-// to the same texts: error 800 is its word for a text that it refuses.
+// TestParseServerAgreesWithTheLibrary compares ParseServer with the real library's responses to the
+// same texts. The library returns error 800 for a text that it rejects.
 func TestParseServerAgreesWithTheLibrary(t *testing.T) {
 	for _, a := range libraryAnswers(t, "start") {
-		_, text, _ := strings.Cut(a.question, " ") // the node's own id
+		_, text, _ := strings.Cut(a.question, " ") // drop the node's own ID
 		refused := strings.Contains(a.result, "errno=800")
 		if got := dcf.ParseServer(text); (got.Outcome == dcf.OutcomeRefused) != refused {
 			t.Errorf("%s\n%s\ngot %+v", text, a.result, got)
 		}
-		// What Parse and Check accept, the library must accept; only its own node
-		// or its address may be wrong then, which a text alone cannot tell.
+		// The library must accept every text that Parse and Check accept. It may still reject the
+		// local node ID or address, which cannot be validated from the text alone.
 		if c, err := dcf.Parse(text); err == nil && refused && !c.Check().Has(dcf.ReasonDuplicateNode) {
 			t.Errorf("Parse and Check accept %s\nand the library said %s", text, a.result)
 		}
@@ -67,12 +67,12 @@ func TestParseServerIsAsLenientAsTheLibrary(t *testing.T) {
 		{one("port", "5."), plain},
 		{one("port", "5.9"), plain},
 		{one("port", "0.5e1"), plain},
-		{one("PORT", "6"), plain}, // the first of the two counts
+		{one("PORT", "6"), plain}, // the first of the two keys wins
 		{one("port", `5,"Port":6`), plain},
 		{one("role", `"leader"`), plain},
 		{one("role", `"\u004ceader"`), plain},
 		{one("role", `"LEADER\u0000x"`), plain},
-		{one("role", `"LEADER\u00zzx"`), plain}, // digits that are none read as 0
+		{one("role", `"LEADER\u00zzx"`), plain}, // invalid hex digits are read as 0
 		{one("zone", "\"\ttab\\ud83d\\ude00\""), plain},
 		{one("port", "70000"), with(func(n *dcf.ServerNode) { n.Port = 70000 })},
 		{one("port", "-1"), with(func(n *dcf.ServerNode) { n.Port = 1<<32 - 1 })},

@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 )
 
-// samples are answers of the library, by file name.
+// samples returns recorded responses of the library, by file name.
 func samples(t testing.TB, pattern string) map[string]string {
 	t.Helper()
 	paths, err := filepath.Glob("testdata/info/" + pattern)
@@ -31,7 +31,7 @@ func samples(t testing.TB, pattern string) map[string]string {
 	return texts
 }
 
-// TestInfoIsReadToTheLastField compares with the sample, byte for byte.
+// TestInfoIsReadToTheLastField compares the reformatted result with the sample, byte for byte.
 func TestInfoIsReadToTheLastField(t *testing.T) {
 	for name, text := range samples(t, "cluster-info*.json") {
 		c, err := dcf.ParseClusterInfo(text)

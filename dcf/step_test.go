@@ -16,7 +16,7 @@ import (
 func TestSteps(t *testing.T) {
 	tests := []struct {
 		name     string
-		from, to string // as in voters
+		from, to string // in the notation of voters
 		change   func(*dcf.Config)
 		want     []string
 		refused  []string

@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 )
 
-// voters builds nodes from a short form: F follower, L logger, P passive,
-// followed by the weight: "F1 F1 L1".
+// voters builds nodes from a short notation such as "F1 F1 L1". Each node is a role (F for
+// follower, L for logger, P for passive) followed by a weight.
 func voters(short string) dcf.Config {
 	roles := map[byte]dcf.Role{'F': dcf.RoleFollower, 'L': dcf.RoleLogger, 'P': dcf.RolePassive}
 	var nodes []dcf.Node
@@ -74,7 +74,7 @@ func subsets(n int) [][]int {
 	return sets
 }
 
-// randomVoters makes up to seven nodes with random roles, weights and groups.
+// randomVoters returns up to seven nodes with random roles, weights and groups.
 func randomVoters(rng *rand.Rand) dcf.Config {
 	var nodes []dcf.Node
 	for id := 1; id <= 1+rng.IntN(7); id++ {
@@ -87,7 +87,8 @@ func randomVoters(rng *rand.Rand) dcf.Config {
 	return dcf.ConfigOf(nodes...)
 }
 
-// TestVotesByBruteForce compares the arithmetic with trying every set of nodes.
+// TestVotesByBruteForce compares the computed results with an exhaustive search over all sets of
+// nodes.
 func TestVotesByBruteForce(t *testing.T) {
 	for seed := range uint64(300) {
 		rng := rand.New(rand.NewPCG(seed, 1))
@@ -111,7 +112,8 @@ func TestVotesByBruteForce(t *testing.T) {
 			}
 		}
 
-		// MaxFailures: every set of that many voters may go, some larger set not.
+		// MaxFailures: the group survives the loss of any set of that many voters, but not of every
+		// larger set.
 		survives := func(failures int) bool {
 			for _, gone := range sets {
 				if len(gone) != failures {
@@ -137,7 +139,7 @@ func TestVotesByBruteForce(t *testing.T) {
 			t.Fatalf("seed %d: MaxFailures = %d, trying says %d: %s", seed, got, want, c)
 		}
 
-		// CanSplit: two separate sets reach the number.
+		// CanSplit: two disjoint sets both reach the required number of votes.
 		for votes := 1; votes <= v.Total; votes++ {
 			split := slices.ContainsFunc(sets, func(a []int) bool {
 				return v.Sum(a...) >= votes && v.Total-v.Sum(a...) >= votes
@@ -150,7 +152,7 @@ func TestVotesByBruteForce(t *testing.T) {
 }
 
 func TestCanCommitWaitsForMajorityGroups(t *testing.T) {
-	// The case in rep_cal_commit_index: three nodes, groups 1, 1, 2.
+	// This is the case in rep_cal_commit_index: three nodes in groups 1, 1 and 2.
 	c := voters("F1 F1 F1")
 	c.Nodes[0].Group, c.Nodes[1].Group, c.Nodes[2].Group = 1, 1, 2
 	v := c.Votes(dcf.ServerStream)
@@ -162,7 +164,7 @@ func TestCanCommitWaitsForMajorityGroups(t *testing.T) {
 		{nil, []int{1, 2}, true},
 		{dcf.Groups{1, 2}, []int{1, 2}, false},
 		{dcf.Groups{1, 2}, []int{1, 3}, true},
-		{dcf.Groups{1, 7}, []int{1, 2}, true}, // nobody is in group 7
+		{dcf.Groups{1, 7}, []int{1, 2}, true}, // group 7 is empty
 		{dcf.Groups{1, 2}, []int{3}, false},
 		{nil, []int{1, 1, 1}, false},
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/dms"
 )
 
-// TestCodesMatchTheLibrary compares with the numbers in dms_error.h.
+// TestCodesMatchTheLibrary compares the error codes with those in dms_error.h.
 func TestCodesMatchTheLibrary(t *testing.T) {
 	text, err := os.ReadFile("testdata/error-codes.tsv")
 	if err != nil {

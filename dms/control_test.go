@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/dms"
 )
 
-// control is the reform page of a cluster of two, byte by byte.
+// control builds the reform page of a two-instance cluster, byte by byte.
 func control(primary, state, mode uint32) []byte {
 	b := make([]byte, dms.ControlSize)
 	b[0] = 1 // layout
@@ -26,7 +26,7 @@ func control(primary, state, mode uint32) []byte {
 	return b
 }
 
-// file puts a page at its place in a control file.
+// file returns a control file that contains the page at its usual offset.
 func file(page []byte) *bytes.Reader {
 	return bytes.NewReader(append(make([]byte, dms.ControlOffset), page...))
 }
@@ -47,7 +47,7 @@ func TestReadControl(t *testing.T) {
 	}
 }
 
-// TestOldLayout reads the page of 3.1.1 and 5.0.0: members, primary, checksum.
+// TestOldLayout parses the page layout of 3.1.1 and 5.0.0: members, primary and checksum.
 func TestOldLayout(t *testing.T) {
 	page := make([]byte, 512)
 	page[0], page[8] = 7, 2
@@ -134,9 +134,9 @@ func TestBackupIsUsedForADamagedFile(t *testing.T) {
 	}
 }
 
-// TestControlChecksum: the checksum is CRC-32C over the first 32 bytes, whose
-// vector for 32 zero bytes is the one of RFC 3720. A page of layout 0 would
-// have it elsewhere, so this one is found to be of no layout there is.
+// TestControlChecksum verifies that the checksum is CRC-32C over the first 32 bytes, using the RFC
+// 3720 vector for 32 zero bytes. A page of layout 0 stores its checksum elsewhere, so this page
+// passes the checksum test but is rejected as an unknown layout.
 func TestControlChecksum(t *testing.T) {
 	page := append(make([]byte, 32), 0xaa, 0x36, 0x91, 0x8a)
 	if _, err := dms.ParseControl(page); !errors.Is(err, dms.ErrFormat) || errors.Is(err, dms.ErrChecksum) {

@@ -61,7 +61,7 @@ func ExampleLint() {
 	// offset 0: entry 0: id: "10": the server uses only the first character of an entry as its id: the server uses instance 1 (first-digit)
 }
 
-// ParseServer shows how the server of a given release interprets a URL.
+// This example shows how the server of a given release interprets a URL.
 func ExampleParseServer() {
 	fmt.Println(dms.ParseServer("12:999.0.0.1:70000", dms.V700RC2).Instances)
 	fmt.Println(dms.ParseServer("12:999.0.0.1:70000", dms.V510).Instances)

@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/dms"
 )
 
-// FuzzParse: a text that is accepted reads back from its canonical form, and the
-// server of every release agrees on every instance or Lint says so.
+// FuzzParse verifies that an accepted text survives a round trip through its canonical form. The
+// server of every release must agree on every instance, unless Lint reports the difference.
 func FuzzParse(f *testing.F) {
 	for _, seed := range []string{
 		two, "", " , ", "0:127.0.0.1:1611", "10:10.0.0.1:1611 ,\t63:10.0.0.2:65535", "0:999.1.1.1:70000", `"0":"1"`,
@@ -64,8 +64,7 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// FuzzControl: a page that is accepted is written as it was, as far as it means
-// something.
+// FuzzControl verifies that the meaningful bytes of an accepted page survive a round trip.
 func FuzzControl(f *testing.F) {
 	f.Add(control(1, 2, 0)[:36])
 	f.Add(make([]byte, 36))
@@ -92,7 +91,7 @@ func FuzzControl(f *testing.F) {
 	})
 }
 
-// FuzzInfo: what is accepted is written so that it reads back.
+// FuzzInfo verifies that accepted input survives a round trip.
 func FuzzInfo(f *testing.F) {
 	f.Add(switchover)
 	f.Add(`{"INSTANCE_ID":"0","DMS_ROLE":"REFORMER","PROC_STATUS":"FINISHED","REFORM_STATUS":"WAITING","X":"y"}`)
@@ -106,7 +105,7 @@ func FuzzInfo(f *testing.F) {
 			return
 		}
 		if !info.HasReform() {
-			return // facts of a reform without its start are dropped
+			return // reform details are dropped if the reform has no start time
 		}
 		written, err := json.Marshal(info)
 		if err != nil {
@@ -118,7 +117,7 @@ func FuzzInfo(f *testing.F) {
 	})
 }
 
-// FuzzJudgement: what is accepted is written so that it reads back.
+// FuzzJudgement verifies that accepted input survives a round trip.
 func FuzzJudgement(f *testing.F) {
 	f.Add(judgement)
 	f.Add("[DMS REFORM]inst_id:0, role:partner, catalog:distributed, reform_type:UNKNOWN TYPE, step:DONE")
@@ -134,8 +133,8 @@ func FuzzJudgement(f *testing.F) {
 	})
 }
 
-// FuzzResource: no record makes the reader fail in another way than with an
-// error, and fields come out as they were put in.
+// FuzzResource verifies that the parser fails only by returning an error, and that it returns the
+// fields unchanged.
 func FuzzResource(f *testing.F) {
 	f.Add(`a"b,c\`)
 	f.Add("")
@@ -155,8 +154,8 @@ func FuzzResource(f *testing.F) {
 	})
 }
 
-// FuzzSettings: a value that a parameter accepts is one that its typed reader
-// reads, and a check never fails in another way than with problems.
+// FuzzSettings verifies that the typed getter of a parameter can read every value that the
+// parameter accepts, and that a check fails only by reporting problems.
 func FuzzSettings(f *testing.F) {
 	f.Add("ss_recv_msg_pool_size", "64MB")
 	f.Add("ss_enable_ssl", "of")

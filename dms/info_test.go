@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/dms"
 )
 
-// switchover is what an instance says in the middle of a switchover from
-// instance 0 to instance 1, in the form of dms_info.c.
+// switchover is an instance's report during a switchover from instance 0 to instance 1, in the
+// format of dms_info.c.
 const switchover = `{"INSTANCE_ID":"1","DMS_ROLE":"PARTNER","PROC_STATUS":"RUNNING","REFORM_STATUS":"RUNNING",` +
 	`"START_TIME":"2025-08-01 10:11:12.345","REFORM_TYPE":"SWITCHOVER FOR OPENGAUSS","FULL_CLEAN":"FALSE","PROMOTE_ID":"1","DEMOTE_ID":"0",` +
 	`"LAST_STEP":"PAGE_ACCESS","CURR_STEP":"SWITCH_LOCK","NEXT_STEP":"S_PROMOTE","CURR_STEP_ELASPED(us)":"1500","DDL_ENABLE":"FALSE","FILE_ENABLE":"TRUE",` +
@@ -70,7 +70,7 @@ func TestInapplicableFactsAreOmitted(t *testing.T) {
 	}
 }
 
-// TestCaptures reads what a library without a database said.
+// TestCaptures parses the output of a library that ran without a database.
 func TestCaptures(t *testing.T) {
 	for name, want := range map[string]dms.Info{
 		"testdata/dms_info.current.json": {Role: dms.RoleReformer, Current: true, Promote: -1, Demote: -1},
@@ -101,7 +101,7 @@ func TestInfoFromRows(t *testing.T) {
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v, %v", got, err)
 	}
-	// A type of a later version is kept as it is.
+	// An unknown type from a later version is preserved.
 	text := strings.Replace(switchover, "SWITCHOVER FOR OPENGAUSS", "MOON", 1)
 	if got := mustInfo(t, text); got.Type != dms.ReformUnknown || len(got.Extra) != 1 || got.Extra[0].Value != "MOON" {
 		t.Errorf("%+v", got)
@@ -128,7 +128,7 @@ func TestBadInfo(t *testing.T) {
 	}
 }
 
-// judgement is the line of an instance that was told to fail over.
+// judgement is the log line of an instance that was instructed to fail over.
 const judgement = "[DMS REFORM]inst_id:1, role:reformer, catalog:centralized, reform_type:FAILOVER_OPENGAUSS, full_clean:0, ddl_2phase:0, " +
 	"step:PREPARE-DISCONN-START-DRC_INACCESS-LOCK_INSTANCE-REBUILD-REMASTER-F_PROMOTE-STARTUP-REPAIR-DRC_ACCESS-RECOVERY_OPENGAUSS-PAGE_ACCESS-SUCCESS-DONE-DONE_CHECK"
 
@@ -149,7 +149,7 @@ func TestJudgement(t *testing.T) {
 			t.Error(line)
 		}
 	}
-	// As an older version wrote it.
+	// This is the format of an older version.
 	old := strings.Replace(judgement, " full_clean:0, ddl_2phase:0,", "", 1)
 	if got, ok, err := dms.ParseJudgement(old); err != nil || !ok || len(got.Steps) != 16 {
 		t.Errorf("%+v, %v, %v", got, ok, err)

@@ -16,7 +16,7 @@ import (
 	"github.com/gausskit/gausskit/dms"
 )
 
-// mesh builds a cluster of n members on machines of their own.
+// mesh builds a cluster of n members on separate machines.
 func mesh(n int) dms.Mesh {
 	m := dms.Mesh{Params: dms.Settings{"ss_dss_data_vg_name": "+data", "ss_dss_xlog_vg_name": "+log", "ssl": "on", "ss_work_thread_count": "64"}}
 	for _, i := range urlOf(n).Instances {
@@ -34,7 +34,7 @@ func mustSettings(t testing.TB, m dms.Mesh) []dms.NodeSettings {
 	return nodes
 }
 
-// by prints problems with their nodes.
+// by formats problems together with their nodes.
 func by(ps dms.Problems) string {
 	var all []string
 	for _, p := range ps {

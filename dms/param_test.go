@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/dms"
 )
 
-// good are the settings of instance 0 of a cluster of two, as the server wants
-// them in the newest release.
+// good returns the settings of instance 0 in a two-instance cluster that are valid in the newest
+// release.
 func good() dms.Settings {
 	return dms.Settings{
 		"ss_enable_dss": "on", "ss_enable_dms": "on", "ss_instance_id": "0", "ss_interconnect_url": urlOf(2).String(),
@@ -63,7 +63,7 @@ func TestParamsOfReleases(t *testing.T) {
 		name    string
 		release dms.Release
 		known   bool
-		value   string // default
+		value   string // the default value
 		min     int64
 		apply   dms.Apply
 	}
@@ -90,7 +90,7 @@ func TestParamsOfReleases(t *testing.T) {
 	}
 }
 
-// TestParamsMatchAServer compares the newest release with pg_settings of a
+// TestParamsMatchAServer compares the table for the newest release with the pg_settings of a
 // running server.
 func TestParamsMatchAServer(t *testing.T) {
 	f, err := os.Open("testdata/pg_settings.csv")

@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/dms"
 )
 
-// two is the URL of the published recipe for one host.
+// two is the URL from the published single-host installation guide.
 const two = "0:127.0.0.1:1613,1:127.0.0.1:1614"
 
 func mustParse(t testing.TB, text string) dms.URL {
@@ -25,7 +25,7 @@ func mustParse(t testing.TB, text string) dms.URL {
 	return u
 }
 
-// urlOf builds a URL of n instances on machines of their own.
+// urlOf builds a URL with n instances on separate machines.
 func urlOf(n int) dms.URL {
 	var addrs []netip.AddrPort
 	for i := range n {
@@ -34,7 +34,7 @@ func urlOf(n int) dms.URL {
 	return dms.URLOfAddrs(addrs...)
 }
 
-// lines prints problems without their texts.
+// lines formats problems without their messages.
 func lines(ps dms.Problems) string {
 	var b strings.Builder
 	for _, p := range ps {
@@ -49,7 +49,7 @@ func TestParse(t *testing.T) {
 		{"0:127.0.0.1:1611", "0:127.0.0.1:1611"},
 		{"\t0:10.0.0.1:1611 , 1:10.0.0.2:65535 ", "0:10.0.0.1:1611,1:10.0.0.2:65535"},
 		{"63:10.0.0.1:1024", "63:10.0.0.1:1024"},
-		{"1:10.0.0.1:1611,1:10.0.0.1:1611", "1:10.0.0.1:1611,1:10.0.0.1:1611"}, // Check has the word
+		{"1:10.0.0.1:1611,1:10.0.0.1:1611", "1:10.0.0.1:1611,1:10.0.0.1:1611"}, // duplicates are reported by Check, not by Parse
 	} {
 		u := mustParse(t, tt.text)
 		if got := u.String(); got != tt.want {
@@ -118,7 +118,7 @@ func TestSixtyFourEntriesAreRead(t *testing.T) {
 	if u := mustParse(t, text); len(u.Instances) != 64 || u.String() != text {
 		t.Errorf("%d instances", len(u.Instances))
 	}
-	// What stands behind them is not looked at.
+	// Entries after the 64th are counted but not parsed.
 	_, err := dms.Parse(text + ",x,y")
 	if problems, _ := err.(dms.Problems); lines(problems) != `-1/-1//"66" too-many-instances` {
 		t.Error(err)

@@ -18,7 +18,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden files")
 
-// asked is a query without the type of its rows.
+// asked is a query without its row type.
 type asked struct {
 	sql  string
 	args []any
@@ -103,7 +103,7 @@ func TestNodeReforms(t *testing.T) {
 	}
 }
 
-// TestNodeReformsOf510 reads times as that release writes them.
+// TestNodeReformsOf510 parses timestamps in the format of release 5.1.0.
 func TestNodeReformsOf510(t *testing.T) {
 	q, err := dms.NodeReformQuery(dms.V510)
 	if err != nil {

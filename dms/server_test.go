@@ -10,7 +10,7 @@ import (
 	"github.com/gausskit/gausskit/dms"
 )
 
-// reading prints what a server makes of a text in one line.
+// reading formats the server's interpretation of a text as one line.
 func reading(r dms.Reading) string {
 	if r.Outcome != dms.OutcomeInstances {
 		return r.Outcome.String() + " at " + lines(dms.Problems{{Index: r.Index, Offset: r.Offset, Key: r.Key}})

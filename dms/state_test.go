@@ -29,7 +29,8 @@ type word interface {
 	encoding.TextMarshaler
 }
 
-// roundTrip writes and reads each of n values, and what is none.
+// roundTrip marshals and unmarshals each of the n values, and checks that invalid ones are
+// rejected.
 func roundTrip[E word, P wordPointer[E]](t *testing.T, n int) {
 	t.Helper()
 	names := map[string]bool{}
@@ -72,8 +73,8 @@ func TestEnumerationsRoundTrip(t *testing.T) {
 	roundTrip[dms.ReformType](t, 19)
 }
 
-// TestEnumerationsMatchTheLibrary compares with the enumerations of
-// version 179, as a compiler sees them.
+// TestEnumerationsMatchTheLibrary compares the enumerations with the compiled values of library
+// version 179.
 func TestEnumerationsMatchTheLibrary(t *testing.T) {
 	text, err := os.ReadFile("testdata/enums.txt")
 	if err != nil {

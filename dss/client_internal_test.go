@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// FuzzLogLine makes messages as log_line in libdss.c does, and ones of any bytes.
+// FuzzLogLine parses messages in the format of log_line in libdss.c, as well as arbitrary bytes.
 func FuzzLogLine(f *testing.F) {
 	f.Add(uint32(1), uint32(2), uint32(7), "src/a/dss_api.c", "libdss", "connected to server 7", []byte("short"))
 	f.Add(uint32(0), uint32(300), uint32(0), "", "", "", []byte{})
@@ -35,8 +35,8 @@ func FuzzLogLine(f *testing.F) {
 	})
 }
 
-// TestStatusOfTheLibrary: that of 5.0.0 stores the first number alone, and nothing is
-// made up for the rest.
+// TestStatusOfTheLibrary includes the 5.0.0 library, which fills in only the first number. The
+// remaining fields must not be guessed.
 func TestStatusOfTheLibrary(t *testing.T) {
 	b := make([]byte, statusSize)
 	binary.NativeEndian.PutUint32(b, 2)

@@ -149,8 +149,8 @@ func TestEditFiles(t *testing.T) {
 	}
 }
 
-// TestEditsQueue: a second editor waits for the first, and gives up with its
-// context.
+// TestEditsQueue verifies that a second editor waits for the first, and gives up when its context
+// is done.
 func TestEditsQueue(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "dss_inst.ini")
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
@@ -169,8 +169,8 @@ func TestEditsQueue(t *testing.T) {
 	}
 }
 
-// TestConcurrentEditsAreNotLost: many editors at once, each with a parameter of
-// its own.
+// TestConcurrentEditsAreNotLost runs many concurrent editors, each of which sets a different
+// parameter.
 func TestConcurrentEditsAreNotLost(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "dss_inst.ini")
 	if err := os.WriteFile(path, []byte("# shared\n"), 0o600); err != nil {
@@ -204,8 +204,8 @@ func lookUp(name string) dss.Param {
 	return p
 }
 
-// TestEditThroughALink: the file behind a link is replaced, not the link, and
-// what it includes is looked for beside the link, where the server looks.
+// TestEditThroughALink verifies that an edit replaces the target of a link, not the link itself.
+// Included files are resolved relative to the link, as in the server.
 func TestEditThroughALink(t *testing.T) {
 	dir, elsewhere := t.TempDir(), t.TempDir()
 	real, link := filepath.Join(elsewhere, "real.ini"), filepath.Join(dir, "dss_inst.ini")
@@ -232,7 +232,7 @@ func TestEditThroughALink(t *testing.T) {
 	}
 }
 
-// members makes a cluster of instances with these files.
+// members builds a cluster of instances from the given file contents.
 func members(vgs string, insts ...string) []dss.Member {
 	var all []dss.Member
 	for i, text := range insts {

@@ -23,8 +23,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// standIn is a program in dsscmd's place: it writes down how it was called and
-// runs, for each verb, a piece of shell that the test gives.
+// standIn is a stub for dsscmd. It records its invocations and runs a shell snippet that the test
+// provides for each verb.
 type standIn struct {
 	dss.Cmd
 	t *testing.T
@@ -42,7 +42,7 @@ shift
 . "$verb"
 `
 
-// newStandIn makes one with a DSS_HOME that holds the files of instance 0.
+// newStandIn creates a stub whose DSS_HOME holds the files of instance 0.
 func newStandIn(t *testing.T, verbs map[string]string) standIn {
 	t.Helper()
 	home := t.TempDir()
@@ -79,7 +79,7 @@ func (s standIn) calls() []string {
 	return strings.Split(strings.TrimSpace(s.file("calls")), "\n")
 }
 
-// says makes a piece of shell of a recorded command.
+// says returns a shell snippet that replays a recorded command.
 func says(t *testing.T, command string) string {
 	t.Helper()
 	for _, c := range session(t, "dsscmd-session.txt") {
@@ -153,7 +153,7 @@ func TestCommandsReturnTypedResults(t *testing.T) {
 		"clean_vglock", "-v", "reghl", "unreghl", "kickh -i 1", "inq_reg -i 1", "inq -t reg",
 		"showdisk -g data -s volume_ctrl", "ts" + socket, "cv -g data -v /dev/sdb -s 4096", "cv -g log -v /dev/sdc", "adv -g data -v /dev/sdd" + socket, "rmv -g data -v /dev/sdd" + socket})
 	env := strings.Split(strings.TrimSpace(cmd.file("env")), "\n")
-	env = slices.DeleteFunc(env, func(v string) bool { // what the shell adds
+	env = slices.DeleteFunc(env, func(v string) bool { // variables that the shell adds
 		name, _, _ := strings.Cut(v, "=")
 		return slices.Contains([]string{"PWD", "OLDPWD", "SHLVL", "_"}, name)
 	})
@@ -233,16 +233,15 @@ func TestFailedMasterSwitch(t *testing.T) {
 	}
 }
 
-// TestSecretIsNotEchoed: dsscmd prints a secret even when it fails.
-// TestVerbsOfReleases: a command that the release lacks is not run, and one that dsscmd
-// turns out to lack says the same.
+// TestVerbsOfReleases verifies that a command that the release lacks is not run, and that a command
+// that dsscmd does not recognize also yields ErrUnsupported.
 func TestVerbsOfReleases(t *testing.T) {
 	cmd := newStandIn(t, map[string]string{"getstatus": says(t, "getstatus")})
 	ctx := t.Context()
 	for _, test := range []struct {
 		has  release.Release
 		err  func(dss.Cmd) error
-		want string // "" when it is run
+		want string // "" if the command is run
 	}{
 		{release.V311, func(c dss.Cmd) error { return second(c.Status(ctx)) }, "dsscmd of 3.1.1 lacks this command, which was added in 5.0.0"},
 		{release.V500, func(c dss.Cmd) error { return second(c.Status(ctx)) }, ""},
@@ -250,7 +249,7 @@ func TestVerbsOfReleases(t *testing.T) {
 		{release.V500, func(c dss.Cmd) error { return second(c.CallStats(ctx)) }, "was added in 5.0.1"},
 		{release.V600RC1, func(c dss.Cmd) error { return c.SetGrabLock(ctx, true) }, "was added in 6.0.0"},
 		{release.V602, func(c dss.Cmd) error { return second(c.Latches(ctx, 0)) }, "was added in 7.0.0-RC1"},
-		{release.V700RC2, func(c dss.Cmd) error { return second(c.Switch(ctx)) }, "command(switch) not found!"}, // in none of them
+		{release.V700RC2, func(c dss.Cmd) error { return second(c.Switch(ctx)) }, "command(switch) not found!"}, // no release has this command
 		{release.Unknown, func(c dss.Cmd) error { return c.SetGrabLock(ctx, false) }, "command(dis_grab_lock) not found!"},
 	} {
 		c := cmd.Cmd
@@ -267,6 +266,8 @@ func TestVerbsOfReleases(t *testing.T) {
 
 func second(_ any, err error) error { return err }
 
+// TestSecretIsNotEchoed covers dsscmd output that contains a secret, which dsscmd prints even when
+// it fails.
 func TestSecretIsNotEchoed(t *testing.T) {
 	cmd := newStandIn(t, map[string]string{
 		"getcfg": "echo 'Failed to get cfg, name is SSL_PWD_CIPHERTEXT, value is s3cr3t.'\necho ' detail reason [2400] : Invalid DSS parameter: x'\nexit 255",
@@ -292,7 +293,8 @@ func TestCommandsStopWhenCanceled(t *testing.T) {
 	}
 }
 
-// TestCmdOfRootRunsAsOwner: real ones refuse root.
+// TestCmdOfRootRunsAsOwner verifies that dsscmd runs as the owner of DSS_HOME, because the real
+// dsscmd refuses to run as root.
 func TestCmdOfRootRunsAsOwner(t *testing.T) {
 	nobody, err := user.Lookup("nobody")
 	if os.Getuid() != 0 || err != nil {
@@ -303,14 +305,14 @@ func TestCmdOfRootRunsAsOwner(t *testing.T) {
 	uid, _ := strconv.Atoi(nobody.Uid)
 	gid, _ := strconv.Atoi(nobody.Gid)
 	for _, err := range []error{
-		os.Chmod(dir, 0o755), // both are the test's own
+		os.Chmod(dir, 0o755), // created by this test
 		filepath.WalkDir(s.Home, func(path string, _ fs.DirEntry, err error) error { return errors.Join(err, os.Chown(path, uid, gid)) }),
 	} {
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	_, _ = s.Status(t.Context()) // it says nothing
+	_, _ = s.Status(t.Context()) // the stub prints no status
 	if who := s.file("who"); strings.TrimSpace(who) != nobody.Uid {
 		t.Errorf("dsscmd ran as %q, want %s", who, nobody.Uid)
 	}

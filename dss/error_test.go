@@ -25,7 +25,7 @@ func TestCodesMatchTheHeader(t *testing.T) {
 			t.Fatal(err)
 		}
 		switch name {
-		case "DSS_SUCCESS", "DSS_ERROR", "ERR_DSS_FLOOR", "ERR_DSS_CEIL": // no errors
+		case "DSS_SUCCESS", "DSS_ERROR", "ERR_DSS_FLOOR", "ERR_DSS_CEIL": // not error codes
 			continue
 		}
 		n++
@@ -41,8 +41,8 @@ func TestCodesMatchTheHeader(t *testing.T) {
 	}
 }
 
-// TestErrorsMean takes texts that the client library gave, and what callers
-// branch on.
+// TestErrorsMean verifies that messages recorded from the client library map to the errors that
+// callers test for.
 func TestErrorsMean(t *testing.T) {
 	all := []error{fs.ErrNotExist, fs.ErrExist, fs.ErrPermission, fs.ErrInvalid, os.ErrDeadlineExceeded, errors.ErrUnsupported,
 		syscall.ENOSPC, syscall.ENOTEMPTY, syscall.EINVAL, syscall.EACCES, syscall.ENOENT, syscall.ECONNREFUSED, syscall.EBUSY,
@@ -74,7 +74,7 @@ func TestErrorsMean(t *testing.T) {
 		{2421, "", []error{dss.ErrServerRestarted}},
 		{2425, "", []error{dss.ErrNotMaster}},
 		{2422, "Command \"x\" is not supported", []error{errors.ErrUnsupported}},
-		// A stale error is not what the failing call means.
+		// A stale error from an earlier call must not classify the failing call.
 		{2190, "The file f3 of +data/d1/f3 does not exist\nERR-02400, Invalid DSS parameter: dss_dir_item_t", []error{fs.ErrInvalid}},
 		{0, "", nil},
 	} {

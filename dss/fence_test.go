@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/dss"
 )
 
-// Pieces of shell that answer as dsscmd does.
+// These shell snippets print the same output as dsscmd.
 const (
 	kicks      = "echo Begin to kick.\necho 'Succeed to kick host, kickid 1.'\n"
 	registered = "echo 'iofence_key=0,1,'\necho 'The node 1 is registered, inq_result = 2.'\nexit 2\n"
@@ -27,7 +27,7 @@ const (
 	clean      = table + "echo '/dev/a 5 0 0'\necho '/dev/b 5 2 0,2'\n" + end
 )
 
-// after makes a piece of shell that does one thing n times, then another.
+// after returns a shell snippet that runs first on the first n calls and then on later calls.
 func after(n int, first, then string) string {
 	return "count=$(cat \"$DSS_HOME/count$verb\" 2>/dev/null || echo 0)\n" +
 		"mkdir -p \"$(dirname \"$DSS_HOME/count$verb\")\"\necho $((count + 1)) > \"$DSS_HOME/count$verb\"\n" +
@@ -45,8 +45,8 @@ func TestFence(t *testing.T) {
 	check(t, "calls", cmd.calls(), []string{"kickh -i 1", "inq_reg -i 1", "inq -t reg"})
 }
 
-// TestFenceRetries: what kickh passed over without a word is kicked again
-// until it is seen to be gone.
+// TestFenceRetries verifies that fencing is retried until the registration is confirmed to be gone,
+// because kickh can skip a volume silently.
 func TestFenceRetries(t *testing.T) {
 	for name, verbs := range map[string]map[string]string{
 		"registered for a while":      {"kickh": kicks, "inq_reg": after(2, registered, gone), "inq": clean},
@@ -99,8 +99,8 @@ func TestUnverifiableFence(t *testing.T) {
 	}
 }
 
-// fenceTwice fences and ends the context during the second attempt or later,
-// so that one attempt at least was not cut off.
+// fenceTwice runs Fence and cancels the context during the second or a later attempt, so that at
+// least one attempt completes.
 func fenceTwice(cmd standIn, opts dss.FenceOptions) error {
 	cmd.t.Helper()
 	ctx, cancel := context.WithCancel(cmd.t.Context())
@@ -126,7 +126,7 @@ func fenceTwice(cmd standIn, opts dss.FenceOptions) error {
 	}
 }
 
-// TestFenceGivesUpEarly: no attempt more where none can help.
+// TestFenceGivesUpEarly verifies that fencing is not retried if a retry cannot succeed.
 func TestFenceGivesUpEarly(t *testing.T) {
 	cmd := newStandIn(t, map[string]string{"kickh": kicks, "inq_reg": "echo Begin to inq reg.\nkill -PIPE $$", "inq": clean})
 	if _, err := cmd.Fence(t.Context(), 1, quick); !errors.Is(err, dss.ErrNotFenced) || !errors.Is(err, dss.ErrNoHelper) {

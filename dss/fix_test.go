@@ -38,7 +38,7 @@ func TestMend(t *testing.T) {
 	}
 }
 
-// The published recipe of 2023, for today's release.
+// This example updates the configuration from a 2023 installation guide for a current release.
 func ExampleInst_Mend() {
 	c := dss.ParseInst("dss_inst.ini", "INST_ID=0\nDSS_NODES_LIST=0:127.0.0.1:17102, 1:127.0.0.1:18102\nDISK_LOCK_FILE_PATH=/opt/dss\n")
 	target := dss.Target{Release: release.V700RC2}
@@ -58,7 +58,7 @@ func ExampleInst_Mend() {
 	// left: DSS_CM_SO_NAME no-cm
 }
 
-// FuzzMend: what Mend does, it does once, and it breaks nothing.
+// FuzzMend verifies that Mend is idempotent and introduces no new problems.
 func FuzzMend(f *testing.F) {
 	f.Add(read(f, "recipe/dss_inst.inst0.ini"))
 	f.Add("DISK_TYPE=vtable\n_SHM_KEY=2\n_shm_key = 2\nDSS_NODES_LIST=, 0:1.2.3.4:1611")

@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// FuzzInst: a file that is read is written as it was; setting a parameter
-// changes that one alone and reads back; problems are where they say.
+// FuzzInst verifies that a parsed file is written back unchanged, that setting a parameter changes
+// only that parameter and reads back, and that problems have correct positions.
 func FuzzInst(f *testing.F) {
 	for _, name := range []string{"stand/dss_inst.inst0.ini", "recipe/dss_inst.inst1.ini"} {
 		f.Add(read(f, name), "_SHM_KEY", "7")
@@ -98,8 +98,8 @@ func FuzzVGs(f *testing.F) {
 	})
 }
 
-// FuzzNodes: what is accepted is printed as it was and has no blank; what is
-// refused has a problem inside the text.
+// FuzzNodes verifies that an accepted list contains no spaces and prints back unchanged, and that a
+// rejected list has a problem whose offset is inside the text.
 func FuzzNodes(f *testing.F) {
 	for _, text := range []string{"0:127.0.0.1:17102,1:127.0.0.1:18102", "0:127.0.0.1:17102, 1:127.0.0.1:18102", ",", "63:1.2.3.4:65535"} {
 		f.Add(text)
@@ -124,7 +124,7 @@ func FuzzNodes(f *testing.F) {
 	})
 }
 
-// FuzzValue: what a value is printed as means the same.
+// FuzzValue verifies that a value survives a round trip through its printed form.
 func FuzzValue(f *testing.F) {
 	for p := range dss.Params(release.V700RC2) {
 		f.Add(p.Name, p.Default)
@@ -152,7 +152,7 @@ func FuzzValue(f *testing.F) {
 	})
 }
 
-// FuzzOutputs: no parser panics, and what is refused says where.
+// FuzzOutputs verifies that no parser panics and that every parse error has a position.
 func FuzzOutputs(f *testing.F) {
 	for _, c := range session(f, "dsscmd-session.txt") {
 		f.Add(c.output)
@@ -221,7 +221,7 @@ func FuzzOutputs(f *testing.F) {
 	})
 }
 
-// FuzzStruct: a structure is printed so that it reads back the same.
+// FuzzStruct verifies that a structure survives a round trip through its printed form.
 func FuzzStruct(f *testing.F) {
 	for _, c := range session(f, "dsscmd-session.txt") {
 		if c.args[0] == "showdisk" {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// contextEnded gives a context that has ended already.
+// contextEnded returns a context that is already done.
 func contextEnded(t *testing.T) (context.Context, context.CancelFunc) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())

@@ -29,7 +29,7 @@ func read(tb testing.TB, name string) string {
 	return string(text)
 }
 
-// codes gives "line:KEY:code" of each problem.
+// codes returns "line:KEY:code" for each problem.
 func codes(found dss.Problems) []string {
 	var all []string
 	for _, p := range found {
@@ -82,9 +82,8 @@ func TestInstOfRealServersHasNoProblems(t *testing.T) {
 	}
 }
 
-// TestPublishedRecipe: the files of the article of 2023 are found to be what
-// they are, faulty for today's release and right for their own but for the
-// blank and the missing cluster manager.
+// TestPublishedRecipe lints the files from the 2023 article. They are invalid for the current
+// release. For their own release, the only problems are a space and the missing cluster manager.
 func TestPublishedRecipe(t *testing.T) {
 	text := read(t, "recipe/dss_inst.inst0.ini")
 	c := dss.ParseInst("f", text)
@@ -202,9 +201,8 @@ func TestValuesOfParameters(t *testing.T) {
 	}
 }
 
-// TestTable holds the rules that every row keeps: the table is sorted, defaults
-// are valid in every release, and the releases have the numbers of parameters
-// that their sources have.
+// TestTable checks the invariants of the parameter table: it is sorted, defaults are valid in every
+// release, and each release has as many parameters as its sources define.
 func TestTable(t *testing.T) {
 	count := map[release.Release]int{release.V311: 35, release.V500: 36, release.V501: 42, release.V503: 42, release.V510: 42,
 		release.V600RC1: 45, release.V600: 46, release.V602: 46, release.V700RC1: 62, release.V700RC2: 66, release.V310: 0}
@@ -259,7 +257,7 @@ func TestSetcfgIsStricterThanTheFile(t *testing.T) {
 	}
 }
 
-// TestSecretsAreOmitted: the ciphertext of the key's password is in no message.
+// TestSecretsAreOmitted verifies that no message contains the encrypted key password.
 func TestSecretsAreOmitted(t *testing.T) {
 	secret := "s3cr3t\x01" + strings.Repeat("s3cr3t", 400)
 	c := dss.ParseInst("f", "SSL_PWD_CIPHERTEXT="+secret+"\nSSL_PWD_PLAINTEXT="+secret+"\n")
@@ -334,7 +332,8 @@ func TestIncludes(t *testing.T) {
 	}
 }
 
-// TestInstFromWindows: the mark in front of the file is no part of a name that one sees.
+// TestInstFromWindows verifies that a byte order mark and other invisible characters are named in
+// the problem.
 func TestInstFromWindows(t *testing.T) {
 	for text, want := range map[string]string{
 		"\ufeffINST_ID=0\n":               "character 1 is a byte-order mark (U+FEFF)",

@@ -11,15 +11,15 @@ import (
 	"github.com/gausskit/gausskit/dss"
 )
 
-// TestEveryNumberHasAName: each value of an enumeration has a name of its own,
-// and one that does not exist says so.
+// TestEveryNumberHasAName verifies that each enumeration value has a unique name, and that an
+// undefined value prints as such.
 func TestEveryNumberHasAName(t *testing.T) {
 	for kind, name := range map[string]func(uint8) fmt.Stringer{
 		"Kind":          func(n uint8) fmt.Stringer { return dss.Kind(n) },
 		"Unit":          func(n uint8) fmt.Stringer { return dss.Unit(n) },
 		"Apply":         func(n uint8) fmt.Stringer { return dss.Apply(n) },
 		"Rule":          func(n uint8) fmt.Stringer { return dss.Rule(n) },
-		"Reason":        func(n uint8) fmt.Stringer { return dss.Reason(n + 1) }, // 0 is none
+		"Reason":        func(n uint8) fmt.Stringer { return dss.Reason(n + 1) }, // 0 is not a reason
 		"InstanceState": func(n uint8) fmt.Stringer { return dss.InstanceState(n) },
 		"ServerMode":    func(n uint8) fmt.Stringer { return dss.ServerMode(n) },
 		"FileType":      func(n uint8) fmt.Stringer { return dss.FileType(n) },
@@ -42,7 +42,7 @@ func TestEveryNumberHasAName(t *testing.T) {
 	}
 }
 
-// TestEveryReasonHasAText: the message of each says what is wrong.
+// TestEveryReasonHasAText verifies that every reason has a message that describes the problem.
 func TestEveryReasonHasAText(t *testing.T) {
 	for r := dss.Reason(1); !strings.HasPrefix(r.String(), "Reason("); r++ {
 		code, err := r.MarshalText()

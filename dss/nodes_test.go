@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/dss"
 )
 
-// places gives "offset:code" of each problem.
+// places returns "offset:code" for each problem.
 func places(found dss.Problems) []string {
 	var all []string
 	for _, p := range found {

@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/dss"
 )
 
-// TestEmptyProblemsGiveNilError: a list that is empty says so, also where it was taken for
-// an error.
+// TestEmptyProblemsGiveNilError verifies that an empty list reports no problem, even if it is used
+// directly as an error.
 func TestEmptyProblemsGiveNilError(t *testing.T) {
 	none := dss.Problems(nil)
 	if err := none.Err(); err != nil {

@@ -65,8 +65,7 @@ func (c call) measure() dss.Measure {
 	return dss.MeasureBytes
 }
 
-// parse gives what the parser of a command makes of its output, and false when
-// the command has none.
+// parse parses the command's output. It returns false if the command has no parser.
 func (c call) parse() (any, bool, error) {
 	var v any
 	var err error
@@ -111,8 +110,8 @@ func (c call) parse() (any, bool, error) {
 	return v, true, err
 }
 
-// TestRecordedOutputs: every recorded output of a command that succeeded is
-// read, and none of a command that failed passes for a result.
+// TestRecordedOutputs verifies that the recorded output of every successful command parses, and
+// that the output of a failed command is never accepted as a result.
 func TestRecordedOutputs(t *testing.T) {
 	read := 0
 	for _, name := range []string{"dsscmd-session.txt", "two-instance-session.txt"} {
@@ -146,7 +145,7 @@ func TestRecordedValues(t *testing.T) {
 	const gib = 1 << 30
 	table := dss.Space{Name: "data", VolumeCount: 1, Size: 4 * gib, Free: 4185915392, Used: 109051904, UsedPercent: 2.54, Recycle: -1}
 	inGiB := table
-	inGiB.Free, inGiB.Used = 4185918076, 109049220 // as far as five digits tell
+	inGiB.Free, inGiB.Used = 4185918076, 109049220 // limited by the five printed decimals
 	detail := table
 	detail.Recycle = 268435456
 	detail.Volumes = []dss.Volume{{Path: "/opt/omm/dss_home0/dss-dba", Size: 4 * gib, Free: 3917479936, Used: 377487360}}
@@ -235,8 +234,8 @@ func TestRecordedStructures(t *testing.T) {
 	}
 }
 
-// TestRecordedFailures: the number in the output of a command that failed
-// becomes an error that means what it should.
+// TestRecordedFailures verifies that the error code in the output of a failed command maps to the
+// correct error.
 func TestRecordedFailures(t *testing.T) {
 	for _, test := range []struct {
 		call string
@@ -294,8 +293,8 @@ func TestStatus(t *testing.T) {
 	}
 }
 
-// TestColumns: new columns are left out, columns that run together are told
-// apart where that is possible and refused or marked where it is not.
+// TestColumns verifies that unknown columns are ignored. Columns that run together are separated
+// where possible, and are otherwise rejected or flagged.
 func TestColumns(t *testing.T) {
 	entries := func(text string) []dss.Entry {
 		e, err := dss.ParseEntries(text+"Succeed to ls dir info +data.\n", dss.MeasureKiB, time.UTC)

@@ -12,7 +12,7 @@ import (
 
 func benchmarkTexts() []struct{ name, text string } {
 	return []struct{ name, text string }{
-		{"typical", full}, // what the cluster tools write
+		{"typical", full}, // as written by the cluster tools
 		{"recovery", full + " iscascade=true iscrossregion=false"},
 		{"minimal", base},
 		{"ipv6-zone", strings.NewReplacer("10.0.0.1", "fe80::1%eth0", "10.0.0.2", "fe80::2%eth0").Replace(full)},

@@ -51,7 +51,7 @@ func viewSettings(t testing.TB, file string) (s replconn.Settings) {
 	return s
 }
 
-// realMembers are the four members of a real cluster, as pg_settings shows them.
+// realMembers returns the four members of a real cluster, as shown by pg_settings.
 func realMembers(t testing.TB) (all []replconn.MemberSettings) {
 	for _, name := range []string{"primary", "standby", "standby2", "cascade"} {
 		all = append(all, replconn.MemberSettings{Member: name, Settings: viewSettings(t, "ha-settings."+name+".csv")})
@@ -59,7 +59,7 @@ func realMembers(t testing.TB) (all []replconn.MemberSettings) {
 	return all
 }
 
-// dualMembers are the four members of a real dual cluster.
+// dualMembers returns the four members of a real dual cluster.
 func dualMembers(t testing.TB) (all []replconn.MemberSettings) {
 	for _, name := range []string{"dual_primary_node0", "dual_primary_node1", "dual_standby_node0", "dual_standby_node1"} {
 		all = append(all, replconn.MemberSettings{Member: name, Settings: confSettings(t, name+".conf")})
@@ -67,7 +67,7 @@ func dualMembers(t testing.TB) (all []replconn.MemberSettings) {
 	return all
 }
 
-// realTexts returns every value of testdata with its setting.
+// realTexts returns every value in testdata with its setting.
 func realTexts(t testing.TB) map[string]replconn.Slot {
 	t.Helper()
 	texts := make(map[string]replconn.Slot)

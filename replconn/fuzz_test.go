@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// readingsHold checks what this package promises for every text.
+// readingsHold checks the package's guarantees that apply to every text.
 func readingsHold(t testing.TB, text string) {
 	t.Helper()
 	v, err := replconn.Parse(text)
@@ -52,7 +52,7 @@ func readingsHold(t testing.TB, text string) {
 	agreesWithOracle(t, text)
 }
 
-// canonicalHolds checks the promises about the canonical form of a valid value.
+// canonicalHolds checks the guarantees for the canonical form of a valid value.
 func canonicalHolds(t testing.TB, v replconn.Value) {
 	t.Helper()
 	text := v.String()
@@ -64,7 +64,7 @@ func canonicalHolds(t testing.TB, v replconn.Value) {
 		t.Fatalf("%q: %v", text, err)
 	}
 	agrees(t, text, v, replconn.ParseServer(text), false)
-	if len(text) < 1024 { // gs_ctl reads no more
+	if len(text) < 1024 { // the length limit of gs_ctl
 		agrees(t, text, v, replconn.ParseGsCtl(text), true)
 	}
 	if p, missing, ok := replconn.PollCM(text); len(v.Channels) > 0 && len(v.Channels[0].Local.Host.String()) <= 62 {
@@ -76,7 +76,7 @@ func canonicalHolds(t testing.TB, v replconn.Value) {
 	agreesWithOracle(t, text)
 }
 
-// agrees checks that a scanner understands what the value says.
+// agrees checks that a scanner's reading matches the value.
 func agrees(t testing.TB, text string, v replconn.Value, r replconn.Reading, ctl bool) {
 	t.Helper()
 	if len(v.Channels) == 0 {
@@ -92,7 +92,7 @@ func agrees(t testing.TB, text string, v replconn.Value, r replconn.Reading, ctl
 	used := v.Channels[0]
 	if ctl {
 		if len(v.Channels) > 1 {
-			return // flags of all channels, hosts of the last
+			return // gs_ctl mixes the flags of all channels with the hosts of the last
 		}
 		used.Local.HeartbeatPort, used.Remote.HeartbeatPort = 0, 0
 	}
@@ -121,14 +121,13 @@ func seeds(f *testing.F) {
 	}
 }
 
-// FuzzParse parses, formats and parses again, and holds all readings against
-// each other.
+// FuzzParse parses, formats and parses again, and compares all readings with each other.
 func FuzzParse(f *testing.F) {
 	seeds(f)
 	f.Fuzz(func(t *testing.T, text string) { readingsHold(t, text) })
 }
 
-// FuzzDocument changes one text into the value of another.
+// FuzzDocument edits one text so that it has the value of another.
 func FuzzDocument(f *testing.F) {
 	f.Add(base, base+" iscascade=true")
 	f.Add("  remoteport=2   localport = 1 x=y localhost=10.0.0.1 remotehost= 10.0.0.2 ", base)

@@ -25,7 +25,7 @@ func endpoint(t testing.TB, address string, port uint16) replconn.Endpoint {
 	return e
 }
 
-// three is a cluster with a cascade standby.
+// three returns a cluster with a cascade standby.
 func three(t testing.TB) replconn.Mesh {
 	return replconn.Mesh{Members: []replconn.Member{
 		{Name: "dn1", Endpoint: endpoint(t, "10.0.0.1", 5432)},
@@ -195,7 +195,7 @@ func TestRebuildListsContradictions(t *testing.T) { // long: a table
 		{"other host for itself", replace(1, own(2), "localhost=10.0.0.2", "localhost=10.0.0.22"), []replconn.Conflict{
 			{Kind: replconn.ConflictLocal, Member: "dn2", Slot: own(2), Key: "localhost", Got: "10.0.0.22", Want: "10.0.0.2"}}},
 		{"same port", func(all list) {
-			// dn3 moves to the address of dn2's heartbeat, and all know it.
+			// Move dn3 to dn2's heartbeat address in the settings of all members.
 			for i := range all {
 				for slot, text := range all[i].Settings.All() {
 					text = strings.ReplaceAll(text, "host=10.0.0.3", "host=10.0.0.2")
@@ -225,7 +225,7 @@ func TestRebuildListsContradictions(t *testing.T) { // long: a table
 			}
 			got[i].Err = nil
 		}
-		if tt.name == "both kinds of recovery" { // and many that follow
+		if tt.name == "both kinds of recovery" { // causes many secondary contradictions
 			got = got[:min(len(got), 1)]
 		}
 		if !slices.Equal(got, tt.want) {
@@ -234,8 +234,9 @@ func TestRebuildListsContradictions(t *testing.T) { // long: a table
 	}
 }
 
-// TestUnreadableMemberIsPlacedByTheOthers: none of the settings of some members can be
-// read. Where they listen the others say, and nothing follows from that but that.
+// TestUnreadableMemberIsPlacedByTheOthers makes all settings of some members unreadable. Their
+// addresses must be derived from the other members' settings, and only the unreadable settings may
+// be reported.
 func TestUnreadableMemberIsPlacedByTheOthers(t *testing.T) {
 	whole := settingsOf(t, three(t))
 	shift := func(text, old, new string) string {
@@ -283,8 +284,8 @@ func TestUnreadableMemberIsPlacedByTheOthers(t *testing.T) {
 	}
 }
 
-// randomMesh makes a mesh that Rebuild can give back exactly: first member in
-// cluster 0, nothing said that the settings of its kind cannot hold.
+// randomMesh returns a mesh that Rebuild can reproduce exactly. Its first member is in cluster 0,
+// and it has only fields that its kind of setting can express.
 func randomMesh(rng *rand.Rand) (m replconn.Mesh) {
 	m.Recovery = replconn.Recovery(rng.IntN(3))
 	n := 2 + rng.IntN(8)
@@ -364,8 +365,8 @@ func TestRandomMeshRoundTrips(t *testing.T) {
 	}
 }
 
-// TestAnyUnreadableMemberIsPlaced: in any mesh, of one cluster or two, one member whose
-// settings cannot be read is found by those of the others.
+// TestAnyUnreadableMemberIsPlaced verifies that a member with unreadable settings is located
+// through the settings of the others, in any mesh of one or two clusters.
 func TestAnyUnreadableMemberIsPlaced(t *testing.T) {
 	rng := rand.New(rand.NewPCG(9, 10))
 	for range 500 {
@@ -387,8 +388,8 @@ func TestAnyUnreadableMemberIsPlaced(t *testing.T) {
 	}
 }
 
-// TestEveryDamageToAMeshIsNoticed empties or bends one setting of a random
-// mesh: Rebuild must find at least one contradiction.
+// TestEveryDamageToAMeshIsNoticed clears or alters one setting of a random mesh. Rebuild must find
+// at least one contradiction.
 func TestEveryDamageToAMeshIsNoticed(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 8))
 	for range 500 {

@@ -18,19 +18,19 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// An oracle is a reference program that wraps the original scanners. When the
-// environment variable GAUSSKIT_REPLCONN_ORACLE names one, the tests and fuzz
-// targets of this package compare with it; without it they check the rest.
+// An oracle is a reference program that wraps the original scanners. If the environment variable
+// GAUSSKIT_REPLCONN_ORACLE names one, the tests and fuzz targets of this package compare their
+// results with it. Otherwise they run only their other checks.
 //
-// The program reads requests, one per line, and answers each with one line:
+// The program reads one request per line and responds to each with one line:
 //
 //	s <hex of a value>                  the server: check hook, then parser
 //	g <hex of a value>                  gs_ctl
 //	c <hex of old> <hex of new> <hex of replconninfo1>   kind of change, 0 to 5
 //
-// The answer to the first two is "none", "refused", "raised", "overrun", or
-// "channels" and for each channel "|" and the eleven fields of ServerChannel in
-// their order, separated by commas, hosts in hex, flags as 0 or 1.
+// The response to the first two is "none", "refused", "raised", "overrun" or "channels". After
+// "channels", each channel follows as "|" and the eleven fields of ServerChannel in order,
+// separated by commas, with hosts in hex and flags as 0 or 1.
 type oracle struct {
 	mu  sync.Mutex
 	in  io.Writer
@@ -42,7 +42,7 @@ var startOracle = sync.OnceValues(func() (*oracle, error) {
 	if name == "" {
 		return nil, nil
 	}
-	cmd := exec.Command(name) // ends with this process, when its input does
+	cmd := exec.Command(name) // exits when this process closes its input
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		return nil, err
@@ -54,7 +54,7 @@ var startOracle = sync.OnceValues(func() (*oracle, error) {
 	return &oracle{in: in, out: bufio.NewReader(out)}, cmd.Start()
 })
 
-// ask returns the oracle's answer, and false when there is no oracle.
+// ask returns the oracle's response, or false if there is no oracle.
 func ask(t testing.TB, request string) (string, bool) {
 	t.Helper()
 	o, err := startOracle()
@@ -74,7 +74,7 @@ func ask(t testing.TB, request string) (string, bool) {
 	return strings.TrimSuffix(answer, "\n"), true
 }
 
-// inOracleForm writes a reading as the oracle does.
+// inOracleForm formats a reading in the oracle's format.
 func inOracleForm(r replconn.Reading) string {
 	var b strings.Builder
 	b.WriteString(r.Outcome.String())
@@ -90,7 +90,7 @@ func inOracleForm(r replconn.Reading) string {
 func agreesWithOracle(t testing.TB, text string) {
 	t.Helper()
 	if strings.IndexByte(text, 0) >= 0 {
-		return // a C program cannot be given it
+		return // cannot be passed to a C program
 	}
 	hexed := hex.EncodeToString([]byte(text))
 	if want, ok := ask(t, "s "+hexed); ok {
@@ -100,7 +100,7 @@ func agreesWithOracle(t testing.TB, text string) {
 	}
 	if want, ok := ask(t, "g "+hexed); ok {
 		got := inOracleForm(replconn.ParseGsCtl(text))
-		if got == "none" { // for gs_ctl, nothing and nothing valid are the same
+		if got == "none" { // gs_ctl does not distinguish empty from invalid
 			got = "refused"
 		}
 		if got != want {
@@ -109,8 +109,8 @@ func agreesWithOracle(t testing.TB, text string) {
 	}
 }
 
-// scraps are what random values are put together from: everything at which one
-// of the scanners does something.
+// scraps are the fragments of random values. They include every token that one of the scanners
+// reacts to.
 var scraps = []string{
 	" ", " ", " ", " ", "=", "=", "=", ",", "\t", "localhost", "localport", "localheartbeatport", "localservice",
 	"remotehost", "remoteport", "remoteheartbeatport", "remotenodeid", "remoteuwalhost", "remoteuwalport", "remoteuwal",
@@ -120,8 +120,8 @@ var scraps = []string{
 	"localhost=10.0.0.1 ", "localport=1 ", "remotehost=10.0.0.2 ", "remoteport=2 ",
 }
 
-// randomText is either a heap of scraps, or channels with their pairs in any
-// order, which the scanners accept more often.
+// randomText returns either random fragments or channels with shuffled pairs. The scanners accept
+// the latter more often.
 func randomText(rng *rand.Rand) string {
 	var b strings.Builder
 	if rng.IntN(2) == 0 {
@@ -154,8 +154,8 @@ func randomText(rng *rand.Rand) string {
 	return text[:len(text)-rng.IntN(2)]
 }
 
-// TestRandomTextsAreReadAsDocumented checks what must hold for any text, and
-// the oracle where there is one.
+// TestRandomTextsAreReadAsDocumented checks the invariants for any text, and compares the results
+// with the oracle if there is one.
 func TestRandomTextsAreReadAsDocumented(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	outcomes := make(map[replconn.Outcome]int)
@@ -171,8 +171,9 @@ func TestRandomTextsAreReadAsDocumented(t *testing.T) {
 	}
 }
 
-// changeAgreesWithOracle compares the kind of change of replconninfo2 with the
-// oracle's, when replconninfo1 is first and the server accepts all three.
+// changeAgreesWithOracle compares the kind of change of replconninfo2 with the oracle's result.
+// replconninfo1 is set to first. The comparison applies only if the server accepts all three
+// values.
 func changeAgreesWithOracle(t testing.TB, before, after, first string) {
 	t.Helper()
 	if strings.IndexByte(before+after+first, 0) >= 0 || before == after {

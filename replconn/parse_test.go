@@ -97,7 +97,7 @@ func TestParseAcceptsAnySpacingAndOrder(t *testing.T) {
 
 func TestParseReportsEveryProblemWithItsOffset(t *testing.T) {
 	type p = replconn.Problem
-	const pad = len(base) + 1 // where appended text begins
+	const pad = len(base) + 1 // offset of the appended text
 	long := strings.Repeat("a", 64)
 	for _, tt := range []struct {
 		name, text string

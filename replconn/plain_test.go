@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// TestCodesAreCompleteAndDifferent walks through each enumeration until its
-// end: no value without a code, no code twice, and text that programs can use.
+// TestCodesAreCompleteAndDifferent verifies that every value of each enumeration has a unique,
+// machine-readable code.
 func TestCodesAreCompleteAndDifferent(t *testing.T) {
 	type code interface {
 		fmt.Stringer

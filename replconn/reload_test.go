@@ -43,7 +43,7 @@ func TestReloadPredictsTheServersBehavior(t *testing.T) { // long: a table
 			[]replconn.Change{replconn.AddedNewLocal},
 			replconn.Effect{Kept: []replconn.Slot{own(1)}, ListenersRebuilt: true, Opened: at(7433), HeartbeatRestarted: true, Connections: 2, Mode: replconn.ModePrimary}},
 		{"the first peer of a single server", nil, settings{own(1): base}, replconn.Running{},
-			[]replconn.Change{replconn.AddedOldLocal}, // compared with itself: no listener
+			[]replconn.Change{replconn.AddedOldLocal}, // the server compares it with itself and opens no listener
 			replconn.Effect{Unopened: at(5433), HeartbeatRestarted: true, Connections: 1, Mode: replconn.ModePrimary}},
 		{"in slot 2 it goes unnoticed", nil, settings{own(2): base}, replconn.Running{},
 			[]replconn.Change{replconn.AddedNewLocal},
@@ -54,11 +54,11 @@ func TestReloadPredictsTheServersBehavior(t *testing.T) { // long: a table
 		{"any reload makes a normal server primary", settings{own(1): base}, settings{own(1): base}, replconn.Running{}, nil,
 			replconn.Effect{Kept: []replconn.Slot{own(1)}, Connections: 1, Mode: replconn.ModePrimary}},
 		{"the last peer goes", settings{own(1): base}, nil, primary,
-			[]replconn.Change{replconn.ChangedAddress}, // the count is not taken anew
+			[]replconn.Change{replconn.ChangedAddress}, // the connection count is not updated
 			replconn.Effect{SendersEnded: []replconn.Slot{own(1)}, ListenersRebuilt: true, Closed: at(5433), HeartbeatRestarted: true,
 				Connections: 1, Stale: true, Mode: replconn.ModePrimary}},
 		{"the last cross-region peer goes", settings{own(1): base + " iscrossregion=true"}, nil, primary,
-			[]replconn.Change{replconn.ChangedAddress}, // leaving cross-region mode, it is
+			[]replconn.Change{replconn.ChangedAddress}, // the count is updated on leaving cross-region mode
 			replconn.Effect{SendersEnded: []replconn.Slot{own(1)}, ListenersRebuilt: true, Closed: at(5433), HeartbeatRestarted: true, Mode: replconn.ModeNormal}},
 		{"the last cross-cluster peer goes", settings{cross(1): base}, nil, primary,
 			[]replconn.Change{replconn.ChangedCross},
@@ -67,11 +67,11 @@ func TestReloadPredictsTheServersBehavior(t *testing.T) { // long: a table
 			[]replconn.Change{replconn.AddedRecovery, replconn.AddedOldLocal},
 			replconn.Effect{Kept: []replconn.Slot{own(1)}, HeartbeatRestarted: true, CrossRegion: true, Connections: 2, Mode: replconn.ModePrimary}},
 		{"disaster recovery ends", settings{own(1): base + " iscascade=true iscrossregion=false", own(2): other + " iscascade=false iscrossregion=true"}, settings{own(1): base}, primary,
-			[]replconn.Change{replconn.Unchanged, replconn.RemovedRecovery}, // the old text begins with the new one
+			[]replconn.Change{replconn.Unchanged, replconn.RemovedRecovery}, // the new text is a prefix of the old one
 			replconn.Effect{Kept: []replconn.Slot{own(1), own(2)}, HeartbeatRestarted: true, Connections: 1, Mode: replconn.ModePrimary}},
 		{"the beginning of the old text, in any case, is no change", settings{own(1): strings.Replace(base, "10.0.0.1", "DB1", 1) + " iscascade=true"},
 			settings{own(1): strings.Replace(base, "10.0.0.1", "db1", 1)}, primary,
-			[]replconn.Change{replconn.Unchanged}, // and yet db1 is what it uses from now on
+			[]replconn.Change{replconn.Unchanged}, // the server still uses db1 from now on
 			replconn.Effect{Kept: []replconn.Slot{own(1)}, Unopened: []replconn.Listener{{Host: "db1", Port: 5433}}, Connections: 1, Mode: replconn.ModePrimary}},
 		{"cascade alone", settings{own(1): base}, settings{own(1): base + " iscascade=true"}, primary,
 			[]replconn.Change{replconn.ChangedAddress},

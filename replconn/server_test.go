@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// serverBase is what the server makes of base.
+// serverBase is the server's interpretation of base.
 var serverBase = replconn.ServerChannel{LocalHost: "10.0.0.1", LocalPort: 5433, RemoteHost: "10.0.0.2", RemotePort: 5434}
 
 func serverWith(edit func(*replconn.ServerChannel)) []replconn.ServerChannel {
@@ -53,7 +53,7 @@ func TestServerScannerQuirks(t *testing.T) {
 		{name: "isCrossRegion is unknown", text: base + " isCrossRegion=true", outcome: replconn.OutcomeChannels, channels: same},
 		{name: "keys inside words", text: base + " xiscrossregion true", outcome: replconn.OutcomeChannels, channels: serverWith(func(c *c) { c.IsCrossRegion = true })},
 		{name: "first occurrence", text: "remotehost=localhost remoteport=5434 localhost=10.0.0.1 localport=5433", outcome: replconn.OutcomeChannels,
-			// behind the first "localhost" stands "remoteport=5434"
+			// The first "localhost" is followed by "remoteport=5434".
 			channels: []c{{LocalHost: "remoteport=5434", LocalPort: 5433, RemoteHost: "localhost", RemotePort: 5434}}},
 		{name: "host ends the value", text: "localhost=10.0.0.1 localport=5433 remoteport=5434 remotehost=10.0.0.2", outcome: replconn.OutcomeOverrun, key: "remotehost", offset: 61},
 		{name: "a blank saves it", text: "localhost=10.0.0.1 localport=5433 remoteport=5434 remotehost=10.0.0.2 ", outcome: replconn.OutcomeChannels, channels: same},

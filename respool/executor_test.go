@@ -17,22 +17,22 @@ import (
 
 var errCut = errors.New("connection lost")
 
-// world is an executor whose machines are in memory. It fails at a call: before,
-// in the middle of, or after its effect.
+// world is an executor with in-memory machines. It can fail a chosen call before, during or after
+// its effect.
 type world struct {
 	files  memory
 	calls  int
 	failAt int
 	when   moment
-	of     release.Release // of the programs; that of the latest when it is not said
+	of     release.Release // release of the programs; the latest by default
 }
 
-// moment says when a call is cut.
+// moment specifies when a call is interrupted.
 type moment int
 
 const (
 	before moment = iota
-	midway        // gs_initdb and dsscmd cv leave half of what they make
+	midway        // gs_initdb and dsscmd cv leave partial results
 	after
 )
 
@@ -67,7 +67,7 @@ func (w *world) run(c plan.Command) (int, string) {
 	return w.function(function, args, env, string(c.Stdin))
 }
 
-// function does what the shell functions of package plan do.
+// function simulates the shell functions of package plan.
 func (w *world) function(name string, args []string, env map[string]string, stdin string) (int, string) {
 	_, there := w.files[args[0]]
 	switch name {
@@ -81,7 +81,7 @@ func (w *world) function(name string, args []string, env map[string]string, stdi
 	case "replace_file":
 		w.files[args[0]] = stdin
 	case "start":
-		w.program(args[1:], env) // how it ends is not seen
+		w.program(args[1:], env) // the exit status is not observed
 	case "secret_file":
 		const file = "/tmp/secret"
 		w.files[file] = stdin
@@ -136,7 +136,7 @@ func (w *world) program(args []string, env map[string]string) (int, string) {
 	return 0, ""
 }
 
-// String prints what is there.
+// String formats the current state.
 func (w *world) String() string {
 	var b strings.Builder
 	for _, p := range slices.Sorted(maps.Keys(w.files)) {

@@ -16,15 +16,15 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// files is where the false programs keep what they do: in memory, or on disk.
+// files stores the state of the fake programs, in memory or on disk.
 type files interface {
 	read(path string) (string, bool)
 	write(path, text string)
-	remove(path string) // with all below
+	remove(path string) // recursive
 	below(path string) []string
 }
 
-// memory has every file by its path; a directory's ends in a slash.
+// memory maps paths to file contents. The path of a directory ends in a slash.
 type memory map[string]string
 
 func (m memory) read(path string) (string, bool) { s, ok := m[path]; return s, ok }
@@ -49,8 +49,8 @@ func (m memory) below(path string) []string {
 	return slices.Compact(names)
 }
 
-// disk has real files. The false programs are processes then, and what goes
-// wrong with the disk shows in their results.
+// disk stores real files. The fake programs then run as processes, and disk errors appear in their
+// results.
 type disk struct{}
 
 func (disk) read(path string) (string, bool) {
@@ -73,24 +73,24 @@ func (disk) below(path string) []string {
 	return names
 }
 
-// fakes are the programs, as far as a plan needs them: they refuse what the real
-// ones refuse.
+// fakes simulate the programs to the extent that a plan needs. They reject what the real programs
+// reject.
 var fakes = map[string]func(p *process) (int, string){
 	"dsscmd": (*process).dsscmd, "dssserver": (*process).dssserver, "gs_initdb": (*process).gsInitdb,
 	"gaussdb": (*process).gaussdb, "gs_ctl": (*process).gsCtl, "pg_controldata": (*process).controldata,
 }
 
-// process is one run of a false program.
+// process is one run of a fake program.
 type process struct {
 	files
 	args []string
 	env  map[string]string
-	half bool // it is cut off in the middle of its work
+	half bool // the run is interrupted midway
 	of   release.Release
 }
 
-// says is what dsscmd getstatus of the release prints of a server (dsscmd.c at the tags
-// of DSS).
+// says formats a server status like dsscmd getstatus of the release (dsscmd.c at the DSS release
+// tags).
 func (p *process) says(text string) (int, string) {
 	switch words, _, _ := strings.Cut(text, "DSS_MAINTAIN is "); p.of {
 	case release.V311:
@@ -107,7 +107,7 @@ func (p *process) says(text string) (int, string) {
 	return 0, text
 }
 
-// TestMain makes this program a false one when it is called by the name of one.
+// TestMain runs the test binary as a fake program if it is invoked under that program's name.
 func TestMain(m *testing.M) {
 	if fake, ok := fakes[filepath.Base(os.Args[0])]; ok {
 		p := &process{files: disk{}, of: release.V700RC2, args: os.Args[1:], env: map[string]string{}}
@@ -122,7 +122,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// option gives what stands behind a short option, or after '=' of a long one.
+// option returns the argument after a short option, or after the '=' of a long option.
 func (p *process) option(name string) string {
 	for i, a := range p.args {
 		if a == name && i+1 < len(p.args) {
@@ -136,7 +136,7 @@ func (p *process) option(name string) string {
 }
 
 func (p *process) home() string {
-	for _, name := range []string{"-U", "--socketpath"} { // -U of gs_initdb is a user
+	for _, name := range []string{"-U", "--socketpath"} { // for gs_initdb, -U is a user name
 		if u, ok := strings.CutPrefix(p.option(name), "UDS:"); ok {
 			return filepath.Dir(u)
 		}
@@ -154,7 +154,7 @@ func (p *process) setting(file, name string) string {
 	return m[len(m)-1][1]
 }
 
-// volume gives the volume of a group, by dss_vg_conf.ini.
+// volume returns the volume of a group according to dss_vg_conf.ini.
 func (p *process) volume(group string) string {
 	text, _ := p.read(p.home() + "/cfg/dss_vg_conf.ini")
 	for line := range strings.Lines(text) {
@@ -167,7 +167,7 @@ func (p *process) volume(group string) string {
 
 const header = "DSS header of "
 
-// group gives the group whose header a volume has.
+// group returns the group named in a volume's header.
 func (p *process) group(volume string) string {
 	text, _ := p.read(volume)
 	rest, ok := strings.CutPrefix(text, header)
@@ -178,7 +178,7 @@ func (p *process) group(volume string) string {
 	return name
 }
 
-// inGroup gives the place of a path +group/name.
+// inGroup returns the location of a path of the form +group/name.
 func (p *process) inGroup(path string) string {
 	group, name, _ := strings.Cut(strings.TrimPrefix(path, "+"), "/")
 	return strings.TrimRight(p.volume(group)+".files/"+name, "/")
@@ -314,8 +314,8 @@ func (p *process) gsInitdb() (int, string) {
 	return 0, "Success.\n"
 }
 
-// gaussdb starts a database: it wants its dssserver, and for a standby that
-// instance 0 runs.
+// gaussdb starts a database. It requires its dssserver to be running, and a standby also requires
+// instance 0.
 func (p *process) gaussdb() (int, string) {
 	dir := p.option("-D")
 	conf := dir + "/postgresql.conf"
@@ -345,8 +345,8 @@ func (p *process) gaussdb() (int, string) {
 	return 0, ""
 }
 
-// isDorado reports whether a database is one of two clusters whose log an array
-// replicates: each generation of releases has its own parameter for that.
+// isDorado reports whether a database belongs to a dual cluster whose log is replicated by the
+// storage array. The parameter for this differs between generations of releases.
 func (p *process) isDorado(dir string) bool {
 	conf := dir + "/postgresql.conf"
 	return p.setting(conf, "ss_disaster_mode") == "dorado" || p.setting(conf, "ss_enable_dorado") == "on" || p.setting(conf, "cluster_run_mode") != ""

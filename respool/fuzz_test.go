@@ -12,12 +12,12 @@ import (
 	"github.com/gausskit/gausskit/respool"
 )
 
-// FuzzLint reads hostile files: no panic, every finding says what to do, and
-// what was mended needs no second mending.
+// FuzzLint lints arbitrary files. The linter must not panic, every finding must suggest a fix, and
+// Mend must be idempotent.
 func FuzzLint(f *testing.F) {
 	base := inputs(pair("/srv/x"))
 	for i := range base.Sites {
-		base.Sites[i].Nodes = base.Sites[i].Nodes[:1] // quicker, and the rules between clusters stay
+		base.Sites[i].Nodes = base.Sites[i].Nodes[:1] // faster, and still covers the cross-cluster rules
 	}
 	n := base.Sites[0].Nodes[0]
 	f.Add(n.Inst.Text, n.VGs.Text, n.Postgres.Text, n.HBA.Text, goodSimulation, n.Init, "gs_ctl build -D /d -g 0")
@@ -45,7 +45,7 @@ func FuzzLint(f *testing.F) {
 	})
 }
 
-// FuzzInitWords: what is quoted for a shell is read as it was.
+// FuzzInitWords verifies that shell-quoted words parse back unchanged.
 func FuzzInitWords(f *testing.F) {
 	f.Add("dn0", "/srv/a b")
 	f.Add(`it's`, `"x\`)

@@ -22,7 +22,7 @@ import (
 	"github.com/gausskit/gausskit/respool"
 )
 
-// write makes a file and the directories above it.
+// write creates a file and its parent directories.
 func write(t *testing.T, name, text string, perm os.FileMode) {
 	t.Helper()
 	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
@@ -33,8 +33,8 @@ func write(t *testing.T, name, text string, perm os.FileMode) {
 	}
 }
 
-// installed writes the files of a cluster below root, and what Look needs to
-// find them.
+// installed writes the files of a cluster below root, and returns the input that Look needs to find
+// them.
 func installed(t *testing.T, root string) respool.Input {
 	t.Helper()
 	site := pool(root).Site()
@@ -56,8 +56,8 @@ func installed(t *testing.T, root string) respool.Input {
 	return respool.Input{Release: release.V700RC2, Sites: []respool.Site{bare}}
 }
 
-// TestLook looks at this machine as it is: what the linter then says is what is
-// wrong here, and little is left unjudged.
+// TestLook inspects the local machine. The linter must report the machine's actual problems and
+// leave few rules unevaluated.
 func TestLook(t *testing.T) {
 	root := t.TempDir()
 	in := installed(t, root)
@@ -85,7 +85,7 @@ func TestLook(t *testing.T) {
 		t.Errorf("not judged: %s", got)
 	}
 	for _, f := range r.Errors() {
-		if f.Rule != 2 || !strings.Contains(f.Reason, "not an address of this machine") { // 10.0.0.1 is none
+		if f.Rule != 2 || !strings.Contains(f.Reason, "not an address of this machine") { // 10.0.0.1 is not a local address
 			t.Errorf("%s", f)
 		}
 	}
@@ -93,7 +93,7 @@ func TestLook(t *testing.T) {
 		t.Error("the address of another machine is not found")
 	}
 
-	// What breaks on the machine is found by a look, not by the files.
+	// A fault on the machine is found by inspection, although the files are unchanged.
 	if err := os.Remove(root + "/dev/data"); err != nil {
 		t.Fatal(err)
 	}
@@ -110,7 +110,7 @@ func TestLook(t *testing.T) {
 	mustFind(t, seen, []string{"is the same device as that of group data", "libclient.so is not in the library search path"})
 }
 
-// spoken is an executor whose machines say what they are told to.
+// spoken is an executor that returns scripted responses.
 type spoken func(host string, script int) (plan.Result, error)
 
 func (s spoken) Run(_ context.Context, host string, c plan.Command) (plan.Result, error) {
@@ -121,7 +121,7 @@ func (s spoken) Run(_ context.Context, host string, c plan.Command) (plan.Result
 	return s(host, script)
 }
 
-// said writes an answer as the scripts do.
+// said formats a response as the inspection scripts do.
 func said(words ...string) plan.Result {
 	var b strings.Builder
 	for i := 0; i < len(words); i += 2 {
@@ -130,7 +130,7 @@ func said(words ...string) plan.Result {
 	return plan.Result{Stdout: []byte(b.String())}
 }
 
-// volumeHeader is that of a volume of DSS.
+// volumeHeader returns the header of a DSS volume.
 func volumeHeader(group string) string {
 	b := make([]byte, 512)
 	binary.LittleEndian.PutUint32(b[4:], 0x12345679)
@@ -139,9 +139,8 @@ func volumeHeader(group string) string {
 	return string(b)
 }
 
-// TestLookAtDisks: one host sees a disk directly, another through multipath, and
-// it is the same; a third has another one, of another group, and a clock that is
-// wrong.
+// TestLookAtDisks covers two hosts that see the same disk, one directly and one through multipath.
+// A third host has a different disk, which belongs to another group, and a wrong clock.
 func TestLookAtDisks(t *testing.T) {
 	in := respool.Input{Release: release.V700RC2, Sites: []respool.Site{{Name: "orders"}}}
 	for _, host := range []string{"h0", "h1", "h2"} {
@@ -183,7 +182,8 @@ func TestLookAtDisks(t *testing.T) {
 	}
 }
 
-// TestLookThatFails names the node, and keeps what the others said.
+// TestLookThatFails verifies that the error names the failed node and that the results from the
+// other nodes are kept.
 func TestLookThatFails(t *testing.T) {
 	in := respool.Input{Release: release.V700RC2, Sites: []respool.Site{{Nodes: []respool.Node{
 		{Name: "dn0", Host: "h1", DataDir: "/srv/dn0"}, {Name: "dn1", Host: "h2", DataDir: "/srv/dn1"}}}}}
@@ -214,8 +214,8 @@ func TestLookThatFails(t *testing.T) {
 	}
 }
 
-// FuzzLook: whatever a machine answers, there is an error or something that the
-// linter can look at.
+// FuzzLook verifies that any response from a machine yields either an error or valid input for the
+// linter.
 func FuzzLook(f *testing.F) {
 	f.Add(said("clock", "1.5", "inst", "INST_ID=0\n", "vgs", "data:/v\n", "ports", "1 2", "build", "x", "opts", "'").Stdout,
 		said("volume", "/v", "owner", "omm", "sectors", "9", "identity", "x", "part", "1", "header", volumeHeader("data")).Stdout)

@@ -29,7 +29,7 @@ func runner(p plan.Plan, exec plan.Executor, store plan.Store) *plan.Runner {
 	}
 }
 
-// small gives a description for machines in memory, or with root for real ones.
+// small returns a cluster description for in-memory machines, or for real files below root.
 func small(root string) respool.Cluster {
 	c := pool(root)
 	c.Groups = slices.Clone(c.Groups)
@@ -51,7 +51,7 @@ func smallPair(root string) respool.Dual {
 	return d
 }
 
-// managedPair describes two clusters that nodes of package ha keep.
+// managedPair describes two clusters that are managed by nodes of package ha.
 func managedPair(root string) respool.Dual {
 	d := smallPair(root)
 	d.Mode, d.Primary.Manager.Kind, d.Standby.Manager.Kind = respool.Stream, respool.ManagerNodes, respool.ManagerNodes
@@ -114,8 +114,8 @@ func TestPrintedPlans(t *testing.T) {
 	}
 }
 
-// otherPairs gives the plans for two clusters of a release that shares the log
-// as one file, and for two that stream.
+// otherPairs returns two dual-cluster plans: one for a release that shares the log as a single
+// file, and one for streaming.
 func otherPairs(t *testing.T) (old, stream plan.Plan) {
 	t.Helper()
 	d := pair("/srv/x")
@@ -135,16 +135,16 @@ func otherPairs(t *testing.T) (old, stream plan.Plan) {
 	return old, stream
 }
 
-// TestRunsAndResumes runs each plan in memory; then cuts runs before, in the
-// middle of and after the effect of their calls, goes on with another runner, and
-// wants the same in the end.
+// TestRunsAndResumes runs each plan in memory. It then interrupts runs before, during and after the
+// effect of their calls, resumes them with another runner, and expects the same final state.
 func TestRunsAndResumes(t *testing.T) {
 	longtest.Skip(t, "each plan is cut at each call, and gone on with")
 	t.Parallel()
 	for name, p := range plans(t, "/srv/x") {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			// A run that goes on waits for what was begun: in a bubble, no time.
+			// A resumed run waits for steps that had started. In a synctest bubble that takes no
+			// real time.
 			synctest.Test(t, func(t *testing.T) { cutEverywhere(t, p) })
 		})
 	}
@@ -156,8 +156,8 @@ func cutEverywhere(t *testing.T, p plan.Plan) {
 		t.Fatalf("%v\n%s", err, whole)
 	}
 	want := whole.String()
-	// Each call is cut at one of the three moments; of the plan for two clusters,
-	// which has the steps of one twice, every second.
+	// Each call is interrupted at one of the three moments. The dual-cluster plan repeats the
+	// single-cluster steps, so only every second call is interrupted there.
 	stride := 3
 	if whole.calls > 150 {
 		stride = 6
@@ -213,7 +213,7 @@ func TestCopyAgain(t *testing.T) {
 	}
 }
 
-// TestAgentComesFirst: no server is started before CM's agent has its socket.
+// TestAgentComesFirst verifies that no server starts before the CM agent's socket exists.
 func TestAgentComesFirst(t *testing.T) {
 	c := small("/srv/x")
 	c.Manager.Socket = "/srv/x/app/bin/agent.socket"
@@ -233,7 +233,7 @@ func TestAgentComesFirst(t *testing.T) {
 	}
 }
 
-// TestUndoLeavesNothing takes a whole cluster back and makes it again.
+// TestUndoLeavesNothing undoes the creation of a whole cluster and creates it again.
 func TestUndoLeavesNothing(t *testing.T) {
 	for _, name := range []string{"one", "stopped"} {
 		w := &world{files: memory{}}
@@ -260,7 +260,7 @@ func TestUndoLeavesNothing(t *testing.T) {
 	}
 }
 
-// onDisk puts the false programs where a plan finds them.
+// onDisk installs the fake programs where a plan expects them.
 func onDisk(t *testing.T, homes ...string) {
 	t.Helper()
 	self, err := os.Executable()
@@ -280,7 +280,7 @@ func onDisk(t *testing.T, homes ...string) {
 	}
 }
 
-// shortDir gives a directory whose path fits a socket's address.
+// shortDir returns a directory whose path is short enough for a socket address.
 func shortDir(t *testing.T) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "rp")
@@ -295,8 +295,8 @@ func shortDir(t *testing.T) string {
 	return dir
 }
 
-// TestRunsOnDisk runs a plan with processes, by the runner and by its shell
-// script, and has the linter look at the files that came of it.
+// TestRunsOnDisk runs a plan with real processes, both through the runner and as a shell script,
+// and lints the resulting files.
 func TestRunsOnDisk(t *testing.T) {
 	t.Parallel()
 	for _, how := range []string{"runner", "script"} {

@@ -20,7 +20,7 @@ import (
 	"github.com/gausskit/gausskit/respool"
 )
 
-// random makes a description that can be.
+// random returns a random valid cluster description.
 func random(r *rand.Rand, rel release.Release, name, subnet string) respool.Cluster {
 	pick := func(words ...string) string { return words[r.IntN(len(words))] }
 	root := "/" + pick("srv", "opt", "data") + "/" + name
@@ -76,7 +76,7 @@ func random(r *rand.Rand, rel release.Release, name, subnet string) respool.Clus
 	return c
 }
 
-// releases are those for which a description can be.
+// releases returns the releases for which a valid description exists.
 func releases() []release.Release {
 	var all []release.Release
 	for r := range release.SharedStorage.Releases().All() {
@@ -87,13 +87,13 @@ func releases() []release.Release {
 	return all
 }
 
-// expected reports whether a finding follows from what the description asks for.
+// expected reports whether a finding is a consequence of the description's own options.
 func expected(c respool.Cluster, f respool.Finding) bool {
 	return c.TLS == nil && f.Rule == 9 && f.Severity == respool.SeverityWarning
 }
 
-// TestGeneratedFilesHaveNoFinding: whatever is described, the linter finds
-// nothing in the files that come of it.
+// TestGeneratedFilesHaveNoFinding verifies that the files generated from any description have no
+// lint findings.
 func TestGeneratedFilesHaveNoFinding(t *testing.T) {
 	all := releases()
 	for seed := range uint64(120) {
@@ -169,7 +169,7 @@ func TestGeneratedPairsHaveNoFinding(t *testing.T) {
 	}
 }
 
-// TestCheckRefuses: what cannot be described is refused, with its field.
+// TestCheckRefuses verifies that an invalid description is rejected with the name of the field.
 func TestCheckRefuses(t *testing.T) {
 	tests := map[string]func(*respool.Cluster){
 		"Name":                                   func(c *respool.Cluster) { c.Name = "" },

@@ -24,9 +24,9 @@ func data(t *testing.T, name string) string {
 	return string(text)
 }
 
-// recipeA is the recipe of January 2023: one cluster, two instances, one host,
-// no CM. The files are those that it prints; the options of gs_initdb, the
-// places and the commands are those of its text, with two programs misspelt.
+// recipeA is the installation guide of January 2023: one cluster of two instances on one host,
+// without CM. The files are those that the guide shows. The gs_initdb options, the paths and the
+// commands come from its text, including two misspelled program names.
 func recipeA(t *testing.T) respool.Site {
 	t.Helper()
 	options := strings.Split(strings.TrimSpace(data(t, "recipe-a/initdb_options.txt")), "\n")
@@ -39,8 +39,8 @@ func recipeA(t *testing.T) respool.Site {
 	}}
 	for i := range 2 {
 		home, dir := fmt.Sprintf("/home/test/dss/dss%d", i), fmt.Sprintf("/home/test/node%d", i+1)
-		// The rule for pg_hba.conf is put into postgresql.conf, and the port of the
-		// second instance is another.
+		// The guide puts the pg_hba.conf rule in postgresql.conf, and gives the second instance a
+		// different port.
 		postgres := data(t, "recipe-a/resource_pool_postgresql.conf") + "\nhost all all 0.0.0.0/0 sha256\n"
 		postgres = strings.Replace(postgres, "12210", fmt.Sprintf("1%d210", 2+i), 1)
 		program := []string{"gs_inidb", "gs_initdb"}[i]
@@ -55,9 +55,9 @@ func recipeA(t *testing.T) respool.Site {
 	return site
 }
 
-// recipeB is the recipe of April 2023: two clusters with a simulated CM on one
-// host. The settings are those that it prints. The files of DSS and the options
-// of gs_initdb are those of the scripts that it runs, as far as they are known.
+// recipeB is the installation guide of April 2023: two clusters with a simulated CM on one host.
+// The settings are those that the guide shows. The DSS files and the gs_initdb options come from
+// the scripts that it runs, as far as they are known.
 func recipeB(t *testing.T) []respool.Site {
 	t.Helper()
 	cluster := func(name, part, home, env string, port, dmsPort, dssPort, key int) respool.Site {
@@ -101,7 +101,7 @@ func recipeB(t *testing.T) []respool.Site {
 	return []respool.Site{primary, standby}
 }
 
-// print gives a report, the corrected files and what is left.
+// print returns the report, the corrected files and the remaining findings.
 func print(in respool.Input) string {
 	var b strings.Builder
 	r := respool.Lint(in)
@@ -128,29 +128,29 @@ func print(in respool.Input) string {
 	return b.String()
 }
 
-// TestRecipeA wants every fault that the fact sheet lists of the recipe, and the
-// corrected files.
+// TestRecipeA verifies that every known fault of the guide is found, and checks the corrected
+// files.
 func TestRecipeA(t *testing.T) {
 	in := respool.Input{Release: release.V700RC2, Sites: []respool.Site{recipeA(t)}}
 	mustFind(t, in, []string{
-		"dss0/cfg/dss_inst.ini:3: DSS_NODES_LIST", "spaces are not allowed", // the blank in the list
-		"dss1/cfg/dss_inst.ini:4: DISK_LOCK_FILE_PATH: has a different name", // the underscore
-		"ss_enable_reform: ", "reform is always on", // removed
-		"ss_enable_log_level: ",                                      // removed
-		"is a line of pg_hba.conf: the server does not start",        // the line in the wrong file
-		"node1: gs_initdb: \"gs_inidb\" is not an openGauss program", // misspelt
-		"commands:5: gs_clt: is not an openGauss program",            // misspelt
+		"dss0/cfg/dss_inst.ini:3: DSS_NODES_LIST", "spaces are not allowed", // a space in the list
+		"dss1/cfg/dss_inst.ini:4: DISK_LOCK_FILE_PATH: has a different name", // the missing underscore
+		"ss_enable_reform: ", "reform is always on", // removed parameter
+		"ss_enable_log_level: ",                                      // removed parameter
+		"is a line of pg_hba.conf: the server does not start",        // a line in the wrong file
+		"node1: gs_initdb: \"gs_inidb\" is not an openGauss program", // misspelled
+		"commands:5: gs_clt: is not an openGauss program",            // misspelled
 		"the password has fewer than 8 characters",                   // -w Pasword
 	})
 	golden(t, "recipe-a.golden", print(in))
-	// Without builds for tests there is no master: a CM's name is missing.
+	// Without test builds no master can be elected, because no CM library is configured.
 	in, _ = respool.Mend(in)
 	in.Sites[0].Test = isFalse()
 	mustFind(t, in, []string{"several instances need DSS_CM_SO_NAME"})
 }
 
-// TestRecipeWithoutInit: whoever has the files and not the command that made the
-// database is told what is missing, and gets what the other files say.
+// TestRecipeWithoutInit covers input that has the files but not the command that created the
+// database. The report must say what is missing and still include the findings for the other files.
 func TestRecipeWithoutInit(t *testing.T) {
 	site := recipeA(t)
 	for i := range site.Nodes {
@@ -174,22 +174,22 @@ func TestRecipeWithoutInit(t *testing.T) {
 func TestRecipeB(t *testing.T) {
 	in := respool.Input{Release: release.V700RC2, Sites: recipeB(t)}
 	mustFind(t, in, []string{
-		"cluster_run_mode: ", "gaussdb -z cluster_standby", // unknown at this release
-		"ss_disaster_mode: is single, but cross_cluster_replconninfo is set",                             // must be set now
-		"commands:1: gs_ctl: gs_ctl does not support -g",                                                 // dropped
-		"commands:1: gs_ctl: is refused: the disaster mode of dn0 is single",                             // the same, seen from the build
-		"commands:2: gs_ctl: starts /home/omm/ss_hatest/dn0 a second time and never starts /home/omm/ss", // the text's mistake
-		"commands:3: pg_controldata: has no option -I",                                                   // dropped
-		"commands:1: gs_ctl: starts dn0 without -z",                                                      // instead of -M
-		"commands:3: gs_ctl: starts dn1 without -z",                                                      // of the standby cluster
+		"cluster_run_mode: ", "gaussdb -z cluster_standby", // unknown in this release
+		"ss_disaster_mode: is single, but cross_cluster_replconninfo is set",                             // now required
+		"commands:1: gs_ctl: gs_ctl does not support -g",                                                 // removed option
+		"commands:1: gs_ctl: is refused: the disaster mode of dn0 is single",                             // the same fault, reported for the build
+		"commands:2: gs_ctl: starts /home/omm/ss_hatest/dn0 a second time and never starts /home/omm/ss", // a mistake in the guide
+		"commands:3: pg_controldata: has no option -I",                                                   // removed option
+		"commands:1: gs_ctl: starts dn0 without -z",                                                      // -z replaces -M
+		"commands:3: gs_ctl: starts dn1 without -z",                                                      // in the standby cluster
 	})
 	golden(t, "recipe-b.golden", print(in))
-	// With mode dorado, the shared file is to be left out.
+	// In dorado mode, the shared file must not be configured.
 	for s := range in.Sites {
 		gucAt(s, "ss_disaster_mode", "dorado")(t, &in)
 	}
 	mustFind(t, in, []string{"xlog_file_path: is set in mode dorado"})
-	// For the release that it was written for, the settings are right.
+	// The settings are valid for the release that the guide was written for.
 	old := respool.Input{Release: release.V500, Sites: recipeB(t)}
 	for _, rule := range []respool.Rule{21, 22, 23} {
 		if found := respool.Lint(old).Of(rule); len(found) > 0 {
@@ -211,8 +211,8 @@ func mustFind(t *testing.T, in respool.Input, wanted []string) {
 	}
 }
 
-// TestMendPreservesOtherLines: what is not wrong stays byte for byte, and mending
-// twice is mending once.
+// TestMendPreservesOtherLines verifies that correct lines are preserved byte for byte and that Mend
+// is idempotent.
 func TestMendPreservesOtherLines(t *testing.T) {
 	clean := input(pool("/srv/x"))
 	out, repaired := respool.Mend(clean)
@@ -231,7 +231,7 @@ func TestMendPreservesOtherLines(t *testing.T) {
 			t.Errorf("mended %d, then %s", len(repaired), lines(again))
 		}
 		for _, f := range respool.Lint(once).Errors() {
-			if !strings.Contains(f.Reason, "the password has fewer than 8 characters") { // only a person can choose another
+			if !strings.Contains(f.Reason, "the password has fewer than 8 characters") { // only the operator can choose a new password
 				t.Errorf("left: %s", f)
 			}
 		}

@@ -15,19 +15,19 @@ import (
 	"github.com/gausskit/gausskit/respool"
 )
 
-// ofRelease makes a description one for a release.
+// ofRelease adapts a description to a release.
 func ofRelease(c respool.Cluster, r release.Release) respool.Cluster {
 	c.Release = r
-	if !r.Can(release.DSSMaintainShown) { // nor has it a volume group for the log alone
+	if !r.Can(release.DSSMaintainShown) { // such a release also has no separate volume group for the log
 		c.Log, c.Groups = "", c.Groups[:1]
 	}
 	return c
 }
 
-// TestPlansOfAllReleases runs the plans that a release accepts with programs that say
-// what those of the release say, and wants each to end well.
+// TestPlansOfAllReleases runs the plans that each release accepts, with fake programs that print
+// that release's output. Every plan must succeed.
 func TestPlansOfAllReleases(t *testing.T) {
-	refused := map[string]string{} // releases
+	refused := map[string]string{} // the releases that reject each plan
 	for r := range release.All() {
 		if !dss.HasDSS(r) || !r.Can(release.SharedStorage) {
 			continue
@@ -65,7 +65,8 @@ func TestPlansOfAllReleases(t *testing.T) {
 	}
 }
 
-// TestShmKeyIsChecked: dssserver refuses one above 64 when it starts.
+// TestShmKeyIsChecked verifies that a key above 64 is rejected, because dssserver does not start
+// with it.
 func TestShmKeyIsChecked(t *testing.T) {
 	for key, want := range map[int]bool{0: true, 64: true, 65: false, -1: false} {
 		c := small("/srv/x")

@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/respool"
 )
 
-// change is what a case does to files that are all right.
+// change is the modification that a test case applies to valid files.
 type change func(t *testing.T, in *respool.Input)
 
 func all(changes ...change) change {
@@ -26,7 +26,7 @@ func all(changes ...change) change {
 	}
 }
 
-// nodes gives the nodes of a site; with no number, of all.
+// nodes returns the given nodes of a site, or all of its nodes if none is given.
 func nodes(in *respool.Input, site int, node ...int) []*respool.Node {
 	var some []*respool.Node
 	for i := range in.Sites[site].Nodes {
@@ -37,7 +37,8 @@ func nodes(in *respool.Input, site int, node ...int) []*respool.Node {
 	return some
 }
 
-// guc sets a parameter of postgresql.conf; with no node, on all nodes of site 0.
+// guc sets a postgresql.conf parameter on the given nodes of site 0, or on all of them if none is
+// given.
 func guc(name, value string, node ...int) change { return gucAt(0, name, value, node...) }
 
 func gucAt(site int, name, value string, node ...int) change {
@@ -78,7 +79,7 @@ func vgs(old, text string, node ...int) change {
 	}
 }
 
-// initOption replaces text in gs_initdb's command.
+// initOption replaces text in the gs_initdb command.
 func initOption(old, text string, node ...int) change {
 	return func(t *testing.T, in *respool.Input) {
 		for _, n := range nodes(in, 0, node...) {
@@ -95,7 +96,7 @@ func node(i int, do func(*respool.Node)) change {
 	return func(_ *testing.T, in *respool.Input) { do(&in.Sites[0].Nodes[i]) }
 }
 
-// volume changes what a node sees of the volume of group data.
+// volume changes a node's view of the volume of group "data".
 func volume(i int, do func(*respool.Volume)) change {
 	return node(i, func(n *respool.Node) {
 		v := n.Facts.Volumes["/srv/x/dev/data"]
@@ -116,7 +117,7 @@ func isFalse() *bool { return new(bool) }
 
 func isTrue() *bool { b := true; return &b }
 
-// test makes the site one of builds for tests with the simulated CM.
+// test makes the site use test builds with the simulated CM.
 func test(text string) change {
 	return all(ini("DSS_CM_SO_NAME", "simulation"), func(_ *testing.T, in *respool.Input) {
 		in.Sites[0].Test = isTrue()
@@ -128,14 +129,14 @@ func test(text string) change {
 	})
 }
 
-// ruleCase is a change of a good cluster, and what a rule finds then.
+// ruleCase is a change to a valid cluster and the finding that a rule must report for it.
 type ruleCase struct {
 	rule respool.Rule
 	name string
 	pair bool
 	do   change
-	want string // part of a finding; empty: the rule finds nothing
-	warn bool   // it is a warning
+	want string // substring of a finding; empty if the rule must find nothing
+	warn bool   // the finding is a warning
 }
 
 const goodSimulation = "REFORMER_ID = 0\nBITMAP_ONLINE = 3\n"
@@ -337,7 +338,8 @@ func sharedAt(site int, lock string) change {
 	return all(gucAt(site, "xlog_file_path", "/srv/shared"), gucAt(site, "xlog_lock_file_path", lock))
 }
 
-// TestIncludesAreNotIgnored: what an included file says is not known.
+// TestIncludesAreNotIgnored verifies that the report lists a rule as unevaluated if it depends on
+// an included file that was not read.
 func TestIncludesAreNotIgnored(t *testing.T) {
 	in := input(pool("/srv/x"))
 	in.Sites[0].Nodes[0].Postgres.Text += "include 'more.conf'\n"

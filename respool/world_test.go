@@ -19,7 +19,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite golden files")
 
-// golden compares with a file of testdata.
+// golden compares got with a file in testdata.
 func golden(t *testing.T, name, got string) {
 	t.Helper()
 	testkit.Golden(t, *update, filepath.Join("testdata", name), got)
@@ -44,7 +44,7 @@ func pool(root string) respool.Cluster {
 	}
 }
 
-// pair describes two clusters, the second on a host of its own.
+// pair describes two clusters, with the second on a separate host.
 func pair(root string) respool.Dual {
 	d := respool.Dual{Mode: respool.Dorado, Primary: pool(root), Standby: pool(root)}
 	d.Standby.Name = "orders2"
@@ -56,7 +56,7 @@ func pair(root string) respool.Dual {
 	return d
 }
 
-// facts gives a node all that a look at its machine would tell, and nothing wrong.
+// facts fills in all facts that an inspection of a healthy machine would collect.
 func facts(n *respool.Node, addr string) {
 	yes, no := true, false
 	n.Facts = &respool.Facts{
@@ -73,7 +73,7 @@ func facts(n *respool.Node, addr string) {
 	}
 }
 
-// input gives a cluster's files with facts.
+// input returns a cluster's files together with its facts.
 func input(c respool.Cluster) respool.Input {
 	site := c.Site()
 	mode := 0
@@ -84,7 +84,7 @@ func input(c respool.Cluster) respool.Input {
 	return respool.Input{Release: c.Release, Sites: []respool.Site{site}}
 }
 
-// inputs gives the files of two clusters with facts.
+// inputs returns the files of two clusters together with their facts.
 func inputs(d respool.Dual) respool.Input {
 	in := respool.Input{Release: d.Primary.Release, Sites: d.Sites()}
 	for i := range in.Sites {
@@ -97,7 +97,7 @@ func inputs(d respool.Dual) respool.Input {
 	return in
 }
 
-// lines prints findings, one in a line.
+// lines formats findings, one per line.
 func lines(found []respool.Finding) string {
 	var b strings.Builder
 	for _, f := range found {

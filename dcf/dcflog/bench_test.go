@@ -17,12 +17,12 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/dcfstub"
 )
 
-const window = 64 // entries that are under way at a time
+const window = 64 // number of entries in flight
 
-// BenchmarkWrites has a leader commit entries in a group of three, whose followers
-// are processes of their own: from a loop in C, from 64 goroutines with Write, and
-// with Submit and Events.Entry, which is what the loop in C does. An operation is one
-// write; writes/s is what counts, because ns/op of C has the start of the group in it.
+// BenchmarkWrites measures commits on the leader of a three-node group whose followers run in
+// separate processes. It compares a loop in C, 64 goroutines that call Write, and Submit with
+// Events.Entry, which is equivalent to the C loop. One operation is one write. Compare writes/s,
+// because ns/op for C includes the startup of the group.
 func BenchmarkWrites(b *testing.B) {
 	for _, size := range []int{16, 1024, 16384} {
 		b.Run(fmt.Sprintf("%d/C", size), func(b *testing.B) { benchC(b, size) })
@@ -72,7 +72,7 @@ func submitAll(b *testing.B, log *dcflog.Log, size int, free chan struct{}) {
 			b.Fatal(err)
 		}
 	}
-	for range window { // until the last one is committed
+	for range window { // wait for the last commit
 		free <- struct{}{}
 	}
 	for range window {

@@ -19,7 +19,7 @@ import (
 	"github.com/gausskit/gausskit/internal/clib"
 )
 
-// valid is a configuration that needs no library to be checked.
+// valid returns a configuration that can be validated without the library.
 func valid() dcflog.Config {
 	return dcflog.Config{
 		Group: dcf.ConfigOf(dcf.Node{ID: 1, Addr: netip.MustParseAddrPort("127.0.0.1:7001"), Role: dcf.RoleLeader}),
@@ -27,7 +27,8 @@ func valid() dcflog.Config {
 	}
 }
 
-// TestConfigRefuses wants the field in the error, and no library touched.
+// TestConfigRefuses verifies that the error names the invalid field and that the library is not
+// loaded.
 func TestConfigRefuses(t *testing.T) {
 	open := filepath.Join(t.TempDir(), "open.pem")
 	if err := os.WriteFile(open, nil, 0o644); err != nil {
@@ -55,7 +56,7 @@ func TestConfigRefuses(t *testing.T) {
 		"want 0600":       func(c *dcflog.Config) { c.TLS = &dcflog.TLS{CA: open, Key: open, Cert: open} },
 	} {
 		cfg := valid()
-		cfg.Library = "/nowhere/libdcf.so" // not opened
+		cfg.Library = "/nowhere/libdcf.so" // never opened
 		change(&cfg)
 		if _, err := dcflog.Start(cfg); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("want %q, got %v", want, err)
@@ -69,7 +70,8 @@ func TestConfigRefuses(t *testing.T) {
 	}
 }
 
-// TestParams wants the library's units and defaults, and nothing left from before.
+// TestParams verifies that parameters use the library's units and that unset ones get their
+// defaults, so that no earlier value remains.
 func TestParams(t *testing.T) {
 	cfg := valid()
 	cfg.ElectionTimeout, cfg.FileSize, cfg.Elections = 5*time.Second, 64<<20, dcf.ElectionManual

@@ -5,10 +5,10 @@ package dcflog
 
 import "github.com/gausskit/gausskit/internal/clib/libdcf"
 
-// Queue is the queue of entries, with a limit of its own.
+// Queue exposes the entry queue with a custom size limit.
 type Queue struct{ q *queue }
 
-// NewQueue makes one that keeps so many bytes.
+// NewQueue returns a queue that holds up to limit bytes.
 func NewQueue(limit int) Queue { return Queue{newQueue(limit)} }
 
 // Put adds an entry.
@@ -16,40 +16,40 @@ func (q Queue) Put(index uint64, data string) {
 	q.q.put(libdcf.Event{Stream: 1, Index: index, Data: []byte(data)})
 }
 
-// Take takes one out.
+// Take removes and returns the next entry.
 func (q Queue) Take() (Entry, bool) { return q.q.take() }
 
-// Close ends it.
+// Close closes the queue.
 func (q Queue) Close() { q.q.close() }
 
-// Writes is the table of what is waited for.
+// Writes exposes the table of pending writes.
 type Writes struct{ ws *writes }
 
-// Write is one in it.
+// Write is one pending write.
 type Write = write
 
-// NewWrites makes one whose next key is 1.
+// NewWrites returns a table whose next key is 1.
 func NewWrites() Writes { return Writes{&writes{byKey: map[uint64]*write{}}} }
 
-// Begin makes a write.
+// Begin registers a new write.
 func (w Writes) Begin() *Write { return w.ws.begin(false) }
 
-// Placed says where it is.
+// Placed records the log index of a write.
 func (w Writes) Placed(one *Write, index uint64) { w.ws.placed(one, index) }
 
-// Told tells of an entry.
+// Told records the delivery of an entry.
 func (w Writes) Told(index, key uint64) { w.ws.delivered(index, key) }
 
-// Forget gives one up.
+// Forget abandons a write.
 func (w Writes) Forget(one *Write) { w.ws.forget(one) }
 
-// Left is how many are waited for.
+// Left returns the number of pending writes.
 func (w Writes) Left() int { return len(w.ws.byKey) }
 
-// Key is what the log has.
+// Key returns the key that identifies the write in the log.
 func (w *write) Key() uint64 { return w.key }
 
-// Outcome is "", "committed" or "lost", and the place.
+// Outcome returns "" (pending), "committed" or "lost", and the log index.
 func (w *write) Outcome() (string, uint64) {
 	select {
 	case <-w.done:
@@ -62,7 +62,7 @@ func (w *write) Outcome() (string, uint64) {
 	}
 }
 
-// Params are the library's parameters for a configuration, by name.
+// Params returns the library parameters for a configuration, by name.
 func Params(c Config) (map[string]string, error) {
 	c, err := c.withDefaults()
 	all := map[string]string{}

@@ -16,12 +16,12 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
-// ledger has what was acknowledged, by its text.
+// ledger records the outcome of each write, keyed by its text.
 type ledger struct {
 	mu    sync.Mutex
 	acked map[string]uint64
-	lost  map[string]bool // said to be not in the log
-	next  atomic.Int64    // text
+	lost  map[string]bool // reported as not in the log
+	next  atomic.Int64    // counter for unique texts
 }
 
 func (l *ledger) record(text string, o Outcome) {
@@ -41,7 +41,7 @@ func (l *ledger) count() int {
 	return len(l.acked)
 }
 
-// check compares with what a node has been told.
+// check compares the ledger with the entries delivered to a node.
 func (l *ledger) check(t testing.TB, who string, entries []dcflog.Entry) {
 	t.Helper()
 	l.mu.Lock()
@@ -63,7 +63,8 @@ func (l *ledger) check(t testing.TB, who string, entries []dcflog.Entry) {
 	}
 }
 
-// writers write on whoever leads until stop is closed: each text once.
+// writers starts goroutines that write to the current leader until stop is closed. Each text is
+// written once.
 func (l *ledger) writers(list []*process, n int, stop <-chan struct{}) *sync.WaitGroup {
 	var all sync.WaitGroup
 	for w := range n {
@@ -79,7 +80,7 @@ func (l *ledger) writers(list []*process, n int, stop <-chan struct{}) *sync.Wai
 				o := p.write(text, 3*time.Second)
 				l.record(text, o)
 				if o.Kind != "" {
-					i++ // perhaps another one leads
+					i++ // another node may be the leader
 					<-time.After(time.Millisecond)
 				}
 			}
@@ -88,7 +89,7 @@ func (l *ledger) writers(list []*process, n int, stop <-chan struct{}) *sync.Wai
 	return &all
 }
 
-// leader waits until one of the processes takes entries.
+// leader waits until one of the processes accepts writes.
 func leader(t testing.TB, list []*process) *process {
 	t.Helper()
 	found := make(chan *process, len(list))
@@ -118,7 +119,7 @@ func without(list []*process, p *process) []*process {
 	return rest
 }
 
-// awaitCount waits until so many writes are acknowledged.
+// awaitCount waits until n writes are acknowledged.
 func (l *ledger) awaitCount(t testing.TB, n int) {
 	t.Helper()
 	for end := time.Now().Add(patience); l.count() < n; {
@@ -129,9 +130,8 @@ func (l *ledger) awaitCount(t testing.TB, n int) {
 	}
 }
 
-// TestNoAcknowledgedWriteIsLost kills the leader, then the next one, lets the last
-// node decide alone, brings the others back, and returns to normal mode, all while
-// others write.
+// TestNoAcknowledgedWriteIsLost kills the leader and then its successor, runs the last node in
+// minority mode, restarts the others, and returns to normal mode, all under concurrent writes.
 func TestNoAcknowledgedWriteIsLost(t *testing.T) {
 	l := &ledger{acked: map[string]uint64{}, lost: map[string]bool{}}
 	all := processes(t, groupOf(t, 3))
@@ -147,7 +147,7 @@ func TestNoAcknowledgedWriteIsLost(t *testing.T) {
 	close(stop)
 	running.Wait()
 
-	// The majority is lost: the survivor takes nothing for good.
+	// The majority is lost, so the survivor cannot commit.
 	last := without(without(all, first), second)[0]
 	second.kill()
 	if o := last.write("without a majority", 2*time.Second); o.Kind != "not leader" {
@@ -161,8 +161,8 @@ func TestNoAcknowledgedWriteIsLost(t *testing.T) {
 	running = l.writers([]*process{last}, 4, stop)
 	l.awaitCount(t, l.count()+200)
 
-	// The others come back, catch up, and make a majority: one after the other, because
-	// both together are a majority, too, and would elect one of them.
+	// Restart the other nodes and let them catch up, one at a time. Together they form a majority
+	// and would elect one of themselves.
 	for _, p := range []*process{first, second} {
 		launchAll(t, []*process{p})
 		awaitAll(t, last, []*process{p})
@@ -180,8 +180,8 @@ func TestNoAcknowledgedWriteIsLost(t *testing.T) {
 	t.Logf("%d writes were acknowledged, %d refused", len(l.acked), len(l.lost))
 }
 
-// writeSomewhere writes a text on whoever leads, perhaps more than once, and gives
-// the node that has acknowledged it.
+// writeSomewhere writes a text to the current leader, possibly more than once, and returns the node
+// that acknowledged it.
 func writeSomewhere(t testing.TB, list []*process, text string) *process {
 	t.Helper()
 	for end := time.Now().Add(patience); ; {
@@ -196,7 +196,7 @@ func writeSomewhere(t testing.TB, list []*process, text string) *process {
 	}
 }
 
-// awaitAll waits until the leader says that nodes have the whole log.
+// awaitAll waits until the leader reports that the listed nodes have the whole log.
 func awaitAll(t testing.TB, leader *process, list []*process) {
 	t.Helper()
 	for end := time.Now().Add(patience); ; {
@@ -216,7 +216,7 @@ func awaitAll(t testing.TB, leader *process, list []*process) {
 	}
 }
 
-// awaitText waits until a node has been told of a text, and gives all that it was.
+// awaitText waits until a text is delivered to a node, and returns all entries delivered so far.
 func (p *process) awaitText(t testing.TB, text string) []dcflog.Entry {
 	t.Helper()
 	for end := time.Now().Add(patience); ; {
@@ -234,8 +234,8 @@ func (p *process) awaitText(t testing.TB, text string) []dcflog.Entry {
 	}
 }
 
-// TestFrozenFollowers has a leader accept an entry that nobody confirms. Its writer
-// learns that the outcome is open, and the entry is there in the end.
+// TestFrozenFollowers makes a leader accept an entry that no follower confirms. The writer must get
+// an uncertain outcome, and the entry must eventually be committed.
 func TestFrozenFollowers(t *testing.T) {
 	all := processes(t, groupOf(t, 3))
 	launchAll(t, all)

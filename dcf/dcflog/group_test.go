@@ -19,15 +19,15 @@ import (
 	"github.com/gausskit/gausskit/dcf/dcflog"
 )
 
-// patience is for what takes seconds with the real library.
+// patience is the timeout for operations that take seconds with the real library.
 const patience = 60 * time.Second
 
-// machine is the program behind a node: it keeps what it is told.
+// machine is the application of a node. It records the events that it receives.
 type machine struct {
 	mu      sync.Mutex
 	entries []dcflog.Entry
 	notices []string
-	changed chan struct{} // closed and made anew with each change
+	changed chan struct{} // closed and replaced on every change
 }
 
 func newMachine() *machine { return &machine{changed: make(chan struct{})} }
@@ -44,7 +44,7 @@ func (m *machine) note(format string, args ...any) {
 	m.change(func() { m.notices = append(m.notices, fmt.Sprintf(format, args...)) })
 }
 
-// events are those of a node whose machine this is.
+// events returns the callbacks that deliver a node's events to m.
 func (m *machine) events() dcflog.Events {
 	return dcflog.Events{
 		Entry:     func(e dcflog.Entry) { m.change(func() { m.entries = append(m.entries, e) }) },
@@ -56,7 +56,7 @@ func (m *machine) events() dcflog.Events {
 	}
 }
 
-// await waits until the machine is as wanted.
+// await waits until the machine satisfies a condition.
 func (m *machine) await(t testing.TB, what string, is func(m *machine) bool) {
 	t.Helper()
 	ctx, stop := context.WithTimeout(t.Context(), patience)
@@ -83,7 +83,7 @@ func (m *machine) awaitNotice(t testing.TB, notice string) {
 	m.await(t, notice, func(m *machine) bool { return slices.Contains(m.notices, notice) })
 }
 
-// addresses finds free ports, below those that connections get by themselves.
+// addresses finds free ports below the ephemeral port range.
 func addresses(t testing.TB, n int) []netip.AddrPort {
 	t.Helper()
 	var list []netip.AddrPort
@@ -101,8 +101,8 @@ func addresses(t testing.TB, n int) []netip.AddrPort {
 	return list
 }
 
-// calm is an election timeout for tests that want one leader, on a busy machine, too.
-// The real library needs more than twice as long for the first election.
+// calm returns an election timeout that keeps the leader stable even on a busy machine. With the
+// real library, the first election takes more than twice this timeout.
 func calm() time.Duration {
 	if shared.real {
 		return 3 * time.Second
@@ -110,7 +110,7 @@ func calm() time.Duration {
 	return 5 * time.Second
 }
 
-// groupOf is a group of followers, the first of which is preferred as leader.
+// groupOf returns a group of followers in which the first node is the preferred leader.
 func groupOf(t testing.TB, n int) dcf.Config {
 	t.Helper()
 	var c dcf.Config
@@ -124,7 +124,7 @@ func groupOf(t testing.TB, n int) dcf.Config {
 	return c
 }
 
-// configOf is a node's configuration, with a directory of its own.
+// configOf returns a node's configuration, with its own directory.
 func configOf(t testing.TB, group dcf.Config, id int) dcflog.Config {
 	t.Helper()
 	dir := t.TempDir()
@@ -135,7 +135,7 @@ func configOf(t testing.TB, group dcf.Config, id int) dcflog.Config {
 	}
 }
 
-// member is a node of this process with its machine.
+// member is an in-process node and its machine.
 type member struct {
 	*dcflog.Node
 	*machine
@@ -161,8 +161,8 @@ func start(t testing.TB, cfg dcflog.Config) *member {
 	return m
 }
 
-// startGroup starts a group in this process, each node with a library of its own,
-// and gives the leader, which takes entries, first.
+// startGroup starts a group in this process, with a separate copy of the library for each node. The
+// first member returned is the leader, ready for writes.
 func startGroup(t testing.TB, group dcf.Config, change ...func(*dcflog.Config)) []*member {
 	t.Helper()
 	members := make([]*member, len(group.Nodes))
@@ -200,7 +200,7 @@ func startGroup(t testing.TB, group dcf.Config, change ...func(*dcflog.Config)) 
 	return members
 }
 
-// closeAll closes at once: the real library takes seconds for each.
+// closeAll closes the members concurrently, because the real library takes seconds for each.
 func closeAll(t testing.TB, members []*member) {
 	t.Helper()
 	var all sync.WaitGroup

@@ -14,10 +14,10 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
-// TestLateAnswers gives up questions to a frozen leader. The library numbers them from 0
-// to 255, and takes an answer that comes late for that of a later question: neither may
-// an entry then be called lost that is in the log, nor a barrier be older than the
-// entries that were acknowledged before it.
+// TestLateAnswers abandons requests to a frozen leader. The library numbers requests from 0 to 255
+// and can mistake a late response for the response to a later request. Even then, an entry that is
+// in the log must not be reported as lost, and a barrier must not be older than the entries
+// acknowledged before it.
 func TestLateAnswers(t *testing.T) {
 	list := processes(t, groupOf(t, 3))
 	launchAll(t, list)
@@ -65,7 +65,7 @@ func TestLateAnswers(t *testing.T) {
 		asks.call("Entries", 0, &entries)
 	}
 	book.check(t, "the log", entries)
-	if book.count() < 580 { // some of the forwarded may be uncertain
+	if book.count() < 580 { // some forwarded writes may be uncertain
 		t.Errorf("%d entries were acknowledged", book.count())
 	}
 }

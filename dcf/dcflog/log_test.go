@@ -17,7 +17,8 @@ import (
 	"github.com/gausskit/gausskit/dcf/dcflog"
 )
 
-// TestGroup runs on one group: the real library needs seconds to start and stop it.
+// TestGroup shares one group among its subtests, because the real library takes seconds to start
+// and stop a group.
 func TestGroup(t *testing.T) {
 	members := startGroup(t, groupOf(t, 3))
 	for _, step := range []struct {
@@ -32,8 +33,8 @@ func TestGroup(t *testing.T) {
 	}
 }
 
-// testWriters writes from many goroutines, on the leader and through a follower:
-// each write has a place of its own, where all nodes have it.
+// testWriters writes from many goroutines, on the leader and through a follower. Each write must
+// get a unique index that is the same on all nodes.
 func testWriters(t *testing.T, members []*member) {
 	const writers, each = 64, 20
 	var mu sync.Mutex
@@ -73,7 +74,7 @@ func testWriters(t *testing.T, members []*member) {
 	}
 }
 
-// checkOrder wants each entry once, in the log's order.
+// checkOrder checks that each entry was delivered once, in log order.
 func (m *machine) checkOrder(t testing.TB) {
 	t.Helper()
 	m.mu.Lock()
@@ -118,7 +119,7 @@ func testRefusals(t *testing.T, members []*member) {
 	}
 }
 
-// second drops what comes with an error.
+// second returns only the error of a two-value result.
 func second[T any](_ T, err error) error { return err }
 
 func short(t testing.TB) context.Context {
@@ -241,7 +242,7 @@ func testTruncate(t *testing.T, members []*member) {
 	}
 }
 
-// testPromote hands the lead to a follower and back, the second time by itself.
+// testPromote transfers leadership to a follower, and then lets the former leader promote itself.
 func testPromote(t *testing.T, members []*member) {
 	leader, follower := members[0], members[1]
 	ctx, stop := context.WithTimeout(t.Context(), patience)
@@ -265,10 +266,10 @@ func testPromote(t *testing.T, members []*member) {
 	if err := leader.log().Promote(ctx, leader.ID()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := leader.log().Write(ctx, []byte("back")); err != nil { // waits until it is ready
+	if _, err := leader.log().Write(ctx, []byte("back")); err != nil { // blocks until the node is writable
 		t.Fatal(err)
 	}
-	for _, m := range members { // so that they notice soon
+	for _, m := range members { // shorten the timeout so that they elect a leader soon
 		if err := m.Set(dcf.Settings{"dcf_election_timeout": "1"}); err != nil {
 			t.Fatal(err)
 		}

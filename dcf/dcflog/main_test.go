@@ -18,11 +18,11 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// site is what the tests run on: the stand-in, or a real library that
-// GAUSSKIT_LIBDCF names. A library runs one node in a process: each node has a copy.
+// site is the test environment: the stub, or the real library named by GAUSSKIT_LIBDCF. A loaded
+// library can run only one node per process, so each node gets its own copy.
 type site struct {
 	skip string
-	dir  string // with the copies
+	dir  string // holds the copies
 	path string
 	real bool
 }
@@ -61,10 +61,10 @@ func run(m *testing.M) int {
 	return m.Run()
 }
 
-// compilerFlags are further ones for the stand-in, those of "make asan".
+// compilerFlags returns the extra flags for building the stub, as set by "make asan".
 func compilerFlags() []string { return strings.Fields(os.Getenv("GAUSSKIT_STUB_CFLAGS")) }
 
-// library gives the path of a node's copy.
+// library returns the path of a node's copy of the library.
 func library(t testing.TB, id int) string {
 	t.Helper()
 	if shared.skip != "" {

@@ -18,11 +18,11 @@ import (
 	"github.com/gausskit/gausskit/dcf/dcflog"
 )
 
-// envNode makes this program a node: its value is the id.
+// envNode makes the test binary run as a node. Its value is the node ID.
 const envNode = "GAUSSKIT_DCF_TEST_NODE"
 
-// process is a node in a process of its own, which can be killed. It is told what to
-// do through a pair of pipes.
+// process is a node in a separate process, which can be killed. It receives commands through a pair
+// of pipes.
 type process struct {
 	t     testing.TB
 	id    int
@@ -31,7 +31,7 @@ type process struct {
 	*rpc.Client
 }
 
-// Setup is what a process needs to know of its node's configuration.
+// Setup is the part of a node's configuration that is sent to its process.
 type Setup struct {
 	Group                    dcf.Config
 	Node                     int
@@ -40,14 +40,14 @@ type Setup struct {
 	Applied                  uint64
 }
 
-// pipes are one end of the two.
+// pipes holds one side of the pair of pipes.
 type pipes struct{ in, out *os.File }
 
 func (p pipes) Read(b []byte) (int, error)  { return p.in.Read(b) }
 func (p pipes) Write(b []byte) (int, error) { return p.out.Write(b) }
 func (p pipes) Close() error                { return errors.Join(p.in.Close(), p.out.Close()) }
 
-// launch starts a process with a node. It can be launched again when it was killed.
+// launch starts the node's process. It can be called again after the process was killed.
 func (p *process) launch() error {
 	theirIn, ourOut, err := os.Pipe()
 	if err != nil {
@@ -69,18 +69,18 @@ func (p *process) launch() error {
 	return errors.Join(err, p.Call("Member.Start", p.setup, new(int)))
 }
 
-// kill ends the process as a power cut would, but for what the system still writes.
+// kill simulates a power failure, except that the operating system still flushes its cache.
 func (p *process) kill() {
 	if p.cmd == nil {
 		return
 	}
 	_ = p.cmd.Process.Kill()
-	_ = p.cmd.Wait() // says that it was killed
+	_ = p.cmd.Wait() // reports the kill as an error
 	p.Client.Close()
 	p.cmd = nil
 }
 
-// signal thaws a frozen process with SIGCONT, see [testkit.Freeze].
+// signal sends a signal, such as SIGCONT to resume a frozen process; see [testkit.Freeze].
 func (p *process) signal(s syscall.Signal) {
 	p.t.Helper()
 	if err := p.cmd.Process.Signal(s); err != nil {
@@ -88,7 +88,8 @@ func (p *process) signal(s syscall.Signal) {
 	}
 }
 
-// processes makes one process for each node of a group, which are killed at the end.
+// processes creates one process for each node of a group. The processes are killed when the test
+// ends.
 func processes(t testing.TB, group dcf.Config) []*process {
 	t.Helper()
 	var list []*process
@@ -101,7 +102,7 @@ func processes(t testing.TB, group dcf.Config) []*process {
 	return list
 }
 
-// launchAll starts them at once.
+// launchAll starts the processes concurrently.
 func launchAll(t testing.TB, list []*process) {
 	t.Helper()
 	done := make(chan error)
@@ -118,14 +119,14 @@ func launchAll(t testing.TB, list []*process) {
 	}
 }
 
-// Outcome is what became of a write.
+// Outcome is the result of a write.
 type Outcome struct {
 	Index uint64
 	Kind  string // "", "not leader", "lost", "uncertain", or "other"
 	Text  string
 }
 
-// write writes in the process. A process that was killed does not know.
+// write performs a write in the process. If the process was killed, the outcome is unknown.
 func (p *process) write(text string, limit time.Duration) Outcome {
 	var o Outcome
 	if err := p.Call("Member.Write", Order{Text: text, Limit: limit}, &o); err != nil {
@@ -160,7 +161,7 @@ type Order struct {
 	Mode  dcf.RunMode
 }
 
-// Member is what a process serves.
+// Member is the RPC service of a node process.
 type Member struct{ m *member }
 
 // Start starts the node.
@@ -173,13 +174,13 @@ func (s *Member) Start(u Setup, _ *int) (err error) {
 	return err
 }
 
-// Write is Log.Write.
+// Write calls Log.Write.
 func (s *Member) Write(o Order, out *Outcome) error { return o.outcome(s.m.log().Write, out) }
 
-// Forward is Log.Forward.
+// Forward calls Log.Forward.
 func (s *Member) Forward(o Order, out *Outcome) error { return o.outcome(s.m.log().Forward, out) }
 
-// Barrier is Log.Barrier.
+// Barrier calls Log.Barrier.
 func (s *Member) Barrier(o Order, out *Outcome) error {
 	return o.outcome(func(ctx context.Context, _ []byte) (uint64, error) { return s.m.log().Barrier(ctx) }, out)
 }
@@ -206,14 +207,14 @@ func (o Order) outcome(do func(context.Context, []byte) (uint64, error), out *Ou
 	return nil
 }
 
-// Info is Log.Info as text.
+// Info returns the result of Log.Info as text.
 func (s *Member) Info(_ int, out *string) error {
 	info, err := s.m.log().Info()
 	*out = info.String()
 	return err
 }
 
-// Entries are those that the machine has got.
+// Entries returns the entries that the machine has received.
 func (s *Member) Entries(_ int, out *[]dcflog.Entry) error {
 	s.m.mu.Lock()
 	defer s.m.mu.Unlock()
@@ -221,23 +222,23 @@ func (s *Member) Entries(_ int, out *[]dcflog.Entry) error {
 	return nil
 }
 
-// SetRunMode is Log.SetRunMode.
+// SetRunMode calls Log.SetRunMode.
 func (s *Member) SetRunMode(o Order, _ *int) error { return s.m.log().SetRunMode(o.Mode, o.Node) }
 
-// AwaitWritable is Log.AwaitWritable.
+// AwaitWritable calls Log.AwaitWritable.
 func (s *Member) AwaitWritable(o Order, _ *int) error {
 	ctx, stop := context.WithTimeout(context.Background(), o.Limit)
 	defer stop()
 	return s.m.log().AwaitWritable(ctx)
 }
 
-// serve is the main function of a process with a node.
+// serve is the main function of a node process.
 func serve() int {
 	s := rpc.NewServer()
 	if err := s.Register(&Member{}); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
-	s.ServeConn(pipes{os.NewFile(3, "orders"), os.NewFile(4, "answers")}) // until the test ends
+	s.ServeConn(pipes{os.NewFile(3, "orders"), os.NewFile(4, "answers")}) // returns when the test ends
 	return 0
 }

@@ -28,7 +28,7 @@ func restart(t testing.TB, m *member, applied uint64) *member {
 	return start(t, cfg)
 }
 
-// alone starts a group of one node, which leads.
+// alone starts a single-node group, whose node is the leader.
 func alone(t testing.TB, cfg dcflog.Config) *member {
 	t.Helper()
 	m := start(t, cfg)
@@ -45,8 +45,8 @@ func (m *member) awaitWritable(t testing.TB) {
 	}
 }
 
-// TestRestart starts a node in the same process again: what it tells begins behind
-// what the program knows.
+// TestRestart restarts a node in the same process. Delivery must resume after the last index that
+// the application has applied.
 func TestRestart(t *testing.T) {
 	m := alone(t, configOf(t, groupOf(t, 1), 1))
 	var last uint64
@@ -74,9 +74,9 @@ func TestRestart(t *testing.T) {
 	}
 }
 
-// TestClosed wants an end to all that waits, and no further call.
+// TestClosed verifies that closing a node unblocks all waiting calls and makes later calls fail.
 func TestClosed(t *testing.T) {
-	m := start(t, configOf(t, groupOf(t, 3), 1)) // alone: nothing is ever committed
+	m := start(t, configOf(t, groupOf(t, 3), 1)) // without the other nodes, nothing is ever committed
 	ended := make(chan error, 3)
 	go func() { ended <- m.log().Await(context.Background(), 99) }()
 	go func() { ended <- m.log().AwaitWritable(context.Background()) }()
@@ -102,7 +102,7 @@ func TestClosed(t *testing.T) {
 	}
 }
 
-// TestStartRefused gives what the library says.
+// TestStartRefused verifies that Start returns the library's error.
 func TestStartRefused(t *testing.T) {
 	cfg := configOf(t, groupOf(t, 1), 1)
 	m := start(t, cfg)
@@ -115,7 +115,7 @@ func TestStartRefused(t *testing.T) {
 	if ok, err := m.log().Connected(1); !ok || err != nil {
 		t.Errorf("the first node: %v, %v", ok, err)
 	}
-	// The library is free again, and the directory has the group that was tried.
+	// The library can be used again, and the directory still holds the group of the failed attempt.
 	if err := m.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -126,10 +126,10 @@ func TestStartRefused(t *testing.T) {
 	}
 }
 
-// TestNewNodeFromACopy adds a node to a group whose log begins late: it gets the
-// program's state from another node, and with Applied the log from there on.
+// TestNewNodeFromACopy adds a node to a group whose log was truncated. The node gets the
+// application state from another node, and receives the log that follows its Applied index.
 func TestNewNodeFromACopy(t *testing.T) {
-	ctx, stop := context.WithTimeout(t.Context(), 3*patience) // a group is made, a node starts twice, and the group changes three times
+	ctx, stop := context.WithTimeout(t.Context(), 3*patience) // covers one group startup, two node starts and three membership changes
 	defer stop()
 	group := groupOf(t, 3)
 	members := startGroup(t, group)
@@ -147,7 +147,7 @@ func TestNewNodeFromACopy(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, m := range members { // only now: a slow one would miss what the leader gives up
+	for _, m := range members { // truncate only now, or a slow node would miss entries
 		if err := m.log().Truncate(last); err != nil {
 			t.Fatal(err)
 		}
@@ -161,7 +161,7 @@ func TestNewNodeFromACopy(t *testing.T) {
 	if err := leader.log().ChangeGroup(ctx, steps[0]); err != nil {
 		t.Fatal(err)
 	}
-	// Without the state it cannot go on, and says so.
+	// Without the application state, the node cannot catch up and reports that.
 	empty := start(t, configOf(t, grown, 4))
 	empty.awaitNotice(t, "exception 1 missing log")
 	if err := errors.Join(empty.log().Resume(), empty.Close()); err != nil {
@@ -206,7 +206,7 @@ func TestNewNodeFromACopy(t *testing.T) {
 	}
 }
 
-// TestNewNodeLeaves: a node that has just joined can leave, and nobody crashes.
+// TestNewNodeLeaves verifies that a node that has just joined can leave without crashing any node.
 func TestNewNodeLeaves(t *testing.T) {
 	ctx, stop := context.WithTimeout(t.Context(), 2*patience)
 	defer stop()
@@ -226,7 +226,8 @@ func TestNewNodeLeaves(t *testing.T) {
 	}
 }
 
-// TestOldLibrary has each function that the first version lacks refused by itself.
+// TestOldLibrary verifies that each function missing from the first library version fails with
+// ErrUnsupported, while the others work.
 func TestOldLibrary(t *testing.T) {
 	if library(t, 1); shared.real {
 		t.Skip("a real library is as old as it is")
@@ -256,7 +257,8 @@ func TestOldLibrary(t *testing.T) {
 	}
 }
 
-// TestLogLines gets the library's lines instead of files, and files without.
+// TestLogLines verifies that the library's log goes to Events.Log if it is set, and to files
+// otherwise.
 func TestLogLines(t *testing.T) {
 	for _, wanted := range []bool{true, false} {
 		cfg := configOf(t, groupOf(t, 1), 1)

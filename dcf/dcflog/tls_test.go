@@ -19,7 +19,7 @@ import (
 	"github.com/gausskit/gausskit/dcf/dcflog"
 )
 
-// certificate makes one that is its own authority.
+// certificate creates a self-signed certificate.
 func certificate(t testing.TB) *dcflog.TLS {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -51,8 +51,7 @@ func certificate(t testing.TB) *dcflog.TLS {
 	return &dcflog.TLS{CA: path, Cert: path, Key: write("key.pem", "PRIVATE KEY", private)}
 }
 
-// TestTLS runs a group whose nodes encrypt what they say; the stand-in only takes the
-// settings.
+// TestTLS runs a group whose nodes encrypt their traffic. The stub only accepts the settings.
 func TestTLS(t *testing.T) {
 	tls := certificate(t)
 	members := startGroup(t, groupOf(t, 3), func(c *dcflog.Config) { c.TLS = tls })

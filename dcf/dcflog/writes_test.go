@@ -11,9 +11,9 @@ import (
 	"github.com/gausskit/gausskit/dcf/dcflog"
 )
 
-// TestWriteOutcomesMatchTheLog plays random logs: entries of this node and
-// of others, told before and after their places are known, and places that nobody is
-// told of. In the end no write may be open, and each outcome must be the log's.
+// TestWriteOutcomesMatchTheLog replays random logs. They contain entries from this node and from
+// others, entries delivered before and after their index is known, and indexes that are never
+// delivered. At the end no write may be pending, and every outcome must match the log.
 func TestWriteOutcomesMatchTheLog(t *testing.T) {
 	for seed := range uint64(2000) {
 		r := rand.New(rand.NewPCG(seed, 1))
@@ -21,8 +21,8 @@ func TestWriteOutcomesMatchTheLog(t *testing.T) {
 		type mine struct {
 			w     *dcflog.Write
 			index uint64
-			in    bool // the log
-			known bool // its place was said
+			in    bool // the entry is in the log
+			known bool // its index was reported
 		}
 		var all []*mine
 		const places = 40
@@ -39,7 +39,7 @@ func TestWriteOutcomesMatchTheLog(t *testing.T) {
 					continue
 				}
 			}
-			switch r.IntN(3) { // another leader's entry, or its first, of which nobody is told
+			switch r.IntN(3) { // another leader's entry; a leader's first entry is never delivered
 			case 0:
 			default:
 				ws.Told(index, 1<<60+index)
@@ -78,20 +78,21 @@ func TestAbandonedWritesCompleteOnlyOnce(t *testing.T) {
 	}
 }
 
-// TestQueueKeepsItsLimit hands out all entries, those above the limit without data.
+// TestQueueKeepsItsLimit verifies that the queue returns all entries, but drops the data of those
+// that exceed the limit.
 func TestQueueKeepsItsLimit(t *testing.T) {
 	q := dcflog.NewQueue(100)
 	for i := range uint64(5) {
 		q.Put(i+1, strings.Repeat("x", 40))
 	}
-	q.Put(6, "") // an empty entry has data
+	q.Put(6, "") // an empty entry has non-nil data
 	for i := range uint64(6) {
 		e, ok := q.Take()
 		if has := e.Data != nil; !ok || e.Index != i+1 || has != (i < 2 || i == 5) {
 			t.Errorf("%+v, %v", e, ok)
 		}
 	}
-	q.Put(7, strings.Repeat("x", 1000)) // one may always wait
+	q.Put(7, strings.Repeat("x", 1000)) // a single entry may exceed the limit
 	if e, ok := q.Take(); !ok || len(e.Data) != 1000 {
 		t.Errorf("%+v, %v", e, ok)
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/dmsstub"
 )
 
-// build makes a stand-in of a version and opens it.
+// build compiles a stub of the given version and opens it.
 func build(t *testing.T, v dmsstub.Version) *dmsapi.Library {
 	t.Helper()
 	if !clib.Enabled {
@@ -42,7 +42,7 @@ func open(t *testing.T, path string) *dmsapi.Library {
 	return lib
 }
 
-// library is the one that GAUSSKIT_LIBDMS names, or a stand-in.
+// library opens the library named by GAUSSKIT_LIBDMS, or a stub.
 func library(t *testing.T) *dmsapi.Library {
 	t.Helper()
 	if path := os.Getenv("GAUSSKIT_LIBDMS"); path != "" {
@@ -51,7 +51,7 @@ func library(t *testing.T) *dmsapi.Library {
 	return build(t, dmsstub.Version{})
 }
 
-// small is the sizing whose result the fact sheet has.
+// small returns the baseline sizing, whose result was recorded from the real library.
 func small() dmsapi.Sizing {
 	return dmsapi.Sizing{Buffers: 1 << 30, Channels: 4, Workers: 8, MessagePool: 64 << 20, Sessions: 100}
 }
@@ -66,7 +66,7 @@ func TestVersion(t *testing.T) {
 	}
 }
 
-// TestMemory has what the real library of version 179 says (7.0.0-RC2).
+// TestMemory compares the results with those of the real library, version 179 (7.0.0-RC2).
 func TestMemory(t *testing.T) {
 	lib := library(t)
 	with := func(f func(*dmsapi.Sizing)) dmsapi.Sizing {
@@ -97,8 +97,9 @@ func TestMemory(t *testing.T) {
 	}
 }
 
-// TestLayouts: two releases say 179 and differ; the library is asked which one it
-// is. One that reads its sizes elsewhere gets no answer made up.
+// TestLayouts verifies that the layout is detected by probing the library, because two releases
+// with different layouts both report version 179. An unknown layout must yield an error, not a
+// guessed result.
 func TestLayouts(t *testing.T) {
 	want, err := build(t, dmsstub.Version{}).Memory(small())
 	if err != nil {
@@ -122,7 +123,7 @@ func TestWrongSizings(t *testing.T) {
 	lib := library(t)
 	for _, x := range []struct {
 		sizing dmsapi.Sizing
-		want   string // the fields, in their order
+		want   string // the expected fields, in order
 	}{
 		{dmsapi.Sizing{}, "Buffers Channels Workers MessagePool"},
 		{dmsapi.Sizing{Buffers: 9 << 40, Channels: 33, Workers: 129, MessagePool: 2 << 30, Sessions: 16321, PageSize: 64 << 10},
@@ -146,7 +147,8 @@ func TestWrongSizings(t *testing.T) {
 	}
 }
 
-// TestErrors: an error comes with all its texts, from many threads at once.
+// TestErrors verifies that each error includes all of its messages, also under concurrent calls
+// from many threads.
 func TestErrors(t *testing.T) {
 	lib := build(t, dmsstub.Version{Fails: true})
 	var workers sync.WaitGroup

@@ -19,14 +19,13 @@ import (
 // span is the part of the file that the benchmarks read and write.
 const span = 64 << 20
 
-// BenchmarkCall compares one call from C with the same call through a helper, in
-// process, and in process on a pinned thread. With DSSSTUB_DIRECT=1 the stand-in
-// goes to the disk, as the real library does.
+// BenchmarkCall compares a call from C with the same call through a helper, in process, and in
+// process on a pinned thread. With DSSSTUB_DIRECT=1 the stub uses direct disk I/O, like the real
+// library.
 //
-// best-ns/op is the mean of the quickest 16 calls in a row: what a call costs
-// when nothing else runs on the machine. The aims are 15 us more than C through
-// the helper and 300 ns more on a pinned thread, and at 8 KiB and above 85 % and
-// 95 % of C's speed.
+// best-ns/op is the mean of the fastest 16 consecutive calls, which approximates the cost on an
+// idle machine. The targets are an overhead over C of 15 us through the helper and 300 ns on a
+// pinned thread. At 8 KiB and above, the targets are 85% and 95% of C's throughput.
 func BenchmarkCall(b *testing.B) {
 	cfg := config(b)
 	c, err := dss.Open(context.Background(), cfg)
@@ -72,10 +71,10 @@ func BenchmarkCall(b *testing.B) {
 	}
 }
 
-// batch is how many calls are timed together.
+// batch is the number of calls that are timed together.
 const batch = 16
 
-// report gives the time of one call, and the speed when there are data.
+// report reports the time per call and, if the call transfers data, the throughput.
 func report(b *testing.B, size int, ns, best int64) {
 	b.ReportMetric(float64(ns)/float64(b.N), "ns/op")
 	if best > 0 {
@@ -86,7 +85,7 @@ func report(b *testing.B, size int, ns, best int64) {
 	}
 }
 
-// loop does what csrc/bench.c does.
+// loop is the Go equivalent of csrc/bench.c.
 func loop(b *testing.B, c *dss.Client, path, call string, size int) {
 	ctx := context.Background()
 	f, err := c.OpenFile(ctx, path, 2) // os.O_RDWR
@@ -136,7 +135,7 @@ func loop(b *testing.B, c *dss.Client, path, call string, size int) {
 	report(b, size, time.Since(begin).Nanoseconds(), best.Nanoseconds())
 }
 
-// benchProgram makes the calls from C.
+// benchProgram returns the program that makes the calls from C.
 func benchProgram(b *testing.B) string {
 	b.Helper()
 	path, err := dssstub.BuildBench(b.Context(), b.TempDir())

@@ -37,7 +37,7 @@ func check(t testing.TB, err error) {
 	}
 }
 
-// create makes a file with content.
+// create creates a file with the given content.
 func create(t testing.TB, c *dss.Client, path string, content []byte) {
 	t.Helper()
 	f := must[*dss.File](t)(c.Create(t.Context(), path))
@@ -65,7 +65,7 @@ func TestFileSystem(t *testing.T) {
 		create(t, c, dir+"/long", random(530)) // fstest reads it byte by byte
 		check(t, c.Symlink(ctx, dir+"/base/1", dir+"/link"))
 		check(t, c.Symlink(ctx, dir+"/base", dir+"/linkdir"))
-		for i := range 20 { // more than one message of the server
+		for i := range 20 { // more than fit in one server message
 			check(t, c.Mkfile(ctx, dir+"/base/many"+string(rune('a'+i)), true))
 		}
 		name := dir[1:]
@@ -157,8 +157,8 @@ func TestReadWriteSeek(t *testing.T) {
 	})
 }
 
-// TestInvalidCallsDoNotReachTheLibrary is about calls that the library takes and should
-// not: it would write to another place, or say that all went well.
+// TestInvalidCallsDoNotReachTheLibrary covers invalid calls that the library accepts. It would
+// write to the wrong location or report a false success.
 func TestInvalidCallsDoNotReachTheLibrary(t *testing.T) {
 	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
 		ctx := t.Context()
@@ -266,7 +266,7 @@ func TestRenameCopyRemove(t *testing.T) {
 			t.Error("the copy differs")
 		}
 		create(t, c, dir+"/d", []byte("d"))
-		check(t, c.Rename(ctx, dir+"/d", dir+"/c")) // replaces
+		check(t, c.Rename(ctx, dir+"/d", dir+"/c")) // replaces the target
 		check(t, c.Remove(ctx, dir+"/b"))
 		var names []string
 		for _, e := range must[[]fs.DirEntry](t)(c.ReadDir(ctx, dir)) {
@@ -298,7 +298,7 @@ func TestInstance(t *testing.T) {
 		}
 		check(t, c.SetConfig(ctx, "_LOG_LEVEL", before, dss.ScopeMemory))
 		check(t, c.SetLogLevel(ctx, 0))
-		// No release up to 7.0.0-RC2 has it.
+		// No release up to 7.0.0-RC2 supports CallStats.
 		stats, err := c.CallStats(ctx)
 		if !errors.Is(err, errors.ErrUnsupported) && (err != nil || len(stats) != 11 || stats[1].Event != "DSS Pwrite") {
 			t.Errorf("%v, %v", stats, err)

@@ -18,7 +18,7 @@ import (
 	"github.com/gausskit/gausskit/dss"
 )
 
-// wantContent reads the whole file at once and in pieces that begin anywhere.
+// wantContent checks a file's content, reading it both whole and in pieces at arbitrary offsets.
 func wantContent(t *testing.T, f *dss.File, want []byte) {
 	t.Helper()
 	got := make([]byte, len(want)+1)
@@ -44,8 +44,8 @@ func wantContent(t *testing.T, f *dss.File, want []byte) {
 	}
 }
 
-// TestGapsAreZeros has what was never written: before the end of a file that became
-// longer by a write, by Truncate or by Allocate, on volumes that were in use.
+// TestGapsAreZeros verifies that unwritten ranges read as zeros, even on previously used volumes.
+// The file is extended by a write, by Truncate and by Allocate.
 func TestGapsAreZeros(t *testing.T) {
 	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
 		ctx := t.Context()
@@ -65,7 +65,7 @@ func TestGapsAreZeros(t *testing.T) {
 			for _, offset := range []int{30000, 100, 40960, 61441} {
 				write(3000, offset)
 			}
-			check(t, f.Truncate(ctx, 1000)) // what stood there must not come back
+			check(t, f.Truncate(ctx, 1000)) // the truncated data must not reappear
 			check(t, f.Truncate(ctx, 20000))
 			model = append(model[:1000:1000], make([]byte, 19000)...)
 			wantContent(t, f, model)
@@ -77,8 +77,8 @@ func TestGapsAreZeros(t *testing.T) {
 	})
 }
 
-// TestWritesIntoGapsAreRead is about files that others have left gaps in, in a file
-// with a map of its written pages above all.
+// TestWritesIntoGapsAreRead verifies that data written into gaps left by other programs can be read
+// back, especially in a file with a map of written pages.
 func TestWritesIntoGapsAreRead(t *testing.T) {
 	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
 		for _, mapped := range []bool{false, true} {
@@ -101,8 +101,8 @@ func TestWritesIntoGapsAreRead(t *testing.T) {
 	})
 }
 
-// TestWritesBeyondTheEnd has many who make one file longer, by two names and by the one
-// that it had before: zeros that one needs must not cover what another has written.
+// TestWritesBeyondTheEnd extends one file from many writers, through two names and through a handle
+// opened before a rename. One writer's zero fill must not overwrite another writer's data.
 func TestWritesBeyondTheEnd(t *testing.T) {
 	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
 		const writers, blocks = 16, 20
@@ -164,13 +164,13 @@ func TestCopiesAreAsLongAsTheirSource(t *testing.T) {
 	})
 }
 
-// TestFirstWritesDoNotWait has a volume group without any file yet. Maps of written
-// pages would keep everybody waiting for seconds there.
+// TestFirstWritesDoNotWait writes to a volume group that has no files yet. Creating maps of written
+// pages there would block all writers for seconds.
 func TestFirstWritesDoNotWait(t *testing.T) {
 	_, cfg := newServer(t)
-	cfg.Timeout = 2 * time.Second // the stand-in takes three to make the maps
+	cfg.Timeout = 2 * time.Second // the stub takes 3 s to create the maps
 	if shared.real.Program != "" {
-		cfg.Timeout = 10 * time.Second // the real one some more
+		cfg.Timeout = 10 * time.Second // the real server takes longer
 	}
 	c := withHelper(t, cfg)
 	begin := time.Now()

@@ -19,12 +19,12 @@ import (
 	"github.com/gausskit/gausskit/dss"
 )
 
-// envVictim has the library, the server and what to do for a process that is to end
-// with its server.
+// envVictim holds the library, the server and the call for a process that is expected to exit when
+// its server dies.
 const envVictim = "GAUSSKIT_TEST_VICTIM"
 
-// calls are what a victim makes after the death of its server, on what it has prepared:
-// a directory with file f, which is open. Each gives its error.
+// calls are the calls that a victim process makes after its server dies. They operate on a prepared
+// directory that contains the open file f.
 var calls = map[string]func(ctx context.Context, c *dss.Client, dir string, f *dss.File) error{
 	"mkdir": func(ctx context.Context, c *dss.Client, dir string, _ *dss.File) error { return c.Mkdir(ctx, dir+"/d") },
 	"mkfile": func(ctx context.Context, c *dss.Client, dir string, _ *dss.File) error {
@@ -69,10 +69,10 @@ var calls = map[string]func(ctx context.Context, c *dss.Client, dir string, f *d
 
 func second(_ any, err error) error { return err }
 
-// TestFirstCallAfterAServerCrash is about a process with the library in it. The
-// library says of most changes that they went well; they must count as uncertain, and
-// what only looks as cut off. The next call ends the process without a word of Go: the
-// rule that the helper is for.
+// TestFirstCallAfterAServerCrash covers a process that loads the library itself. The library
+// reports success for most changes after a crash, so changes must be reported as uncertain, and
+// reads as a lost connection. The library then terminates the process on the next call, without any
+// Go error. This behavior is the reason for the helper process.
 func TestFirstCallAfterAServerCrash(t *testing.T) {
 	server, cfg := newServer(t)
 	type victim struct {
@@ -96,14 +96,14 @@ func TestFirstCallAfterAServerCrash(t *testing.T) {
 	for name, v := range victims {
 		must[int](t)(fmt.Fprintln(v.in, "go on"))
 		out := must[[]byte](t)(io.ReadAll(v.out))
-		_ = v.cmd.Wait() // the status counts
+		_ = v.cmd.Wait() // the exit status is checked below
 		want := "lost, uncertain\n"
 		switch name {
-		case "read at the end", "open", "readdir", "readlink", "stat", "write behind the end": // it asks for the end first
+		case "read at the end", "open", "readdir", "readlink", "stat", "write behind the end": // such a write queries the file size first
 			want = "lost\n"
 		}
 		if shared.real.Program != "" && len(out) == 0 {
-			want = "" // the libraries up to 7.0.0-RC2 end the process at once
+			want = "" // libraries up to 7.0.0-RC2 exit the process immediately
 		}
 		if string(out) != want || v.cmd.ProcessState.ExitCode() != 1 {
 			t.Errorf("%s: %q, status %d, want %q and 1", name, out, v.cmd.ProcessState.ExitCode(), want)
@@ -111,7 +111,7 @@ func TestFirstCallAfterAServerCrash(t *testing.T) {
 	}
 }
 
-// runVictim is a process of that test.
+// runVictim is the main function of a child process of TestFirstCallAfterAServerCrash.
 func runVictim(library, server, name string) int {
 	ctx := context.Background()
 	c, err := openInProcess(ctx, dss.ClientConfig{Library: library, Server: server, Threads: 1, Timeout: time.Minute, ConnectTimeout: time.Minute})
@@ -153,8 +153,8 @@ func prepare(ctx context.Context, c *dss.Client, dir string) (*dss.File, error) 
 	return f, err
 }
 
-// TestChangesApplyAfterARestart kills and starts the server while its clients are
-// quiet. Whoever then hears that a change went well finds it.
+// TestChangesApplyAfterARestart kills and restarts the server while its clients are idle. Every
+// change that is reported as successful afterwards must have been applied.
 func TestChangesApplyAfterARestart(t *testing.T) {
 	server, cfg := newServer(t)
 	cfg.Threads = 1
@@ -168,7 +168,7 @@ func TestChangesApplyAfterARestart(t *testing.T) {
 	for round, change := range []struct {
 		name string
 		do   func() error
-		want string // what is there afterwards
+		want string // the expected state afterwards
 	}{
 		{"mkdir", func() error { return c.Mkdir(ctx, "+data/new") }, "+data/new"},
 		{"mkfile", func() error { return c.Mkfile(ctx, "+data/d/file", false) }, "+data/d/file"},
@@ -189,10 +189,11 @@ func TestChangesApplyAfterARestart(t *testing.T) {
 	}
 }
 
-// TestWritesWithoutAServerDoNotHang has one that needs room: the library asks for it for ever.
+// TestWritesWithoutAServerDoNotHang covers a write that needs more space, which the library
+// requests in an endless loop.
 func TestWritesWithoutAServerDoNotHang(t *testing.T) {
 	server, cfg := newServer(t)
-	cfg.Threads = 1 // another one would have to connect before it can write
+	cfg.Threads = 1 // a second thread would have to connect before writing
 	c := withHelper(t, cfg)
 	f, err := prepare(t.Context(), c, "+data/d")
 	if err != nil {
@@ -202,7 +203,7 @@ func TestWritesWithoutAServerDoNotHang(t *testing.T) {
 	for soon := 300 * time.Millisecond; ; soon *= 2 {
 		check(t, server.Freeze())
 		ended := make(chan error, 1)
-		go func() { ended <- second(f.WriteAt(random(3<<20), 512)) }() // is under way when the server dies
+		go func() { ended <- second(f.WriteAt(random(3<<20), 512)) }() // in progress when the server dies
 		killed := make(chan struct{})
 		time.AfterFunc(soon, func() { server.Kill(); close(killed) })
 		err := <-ended
@@ -213,8 +214,8 @@ func TestWritesWithoutAServerDoNotHang(t *testing.T) {
 		if !errors.Is(err, dss.ErrUnreachable) || soon > 10*time.Second {
 			t.Fatalf("a write that was under way: %v", err)
 		}
-		check(t, server.Restart())                   // a busy machine had not begun with it
-		must[int](t)(f.ReadAt(make([]byte, 512), 0)) // opens the file again
+		check(t, server.Restart())                   // the write had not started yet on a busy machine
+		must[int](t)(f.ReadAt(make([]byte, 512), 0)) // reopens the file
 	}
 	begin := time.Now()
 	if _, err := f.WriteAt(random(3<<20), 512); !errors.Is(err, dss.ErrConnectionLost) && !errors.Is(err, dss.ErrUnreachable) {

@@ -24,7 +24,7 @@ func openInProcess(ctx context.Context, cfg dss.ClientConfig) (*dss.Client, erro
 	return dss.OpenInProcess(ctx, dssapi.Load, cfg)
 }
 
-// TestManyGoroutines has errors of many threads at once: each must get its own.
+// TestManyGoroutines verifies that each of many concurrent threads receives its own error.
 func TestManyGoroutines(t *testing.T) {
 	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
 		var workers sync.WaitGroup
@@ -80,7 +80,7 @@ func TestPin(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			if err := p.Close(); err != nil { // is not its own
+			if err := p.Close(); err != nil { // p does not own the underlying client
 				t.Error(err)
 			}
 			return errors.Join(g.Close(), want)

@@ -23,18 +23,18 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/dssstub"
 )
 
-// site is what the tests run on: the stand-ins, or a real library that
-// GAUSSKIT_LIBDSSAPI names, with real servers. GAUSSKIT_DSSSERVER is the program of
-// dssserver; dsscmd is expected beside it. Without it GAUSSKIT_DSS_SERVER ("UDS:...")
-// and GAUSSKIT_DSS_GROUP ("data") name a server that runs, and is not killed. A process
-// can talk to one life of a server only, so that all tests in this process share one.
+// site is the test environment: the stubs, or the real library named by GAUSSKIT_LIBDSSAPI with
+// real servers. GAUSSKIT_DSSSERVER is the path of dssserver, and dsscmd must be in the same
+// directory. If it is unset, GAUSSKIT_DSS_SERVER ("UDS:...") and GAUSSKIT_DSS_GROUP ("data") name a
+// running server, which is never killed. A process cannot reconnect after a server restart, so all
+// tests in this process share one server.
 type site struct {
 	skip    string
 	stub    dssstub.Files // empty with a real library
-	real    dssstub.Real  // empty with the stand-in
+	real    dssstub.Real  // empty with the stub
 	library string
 	url     string
-	server  *dssstub.Server // a real one, when a test has wanted it
+	server  *dssstub.Server // a real server, started on first use
 	dir     string
 	group   string
 	helper  dss.HelperCommand
@@ -101,8 +101,8 @@ func runReal(m *testing.M, library string) int {
 	return m.Run()
 }
 
-// keys are the numbers of shared memory that real servers of this process have taken,
-// from 64 down.
+// keys counts the shared memory keys that this process has assigned to real servers, from 64
+// downward.
 var keys atomic.Int32
 
 func nextKey() int { return 64 - int(keys.Add(1)-1)%32 }
@@ -116,10 +116,10 @@ func startReal(group string) (*dssstub.Server, string, error) {
 	return server, dir, err
 }
 
-// compilerFlags are further ones for the stand-in, those of "make asan".
+// compilerFlags returns the extra flags for building the stub, as set by "make asan".
 func compilerFlags() []string { return strings.Fields(os.Getenv("GAUSSKIT_STUB_CFLAGS")) }
 
-// config is the configuration for the shared server.
+// config returns the configuration for the shared server.
 func config(t testing.TB) dss.ClientConfig {
 	t.Helper()
 	cfg := bareConfig(t)
@@ -142,12 +142,12 @@ func bareConfig(t testing.TB) dss.ClientConfig {
 	}
 	cfg := dss.ClientConfig{Library: shared.library, Helper: shared.helper, VolumeGroups: []string{shared.group}}
 	if shared.stub.Server == "" {
-		cfg.Timeout, cfg.ConnectTimeout = 3*time.Minute, time.Minute // it may wait for maps of written pages, and for a busy machine
+		cfg.Timeout, cfg.ConnectTimeout = 3*time.Minute, time.Minute // allows for maps of written pages and a busy machine
 	}
 	return cfg
 }
 
-// newServer starts a server of its own, which the test may kill. The flags are the stand-in's.
+// newServer starts a dedicated server that the test may kill. The flags apply to the stub.
 func newServer(t testing.TB, flags ...string) (*dssstub.Server, dss.ClientConfig) {
 	t.Helper()
 	cfg := bareConfig(t)
@@ -173,8 +173,7 @@ func newServer(t testing.TB, flags ...string) (*dssstub.Server, dss.ClientConfig
 	return server, cfg
 }
 
-// newStandby starts a server that is a standby: with real ones, of a master that it starts,
-// too.
+// newStandby starts a standby server. With real servers it also starts the master.
 func newStandby(t testing.TB) dss.ClientConfig {
 	t.Helper()
 	cfg := bareConfig(t)
@@ -200,7 +199,7 @@ func newStandby(t testing.TB) dss.ClientConfig {
 	return cfg
 }
 
-// opener opens a client in one of the two ways.
+// opener opens a client, either through a helper or in process.
 type opener func(testing.TB, dss.ClientConfig) *dss.Client
 
 func withHelper(t testing.TB, cfg dss.ClientConfig) *dss.Client {
@@ -229,7 +228,7 @@ func opened(t testing.TB) func(*dss.Client, error) *dss.Client {
 	}
 }
 
-// bothWays runs a test on clients of both kinds, in a directory of its own.
+// bothWays runs a test with both kinds of client, each in its own directory.
 func bothWays(t *testing.T, test func(t *testing.T, c *dss.Client, dir string)) {
 	for _, way := range []struct {
 		name string
@@ -242,8 +241,7 @@ func bothWays(t *testing.T, test func(t *testing.T, c *dss.Client, dir string)) 
 	}
 }
 
-// newDir makes a directory for the test and removes it, with all in it, at the
-// end.
+// newDir creates a directory and removes it recursively when the test ends.
 func newDir(t testing.TB, c *dss.Client) string {
 	t.Helper()
 	dir := "+" + shared.group + "/" + strings.Map(func(r rune) rune {
@@ -285,8 +283,7 @@ func descriptors(t testing.TB) int {
 	return len(entries)
 }
 
-// children lists the processes that this one has started and that are there,
-// zombies too.
+// children lists the existing child processes, including zombies.
 func children(t testing.TB) []string {
 	t.Helper()
 	paths, err := filepath.Glob("/proc/self/task/*/children")
@@ -297,7 +294,7 @@ func children(t testing.TB) []string {
 	for _, p := range paths {
 		b, err := os.ReadFile(p)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			continue // the thread has ended
+			continue // the thread has exited
 		}
 		pids = append(pids, strings.Fields(string(b))...)
 	}

@@ -20,10 +20,9 @@ import (
 
 var update = flag.Bool("update", false, "write testdata anew, from the library that the test runs on")
 
-// TestLibraryQuirks compares what libdssapi does, without this package around it,
-// with what was recorded from real ones: that of the sources of June 2026, and that of
-// 7.0.0-RC2. The stand-ins must do the same: a test on them is worth as much as they are
-// alike.
+// TestLibraryQuirks compares the behavior of libdssapi, called without this package, with
+// recordings of two real libraries: one built from the June 2026 sources and one from 7.0.0-RC2.
+// The stubs must behave identically, or tests that use them would prove nothing.
 func TestLibraryQuirks(t *testing.T) {
 	if shared.stub.Library == "" {
 		server, cfg := newServer(t)
@@ -41,7 +40,7 @@ func TestLibraryQuirks(t *testing.T) {
 	})
 }
 
-// testManners wants what one of the files has.
+// testManners checks that the library's behavior matches one of the given files.
 func testManners(t *testing.T, server *dssstub.Server, cfg dss.ClientConfig, files ...string) {
 	program := must[string](t)(dssstub.BuildManners(t.Context(), t.TempDir()))
 	run := func(manner string) *exec.Cmd {
@@ -53,8 +52,7 @@ func testManners(t *testing.T, server *dssstub.Server, cfg dss.ClientConfig, fil
 	}
 	got := string(out)
 
-	// Each of these processes has a connection when the server dies, and then makes
-	// one call.
+	// Each of these processes is connected when the server dies, and then makes one call.
 	type process struct {
 		manner string
 		cmd    *exec.Cmd
@@ -77,7 +75,7 @@ func testManners(t *testing.T, server *dssstub.Server, cfg dss.ClientConfig, fil
 	for _, p := range all {
 		must[int](t)(fmt.Fprintln(p.in, "go on"))
 		rest := must[[]byte](t)(io.ReadAll(p.out))
-		_ = p.cmd.Wait() // the status counts
+		_ = p.cmd.Wait() // the exit status is checked below
 		if len(rest) > 0 {
 			rest = append(bytes.TrimSpace(rest), ", and the next call "...)
 		}

@@ -22,9 +22,9 @@ import (
 	"github.com/gausskit/gausskit/dss"
 )
 
-// TestProgramOutlivesKilledServers kills the server ten times while 64
-// goroutines work, and starts it again. What was acknowledged must be there at
-// the end, and no error may be of another kind than those that are promised.
+// TestProgramOutlivesKilledServers kills and restarts the server ten times while 64 goroutines
+// work. Every acknowledged write must be present at the end, and every error must be of a
+// documented kind.
 func TestProgramOutlivesKilledServers(t *testing.T) {
 	server, cfg := newServer(t)
 	cfg.Threads = 8
@@ -77,7 +77,7 @@ func TestProgramOutlivesKilledServers(t *testing.T) {
 	t.Logf("%d calls went well, %d were cut off, %d found no server", finished.Load(), cutOff.Load(), refused.Load())
 }
 
-// progress waits until n more calls went well.
+// progress waits until n more calls have succeeded.
 func progress(t *testing.T, count *atomic.Int64, n int64) {
 	t.Helper()
 	from := count.Load()
@@ -97,8 +97,7 @@ func waitFor(t testing.TB, condition func() bool) {
 	}
 }
 
-// writer writes numbered blocks to a file that it holds open, and knows which
-// were acknowledged.
+// writer writes numbered blocks to an open file and tracks which ones were acknowledged.
 type writer struct {
 	c     *dss.Client
 	path  string
@@ -166,7 +165,8 @@ func TestOpenFilesAreReopened(t *testing.T) {
 		t.Errorf("after the restart: %v", err)
 	}
 
-	// Another file gets the path: the seconds of its birth tell.
+	// Replace the file. The client detects this by the creation time, which has a resolution of one
+	// second.
 	check(t, c.Remove(ctx, "+data/b"))
 	nextSecond(t, c)
 	create(t, c, "+data/b", random(100))
@@ -177,7 +177,8 @@ func TestOpenFilesAreReopened(t *testing.T) {
 	}
 }
 
-// nextSecond waits until a new file is born in a later second than all before.
+// nextSecond waits until new files get a later creation time, in whole seconds, than all existing
+// ones.
 func nextSecond(t *testing.T, c *dss.Client) {
 	t.Helper()
 	now := func() time.Time {
@@ -189,7 +190,7 @@ func nextSecond(t *testing.T, c *dss.Client) {
 	waitFor(t, func() bool { return now().After(first) })
 }
 
-// TestInterruptedChangesAreUncertain kills the server while it holds requests.
+// TestInterruptedChangesAreUncertain kills the server while requests are in progress.
 func TestInterruptedChangesAreUncertain(t *testing.T) {
 	server, cfg := newServer(t)
 	cfg.Threads = 2
@@ -203,8 +204,8 @@ func TestInterruptedChangesAreUncertain(t *testing.T) {
 	<-started
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
-	_, err := c.Stat(ctx, "+data/warm")                 // takes its time, so that the other request is under way, too
-	answered := err == nil && shared.real.Program != "" // from the memory that a real server shares
+	_, err := c.Stat(ctx, "+data/warm")                 // blocks long enough for the other request to start
+	answered := err == nil && shared.real.Program != "" // served from a real server's shared memory
 	if !answered && !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, dss.ErrUncertain) {
 		t.Errorf("a look whose time is up: %v", err)
 	}
@@ -220,7 +221,7 @@ func TestInterruptedChangesAreUncertain(t *testing.T) {
 
 func TestDeadlines(t *testing.T) {
 	server, cfg := newServer(t)
-	cfg.Timeout, cfg.Threads = 2*time.Second, 2 // enough for a busy machine, with a sanitizer
+	cfg.Timeout, cfg.Threads = 2*time.Second, 2 // enough for a busy machine with a sanitizer
 	c := withHelper(t, cfg)
 	ctx := t.Context()
 	create(t, c, "+data/f", random(600))
@@ -229,7 +230,7 @@ func TestDeadlines(t *testing.T) {
 	connect(t, c, 2)
 	check(t, server.Freeze())
 	begin := time.Now()
-	err := c.Mkdir(ctx, "+data/x") // Timeout ends it
+	err := c.Mkdir(ctx, "+data/x") // fails after Timeout
 	if !errors.Is(err, os.ErrDeadlineExceeded) || !errors.Is(err, dss.ErrUncertain) || errors.Is(err, dss.ErrConnectionLost) {
 		t.Errorf("after %v: %v", time.Since(begin), err)
 	}
@@ -238,22 +239,22 @@ func TestDeadlines(t *testing.T) {
 	if err := c.Mkdir(canceled, "+data/y"); !errors.Is(err, context.Canceled) || errors.Is(err, dss.ErrUncertain) {
 		t.Errorf("canceled before it began: %v", err)
 	}
-	// One thread waits for the server; the other still serves what needs none. A real one
-	// can have been stopped with the lock of the volume group in its hand.
+	// One thread is blocked on the server. The other still serves calls that do not need the
+	// server. A real server may have been stopped while holding the volume group lock.
 	if n, err := f.ReadAt(make([]byte, 512), 0); n != 512 && shared.real.Program == "" {
 		t.Errorf("read from the volume: %d, %v", n, err)
 	}
 	check(t, server.Thaw())
 	waitFor(t, func() bool {
 		_, err := c.Stat(ctx, "+data/x")
-		return err == nil // the late request was carried out, its thread is back
+		return err == nil // the delayed request completed and its thread is free again
 	})
 	if d := time.Since(begin); d > 30*time.Second {
 		t.Errorf("took %v", d)
 	}
 }
 
-// connect makes n threads connect: each does so by its first call.
+// connect connects n threads. Each thread connects on its first call.
 func connect(t *testing.T, c *dss.Client, n int) {
 	t.Helper()
 	if n == 0 {
@@ -266,21 +267,21 @@ func connect(t *testing.T, c *dss.Client, n int) {
 	}))
 }
 
-// TestStuckHelpersAreReplaced has a server that never answers again.
+// TestStuckHelpersAreReplaced uses a server that stops responding.
 func TestStuckHelpersAreReplaced(t *testing.T) {
 	server, cfg := newServer(t)
-	// A call has time for the start of the next helper, and for a connection in vain.
+	// The call timeout allows for starting the next helper and for one failed connection attempt.
 	cfg.Timeout, cfg.Threads, cfg.ConnectTimeout = time.Second, 1, 100*time.Millisecond
 	if shared.real.Program != "" {
-		cfg.Timeout, cfg.ConnectTimeout = 10*time.Second, time.Second // on a busy machine it needs that for a connection
+		cfg.Timeout, cfg.ConnectTimeout = 10*time.Second, time.Second // a connection can take this long on a busy machine
 	}
 	c := withHelper(t, cfg)
 	check(t, server.Freeze())
 	tries := 0
 	waitFor(t, func() bool {
 		_, err := c.Stat(t.Context(), "+data")
-		// The next helper finds that nobody answers. Some releases of the real library wait
-		// for a server that has the connection.
+		// The next helper finds the server unresponsive. Some releases of the real library keep
+		// waiting for a server that has accepted the connection.
 		tries++
 		return errors.Is(err, dss.ErrUnreachable) || shared.real.Program != "" && tries == 3 && err != nil
 	})
@@ -315,8 +316,8 @@ func TestStandbyErrorsAreClassified(t *testing.T) {
 	}
 }
 
-// TestStandbysHaveStaleLengths has a file that became longer elsewhere. Zeros for what this
-// instance takes for a gap would cover what was written there.
+// TestStandbysHaveStaleLengths covers a file that was extended through another client. Zero-filling
+// the range that this instance considers a gap would overwrite the new data.
 func TestStandbysHaveStaleLengths(t *testing.T) {
 	cfg := newStandby(t)
 	ctx := t.Context()
@@ -354,23 +355,23 @@ func TestCloseLeaksNothing(t *testing.T) {
 				check(t, c.Remove(t.Context(), dir+"/f"))
 				check(t, c.Remove(t.Context(), dir))
 				check(t, c.Close())
-				check(t, c.Close()) // again does nothing
+				check(t, c.Close()) // a second Close has no effect
 				if _, err := c.Status(t.Context()); !errors.Is(err, fs.ErrClosed) {
 					t.Errorf("after Close: %v", err)
 				}
 			}
-			round() // what is made once stays
+			round() // warm up: one-time allocations are not leaks
 			d, p, _, m := settle()
 			for range 3 {
 				round()
 			}
-			// A thread that has ended closes its connection a moment later.
+			// A thread closes its connection shortly after it exits.
 			waitFor(t, func() bool { d2, p2, _, m2 := settle(); return d2 <= d && p2 <= p && m2 <= m })
 		})
 	}
 }
 
-// sharedMemory counts mappings of memory that is shared with a helper.
+// sharedMemory counts the memory mappings that are shared with a helper.
 func sharedMemory(t testing.TB) int {
 	t.Helper()
 	b, err := os.ReadFile("/proc/self/maps")
@@ -399,11 +400,11 @@ func TestLeakedFilesAreFound(t *testing.T) {
 	check(t, removeAll(t.Context(), c, dir))
 }
 
-// killHelper kills the client's helper and waits until the client knows.
+// killHelper kills the client's helper and waits until the client has noticed.
 func killHelper(t testing.TB, c *dss.Client) {
 	t.Helper()
 	pid := c.HelperPID()
-	if pid <= 0 { // it would be the group of this process
+	if pid <= 0 { // kill would signal a process group
 		t.Fatal("there is no helper")
 	}
 	check(t, syscall.Kill(pid, syscall.SIGKILL))
@@ -424,8 +425,8 @@ func TestHelperIsKilled(t *testing.T) {
 	}
 }
 
-// TestManyFirstCalls has threads that make the first connections of a helper at the same
-// time. The library is not made for that: it would crash.
+// TestManyFirstCalls makes a helper's threads open their first connections concurrently. The
+// library does not support that and would crash if it were called directly.
 func TestManyFirstCalls(t *testing.T) {
 	cfg := config(t)
 	cfg.Threads = 8

@@ -20,7 +20,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// fileOptions is one combination of what changes how a file is written.
+// fileOptions is one combination of the options that affect how a file is written.
 type fileOptions struct{ mapped, raw, aligned bool }
 
 func eachFileOptions(t *testing.T, test func(t *testing.T, o fileOptions)) {
@@ -30,7 +30,7 @@ func eachFileOptions(t *testing.T, test func(t *testing.T, o fileOptions)) {
 	}
 }
 
-// open creates a file and opens it twice. The function closes and removes it.
+// open creates a file and opens it twice. The returned function closes and removes it.
 func (o fileOptions) open(t *testing.T, c *dss.Client, path string) (files [2]*dss.File, remove func()) {
 	t.Helper()
 	check(t, c.Mkfile(t.Context(), path, o.mapped))
@@ -48,14 +48,15 @@ type fileOp struct {
 	data           []byte
 }
 
-// commutingOps returns operations whose result does not depend on their order: writes that do not
-// overlap, empty writes, and allocations. They begin at from, and leave gaps only if asked to.
+// commutingOps returns operations whose result does not depend on their order: non-overlapping
+// writes, empty writes and allocations. They start at offset from, and leave gaps only if gaps is
+// true.
 func commutingOps(r *rand.Rand, from int64, gaps bool) (ops []fileOp) {
 	unit := []int64{1, 512, 8192}[r.IntN(3)]
 	at := from
 	for range 2 + r.IntN(20) {
 		length := unit * (1 + r.Int64N(9000/unit))
-		if r.IntN(4) == 0 { // up to the end of a block, so that the next one may be whole blocks
+		if r.IntN(4) == 0 { // end on a block boundary, so that the next write can be aligned
 			length = 512 - at%512 + 512*r.Int64N(2)
 		}
 		if !gaps || r.IntN(5) > 0 {
@@ -145,7 +146,8 @@ func compareRounds(t *testing.T, r *rand.Rand, o fileOptions, files [2]*dss.File
 	}
 }
 
-// TestEmptyWriteChangesNothing: as with a local file, under every option.
+// TestEmptyWriteChangesNothing verifies that an empty write has no effect with any option, as on a
+// local file.
 func TestEmptyWriteChangesNothing(t *testing.T) {
 	c := withHelper(t, config(t))
 	dir := newDir(t, c)
@@ -157,7 +159,8 @@ func TestEmptyWriteChangesNothing(t *testing.T) {
 	})
 }
 
-// TestRefusedWriteFreesItsSpace: one wrong offset must not fill the volume group.
+// TestRefusedWriteFreesItsSpace verifies that a single write at a wrong offset does not fill the
+// volume group.
 func TestRefusedWriteFreesItsSpace(t *testing.T) {
 	_, cfg := newServer(t, "-t")
 	c := withHelper(t, cfg)

@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// flat turns the volumes into plain bytes: what is measured is the reader.
+// flat converts the volumes to plain byte slices, so that only the reader is measured.
 func flat(b *testing.B, img *image) []Source {
 	b.Helper()
 	sources := img.sources()
@@ -36,8 +36,8 @@ func BenchmarkOpen(b *testing.B) {
 	}
 }
 
-// BenchmarkSequentialRead reads a file of 32 MiB in pieces, and for comparison
-// the same bytes from memory without any file.
+// BenchmarkSequentialRead reads a 32 MiB file in chunks and, as a baseline, the same bytes directly
+// from memory.
 func BenchmarkSequentialRead(b *testing.B) {
 	const size = 32 << 20
 	content := strings.Repeat("0123456789abcdef", size/16)

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestCheckOfALiveVolume opens a group just before a file grows: its new units are
-// behind what the core control said then, and that is no damage.
+// TestCheckOfALiveVolume opens a group just before a file grows. The new units lie beyond the limit
+// in the core control that was read at open, which must not be reported as damage.
 func TestCheckOfALiveVolume(t *testing.T) {
 	for _, damaged := range []bool{false, true} {
 		img := writeImage(sample())
@@ -32,7 +32,7 @@ func TestCheckOfALiveVolume(t *testing.T) {
 		if found, _ := check(t, g); len(found) == 0 || !strings.Contains(found[len(found)-1].String(), "beyond the high-water mark") {
 			t.Fatalf("the group as it was: %v", found)
 		}
-		write(func(b []byte) { // the server has written it
+		write(func(b []byte) { // simulate the server's write
 			if damaged {
 				p64(b, coreAttrs+attrFree, int64(5))
 			}

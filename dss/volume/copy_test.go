@@ -14,7 +14,7 @@ import (
 	"testing"
 )
 
-// copied lists a copy: each file with what is in it, each link with where it leads.
+// copied lists the content of each file and the target of each link in a copy.
 func copied(t *testing.T, dir string) string {
 	t.Helper()
 	var out []string
@@ -79,7 +79,8 @@ func TestCopyOut(t *testing.T) {
 	}
 }
 
-// TestCopyOutOfADamagedVolume: the rest is copied, and the error names what is not.
+// TestCopyOutOfADamagedVolume verifies that the intact files are copied and that the error names
+// the others.
 func TestCopyOutOfADamagedVolume(t *testing.T) {
 	img := writeImage(groupSpec{name: "data", volumes: []int64{50}, tree: []item{file("a", "A"), file("b", "B"), file("c", "C")}})
 	vol, off := img.at(img.paths["b"], sizeTable)
@@ -91,7 +92,7 @@ func TestCopyOutOfADamagedVolume(t *testing.T) {
 	}
 }
 
-// TestCopyOutTerminates leaves no half of a file when its context ends.
+// TestCopyOutTerminates verifies that no partial file remains when the context is canceled.
 func TestCopyOutTerminates(t *testing.T) {
 	g := writeImage(groupSpec{name: "data", volumes: []int64{50}, tree: []item{file("a", "A")}}).open(t)
 	ctx, cancel := context.WithCancelCause(t.Context())

@@ -13,16 +13,16 @@ import (
 	"testing"
 )
 
-// spot is a structure of the sample.
+// spot locates one structure in the sample group.
 type spot struct {
 	name   string
 	vol    int
 	off    int64
 	size   int
-	backup bool // it has a copy
+	backup bool // the structure has a backup copy
 }
 
-// spots returns all kinds of structures that carry a checksum.
+// spots returns every kind of structure that has a checksum.
 func spots(g *image) []spot {
 	list := []spot{
 		{"volume header", 0, offHeader, sizeUnit, true},
@@ -52,7 +52,7 @@ func spots(g *image) []spot {
 	return list
 }
 
-// blames reports whether err blames the place.
+// blames reports whether err identifies the given location.
 func blames(err error, vol int, off int64, structure, field string) bool {
 	var c *CorruptError
 	if !errors.As(err, &c) {
@@ -61,8 +61,8 @@ func blames(err error, vol int, off int64, structure, field string) bool {
 	return (c.Volume == vol || c.Volume == -1) && c.Offset == off && strings.HasPrefix(c.Structure, structure) && strings.HasPrefix(c.Field, field)
 }
 
-// TestEveryFlippedStructureIsFound flips one byte at the start, in the middle
-// and at the end of each.
+// TestEveryFlippedStructureIsFound flips one byte at the start, in the middle and at the end of
+// each structure.
 func TestEveryFlippedStructureIsFound(t *testing.T) {
 	whole := writeImage(sample())
 	for i, s := range spots(whole) {
@@ -95,7 +95,7 @@ func TestEveryFlippedStructureIsFound(t *testing.T) {
 	}
 }
 
-// TestBackupIsUsed damages the first copies, then both.
+// TestBackupIsUsed damages the primary copies first, and then both copies.
 func TestBackupIsUsed(t *testing.T) {
 	whole := writeImage(sample())
 	img := whole.overlay()
@@ -152,12 +152,12 @@ func TestBackupsThatDifferAreFound(t *testing.T) {
 	}
 }
 
-// edit changes a field of a structure; the checksum stays right.
+// edit changes a field of a structure and keeps the checksum valid.
 type edit struct {
 	name  string
 	apply func(img *image)
 	at    func(img *image) int64
-	place string // structure
+	place string // name of the structure
 	field string
 }
 
@@ -173,8 +173,8 @@ func nodeEdit(name, path, field string, put func(b []byte)) edit {
 	}
 }
 
-// TestEveryImpossibleValueIsFound edits fields and seals the structure: nothing
-// but the value itself is wrong.
+// TestEveryImpossibleValueIsFound edits fields and recomputes the checksum, so that only the value
+// itself is wrong.
 func TestEveryImpossibleValueIsFound(t *testing.T) {
 	whole := writeImage(sample())
 	for _, e := range slices.Concat(controlEdits(), nodeEdits(), blockEdits()) {
@@ -310,7 +310,7 @@ func tryEdit(t *testing.T, img *image, e edit) {
 	list := []Finding{{Severity: Fault, Err: err}}
 	if err == nil {
 		list, _ = check(t, g)
-		_ = fs.WalkDir(g.FS(), ".", func(path string, _ fs.DirEntry, _ error) error { // must end
+		_ = fs.WalkDir(g.FS(), ".", func(path string, _ fs.DirEntry, _ error) error { // must terminate
 			_, _ = fs.ReadFile(g.FS(), path)
 			return nil
 		})
@@ -329,7 +329,7 @@ func tryEdit(t *testing.T, img *image, e edit) {
 	t.Errorf("want %s: %s at %d, found %v", e.place, e.field, e.at(img), list)
 }
 
-// TestSharedUnitsAreFound lets two files have the same data.
+// TestSharedUnitsAreFound makes two files share the same data units.
 func TestSharedUnitsAreFound(t *testing.T) {
 	img := writeImage(sample())
 	second := func(path string) ID {
@@ -344,8 +344,8 @@ func TestSharedUnitsAreFound(t *testing.T) {
 	}
 }
 
-// TestTruncatedImages cuts the volumes at many places: an error, and nothing
-// else.
+// TestTruncatedImages truncates the volumes at many offsets. Each case must fail with an ordinary
+// error.
 func TestTruncatedImages(t *testing.T) {
 	whole := writeImage(sample())
 	for vol := range whole.vols {
@@ -371,7 +371,7 @@ func TestTruncatedImages(t *testing.T) {
 	}
 }
 
-// failing is a device with a defect.
+// failing is a device with an unreadable range.
 type failing struct {
 	io.ReaderAt
 	from, to int64
@@ -397,7 +397,7 @@ func TestReadErrorsHaveLocations(t *testing.T) {
 			sources[i].Reader = failing{v, off, off + 1}
 		}
 		if v == img.vols[0] {
-			sources[i].Reader = failing{sources[i].Reader, offCore, offCore + 1} // a backup copy helps
+			sources[i].Reader = failing{sources[i].Reader, offCore, offCore + 1} // the backup copy is still readable
 		}
 	}
 	g, err := Open(sources...)

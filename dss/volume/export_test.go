@@ -3,8 +3,8 @@
 
 package volume
 
-// SampleSources returns the volumes of a group for examples; damage changes
-// one byte of a file's block.
+// SampleSources returns the volumes of a group for the examples. If damage is true, one byte of a
+// file's block is corrupted.
 func SampleSources(damage bool) []Source {
 	spec := sample()
 	spec.name = "data"

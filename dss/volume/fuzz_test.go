@@ -14,10 +14,11 @@ import (
 	"testing"
 )
 
-// budget is a volume that counts: reading a group must end, whatever it holds.
+// budget is a volume that limits the number of bytes read, to verify that reading terminates for
+// any content.
 type budget struct {
 	*memory
-	left *atomic.Int64 // bytes
+	left *atomic.Int64 // remaining bytes
 }
 
 var errBudget = errors.New("too much was read")
@@ -29,11 +30,12 @@ func (b budget) ReadAt(p []byte, off int64) (int, error) {
 	return b.memory.ReadAt(p, off)
 }
 
-// mutation is 12 bytes of fuzz input: which structure, where in it, what.
+// mutation is the number of fuzz input bytes per mutation. They select a structure, an offset in
+// it, and a value.
 const mutation = 12
 
-// mutate changes structures of img as data says, and seals most of them: a
-// wrong checksum hides all else.
+// mutate changes the structures of img as specified by data. It recomputes most checksums, because
+// a wrong checksum would mask all other faults.
 func mutate(img *image, targets []spot, data []byte) {
 	sizes := map[*memory]int64{}
 	for ; len(data) >= mutation; data = data[mutation:] {
@@ -66,12 +68,12 @@ func mutate(img *image, targets []spot, data []byte) {
 			sizes[img.vols[s.vol]] = int64(value % uint64(img.vols[s.vol].size+1))
 		}
 	}
-	for v, size := range sizes { // after all changes: they need their places
+	for v, size := range sizes { // truncate last, because the changes need their offsets
 		v.size = size
 	}
 }
 
-// exercise uses everything that a group offers.
+// exercise calls every method of a group.
 func exercise(t *testing.T, sources []Source) {
 	g, err := Open(sources...)
 	if err != nil {
@@ -130,8 +132,8 @@ func touch(fsys *FS, path string) {
 	}
 }
 
-// FuzzImage changes a group that is whole. Nothing may panic, run without end
-// or read more than a group of this size has, many times over.
+// FuzzImage mutates an intact group. No operation may panic, loop forever, or read many times more
+// bytes than the group contains.
 func FuzzImage(f *testing.F) {
 	whole := writeImage(sample())
 	targets := spots(whole)
@@ -163,7 +165,7 @@ func FuzzImage(f *testing.F) {
 	})
 }
 
-// FuzzBatch parses redo batches that are complete and hold anything.
+// FuzzBatch parses complete redo batches with arbitrary content.
 func FuzzBatch(f *testing.F) {
 	spec := sample()
 	spec.pending = pendingSample()

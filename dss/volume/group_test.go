@@ -10,7 +10,7 @@ import (
 	"testing/fstest"
 )
 
-// sample is a group with one of everything.
+// sample returns a group that contains every kind of object.
 func sample() groupSpec {
 	return groupSpec{
 		name:    "data",
@@ -56,7 +56,7 @@ func TestSampleHasNoFindings(t *testing.T) {
 
 func TestFSIsAFileSystem(t *testing.T) {
 	spec := sample()
-	spec.tree[2].items[0].data = []byte("wal") // it is read byte by byte, many times
+	spec.tree[2].items[0].data = []byte("wal") // short, because it is read byte by byte many times
 	g := writeImage(spec).open(t)
 	if err := fstest.TestFS(g.FS(), "empty", "one", "pg_xlog/000000010000000000000001", "base/1/2/3/deep", "tracked", "current"); err != nil {
 		t.Error(err)

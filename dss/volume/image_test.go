@@ -11,37 +11,36 @@ import (
 	"testing"
 )
 
-// The writer of images for the tests: a description goes in, volumes come out,
-// laid out as a server does. It shares the offsets of layout.go with the reader
-// and nothing else.
+// This file builds test images. It converts a description to volumes with the same layout that a
+// server writes. It shares only the offsets in layout.go with the reader.
 
 // groupSpec describes a group.
 type groupSpec struct {
 	name     string
 	au       int64   // 0 for 2 MiB
-	volumes  []int64 // allocation units of each, without those of the header
+	volumes  []int64 // allocation units per volume, excluding the header
 	software uint32
 	tree     []item
 	recycled []item
 	pending  []change // a batch that was not applied
 	redoAt   int64    // position in the redo log
-	page     int64    // that one bit of an auxiliary block stands for, 0 for 8 KiB
+	page     int64    // bytes per bit of an auxiliary block; 0 for 8 KiB
 }
 
 // item describes a file, a directory or a link.
 type item struct {
 	name   string
 	kind   NodeType
-	data   []byte           // of a file
-	at     map[int64]string // of a large file: pieces at offsets
-	size   int64            // of a large file
-	target string           // of a link
-	items  []item           // of a directory
-	flags  NodeFlags        // besides FlagNormal
-	holes  []int            // pages that were never written, of a tracked file
+	data   []byte           // content of a file
+	at     map[int64]string // content of a large file, as pieces by offset
+	size   int64            // size of a large file
+	target string           // target of a link
+	items  []item           // entries of a directory
+	flags  NodeFlags        // in addition to FlagNormal
+	holes  []int            // unwritten pages of a tracked file
 	inited int64
-	cut    bool // recycled: what truncation left, written size 0
-	orphan bool // does not name its parent
+	cut    bool // recycled remainder of a truncation, with written size 0
+	orphan bool // has no reference to its parent
 }
 
 // change is an entry of a redo batch.
@@ -64,7 +63,7 @@ type image struct {
 	au     int64
 	vols   []*memory
 	hwm    []int64
-	turn   int // the volume that the next unit is taken from
+	turn   int // the volume that supplies the next unit
 	table  map[ID][]byte
 	space  map[ID][]byte
 	aux    map[ID][]byte
@@ -73,7 +72,7 @@ type image struct {
 	freeFT []ID
 	freeFS []ID
 	freeFA []ID
-	paths  map[string]ID // "dir/file" to node
+	paths  map[string]ID // node IDs by path, such as "dir/file"
 	units  uint64
 	fid    uint64
 	redoAU ID
@@ -81,7 +80,7 @@ type image struct {
 
 const (
 	testTime = 1_790_000_000
-	pageSize = 8192 // that one bit of an auxiliary block stands for
+	pageSize = 8192 // bytes per bit of an auxiliary block
 )
 
 func p32(b []byte, off int, v uint32) { binary.LittleEndian.PutUint32(b[off:], v) }
@@ -92,7 +91,7 @@ func p16(b []byte, off int, v uint16) { binary.LittleEndian.PutUint16(b[off:], v
 
 func seal(b []byte) []byte { p32(b, 0, checksum(b)); return b }
 
-// writeImage makes the volumes of a group.
+// writeImage creates the volumes of a group.
 func writeImage(spec groupSpec) *image {
 	g := &image{
 		spec: spec, au: max(spec.au, 0), table: map[ID][]byte{}, space: map[ID][]byte{}, aux: map[ID][]byte{},
@@ -117,7 +116,7 @@ func writeImage(spec groupSpec) *image {
 	return g
 }
 
-// unitOn hands out the next unit of a volume.
+// unitOn allocates the next unit of a volume.
 func (g *image) unitOn(vol int) ID {
 	id := MakeID(vol, uint64(g.hwm[vol]/g.au), 0, 0)
 	g.hwm[vol] += g.au
@@ -125,7 +124,7 @@ func (g *image) unitOn(vol int) ID {
 	return id
 }
 
-// unit hands out a unit of each volume in turn.
+// unit allocates units from the volumes in round-robin order.
 func (g *image) unit() ID {
 	for range g.vols {
 		g.turn = (g.turn + 1) % len(g.vols)
@@ -148,7 +147,7 @@ func (g *image) initRoot() {
 	copy(b[nodeName:], g.spec.name)
 }
 
-// block heads.
+// headOf writes a block header to b.
 func headOf(b []byte, kind uint32, id ID, flags byte) []byte {
 	p32(b, blockType, kind)
 	p64(b, blockVersion, uint64(1))
@@ -157,7 +156,7 @@ func headOf(b []byte, kind uint32, id ID, flags byte) []byte {
 	return b
 }
 
-// take hands out a block from a list of free ones, formatting a unit if needed.
+// take allocates a block from a free list, and formats a new unit if needed.
 func (g *image) take(list *[]ID, blocks map[ID][]byte, size int64, kind uint32, init func([]byte)) ID {
 	if len(*list) == 0 {
 		unit := g.unit()
@@ -222,7 +221,7 @@ func (g *image) newNode(parent ID, it item, flags NodeFlags) ID {
 	return id
 }
 
-// fill makes the entries of a directory.
+// fill creates the entries of a directory.
 func (g *image) fill(parent ID, prefix string, items []item) {
 	for _, it := range items {
 		id := g.newNode(parent, it, FlagNormal|it.flags)
@@ -269,7 +268,7 @@ func (g *image) push(block, id ID) {
 	p16(b, spaceUsed, used+1)
 }
 
-// store gives a file its units and writes its pieces.
+// store allocates a file's units and writes its pieces.
 func (g *image) store(id ID, it item, size int64, pieces map[int64][]byte, written int64) {
 	entry := g.newSpace(id, indexEntry)
 	b := g.nodeBytes(id)
@@ -284,7 +283,7 @@ func (g *image) store(id ID, it item, size int64, pieces map[int64][]byte, writt
 		if u%spaceSlots == 0 {
 			second = g.newSpace(id, uint16(u/spaceSlots))
 			g.push(entry, second)
-			if it.cut { // the block is that of the file that was cut
+			if it.cut { // the block still belongs to the truncated file
 				p64(g.space[second], spaceOwner, id^1<<44)
 				p16(g.space[second], spaceIndex, 17)
 			}
@@ -306,7 +305,7 @@ func (g *image) store(id ID, it item, size int64, pieces map[int64][]byte, writt
 	}
 }
 
-// newAux makes the auxiliary block of a unit; holes are pages of the file.
+// newAux creates the auxiliary block of a unit. holes lists page numbers within the file.
 func (g *image) newAux(owner, unit ID, index uint16, holes []int, u int64) ID {
 	id := g.take(&g.freeFA, g.aux, sizeAux, typeAux, func([]byte) {})
 	b := g.aux[id]
@@ -331,11 +330,11 @@ func (g *image) write(id ID, within int64, p []byte) {
 	}
 }
 
-// flush seals and writes everything.
+// flush computes the checksums and writes all structures.
 func (g *image) flush() {
 	g.linkFree(g.freeFT, g.table, tableNode+nodeNext, NoID)
 	g.linkFree(g.freeFS, g.space, spaceNext, NoID)
-	g.linkFree(g.freeFA, g.aux, auxNext, 0) // the root was zeros when the first were made
+	g.linkFree(g.freeFA, g.aux, auxNext, 0) // the root was all zeros when the first blocks were created
 	for id, b := range g.table {
 		g.write(id, int64(id.Block())*sizeTable, seal(b))
 	}
@@ -392,7 +391,7 @@ func (g *image) software() uint32 {
 	if g.spec.software == 0 {
 		return newestVersion
 	}
-	return g.spec.software - 1 // 1 stands for version 0
+	return g.spec.software - 1 // 1 means version 0
 }
 
 func putList(b []byte, count, first, last int, free []ID) {
@@ -459,7 +458,7 @@ func (g *image) redoControl() []byte {
 	return seal(b)
 }
 
-// batch returns the pending batch as it stands in the log.
+// batch returns the pending batch in its on-disk format.
 func (g *image) batch() []byte {
 	b := make([]byte, batchHead)
 	for _, c := range g.spec.pending {
@@ -479,7 +478,7 @@ func (g *image) batch() []byte {
 	return whole
 }
 
-// writeBatch writes the batch around the end of the first area, if it is there.
+// writeBatch writes the batch, splitting it if it crosses the end of the first area.
 func (g *image) writeBatch() {
 	b := g.batch()
 	if g.software() < 2 {
@@ -491,7 +490,7 @@ func (g *image) writeBatch() {
 	g.write(g.redoAU, g.au, b[first:])
 }
 
-// overlay returns a copy of the image that can be changed.
+// overlay returns a modifiable copy of the image.
 func (g *image) overlay() *image {
 	c := *g
 	c.vols = nil
@@ -501,7 +500,7 @@ func (g *image) overlay() *image {
 	return &c
 }
 
-// sources are the volumes, the entry volume last: the order must not matter.
+// sources returns the volumes with the entry volume last, to verify that the order does not matter.
 func (g *image) sources() []Source {
 	var list []Source
 	for i, v := range g.vols {
@@ -511,7 +510,7 @@ func (g *image) sources() []Source {
 	return list
 }
 
-// change lets edit change n bytes of a volume, and seals them if it says so.
+// change applies edit to n bytes of a volume, and recomputes their checksum if sealed is true.
 func (g *image) change(vol int, off int64, n int, sealed bool, edit func(b []byte)) {
 	b := make([]byte, n)
 	if _, err := g.vols[vol].ReadAt(b, off); err != nil {
@@ -544,7 +543,7 @@ func (g *image) open(t testing.TB) *Group {
 	return group
 }
 
-// check returns what Check reports.
+// check returns the results of Check.
 func check(t testing.TB, g *Group) ([]Finding, Checked) {
 	t.Helper()
 	var list []Finding

@@ -8,7 +8,7 @@ import (
 	"maps"
 )
 
-// memory is a volume: pages that were written, zeros elsewhere.
+// memory is a sparse in-memory volume. Unwritten pages read as zeros.
 type memory struct {
 	pages map[int64][]byte
 	size  int64
@@ -18,7 +18,7 @@ const memoryPage = 16 << 10
 
 func newMemory(size int64) *memory { return &memory{map[int64][]byte{}, size} }
 
-// overlay returns a copy that can be changed.
+// overlay returns a modifiable copy.
 func (m *memory) overlay() *memory { return &memory{maps.Clone(m.pages), m.size} }
 
 func (m *memory) ReadAt(p []byte, off int64) (int, error) {
@@ -43,7 +43,7 @@ func (m *memory) ReadAt(p []byte, off int64) (int, error) {
 	return n, nil
 }
 
-// WriteAt never changes a page in place: overlays share them.
+// WriteAt never changes a page in place, because overlays share pages.
 func (m *memory) WriteAt(p []byte, off int64) (int, error) {
 	for done := 0; done < len(p); {
 		at := off + int64(done)

@@ -66,7 +66,7 @@ func TestOpenFiles(t *testing.T) {
 	}
 }
 
-// TestOpenGroup finds the other volumes by the paths in the volume control.
+// TestOpenGroup verifies that the other volumes are found through the paths in the volume control.
 func TestOpenGroup(t *testing.T) {
 	img := writeImage(sample())
 	base := t.TempDir()
@@ -108,7 +108,7 @@ func TestOpenGroup(t *testing.T) {
 	}
 }
 
-// TestDirectFile reads a file past the page cache, where the system can.
+// TestDirectFile reads a file with direct I/O, if the system supports it.
 func TestDirectFile(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "volume")
 	want := make([]byte, 3*directBuffer+777)
@@ -145,7 +145,7 @@ func TestDirectFile(t *testing.T) {
 	}
 }
 
-// TestConcurrentReads is for the race detector, too.
+// TestConcurrentReads is also intended for the race detector.
 func TestConcurrentReads(t *testing.T) {
 	g := writeImage(sample()).open(t)
 	const name = "pg_xlog/000000010000000000000001"
@@ -176,7 +176,8 @@ func TestConcurrentReads(t *testing.T) {
 	wg.Wait()
 }
 
-// TestClaimsCostNoMemory gives counts that are as large as can be.
+// TestClaimsCostNoMemory verifies that maximal counts in the metadata do not cause large
+// allocations.
 func TestClaimsCostNoMemory(t *testing.T) {
 	img := writeImage(sample())
 	vol, off := img.at(img.paths["base"], sizeTable)

@@ -14,15 +14,15 @@ import (
 	"testing"
 )
 
-// model is a tree as a test wants it: contents of files, targets of links as
-// paths in the group, nil for directories.
+// model is the expected tree: the content of each file, the target of each link as a path in the
+// group, and nil for each directory.
 type model struct {
 	files map[string][]byte
 	links map[string]string
 	dirs  []string
 }
 
-// randomTree describes a tree and says what must be read of it.
+// randomTree returns a random tree description and its expected model.
 func randomTree(r *rand.Rand, au, page int64) ([]item, *model) {
 	m := &model{files: map[string][]byte{}, links: map[string]string{}}
 	var grow func(prefix string, depth int) []item
@@ -78,7 +78,7 @@ func randomFile(r *rand.Rand, name string, au, page int64) item {
 	return it
 }
 
-// content is what must be read of a file: zeros where it was never written.
+// content returns the expected content of a file, with zeros in unwritten ranges.
 func content(it item, page int64) []byte {
 	data := bytes.Clone(it.data)
 	for _, n := range it.holes {
@@ -146,7 +146,7 @@ func compare(t *testing.T, fsys *FS, want *model) {
 	}
 }
 
-// pieces reads parts of a file around the ends of pages and units.
+// pieces reads ranges of a file that cross page and unit boundaries.
 func pieces(t *testing.T, fsys *FS, path string, want []byte) {
 	t.Helper()
 	f, err := fsys.Open(path)

@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/dss/volume"
 )
 
-// TestRealVolume reads a real group, whose volumes GAUSSKIT_DSS_VOLUMES names,
-// separated by colons: there must be no fault, and every file must be readable.
+// TestRealVolume reads the real group whose volumes are listed in GAUSSKIT_DSS_VOLUMES, separated
+// by colons. The group must have no faults, and every file must be readable.
 func TestRealVolume(t *testing.T) {
 	names := filepath.SplitList(os.Getenv("GAUSSKIT_DSS_VOLUMES"))
 	if len(names) == 0 {

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// nodeNamed is a node as it stands in a redo entry.
+// nodeNamed returns a node in the format of a redo entry.
 func nodeNamed(name string) []byte {
 	b := make([]byte, nodeSize)
 	copy(b[nodeName:], name)
@@ -71,7 +71,8 @@ func TestPendingRedo(t *testing.T) {
 	}
 }
 
-// TestTornRedoIsIgnored damages a batch: a server takes it as never written.
+// TestTornRedoIsIgnored verifies that a damaged batch is treated as never written, as in the
+// server.
 func TestTornRedoIsIgnored(t *testing.T) {
 	spec := sample()
 	spec.pending = pendingSample()
@@ -94,7 +95,7 @@ func TestTornRedoIsIgnored(t *testing.T) {
 	}
 }
 
-// TestImpossibleRedoIsCorrupt: the batch is whole, and its entries make no sense.
+// TestImpossibleRedoIsCorrupt covers an intact batch whose entries are invalid.
 func TestImpossibleRedoIsCorrupt(t *testing.T) {
 	spec := sample()
 	spec.pending = pendingSample()
@@ -141,8 +142,8 @@ func TestImpossibleRedoIsCorrupt(t *testing.T) {
 	}
 }
 
-// TestBatchSum has sums worked out by hand from the definition: a word is
-// multiplied in and then combined, bytes come most significant first.
+// TestBatchSum uses checksums derived directly from the definition. Each word is first multiplied
+// in and then combined, and bytes are taken most significant first.
 func TestBatchSum(t *testing.T) {
 	seed, prime := uint32(0x811c9dc5), uint32(0x01000193)
 	one := seed*prime ^ 0x61626364

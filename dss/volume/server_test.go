@@ -11,9 +11,9 @@ import (
 	"testing"
 )
 
-// What dsscmd of a real server printed of its group: testdata/showdisk.txt. The
-// structures are put together from the printed values at the offsets of
-// layout.go; the checksum that the server stored says whether they are right.
+// showdisk is the dsscmd output for a real server's group. The tests rebuild the structures from
+// the printed values at the offsets in layout.go, and verify them against the checksums that the
+// server stored.
 //
 //go:embed testdata/showdisk.txt
 var showdisk string
@@ -70,7 +70,7 @@ func TestCoreControlOfAServer(t *testing.T) {
 	}
 }
 
-// TestIDsOfAServer takes ids that dsscmd printed with their parts.
+// TestIDsOfAServer uses IDs that dsscmd printed together with their components.
 func TestIDsOfAServer(t *testing.T) {
 	for _, test := range []struct {
 		id   ID

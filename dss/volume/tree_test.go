@@ -14,7 +14,7 @@ import (
 	"testing"
 )
 
-// names returns the names in a directory, and its error.
+// names returns the names in a directory and any error from reading it.
 func names(fsys fs.FS, dir string) ([]string, error) {
 	entries, err := fs.ReadDir(fsys, dir)
 	var list []string
@@ -48,8 +48,8 @@ func TestBrokenListIsReadFromBothEnds(t *testing.T) {
 	}
 }
 
-// TestDirectoriesWithTwoParents makes a directory that lists its own ancestor,
-// where nodes do not name their parents.
+// TestDirectoriesWithTwoParents creates a directory that lists its own ancestor, in a group whose
+// nodes have no parent references.
 func TestDirectoriesWithTwoParents(t *testing.T) {
 	orphan := func(name string, items ...item) item {
 		return item{name: name, kind: Directory, items: items, orphan: true}
@@ -132,7 +132,7 @@ func TestLinks(t *testing.T) {
 
 func TestOpenChoosesVolumes(t *testing.T) {
 	img := writeImage(sample())
-	all := img.sources() // 2, 1, 0
+	all := img.sources() // volumes 2, 1, 0
 	other := writeImage(groupSpec{name: "log", volumes: []int64{30}}).sources()
 	blank := Source{"blank", newMemory(8 << 20), 8 << 20}
 	left := img.overlay()
@@ -262,7 +262,7 @@ func TestFileAfterClose(t *testing.T) {
 	}
 }
 
-// TestLargeDirectory has more entries than an FS keeps of small ones.
+// TestLargeDirectory reads a directory with more entries than an FS caches for small directories.
 func TestLargeDirectory(t *testing.T) {
 	spec := groupSpec{name: "data", volumes: []int64{60}, tree: []item{dir("d")}}
 	for i := range maxSmall + 100 {
@@ -271,7 +271,7 @@ func TestLargeDirectory(t *testing.T) {
 	img := writeImage(spec)
 	sources := img.sources()
 	var left atomic.Int64
-	left.Store(32 << 20) // a few times what the directory has
+	left.Store(32 << 20) // a few times the size of the directory
 	sources[0].Reader = budget{img.vols[0], &left}
 	g, err := Open(sources...)
 	if err != nil {
@@ -284,8 +284,8 @@ func TestLargeDirectory(t *testing.T) {
 	}
 }
 
-// TestSharedBlocksAreReadOnce has one block in all 2041 slots of a file, and one
-// list of entries in many directories.
+// TestSharedBlocksAreReadOnce puts the same block in all 2041 slots of a file, and the same entry
+// list in many directories.
 func TestSharedBlocksAreReadOnce(t *testing.T) {
 	spec := groupSpec{name: "data", volumes: []int64{60}, tree: []item{file("f", "x"), dir("long")}}
 	for i := range 500 {
@@ -368,7 +368,7 @@ func TestNodes(t *testing.T) {
 	}
 }
 
-// TestWords: numbers without a name print as numbers.
+// TestWords verifies that values without a name print as numbers.
 func TestWords(t *testing.T) {
 	for got, want := range map[string]string{
 		NodeType(9).String():    "NodeType(9)",

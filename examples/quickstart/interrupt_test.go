@@ -28,7 +28,7 @@ type program struct {
 	dir  string
 	cmd  *exec.Cmd
 	out  *bufio.Reader
-	pipe io.Closer // the process's end of the output pipe
+	pipe io.Closer // read end of the process's output pipe
 	errs bytes.Buffer
 	said []string // most recent output lines, for failure messages
 }

@@ -25,7 +25,7 @@ import (
 
 const beat = 50 * time.Millisecond
 
-// cut is a store that a host can be cut off from.
+// cut is a store that can be made unreachable for a host.
 type cut struct {
 	dcs.Store
 	off atomic.Bool
@@ -35,13 +35,13 @@ var errCut = &dcs.UnavailableError{Op: "load", Cause: errors.New("cut off")}
 
 func (s *cut) Load(ctx context.Context, prefix string) (dcs.Snapshot, error) {
 	if s.off.Load() {
-		<-ctx.Done() // as it is over a cut network: nothing comes
+		<-ctx.Done() // no response, as in a network partition
 		return dcs.Snapshot{}, errCut
 	}
 	return s.Store.Load(ctx, prefix)
 }
 
-// host is an agent with its own way to the store.
+// host is an agent with its own connection to the store.
 type host struct {
 	t     *testing.T
 	path  string
@@ -60,7 +60,7 @@ func newStore(t *testing.T) dcs.Store {
 
 func newHost(t *testing.T, store dcs.Store, ids ...uint32) *host {
 	t.Helper()
-	dir, err := os.MkdirTemp("", "cm") // socket paths are short
+	dir, err := os.MkdirTemp("", "cm") // socket paths must be short
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -123,7 +123,7 @@ func soon(t *testing.T) context.Context {
 	return ctx
 }
 
-// expect asks one thing and demands the answer.
+// expect sends one request and checks the response.
 func expect(t *testing.T, c *client, op, target uint32, want cmagent.Code, owner uint32) {
 	t.Helper()
 	a, err := c.ask(op, target, cmagent.LockReformer)
@@ -153,8 +153,8 @@ func TestLocksBehaveAsInCM(t *testing.T) {
 
 	expect(t, a, owner, 0, cmagent.CodeNoOwner, 0)
 	expect(t, stranger, lock, 0, cmagent.CodeCannot, 0) // not a member
-	expect(t, a, lock, 77, cmagent.CodeDone, 0)         // the target is garbage
-	expect(t, a, lock, 0, cmagent.CodeCannot, 0)        // held, by itself
+	expect(t, a, lock, 77, cmagent.CodeDone, 0)         // the target is ignored
+	expect(t, a, lock, 0, cmagent.CodeCannot, 0)        // already held by the same client
 	expect(t, b, lock, 0, cmagent.CodeCannot, 0)
 	expect(t, b, owner, 0, cmagent.CodeDone, 6001)
 	expect(t, b, unlock, 0, cmagent.CodeCannot, 0)
@@ -167,8 +167,8 @@ func TestLocksBehaveAsInCM(t *testing.T) {
 	expect(t, b, owner, 0, cmagent.CodeNoOwner, 0)
 }
 
-// TestTwoProcessesContend counts holders while two clients of two agents take
-// and free one lock.
+// TestTwoProcessesContend counts the holders of a lock while two clients of two agents acquire and
+// release it.
 func TestTwoProcessesContend(t *testing.T) {
 	store := newStore(t)
 	one, two := newHost(t, store, 6001), newHost(t, store, 6002)
@@ -182,7 +182,7 @@ func TestTwoProcessesContend(t *testing.T) {
 				if err != nil {
 					return err
 				}
-				if a.code == cmagent.CodeTimeout { // lost the race for too long
+				if a.code == cmagent.CodeTimeout { // kept losing the race until the timeout
 					continue
 				}
 				if a.code != cmagent.CodeDone {
@@ -238,7 +238,8 @@ func TestListsReachTheClients(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// A new agent gives clients that come back nothing older, and what they miss.
+	// A restarted agent must not give reconnecting clients an older list, and must deliver the
+	// changes that they missed.
 	one.stop()
 	if err := two.group.Report(t.Context(), 6002, cmagent.StatusOnline); err != nil {
 		t.Fatal(err)
@@ -252,8 +253,8 @@ func TestListsReachTheClients(t *testing.T) {
 	}
 }
 
-// TestStoreIsUnreachable: nobody is told that a lock is free by an agent that
-// does not know; heartbeats go on.
+// TestStoreIsUnreachable verifies that an agent without access to the store never reports a lock as
+// free, and that heartbeats continue.
 func TestStoreIsUnreachable(t *testing.T) {
 	store := newStore(t)
 	one, two := newHost(t, store, 6001), newHost(t, store, 6002)
@@ -264,7 +265,7 @@ func TestStoreIsUnreachable(t *testing.T) {
 	for _, op := range []uint32{owner, lock, unlock, transfer} {
 		expect(t, b, op, 6001, cmagent.CodeTimeout, 0)
 	}
-	expect(t, a, lock, 0, cmagent.CodeDone, 0) // the other side goes on
+	expect(t, a, lock, 0, cmagent.CodeDone, 0) // the other host is unaffected
 	if err := b.heartbeat(); err != nil {
 		t.Fatal(err)
 	}
@@ -272,7 +273,7 @@ func TestStoreIsUnreachable(t *testing.T) {
 	expect(t, b, owner, 0, cmagent.CodeDone, 6001)
 }
 
-// TestLeaving: who leaves loses its lock in the same step, and not before it is
+// TestLeaving verifies that a leaving member loses its lock in the same step, but only after it is
 // fenced.
 func TestLeaving(t *testing.T) {
 	store := newStore(t)
@@ -286,7 +287,7 @@ func TestLeaving(t *testing.T) {
 	if !errors.Is(err, broken) {
 		t.Fatalf("Expel: %v", err)
 	}
-	expect(t, a, owner, 0, cmagent.CodeTimeout, 0) // it may act still, and nobody is to become what it is
+	expect(t, a, owner, 0, cmagent.CodeTimeout, 0) // the holder may still be active, so no other member may take over
 	expect(t, b, owner, 0, cmagent.CodeTimeout, 0)
 	expect(t, a, lock, 0, cmagent.CodeCannot, 0)
 	if err := a.until(soon(t), func(_ uint64, list []cmagent.Instance) bool {
@@ -306,7 +307,7 @@ func TestLeaving(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect(t, a, owner, 0, cmagent.CodeNoOwner, 0)
-	expect(t, b, lock, 0, cmagent.CodeCannot, 0) // out is out
+	expect(t, b, lock, 0, cmagent.CodeCannot, 0) // an expelled member cannot lock
 	expect(t, a, lock, 0, cmagent.CodeDone, 0)
 	if err := one.group.Expel(t.Context(), 6002, nil); err != nil {
 		t.Errorf("an instance that is gone: %v", err)
@@ -370,7 +371,7 @@ func TestRejectedClients(t *testing.T) {
 	}
 	var all []*client
 	for range cmagent.MaxClients {
-		all = append(all, h.dialSoon()) // those that were told no may still leave
+		all = append(all, h.dialSoon()) // rejected clients may still occupy slots
 	}
 	if _, err := dial(h.path, cmagent.ResourceDMS, 6001, 0); !errors.Is(err, errClosed) {
 		t.Errorf("client %d: %v", len(all)+1, err)
@@ -386,14 +387,14 @@ func TestRejectedClients(t *testing.T) {
 	}
 }
 
-// dialAfter ends a client's link and takes its place, as soon as it is free.
+// dialAfter closes a client's connection and connects again as soon as its slot is free.
 func (h *host) dialAfter(old *client) *client {
 	h.t.Helper()
 	old.close()
 	return h.dialSoon()
 }
 
-// dialSoon waits for a place.
+// dialSoon connects as soon as a client slot is free.
 func (h *host) dialSoon() *client {
 	h.t.Helper()
 	for {
@@ -414,7 +415,7 @@ func TestOneAgentPerSocket(t *testing.T) {
 	if _, err := cmagent.Listen(cfg); !errors.Is(err, cmagent.ErrInUse) {
 		t.Errorf("Listen: %v", err)
 	}
-	if err := os.Remove(h.path + ".lock"); err != nil { // as if the other were a real one
+	if err := os.Remove(h.path + ".lock"); err != nil { // the real CM agent creates no such lock file
 		t.Fatal(err)
 	}
 	if _, err := cmagent.Listen(cfg); !errors.Is(err, cmagent.ErrInUse) {
@@ -442,8 +443,9 @@ func TestConfigIsValidated(t *testing.T) {
 	}
 }
 
-// TestStaleRequests: the library sends what it was asked without a link before
-// it says who it is. Nobody may take an answer to that for another.
+// TestStaleRequests covers requests that the library queued while it was disconnected, and sends
+// before it identifies itself. A response to such a request must not be mistaken for the response
+// to a later one.
 func TestStaleRequests(t *testing.T) {
 	h := newHost(t, newStore(t), 6001)
 	h.admit(6001, 6002)
@@ -461,8 +463,8 @@ func TestStaleRequests(t *testing.T) {
 	expect(t, c, owner, 0, cmagent.CodeDone, 6002)
 }
 
-// TestLateQuestions: a question that waited while the agent stood still gets no
-// answer when its asker may have given it up, and changes nothing.
+// TestLateQuestions verifies that a request that was delayed by a stalled agent gets no response
+// and has no effect if the client may have timed out.
 func TestLateQuestions(t *testing.T) {
 	h := newHost(t, newStore(t), 6001)
 	h.admit(6001)

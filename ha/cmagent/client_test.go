@@ -16,11 +16,11 @@ import (
 	"github.com/gausskit/gausskit/ha/cmagent"
 )
 
-// client does what CM's library does, from the fact sheet: it introduces itself,
-// sends a heartbeat often, asks one thing at a time and takes the next answer.
+// client imitates CM's client library. It identifies itself, sends frequent heartbeats, sends one
+// request at a time, and treats the next response as the answer.
 type client struct {
 	socket net.Conn
-	every  time.Duration // between heartbeats
+	every  time.Duration // heartbeat interval
 
 	asking  sync.Mutex
 	answers chan answer
@@ -30,8 +30,8 @@ type client struct {
 	mu      sync.Mutex
 	version uint64
 	list    []cmagent.Instance
-	changes int           // lists that came unasked
-	news    chan struct{} // closed at the next list
+	changes int           // number of unsolicited lists received
+	news    chan struct{} // closed when the next list arrives
 }
 
 type answer struct {
@@ -49,7 +49,7 @@ func dial(path, resource string, id uint32, every time.Duration) (*client, error
 	return dialWith(path, resource, id, every, func(*client) error { return nil })
 }
 
-// dialWith does something first on the new link.
+// dialWith connects and calls first before anything else is sent on the connection.
 func dialWith(path, resource string, id uint32, every time.Duration, first func(*client) error) (*client, error) {
 	socket, err := net.Dial("unix", path)
 	if err != nil {
@@ -59,9 +59,9 @@ func dialWith(path, resource string, id uint32, every time.Duration, first func(
 		done: make(chan struct{}), news: make(chan struct{})}
 	go c.read()
 	body := binary.LittleEndian.AppendUint32(nil, id)
-	body = append(body, 0xaa, 0xbb, 0xcc, 0xdd) // padding that nobody cleared
+	body = append(body, 0xaa, 0xbb, 0xcc, 0xdd) // uninitialized padding
 	if first(c) != nil || c.send(137, append(body, name32(resource)...)) != nil {
-		<-c.done // the agent had no place, and has closed the link already
+		<-c.done // the agent had no free slot and already closed the connection
 		return nil, errClosed
 	}
 	select {
@@ -82,7 +82,7 @@ func name32(name string) []byte { return append([]byte(name), make([]byte, 32-le
 
 func (c *client) send(kind uint32, body []byte) error {
 	head := binary.LittleEndian.AppendUint32(nil, kind)
-	head = binary.LittleEndian.AppendUint32(head, 0xdeadbeef) // not initialised
+	head = binary.LittleEndian.AppendUint32(head, 0xdeadbeef) // uninitialized
 	head = binary.LittleEndian.AppendUint64(head, 1)
 	_, err := c.socket.Write(append(head, body...))
 	return err
@@ -166,7 +166,7 @@ func (c *client) take(body []byte, changed bool) {
 	c.news = make(chan struct{})
 }
 
-// until waits until the list that the client has is as wanted.
+// until waits until the client's instance list satisfies want.
 func (c *client) until(ctx context.Context, want func(version uint64, list []cmagent.Instance) bool) error {
 	for {
 		c.mu.Lock()
@@ -187,7 +187,7 @@ func (c *client) until(ctx context.Context, want func(version uint64, list []cma
 	}
 }
 
-// ask is one of the library's lock functions: it takes the next answer.
+// ask imitates the library's lock functions. It returns the next response that arrives.
 func (c *client) ask(op, target uint32, lock string) (answer, error) {
 	c.asking.Lock()
 	defer c.asking.Unlock()

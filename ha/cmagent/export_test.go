@@ -5,20 +5,20 @@ package cmagent
 
 import "time"
 
-// SetSilence lets tests wait less for clients that say nothing.
+// SetSilence sets the timeout for idle clients.
 func (a *Agent) SetSilence(d time.Duration) { a.idleTimeout = d }
 
-// SetPatience lets tests have every question be late.
+// SetPatience sets the request timeout, so that tests can make every request expire.
 func (a *Agent) SetPatience(d time.Duration) { a.requestTimeout = d }
 
-// ListMessage gives tests the bytes of a list.
+// ListMessage returns the encoding of an instance list.
 func ListMessage(resource string, s *State) []byte { return listMessage(kindList, resource, s) }
 
-// LockAck gives tests the bytes of an answer.
+// LockAck returns the encoding of a lock response.
 func LockAck(owner uint32, code Code, lock string) []byte { return lockAck(owner, code, lock) }
 
-// InitAck gives tests the bytes of an answer.
+// InitAck returns the encoding of an init response.
 func InitAck(ok bool) []byte { return initAck(ok) }
 
-// Change makes a change of the test's own.
+// Change applies a custom change to the file.
 func (f SimFile) Change(id int, do func(*SimState) error) error { return f.change("change", id, do) }

@@ -18,9 +18,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// TestRandomChanges: many hosts change one group. Each state that anybody reads
-// keeps the rules, and a version never stands for two lists, also when somebody
-// deletes the record.
+// TestRandomChanges changes one group from many hosts. Every state that is read must satisfy the
+// invariants, and a version must never identify two different lists, even if the record is deleted.
 func TestRandomChanges(t *testing.T) {
 	store := newStore(t)
 	lists := make(chan cmagent.State, 10000)
@@ -66,7 +65,7 @@ func TestRandomChanges(t *testing.T) {
 	}
 }
 
-// step does one random thing.
+// step performs one random operation.
 func step(ctx context.Context, r *rand.Rand, g *cmagent.Group, store dcs.Store) error {
 	id, lock := r.Uint32N(5), []string{"a", "b"}[r.IntN(2)]
 	var err error
@@ -92,8 +91,9 @@ func step(ctx context.Context, r *rand.Rand, g *cmagent.Group, store dcs.Store) 
 	return err
 }
 
-// TestRepeatedTransfersWriteNothing: in a switchover both databases ask for the transfer
-// every 10 ms until they see the new owner. One write is enough.
+// TestRepeatedTransfersWriteNothing verifies that repeated transfer requests cause only one write.
+// During a switchover, both databases request the transfer every 10 ms until they see the new
+// owner.
 func TestRepeatedTransfersWriteNothing(t *testing.T) {
 	store := newStore(t)
 	g, err := cmagent.NewGroup(store, "c", cmagent.ResourceDMS)
@@ -124,7 +124,7 @@ func TestRepeatedTransfersWriteNothing(t *testing.T) {
 		}
 	}
 	before := revision()
-	transfer(next, cmagent.CodeCannot) // it may ask first
+	transfer(next, cmagent.CodeCannot) // the new owner's request may arrive first
 	transfer(old, cmagent.CodeDone)
 	for range 20 {
 		transfer(old, cmagent.CodeCannot)
@@ -190,7 +190,7 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// TestRecord: other programs, and later releases, read what is stored.
+// TestRecord checks the stored format, which other programs and later releases read.
 func TestRecord(t *testing.T) {
 	store := newStore(t)
 	g, err := cmagent.NewGroup(store, "c", "dss")
@@ -222,8 +222,8 @@ func TestRecord(t *testing.T) {
 	}
 }
 
-// lateStore keeps one change back, says that nobody knows what became of it, and
-// makes it later.
+// lateStore holds back one commit and reports its outcome as uncertain, so that the test can apply
+// it later.
 type lateStore struct {
 	dcs.Store
 	hold bool
@@ -239,9 +239,9 @@ func (s *lateStore) Commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, erro
 	return s.Store.Commit(ctx, txn)
 }
 
-// TestLateTransfer: an owner whose transfer got no answer, and that is told then
-// that it has the lock, keeps it: the transfer does not come after that. Neither
-// does one that a program before this one has asked for.
+// TestLateTransfer covers a transfer whose outcome is unknown. Once the owner is told that it still
+// holds the lock, the delayed transfer must not take effect. This also applies to a transfer
+// requested before the program restarted.
 func TestLateTransfer(t *testing.T) {
 	for _, again := range []bool{false, true} {
 		store := &lateStore{Store: newStore(t)}
@@ -269,7 +269,7 @@ func TestLateTransfer(t *testing.T) {
 			t.Fatal(code, err)
 		}
 		if again {
-			g = group() // the program was started anew
+			g = group() // simulate a restart of the program
 		}
 		if owner, code, err := g.Owner(t.Context(), cmagent.LockReformer); owner != 6001 || code != cmagent.CodeDone || err != nil {
 			t.Fatal(owner, code, err)

@@ -18,11 +18,10 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
-// Nodes, agents and the sockets between them and servers, in real time. The
-// servers are goroutines that ask their agent as CM's library does, and write to
-// one array, which knows hosts.
+// This file tests nodes, agents and their sockets in real time. The servers are goroutines that
+// query their agent as CM's library does, and write to one storage array that can fence hosts.
 
-// array is the storage. Its lock guards what servers are, too.
+// array is the shared storage. Its mutex also guards the state of the servers.
 type array struct {
 	mu      sync.Mutex
 	knows   map[int]bool
@@ -31,7 +30,7 @@ type array struct {
 	broken  string
 }
 
-// write is a row of a server that thinks that it is primary.
+// write records a write by a server that considers itself primary.
 func (a *array) write(s *server) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -47,14 +46,14 @@ func (a *array) write(s *server) bool {
 	return true
 }
 
-// server is the two servers of one host, and the engine that runs them.
+// server simulates the two servers of one host and the engine that runs them.
 type server struct {
 	array   *array
 	n       int
-	path    string // of the agent's socket
+	path    string // path of the agent's socket
 	link    *client
 	primary bool
-	handing int // odd while it gives the lock away: what it was told before counts no more
+	handing int // odd during a lock transfer, which invalidates earlier responses
 	stop    context.CancelFunc
 	ended   chan struct{}
 }
@@ -94,7 +93,7 @@ func (s *server) Start(_ context.Context, _ ha.StartSpec) error {
 	}
 	link, err := dial(s.path, cmagent.ResourceDMS, uint32(s.n)+cmagent.DMSOffset, 50*time.Millisecond)
 	if err != nil {
-		return err // as gaussdb does that finds no agent
+		return err // gaussdb also fails if it finds no agent
 	}
 	s.array.knows[s.n] = true
 	ctx, cancel := context.WithCancel(context.Background())
@@ -103,7 +102,7 @@ func (s *server) Start(_ context.Context, _ ha.StartSpec) error {
 	return nil
 }
 
-// run asks who has the lock, and writes when it is this one.
+// run polls the lock owner, and writes while this server owns the lock.
 func (s *server) run(ctx context.Context, link *client, ended chan struct{}) {
 	defer close(ended)
 	defer link.close()
@@ -122,7 +121,7 @@ func (s *server) run(ctx context.Context, link *client, ended chan struct{}) {
 		writes := s.primary
 		s.array.mu.Unlock()
 		if writes && !s.array.write(s) {
-			break // an error of the storage ends both servers
+			break // a storage error terminates both servers
 		}
 		select {
 		case <-tick.C:
@@ -134,7 +133,7 @@ func (s *server) run(ctx context.Context, link *client, ended chan struct{}) {
 	s.array.mu.Unlock()
 }
 
-// allOnline is DMS's condition for a reform.
+// allOnline reports whether DMS's precondition for a reform holds.
 func (s *server) allOnline(link *client) bool {
 	link.mu.Lock()
 	defer link.mu.Unlock()
@@ -164,7 +163,7 @@ func (s *server) Stop(ctx context.Context, _ ha.StopMode) error {
 	}
 }
 
-// Promote is a switchover: the primary ceases to be it, and gives the lock away.
+// Promote performs a switchover: the primary steps down and transfers the lock.
 func (s *server) Promote(ctx context.Context, _ ha.PromoteSpec) error {
 	s.array.mu.Lock()
 	var old *server
@@ -214,9 +213,9 @@ func (*server) Follow(context.Context, ha.Upstream) error   { return errNever }
 func (*server) Detach(context.Context) error                { return errNever }
 func (*server) Rejoin(context.Context, ha.RejoinSpec) error { return errNever }
 
-// TestNodesAndAgents: nodes write what agents serve, and servers that know
-// nothing but their agent's socket get one primary, another one by a switchover,
-// and a third one when its host is cut off from the store; never two.
+// TestNodesAndAgents runs servers that know only their agent's socket, while nodes write the state
+// that the agents serve. The cluster gets a first primary, a second by switchover, and a third when
+// the primary's host loses the store. There must never be two primaries.
 func TestNodesAndAgents(t *testing.T) {
 	shared := newStore(t)
 	volume := &array{knows: map[int]bool{}}
@@ -290,7 +289,7 @@ func TestNodesAndAgents(t *testing.T) {
 		wait(ctx, t)
 	}
 	hosts[lost].Off.Store(false)
-	for back := false; !back; wait(ctx, t) { // fenced, stopped, and a standby again
+	for back := false; !back; wait(ctx, t) { // wait until it is fenced, stopped, and a standby again
 		volume.mu.Lock()
 		back = volume.knows[int(lost[1]-'1')] && !volume.servers[lost[1]-'1'].primary
 		volume.mu.Unlock()

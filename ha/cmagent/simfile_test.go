@@ -25,8 +25,8 @@ func simFile(t *testing.T, text string) cmagent.SimFile {
 	return f
 }
 
-// TestSimFailover does what the server's own tests do when a primary dies: the
-// online instances first, then who leads.
+// TestSimFailover follows the server's own tests for a failed primary: it updates the online
+// instances first, and then the leader.
 func TestSimFailover(t *testing.T) {
 	f := simFile(t, "# of the tests\nREFORMER_ID = 0\nBITMAP_ONLINE=3\n")
 	if err := f.Lead(1); err == nil || !strings.Contains(err.Error(), "instance 0 is the leader") {
@@ -41,7 +41,7 @@ func TestSimFailover(t *testing.T) {
 	if err := f.Lead(1); err != nil {
 		t.Fatal(err)
 	}
-	// The kernel moves the primary by itself, in its own hand.
+	// The database kernel moves the primary on its own, and writes the file in its own format.
 	if err := os.WriteFile(f.Path, []byte("# of the tests\nREFORMER_ID=1\nBITMAP_ONLINE=2\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -54,8 +54,8 @@ func TestSimFailover(t *testing.T) {
 	}
 }
 
-// TestSimFileIsRewrittenConcurrently: the kernel hands the primary over while an instance
-// joins. Both changes are in the file, and nobody gets an error.
+// TestSimFileIsRewrittenConcurrently makes the database kernel move the primary while an instance
+// joins. The file must contain both changes, and no error may occur.
 func TestSimFileIsRewrittenConcurrently(t *testing.T) {
 	f := simFile(t, "REFORMER_ID = 0\nBITMAP_ONLINE = 3\n")
 	rewrites := 0
@@ -74,7 +74,7 @@ func TestSimFileIsRewrittenConcurrently(t *testing.T) {
 	if got, err := os.ReadFile(f.Path); err != nil || string(got) != "REFORMER_ID = 1\nBITMAP_ONLINE = 7\n" {
 		t.Errorf("%q, %v", got, err)
 	}
-	// A file that never rests is an error, and not a loop without end.
+	// A file that keeps changing must cause an error, not an endless loop.
 	never := func(s *cmagent.SimState) error {
 		rewrites++
 		s.Online |= 8

@@ -21,7 +21,7 @@ func TestMessages(t *testing.T) {
 		name    string
 		message []byte
 		size    int
-		want    string // hex of the beginning; the rest is zero
+		want    string // leading bytes in hex; the rest is zero
 	}{
 		{"list", cmagent.ListMessage("dms_res", s), 1344, "8e000000 00000000 0100000000000000" +
 			"0504030201000000 02000000" + hex.EncodeToString([]byte("dms_res")) + strings.Repeat("00", 25) +

@@ -89,7 +89,7 @@ func TestGetFindsExactKeys(t *testing.T) {
 }
 
 func ExampleUncertain() {
-	commit := func() error { // of a store that does not answer
+	commit := func() error { // simulates an unresponsive store
 		return &dcs.UnavailableError{Op: "commit", MayHave: true, Cause: context.DeadlineExceeded}
 	}
 	err := commit()

@@ -30,8 +30,8 @@ import (
 
 var _ ha.Watchdog = (*guard.Guard)(nil)
 
-// managerVariable names a data directory: this program arms its guard, and feeds it for
-// each line that it reads.
+// managerVariable names a data directory. If it is set, the test binary arms that directory's guard
+// and feeds it once for each line of input.
 const managerVariable = "GAUSSKIT_TEST_FEEDS"
 
 func TestMain(m *testing.M) {
@@ -46,7 +46,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-const span = 2 * time.Second // for which a server lives without being fed; a busy machine starts a guard in less
+const span = 2 * time.Second // guard timeout; longer than a guard's startup on a busy machine
 
 func feed(helper guard.Command, dir string) error {
 	g, err := guard.New(guard.Config{Helper: helper, DataDir: dir})
@@ -65,8 +65,8 @@ func feed(helper guard.Command, dir string) error {
 	return nil
 }
 
-// arm arms a guard. One that has to be started first is too late on a busy machine, and is
-// armed again, as nodes do.
+// arm arms a guard. On a busy machine, a guard that must be started first can miss the deadline, so
+// arm retries, as nodes do.
 func arm(g *guard.Guard) (began time.Time, within time.Duration, err error) {
 	for range 20 {
 		began = time.Now()
@@ -77,8 +77,8 @@ func arm(g *guard.Guard) (began time.Time, within time.Duration, err error) {
 	return began, within, err
 }
 
-// server is a program that has the name of a database's and works in its data
-// directory, with a child that outlives it.
+// server is a process that has a database server's name and runs in its data directory. It has a
+// child process that outlives it.
 type server struct {
 	dir string
 	cmd *exec.Cmd
@@ -127,14 +127,14 @@ func (s *server) open(t *testing.T) *guard.Guard {
 	return g
 }
 
-// manager is another process that feeds a guard.
+// manager is a separate process that feeds a guard.
 type manager struct {
 	*exec.Cmd
 	in  io.Writer
 	out *bufio.Reader
 }
 
-// manage starts a manager that has armed the server's guard.
+// manage starts a manager and waits until it has armed the server's guard.
 func (s *server) manage(t *testing.T) manager {
 	t.Helper()
 	m := manager{Cmd: exec.Command(os.Args[0])}
@@ -154,17 +154,17 @@ func (s *server) manage(t *testing.T) manager {
 	return m
 }
 
-// feed lets the manager feed the guard, and returns what it says then.
+// feed makes the manager feed the guard, and returns the manager's output.
 func (m manager) feed(t *testing.T) string {
 	t.Helper()
 	if _, err := fmt.Fprintln(m.in); err != nil {
 		t.Fatal(err)
 	}
-	word, _ := m.out.ReadString('\n') // it ends when it cannot feed
+	word, _ := m.out.ReadString('\n') // the manager exits if feeding fails
 	return word
 }
 
-// ends waits for the server's end and returns when it was.
+// ends waits for the server to exit and returns the time at which it did.
 func (s *server) ends(t *testing.T) time.Time {
 	t.Helper()
 	select {
@@ -202,12 +202,12 @@ func TestAbandonedServerIsKilledInTime(t *testing.T) {
 	}
 }
 
-// TestFrozenManager is what the guard is for. The server's directory was moved
-// meanwhile, which helps it nothing.
+// TestFrozenManager covers the main purpose of the guard. The server must be stopped even though
+// its directory was moved in the meantime.
 func TestFrozenManager(t *testing.T) {
 	s := newServer(t)
 	manager := s.manage(t)
-	for end := time.Now().Add(2 * span); time.Now().Before(end); <-time.After(span / 10) { // longer than without being fed
+	for end := time.Now().Add(2 * span); time.Now().Before(end); <-time.After(span / 10) { // outlast the guard's timeout
 		if word := manager.feed(t); word != "fed\n" {
 			t.Fatalf("the manager feeds, and learns %q", word)
 		}
@@ -229,8 +229,8 @@ func TestFrozenManager(t *testing.T) {
 	_ = manager.Wait()
 }
 
-// TestGuardIsDelayed: it hears too late that it was fed in time. The server is ended all the
-// same, and the manager learns that.
+// TestGuardIsDelayed covers a guard that reads a timely feed only after its deadline. It must still
+// stop the server, and the manager must get an error.
 func TestGuardIsDelayed(t *testing.T) {
 	s := newServer(t)
 	g := s.open(t)
@@ -270,7 +270,7 @@ func TestNextManagerTakesTheGuardOver(t *testing.T) {
 	if _, err := next.Arm(t.Context(), 10*span); err != nil {
 		t.Fatal(err)
 	}
-	<-time.After(2 * span) // the first one's time is over
+	<-time.After(2 * span) // the first manager's deadline has passed
 	s.lives(t)
 	if err := next.Disarm(t.Context()); err != nil {
 		t.Fatal(err)
@@ -280,7 +280,8 @@ func TestNextManagerTakesTheGuardOver(t *testing.T) {
 	}
 }
 
-// TestDisarmedGuardExits when Disarm returns, also the one that a killed manager left.
+// TestDisarmedGuardExits verifies that the guard has exited when Disarm returns, even if it was
+// left behind by a killed manager.
 func TestDisarmedGuardExits(t *testing.T) {
 	s := newServer(t)
 	for range 10 {
@@ -288,7 +289,7 @@ func TestDisarmedGuardExits(t *testing.T) {
 		if err := manager.Process.Kill(); err != nil {
 			t.Fatal(err)
 		}
-		_ = manager.Wait() // killed
+		_ = manager.Wait() // reports the kill as an error
 		g := s.open(t)
 		if err := g.Disarm(t.Context()); err != nil {
 			t.Fatal(err)
@@ -300,8 +301,8 @@ func TestDisarmedGuardExits(t *testing.T) {
 	s.lives(t)
 }
 
-// TestLastManagerDecides: a manager was killed right after it had asked the guard to arm
-// itself. The guard is slow to start, and hears that together with the next manager's word.
+// TestLastManagerDecides kills a manager right after it asks the guard to arm. The guard starts
+// slowly and receives that request together with the next manager's, which must win.
 func TestLastManagerDecides(t *testing.T) {
 	for range 10 {
 		s := newServer(t)
@@ -345,10 +346,10 @@ func TestLastManagerDecides(t *testing.T) {
 	}
 }
 
-// guarded reports whether there is a guard of a directory.
+// guarded reports whether a guard is running for a directory.
 func guarded(t *testing.T, dir string) bool { return guardOf(t, dir) != 0 }
 
-// guardOf finds the process that guards a directory; 0 for none.
+// guardOf returns the PID of a directory's guard, or 0 if there is none.
 func guardOf(t *testing.T, dir string) int {
 	t.Helper()
 	all, err := filepath.Glob("/proc/[0-9]*/cmdline")

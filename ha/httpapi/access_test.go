@@ -19,12 +19,12 @@ import (
 	"github.com/gausskit/gausskit/ha/httpapi"
 )
 
-// request is one to the API: a pause, unless its fields say otherwise.
+// request describes an API request. By default it pauses the cluster.
 type request struct {
 	method, path, body string
 	header             map[string]string
 	host               string
-	certificate        string // common name of one that the server has checked
+	certificate        string // common name of a verified client certificate
 }
 
 func (q request) make() *http.Request {
@@ -41,7 +41,7 @@ func (q request) make() *http.Request {
 	return r
 }
 
-// TestAccess: who may read, and who may order.
+// TestAccess checks which clients may read and which may make changes.
 func TestAccess(t *testing.T) {
 	const read, order = http.MethodGet, http.MethodPost
 	bearer := func(token string) map[string]string { return map[string]string{"Authorization": "Bearer " + token} }
@@ -72,13 +72,14 @@ func TestAccess(t *testing.T) {
 				{request{method: order, certificate: "tool"}, 200},
 				{request{method: order, certificate: "page"}, 200},
 				{request{method: order, certificate: "stranger"}, 401},
-				{request{method: order, certificate: "tool", header: bearer("wrong")}, 401}, // the token counts
-				// Another site's page, which has the browser show its certificate.
+				{request{method: order, certificate: "tool", header: bearer("wrong")}, 401}, // the token takes precedence
+				// Cross-site request: another site's page makes the browser present its
+				// certificate.
 				{request{method: order, certificate: "tool", header: map[string]string{"Sec-Fetch-Site": "cross-site"}}, 403},
 				{request{method: order, certificate: "tool", header: map[string]string{"Origin": "https://evil.example"}}, 403},
 				{request{method: order, certificate: "tool", header: map[string]string{"Sec-Fetch-Site": "same-origin"}}, 200},
 				{request{method: order, certificate: "tool", header: map[string]string{"Content-Type": "text/plain"}}, 415},
-				// Its name leads here.
+				// DNS rebinding: another site's name resolves to this server.
 				{request{method: read, certificate: "tool", host: "evil.example:8008"}, 403},
 				{request{method: order, certificate: "tool", host: "evil.example"}, 403},
 				{request{method: read, host: "evil.example"}, 403},
@@ -115,7 +116,7 @@ func TestAccess(t *testing.T) {
 	}
 }
 
-// TestPathErrors: what there is not, and what is there for other methods.
+// TestPathErrors covers unknown paths and unsupported methods.
 func TestPathErrors(t *testing.T) {
 	inLab(t, 1, nil, func(l *lab) {
 		for _, c := range []struct {
@@ -140,7 +141,7 @@ func TestPathErrors(t *testing.T) {
 	})
 }
 
-// TestRequestRateLimit: one client that asks too much does not keep another from asking.
+// TestRequestRateLimit verifies that a client that exceeds the limit does not block other clients.
 func TestRequestRateLimit(t *testing.T) {
 	inLab(t, 1, nil, func(l *lab) {
 		refused := 0
@@ -161,7 +162,7 @@ func TestRequestRateLimit(t *testing.T) {
 	})
 }
 
-// TestConfig: all that is wrong at once, and no secret.
+// TestConfig verifies that all configuration errors are reported at once, without secrets.
 func TestConfig(t *testing.T) {
 	_, err := httpapi.New(httpapi.Config{
 		Clients: []httpapi.Client{{}, {Name: "a", Token: "short-secret"}, {Name: "a", Token: "with a blank in it"}, {Name: "b\n", Certificate: "x"}, {Name: "c", Certificate: "x"}},

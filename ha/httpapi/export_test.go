@@ -9,19 +9,19 @@ import (
 	"github.com/gausskit/gausskit/internal/httpkit"
 )
 
-// Patterns are those of all requests that the handler knows.
+// Patterns returns the patterns of all registered routes.
 func (h *Handler) Patterns() []string { return h.patterns }
 
-// Limits of a server and its streams.
+// These are the limits of a server and its streams.
 const (
 	MaxListeners  = httpkit.MaxStreams
 	MaxPerAddress = httpkit.MaxPerAddress
 )
 
-// StatusOf is the HTTP status of a code.
+// StatusOf returns the HTTP status for a code.
 func StatusOf(c Code) int { return httpkit.StatusOf(httpkit.Code(c)) }
 
-// Codes are all that an [Error] can have.
+// Codes returns all codes that an [Error] can have.
 func Codes() []Code {
 	return []Code{
 		CodeInvalid, CodeUnauthorized, CodeForbidden, CodeNotFound, CodeMethod, CodeRefused, CodeStale, CodeTooLarge, CodeMediaType, CodeTooMany,
@@ -29,7 +29,7 @@ func Codes() []Code {
 	}
 }
 
-// LimitTexts are the limits as a page has them.
+// LimitTexts returns the limits as they appear in the documentation.
 func LimitTexts() []string {
 	return []string{
 		fmt.Sprintf("%d in total, %d per address", httpkit.MaxConnections, httpkit.MaxPerAddress),
@@ -39,7 +39,7 @@ func LimitTexts() []string {
 	}
 }
 
-// PledgeChallenge is the answer that starts a signed pledge.
+// PledgeChallenge is the response that starts a signed pledge.
 type PledgeChallenge = pledgeChallenge
 
 // SignedRequest returns the Authorization header of a signed pledge request.

@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/ha/httpapi"
 )
 
-// TestHealthChecks asks a primary and a standby all that a load balancer can.
+// TestHealthChecks runs every load balancer check against a primary and a standby.
 func TestHealthChecks(t *testing.T) {
 	const yes, no, bad = http.StatusOK, http.StatusServiceUnavailable, http.StatusBadRequest
 	inLab(t, 3, func(c *httpapi.Config) { c.Tags = map[string]string{"site": "a"} }, func(l *lab) {
@@ -51,8 +51,8 @@ func TestHealthChecks(t *testing.T) {
 	})
 }
 
-// TestOnePrimaryAtATime asks all members all the time while the primary moves, and while the
-// old one is lost.
+// TestOnePrimaryAtATime polls all members continuously during a switchover and during the loss of
+// the old primary.
 func TestOnePrimaryAtATime(t *testing.T) {
 	inLab(t, 3, nil, func(l *lab) {
 		ask := func() (yes []ha.MemberID) {

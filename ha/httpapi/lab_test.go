@@ -42,10 +42,10 @@ type lab struct {
 	nodes   map[ha.MemberID]*ha.Node
 	apis    map[ha.MemberID]*httpapi.Handler
 	log     *observer.ObservedLogs
-	gate    atomic.Pointer[chan struct{}] // changes of primary wait for it; nil for none
+	gate    atomic.Pointer[chan struct{}] // blocks changes of primary; nil if they are not blocked
 }
 
-// hold lets changes of primary wait until the channel is closed.
+// hold blocks changes of primary until the returned channel is closed.
 func (l *lab) hold() chan struct{} {
 	c := make(chan struct{})
 	l.gate.Store(&c)
@@ -62,7 +62,7 @@ func (l *lab) hook(ctx context.Context, _ ha.HookInfo) error {
 	return ctx.Err()
 }
 
-// inLab runs a test beside so many members that have a primary.
+// inLab runs a test against a cluster of the given size that has a primary.
 func inLab(t *testing.T, members int, change func(*httpapi.Config), test func(*lab)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -127,7 +127,7 @@ func (l *lab) status() ha.ClusterStatus {
 	return s
 }
 
-// eventually waits in virtual time.
+// eventually waits for a condition in virtual time.
 func (l *lab) eventually(what string, is func() bool) {
 	l.Helper()
 	for range 6000 {
@@ -148,8 +148,8 @@ func (l *lab) standby() ha.MemberID {
 	return ""
 }
 
-// ask sends a request as a client with a token, "" for none, and reads the answer into a
-// value, if it is not nil.
+// ask sends a request with a token, or without one if token is "". It decodes the response into the
+// last argument unless that is nil.
 func (l *lab) ask(to ha.MemberID, token, method, path, body string, into any) int {
 	l.Helper()
 	r := httptest.NewRequest(method, path, strings.NewReader(body))
@@ -175,7 +175,7 @@ func (l *lab) send(to ha.MemberID, r *http.Request, into any) int {
 	return w.Code
 }
 
-// twoSites is what a monitor of package sdr may have seen.
+// twoSites returns a sample status from a monitor of package sdr.
 func twoSites() (sdr.Status, bool) {
 	return sdr.Status{
 		At: time.Now(), Primary: "orders", Standby: "south", Safe: time.Now().Add(-time.Minute), Task: &sdr.TaskStatus{Name: "switchover from orders to south"},

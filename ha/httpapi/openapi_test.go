@@ -49,8 +49,8 @@ func asJSON(t *testing.T, v any) []byte {
 	return b.Bytes()
 }
 
-// TestDescriptionHasAllTypes: the schemas are those of the types that the handlers send and
-// read, with their comments.
+// TestDescriptionHasAllTypes verifies that the schemas match the types that the handlers send and
+// receive, including their comments.
 func TestDescriptionHasAllTypes(t *testing.T) {
 	s := schemas{t: t, all: object{}, of: map[string]reflect.Type{}, comments: readComments(t, ".", "..", "../dcs", "../wal", "../../sdr")}
 	for _, root := range []reflect.Type{
@@ -82,7 +82,7 @@ func TestDescriptionHasAllTypes(t *testing.T) {
 	}
 }
 
-// TestDescriptionHasAllPaths: and no others.
+// TestDescriptionHasAllPaths verifies that the description lists exactly the registered paths.
 func TestDescriptionHasAllPaths(t *testing.T) {
 	api, err := httpapi.New(httpapi.Config{Store: memory.New()})
 	if err != nil {
@@ -91,7 +91,7 @@ func TestDescriptionHasAllPaths(t *testing.T) {
 	defer api.Close()
 	var there, reported []string
 	for _, p := range api.Patterns() {
-		if p != "/" { // all others, which get an error
+		if p != "/" { // "/" is the catch-all route, which returns an error
 			there = append(there, strings.TrimSuffix(p, "{$}"))
 		}
 	}
@@ -114,7 +114,8 @@ func TestDescriptionHasAllPaths(t *testing.T) {
 	}
 }
 
-// TestResponsesMatchTheDescription asks for everything that a member can be asked for.
+// TestResponsesMatchTheDescription calls the endpoints of a member and validates each response
+// against its schema.
 func TestResponsesMatchTheDescription(t *testing.T) {
 	doc := readDescription(t)
 	inLab(t, 3, nil, func(l *lab) {
@@ -126,7 +127,7 @@ func TestResponsesMatchTheDescription(t *testing.T) {
 				url, body, token := strings.ReplaceAll(path, "{cluster}", "orders"), "", operatorToken
 				switch {
 				case method == http.MethodOptions, strings.HasSuffix(path, "/events"), strings.HasSuffix(path, "{id}"), path == "/metrics":
-					continue // without a body, endless, of an order that there is not, and no JSON
+					continue // respectively: no body, endless stream, needs a request ID, not JSON
 				case strings.HasSuffix(path, "/pledge"):
 					body, token = `{"cluster": "orders"}`, memberToken
 				case strings.HasSuffix(path, "/plans"):
@@ -156,7 +157,7 @@ func TestResponsesMatchTheDescription(t *testing.T) {
 	})
 }
 
-// unlike lists where a JSON value is not as a schema has it.
+// unlike lists the places where a JSON value violates a schema.
 func unlike(doc, schema object, v any, at string) []string {
 	if ref, ok := schema["$ref"].(string); ok {
 		name := strings.TrimPrefix(ref, "#/components/schemas/")

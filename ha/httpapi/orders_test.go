@@ -18,8 +18,8 @@ import (
 
 const orders = "/api/v1/clusters/orders"
 
-// TestSwitchoverByHTTP: the plan first, then the same order, and the records and the log say
-// whose it was.
+// TestSwitchoverByHTTP requests a plan and then the same switchover. The records and the log must
+// name the requester.
 func TestSwitchoverByHTTP(t *testing.T) {
 	inLab(t, 3, nil, func(l *lab) {
 		old, to := l.status().Primary, l.standby()
@@ -57,7 +57,7 @@ func TestSwitchoverByHTTP(t *testing.T) {
 	})
 }
 
-// TestRejectedRequest: the answer has the reason for each member.
+// TestRejectedRequest verifies that the response includes the reason for each member.
 func TestRejectedRequest(t *testing.T) {
 	inLab(t, 2, nil, func(l *lab) {
 		primary := l.status().Primary
@@ -72,8 +72,8 @@ func TestRejectedRequest(t *testing.T) {
 	})
 }
 
-// TestLongRunningRequest: what takes longer than the caller is kept waiting goes on, and its answer
-// can be had later.
+// TestLongRunningRequest verifies that an operation continues after the caller's wait expires, and
+// that its result can be fetched later.
 func TestLongRunningRequest(t *testing.T) {
 	inLab(t, 2, func(c *httpapi.Config) { c.OrderWait = time.Millisecond }, func(l *lab) {
 		var result httpapi.OrderResult
@@ -91,7 +91,8 @@ func TestLongRunningRequest(t *testing.T) {
 	})
 }
 
-// TestSettingsByHTTP: as RFC 7396 has it, with the checks of Admin.SetConfig.
+// TestSettingsByHTTP verifies that settings are patched according to RFC 7396 and validated as in
+// Admin.SetConfig.
 func TestSettingsByHTTP(t *testing.T) {
 	inLab(t, 3, nil, func(l *lab) {
 		m := l.status().Primary

@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha/httpapi"
 )
 
-// TestPage: docs/http.md has each path, code and limit, and no other.
+// TestPage verifies that docs/http.md lists exactly the existing paths, codes and limits.
 func TestPage(t *testing.T) {
 	text, err := os.ReadFile("../../docs/http.md")
 	if err != nil {

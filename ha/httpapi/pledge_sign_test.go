@@ -21,8 +21,8 @@ import (
 	"github.com/gausskit/gausskit/ha/httpapi"
 )
 
-// wire is a test server in front of a handler. It records all traffic, and the last pledge
-// request with its answer.
+// wire is a test server in front of a handler. It records all traffic, and the last pledge request
+// with its response.
 type wire struct {
 	*httptest.Server
 	mu      sync.Mutex
@@ -30,7 +30,7 @@ type wire struct {
 	request *http.Request
 	body    []byte
 	answer  *httptest.ResponseRecorder
-	change  func(*httptest.ResponseRecorder) *httptest.ResponseRecorder // of answers to POST
+	change  func(*httptest.ResponseRecorder) *httptest.ResponseRecorder // modifies responses to POST
 }
 
 func newWire(t *testing.T, h http.Handler, start func(http.Handler) *httptest.Server) *wire {
@@ -127,7 +127,8 @@ func TestPledgeChallengeExpires(t *testing.T) {
 	})
 }
 
-// A handler without challenges stands for an older release.
+// TestUnsignedAnswersCountOnlyOverVerifiedTLS uses a handler without challenges to simulate an
+// older release.
 func TestUnsignedAnswersCountOnlyOverVerifiedTLS(t *testing.T) {
 	old := http.NewServeMux()
 	old.HandleFunc("POST /api/v1/member/pledge", func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, `{"pledged": true}`) })

@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/httpapi"
 )
 
-// memberHandler is the handler of a member m1 that runs in real time.
+// memberHandler returns the handler of a member m1 that runs in real time.
 func memberHandler(t *testing.T) *httpapi.Handler {
 	server := hatest.NewServers().Server("m1")
 	node, err := ha.Start(t.Context(), ha.Config{Cluster: "orders", Name: "m1", Address: server.Address(), Engine: server, Store: memory.New()})
@@ -39,8 +39,8 @@ func memberHandler(t *testing.T) *httpapi.Handler {
 	return api
 }
 
-// TestMembersQueryEachOther over a real connection: who is known gets the manager's answer,
-// nobody else gets one, and a token does not follow a redirect.
+// TestMembersQueryEachOther uses a real connection. Only an authenticated member may get the
+// manager's response, and the token must not be sent along a redirect.
 func TestMembersQueryEachOther(t *testing.T) {
 	http1 := httptest.NewServer(memberHandler(t))
 	defer http1.Close()
@@ -59,7 +59,7 @@ func TestMembersQueryEachOther(t *testing.T) {
 	for token, want := range map[string]int{"": http.StatusForbidden, operatorToken: http.StatusForbidden, memberToken: http.StatusOK} {
 		r, answer := httptest.NewRequest(http.MethodPost, q.Address+"/api/v1/member/pledge", strings.NewReader("{}")), httptest.NewRecorder()
 		r.Header.Set("Content-Type", "application/json")
-		if token != "" { // reading is open to all, and this is not
+		if token != "" { // reads need no token, but this endpoint does
 			r.Header.Set("Authorization", "Bearer "+token)
 		}
 		if http1.Config.Handler.ServeHTTP(answer, r); answer.Code != want {

@@ -20,15 +20,15 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// object is one of JSON's.
+// object is a JSON object.
 type object = map[string]any
 
-// schemas describes Go's types as JSON has them.
+// schemas generates JSON schemas for Go types.
 type schemas struct {
 	t        *testing.T
 	all      object
 	of       map[string]reflect.Type
-	comments map[string]string // by package, type and field: "ha.Order.To"
+	comments map[string]string // keyed by package, type and field, such as "ha.Order.To"
 	filled   int64
 }
 
@@ -39,7 +39,7 @@ var (
 	duration = reflect.TypeFor[time.Duration]()          // read-only
 )
 
-// schema describes a type; structs go into the list and are referred to.
+// schema returns the schema of a type. Structs are added to the list and referenced.
 func (s *schemas) schema(t reflect.Type) object {
 	switch {
 	case t == moment:
@@ -81,8 +81,7 @@ func (s *schemas) schema(t reflect.Type) object {
 	return nil
 }
 
-// text describes a type that writes itself as a text. Of one that counts its values all
-// are listed.
+// text returns the schema of a type that marshals as text. For an enumeration, it lists all values.
 func (s *schemas) text(t reflect.Type) object {
 	out := object{"type": "string"}
 	if t.Kind() != reflect.Uint8 {
@@ -115,7 +114,7 @@ func (s *schemas) structure(t reflect.Type) object {
 	return out
 }
 
-// fields describes those of a struct, and returns the names of those that are always there.
+// fields adds the schemas of a struct's fields, and returns the names of the required fields.
 func (s *schemas) fields(t reflect.Type, properties object) (required []any) {
 	for _, f := range reflect.VisibleFields(t) {
 		name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
@@ -142,8 +141,8 @@ func (s *schemas) fields(t reflect.Type, properties object) (required []any) {
 
 func (s *schemas) own() string { return "github.com/gausskit/gausskit/ha/httpapi" }
 
-// written describes a type that writes itself, from what it writes of a value whose fields
-// all have one.
+// written derives the schema of a type with a custom marshaler from the encoding of a value whose
+// fields are all set.
 func (s *schemas) written(t reflect.Type, properties object) {
 	v := reflect.New(t).Elem()
 	s.fill(v)
@@ -181,7 +180,7 @@ func (s *schemas) written(t reflect.Type, properties object) {
 	}
 }
 
-// fill gives each field a value that is not zero, and durations different ones.
+// fill sets every field to a nonzero value, with a different value for each duration.
 func (s *schemas) fill(v reflect.Value) {
 	s.filled++
 	switch v.Kind() {
@@ -204,7 +203,7 @@ func (s *schemas) fill(v reflect.Value) {
 	}
 }
 
-// describe takes the description from the comment of a type, or of its field.
+// describe sets the description from the comment of a type or of one of its fields.
 func (s *schemas) describe(schema object, t reflect.Type, field string) {
 	output := s.comments[strings.TrimSuffix(path.Base(t.PkgPath())+"."+t.Name()+"."+field, ".")]
 	if output != "" && schema["description"] == nil {
@@ -212,7 +211,7 @@ func (s *schemas) describe(schema object, t reflect.Type, field string) {
 	}
 }
 
-// readComments reads those of all types and fields of some packages.
+// readComments reads the comments of all types and fields in the given packages.
 func readComments(t *testing.T, dirs ...string) map[string]string {
 	t.Helper()
 	out, link := map[string]string{}, regexp.MustCompile(`\[\*?([\w.]+)\]`)

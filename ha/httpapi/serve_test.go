@@ -29,8 +29,7 @@ import (
 	"github.com/gausskit/gausskit/ha/httpapi"
 )
 
-// served is a cluster of one member whose handler answers on a port of this machine, in
-// real time.
+// served is a single-member cluster whose handler listens on a local port, in real time.
 type served struct {
 	api   *httpapi.Handler
 	cfg   httpapi.Config
@@ -38,7 +37,7 @@ type served struct {
 	store *memory.Store
 	admin *ha.Admin
 	stop  context.CancelFunc
-	ended chan error // gets what Serve returns
+	ended chan error // receives the result of Serve
 }
 
 func serve(t *testing.T, secure *tls.Config, clients ...httpapi.Client) *served {
@@ -76,7 +75,7 @@ func serve(t *testing.T, secure *tls.Config, clients ...httpapi.Client) *served 
 	return s
 }
 
-// events reads a stream and delivers the names and data of events until it ends.
+// events reads an event stream and delivers the name and data of each event until the stream ends.
 func (s *served) events(t *testing.T) <-chan [2]string {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, s.url+orders+"/events", nil)
@@ -111,8 +110,8 @@ func (s *served) events(t *testing.T) <-chan [2]string {
 	return out
 }
 
-// TestReplace: other handlers answer in the place of the first one, over the connections that
-// are open, and streams end.
+// TestReplace verifies that a replacement handler serves the existing connections, and that open
+// streams end.
 func TestReplace(t *testing.T) {
 	s := serve(t, nil, httpapi.Client{Name: "anna", Token: operatorToken})
 	ask := func(token string) int {
@@ -145,13 +144,13 @@ func TestReplace(t *testing.T) {
 		if old, new := ask(operatorToken), ask(string(token)); old != http.StatusUnauthorized || new != http.StatusOK {
 			t.Errorf("status %d with the old token, %d with the new one", old, new)
 		}
-		for range stream { // until it ends
+		for range stream { // drain the stream
 		}
 	}
 }
 
-// TestEvents: the status as it is, then each change, and the end of the server ends the
-// stream and does not wait for it.
+// TestEvents verifies that a stream delivers the current status and then each change. A server
+// shutdown must end the stream instead of waiting for it.
 func TestEvents(t *testing.T) {
 	s := serve(t, nil)
 	stream := s.events(t)
@@ -192,7 +191,7 @@ func TestEvents(t *testing.T) {
 	t.Logf("ended in %v", time.Since(begin))
 }
 
-// TestEventsWithAnUnreachableStore: the last status comes again, and says that it is old.
+// TestEventsWithAnUnreachableStore verifies that the last status is sent again, marked as stale.
 func TestEventsWithAnUnreachableStore(t *testing.T) {
 	s := serve(t, nil)
 	unreachable := false
@@ -217,8 +216,8 @@ func TestEventsWithAnUnreachableStore(t *testing.T) {
 	t.Error("the stream has ended")
 }
 
-// TestListenerLimit: those beyond the limit are told so, and a place is free again when
-// one has gone.
+// TestListenerLimit verifies that listeners beyond the limit get an error, and that a slot is freed
+// when a listener disconnects.
 func TestListenerLimit(t *testing.T) {
 	s := serve(t, nil)
 	ctx, leave := context.WithCancel(t.Context())
@@ -250,8 +249,8 @@ func TestListenerLimit(t *testing.T) {
 	}
 }
 
-// TestConnectionLimit: clients that open connections and say nothing leave room for the
-// load balancer, and for the rest of the member's process.
+// TestConnectionLimit verifies that idle connections leave capacity for the load balancer and for
+// the rest of the member's process.
 func TestConnectionLimit(t *testing.T) {
 	s := serve(t, nil)
 	address := strings.TrimPrefix(s.url, "http://")
@@ -264,7 +263,7 @@ func TestConnectionLimit(t *testing.T) {
 		}
 		all = append(all, c)
 		go func() {
-			_, _ = io.Copy(io.Discard, c) // until one of both hangs up
+			_, _ = io.Copy(io.Discard, c) // until either side closes
 			closed <- struct{}{}
 		}()
 	}
@@ -274,7 +273,7 @@ func TestConnectionLimit(t *testing.T) {
 	for _, c := range all {
 		c.Close()
 	}
-	for { // until the server has seen that they are gone
+	for { // until the server has noticed the disconnections
 		answer, err := http.Get(s.url + "/primary")
 		if err == nil {
 			answer.Body.Close()
@@ -289,7 +288,7 @@ func TestConnectionLimit(t *testing.T) {
 	}
 }
 
-// certificate makes one for a name, by an authority or by itself.
+// certificate creates a certificate for a name, either signed by an authority or self-signed.
 func certificate(t *testing.T, name string, by *tls.Certificate) tls.Certificate {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -314,8 +313,8 @@ func certificate(t *testing.T, name string, by *tls.Certificate) tls.Certificate
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}
 }
 
-// TestClientCertificate: an order over TLS by a client whose certificate the configuration
-// names, and by others.
+// TestClientCertificate requests a change over TLS, with a client certificate that the
+// configuration names and with others.
 func TestClientCertificate(t *testing.T) {
 	authority := certificate(t, "authority", nil)
 	known := x509.NewCertPool()

@@ -20,8 +20,8 @@ import (
 	"github.com/gausskit/gausskit/ha/httpapi"
 )
 
-// manyClusters is a store with so many clusters of three members, each a copy of the
-// records that real nodes have written.
+// manyClusters returns a store with n three-member clusters, each a copy of records written by real
+// nodes.
 func manyClusters(tb testing.TB, n int) *memory.Store {
 	tb.Helper()
 	model, servers := memory.New(), hatest.NewServers()
@@ -31,7 +31,7 @@ func manyClusters(tb testing.TB, n int) *memory.Store {
 		if err != nil {
 			tb.Fatal(err)
 		}
-		defer func() { _ = node.Close(tb.Context()) }() // the records are copied before
+		defer func() { _ = node.Close(tb.Context()) }() // runs after the records are copied
 	}
 	var status ha.ClusterStatus
 	for status = range ha.NewAdmin(model, "model", "").Watch(tb.Context()) {
@@ -56,7 +56,7 @@ func manyClusters(tb testing.TB, n int) *memory.Store {
 	return store
 }
 
-// overview asks a handler for all clusters.
+// overview requests all clusters from a handler.
 func overview(tb testing.TB, api http.Handler) httpapi.Overview {
 	tb.Helper()
 	r := httptest.NewRequest(http.MethodGet, "/api/v1/clusters", nil)
@@ -70,8 +70,8 @@ func overview(tb testing.TB, api http.Handler) httpapi.Overview {
 	return o
 }
 
-// TestManyClusters: all that a store has are there after some looks, and one that was
-// forgotten is gone.
+// TestManyClusters verifies that all clusters in a store are listed after a few requests, and that
+// a removed cluster disappears.
 func TestManyClusters(t *testing.T) {
 	store := manyClusters(t, 30)
 	if _, err := store.Commit(t.Context(), dcs.Txn{Then: []dcs.Op{{Key: "broken/state/reign", Value: []byte("{")}, {Key: "Another Program/x", Value: []byte("x")}}}); err != nil {
@@ -97,9 +97,9 @@ func TestManyClusters(t *testing.T) {
 	}
 }
 
-// BenchmarkManyClusters is one handler for 1,000 clusters of three members, with the store
-// in memory: how long the first answer takes, how long until all are in one, and what each
-// later one takes.
+// BenchmarkManyClusters runs one handler for 1,000 three-member clusters in an in-memory store. It
+// measures the first response, the time until a response includes all clusters, and each later
+// response.
 func BenchmarkManyClusters(b *testing.B) {
 	store := manyClusters(b, 1000)
 	var before, after runtime.MemStats

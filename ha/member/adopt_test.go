@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// foundServer is an engine that can only be observed.
+// foundServer is an engine that supports only observation.
 type foundServer struct {
 	Engine
 	managed bool

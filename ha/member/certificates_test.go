@@ -21,8 +21,8 @@ func certificateWarning(m *member.Member) string {
 	return w.Text
 }
 
-// TestExpiringCertificateFiles: the alarm names each file, also one with a byte order mark
-// and CRLF, and a shorter notice clears it.
+// TestExpiringCertificateFiles verifies that the alarm names each file, including one with a byte
+// order mark and CRLF, and that a shorter warning period clears the alarm.
 func TestExpiringCertificateFiles(t *testing.T) {
 	longtest.Skip(t, "certificates are checked once a second at most")
 	cfg, dir := newConfig(t), t.TempDir()
@@ -49,8 +49,8 @@ func TestExpiringCertificateFiles(t *testing.T) {
 	eventually(t, "no alarm", func() bool { return certificateWarning(m) == "" })
 }
 
-// TestExpiringServerCertificate: the server's default file is named nowhere in the
-// member's configuration.
+// TestExpiringServerCertificate covers the server's default certificate file, which the member's
+// configuration does not name.
 func TestExpiringServerCertificate(t *testing.T) {
 	longtest.Skip(t, "it creates a database")
 	cfg := newConfig(t)

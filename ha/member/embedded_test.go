@@ -67,11 +67,11 @@ func (launcher) Launch(context.Context, control.Config, *zap.Logger) (control.Pr
 	return nil, errors.New("launched")
 }
 
-// TestMissingStoreSectionCreatesNoCluster: a member of a real cluster whose file lost its store
-// must not start a store of its own.
+// TestMissingStoreSectionCreatesNoCluster verifies that a member of an existing cluster does not
+// start its own store if the store section is missing from its file.
 func TestMissingStoreSectionCreatesNoCluster(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.Chmod(filepath.Dir(dir), 0o755); err != nil { // for the server's user
+	if err := os.Chmod(filepath.Dir(dir), 0o755); err != nil { // for the server user
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(filepath.Join(dir, "PG_VERSION"), []byte("15\n"), 0o600); err != nil {

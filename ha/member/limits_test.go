@@ -26,7 +26,7 @@ store: {endpoints: "10.0.0.1:2379"}
 replication: {password: {env: P}}
 `
 
-// merges is a list of n mappings, each of which merges the one before it several times.
+// merges returns a list of n mappings, each of which merges the previous one several times.
 func merges(n, times int) string {
 	text := "x:\n  - &a0 {}\n"
 	for i := 1; i < n; i++ {
@@ -43,7 +43,7 @@ func numbered(format string, n int) string {
 	return b.String()
 }
 
-// costly are files that would take unbounded time or memory without limits.
+// costly returns files that would take unbounded time or memory without limits.
 func costly() map[string]struct{ text, want string } {
 	return map[string]struct{ text, want string }{
 		"merges itself":             {"server: &a {<<: *a}", "m:1:9: server: the mapping merges itself"},
@@ -94,7 +94,7 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// readers are the ways in which a path in the configuration is read.
+// readers returns each way in which a path from the configuration is read.
 func readers(path string) map[string]func() error {
 	store := func(tls member.TLS) func() error {
 		return func() error {
@@ -161,7 +161,8 @@ func TestPipesWithAWriterAreRead(t *testing.T) {
 	}
 }
 
-// The systemd unit does not restart a manager that exits with status 2.
+// TestCrashIsNotAConfigurationError protects the exit status: the systemd unit does not restart a
+// manager that exits with status 2.
 func TestCrashIsNotAConfigurationError(t *testing.T) {
 	if os.Getenv("GAUSSKIT_TEST_CRASH") != "" {
 		must(t, syscall.Setrlimit(syscall.RLIMIT_CORE, &syscall.Rlimit{}))
@@ -171,7 +172,7 @@ func TestCrashIsNotAConfigurationError(t *testing.T) {
 	}
 	cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
 	cmd.Env = append(os.Environ(), "GAUSSKIT_TEST_CRASH=1")
-	out, _ := cmd.CombinedOutput() // the status says more
+	out, _ := cmd.CombinedOutput() // the exit status is checked below
 	if status := cmd.ProcessState.Sys().(syscall.WaitStatus); status.Signal() != syscall.SIGABRT || !strings.Contains(string(out), "panic: ") {
 		t.Errorf("%v:\n%.500s", cmd.ProcessState, out)
 	}

@@ -55,7 +55,8 @@ func TestLoad(t *testing.T) {
 	}
 }
 
-// TestEncodingsAndLineEndings: one file in many forms is one configuration.
+// TestEncodingsAndLineEndings verifies that the same file yields the same configuration in every
+// encoding and with every line ending.
 func TestEncodingsAndLineEndings(t *testing.T) {
 	text := sampleText(t)
 	want, err := member.Parse("a", []byte(text))
@@ -119,7 +120,7 @@ func shown(t *testing.T, c member.Config) string {
 	return string(text)
 }
 
-// TestConfigRoundTrip: a program that makes configurations writes what Load reads.
+// TestConfigRoundTrip verifies that Load can read a configuration that a program has marshaled.
 func TestConfigRoundTrip(t *testing.T) {
 	for _, file := range []string{sample, "testdata/complete.yaml"} {
 		want, err := member.Load(file)
@@ -137,7 +138,8 @@ func TestConfigRoundTrip(t *testing.T) {
 	}
 }
 
-// TestAllProblemsAreReported: each with its place, and the name that was meant.
+// TestAllProblemsAreReported verifies that each problem has a position and, for a misspelled name,
+// a suggestion.
 func TestAllProblemsAreReported(t *testing.T) {
 	_, err := member.Parse("m1.yaml", []byte(`cluster: Or ders
 name: m1
@@ -199,7 +201,7 @@ name: m3
 	}
 }
 
-// TestFilesThatCannotBeRead: the message names the cause and the place.
+// TestFilesThatCannotBeRead verifies that the message names the cause and the position.
 func TestFilesThatCannotBeRead(t *testing.T) {
 	text := sampleText(t)
 	for name, tt := range map[string]struct{ text, want string }{
@@ -225,7 +227,7 @@ func TestFilesThatCannotBeRead(t *testing.T) {
 	}
 }
 
-// bomb is a small file whose aliases stand for a million roles.
+// bomb returns a small file whose aliases expand to millions of nodes.
 func bomb() string {
 	var b strings.Builder
 	b.WriteString("setup:\n  roles:\n    - {name: a, options: &o [" + strings.Repeat("login, ", 2000) + "login]}\n")
@@ -235,7 +237,8 @@ func bomb() string {
 	return b.String()
 }
 
-// TestOpenGauss: the file of a member of openGauss, and keys that are PostgreSQL's.
+// TestOpenGauss parses the file of an openGauss member, and rejects keys that apply only to
+// PostgreSQL.
 func TestOpenGauss(t *testing.T) {
 	const text = `
 cluster: orders
@@ -271,7 +274,7 @@ server:
 	}
 }
 
-// TestAliases: what several parts share is written once.
+// TestAliases verifies that YAML aliases can share values between sections.
 func TestAliases(t *testing.T) {
 	c, err := member.Parse("m", []byte(`
 cluster: orders
@@ -294,7 +297,8 @@ setup:
 	}
 }
 
-// TestSecretsStayHidden: one in the file works, with a warning, and is never shown.
+// TestSecretsStayHidden verifies that a secret in the file works, causes a warning, and is never
+// printed.
 func TestSecretsStayHidden(t *testing.T) {
 	const secret = "hunter2"
 	text := strings.Replace(sampleText(t), "{file: /etc/gausskit/replication}", secret, 1)

@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// checkGauss returns what --check prints for an openGauss member with more lines in its file.
+// checkGauss returns the output of --check for an openGauss member with additional lines in its
+// file.
 func checkGauss(t *testing.T, dataDir, password, more string) (c Config, refusal, warnings string) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "member.yaml")

@@ -27,7 +27,7 @@ var update = flag.Bool("update", false, "rewrite the made parts of docs/member.m
 // key is one key of a configuration.
 type key struct {
 	name    string // "store.endpoints"
-	comment string // "Store.Endpoints", as the comments are found
+	comment string // key for the comment lookup, such as "Store.Endpoints"
 	typ     reflect.Type
 }
 
@@ -55,7 +55,7 @@ func keysOf(typ reflect.Type, prefix string) []key {
 	return all
 }
 
-// value says what may stand there.
+// value describes the values that the key accepts.
 func (k key) value() string {
 	typ := k.typ
 	for typ.Kind() == reflect.Pointer {
@@ -96,7 +96,7 @@ func (k key) value() string {
 	return "text"
 }
 
-// TestPage keeps the table and the example of docs/member.md as the code has them.
+// TestPage verifies that the table and the example in docs/member.md match the code.
 func TestPage(t *testing.T) {
 	comments := map[string]string{}
 	for _, pattern := range []string{"config.go", "../record.go", "../follow_source.go"} {
@@ -131,7 +131,8 @@ func TestPage(t *testing.T) {
 	block(t, "unit", "```ini\n"+unitText+"```\n")
 }
 
-// TestExamplesOnPage: what people copy is read, but for the parts that it leaves out.
+// TestExamplesOnPage verifies that every YAML example parses, apart from required keys that it
+// omits.
 func TestExamplesOnPage(t *testing.T) {
 	text, err := os.ReadFile("../../docs/member.md")
 	if err != nil {
@@ -151,7 +152,7 @@ func TestExamplesOnPage(t *testing.T) {
 	}
 }
 
-// block compares a part of the page with what it has to be.
+// block compares a section of the page with its expected content.
 func block(t *testing.T, name, want string) {
 	t.Helper()
 	const page = "../../docs/member.md"
@@ -175,7 +176,7 @@ func block(t *testing.T, name, want string) {
 	}
 }
 
-// readComments adds the comments of the fields of a file's structs, as text for a table.
+// readComments collects the comments of the struct fields in a file, formatted for a table.
 func readComments(t *testing.T, path string, all map[string]string) {
 	t.Helper()
 	f, err := parser.ParseFile(token.NewFileSet(), filepath.FromSlash(path), nil, parser.ParseComments|parser.SkipObjectResolution)
@@ -207,7 +208,7 @@ func readComments(t *testing.T, path string, all map[string]string) {
 	})
 }
 
-// TestCompleteExample has each key that PostgreSQL knows.
+// TestCompleteExample verifies that the example contains every key that applies to PostgreSQL.
 func TestCompleteExample(t *testing.T) {
 	c, err := member.Load("testdata/complete.yaml")
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// TestWriteProbe: a full disk answers all questions, so each member writes, unless its file
-// or the kind of cluster says otherwise.
+// TestWriteProbe verifies that each member uses a write probe, unless its file or the kind of
+// cluster disables it. Read-only checks do not detect a full disk.
 func TestWriteProbe(t *testing.T) {
 	for _, test := range []struct {
 		word        string

@@ -24,8 +24,8 @@ import (
 	"github.com/gausskit/gausskit/ha/member"
 )
 
-// TestReloadInterruptsNothing: clients of all kinds ask all the time while the configuration
-// is read again and again, and each gets its answer.
+// TestReloadInterruptsNothing reloads the configuration repeatedly while all kinds of clients send
+// requests. Every request must get its response.
 func TestReloadInterruptsNothing(t *testing.T) {
 	cfg := newConfig(t)
 	cfg.HTTP.OpenRead = true
@@ -66,7 +66,7 @@ func TestReloadInterruptsNothing(t *testing.T) {
 	}
 }
 
-// certify writes a certificate for this machine, and its key.
+// certify writes a certificate for the local machine, and its key.
 func certify(t *testing.T, dir, name string) (cert, key string) {
 	t.Helper()
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -82,7 +82,8 @@ func certify(t *testing.T, dir, name string) (cert, key string) {
 	return cert, key
 }
 
-// TestReloadOfCertificates: other files, then none, at one address.
+// TestReloadOfCertificates replaces the certificate and then disables TLS, without changing the
+// listen address.
 func TestReloadOfCertificates(t *testing.T) {
 	cfg, dir := newConfig(t), t.TempDir()
 	cfg.HTTP.Cert, cfg.HTTP.Key = certify(t, dir, "first")

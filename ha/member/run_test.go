@@ -28,7 +28,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-const limit = 4 * time.Minute // for whatever a busy machine needs long for
+const limit = 4 * time.Minute // generous timeout for a busy machine
 
 func must(t testing.TB, err error) {
 	t.Helper()
@@ -46,7 +46,7 @@ func eventually(t testing.TB, what string, done func() bool) {
 	}
 }
 
-// newConfig is a member on this machine whose etcd is away.
+// newConfig returns the configuration of a local member whose etcd is unreachable.
 func newConfig(t *testing.T) member.Config {
 	t.Helper()
 	if _, err := postgres.FindBinaries(t.Context()); err != nil {
@@ -59,7 +59,7 @@ func newConfig(t *testing.T) member.Config {
 			t.Error(err)
 		}
 	})
-	must(t, os.Chmod(dir, 0o755)) // the server has a user of its own
+	must(t, os.Chmod(dir, 0o755)) // the server runs as another user
 	ports, err := freeport.Take(3)
 	must(t, err)
 	return member.Config{
@@ -72,7 +72,7 @@ func newConfig(t *testing.T) member.Config {
 	}
 }
 
-// lives reports whether a member answers at an address.
+// lives reports whether a member responds at an address.
 func lives(at string) bool { return ask(at) == nil }
 
 func ask(at string) error {
@@ -88,19 +88,19 @@ func ask(at string) error {
 	return err
 }
 
-// read gives what a member answers, or nothing.
+// read returns a member's response body, or "" on failure.
 func read(at, path string) string {
 	answer, err := http.Get("http://" + at + path)
 	if err != nil {
 		return ""
 	}
 	defer answer.Body.Close()
-	text, _ := io.ReadAll(answer.Body) // what there is of it
+	text, _ := io.ReadAll(answer.Body) // a partial body is acceptable
 	return string(text)
 }
 
-// TestStartWithAnUnreachableStore: the member starts, answers, takes a new configuration and ends while
-// etcd is away.
+// TestStartWithAnUnreachableStore verifies that a member can start, respond, reload its
+// configuration and stop while etcd is unreachable.
 func TestStartWithAnUnreachableStore(t *testing.T) {
 	longtest.Skip(t, "it waits for a store that is away")
 	cfg := newConfig(t)
@@ -139,7 +139,7 @@ func TestStartWithAnUnreachableStore(t *testing.T) {
 	}
 	answers := make(chan error)
 	stop, enough := context.WithCancel(t.Context())
-	go func() { // a load balancer: it takes a member for dead when two checks in a row fail
+	go func() { // a load balancer, which marks a member down after two consecutive failures
 		failed := 0
 		var err error
 		for stop.Err() == nil && failed < 2 {
@@ -182,7 +182,7 @@ func TestStartWithAnUnreachableStore(t *testing.T) {
 	}
 }
 
-// TestSetup: roles and databases of a new database, with names as people choose them.
+// TestSetup creates the roles and databases of a new cluster, with realistic names.
 func TestSetup(t *testing.T) {
 	cfg := newConfig(t)
 	const secret = `it's "secret" \ äé`
@@ -198,7 +198,7 @@ func TestSetup(t *testing.T) {
 		Program:   member.Program{Run: []string{"/bin/sh", "-c", `echo "$PGUSER $GAUSSKIT_MEMBER $APP_SECRET" > ` + seen}},
 	}
 	t.Setenv("APP_SECRET", "not for programs")
-	t.Setenv("PGSERVICE", "nowhere") // for psql
+	t.Setenv("PGSERVICE", "nowhere") // intended for psql
 	t.Setenv("PGOPTIONS", "-c nothing=1")
 	e, err := member.NewEngine(&cfg, nil)
 	must(t, err)
@@ -229,13 +229,13 @@ func TestSetup(t *testing.T) {
 	}
 }
 
-// TestSetupOfOpenGauss: the same on the other engine.
+// TestSetupOfOpenGauss repeats TestSetup on openGauss.
 func TestSetupOfOpenGauss(t *testing.T) {
 	home := os.Getenv("GAUSSHOME")
 	dir, err := os.MkdirTemp("", "gkm") // short, for Unix sockets
 	must(t, err)
 	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
-	must(t, os.Chmod(dir, 0o755)) // the server has a user of its own
+	must(t, os.Chmod(dir, 0o755)) // the server runs as another user
 	if home == "" {
 		home = filepath.Join(dir, "app")
 		must(t, gaussdbsim.InstallPlain(t.Context(), home))
@@ -293,12 +293,12 @@ func TestSetupOfOpenGauss(t *testing.T) {
 	must(t, err)
 }
 
-// TestHooksVeto: by their exit code, or when they do not end.
+// TestHooksVeto verifies that a hook vetoes an action by its exit code or by timing out.
 func TestHooksVeto(t *testing.T) {
 	for name, tt := range map[string]struct {
 		script string
 		limit  time.Duration
-		want   string // "" agrees
+		want   string // "" if the hook allows the action
 	}{
 		"yes":     {`test "$GAUSSKIT_PHASE $GAUSSKIT_TERM $GAUSSKIT_TO" = "switchover 7 m2"`, 0, ""},
 		"no":      {"echo first >&2; echo the tape is torn >&2; exit 3", 0, "the tape is torn"},
@@ -319,7 +319,8 @@ func TestHooksVeto(t *testing.T) {
 	}
 }
 
-// TestServeRetries: an address that is taken is served as soon as it is free.
+// TestServeRetries verifies that the member starts listening as soon as an address in use becomes
+// free.
 func TestServeRetries(t *testing.T) {
 	cfg := newConfig(t)
 	taken, err := net.Listen("tcp", cfg.HTTP.Listen)
@@ -335,7 +336,7 @@ func TestServeRetries(t *testing.T) {
 	must(t, m.Close(t.Context()))
 }
 
-// TestLogger: levels change, and a file that is away is an error.
+// TestLogger verifies that the level can be changed, and that a missing log directory is an error.
 func TestLogger(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "log")
 	l, err := member.NewLogger(member.Log{File: file, Level: "warn", Format: "json"})

@@ -27,8 +27,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestDashboardQueriesReturnData: a real Prometheus reads three members, and has an answer to each
-// question of the board, but for those about what has gone wrong.
+// TestDashboardQueriesReturnData makes a real Prometheus scrape three members. Every dashboard
+// query must return data, except the queries about failures.
 func TestDashboardQueriesReturnData(t *testing.T) {
 	longtest.Skip(t, "Prometheus collects for some seconds")
 	program, err := exec.LookPath("prometheus")
@@ -54,7 +54,7 @@ func TestDashboardQueriesReturnData(t *testing.T) {
 		targets = append(targets, strings.TrimPrefix(page.URL, "http://"))
 	}
 	dir := t.TempDir()
-	config, err := json.Marshal(map[string]any{ // YAML reads JSON
+	config, err := json.Marshal(map[string]any{ // JSON is valid YAML
 		"global":         map[string]any{"scrape_interval": "1s"},
 		"scrape_configs": []any{map[string]any{"job_name": "gausskit", "static_configs": []any{map[string]any{"targets": targets}}}},
 	})

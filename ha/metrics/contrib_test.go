@@ -25,7 +25,7 @@ const (
 	alerts  = contrib + "prometheus/alerts.yml"
 )
 
-// promtool runs Prometheus' tool, which Debian has in the package prometheus.
+// promtool runs promtool, which Debian ships in the prometheus package.
 func promtool(t *testing.T, args ...string) {
 	t.Helper()
 	program, err := exec.LookPath("promtool")
@@ -40,13 +40,13 @@ func promtool(t *testing.T, args ...string) {
 	}
 }
 
-// TestAlertRules: what they say of some hours of metrics.
+// TestAlertRules evaluates the alert rules against a few hours of metrics.
 func TestAlertRules(t *testing.T) {
 	promtool(t, "check", "rules", alerts)
 	promtool(t, "test", "rules", contrib+"prometheus/alerts_test.yml")
 }
 
-// expressions are the questions that the board asks.
+// expressions returns the queries of the dashboard.
 func expressions(t *testing.T) []string {
 	t.Helper()
 	text, err := os.ReadFile(board)
@@ -82,7 +82,7 @@ func expressions(t *testing.T) []string {
 	return all
 }
 
-// TestBoard: Prometheus can read each question of the board.
+// TestBoard verifies that Prometheus can parse every dashboard query.
 func TestBoard(t *testing.T) {
 	type rule struct {
 		Record string `json:"record"`
@@ -92,7 +92,7 @@ func TestBoard(t *testing.T) {
 	for _, e := range expressions(t) {
 		rules = append(rules, rule{"board", strings.ReplaceAll(e, "$__rate_interval", "1m")})
 	}
-	text, err := json.Marshal(map[string]any{"groups": []any{map[string]any{"name": "board", "rules": rules}}}) // YAML reads JSON
+	text, err := json.Marshal(map[string]any{"groups": []any{map[string]any{"name": "board", "rules": rules}}}) // JSON is valid YAML
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,8 +103,8 @@ func TestBoard(t *testing.T) {
 	promtool(t, "check", "rules", "--lint=none", name)
 }
 
-// onPage wants each metric of a collector in a page's table, with its help, and adds the
-// names to those that are known. It gives the page.
+// onPage checks that a page's table lists each metric of a collector with its help text. It adds
+// the metric names to known and returns the page.
 func onPage(t *testing.T, page string, c prometheus.Collector, known map[string]bool) string {
 	t.Helper()
 	text, err := os.ReadFile("../../" + page)
@@ -127,8 +127,8 @@ func onPage(t *testing.T, page string, c prometheus.Collector, known map[string]
 	return string(text)
 }
 
-// TestMetricsOnPages: the pages have each metric with its help, and neither they nor the
-// board and the alerts have others.
+// TestMetricsOnPages verifies that the documentation lists each metric with its help text, and that
+// the documentation, the dashboard and the alerts use no other metrics.
 func TestMetricsOnPages(t *testing.T) {
 	inCluster(t, func(t *testing.T, _ *ha.Admin, nodes map[ha.MemberID]*ha.Node) {
 		known := map[string]bool{}
@@ -140,7 +140,7 @@ func TestMetricsOnPages(t *testing.T) {
 		}
 		for where, text := range map[string]string{"docs/http.md": page, "docs/sdr.md": sites, board: strings.Join(expressions(t), "\n"), alerts: string(rules)} {
 			for _, name := range regexp.MustCompile(`\bgausskit_\w+`).FindAllString(text, -1) {
-				if name = strings.TrimSuffix(name, "_bucket"); name != "gausskit_sdr" && !known[name] { // that is a folder
+				if name = strings.TrimSuffix(name, "_bucket"); name != "gausskit_sdr" && !known[name] { // gausskit_sdr is a directory name
 					t.Errorf("%s names %s, which is no metric", where, name)
 				}
 			}

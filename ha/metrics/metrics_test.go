@@ -22,7 +22,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 )
 
-// inCluster runs a test beside three members that have a primary, in virtual time.
+// inCluster runs a test in virtual time against three members that have a primary.
 func inCluster(t *testing.T, test func(t *testing.T, admin *ha.Admin, nodes map[ha.MemberID]*ha.Node)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -50,7 +50,7 @@ func inCluster(t *testing.T, test func(t *testing.T, admin *ha.Admin, nodes map[
 	})
 }
 
-// values are the metrics of a member, by name and the label that not all have.
+// values returns a member's metrics, keyed by name and by the labels other than cluster and member.
 func values(t *testing.T, node *ha.Node) map[string]float64 {
 	t.Helper()
 	r := prometheus.NewPedanticRegistry()
@@ -78,7 +78,7 @@ func values(t *testing.T, node *ha.Node) map[string]float64 {
 	return out
 }
 
-// TestMetrics compares what a primary and its standbys tell with what they are.
+// TestMetrics compares the metrics of a primary and its standbys with their actual state.
 func TestMetrics(t *testing.T) {
 	inCluster(t, func(t *testing.T, admin *ha.Admin, nodes map[ha.MemberID]*ha.Node) {
 		want := func(m ha.MemberID, wanted map[string]float64) func() []string {
@@ -133,15 +133,14 @@ func TestMetrics(t *testing.T) {
 	})
 }
 
-// TestMetricsFollowConventions: names, units and helps, as Prometheus' linter has them, and
-// the tools' own, where they are installed.
+// TestMetricsFollowConventions checks names, units and help texts with the Prometheus linter.
 func TestMetricsFollowConventions(t *testing.T) {
 	inCluster(t, func(t *testing.T, admin *ha.Admin, nodes map[ha.MemberID]*ha.Node) {
 		if _, err := admin.AwaitPrimary(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		r := prometheus.NewPedanticRegistry()
-		for _, n := range nodes { // several in one program
+		for _, n := range nodes { // several collectors in one registry
 			if err := r.Register(metrics.New(n)); err != nil {
 				t.Fatal(err)
 			}

@@ -13,7 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 )
 
-// siteValues are the metrics of a status, by name and cluster.
+// siteValues returns the metrics for a status, keyed by name and cluster.
 func siteValues(t *testing.T, latest func() (sdr.Status, bool)) map[string]float64 {
 	t.Helper()
 	r := prometheus.NewPedanticRegistry()
@@ -40,7 +40,7 @@ func siteValues(t *testing.T, latest func() (sdr.Status, bool)) map[string]float
 	return out
 }
 
-// TestSites: what is not known is not told as nothing.
+// TestSites verifies that unknown values are omitted instead of being reported as zero.
 func TestSites(t *testing.T) {
 	s := sdr.Status{
 		At: time.Now(), Primary: "north", Standby: "south", Alarms: []string{"a"}, Task: &sdr.TaskStatus{},

@@ -50,7 +50,7 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
-// TestRealDisk looks at the disk of the test's directory.
+// TestRealDisk checks the disk that holds the test's directory.
 func TestRealDisk(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "probe")
 	p, err := probe.Disk(probe.DiskConfig{Dir: dir, Slow: time.Minute, Dead: time.Hour, SuspectFree: -1, DeadFree: -1})

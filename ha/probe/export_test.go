@@ -9,7 +9,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Check looks once at a disk that is made of two functions.
+// Check runs one check against a disk that is simulated by two functions.
 func Check(ctx context.Context, cfg DiskConfig, write func(string) error, space func(string) (float64, bool, error)) (ha.ProbeVerdict, string) {
 	return disk{cfg: cfg, write: write, space: space}.check(ctx)
 }

@@ -38,7 +38,7 @@ func TestParseLSN(t *testing.T) {
 	}
 }
 
-// TestLSNIsANumber is the order that a comparison of texts gets wrong.
+// TestLSNIsANumber covers positions that a string comparison would order incorrectly.
 func TestLSNIsANumber(t *testing.T) {
 	small, large := wal.LSN(0x2_000005C8), wal.LSN(0x2_00001000)
 	if small.String() <= large.String() {
@@ -111,7 +111,7 @@ func FuzzParseBytes(f *testing.F) {
 	})
 }
 
-// Positions are numbers; as texts these two would be in the other order.
+// Positions compare as numbers. As strings, these two would sort in the opposite order.
 func ExampleLSN_Behind() {
 	a, _ := wal.ParseLSN("2/5C8")
 	b, _ := wal.ParseLSN("2/1000")
@@ -120,7 +120,7 @@ func ExampleLSN_Behind() {
 }
 
 func ExampleParseBytes() {
-	limit, err := wal.ParseBytes("16MB") // as postgresql.conf writes it
+	limit, err := wal.ParseBytes("16MB") // the syntax of postgresql.conf
 	fmt.Println(limit, limit == 16*wal.MiB, err)
 	// Output: 16 MiB true <nil>
 }

@@ -6,12 +6,12 @@ package watchdog
 // Handle is an open device.
 type Handle = handle
 
-// NewFake returns a device that is opened by open and described in sys.
+// NewFake returns a device that is opened with open and described by the directory sys.
 func NewFake(path, sys string, open func(string) (Handle, error)) *Device {
 	return &Device{path: path, sys: sys, open: open}
 }
 
-// Supported says whether there is a real device on this system.
+// Supported reports whether this system supports real devices.
 const Supported = supported
 
 // OpenDevice opens a file as a real device.

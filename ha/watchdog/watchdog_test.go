@@ -20,8 +20,7 @@ import (
 
 var _ ha.Watchdog = (*watchdog.Device)(nil)
 
-// dog is a driver: what is written goes to a file, as it would to the device,
-// the requests are counted.
+// dog is a fake driver. It sends writes to a file instead of a device, and counts the requests.
 type dog struct {
 	dir string
 
@@ -29,14 +28,14 @@ type dog struct {
 	opened   int
 	open     bool
 	timeout  int
-	least    int // shortest time that it can be set to
+	least    int // minimum supported timeout
 	fed      int
 	noWayOut bool
-	silent   bool // and it does not say so
+	silent   bool // the driver does not report noWayOut
 	fails    error
 }
 
-// handle is one opening of the file.
+// handle is one open handle of the file.
 type handle struct {
 	*dog
 	*os.File
@@ -150,8 +149,9 @@ func TestArmFeedDisarm(t *testing.T) {
 	}
 }
 
-// TestFeedTooLate: a feeding after its deadline would let the device fire
-// after the lease. The clock counts, not whether a timer has run.
+// TestFeedTooLate verifies that feeding after the deadline is refused, because the device could
+// then fire after the lease has expired. The clock decides, regardless of whether a timer has
+// fired.
 func TestFeedTooLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d, dev := newDog(t)
@@ -163,7 +163,7 @@ func TestFeedTooLate(t *testing.T) {
 		if err := dev.Feed(end); err != nil {
 			t.Error(err)
 		}
-		frozen := stale{end} // as in a process that was stopped: Err does not know yet
+		frozen := stale{end} // Err is still nil, as in a process that was suspended
 		<-time.After(time.Second)
 		fed := d.fed
 		for _, ctx := range []context.Context{end, frozen} {
@@ -178,7 +178,7 @@ type stale struct{ context.Context }
 
 func (stale) Err() error { return nil }
 
-// TestFailedArm leaves the device stopped.
+// TestFailedArm verifies that a failed Arm leaves the device stopped.
 func TestFailedArm(t *testing.T) {
 	cases := map[string]struct {
 		within time.Duration
@@ -205,7 +205,7 @@ func TestFailedArm(t *testing.T) {
 	}
 }
 
-// TestLeftByAnEarlierRun: a program that died has left its device counting.
+// TestLeftByAnEarlierRun covers a device that a crashed program left running.
 func TestLeftByAnEarlierRun(t *testing.T) {
 	d, dev := newDog(t)
 	d.say("active")
@@ -214,8 +214,8 @@ func TestLeftByAnEarlierRun(t *testing.T) {
 	}
 }
 
-// TestNoWayOut: a device that cannot be stopped is fed on, until it is armed
-// again or given up.
+// TestNoWayOut verifies that a device that cannot be stopped is fed until it is armed again or
+// abandoned.
 func TestNoWayOut(t *testing.T) {
 	for name, silent := range map[string]bool{"said": false, "not said": true} {
 		t.Run(name, func(t *testing.T) {
@@ -278,8 +278,8 @@ func TestNew(t *testing.T) {
 	}
 }
 
-// TestPlainFile: the real requests on something that is no device fail, and
-// say so; the file is what "magic close" was written to.
+// TestPlainFile verifies that real ioctl requests on a regular file fail with a clear error, and
+// that the "magic close" character is written to the file.
 func TestPlainFile(t *testing.T) {
 	if !watchdog.Supported {
 		t.Skip("no devices on this system")

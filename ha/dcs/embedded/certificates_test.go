@@ -23,7 +23,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// issue creates an authority and a certificate for an address.
+// issue creates a certificate authority and a certificate for an address.
 func issue(t *testing.T, ip string, usage ...x509.ExtKeyUsage) control.Certificates {
 	dir := t.TempDir()
 	write := func(name, kind string, der []byte, err error) string {

@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 )
 
-// healthyNodes returns a store of n voters, m1 to mN, that the last one leads.
+// healthyNodes returns a store of n voters, m1 to mN, with the last one as the leader.
 func healthyNodes(n int) []control.Node {
 	var peers []control.Peer
 	var members []control.Member

@@ -34,7 +34,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// patience is reached only when something is wrong.
+// patience is a generous timeout that only a failing test reaches.
 const patience = 2 * time.Minute
 
 func must(t testing.TB, err error) {
@@ -52,7 +52,7 @@ type cluster struct {
 	client    *control.Client
 }
 
-// newCluster configures n nodes and starts none.
+// newCluster configures n nodes without starting them.
 func newCluster(t *testing.T, n int) *cluster {
 	ports, err := freeport.Take(n, 1, 2)
 	must(t, err)
@@ -139,7 +139,7 @@ func (c *cluster) healthy(members int) *control.Report {
 	})
 }
 
-// open returns a store that prefers the node of the given name.
+// open returns a store that prefers the node named local.
 func (c *cluster) open(t testing.TB, local, prefix string) *etcd.Store {
 	cfg := c.configs[0]
 	cfg.Name = local
@@ -180,7 +180,7 @@ func (c *cluster) putIn(store dcs.Store, key string) (revision dcs.Revision) {
 
 func (c *cluster) put(key string) dcs.Revision { return c.putIn(c.open(c, "", ""), key) }
 
-// wantKeys checks the keys as the node of a name serves them, and returns the revision.
+// wantKeys checks the keys that the node named local serves, and returns the revision.
 func (c *cluster) wantKeys(local string, want ...string) dcs.Revision {
 	c.Helper()
 	var snapshot dcs.Snapshot
@@ -333,7 +333,7 @@ func TestAtMostFiveVote(t *testing.T) {
 	if r.Voters != 5 || learner < 0 {
 		t.Fatalf("%+v", r.Members)
 	}
-	c.wantKeys(r.Members[learner].Name, "k") // through a voter
+	c.wantKeys(r.Members[learner].Name, "k") // served through a voter
 	voter := (learner + 1) % 6
 	c.kill(voter)
 	c.retry(func(ctx context.Context) error { return c.client.Remove(ctx, c.leader(), c.configs[voter].Name) })

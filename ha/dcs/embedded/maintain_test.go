@@ -44,7 +44,7 @@ func eventually(t *testing.T, what string, holds func() bool) {
 	}
 }
 
-// runInProcess runs a store of one node inside the test.
+// runInProcess runs a single-node store in the test process.
 func runInProcess(t *testing.T, dir string) (*node, *etcdserver.EtcdServer) {
 	ports, err := freeport.Take(1, 1, 2)
 	check(t, err)
@@ -67,8 +67,8 @@ func runInProcess(t *testing.T, dir string) (*node, *etcdserver.EtcdServer) {
 	return n, n.running()
 }
 
-// TestSizeStaysFlat writes what three busy members publish with the default heartbeat, as
-// fast as possible. -days 30 is a month.
+// TestSizeStaysFlat writes, as fast as possible, the status updates that three busy members publish
+// with the default heartbeat. Use -days 30 to simulate a month.
 func TestSizeStaysFlat(t *testing.T) {
 	longtest.Skip(t, "a day has 155,000 status updates")
 	const writers, each, roundsPerDay = 120, 8, 162 // 3 updates every 5/3 s
@@ -89,20 +89,21 @@ func TestSizeStaysFlat(t *testing.T) {
 				})
 			}
 			round.Wait()
-			// A round is nine minutes, in which the node's own timer would have fired.
-			_ = compact(t.Context(), s) // fails if the timer was faster
+			// One round represents nine minutes, during which the node's own timer would have
+			// fired.
+			_ = compact(t.Context(), s) // fails if the timer compacted first
 		}
 		sizes = append(sizes, n.status().Size)
 		t.Logf("day %2d: revision %8d, file %5d KiB, in use %5d KiB", day, n.status().Revision, sizes[day-1]>>10, n.status().SizeInUse>>10)
 	}
-	// One day without compaction would take 100 MiB.
+	// Without compaction, one day would use 100 MiB.
 	if largest := slices.Max(sizes); largest > 2*minReclaim {
 		t.Errorf("the file grew to %d bytes", largest)
 	}
 	var total int64
 	eventually(t, "old log segments are deleted", func() bool {
 		total = 0
-		_ = filepath.Walk(dir, func(_ string, info fs.FileInfo, err error) error { // files vanish meanwhile
+		_ = filepath.Walk(dir, func(_ string, info fs.FileInfo, err error) error { // files may disappear during the walk
 			if err == nil {
 				total += info.Size()
 			}

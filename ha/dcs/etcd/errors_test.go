@@ -35,7 +35,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden files")
 
-// fakeServer answers every request of an etcd client with one error.
+// fakeServer responds to every request of an etcd client with the same error.
 type fakeServer struct {
 	pb.UnimplementedKVServer
 	pb.UnimplementedLeaseServer
@@ -59,7 +59,7 @@ func (s *fakeServer) Range(context.Context, *pb.RangeRequest) (*pb.RangeResponse
 
 func (s *fakeServer) LeaseKeepAlive(pb.Lease_LeaseKeepAliveServer) error { return s.err() }
 
-// fake starts a fakeServer and a client of it.
+// fake starts a fakeServer and connects a client to it.
 func fake(t *testing.T) (*fakeServer, *clientv3.Client) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -86,15 +86,15 @@ func fake(t *testing.T) (*fakeServer, *clientv3.Client) {
 	return f, c
 }
 
-// answer is something that etcd may say.
+// answer is a possible response of etcd.
 type answer struct {
 	name string
 	code codes.Code
 	text string
 }
 
-// answers lists all gRPC codes, and all errors of the version of etcd that
-// go.mod names: they are read from its source, so that none can be forgotten.
+// answers lists all gRPC codes and all errors of the etcd version in go.mod. The errors are read
+// from etcd's source, so that none is missed.
 func answers(t *testing.T) []answer {
 	t.Helper()
 	var all []answer
@@ -130,7 +130,7 @@ func answers(t *testing.T) []answer {
 	return all
 }
 
-// meaning writes an error as the golden file has it.
+// meaning formats an error as in the golden file.
 func meaning(err error) string {
 	var is []string
 	for name, sentinel := range map[string]error{
@@ -149,8 +149,8 @@ func meaning(err error) string {
 	return s
 }
 
-// TestErrorsOfEtcd has a server answer a commit with each error there is, and
-// compares what becomes of it with the golden file.
+// TestErrorsOfEtcd makes a server fail a commit with every possible error, and compares the
+// resulting errors with the golden file.
 func TestErrorsOfEtcd(t *testing.T) {
 	f, client := fake(t)
 	store := etcd.New(client, "c1")
@@ -162,7 +162,7 @@ func TestErrorsOfEtcd(t *testing.T) {
 		if strings.Count(meaning(err), " and ") > 0 || meaning(err) == "" {
 			t.Errorf("%s: %v is %q, want exactly one sentinel", a.name, err, meaning(err))
 		}
-		// A read changes nothing, whatever the server says.
+		// A read is never uncertain, regardless of the server's response.
 		if _, err := store.Load(t.Context(), ""); dcs.Uncertain(err) || err == nil {
 			t.Errorf("%s: load: %v is uncertain", a.name, err)
 		}
@@ -171,9 +171,9 @@ func TestErrorsOfEtcd(t *testing.T) {
 	testkit.Golden(t, *update, filepath.Join("testdata", "errors.golden"), b.String())
 }
 
-// TestTransactionIsSentOnce is about a server that answers a transaction with a
-// deadline or a cancellation that is not ours. The transaction may have been
-// carried out; etcd's client sends it again all the same.
+// TestTransactionIsSentOnce covers a server that responds to a transaction with a deadline or
+// cancellation error that the caller did not cause. The transaction may have been applied, but
+// etcd's client would send it again by default.
 func TestTransactionIsSentOnce(t *testing.T) {
 	f, client := fake(t)
 	store := etcd.New(client, "c1")
@@ -196,8 +196,8 @@ func TestTransactionIsSentOnce(t *testing.T) {
 	t.Logf("etcd's client sent the same transaction %d times", f.calls.Load())
 }
 
-// TestRejectedRequestIsRetried: what etcd refuses for now is certain not to have
-// happened, so it may be sent again, to another member.
+// TestRejectedRequestIsRetried verifies that a request that etcd rejects temporarily is retried. It
+// is known not to have been applied, so it can be sent to another member.
 func TestRejectedRequestIsRetried(t *testing.T) {
 	f, client := fake(t)
 	store := etcd.New(client, "c1")
@@ -209,8 +209,8 @@ func TestRejectedRequestIsRetried(t *testing.T) {
 	}
 }
 
-// TestRejectedTokensAreRetriedOnlyAFewTimes: a server that refuses every token is not asked a hundred
-// times, as etcd's client would.
+// TestRejectedTokensAreRetriedOnlyAFewTimes covers a server that rejects every token. By default,
+// etcd's client would retry a hundred times.
 func TestRejectedTokensAreRetriedOnlyAFewTimes(t *testing.T) {
 	f, client := fake(t)
 	store := etcd.New(client, "c1")
@@ -232,7 +232,7 @@ func TestKeepAliveErrors(t *testing.T) {
 	}{
 		{status.New(codes.Unavailable, "etcdserver: no leader"), dcs.ErrUnavailable},
 		{status.New(codes.Unauthenticated, "etcdserver: invalid auth token"), dcs.ErrDenied},
-		{status.New(codes.OK, ""), dcs.ErrUnavailable}, // the stream ends without an answer
+		{status.New(codes.OK, ""), dcs.ErrUnavailable}, // the stream ends without a response
 	} {
 		f.answer.Store(c.status)
 		if err := store.KeepAlive(t.Context(), 1); !errors.Is(err, c.want) {
@@ -241,7 +241,7 @@ func TestKeepAliveErrors(t *testing.T) {
 	}
 }
 
-// TestTooLargeIsInvalid sends more than the client library's limit.
+// TestTooLargeIsInvalid sends a request that exceeds the client library's size limit.
 func TestTooLargeIsInvalid(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -15,7 +15,7 @@ func TestPulse(t *testing.T) {
 		at   time.Duration
 	}
 	for name, c := range map[string]struct {
-		answers int // how many questions are answered, a second later
+		answers int // number of pings that get a response, one second later
 		want    []event
 	}{
 		"no first message":     {-1, []event{{"dead", time.Second}}},
@@ -37,7 +37,7 @@ func TestPulse(t *testing.T) {
 						t.Fatalf("event %d: %v, want %v", i, got, want)
 					}
 					if i < c.answers {
-						time.Sleep(time.Second) // virtual
+						time.Sleep(time.Second) // virtual time
 						p.beat(ask)
 					}
 				}
@@ -45,7 +45,7 @@ func TestPulse(t *testing.T) {
 					t.Error("stop does not know that it died")
 				}
 				p.beat(ask)             // too late: must not start anything
-				time.Sleep(time.Minute) // virtual
+				time.Sleep(time.Minute) // virtual time
 				if len(events) != 0 {
 					t.Errorf("after the end: %v", <-events)
 				}

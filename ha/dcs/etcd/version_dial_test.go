@@ -19,7 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 )
 
-// debianServer says the version that Debian 12 has.
+// debianServer reports the etcd version that Debian 12 ships.
 type debianServer struct {
 	pb.UnimplementedMaintenanceServer
 }
@@ -28,7 +28,7 @@ func (*debianServer) Status(context.Context, *pb.StatusRequest) (*pb.StatusRespo
 	return &pb.StatusResponse{Version: "3.4.23"}, nil
 }
 
-// TestDialWarnsOfAnOldServer: managers call Dial, and may be there before etcd answers.
+// TestDialWarnsOfAnOldServer covers Dial, which managers may call before etcd responds.
 func TestDialWarnsOfAnOldServer(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

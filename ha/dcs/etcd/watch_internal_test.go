@@ -11,11 +11,11 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// TestErrorDoesNotHideASnapshot is about a receiver that sleeps while a change
-// comes and then the connection goes: it must learn both, in this order.
+// TestErrorDoesNotHideASnapshot covers a slow receiver that misses a change followed by a
+// disconnection. It must receive both, in that order.
 func TestErrorDoesNotHideASnapshot(t *testing.T) {
 	type step struct {
-		revision dcs.Revision // delivered; 0 is an error
+		revision dcs.Revision // the delivered revision; 0 means an error
 	}
 	for name, c := range map[string]struct {
 		steps []step

@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// BenchmarkCommitAndDeliver is one change in one cluster, delivered to its three
-// watches, while other clusters exist: the time must not grow with their number.
+// BenchmarkCommitAndDeliver commits one change in one cluster and delivers it to three watches. The
+// time must not grow with the number of other clusters.
 func BenchmarkCommitAndDeliver(b *testing.B) {
 	for _, clusters := range []int{1, 100, 1000} {
 		b.Run(fmt.Sprintf("watches=%d", 3*clusters), func(b *testing.B) {

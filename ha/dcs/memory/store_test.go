@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// The contract itself is tested by package hatest, which imports this one.
+// The store contract is tested in package hatest, which imports this package.
 
 func put(t testing.TB, s *memory.Store, key string, lease dcs.LeaseID) {
 	t.Helper()
@@ -36,7 +36,7 @@ func TestLeaseExpiresExactly(t *testing.T) {
 		start := time.Now()
 		put(t, s, "a", short)
 		put(t, s, "b", long)
-		time.Sleep(3 * time.Second) // virtual
+		time.Sleep(3 * time.Second) // virtual time
 		if err := s.KeepAlive(t.Context(), short); err != nil {
 			t.Fatal(err)
 		}
@@ -60,7 +60,7 @@ func TestClosedStoreReturnsAnError(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	updates := s.Watch(ctx, "")
-	for range 2 { // Close twice is no error
+	for range 2 { // a second Close is not an error
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
@@ -72,7 +72,7 @@ func TestClosedStoreReturnsAnError(t *testing.T) {
 		t.Errorf("new watch delivered %+v, want ErrClosed", u)
 	}
 	cancel()
-	for range updates { // the context ends it, as ever
+	for range updates { // canceling the context closes the channel, as usual
 	}
 	_, load := s.Load(t.Context(), "")
 	_, commit := s.Commit(t.Context(), dcs.Txn{})

@@ -67,8 +67,8 @@ func TestPeersRoundTrip(t *testing.T) {
 	}
 }
 
-// TestDerivedCredentialsNeverChange protects rolling upgrades: a node of this release must
-// derive the same authority as the nodes of earlier ones.
+// TestDerivedCredentialsNeverChange protects rolling upgrades. A node of this release must derive
+// the same certificate authority as nodes of earlier releases.
 func TestDerivedCredentialsNeverChange(t *testing.T) {
 	authority := func(cluster string) string {
 		creds, err := (&control.Config{Cluster: cluster, Secret: "0123456789abcdef"}).Credentials()
