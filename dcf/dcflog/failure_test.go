@@ -234,8 +234,8 @@ func (p *process) awaitText(t testing.TB, text string) []dcflog.Entry {
 	}
 }
 
-// TestFrozenFollowers makes a leader accept an entry that no follower confirms. The writer must get
-// an uncertain outcome, and the entry must eventually be committed.
+// TestFrozenFollowers writes to a leader whose followers are frozen. The outcome must be uncertain
+// or "not leader". The entry may be committed at most once, and not at all after "not leader".
 func TestFrozenFollowers(t *testing.T) {
 	all := processes(t, groupOf(t, 3))
 	launchAll(t, all)

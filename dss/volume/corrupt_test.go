@@ -344,8 +344,8 @@ func TestSharedUnitsAreFound(t *testing.T) {
 	}
 }
 
-// TestTruncatedImages truncates the volumes at many offsets. Each case must fail with an ordinary
-// error.
+// TestTruncatedImages truncates the volumes at many offsets. Either Open must fail or Check must
+// report the wrong size.
 func TestTruncatedImages(t *testing.T) {
 	whole := writeImage(sample())
 	for vol := range whole.vols {

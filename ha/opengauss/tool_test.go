@@ -222,8 +222,8 @@ func TestOptionsFollowTheRelease(t *testing.T) {
 	}
 }
 
-// TestBuildSparesPrimaries verifies that a primary is never rebuilt. gs_ctl would destroy the data
-// of a stopped primary.
+// TestBuildSparesPrimaries verifies that Build refuses to overwrite a primary, whether it is
+// running or stopped. gs_ctl would destroy the data of a stopped primary.
 func TestBuildSparesPrimaries(t *testing.T) {
 	database := func(t *testing.T) string {
 		dir := t.TempDir()
