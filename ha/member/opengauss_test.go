@@ -45,7 +45,7 @@ func TestOpenGaussParameters(t *testing.T) {
 		"refused": {
 			"replication_type: 0", "enable_uwal: yes", "xlog_file_path: /dev/sdb", "ss_enable_dms: on", "ss_enable_dss: 1", "data_directory: /other",
 			"max_wal_senders: 0", "wal_receiver_buffer_size: 16MB, recovery_parse_workers: 2", "wal_level: archive", "most_available_sync: on",
-			"stream_cluster_run_mode: cluster_standby",
+			"stream_cluster_run_mode: cluster_standby", "archive_command: /bin/true",
 		},
 		"warning": {
 			"keep_sync_window: 5s", "catchup2normal_wait_time: 0", "ignore_standby_lsn_window: 1s", "enable_stream_replication: off", "enable_xlog_prune: false",
@@ -54,6 +54,7 @@ func TestOpenGaussParameters(t *testing.T) {
 		"accepted": {
 			"replication_type: 1", "enable_uwal: off", "wal_receiver_buffer_size: 16MB", "recovery_parse_workers: 2, wal_receiver_buffer_size: 32MB", "wal_level: logical",
 			"enable_double_write: off, enable_incremental_checkpoint: off", "recovery_min_apply_delay: 0", "max_wal_senders: 3", "enable_thread_pool: on",
+			"archive_command: cp %p /archive/%f",
 		},
 	} {
 		for _, given := range all {

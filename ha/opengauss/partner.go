@@ -7,6 +7,8 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -134,6 +136,49 @@ func (e *Engine) closeCrossChannels(ctx context.Context, hosts []string) error {
 			}
 		}
 		return nil
+	})
+}
+
+// copiesOtherCluster reports whether a build copies another cluster's data, directly or from the
+// main standby.
+func (e *Engine) copiesOtherCluster(mode BuildMode) bool {
+	behindMain := mode == BuildStandbyFull && len(e.cfg.OtherCluster) > 0
+	return behindMain || mode == BuildCrossClusterFull || mode == BuildCrossClusterStandbyFull
+}
+
+// takeNodeName gives a member that is about to be copied its upstream's node name. Between
+// different names, a cross-cluster copy fails if there is a relative tablespace, and no rewind is
+// possible with any tablespace. A name in Config.Parameters stays. So does that of a member on the
+// upstream's host, where only the name keeps their tablespaces apart.
+func (e *Engine) takeNodeName(ctx context.Context, up ha.Upstream) error {
+	p, err := e.cfg.peerAt(up)
+	if _, configured := e.parameters()[nodeParameter]; err != nil || configured || p.Host == e.cfg.Host {
+		return err
+	}
+	rows, err := e.queryUpstream(ctx, up, "SHOW "+nodeParameter)
+	if err != nil {
+		return nil // the copy works without it unless there are tablespaces, and is retried
+	}
+	return conf.Edit(ctx, e.path(confFile), func(f *conf.File) error {
+		old, _ := f.Get(nodeParameter)
+		if old.Value == rows[0][0].Value {
+			return nil
+		}
+		// gs_ctl removes only the directories that have the new name.
+		links, _ := os.ReadDir(e.path(tablespaceLinks))
+		for _, link := range links {
+			location := filepath.Join(e.path(tablespaceLinks), link.Name())
+			dirs, _ := os.ReadDir(location)
+			for _, dir := range dirs {
+				if parts := strings.SplitN(dir.Name(), "_", 4); len(parts) < 4 || parts[0] != "PG" || parts[3] != old.Value {
+					continue
+				}
+				if err := os.RemoveAll(filepath.Join(location, dir.Name())); err != nil {
+					return err
+				}
+			}
+		}
+		return f.Set(nodeParameter, rows[0][0].Value)
 	})
 }
 

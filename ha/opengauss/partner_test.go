@@ -125,3 +125,34 @@ func TestOtherClusterLeavesNothingBehind(t *testing.T) {
 	}
 	admits(false)
 }
+
+// TestCopyOfAnotherClusterTakesItsNodeName: gs_ctl cannot copy a relative tablespace between
+// clusters with different names.
+func TestCopyOfAnotherClusterTakesItsNodeName(t *testing.T) {
+	c, ctx := newMachines(t, nil), t.Context()
+	source, m := c[0], c[1]
+	source.cfg.Peers, source.cfg.OtherCluster = source.cfg.Peers[1:], []string{m.Upstream().Address}
+	m.cfg.Peers, m.cfg.OtherCluster = m.cfg.Peers[1:], []string{source.Upstream().Address}
+	source.engine, m.engine = source.newEngine(), m.newEngine()
+	if err := errors.Join(source.engine.Init(ctx), source.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary})); err != nil {
+		t.Fatal(err)
+	}
+	spec := ha.RejoinSpec{Upstream: ha.Upstream{Address: source.Upstream().Address, As: "south/a"}, Copy: true}
+	if err := errors.Join(m.engine.Rejoin(ctx, spec), m.engine.Stop(ctx, ha.StopFast)); err != nil {
+		t.Fatal(err)
+	}
+	location := filepath.Join(filepath.Dir(m.cfg.DataDir), "tablespace")
+	own, others := filepath.Join(location, "PG_9.2_201611171_dn_1"), filepath.Join(location, "PG_9.2_201611171_other_dn_1")
+	links := filepath.Join(m.cfg.DataDir, "pg_tblspc")
+	err := errors.Join(os.MkdirAll(own, 0o755), os.Mkdir(others, 0o755), os.MkdirAll(links, 0o777), os.Symlink(location, filepath.Join(links, "16400")),
+		conf.Edit(ctx, filepath.Join(m.cfg.DataDir, "postgresql.conf"), func(f *conf.File) error { return f.Set("pgxc_node_name", "dn_1") }))
+	if err := errors.Join(err, m.engine.Rejoin(ctx, spec)); err != nil {
+		t.Fatal(err)
+	}
+	if name, err := inForce(ctx, m, "pgxc_node_name"); err != nil || name != "gausskit" {
+		t.Errorf("the copy's node name is %q: %v", name, err)
+	}
+	if left, err := filepath.Glob(filepath.Join(location, "*")); err != nil || !slices.Equal(left, []string{others}) {
+		t.Errorf("the tablespace's location has %q: %v", left, err)
+	}
+}

@@ -30,8 +30,8 @@ func (e *Engine) copy(ctx context.Context, spec ha.RejoinSpec, why error) error 
 }
 
 // buildMode returns the kind of build to use with an upstream. A cross-cluster build preserves this
-// member's pg_hba.conf and names the tablespace directories after this member. New data gets the
-// other cluster's rules, because otherwise no client would be admitted.
+// member's pg_hba.conf. New data gets the other cluster's rules, because otherwise no client would
+// be admitted.
 func (e *Engine) buildMode(ctx context.Context, up ha.Upstream, mode BuildMode) (BuildMode, error) {
 	ours, err := engine.Exists(e.path(hbaFile))
 	if err != nil {
@@ -67,6 +67,11 @@ func (e *Engine) build(ctx context.Context, up ha.Upstream, mode BuildMode) erro
 	}
 	if err := e.prepareBuild(ctx, up); err != nil {
 		return err
+	}
+	if e.copiesOtherCluster(mode) {
+		if err := e.takeNodeName(ctx, up); err != nil {
+			return err
+		}
 	}
 	o := BuildOptions{Mode: mode, KeepStopped: true, Discard: true, Progress: e.cfg.Progress}
 	// Without a channel, standby_full looks for a source in the other cluster first, and full leaves

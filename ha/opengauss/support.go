@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
@@ -57,6 +58,10 @@ func (c Config) unsupported(name string) string {
 	case "data_directory":
 		if filepath.Clean(g[name]) != filepath.Clean(c.DataDir) {
 			return "the manager could not find or stop a server that runs in another directory"
+		}
+	case "archive_command":
+		if !strings.Contains(g[name], "%p") || !strings.Contains(g[name], "%f") {
+			return "the server does not start unless the command has both %p and %f"
 		}
 	case "max_wal_senders":
 		if isNumber && n < 1 {
