@@ -100,10 +100,14 @@ func TestOtherClusterLeavesNothingBehind(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	first, _ := f.Get("cross_cluster_replconninfo1")
-	second, _ := f.Get("cross_cluster_replconninfo2")
-	if strings.Count(first.Value+second.Value, "iscascade=true") != 1 {
-		t.Errorf("the primary must expect one sender for the other cluster: %q, %q", first.Value, second.Value)
+	var expected []string
+	for s := range f.Settings() {
+		if strings.HasPrefix(s.Name, "cross_cluster_") && s.Value != "" && !strings.Contains(s.Value, "iscascade=true") {
+			expected = append(expected, s.Value)
+		}
+	}
+	if len(expected) != 1 {
+		t.Errorf("the primary must expect one sender for the other cluster: %q", expected)
 	}
 
 	spec.Revoked = servers
