@@ -7,16 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"unicode"
 
-	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
 var compatibilities = []string{"A", "B", "C", "D", "PG"} // read-only
@@ -42,8 +39,8 @@ func (c *Config) gaussWarnings() (list []*Problem) {
 	for name, why := range c.opengauss().ParameterWarnings() {
 		list = append(list, c.origin.problem("server.parameters."+name, "%s", why))
 	}
-	if _, given := c.Server.Parameters[dcf.ParamConfig]; given && c.Settings.Arbitration != ha.ArbitrationDCF {
-		list = append(list, c.origin.problem("server.parameters."+dcf.ParamConfig, "has no effect without settings.arbitration dcf"))
+	if _, given := c.Server.Parameters["dcf_config"]; given && c.Settings.Arbitration != ha.ArbitrationDCF {
+		list = append(list, c.origin.problem("server.parameters.dcf_config", "has no effect without settings.arbitration dcf"))
 	}
 	return list
 }
@@ -79,8 +76,8 @@ func (k *checker) knownParameters() {
 	if len(k.list) > 0 {
 		return
 	}
-	for _, name := range slices.Sorted(maps.Keys(k.c.Server.Parameters)) {
-		k.add(conf.Known(name) == 0, "server.parameters."+name, "not a parameter of any known release")
+	for _, name := range k.c.opengauss().UnknownParameters() {
+		k.add(true, "server.parameters."+name, "not a parameter of any known release")
 	}
 }
 
@@ -130,7 +127,7 @@ func (k *checker) newGroup() {
 		return
 	}
 	given := k.c.Server.Parameters
-	for _, name := range []string{dcf.ParamNodeID, dcf.ParamConfig, "dcf_data_path"} {
+	for _, name := range []string{"dcf_node_id", "dcf_config", "dcf_data_path"} {
 		k.add(given[name] == "", "server.parameters."+name, "required for a new member of a DCF group; see docs/dcf.md")
 	}
 }

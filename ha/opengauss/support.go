@@ -75,6 +75,11 @@ func (c Config) unsupported(name string) string {
 	return ""
 }
 
+// UnknownParameters returns the names in Parameters that no known release has, sorted.
+func (c Config) UnknownParameters() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.Parameters)), func(name string) bool { return conf.Known(name) != 0 })
+}
+
 // ParameterWarnings returns, by name, the parameters that the engine accepts but that have no
 // effect or weaken the cluster, each with the reason.
 func (c Config) ParameterWarnings() map[string]string {
