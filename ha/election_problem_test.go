@@ -14,7 +14,7 @@ import (
 func TestElectionProblemEndsWithTheElection(t *testing.T) {
 	for before, want := range map[string]string{
 		"no election: " + ha.HoldOutdated.String(): "",
-		"follow: connection refused":               "follow: connection refused",
+		"stop: timed out":                          "stop: timed out",
 	} {
 		in := idleStandby()
 		in.Machine.Problem = before
