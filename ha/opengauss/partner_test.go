@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// TestAdoptsAServerWithAnotherSocket: the server has its socket elsewhere, and lacks the engines'
-// user.
+// TestAdoptsAServerWithAnotherSocket covers a server whose socket is in a different directory and
+// that lacks the database user that the engines log in as.
 func TestAdoptsAServerWithAnotherSocket(t *testing.T) {
 	m, ctx := newMachines(t, func(c *opengauss.Config) { c.Password = "" })[0], t.Context()
 	if err := errors.Join(m.engine.Init(ctx), m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary})); err != nil {
@@ -52,8 +52,8 @@ func TestAdoptsAServerWithAnotherSocket(t *testing.T) {
 	}
 }
 
-// TestOtherClusterLeavesNothingBehind: slots, channels and rules go when the access is revoked, and
-// when the other cluster is removed from the configuration.
+// TestOtherClusterLeavesNothingBehind verifies that slots, channels and rules are removed when
+// access is revoked, and when the other cluster is removed from the configuration.
 func TestOtherClusterLeavesNothingBehind(t *testing.T) {
 	c, ctx := newMachines(t, nil), t.Context()
 	source, south := c[0], c[1:]
@@ -82,7 +82,7 @@ func TestOtherClusterLeavesNothingBehind(t *testing.T) {
 			}
 		}
 	}
-	for i, name := range []string{"a", "b"} { // each is the main standby for a while
+	for i, name := range []string{"a", "b"} { // each member takes a turn as the main standby
 		m := south[i]
 		m.cfg.Peers, m.cfg.OtherCluster = m.cfg.Peers[1:], []string{source.Upstream().Address}
 		m.engine = m.newEngine()
@@ -130,8 +130,9 @@ func TestOtherClusterLeavesNothingBehind(t *testing.T) {
 	admits(false)
 }
 
-// TestCopyOfAnotherClusterTakesItsNodeName: gs_ctl cannot copy a relative tablespace between
-// clusters with different names.
+// TestCopyOfAnotherClusterTakesItsNodeName verifies that a copy of another cluster uses that
+// cluster's node name. gs_ctl cannot copy a relative tablespace between clusters with different
+// node names.
 func TestCopyOfAnotherClusterTakesItsNodeName(t *testing.T) {
 	c, ctx := newMachines(t, nil), t.Context()
 	source, m := c[0], c[1]
