@@ -165,11 +165,13 @@ func (c *cluster) resume(t *term) {
 		return
 	}
 	if c.launch(t, j) {
-		c.audit(c.m.cfg.Name, string(j.Plan.Request.Operation), j.Plan.Request.Member, "resumed %s", title(&j.Record))
+		request := c.running.Plan.Request
+		c.audit(c.m.cfg.Name, string(request.Operation), request.Member, "resumed %s", title(c.running))
 	}
 }
 
-// launch runs a job in a goroutine of the term. It requires c.mu.
+// launch runs a job in a goroutine of the term. That goroutine then owns j, so the caller must read
+// the copy in c.running instead. launch requires c.mu.
 func (c *cluster) launch(t *term, j *recovery.Job) bool {
 	settings := &c.m.cfg.Recovery
 	operator, _ := c.collector.Driver(j.Before.Snapshot.Kind).(topology.Operator)
