@@ -41,6 +41,8 @@ type Config struct {
 	Replication Replication `json:"replication,omitzero" yaml:"replication,omitempty"`
 	// Server configures the database server.
 	Server Server `json:"server,omitzero" yaml:"server,omitempty"`
+	// Storage describes the shared storage of an openGauss resource pool; see docs/shared-storage.md.
+	Storage Storage `json:"storage,omitzero" yaml:"storage,omitempty"`
 	// Tags control whether this member can be promoted and whether it confirms commits.
 	Tags ha.Tags `json:"tags,omitzero" yaml:"tags,omitempty"`
 
@@ -83,6 +85,8 @@ type Config struct {
 	// Use it for options that have no key in the file, such as the release that a vendor's build is
 	// treated as. It may be nil.
 	OpenGauss func(*opengauss.Config) `json:"-" yaml:"-"`
+	// SharedStorage does the same for the engine of a member on shared storage, after OpenGauss.
+	SharedStorage func(*opengauss.SharedConfig) `json:"-" yaml:"-"`
 
 	origin *origin     // nil if it was not loaded from a file
 	keys   *memberKeys // fixed by Start, so that a reload does not change them
@@ -250,6 +254,19 @@ type Server struct {
 	// reports the failure. A member that cannot write is not promoted. It does not apply to DCF or
 	// shared storage. Default handOver.
 	WriteProbe WriteProbe `json:"writeProbe,omitzero" yaml:"writeProbe,omitempty"`
+}
+
+// Storage describes a member's access to shared storage.
+type Storage struct {
+	// DSSHome is the DSS_HOME of this host's dssserver, which contains cfg/dss_inst.ini. Shared
+	// storage requires it.
+	DSSHome string `json:"dssHome,omitempty" yaml:"dssHome,omitempty"`
+	// PlainFiles states that the volumes are plain files, which cannot fence a host. Default false.
+	PlainFiles bool `json:"plainFiles,omitempty" yaml:"plainFiles,omitempty"`
+	// Fence is a program that powers off another member's host when the storage cannot fence it. It
+	// must exit with 0 only if that host is off. It times out after 10 s by default, and at the
+	// latest after settings.switchoverLimit.
+	Fence Program `json:"fence,omitzero" yaml:"fence,omitempty"`
 }
 
 // SavedWAL says where a member saves the WAL that a new primary lacks, and how much of it.

@@ -15,7 +15,8 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// Engine controls a member's database. It is a [*postgres.Engine] or an [*opengauss.Engine].
+// Engine controls a member's database. It is a [*postgres.Engine] or an [*opengauss.Engine], or on
+// shared storage wraps an [*opengauss.SharedEngine].
 type Engine interface {
 	ha.Engine
 	// SetParameters changes the running server's parameters, and returns those that need a restart.
@@ -48,6 +49,9 @@ func NewEngine(c *Config, log *zap.Logger) (Engine, error) {
 		}
 		if c.OpenGauss != nil {
 			c.OpenGauss(&cfg)
+		}
+		if c.sharesStorage() {
+			return c.newSharedEngine(cfg)
 		}
 		e, err := opengauss.New(cfg)
 		if err != nil {

@@ -27,6 +27,9 @@ func NodeConfig(c *Config, e Engine, store dcs.Store, log *zap.Logger) ha.Config
 	}
 	cfg.NoInit = len(c.Server.Copy.Run) > 0 && !c.Setup.Create
 	cfg.Hook = hook(func() *Config { return c })
+	if len(c.Storage.Fence.Run) > 0 {
+		cfg.Fencer = fenceProgram{c}
+	}
 	if p, ok := writeProbe(c, e); ok {
 		cfg.Probes = []ha.Probe{p}
 	}

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/gausskit/gausskit/ha"
 )
 
 // checkGauss returns the output of --check for an openGauss member with additional lines in its
@@ -73,6 +75,36 @@ func TestOpenGaussParameters(t *testing.T) {
 	}
 }
 
+// TestSharedStorageFile varies the member file in docs/shared-storage.md.
+func TestSharedStorageFile(t *testing.T) {
+	page, err := os.ReadFile("../../docs/shared-storage.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, file, _ := strings.Cut(string(page), "```yaml\n")
+	file, _, _ = strings.Cut(file, "```")
+	for _, tt := range []struct{ old, new, want string }{
+		{"", "", ""},
+		{"dssHome: /srv/dss", "", "storage.dssHome: missing"},
+		{"/srv/dss", "dss", "want an absolute path"},
+		{"/srv/dss", "/srv/dss, fence: {run: off}", "storage.fence.run"},
+		{"/srv/dss", "/srv/dss, plainFiles: true", "no member takes over"},
+		{"/srv/dss", "/srv/dss, plainFiles: true, fence: {run: /sbin/off}", ""},
+		{"arbitration: shared storage", "", "storage.dssHome: requires"},
+		{"engine: opengauss", "", "storage.dssHome: requires"},
+		{"programs:", "access: [host all all ::1/128 sha256], programs:", "server.access: not used with shared storage"},
+		{"programs:", "parameters: {work_mem: 8MB}, programs:", "server.parameters: not used with shared storage"},
+	} {
+		c, err := Parse("page", []byte(strings.Replace(file, tt.old, tt.new, 1)))
+		if err == nil {
+			err = joined(c.Warnings())
+		}
+		if (err == nil) != (tt.want == "") || (err != nil && !strings.Contains(err.Error(), tt.want)) {
+			t.Errorf("%+v: %v", tt, err)
+		}
+	}
+}
+
 func TestCheckOfOpenGauss(t *testing.T) {
 	empty, existing := "/nonexistent/data", t.TempDir()
 	if err := os.WriteFile(filepath.Join(existing, "PG_VERSION"), nil, 0o600); err != nil {
@@ -98,5 +130,17 @@ func TestCheckOfOpenGauss(t *testing.T) {
 	scripts, err := c.gaussScripts(t.Context())
 	if refusal != "" || err != nil || scripts[0].Statements[0] != `CREATE DATABASE "shop" DBCOMPATIBILITY 'PG'` {
 		t.Errorf("a database with a compatibility mode: %s, %v", refusal, err)
+	}
+}
+
+// TestFenceProgram verifies that a host counts as fenced only if the program succeeds for it.
+func TestFenceProgram(t *testing.T) {
+	c := &Config{Name: "m1", HTTP: HTTP{Listen: off}}
+	c.Storage.Fence.Run = []string{"/bin/sh", "-c", `test "$GAUSSKIT_TARGET" = m2`}
+	fencer := NodeConfig(c, nil, nil, nil).Fencer
+	for target, fenced := range map[ha.MemberID]bool{"m2": true, "m3": false} {
+		if err := fencer.Fence(t.Context(), ha.FenceInfo{Member: "m1", Old: target}); (err == nil) != fenced {
+			t.Errorf("%s: %v", target, err)
+		}
 	}
 }

@@ -221,7 +221,7 @@ func TestCompleteExample(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	elsewhere := []string{"replication.peers", "replication.otherCluster", "standbyOf", "tags.cascade", "tags.promotable", "tags.parent", "setup.databases[].compatibility"}
+	elsewhere := []string{"replication.peers", "replication.otherCluster", "standbyOf", "storage", "tags.cascade", "tags.promotable", "tags.parent", "setup.databases[].compatibility"}
 	for _, k := range keysOf(reflect.TypeFor[member.Config](), "") {
 		name := k.name[strings.LastIndex(k.name, ".")+1:]
 		if !slices.ContainsFunc(elsewhere, func(e string) bool { return strings.HasPrefix(k.name, e) }) && !strings.Contains(string(text), strings.TrimSuffix(name, "[]")+":") {

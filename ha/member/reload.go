@@ -42,7 +42,7 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 	defer context.AfterFunc(m.life, cancel)()
 	now := *m.Config()
 	next.Guard, next.OpenGauss, next.StoreLauncher = now.Guard, now.OpenGauss, now.StoreLauncher
-	next.keys = now.keys
+	next.SharedStorage, next.keys = now.SharedStorage, now.keys
 	m.logWarnings(next.Warnings())
 	var done Reloaded
 	var errs []error

@@ -99,6 +99,9 @@ func start(ctx, patience context.Context, cfg Config) (_ *Member, err error) {
 	if err := m.awaitAdoption(patience, store); err != nil {
 		return nil, err
 	}
+	if err := m.serveAgent(store); err != nil {
+		return nil, err
+	}
 	found, oerr := m.engine.Observe(ctx)
 
 	node := NodeConfig(&cfg, engine, store, m.log.Logger)

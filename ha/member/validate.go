@@ -35,6 +35,7 @@ func (c *Config) Warnings() []*Problem {
 		list = append(list, c.unusedKeys()...)
 		list = append(list, c.durabilityWarnings()...)
 		list = append(list, c.gaussWarnings()...)
+		list = append(list, c.storageWarnings()...)
 	}
 	if c.origin != nil {
 		list = append(list, exported(c.origin.Warnings)...)
@@ -113,6 +114,7 @@ func (k *checker) databaseMember() {
 	k.partner()
 	k.node()
 	k.engine()
+	k.storage()
 	k.setup()
 	k.programs()
 	k.rest()
@@ -163,7 +165,10 @@ func (k *checker) node() {
 		Cluster: c.Cluster, Name: c.Name, Address: c.Address, Tags: c.Tags, Settings: c.Settings, Source: c.StandbyOf,
 		Store: dcs.Store((*etcd.Store)(nil)), Engine: (*postgres.Engine)(nil),
 	}
-	if c.Engine == OpenGauss {
+	switch {
+	case c.sharesStorage():
+		cfg.Engine = (*sharedEngine)(nil)
+	case c.Engine == OpenGauss:
 		cfg.Engine = (*opengauss.Engine)(nil)
 	}
 	k.take(cfg.Validate(), nodeKeys)
@@ -270,7 +275,7 @@ func (k *checker) setup() {
 func (k *checker) programs() {
 	for key, p := range map[string]Program{
 		"setup.program": k.c.Setup.Program, "hooks.promote": k.c.Hooks.Promote, "hooks.switchover": k.c.Hooks.Switchover, "hooks.changed": k.c.Hooks.Changed,
-		"server.copy": k.c.Server.Copy,
+		"server.copy": k.c.Server.Copy, "storage.fence": k.c.Storage.Fence,
 	} {
 		k.add(len(p.Run) == 0 && p.Limit != 0, key+".run", missing)
 		k.add(len(p.Run) > 0 && !filepath.IsAbs(p.Run[0]), key+".run", "%q: want the program's absolute path; give its arguments as separate list items", first(p.Run))

@@ -370,6 +370,9 @@ func (e *SharedEngine) Notify(ctx context.Context) <-chan struct{} { return e.db
 // user, without its password; see Config.User.
 func (e *SharedEngine) ConnString(database string) string { return e.db.ConnString(database) }
 
+// LogFile returns the file that gaussdb logs to before it has read its configuration.
+func (e *SharedEngine) LogFile() string { return e.db.LogFile() }
+
 // Close closes connections and releases the claim. The servers keep running. Close must be the last
 // call.
 func (e *SharedEngine) Close() error { return e.db.Close() }

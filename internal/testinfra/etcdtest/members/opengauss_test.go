@@ -39,11 +39,16 @@ func TestMain(m *testing.M) {
 	}
 	cfg, err := member.Load(file)
 	if err == nil {
-		ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+		replaced, ignore := signal.NotifyContext(context.Background(), syscall.SIGUSR1)
+		defer ignore()
+		ctx, leave := context.WithCancelCause(context.Background())
+		context.AfterFunc(replaced, func() { leave(ha.ErrLeave) })
+		ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM)
 		defer stop()
 		cfg.Guard = helper
 		if gaussdbsim.IsIn(cfg.Server.Programs) {
 			cfg.OpenGauss = func(c *opengauss.Config) { c.ReadRecord = simulatedRecord }
+			cfg.SharedStorage = readSimulatedVolume
 		}
 		err = member.Run(ctx, cfg)
 	}

@@ -1,0 +1,142 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/dss"
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/cmagent"
+	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/internal/atomicfile"
+)
+
+func (c *Config) sharesStorage() bool {
+	return c.Engine == OpenGauss && c.Settings.Arbitration == ha.ArbitrationStorage
+}
+
+// storage checks the keys that shared storage requires or excludes.
+func (k *checker) storage() {
+	c := k.c
+	given := differences(&Config{}, c)
+	if !c.sharesStorage() {
+		for _, key := range given {
+			k.add(strings.HasPrefix(key, "storage."), key, "requires engine opengauss and settings.arbitration shared storage")
+		}
+		return
+	}
+	home := c.Storage.DSSHome
+	k.add(home == "", "storage.dssHome", missing)
+	k.add(home != "" && !filepath.IsAbs(home), "storage.dssHome", "%q: want an absolute path", home)
+	for _, key := range append(setupKeys(), "server.parameters", "server.access", "server.listen", "server.savedWal", "replication.peers", "replication.otherCluster") {
+		k.add(slices.Contains(given, key), key, "%v", errSharedFiles)
+	}
+}
+
+func (c *Config) storageWarnings() []*Problem {
+	if !c.Storage.PlainFiles || len(c.Storage.Fence.Run) > 0 {
+		return nil
+	}
+	return []*Problem{c.origin.problem("storage.plainFiles", "without storage.fence, no member takes over when a host fails")}
+}
+
+var errSharedFiles = errors.New("not used with shared storage, where the manager does not create, copy or configure the database")
+
+// sharedEngine adapts the engine for shared storage to [Engine].
+type sharedEngine struct {
+	*opengauss.SharedEngine
+	cfg opengauss.SharedConfig
+}
+
+func (c *Config) newSharedEngine(db opengauss.Config) (Engine, error) {
+	in, err := opengauss.FindInstallation(db.Home)
+	if err != nil {
+		return nil, c.origin.problem("server.programs", "%v", err)
+	}
+	db.Home = in.Home
+	cfg := opengauss.SharedConfig{
+		Config: db, Unfenced: c.Storage.PlainFiles,
+		DSS: dss.Cmd{Path: filepath.Join(in.Home, "bin", "dsscmd"), Home: filepath.Clean(c.Storage.DSSHome)},
+	}
+	inst, err := dss.OpenInst(dss.InstPath(cfg.DSS.Home))
+	if err == nil {
+		cfg.Instance, err = inst.InstanceID()
+	}
+	if err != nil {
+		return nil, c.origin.problem("storage.dssHome", "%v", err)
+	}
+	if c.SharedStorage != nil {
+		c.SharedStorage(&cfg)
+	}
+	e, err := opengauss.NewShared(cfg)
+	if err != nil {
+		return nil, c.machineProblems(err)
+	}
+	return &sharedEngine{e, cfg}, nil
+}
+
+func (*sharedEngine) SetParameters(_ context.Context, parameters map[string]string) ([]string, error) {
+	if len(parameters) > 0 {
+		return nil, fmt.Errorf("server.parameters: %w", errSharedFiles)
+	}
+	return nil, nil
+}
+
+func (*sharedEngine) SetAccess(_ context.Context, rules []string) error {
+	if len(rules) > 0 {
+		return fmt.Errorf("server.access: %w", errSharedFiles)
+	}
+	return nil
+}
+
+// serveAgent answers dssserver and gaussdb in place of CM's agent. They need it from before the node
+// starts them until they have stopped. It fails while CM or another manager serves the socket.
+func (m *Member) serveAgent(store dcs.Store) error {
+	e, ok := m.engine.(*sharedEngine)
+	if !ok {
+		return nil
+	}
+	c := m.Config()
+	data, err := os.Stat(c.DataDir)
+	if err != nil {
+		return fmt.Errorf("an instance on shared storage must exist before its manager starts: %w", err)
+	}
+	locals, err := cmagent.Locals(store, c.Cluster, e.cfg.Instance)
+	if err != nil {
+		return err
+	}
+	socket := cmagent.SocketPath(e.cfg.Config.Home)
+	agent, err := cmagent.Listen(cmagent.Config{Path: socket, Instances: locals, Logger: m.log.Logger})
+	if err != nil {
+		return err
+	}
+	m.workers.Go(func() {
+		if err := agent.Serve(m.life); err != nil {
+			m.log.Error("cannot serve the member list to dssserver and gaussdb; restart the manager", zap.Error(err))
+		}
+	})
+	if owner := atomicfile.OwnerOf(data); owner.Set && os.Geteuid() == 0 {
+		return os.Lchown(socket, owner.UID, owner.GID) // only its owner can connect
+	}
+	return nil
+}
+
+// fenceProgram is the [ha.Fencer] that runs storage.fence.
+type fenceProgram struct{ c *Config }
+
+func (fenceProgram) Level() ha.FenceLevel { return ha.FenceDevice }
+
+func (f fenceProgram) Fence(ctx context.Context, info ha.FenceInfo) error {
+	return f.c.Storage.Fence.run(ctx, DefaultHookLimit, nil, f.c.about("GAUSSKIT_TARGET="+string(info.Old))...)
+}
