@@ -3,7 +3,7 @@ module github.com/gausskit/gausskit
 go 1.26.0
 
 require (
-	github.com/cenkalti/backoff/v4 v4.3.0 // ha/dcs/etcd: pauses between tries
+	github.com/cenkalti/backoff/v4 v4.3.0 // ha/dcs/etcd: delays between retries
 	github.com/coreos/go-systemd/v22 v22.7.0 // ha/member: tells systemd that it has started
 	github.com/go-sql-driver/mysql v1.11.0 // ha/topology/mysql
 	github.com/jackc/pgx/v5 v5.12.0 // ha/postgres, ha/opengauss/gausspgx
@@ -19,8 +19,8 @@ require (
 	go.uber.org/zap v1.28.0 // loggers that are passed in
 	go.yaml.in/yaml/v4 v4.0.0 // ha/member, cmd/gausskit: configuration files
 	golang.org/x/crypto v0.58.0 // plan/sshexec
-	golang.org/x/sync v0.24.0 // internal/testinfra/cmd/hasim: workers that are waited for
-	golang.org/x/term v0.47.0 // cmd/gausskit: whether somebody sits there, and how wide the terminal is
+	golang.org/x/sync v0.24.0 // internal/testinfra/cmd/hasim: worker groups
+	golang.org/x/term v0.47.0 // cmd/gausskit: terminal detection and width
 	google.golang.org/grpc v1.83.2 // ha/dcs/etcd: codes of the etcd client's errors
 )
 

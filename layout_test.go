@@ -217,7 +217,7 @@ func TestPackageComments(t *testing.T) {
 	report(t, layout.PackageComments(files))
 }
 
-// TestPagesNameWhatIsThere: tests, files, links and chapters.
+// TestPagesNameWhatIsThere checks the documentation's references to tests, files and headings.
 func TestPagesNameWhatIsThere(t *testing.T) {
 	report(t, layout.References(tree(t)))
 }

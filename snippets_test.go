@@ -165,7 +165,7 @@ func (e *exports) check(example string) []error {
 			}
 		},
 	}
-	_, _ = conf.Check("main", fset, []*ast.File{file}, nil) // Error is told all
+	_, _ = conf.Check("main", fset, []*ast.File{file}, nil) // the Error callback receives every error
 	return found
 }
 
@@ -226,7 +226,7 @@ func TestNamesOnPages(t *testing.T) {
 		}
 		for _, m := range span.FindAllStringSubmatch(string(page.Src), -1) {
 			pkg, name, member := m[1], m[2], m[3]
-			there := pkg != "" && scopes[pkg] == nil || pkg == "" && member == "" // not ours, or a word
+			there := pkg != "" && scopes[pkg] == nil || pkg == "" && member == "" // not a name from this module
 			for of, scope := range scopes {
 				there = there || (pkg == "" || pkg == of) && has(scope, name, member)
 			}

@@ -96,7 +96,7 @@ func (k *checker) addresses() {
 		if first, ok := home[n.ID]; !ok {
 			home[n.ID] = i
 		} else if o := k.config.Nodes[first]; o.Addr != n.Addr && o.normal().Stream != n.normal().Stream {
-			k.add(ReasonNodeMoved, i, keyIP, n.Addr.String(), fmt.Sprintf("element %d says %s", first, o.Addr))
+			k.add(ReasonNodeMoved, i, keyIP, n.Addr.String(), fmt.Sprintf("element %d has %s", first, o.Addr))
 		}
 	}
 }

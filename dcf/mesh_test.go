@@ -155,7 +155,7 @@ func TestRebuildFindsContradictions(t *testing.T) {
 		},
 			[]string{`node db3: dcf_config: no dcf_config to compare (no-settings)`, `node db3: enable_dcf: "off": enable_dcf must be on (dcf-not-enabled)`}},
 		{"unreadable", func(n []dcf.NodeSettings) { edit(n, 2, "dcf_config", set("[")) },
-			[]string{`node db3: offset 1: element 0: not valid JSON: the text ends where a value should be (syntax)`}},
+			[]string{`node db3: offset 1: element 0: not valid JSON: unexpected end of text; want a value (syntax)`}},
 	}
 	for _, tt := range tests {
 		nodes := mustSettings(t, mesh(3))

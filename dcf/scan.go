@@ -99,7 +99,7 @@ func (sc *scanner) value() (kind, bool) {
 		}
 	}
 	if sc.i >= len(sc.s) {
-		return kindNone, sc.fail("the text ends where a value should be")
+		return kindNone, sc.fail("unexpected end of text; want a value")
 	}
 	return kindNone, sc.fail("want a value")
 }

@@ -133,7 +133,7 @@ func Steps(from, to Config) ([]Step, Problems) {
 
 type stepPlanner struct {
 	from, to Config
-	now      Config // after the steps so far
+	now      Config // the configuration after the steps so far
 	steps    []Step
 	found    Problems
 }

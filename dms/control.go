@@ -16,7 +16,7 @@ import (
 // pg_control and pg_control.backup, at the root of the data volume group.
 const (
 	ControlOffset = 64 * ControlSize // page 64, in bytes
-	ControlSize   = 8192             // of the page, in bytes
+	ControlSize   = 8192             // size of the page in bytes
 )
 
 // Lengths of the used part of the page, including the checksum.

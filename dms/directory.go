@@ -37,14 +37,14 @@ type Resource struct {
 	Copies       InstanceSet
 	Owner        int
 	Lock         LockMode
-	LastEDP      int         // instance with the newest older copy of the page
+	LastEDP      int         // instance with the most recent past copy of the page
 	Kind         int         // number of the kind; see [ResourceKind]
 	InRecovery   bool        // unusable until recovery has finished
 	CopyPromote  bool        // a copy became the owner and may have to be written
-	Partition    int         // of the directory
+	Partition    int         // partition of the directory
 	EDPs         InstanceSet // instances with an older copy of the page
-	LSN          uint64      // of the newest older copy
-	Length       int         // of the id, in bytes
+	LSN          uint64      // LSN of the most recent past copy of the page
+	Length       int         // length of the ID in bytes
 	RecoverySkip bool
 	Recycling    bool
 	Converting   int      // instance whose request is being served

@@ -62,7 +62,7 @@ func (i Info) HasReform() bool { return !i.Start.IsZero() }
 // infoTime is the library's time format.
 const infoTime = "2006-01-02 15:04:05.000"
 
-// infoField reads and writes one fact.
+// infoField reads and writes one field.
 type infoField struct {
 	name string
 	set  func(*Info, string) error

@@ -93,7 +93,7 @@ func compare(text string, u URL, reading Reading) Problems {
 		case x.ID > 9 && got.ID == uint32(strconv.Itoa(x.ID)[0]-'0'):
 			reason = ReasonFirstDigit
 		case got.ID != uint32(x.ID):
-			detail = fmt.Sprintf("the server goes by position and uses instance %d", got.ID)
+			detail = fmt.Sprintf("the server numbers entries by position and uses instance %d", got.ID)
 		default: // Parse is strict enough that only the ID can differ
 			key, detail = "", "the server uses "+quoteShort(got.String())
 		}

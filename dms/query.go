@@ -52,7 +52,7 @@ func (q Query[T]) Columns() []string {
 func (q Query[T]) Row(values []string) (T, error) {
 	var row T
 	if len(values) != len(q.columns) {
-		return row, fmt.Errorf("%w: a row of %d columns, want %d", ErrFormat, len(values), len(q.columns))
+		return row, fmt.Errorf("%w: the row has %d columns, want %d", ErrFormat, len(values), len(q.columns))
 	}
 	for i, c := range q.columns {
 		if err := c.set(&row, values[i]); err != nil {

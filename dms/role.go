@@ -45,7 +45,7 @@ const (
 	StatusOut    Status = iota // does not take part
 	StatusJoin                 // is waiting to be admitted by a reform
 	StatusReform               // is being admitted by a reform
-	StatusIn                   // is a member
+	StatusIn                   // the instance is a member
 )
 
 var statusWords = words{ // read-only

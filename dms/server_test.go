@@ -87,7 +87,7 @@ func TestLint(t *testing.T) {
 				`offset 16: " ": remove the spaces; DSS_NODES_LIST does not allow them (blanks)`},
 		{"blank in front", " " + two, dms.Newest, `offset 0: " ": remove the spaces; DSS_NODES_LIST does not allow them (blanks)`},
 		{"position", "1:10.0.0.1:1611", dms.V510,
-			`offset 0: entry 0: id: "1": the server reads this differently: the server goes by position and uses instance 0 (server-differs)`},
+			`offset 0: entry 0: id: "1": the server reads this differently: the server numbers entries by position and uses instance 0 (server-differs)`},
 		{"same in 6.0.0", "1:10.0.0.1:1611", dms.V600, ""},
 		{"port", "0:10.0.0.1:70000", dms.Newest,
 			`offset 11: entry 0: port: "70000": port is not between 1024 and 65535: the server uses port 4464 (port-range)`},

@@ -166,7 +166,7 @@ const (
 	BuildDisabled   BuildState = iota // off
 	BuildNormal                       // follows the primary's log
 	BuildReady                        // ready to start
-	BuildToDisabled                   // is being switched off
+	BuildToDisabled                   // the build is being switched off
 	BuildToRedo                       // is switching to replay in a failover
 )
 

@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package docs has pages of the manual for programs of this module that show parts of
-// them, so that each text stands once. It is of no use to others.
+// Package docs embeds the manual pages that this module's programs quote, so that each text has a
+// single source. It is not intended for other modules.
 package docs
 
 import _ "embed"

@@ -76,7 +76,7 @@ func (c Cmd) GetCfg(ctx context.Context, name string) (string, error) {
 	}
 	got, value, err := ParseCfg(text)
 	if err == nil && upper(got) != upper(name) {
-		err = &OutputError{Verb: "getcfg", Reason: "the answer is about " + got + ", not " + name}
+		err = &OutputError{Verb: "getcfg", Reason: "the response refers to " + got + ", not " + name}
 		value = ""
 	}
 	return value, err

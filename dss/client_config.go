@@ -125,7 +125,7 @@ func (c ClientConfig) withDefaults(inProcess bool) (ClientConfig, error) {
 	socket, ok := strings.CutPrefix(c.Server, "UDS:")
 	switch {
 	case c.Server == "" && c.Home == "":
-		bad("Server", "missing, and so is Home")
+		bad("Server", "missing; it is required unless Home is set")
 	case c.Server != "" && (!ok || !filepath.IsAbs(socket)):
 		bad("Server", "want UDS: and an absolute path, not %q", c.Server)
 	case len(socket) > MaxSocketPath:

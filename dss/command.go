@@ -330,7 +330,7 @@ func (c Cmd) Registration(ctx context.Context, instance int) (Registration, erro
 	}
 	reg, err := output(ParseRegistration)(c.run(ctx, readOnly, []int{0, 1, 2}, "inq_reg", "-i", id))
 	if err == nil && reg.Instance != instance {
-		return Registration{}, &OutputError{Verb: "inq_reg", Reason: "the answer is about instance " + itoa(reg.Instance) + ", not " + id}
+		return Registration{}, &OutputError{Verb: "inq_reg", Reason: "the response refers to instance " + itoa(reg.Instance) + ", not " + id}
 	}
 	return reg, err
 }

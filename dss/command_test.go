@@ -200,7 +200,7 @@ func TestFailingCommands(t *testing.T) {
 		{"group with a plus", cmd.AddVolume(ctx, "+data", "/dev/sdb"), fs.ErrInvalid, ""},
 		{"volume's path", cmd.RemoveVolume(ctx, "data", "sdb"), fs.ErrInvalid, ""},
 		{"structure", result(cmd.ShowDisk(ctx, "data", "header")), fs.ErrInvalid, ""},
-		{"another structure", result(cmd.ShowDisk(ctx, "data", "core_ctrl")), dss.ErrOutput, "dss: output of showdisk: the answer is about vg_header, not core_ctrl"},
+		{"another structure", result(cmd.ShowDisk(ctx, "data", "core_ctrl")), dss.ErrOutput, "dss: output of showdisk: the response refers to vg_header, not core_ctrl"},
 		{"no helper", cmd.Register(ctx), dss.ErrNoHelper, ""},
 		{"no helper, signal", cmd.Unregister(ctx), dss.ErrNoHelper, ""},
 		{"killed", result(cmd.Switch(ctx)), dss.ErrUncertain, "dss: dsscmd switch: ended by signal killed; the outcome is not known"},

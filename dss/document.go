@@ -25,7 +25,7 @@ type docLine struct {
 	key    span
 	value  span
 	active bool // neither blank nor comment
-	split  bool // it has a separator
+	split  bool // the line has a separator
 }
 
 type span struct{ from, to int }

@@ -16,7 +16,7 @@ import (
 // Errors of [EditInst] and [EditVGs] that callers can test for.
 var (
 	// ErrChanged means that another program changed the file during the edit. Nothing was written.
-	ErrChanged = errors.New("dss: file changed meanwhile")
+	ErrChanged = errors.New("dss: file was modified concurrently")
 	// ErrLocked means that another process using this package is editing a file in the directory.
 	// Nothing was written.
 	ErrLocked = errors.New("dss: directory is locked")

@@ -215,11 +215,11 @@ func unproven(reg Registration, victim, self int) string {
 	case reg.State != RegNone:
 		return "it is " + reg.State.String()
 	case reg.Keys != nil && len(reg.Keys) == 0:
-		return "no key at all is seen at the entry volumes, not even this host's"
+		return "the entry volumes show no registration keys, not even this host's"
 	case slices.Contains(reg.Keys, victim):
-		return "its key is still seen at an entry volume"
+		return "its key is still registered on an entry volume"
 	case reg.Keys != nil && !slices.Contains(reg.Keys, self):
-		return "this host's key is not seen at the entry volumes, so that its kickh does nothing"
+		return "this host's key is not registered on the entry volumes, so dsscmd kickh has no effect here"
 	}
 	return ""
 }
@@ -228,7 +228,7 @@ func unproven(reg Registration, victim, self int) string {
 // none. self must be registered on every volume, because it cannot verify a volume otherwise.
 func unfenced(volumes []Reservation, victim, self int) string {
 	if len(volumes) == 0 {
-		return "no volume is seen"
+		return "no volume is visible"
 	}
 	var open []string
 	for _, v := range volumes {

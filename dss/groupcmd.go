@@ -72,7 +72,7 @@ func (c Cmd) ShowDisk(ctx context.Context, group, structure string) (*Struct, er
 	}
 	s, err := output(ParseStruct)(c.run(ctx, readOnly, nil, "showdisk", "-g", group, "-s", structure))
 	if err == nil && s.Name != structure {
-		return nil, &OutputError{Verb: "showdisk", Reason: "the answer is about " + s.Name + ", not " + structure}
+		return nil, &OutputError{Verb: "showdisk", Reason: "the response refers to " + s.Name + ", not " + structure}
 	}
 	return s, err
 }

@@ -277,7 +277,7 @@ func (c *Inst) Rename(name, to string) int {
 // unknownDetail lists the releases that support a parameter that r does not.
 func unknownDetail(name string, r release.Release) string {
 	if in := ParamReleases(name); in != 0 {
-		return fmt.Sprintf("release %s does not know it; these do: %s", r, in)
+		return fmt.Sprintf("release %s does not have this parameter; it exists in %s", r, in)
 	}
 	return "no release knows it"
 }

@@ -18,7 +18,7 @@ func TestEmptyProblemsGiveNilError(t *testing.T) {
 	if err := none.Err(); err != nil {
 		t.Errorf("Err: %v", err)
 	}
-	if err := error(none); errors.Is(err, dss.ErrInvalid) || !strings.Contains(err.Error(), "nothing is wrong") {
+	if err := error(none); errors.Is(err, dss.ErrInvalid) || !strings.Contains(err.Error(), "no problems found") {
 		t.Errorf("as an error: %v", err)
 	}
 }

@@ -40,7 +40,7 @@ type Unit uint8
 // The units.
 const (
 	UnitNone        Unit = iota
-	UnitByte             // of sizes
+	UnitByte             // bytes
 	UnitMillisecond      // ms
 	UnitSecond           // s
 	UnitDay              // d

@@ -17,7 +17,7 @@ const (
 	ActConfirm                // the same, as the last check of the grant before a promotion (R3)
 	ActOpenSession            // bind this member's name to the lease
 	ActIdentify               // claim the right to create the cluster's database, or record its identity
-	ActAcquire                // take the free grant, or one's own after a restart, with the next term
+	ActAcquire                // acquire the leader lock for the next term, if it is free or this member held it before a restart
 	ActRelease                // release the grant
 	ActReign                  // record that the promotion is done, and where the WAL forked
 	ActSyncRules              // record which synchronous sets an election must honour
@@ -32,7 +32,7 @@ const (
 	ActDetach                 // disconnect the standby from its upstream
 	ActRejoin                 // make the data a standby of the primary
 	ActSetSync                // change the active synchronous set
-	ActCheckpoint             // shorten the stop that comes next, or give an idle group something to confirm
+	ActCheckpoint             // write a checkpoint, to shorten the next shutdown or to give an idle DCF group WAL to confirm
 	ActHook                   // call the user's hook
 	ActPause                  // pause the cluster automatically
 	ActExpire                 // end a pause or a downtime whose time has passed

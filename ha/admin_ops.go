@@ -133,7 +133,7 @@ type GroupReport struct {
 	Leader   MemberID `json:"leader,omitempty"` // as reported by that member
 	Term     Term     `json:"term"`             // latest election term of the group that any member knows
 	Majority bool     `json:"majority"`         // a running member is in contact with a leader that has enough votes
-	Mode     RunMode  `json:"mode"`             // of the leader
+	Mode     RunMode  `json:"mode"`             // the leader's run mode
 	// Minority is the recovery from a lost majority, or nil if none is in progress. At MinorityDone
 	// it only keeps the members stopped that still need a copy.
 	Minority *Minority `json:"minority,omitempty"`

@@ -44,7 +44,7 @@ func TestRestartOrder(t *testing.T) {
 	for name, c := range map[string]struct {
 		members []ha.MemberStatus
 		order   string
-		refused map[ha.MemberID]string // of restarts without force; all others are possible
+		refused map[ha.MemberID]string // expected refusals of unforced restarts; all other restarts are allowed
 	}{
 		"nothing is pending": {[]ha.MemberStatus{is(low), is(low), is(low)}, "", map[ha.MemberID]string{
 			"m1": "no changed setting requires a restart", "m2": "no changed setting requires a restart", "m3": "no changed setting requires a restart"}},

@@ -70,12 +70,12 @@ func (t *Tags) onlyByForce() bool { return t.Cascade && !t.Promotable }
 // ParentReason is the reason for a cascade standby's choice of parent.
 type ParentReason uint8
 
-// The reasons.
+// The reasons for the choice of a parent.
 const (
 	ParentNone      ParentReason = iota // nothing was chosen yet
 	ParentKept                          // the current parent is acceptable
 	ParentPreferred                     // its tag names it
-	ParentBest                          // the best of the standbys that are fit
+	ParentBest                          // the best eligible standby
 	ParentPrimary                       // no standby is fit
 	ParentHeir                          // it is the target of a switchover, so it streams from the primary
 	ParentNobody                        // no standby is fit, and Settings.CascadeWaits is set
@@ -96,7 +96,7 @@ func (r *ParentReason) UnmarshalText(text []byte) error {
 	return unmarshalName(r, parentReasons[:], text)
 }
 
-// ParentFault is why a member is not fit to be a cascade standby's parent.
+// ParentFault is the reason why a member cannot be a cascade standby's parent.
 type ParentFault uint8
 
 // The faults, in the order in which they are checked.
@@ -109,7 +109,7 @@ const (
 	ParentIsCascade                      // it is a cascade standby itself; chains are not supported
 	ParentDowntime                       // it is under maintenance
 	ParentLeaving                        // its manager is shutting down, or its data is being or will be replaced
-	ParentFollows                        // streams from the member itself, which was primary
+	ParentFollows                        // streams from the cascade standby itself, which used to be primary
 	ParentUnreachable                    // no WAL arrived from it
 	ParentElecting                       // takes part in an election
 	ParentDry                            // does not stream from the primary
@@ -149,7 +149,7 @@ type ParentInput struct {
 	Settings Settings // defaults filled in
 	Member   MemberID // the cascade standby
 	Tags     Tags
-	Current  MemberID // its parent now; empty for none
+	Current  MemberID // the current parent, if any
 	Streams  bool     // WAL arrives from Current
 	// Shunned is a member that appears fit but has sent no WAL.
 	Shunned MemberID
@@ -295,7 +295,7 @@ func (in *ParentInput) soon() bool {
 	return false
 }
 
-// before orders two members that are fit.
+// before ranks two eligible members.
 func (in *ParentInput) before(a, b *Member, loadA, loadB int) bool {
 	zone := func(m *Member) bool { return in.Tags.Zone != "" && m.Status.Tags.Zone == in.Tags.Zone }
 	return cmp.Or(-cmpBool(zone(a), zone(b)), cmp.Compare(loadA, loadB), strings.Compare(string(a.Name), string(b.Name))) < 0

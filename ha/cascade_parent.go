@@ -68,7 +68,7 @@ func (d grantArbiter) parent() Upstream {
 // weighParent applies the timers: for a transient fault, for silence, and for a better parent that
 // must prove stable.
 func (d grantArbiter) weighParent(in *ParentInput, choice *ParentChoice) {
-	m, patience := &d.m.Cascade, d.parentTimeout()
+	m, timeout := &d.m.Cascade, d.parentTimeout()
 	since := func(t *Instant, is bool, limit time.Duration) bool {
 		switch {
 		case !is:
@@ -82,9 +82,9 @@ func (d grantArbiter) weighParent(in *ParentInput, choice *ParentChoice) {
 	}
 	silent := !in.Streams && d.in.View.Obs.Answers && d.in.View.Obs.Upstream == in.Current && d.m.DrySince != 0
 	if silent && choice.Fault == ParentFit && in.Current != "" {
-		d.at(d.m.DrySince.Add(patience))
-		if d.now >= d.m.DrySince.Add(patience) {
-			m.Shunned, m.ShunUntil = in.Current, d.now.Add(shunFor*patience)
+		d.at(d.m.DrySince.Add(timeout))
+		if d.now >= d.m.DrySince.Add(timeout) {
+			m.Shunned, m.ShunUntil = in.Current, d.now.Add(shunFor*timeout)
 			in.Shunned, in.Patient = in.Current, false
 			d.at(m.ShunUntil)
 			m.FaultSince, m.Better, m.BetterSince = 0, "", 0
@@ -94,9 +94,9 @@ func (d grantArbiter) weighParent(in *ParentInput, choice *ParentChoice) {
 	if in.Streams && d.toPrimary(in) {
 		// No standby may be fit because the primary is gone. A new primary will then be elected,
 		// and the parent will most likely stream from it.
-		patience += d.set.TTL + StoreSlack
+		timeout += d.set.TTL + StoreSlack
 	}
-	in.Patient = !since(&m.FaultSince, choice.Fault != ParentFit && choice.Fault != ParentIsPrimary, patience) && in.Current != m.Shunned
+	in.Patient = !since(&m.FaultSince, choice.Fault != ParentFit && choice.Fault != ParentIsPrimary, timeout) && in.Current != m.Shunned
 	if choice.Better != m.Better {
 		m.Better, m.BetterSince = choice.Better, 0
 	}

@@ -18,7 +18,7 @@ func cascade(name, from ha.MemberID, t ha.Tags) func(*ha.Cluster) {
 	return of(name, func(s *ha.MemberStatus) { s.Tags, s.Upstream, s.Parent = t, from, from })
 }
 
-// promotable are the tags of one that may be promoted.
+// promotable holds the tags of a cascade standby that may be promoted.
 func promotable() ha.Tags { return ha.Tags{Promotable: true} }
 
 func inZoneOf(name ha.MemberID, z string) func(*ha.Cluster) {
@@ -32,7 +32,7 @@ func TestChooseParent(t *testing.T) {
 		name    string
 		members int
 		changes []func(*ha.Cluster)
-		in      input // of m5, or of the last member
+		in      input // input for m5, or for the last member
 		want    string
 	}{
 		{name: "the one that the tag names", in: input{Tags: ha.Tags{Parent: "m3"}}, want: "m3, preferred"},

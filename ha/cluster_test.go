@@ -34,7 +34,7 @@ type lab struct {
 	all     []*ha.Node              // also those that were replaced
 }
 
-// inLab runs a test in a bubble.
+// inLab runs a test in a synctest bubble.
 func inLab(t *testing.T, test func(*lab)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -110,7 +110,7 @@ func (l *lab) settled(n int) (primary ha.MemberID) {
 		s := l.status()
 		streams, leads := 0, false
 		for _, m := range s.Members {
-			leads = leads || m.Name == s.Primary && m.Status.State == ha.StatePrimary // its node knows
+			leads = leads || m.Name == s.Primary && m.Status.State == ha.StatePrimary // wait until the manager knows it, too
 			if m.Alive && m.Status.Streaming && m.Status.State == ha.StateStandby && m.Status.Upstream == s.Primary {
 				streams++
 			}

@@ -217,7 +217,7 @@ func (d *decider) enter(s State, why Trigger) {
 		m.Taking = 0 // any pending acquisition depended on a request that is now void
 	case StateStandby:
 		m.GrantRev, m.Term = 0, 0
-		if d.grantMine() { // took it just now, or again
+		if d.grantMine() { // the leader lock was just acquired or reacquired
 			m.GrantRev, m.Term = d.c.GrantRev, d.c.Grant.Term
 		}
 		if me := d.c.Member(d.in.Self.Name); m.Doubt == 0 && me != nil && (me.Status.Suspect == d.c.Reign.Term || me.Status.Final == d.c.Reign.Term+1) {

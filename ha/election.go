@@ -271,16 +271,16 @@ func (e elector) reserveFor() time.Duration { return 4 * e.set.StoreLimit }
 // hold decides whether the best candidate may proceed, and whose turn it is.
 func (e elector) hold(out *Election, able []Candidate, me MemberID) {
 	r := &e.c.Reign
-	// heir is true if the designated successor is eligible. If it has all WAL up to an exact end,
+	// targetEligible is true if the designated successor is eligible. If it has all WAL up to an exact end,
 	// no member can be better, and there is no need to wait for the others. The end of a holder
 	// that was never promoted is not exact if the previous primary may have written more.
-	heir := e.to == "" && slices.ContainsFunc(able, func(c Candidate) bool { return c.Member == r.To })
+	targetEligible := e.to == "" && slices.ContainsFunc(able, func(c Candidate) bool { return c.Member == r.To })
 	hadAllWAL := r.Promoted || r.Main || r.Loss.Kind == LossSafe
 	exact := r.Released && r.Exact && hadAllWAL
 	switch {
 	case !needsPromises(e.c) && !oldPrimaryStopped(e.c):
 		out.Hold = HoldOldPrimary
-	case e.free < e.set.ElectionWait && e.unsettled() && !(heir && exact):
+	case e.free < e.set.ElectionWait && e.unsettled() && !(targetEligible && exact):
 		out.Hold, out.Until = HoldSettle, e.freeFrom.Add(e.set.ElectionWait)
 	case !e.force && e.c.unproven():
 		out.Hold = HoldOutdated
@@ -299,7 +299,7 @@ func (e elector) hold(out *Election, able []Candidate, me MemberID) {
 		out.Chosen = able[0].Member
 		if t := e.c.Member(r.To); t != nil && t.Alive() && e.free < e.reserveFor() && e.to == "" {
 			out.Chosen = r.To
-			if !heir {
+			if !targetEligible {
 				out.Chosen, out.Hold, out.Until = "", HoldTurn, e.freeFrom.Add(e.reserveFor())
 				return
 			}

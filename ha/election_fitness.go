@@ -14,7 +14,7 @@ import "slices"
 type purpose uint8
 
 const (
-	toBePrimary   purpose = iota // to take a free grant, or to take over from a primary
+	toBePrimary   purpose = iota // to acquire a free leader lock, or to take over from a primary
 	toLead                       // to be elected by the database (ArbitrationDCF)
 	toShare                      // to take the lock of a shared storage (ArbitrationStorage)
 	toDecide                     // to run alone in a group that has lost its majority
@@ -223,7 +223,7 @@ const (
 	ReasonLag                            // further behind than allowed
 	ReasonBehindSeen                     // another member has acknowledged WAL that it lacks
 	ReasonReserved                       // the grant is reserved for another member
-	ReasonIsPrimary                      // it holds the grant already
+	ReasonIsPrimary                      // the member already holds the leader lock
 	ReasonNotStreaming                   // does not receive the primary's WAL
 	ReasonFailedBefore                   // its last promotion failed; the others come first
 	ReasonNotThere                       // no such member

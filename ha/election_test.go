@@ -486,7 +486,7 @@ func TestTimelinesAreNumberedOnce(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*ha.Cluster)
 		own    uint32
-		want   uint32 // of term 8
+		want   uint32 // expected timeline of term 8
 	}{
 		"as usual":                    {func(*ha.Cluster) {}, 8, 9},
 		"a member has a later one":    {of("m3", func(s *ha.MemberStatus) { s.Timeline = 12 }), 8, 13},

@@ -474,8 +474,8 @@ type RejoinSpec struct {
 	// Copy forces a copy because the data is not trusted, even if following or rewinding would be
 	// enough. It cannot be combined with NoCopy.
 	Copy bool `json:"copy,omitempty"`
-	// GivenUp is the system identifier of a database that may be replaced although it is
-	// not the upstream's; empty for none. See [FollowSpec].Replace.
+	// GivenUp is the system identifier of a local database that may be overwritten even though it
+	// differs from the upstream's. It is empty if there is none. See [FollowSpec].Replace.
 	GivenUp string `json:"givenUp,omitempty"`
 	// Reviewer is consulted by a [WALSaver] before it discards WAL. Without one it saves the
 	// WAL and continues.

@@ -115,7 +115,7 @@ func (d *decider) mayRejoinFrom(lead *Member) bool {
 		return false
 	}
 	if id := &d.c.Identity; id.GivenUp != "" && lead.Status.SystemID == id.GivenUp {
-		return false // it has not replaced its data yet
+		return false // the member has not replaced its data yet
 	}
 	whole := d.in.View.Obs.Data == DataPresent && !d.unusedDatabase()
 	return !whole || (lead.Status.Streaming && lead.Status.Source.Writable)

@@ -446,7 +446,7 @@ func (d *decider) becomesStandbyCluster() bool {
 // of the WAL is known. The other cluster must reach that position before it is promoted.
 func (d grantArbiter) becomeStandbyCluster(r Reign) {
 	k, q := d.keys(), &d.c.Request
-	r.To = d.in.Self.Name // it has all WAL
+	r.To = d.in.Self.Name // this member has all WAL
 	txn := d.returnTxn(r, dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev}, dcs.Cond{Key: k.following(), Modified: d.c.FollowingRev})
 	txn.Then = append(txn.Then, dcs.Op{Key: k.following(), Value: encode(Following{
 		Source: *q.Source, End: r.End, Timeline: d.in.View.Obs.Timeline, KeepWrites: q.KeepWrites, By: q.By, Why: q.Why, Wall: d.in.View.Wall,

@@ -83,7 +83,7 @@ func (d *decider) absorbStore(o *Outcome) {
 		d.m.NeedLoad = true
 		d.m.StoreAt = d.storeAgain(o.Fault)
 		if o.Kind == ActAcquire && o.Result != ResultUncertain && d.m.State == StateStarting && d.adopting() {
-			d.m.Taking = 0 // it certainly did not happen
+			d.m.Taking = 0 // the transaction definitely did not commit
 			if o.Fault == FaultNote {
 				d.m.NoteWhy = o.Detail
 			}

@@ -219,7 +219,7 @@ func (d *decider) publish() {
 		Then: []dcs.Op{{Key: k.member(d.in.Self.Name), Value: encode(st)}},
 	}
 	if d.m.AskedOwn = d.m.State == StatePrimary && d.holding() && !d.lapsed(); d.m.AskedOwn {
-		// A primary whose watch is late learns here that its grant is gone.
+		// If its watch lags, this is where a primary learns that it has lost the leader lock.
 		txn.If = append(txn.If, dcs.Cond{Key: k.grant(), Modified: d.m.GrantRev})
 	}
 	d.commit(ActPublish, txn)

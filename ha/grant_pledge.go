@@ -24,14 +24,14 @@ import (
 
 // FailSafe is recorded while a primary may keep running without its lease.
 type FailSafe struct {
-	// Successors are the only members that may take the grant.
+	// Successors are the only members that may acquire the leader lock.
 	Successors []Successor `json:"successors"`
 	// For is the maximum duration of a successor's pledge. A restarted manager, which has forgotten
 	// its pledges, waits this long.
 	For Duration `json:"for"`
 }
 
-// Successor is a member that may take the grant.
+// Successor is a member that may acquire the leader lock.
 type Successor struct {
 	Member MemberID `json:"member"`
 	// Claim identifies its data directory. Another manager with the same name is not bound by its
@@ -69,7 +69,7 @@ type Pledge struct {
 	For   time.Duration `json:"for"`
 }
 
-// PledgeMemory is what a node remembers of pledges.
+// PledgeMemory is a manager's state for fail-safe mode.
 type PledgeMemory struct {
 	// Until is when this member's own pledge expires.
 	Until Instant `json:"until,omitempty"`

@@ -14,7 +14,7 @@ import "time"
 // from all but K-1 members of each set, the old holder can acknowledge no more writes, and every
 // write that it has acknowledged is in the furthest promised WAL.
 
-// needsPromises reports whether the reign is one that only promises can end.
+// needsPromises reports whether ending the current term requires the standbys' votes.
 func needsPromises(c *Cluster) bool { return c.Reign.Quorum && !c.Reign.Released }
 
 // suspects reports whether the member suspects the holder of the latest reign, or is that holder

@@ -235,7 +235,7 @@ func patience(old *Member, r *Reign, set *Settings) time.Duration {
 	switch s := &old.Status; {
 	case s.Restarting:
 		return set.SuspectAfter + max(limit, DefaultRestartLimit)
-	case s.WaitFor > 0 && s.Writable: // it is back, and its standbys are about to connect
+	case s.WaitFor > 0 && s.Writable: // the server has restarted, and its standbys are about to connect
 		return set.SuspectAfter + min(s.WaitFor, limit) + set.SuspectAfter/2
 	case s.WaitFor > 0:
 		return set.SuspectAfter + min(s.WaitFor, limit)

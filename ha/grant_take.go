@@ -48,7 +48,7 @@ func (d *decider) grantTxn(next Reign, on ...dcs.Cond) dcs.Txn {
 func (d grantArbiter) take(next Reign, txn dcs.Txn, resumed bool) {
 	m := &d.m
 	m.Taking, m.Behind, m.Resumed = next.Term, next.Behind, resumed
-	m.Fences, m.FenceWhy = 0, "" // of an earlier term
+	m.Fences, m.FenceWhy = 0, "" // discard the results of an earlier term
 	m.HushFor = d.holdOffFor(&next)
 	d.noteTaking()
 	d.commit(ActAcquire, txn)

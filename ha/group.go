@@ -112,7 +112,7 @@ type Group struct {
 	Term     Term      `json:"term"`             // latest election term that it knows; not the term of [Reign]
 	Leader   int       `json:"leader,omitempty"` // number of the leader; 0 when it knows none
 	Majority bool      `json:"majority"`         // it knows a leader that has enough votes
-	Mode     RunMode   `json:"mode"`             // of this node only
+	Mode     RunMode   `json:"mode"`             // run mode of this node only
 	Index    uint64    `json:"index"`            // number of the last entry of its WAL
 	// Alone is the number of votes with which this node can run alone in minority mode. It is 0 if
 	// the node has no vote, cannot be elected, or is a majority by itself.
@@ -124,7 +124,7 @@ type Group struct {
 type GroupNode struct {
 	Node   int       `json:"node"`
 	Role   GroupRole `json:"role"`            // leader, follower, logger or passive
-	Weight int       `json:"weight"`          // of its vote; 0 for none
+	Weight int       `json:"weight"`          // weight of the node's vote; 0 if it does not vote
 	Index  uint64    `json:"index,omitempty"` // its log position; known only to the leader
 }
 
@@ -157,8 +157,8 @@ type GroupStatus struct {
 	Majority bool      `json:"majority,omitempty"`
 	Mode     RunMode   `json:"mode,omitempty"`
 	Index    uint64    `json:"index,omitempty"`
-	Weight   int       `json:"weight,omitempty"` // of its vote
-	Voters   int       `json:"voters,omitempty"` // nodes with a vote, as it knows them
+	Weight   int       `json:"weight,omitempty"` // weight of the node's vote
+	Voters   int       `json:"voters,omitempty"` // the voting nodes that this server knows of
 	Total    int       `json:"total,omitempty"`  // sum of all votes
 	Alone    int       `json:"alone,omitempty"`
 	// Held is the ID of the [Minority] or [Regroup] record for which the member's server is kept
@@ -291,7 +291,7 @@ type GroupMemory struct {
 	ChangeAt        Instant `json:"changeAt,omitempty"`
 	ChangeFrom      uint64  `json:"changeFrom,omitempty"`      // end of the WAL when the request was seen, and again at ChangeReady
 	ChangeReady     Instant `json:"changeReady,omitempty"`     // since when the leaving member has been stopped
-	ChangeIdle      uint64  `json:"changeIdle,omitempty"`      // end of the WAL then
+	ChangeIdle      uint64  `json:"changeIdle,omitempty"`      // end of the WAL at that time
 	ChangeWrote     bool    `json:"changeWrote,omitempty"`     // the WAL did not advance, so a checkpoint was requested
 	ChangeUnwritten string  `json:"changeUnwritten,omitempty"` // why that checkpoint failed
 	ChangeIndex     uint64  `json:"changeIndex,omitempty"`
@@ -307,7 +307,7 @@ type ChangeKind uint8
 
 // The kinds.
 const (
-	NodeJoins  ChangeKind = iota + 1 // it is added to the group, as passive or as a logger
+	NodeJoins  ChangeKind = iota + 1 // the node is added to the group, as passive or as a logger
 	NodeLeaves                       // it is removed from the group
 	NodeRole                         // a follower becomes passive, or a passive node a follower
 )
@@ -356,7 +356,7 @@ type GroupChanger interface {
 // Regroup records the group's membership change in progress, and the members that are kept out of
 // the group.
 type Regroup struct {
-	ID     string      `json:"id,omitempty"` // of the request in progress, if any
+	ID     string      `json:"id,omitempty"` // ID of the request in progress, if any
 	Change GroupChange `json:"change,omitzero"`
 	// Agreed is true once a majority that remains after the change has answered the poll; a leaving
 	// member then stops its server. Asked is true once the group has been, or is about to be, asked

@@ -12,7 +12,7 @@ import (
 )
 
 // Copying over a complete database in normal mode
-// (docs/dcf.md#copying-a-follower-that-has-data-g8). The member may have confirmed writes that only
+// (docs/dcf-safety.md#copying-a-follower-that-has-data-g8). The member may have confirmed writes that only
 // one other has, for a leader that is not recorded yet. It therefore polls the others twice, and
 // each answers with an observation that began after the poll. During the first poll its server is
 // still running, and a majority must exist without it. Its server is then stopped, and a majority

@@ -9,7 +9,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// DCF: the database elects its leader (docs/dcf.md#why-it-is-safe). A manager never makes its
+// DCF: the database elects its leader (docs/dcf-safety.md#the-guarantee). A manager never makes its
 // server writable or read-only, except when an operator lets one survivor of a lost majority run
 // alone; see group_minority.go.
 
@@ -418,7 +418,7 @@ func (d groupArbiter) dutyGroupRebuilding() {
 		}
 	}
 	if g.Starved {
-		g.Copying = g.Rebuilt // it was copied before, and is again
+		g.Copying = g.Rebuilt // the data is being copied a second time
 	}
 	d.order(Action{Kind: ActRejoin, Upstream: d.upstream(lead), Term: d.c.Reign.Term, Copy: whole, Limit: longLimit})
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Recovery from a lost majority (docs/dcf.md#why-it-is-safe). The database has no safeguard for it,
+// Recovery from a lost majority (docs/dcf-safety.md#the-guarantee). The database has no safeguard for it,
 // so the record enforces these rules:
 //
 //   - G1: there is one record, and it names one survivor.

@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Membership changes of a group (docs/dcf.md#why-it-is-safe). The leader's manager adds and removes
+// Membership changes of a group (docs/dcf-safety.md#the-guarantee). The leader's manager adds and removes
 // nodes, a member's own manager requests its role change, and the leader's manager reports the
 // result. Each compares the current state with the goal, so restarted managers resume where the
 // last ones left off. Before the group is asked, the record states that it may have been.
@@ -56,7 +56,7 @@ func (d groupArbiter) markChange() {
 	}
 }
 
-// leadRegroup is the leader's part.
+// leadRegroup performs the leader's part of a membership change.
 func (d groupArbiter) leadRegroup() {
 	r, g := &d.c.Regroup, d.in.View.Obs.Group
 	if d.c.alone() || g.Mode != RunNormal || !d.storeReady() {
@@ -99,7 +99,7 @@ func (d groupArbiter) leadRegroup() {
 	}
 }
 
-// ownRegroup is the part of a member whose role is to change.
+// ownRegroup performs a role change on the member that it concerns.
 func (d groupArbiter) ownRegroup() {
 	r, g := &d.c.Regroup, d.in.View.Obs.Group
 	changesOwnRole := r.ID != "" && r.Change.Kind == NodeRole && r.Change.Member == d.in.Self.Name
@@ -130,7 +130,7 @@ func (d groupArbiter) change() {
 		d.commitRegroup(&r, nil)
 	case !r.Agreed, r.Again:
 		d.agree(r)
-	case r.stopped(d.c): // it stops its server first
+	case r.stopped(d.c): // the member stops its server first
 		d.executeRegroup(r)
 	}
 }
@@ -335,7 +335,7 @@ func (d groupArbiter) tooLate() {
 	}
 }
 
-// isDone reports whether a group shows a change.
+// isDone reports whether the group has applied a change.
 func (ch *GroupChange) isDone(g *Group) bool {
 	i := slices.IndexFunc(g.Nodes, func(n GroupNode) bool { return n.Node == ch.Node })
 	switch ch.Kind {
@@ -358,7 +358,7 @@ func (g *Group) has(index uint64, change *GroupChange) bool {
 		n := &g.Nodes[i]
 		total += n.Weight
 		if change != nil && change.Kind == NodeLeaves && change.Node == n.Node {
-			continue // it is stopped first
+			continue // the server is stopped first
 		}
 		if (n.Node == g.Node && g.Index >= index) || (n.Node != g.Node && n.Index >= index) {
 			sum += n.Weight

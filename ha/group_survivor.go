@@ -74,7 +74,7 @@ func (d groupArbiter) outdated(g *Group) bool {
 // recorded term never decreases.
 func (d groupArbiter) restartLeader() {
 	if !d.leaseSure() {
-		return // it could not be started again
+		return // the server could not be started again
 	}
 	if d.m.Stopped {
 		d.m.resetStop()
@@ -291,7 +291,7 @@ func (d groupArbiter) passTurn(r Minority, may func(*Member) bool) {
 		}
 	}
 	if r.Turn != "" && d.c.Member(r.Turn) == nil {
-		r.Turn = "" // it was removed
+		r.Turn = "" // the member was removed
 		d.commitMinority(&r, nil)
 	}
 }

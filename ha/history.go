@@ -25,7 +25,7 @@ type TermEntry struct {
 	Candidates []Verdict `json:"candidates,omitempty"`
 	// Forced is true for a failover that skipped the checks that protect data.
 	Forced bool `json:"forced,omitempty"`
-	// Phases are how long the change took.
+	// Phases are the durations of the steps of the change of primary.
 	Phases TermPhases `json:"phases,omitzero"`
 	// SavedWAL is what members had that this term lacks. They saved it before they were
 	// rewound or copied.

@@ -131,7 +131,7 @@ const (
 	FaultConflict          // a condition of a transaction did not hold
 	FaultLeaseGone         // the lease has expired
 	FaultUnavailable       // the store did not answer
-	FaultNeedsRejoin       // the data cannot follow as it is
+	FaultNeedsRejoin       // the data must be rewound or copied before it can follow
 	FaultVeto              // the user's hook vetoed the action
 	FaultOther
 	FaultNote // the engine could not save Action.Note
@@ -161,16 +161,16 @@ type Outcome struct {
 	Fault  Fault      `json:"fault,omitempty"`
 	Detail string     `json:"detail,omitempty"`
 
-	Lease    dcs.LeaseID  `json:"lease,omitempty"`    // of ActLease
-	Revision dcs.Revision `json:"revision,omitempty"` // of a transaction
+	Lease    dcs.LeaseID  `json:"lease,omitempty"`    // result of ActLease
+	Revision dcs.Revision `json:"revision,omitempty"` // revision at which a transaction committed
 
-	Span time.Duration `json:"span,omitempty"` // of ActArm: the device's timeout
+	Span time.Duration `json:"span,omitempty"` // for ActArm: the device's timeout
 
-	Peers []Peer `json:"peers,omitempty"` // of ActSeek: the servers that responded
+	Peers []Peer `json:"peers,omitempty"` // for ActSeek: the servers that responded
 
-	Pledged []Successor `json:"pledged,omitempty"` // of ActPledge: the members that pledged, even if others did not
+	Pledged []Successor `json:"pledged,omitempty"` // for ActPledge: the members that pledged, even if others did not
 
-	Shared bool `json:"shared,omitempty"` // of ActAsk for a refusal: see [RefusalAsker]
+	Shared bool `json:"shared,omitempty"` // for ActAsk for a refusal: see [RefusalAsker]
 	// Admitted is true, for the same action, if the server accepted the login; see [ErrAdmitted].
 	Admitted bool `json:"admitted,omitempty"`
 }
@@ -188,14 +188,14 @@ type Action struct {
 	// Following is true if a start on shared storage is for a server of a standby cluster.
 	Following bool          `json:"following,omitempty"`
 	Upstream  Upstream      `json:"upstream,omitzero"`
-	Timeline  uint32        `json:"timeline,omitempty"` // of a promotion, or as in [StartSpec]
-	Copy      bool          `json:"copy,omitempty"`     // of a rejoin: discard the data
-	GivenUp   string        `json:"givenUp,omitempty"`  // of a rejoin: as in [RejoinSpec]
-	SetAside  bool          `json:"setAside,omitempty"` // of a rejoin: call [DataMover] first
-	RunMode   RunMode       `json:"runMode,omitempty"`  // of a group's node
+	Timeline  uint32        `json:"timeline,omitempty"` // timeline for a promotion; for a start, see [StartSpec]
+	Copy      bool          `json:"copy,omitempty"`     // for a rejoin: discard the data
+	GivenUp   string        `json:"givenUp,omitempty"`  // for a rejoin; see [RejoinSpec]
+	SetAside  bool          `json:"setAside,omitempty"` // for a rejoin: call [DataMover] first
+	RunMode   RunMode       `json:"runMode,omitempty"`  // run mode to set on a DCF node
 	Votes     int           `json:"votes,omitempty"`    // with RunMode
 	Host      int           `json:"host,omitempty"`     // number of the instance whose host is fenced at the storage
-	Change    GroupChange   `json:"change,omitzero"`    // of the group's nodes
+	Change    GroupChange   `json:"change,omitzero"`    // membership change to apply to a DCF group
 	Sync      SyncSet       `json:"sync,omitzero"`
 	Hook      HookPhase     `json:"hook,omitempty"`
 	To        MemberID      `json:"to,omitempty"`
@@ -206,12 +206,12 @@ type Action struct {
 
 	Ask []PledgeRequest `json:"ask,omitempty"` // one for each member that is asked
 
-	LSN     LSN  `json:"lsn,omitempty"`     // of a promotion: as in [PromoteSpec]
-	Protect bool `json:"protect,omitempty"` // of a rejoin: it must not discard acknowledged transactions
+	LSN     LSN  `json:"lsn,omitempty"`     // for a promotion: as in [PromoteSpec]
+	Protect bool `json:"protect,omitempty"` // for a rejoin: it must not discard acknowledged transactions
 
-	Refusal bool `json:"refusal,omitempty"` // of ActAsk: check whether the primary's server rejects this member
+	Refusal bool `json:"refusal,omitempty"` // for ActAsk: check whether the primary's server rejects this member
 
-	Note *Note `json:"note,omitempty"` // of a transaction: saved for the next run first; if that fails, nothing is sent
+	Note *Note `json:"note,omitempty"` // for a transaction: saved for the next run first; if that fails, nothing is sent
 }
 
 // Flight is an action in progress.
@@ -233,7 +233,7 @@ type Machine struct {
 	Lease       dcs.LeaseID   `json:"lease,omitempty"`
 	LeaseTTL    time.Duration `json:"leaseTtl,omitempty"` // as when the lease was created, even if the settings change
 	LeaseMargin time.Duration `json:"leaseMargin,omitempty"`
-	AskedTTL    time.Duration `json:"askedTtl,omitempty"` // of a lease that is being created
+	AskedTTL    time.Duration `json:"askedTtl,omitempty"` // TTL of the lease that is being created
 	AskedMargin time.Duration `json:"askedMargin,omitempty"`
 	LeaseSent   Instant       `json:"leaseSent,omitempty"` // when the last successful renewal was sent
 	RenewAt     Instant       `json:"renewAt,omitempty"`
@@ -355,13 +355,13 @@ type Machine struct {
 	DryLSN      LSN          `json:"dryLsn,omitempty"`     // end of a standby's WAL
 	StillSince  Instant      `json:"stillSince,omitempty"` // first observation with that position
 	Heard       Instant      `json:"heard,omitempty"`      // last sign of life from the upstream
-	Awaited     Term         `json:"awaited,omitempty"`    // reign whose holder was seen not to be promoted yet
+	Awaited     Term         `json:"awaited,omitempty"`    // term whose leader was observed before its promotion completed
 	Watched     bool         `json:"watched,omitempty"`    // see Observation.Watched
 	Asked       Term         `json:"asked,omitempty"`      // reign whose holder's server was last pinged
 	AskAt       Instant      `json:"askAt,omitempty"`      // earliest time for the next ping
 	Seen        Instant      `json:"seen,omitempty"`       // when the latest successful ping was sent
 	SeenTerm    Term         `json:"seenTerm,omitempty"`   // reign of that holder
-	Shared      bool         `json:"shared,omitempty"`     // the holder's server rejected this member, and so would its own server
+	Shared      bool         `json:"shared,omitempty"`     // this member's login is rejected by both the primary and its own server
 	Sign        Instant      `json:"sign,omitempty"`       // last sign of life from the upstream's server
 	ToldRev     dcs.Revision `json:"toldRev,omitempty"`    // latest status of the primary
 	ToldAt      Instant      `json:"toldAt,omitempty"`     // when that was seen
@@ -371,13 +371,13 @@ type Machine struct {
 	Back        Instant      `json:"back,omitempty"`       // when the primary's server was reported up again; -1 while it is down
 	Detached    bool         `json:"detached,omitempty"`   // the last successful change of upstream was a detach
 	Bare        bool         `json:"bare,omitempty"`       // the start in progress has no upstream
-	Doubt       Term         `json:"doubt,omitempty"`      // reign that the election is held against
+	Doubt       Term         `json:"doubt,omitempty"`      // term that the election is meant to end
 	Promised    Term         `json:"promised,omitempty"`   // latest term for which the stored status may hold a promise
 	FirstSeen   Instant      `json:"firstSeen,omitempty"`
 	BlindSince  Instant      `json:"blindSince,omitempty"` // since when a new run cannot observe a server that may be writable
 	WasStandby  bool         `json:"wasStandby,omitempty"` // according to the last status of an earlier run
 
-	Cascade CascadeMemory `json:"cascade,omitzero"` // of a cascade standby: its parent
+	Cascade CascadeMemory `json:"cascade,omitzero"` // a cascade standby's choice of parent
 
 	NeedLoad  bool         `json:"needLoad,omitempty"`  // the cached records are known to be stale
 	Wrote     dcs.Revision `json:"wrote,omitempty"`     // this node's latest write, which they may lack
@@ -392,7 +392,7 @@ type Machine struct {
 	Published    MemberStatus `json:"published"`
 	Publishing   MemberStatus `json:"publishing"`
 	PublishedAt  Instant      `json:"publishedAt,omitempty"`
-	PublishedRev dcs.Revision `json:"publishedRev,omitempty"` // of that record
+	PublishedRev dcs.Revision `json:"publishedRev,omitempty"` // revision of the published status
 	Problem      string       `json:"problem,omitempty"`
 
 	Group   GroupMemory   `json:"group,omitzero"`   // with ArbitrationDCF

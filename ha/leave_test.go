@@ -42,7 +42,7 @@ func TestLeave(t *testing.T) {
 					<-work.Done()
 				}
 				l.write(primary, "nobody looks")
-				l.pass(3500 * time.Millisecond) // of a lease of 5s
+				l.pass(3500 * time.Millisecond) // the lease lasts 5s
 				for _, m := range []ha.MemberID{primary, standby} {
 					cfg := l.config(m)
 					cfg.Settings, cfg.Watchdog = settings, dogs[m]

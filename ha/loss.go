@@ -28,8 +28,8 @@ func (k *LossKind) UnmarshalText(text []byte) error {
 	return unmarshalName(k, lossKindNames[:], text)
 }
 
-// Loss is the verdict on what promoting a member loses: Safe, LosesUpTo(n) or
-// Unknown. The zero value is Unknown with nothing known.
+// Loss describes how much data the promotion of a member would lose: Safe, LosesUpTo(n) or Unknown.
+// The zero value is Unknown.
 type Loss struct {
 	Kind LossKind `json:"kind"`
 	// Bytes is an amount of WAL. With LossUpTo it is an upper bound on the acknowledged WAL that is

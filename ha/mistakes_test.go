@@ -47,7 +47,7 @@ func TestSizeWithoutUnitIsExplained(t *testing.T) {
 	}
 }
 
-// played gives a simulated cluster that has settled and then gone through commands.
+// played returns a simulated cluster that has settled and then run the given commands.
 func played(t *testing.T, o hatest.Options, commands ...string) *hatest.Cluster {
 	t.Helper()
 	c := hatest.NewCluster(o)

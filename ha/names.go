@@ -76,7 +76,7 @@ func ParseRole(s string) (Role, error) {
 	return r, err
 }
 
-// Term numbers the grants of a cluster. Only the holder of the grant with the highest term may have
+// Term is the sequence number of a leader lock. Only the holder with the highest term may have
 // a writable server, and each term is assigned once (R2). A term is not a timeline, which numbers
 // the branches of the database's WAL.
 type Term uint64

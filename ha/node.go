@@ -64,16 +64,16 @@ type Node struct {
 
 	mu struct {
 		sync.Mutex
-		status   LocalStatus
-		at       Instant       // time of the decision that status reflects
-		patience time.Duration // a node that decides nothing for this long is hung
-		cluster  *Cluster      // the latest records; immutable
-		until    Instant       // status.TakesWrites expires at this time
-		watchers map[chan LocalStatus]struct{}
-		warnings Warnings // raised by Warn
-		space    dcs.Space
-		ofStore  Warnings // about space
-		endErr   error
+		status      LocalStatus
+		at          Instant       // time of the decision that status reflects
+		hangTimeout time.Duration // a node that decides nothing for this long is hung
+		cluster     *Cluster      // the latest records; immutable
+		until       Instant       // status.TakesWrites expires at this time
+		watchers    map[chan LocalStatus]struct{}
+		warnings    Warnings // raised by Warn
+		space       dcs.Space
+		ofStore     Warnings // about space
+		endErr      error
 	}
 }
 
@@ -117,7 +117,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	n.reign.init()
 	n.events = newEventQueue(cfg.Events)
 	n.mu.watchers = map[chan LocalStatus]struct{}{}
-	n.mu.status, n.mu.patience = LocalStatus{Member: cfg.Name, State: StateStarting}, 2*cfg.Settings.WithDefaults().TTL
+	n.mu.status, n.mu.hangTimeout = LocalStatus{Member: cfg.Name, State: StateStarting}, 2*cfg.Settings.WithDefaults().TTL
 	go n.run()
 	return n, nil
 }

@@ -239,7 +239,7 @@ const (
 )
 
 // step advances to now. When it returns hasEnded, it also returns how long the condition lasted.
-func (l *lastingCondition) step(now Instant, is bool, patience time.Duration) (news, time.Duration) {
+func (l *lastingCondition) step(now Instant, is bool, delay time.Duration) (news, time.Duration) {
 	switch {
 	case is && l.since == 0:
 		l.since = now
@@ -251,10 +251,10 @@ func (l *lastingCondition) step(now Instant, is bool, patience time.Duration) (n
 		l.over = now
 	}
 	switch {
-	case is && !l.told && now.Sub(l.since) >= patience:
+	case is && !l.told && now.Sub(l.since) >= delay:
 		l.told = true
 		return hasBegun, 0
-	case !is && l.told && now.Sub(l.over) >= patience:
+	case !is && l.told && now.Sub(l.over) >= delay:
 		took := l.over.Sub(l.since)
 		*l = lastingCondition{}
 		return hasEnded, took

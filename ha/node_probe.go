@@ -113,7 +113,7 @@ func (p Probe) withDefaults() Probe {
 func validateProbes(probes []Probe) []error {
 	var errs []error
 	if len(probes) > MaxProbes {
-		errs = append(errs, fmt.Errorf("Probes: %d, at most %d", len(probes), MaxProbes))
+		errs = append(errs, fmt.Errorf("Probes: %d, at most %d are allowed", len(probes), MaxProbes))
 	}
 	seen := map[string]bool{}
 	for i := range probes {
@@ -128,7 +128,7 @@ func validateProbes(probes []Probe) []error {
 		bad(p.Check == nil, "Check: missing")
 		bad(p.Every < 10*time.Millisecond, "Every %v: below 10ms", p.Every)
 		bad(p.Limit < 10*time.Millisecond, "Limit %v: below 10ms", p.Limit)
-		bad(p.Uses > ProbeVetoes|ProbeTriggers|ProbeObjects, "Uses %d: no such use", p.Uses)
+		bad(p.Uses > ProbeVetoes|ProbeTriggers|ProbeObjects, "Uses %d: unknown flags", p.Uses)
 		seen[p.Name] = true
 	}
 	return errs

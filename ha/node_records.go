@@ -82,7 +82,7 @@ func (f *savedFile) validate() error {
 
 // recordWriter saves records in the background, so that a slow disk delays no decision.
 type recordWriter struct {
-	saver RecordSaver // nil when the engine is none
+	saver RecordSaver // nil if the engine does not implement it
 	done  sync.WaitGroup
 	file  savedFile // owned by the goroutine that writes
 

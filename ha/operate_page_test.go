@@ -96,7 +96,7 @@ func alarmTexts(t *testing.T) []string {
 	}
 	paths = append(paths, sites...)
 	// Texts that are named constants, or are assembled where they occur.
-	said := []string{"could not become primary:", "no election: the only remaining member is a cascade standby", "is dead:", "promote:", "init:", "the server does not answer:", "it is turned away by m1:", "could not connect there again:"}
+	said := []string{"could not become primary:", "no election: the only remaining member is a cascade standby", "is dead:", "promote:", "init:", "the server does not answer:", "its replication connection is rejected by m1:", "a new connection would be rejected:"}
 	texts := func(n ast.Node) {
 		ast.Inspect(n, func(n ast.Node) bool {
 			lit, ok := n.(*ast.BasicLit)

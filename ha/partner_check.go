@@ -72,7 +72,7 @@ func (d grantArbiter) standDown(r Reign) {
 		return
 	}
 	k, q, o := d.keys(), &d.c.Request, &d.in.View.Obs
-	r.Released, r.To = true, d.in.Self.Name // it has all WAL, or is the best candidate
+	r.Released, r.To = true, d.in.Self.Name // this member has all WAL, or is the best candidate
 	txn := d.returnTxn(r, d.sessionCond(), dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev},
 		dcs.Cond{Key: k.following(), Modified: d.c.FollowingRev}, dcs.Cond{Key: k.partner(), Modified: d.c.PartnerRev})
 	f := Following{

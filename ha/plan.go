@@ -395,7 +395,7 @@ func stateHash(c *Cluster) string {
 
 // Issue identifies the author and time of a request. Both are stored in the records.
 type Issue struct {
-	ID    string // of the request; unique among a cluster's requests
+	ID    string // request ID, unique within the cluster
 	Actor string
 	Wall  int64 // Unix nanoseconds
 }

@@ -78,7 +78,7 @@ func spared(c *Cluster, name MemberID) bool {
 	case ArbitrationDCF:
 		return groupSpared(c, name)
 	case ArbitrationStorage:
-		return true // it has no data of its own
+		return true // the member has no data of its own
 	}
 	return vouched(c, name) || confirmed(c, name)
 }

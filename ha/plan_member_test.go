@@ -37,7 +37,7 @@ func TestPlansForMembers(t *testing.T) {
 		records       *ha.Cluster
 		order         ha.Order
 		refused, risk string // parts
-		step          string // of the first
+		step          string // substring of the first step
 	}{
 		{name: "reinit", records: led(3), order: reinit("m2"), step: "m2 stops its server and deletes its data"},
 		{name: "reinit of a synchronous one", records: led(3, k(1), rule("m1", 1, "m2", "m3")), order: reinit("m2"), step: "m1 removes m2 from the synchronous set"},

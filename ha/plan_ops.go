@@ -19,7 +19,7 @@ func wallOf(t time.Time) int64 {
 	return t.UnixNano()
 }
 
-// maxAhead is how far in the future a time in an order may be.
+// maxAhead is how far in the future an operation may be scheduled.
 const maxAhead = 366 * 24 * time.Hour
 
 // checkFields rejects fields that do not apply to the kind of request, because the caller expects

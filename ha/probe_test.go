@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// vets is a probe for each member, whose verdicts a test sets.
+// vets provides a probe for each member, with results that the test controls.
 type vets struct {
 	mu   sync.Mutex
 	say  map[ha.MemberID]ha.ProbeVerdict

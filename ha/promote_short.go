@@ -24,7 +24,7 @@ func (d *decider) noteShortPromotion(o *Outcome) {
 		return
 	}
 	d.m.PromoFail = true               // also if the outcome is uncertain otherwise
-	timeline := d.in.View.Obs.Timeline // of a term without an election
+	timeline := d.in.View.Obs.Timeline // used if the term had no election
 	for _, v := range d.m.Took.Table {
 		if v.Member == d.in.Self.Name {
 			timeline = v.Timeline

@@ -19,7 +19,7 @@ import (
 type Grant struct {
 	Holder   MemberID `json:"holder"`
 	Term     Term     `json:"term"`
-	Instance string   `json:"instance"`        // run of the manager that took it
+	Instance string   `json:"instance"`        // identifies the manager process that acquired the lock
 	Claim    string   `json:"claim,omitempty"` // data directory for which it was taken
 }
 
@@ -27,11 +27,11 @@ type Grant struct {
 type Reign struct {
 	Term     Term     `json:"term"`
 	Holder   MemberID `json:"holder"`
-	Instance string   `json:"instance"`           // run of the holder's manager
+	Instance string   `json:"instance"`           // identifies the holder's manager process
 	Promoted bool     `json:"promoted"`           // the server became writable in this term
 	Last     LSN      `json:"last,omitempty"`     // last known position of the previous primary; after a promotion, of the part of its WAL that was taken over
-	Timeline uint32   `json:"timeline,omitempty"` // of the WAL written in this term
-	Start    LSN      `json:"start"`              // where that timeline begins: a member beyond it on an older one has diverged
+	Timeline uint32   `json:"timeline,omitempty"` // timeline of the WAL written in this term
+	Start    LSN      `json:"start"`              // start of that timeline; a member past this position on an older timeline has diverged
 
 	// Parent is the timeline that Timeline branched off at Start; 0 if unknown.
 	Parent uint32 `json:"parent,omitempty"`
@@ -288,7 +288,7 @@ type MemberStatus struct {
 	// clock. See Durability.Degrade.
 	Degraded      bool  `json:"degraded,omitempty"`
 	DegradedSince int64 `json:"degradedSince,omitempty"`
-	SyncK         int   `json:"syncK,omitempty"` // of the synchronous set in effect
+	SyncK         int   `json:"syncK,omitempty"` // confirmations that the current synchronous set requires
 	// WritesFor is set by a primary in quorum mode. It is the longest time for which it may still
 	// report that it takes writes after its standbys have elected another; see [WritesUntil].
 	WritesFor time.Duration `json:"writesFor,omitempty"`
@@ -383,7 +383,7 @@ type Cluster struct {
 	Answers  []Answer   `json:"answers,omitempty"`
 	Members  []Member   `json:"members,omitempty"` // sorted by name
 
-	Changes    []SettingsChange `json:"changes,omitempty"` // of the settings, oldest first
+	Changes    []SettingsChange `json:"changes,omitempty"` // changes to the settings, oldest first
 	ChangesRev dcs.Revision     `json:"changesRev,omitempty"`
 	Scheduled  Request          `json:"scheduled,omitzero"`  // scheduled switchover
 	Failovers  []Failover       `json:"failovers,omitempty"` // recent failovers, oldest first
@@ -393,8 +393,8 @@ type Cluster struct {
 	DSS        Resource         `json:"dss,omitzero"` // with ArbitrationStorage: the storage's servers
 	DMS        Resource         `json:"dms,omitzero"` // with ArbitrationStorage: the database servers
 	Regroup    Regroup          `json:"regroup,omitzero"`
-	Following  Following        `json:"following,omitzero"` // of a standby cluster
-	Partner    Partner          `json:"partner,omitzero"`   // of any other
+	Following  Following        `json:"following,omitzero"` // set in a standby cluster
+	Partner    Partner          `json:"partner,omitzero"`   // set in a primary cluster that has a partner
 
 	Recovery    Recovery     `json:"recovery,omitzero"`
 	RecoveryRev dcs.Revision `json:"recoveryRev,omitempty"`

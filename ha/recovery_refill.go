@@ -18,7 +18,7 @@ import (
 // SaveMemory is the part of a [Machine] that says which records were last saved to disk.
 type SaveMemory struct {
 	Mark   int64        `json:"mark,omitempty"`   // changes with every record that matters
-	Status dcs.Revision `json:"status,omitempty"` // of this member's status
+	Status dcs.Revision `json:"status,omitempty"` // revision of this member's status
 	State  State        `json:"state,omitempty"`  // in that status
 	At     Instant      `json:"at,omitempty"`
 }

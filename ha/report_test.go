@@ -60,7 +60,7 @@ func TestDurationsAreTextAndStayNumbers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var old struct { // as releases without texts have it
+	var old struct { // the format of releases without text forms
 		Settings map[string]any
 		Bound    map[string]struct{ Detect, Decide, Promote time.Duration }
 	}

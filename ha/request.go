@@ -87,7 +87,7 @@ const ScheduleGrace = 15 * time.Minute
 // AnswerCode is the result of a request.
 type AnswerCode uint8
 
-// The answers.
+// The possible results of a request.
 const (
 	AnswerDone      AnswerCode = iota + 1 // the request was executed
 	AnswerRefused                         // nothing was changed
@@ -113,7 +113,7 @@ type Answer struct {
 	ID      string     `json:"id"`
 	Code    AnswerCode `json:"code"`
 	Why     string     `json:"why,omitempty"`
-	Term    Term       `json:"term"`    // of the reign when it was answered
+	Term    Term       `json:"term"`    // current term at the time of the answer
 	Primary MemberID   `json:"primary"` // holder of the grant at that time
 	// End is, for a request to follow another cluster, the end of this cluster's WAL. The other
 	// cluster must reach it before it is promoted.
@@ -184,7 +184,7 @@ func (f *Failure) UnmarshalText(text []byte) error { return unmarshalName(f, fai
 
 // Failover records a change of primary that a failure caused.
 type Failover struct {
-	Term    Term     `json:"term"` // the term that began with it
+	Term    Term     `json:"term"` // the term that the failover began
 	From    MemberID `json:"from"`
 	To      MemberID `json:"to"`
 	Failure Failure  `json:"failure"`
@@ -218,8 +218,8 @@ func remember(log []Failover, f Failover) []Failover {
 	return slices.Delete(log, out, out+1)
 }
 
-// outdone reports whether no cool-down needs the first of these failovers, because
-// the same member has failed in the same way often enough since.
+// outdone reports whether the first of these failovers no longer affects any cool-down, because
+// enough later failovers have the same member and cause.
 func outdone(log []Failover) bool {
 	n := 0
 	for i := range log[1:] {

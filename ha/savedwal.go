@@ -43,7 +43,7 @@ type SavedWAL struct {
 	Wall   int64    `json:"wall"` // when it was saved, in Unix nanoseconds
 	// Path is the directory on the member's host. It is empty if nothing could be saved.
 	Path string `json:"path,omitempty"`
-	Size Bytes  `json:"size"` // of the saved files
+	Size Bytes  `json:"size"` // total size of the saved files
 
 	// Commits is the number of committed transactions that the upstream lacked. Whether their
 	// clients received an acknowledgement is not recorded in the WAL.

@@ -174,7 +174,7 @@ type durabilityText struct {
 	Spread  bool   `json:"spread,omitempty"`
 }
 
-// MarshalJSON writes Degrade as people read it, "30s".
+// MarshalJSON writes Degrade as a duration string such as "30s".
 func (d Durability) MarshalJSON() ([]byte, error) {
 	t := durabilityText{K: d.K, Quorum: d.Quorum, Spread: d.Spread}
 	if d.Degrade != 0 {
@@ -183,8 +183,7 @@ func (d Durability) MarshalJSON() ([]byte, error) {
 	return json.Marshal(t)
 }
 
-// UnmarshalJSON reads what MarshalJSON writes. A name that it does not know is
-// an error.
+// UnmarshalJSON reads the output of MarshalJSON. Unknown keys are an error.
 func (d *Durability) UnmarshalJSON(text []byte) error {
 	var t durabilityText
 	strict := json.NewDecoder(bytes.NewReader(text))
@@ -249,8 +248,8 @@ func (s Settings) WithDefaults() Settings {
 	return s
 }
 
-// settingsOr are the settings in force: the cluster's, or those that a manager was configured
-// with where the cluster has none yet, or its records were not read.
+// settingsOr returns the effective settings: the cluster's stored settings, or the manager's
+// configured ones if none are stored or the records have not been read.
 func (c *Cluster) settingsOr(configured Settings) Settings {
 	if c != nil && c.SettingsRev != 0 {
 		return c.Settings.WithDefaults()
@@ -258,10 +257,9 @@ func (c *Cluster) settingsOr(configured Settings) Settings {
 	return configured.WithDefaults()
 }
 
-// The profiles are settings to begin with: how soon a failure is believed,
-// against how often one is believed that was none. They leave Durability and
-// MaxLag as they are by default, and fit lease and quorum mode; [Settings.Bound]
-// says for each what it means:
+// The profiles are presets that trade fast failure detection against false positives. They keep the
+// default Durability and MaxLag, and suit both lease and quorum mode. [Settings.Bound] returns the
+// worst-case outage of each:
 //
 //	s := ha.Balanced()
 //	s.Durability = ha.Durability{K: 1, Quorum: true}
@@ -277,17 +275,17 @@ func Fast() Settings {
 	}
 }
 
-// Balanced are settings for most clusters: the primary stays when machines pause for one
-// and a half seconds, or when a fifth of all packets is lost.
+// Balanced returns settings that suit most clusters. Stalls of 1.5 seconds and 20% packet loss do
+// not cause a failover.
 func Balanced() Settings {
 	return Settings{
 		TTL: 10 * time.Second, Heartbeat: 2 * time.Second, StoreLimit: time.Second, SuspectAfter: 3 * time.Second,
 	}
 }
 
-// Careful are settings that wait ten seconds (quorum mode) or thirty (lease mode): for clusters
-// in which a needless failover costs more than half a minute without writes,
-// or whose machines are moved while they run.
+// Careful returns settings that declare a primary failed after ten seconds in quorum mode, or
+// thirty in lease mode. Use them if an unnecessary failover costs more than a 30-second outage, or
+// if the machines are live-migrated.
 func Careful() Settings {
 	return Settings{
 		TTL: 30 * time.Second, Margin: 5 * time.Second, Heartbeat: 5 * time.Second, StoreLimit: 3 * time.Second,
@@ -296,15 +294,15 @@ func Careful() Settings {
 	}
 }
 
-// MaxDrift is how much faster or slower a member's clock may run than the
-// store's, as a fraction of 1000: 10 is one percent.
+// MaxDrift is the maximum drift of a member's clock relative to the store's, in parts per thousand:
+// 10 is one percent.
 const MaxDrift = 10
 
-// MaxLimit is the longest duration that a setting may have: sums of a few of
-// them are far from what 64 bits can hold.
+// MaxLimit is the longest duration that a setting may have. It keeps sums of settings from
+// overflowing.
 const MaxLimit = 30 * 24 * time.Hour
 
-// MaxTTL is the longest time that a lease may live.
+// MaxTTL is the maximum time to live of a lease.
 const MaxTTL = time.Hour
 
 // Validate checks the settings with their defaults filled in and returns all
@@ -324,9 +322,8 @@ func (s Settings) Validate() error {
 	}
 	found = append(found, s.contradictions()...)
 
-	// Limits are measured against each other. What the right value of a broken one
-	// is, nobody knows, nor what follows from it: only what is wrong with two
-	// different ones is told.
+	// Check the timeouts against each other. The intended value of an invalid timeout is unknown,
+	// so try two different substitutes and report only the violations that occur with both.
 	one = one.WithDefaults()
 	for _, f := range broken {
 		*f.limit(&two) = 2 * *f.limit(&one)
@@ -344,7 +341,7 @@ func (s Settings) Validate() error {
 	return errors.Join(errs...)
 }
 
-// faults are what is wrong with settings, in words.
+// faults collects validation messages.
 type faults []string
 
 func (f *faults) add(wrong bool, format string, args ...any) {
@@ -353,7 +350,7 @@ func (f *faults) add(wrong bool, format string, args ...any) {
 	}
 }
 
-// contradictions are between settings that exclude each other.
+// contradictions reports settings that are mutually exclusive.
 func (s Settings) contradictions() []string {
 	var f faults
 	switch s.Arbitration {
@@ -376,9 +373,8 @@ func (s Settings) contradictions() []string {
 	return f
 }
 
-// outOfProportion are limits, with their defaults filled in, that are too short or
-// too long for each other. Each text has the values of all limits that it stands
-// on.
+// outOfProportion reports timeouts that are too short or too long relative to each other. Defaults
+// must be filled in. Each message includes the values of all timeouts that it depends on.
 func (s Settings) outOfProportion() []string {
 	var f faults
 	f.add(s.TTL < 500*time.Millisecond, "TTL %v: below 500ms", s.TTL)

@@ -16,7 +16,7 @@ import (
 // settingField describes one field of Settings for its JSON form, plans, comparisons and
 // validation.
 type settingField struct {
-	name string // as in Go, in plans and in errors
+	name string // the Go field name, also used in plans and errors
 	key  string // in JSON
 
 	text   func(*Settings) any                // JSON value, or nil for the default

@@ -271,7 +271,7 @@ func profileTable() string {
 	for _, p := range []struct {
 		name string
 		set  ha.Settings
-	}{{"none (the defaults)", ha.Settings{}}, {"`ha.Fast()`", ha.Fast()}, {"`ha.Balanced()`", ha.Balanced()}, {"`ha.Careful()`", ha.Careful()}} {
+	}{{"none (the defaults)", ha.Settings{}}, {"Fast", ha.Fast()}, {"Balanced", ha.Balanced()}, {"Careful", ha.Careful()}} {
 		quorum := p.set
 		quorum.Durability = ha.Durability{K: 1, Quorum: true}
 		set, bound := p.set.WithDefaults(), p.set.Bound()

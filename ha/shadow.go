@@ -27,7 +27,7 @@ const (
 	WouldFollow            // let its standby follow another member
 	WouldStart             // start its server: a primary's in place, or as a standby
 	WouldRejoin            // rejoin its data to the primary, or copy it
-	WouldStop              // stop its server, which has no right to be writable
+	WouldStop              // stop its server, which must not be writable
 	WouldWait              // an election is due but cannot succeed yet; see Would.Hold
 	WouldPromote           // take the grant and promote its server
 )
@@ -111,8 +111,8 @@ type ShadowEntry struct {
 	After    time.Duration `json:"after,omitempty"`
 	From     MemberID      `json:"from,omitempty"`     // changed, back, split: the previous primary
 	To       MemberID      `json:"to,omitempty"`       // the new primary; split: the second one
-	Timeline uint32        `json:"timeline,omitempty"` // of the new primary
-	Why      string        `json:"why,omitempty"`      // would: the condition that was detected
+	Timeline uint32        `json:"timeline,omitempty"` // the new primary's timeline
+	Why      string        `json:"why,omitempty"`      // for an action that would be taken: the condition that was detected
 	Verdicts []Verdict     `json:"verdicts,omitempty"` // would promote or wait: one for each member
 	Loss     Loss          `json:"loss,omitzero"`      // would promote: the data loss that it would have caused
 }
@@ -156,7 +156,7 @@ type ShadowRecord struct {
 	Sync     SyncSet `json:"sync,omitzero"`   // primary: the active set, with member names
 	// Alien is true if the active set has names that match no member.
 	Alien bool `json:"alien,omitempty"`
-	// Strangers counts standbys of this server that no shadow node watches.
+	// Strangers is the number of this server's standbys that have no manager in shadow mode.
 	Strangers int      `json:"strangers,omitempty"`
 	Alias     MemberID `json:"alias,omitempty"` // this member's name at its upstream
 
@@ -166,7 +166,7 @@ type ShadowRecord struct {
 	Writes bool   `json:"writes,omitempty"`
 
 	Would   Would         `json:"would,omitzero"`
-	Since   int64         `json:"since,omitempty"`   // of Would, Unix nanoseconds
+	Since   int64         `json:"since,omitempty"`   // when Would last changed, in Unix nanoseconds
 	Entries []ShadowEntry `json:"entries,omitempty"` // the journal, oldest first
 }
 

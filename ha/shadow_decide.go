@@ -12,7 +12,7 @@ import (
 
 // Shadow is a shadow node's memory. Each decision creates a new value.
 type Shadow struct {
-	Machine Machine `json:"machine"` // of the simulated active node
+	Machine Machine `json:"machine"` // state of the simulated active manager
 
 	Record ShadowRecord `json:"record"` // the record to publish
 	Since  Instant      `json:"since,omitempty"`
@@ -22,7 +22,7 @@ type Shadow struct {
 	Timeline uint32       `json:"timeline,omitempty"` // its timeline
 	Due      Would        `json:"due,omitzero"`       // a promotion that has become due since
 	DueAt    Instant      `json:"dueAt,omitempty"`
-	DueRev   dcs.Revision `json:"dueRev,omitempty"` // of the primary's status then
+	DueRev   dcs.Revision `json:"dueRev,omitempty"` // revision of the primary's status at that time
 
 	Split   MemberID `json:"split,omitempty"` // a second member that accepts writes
 	SplitAt Instant  `json:"splitAt,omitempty"`

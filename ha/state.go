@@ -103,7 +103,7 @@ const (
 	TriggerGrantLost
 	// TriggerDeadline: by this node's clock, the lease may have expired (R1).
 	TriggerDeadline
-	// TriggerWritable: the server accepts writes and has no right to.
+	// TriggerWritable: the server accepts writes although it must not.
 	TriggerWritable
 	// TriggerPromoted: the server of the holder accepts writes.
 	TriggerPromoted

@@ -16,7 +16,7 @@ import (
 type LocalStatus struct {
 	Member   MemberID `json:"member"`
 	State    State    `json:"state"`
-	Term     Term     `json:"term,omitempty"` // of the grant that it holds; 0 for none
+	Term     Term     `json:"term,omitempty"` // term of the leader lock that this member holds, or 0
 	Primary  MemberID `json:"primary,omitempty"`
 	Role     Role     `json:"role"` // RoleCascade while it streams from a standby
 	Running  bool     `json:"running"`
@@ -100,7 +100,7 @@ func (n *Node) Pulse() (ago time.Duration, hangs bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	ago = max(Instant(n.clock.Since()).Sub(n.mu.at), 0)
-	return ago, n.mu.watchers == nil || ago >= n.mu.patience
+	return ago, n.mu.watchers == nil || ago >= n.mu.hangTimeout
 }
 
 // Watch sends the current local status, and a new one after each change. The channel is closed when
@@ -198,7 +198,7 @@ func (n *Node) publishStatus(now Instant) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.mu.until, n.mu.at, n.mu.cluster = until, now, n.view.Cluster
-	n.mu.patience = 2 * n.settings().TTL
+	n.mu.hangTimeout = 2 * n.settings().TTL
 	old := n.mu.status
 	n.mu.status = s
 	old.LeaseFor = s.LeaseFor // changes constantly, so it does not wake watchers
@@ -298,7 +298,7 @@ func (s *MemberStatus) left() MemberStatus {
 
 // MissingData reports that no running member has the cluster's database.
 type MissingData struct {
-	SystemID string `json:"systemId"` // of the database recorded in the store
+	SystemID string `json:"systemId"` // identifies the database recorded in the store
 	// Unseen lists the members whose managers are not running, which may have the database. If it
 	// is empty, no member has it.
 	Unseen []MemberID `json:"unseen,omitempty"`

@@ -39,7 +39,7 @@ type StorageMember interface {
 
 // Attachment is the connection of a member's host to the shared storage.
 type Attachment struct {
-	// Instance is the member's number there, 0 to 63: INST_ID of its dssserver and
+	// Instance is the member's instance number, 0 to 63: INST_ID of its dssserver and
 	// ss_instance_id of its database.
 	Instance int `json:"instance"`
 	// Fenced is true if the host was seen to have no write access. It is false if that could not be

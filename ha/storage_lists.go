@@ -269,14 +269,14 @@ func (d storageArbiter) recordStorageTerm() {
 	next, begins := r, !own || (!r.Promoted && !r.Main)
 	if !own {
 		next = d.nextStorageTerm(causeHanded)
-		next.Fenced = FenceStopped // it ceased to be primary before it gave the lock away
+		next.Fenced = FenceStopped // the server stopped being primary before it transferred the lock
 		if q := &d.c.Request; d.c.RequestRev != 0 && q.To == s.Name {
 			next.Cause, next.Actor, next.Why = cmp.Or(q.Cause, q.Kind.String()), q.By, q.Why
 		}
 	}
 	next.Instance, next.Promoted, next.Main = s.Instance, !d.follows(), d.follows()
 	txn := d.grantTxn(next, dcs.Cond{Key: k.Resource(ResourceDMS), Modified: d.c.DMSRev})
-	if d.grantMine() && d.c.Grant.Term == next.Term { // it has the grant already
+	if d.grantMine() && d.c.Grant.Term == next.Term { // this member already holds the leader lock
 		txn.Then = slices.DeleteFunc(txn.Then, func(op dcs.Op) bool { return op.Key == k.grant() })
 	}
 	if begins {

@@ -47,7 +47,7 @@ func (s ResourceStatus) String() string {
 
 // ResourceInstance is the list entry for one instance of a program.
 type ResourceInstance struct {
-	Node       uint32 `json:"node"`       // of the host
+	Node       uint32 `json:"node"`       // node ID of the host
 	CMInstance uint32 `json:"cmInstance"` // CM's own number
 	ID         uint32 `json:"id"`
 	// Member is true if the instance belongs to the working set and may take locks. DSS and DMS
@@ -245,11 +245,11 @@ func (r *Resource) Seal(old *Resource, now dcs.Revision) bool {
 func (r *Resource) Check() error {
 	var bad []error
 	if len(r.Instances) > MaxInstances {
-		bad = append(bad, fmt.Errorf("%d instances, at most %d", len(r.Instances), MaxInstances))
+		bad = append(bad, fmt.Errorf("the list has %d instances, but at most %d are allowed", len(r.Instances), MaxInstances))
 	}
 	for i, x := range r.Instances {
 		if i > 0 && r.Instances[i-1].ID >= x.ID {
-			bad = append(bad, fmt.Errorf("instance %d comes after %d", x.ID, r.Instances[i-1].ID))
+			bad = append(bad, fmt.Errorf("instances are not sorted: instance %d comes after %d", x.ID, r.Instances[i-1].ID))
 		}
 		if x.Status > ResourceOffline {
 			bad = append(bad, fmt.Errorf("instance %d: %v", x.ID, x.Status))
@@ -257,14 +257,14 @@ func (r *Resource) Check() error {
 	}
 	for i, l := range r.Locks {
 		if i > 0 && r.Locks[i-1].Name >= l.Name {
-			bad = append(bad, fmt.Errorf("lock %q comes after %q", l.Name, r.Locks[i-1].Name))
+			bad = append(bad, fmt.Errorf("locks are not sorted: lock %q comes after %q", l.Name, r.Locks[i-1].Name))
 		}
 		if x := r.Instance(l.Owner); x == nil || !x.Member {
 			bad = append(bad, fmt.Errorf("lock %q: its owner %d is not a member", l.Name, l.Owner))
 		}
 	}
 	if r.Version == 0 && len(r.Instances) > 0 {
-		bad = append(bad, errors.New("instances in version 0"))
+		bad = append(bad, errors.New("a list with version 0 must have no instances"))
 	}
 	return errors.Join(bad...)
 }

@@ -114,7 +114,7 @@ func (d *dog) bites() int {
 	return d.bitten
 }
 
-// kennel gives each member a dog.
+// kennel gives each member a fake watchdog.
 func kennel(l *lab, mode ha.WatchdogMode) (map[ha.MemberID]*dog, func(*ha.Config)) {
 	dogs := map[ha.MemberID]*dog{}
 	return dogs, func(c *ha.Config) { dogs[c.Name] = l.dog(c, mode) }

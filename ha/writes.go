@@ -53,7 +53,7 @@ func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
 	case m.Quorum && !(m.Published.Writable && m.Publishing.Writable):
 		// Its lease counts only while a successor waits for it; see othersWrite.
 		until = m.OwnAt.Add(signLasts(&set))
-	case m.Pledge.Unleased, m.Lease != 0 && m.Loaded: // a new lease says nothing of the grant until the records were read under it
+	case m.Pledge.Unleased, m.Lease != 0 && m.Loaded: // a new lease does not prove that the leader lock is held until the records are read again
 		until = m.Deadline()
 	}
 	switch {

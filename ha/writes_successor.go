@@ -15,14 +15,14 @@ import (
 // If it finds a successor, it only stops reporting that it takes writes. A manually promoted
 // standby looks the same, and is no reason to stop a primary.
 
-// SuccessorMemory is what a primary without the store has seen of the other members' servers.
+// SuccessorMemory holds a primary's observations of the other servers during a store outage.
 type SuccessorMemory struct {
 	Flight uint64  `json:"flight,omitempty"` // ID of the latest check
 	AskAt  Instant `json:"askAt,omitempty"`  // earliest time for the next check
 	// ClearAt is the last time that there was no sign of a successor: the start of a finished
 	// check, or a moment when all other members were streaming.
 	ClearAt Instant  `json:"clearAt,omitempty"`
-	Member  MemberID `json:"member,omitempty"` // whose server accepted writes on a later timeline
+	Member  MemberID `json:"member,omitempty"` // the member whose server accepted writes on a later timeline
 	SeenAt  Instant  `json:"seenAt,omitempty"` // when that was detected
 }
 

@@ -136,7 +136,7 @@ func TestRunStopsAtFailures(t *testing.T) {
 		step    string
 		phase   plan.Phase
 		err     error
-		state   plan.State // of the step, on record
+		state   plan.State // the step's stored state
 	}{
 		{"other content", func(dir string, _ *plan.Plan, _ *plan.Runner) error {
 			return errors.Join(os.Mkdir(filepath.Join(dir, "data"), 0o700), os.WriteFile(filepath.Join(dir, "data/empty"), []byte("x"), 0o600))
@@ -200,8 +200,8 @@ func TestStoppedByTheContext(t *testing.T) {
 	}
 }
 
-// TestNobodyElse: one store serves one run of one plan at a time.
-func TestNobodyElse(t *testing.T) {
+// TestOneRunAtATime verifies that a store allows only one run of one plan at a time.
+func TestOneRunAtATime(t *testing.T) {
 	dir := t.TempDir()
 	p := sample(t, dir)
 	store := plan.FileStore{Path: filepath.Join(dir, "progress")}

@@ -319,7 +319,7 @@ func (e Edit) check() error {
 
 func (r Run) check() error {
 	if r.SecretOption != "" && r.Secret == "" {
-		return fmt.Errorf("run %s: SecretOption without Secret", Quote(r.Args...))
+		return fmt.Errorf("run %s: SecretOption requires Secret", Quote(r.Args...))
 	}
 	if r.Secret != "" && !isName(strings.ReplaceAll(r.Secret, "-", "_")) {
 		return fmt.Errorf("run %s: Secret: only letters, digits, '-' and '_' are allowed", Quote(r.Args...))

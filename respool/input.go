@@ -70,7 +70,7 @@ func (f File) Given() bool { return f.Path != "" }
 // Facts holds information that is available only on the machine. [Look] collects it. A zero field
 // means unknown.
 type Facts struct {
-	Addresses []netip.Addr      // of the machine's interfaces
+	Addresses []netip.Addr      // addresses of the machine's interfaces
 	Ephemeral [2]int            // net.ipv4.ip_local_port_range, inclusive
 	Volumes   map[string]Volume // by path, as in dss_vg_conf.ini
 	User      string            // the operating system user that runs the servers

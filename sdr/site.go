@@ -56,7 +56,7 @@ var (
 // Part is one site's share of a task.
 type Part string
 
-// The parts.
+// The parts that a site can perform in a task.
 const (
 	PartOffer    Part = "offer"    // primary: allow the other site to copy this one and stream from it
 	PartJoin     Part = "join"     // become a copy of the other site, replacing the local data
@@ -129,7 +129,7 @@ type Member struct {
 	Name    string `json:"name"`
 	Address string `json:"address,omitempty"` // host:port
 	Role    string `json:"role"`              // in the database's own terms
-	State   string `json:"state,omitempty"`   // likewise
+	State   string `json:"state,omitempty"`   // the state, as the database names it
 	Seen    bool   `json:"seen"`
 	Main    bool   `json:"main,omitempty"` // the one that streams from the other site
 	// Admits lists the hosts that may replicate from the server, separated by spaces. It is empty

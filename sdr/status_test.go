@@ -95,7 +95,7 @@ func TestWhatAFailoverLoses(t *testing.T) {
 			for range 100 {
 				word := time.Now()
 				n.End = end()
-				for time.Since(word) < n.Age*8/10 { // what is not told yet
+				for time.Since(word) < n.Age*8/10 { // not reported yet
 					time.Sleep(time.Duration(chance.IntN(200)) * time.Millisecond)
 					acked = append(acked, time.Now())
 				}

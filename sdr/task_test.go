@@ -60,7 +60,7 @@ func jobs() []job {
 	}
 }
 
-// now says how the sites stand.
+// now describes the current state of the sites.
 func (w *world) now() string {
 	var lines []string
 	for _, name := range []string{"north", "south"} {
@@ -277,7 +277,7 @@ func TestOneTaskAtATime(t *testing.T) {
 	}
 }
 
-// TestRefusedRisk: without a yes nothing happens.
+// TestRefusedRisk verifies that nothing changes without confirmation.
 func TestRefusedRisk(t *testing.T) {
 	for _, j := range jobs() {
 		w := j.begin(t)

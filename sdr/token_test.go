@@ -34,7 +34,7 @@ func TestToken(t *testing.T) {
 	if back, err = sdr.ParseToken(bare.String()); err != nil || back.State.Role != "" || !back.State.Writable || back.By != "" {
 		t.Errorf("%s: %+v: %v", bare, back, err)
 	}
-	for i := range text { // each slip is seen
+	for i := range text { // every typing mistake is detected
 		slip := text[:i] + "0" + text[i+1:]
 		if slip == text {
 			slip = text[:i] + "1" + text[i+1:]

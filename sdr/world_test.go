@@ -30,12 +30,12 @@ type world struct {
 type cluster struct {
 	role    sdr.Role
 	partner string
-	db      string // whose data it has
+	db      string // the site that the data came from
 	open    bool   // accepts writes
 	rows    []int
 	refused wal.LSN
 	seized  bool
-	lost    bool // cannot be seen, and goes on
+	lost    bool // unreachable but still running
 	unfit   string
 	store   plan.MemoryStore
 }
@@ -49,7 +49,7 @@ var (
 type process struct {
 	*world
 	deeds  int
-	killAt int // at which deed; 0 for never
+	killAt int // index of the action; 0 for never
 	failAt int // the first action that fails; all later ones of the process fail too
 }
 

@@ -49,7 +49,7 @@ func newLab(t *testing.T, members ...ha.MemberID) *lab {
 		l.nodes[name] = node
 		t.Cleanup(func() {
 			ctx, cancel := context.WithCancel(context.Background())
-			cancel() // at once: nobody needs an heir
+			cancel() // immediately, because no switchover is needed
 			_ = node.Close(ctx)
 		})
 	}

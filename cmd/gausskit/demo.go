@@ -59,7 +59,7 @@ type demo struct {
 	program, dir    string
 	engine          member.EngineKind
 	programs        string // the database's installation
-	password, token string // of the role demo, and of the page
+	password, token string // the demo role's password, and the status page's token
 	// The ports of each member:
 	database, store, http []int
 }

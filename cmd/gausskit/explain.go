@@ -102,7 +102,7 @@ func (p *program) explain(all []alarmExplanation) error {
 		}
 	}
 	if unknown > 0 {
-		advice := fmt.Sprintf("the manual has no advice on %d of these %d: the manager's log may say more", unknown, len(all))
+		advice := fmt.Sprintf("the manual has no advice for %d of the %d problems; check the manager's log", unknown, len(all))
 		if len(all) == 1 {
 			advice = "the manual has no advice on this: give an alarm code or a line of gausskit status, or check the manager's log"
 		}

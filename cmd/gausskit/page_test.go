@@ -190,7 +190,7 @@ func TestScreens(t *testing.T) {
 	problem.PendingRestart, problem.Address = true, "standby-two.example.org:15432"
 	wild["members/m2"] = problem
 	alone := night()
-	for _, name := range []string{"members/m2", "members/m3"} { // nobody can take over
+	for _, name := range []string{"members/m2", "members/m3"} { // no member can take over
 		m := alone[name].(ha.MemberStatus)
 		m.Tags.NeverPromote = true
 		alone[name] = m

@@ -38,7 +38,7 @@ type place struct {
 func (l *linter) pool() {
 	r, err := dms.ParseRelease(l.release.Like().String())
 	if err != nil {
-		return // it has no shared storage
+		return // the member does not use shared storage
 	}
 	var site respool.Site
 	for _, db := range l.databases {
@@ -91,7 +91,7 @@ func (l *linter) homeOf(db database) int {
 		if m.Home.Dir == "" || m.Home.Inst == nil {
 			continue
 		}
-		const byPath, byID = 1 << 20, 1 << 19 // above the length of any path
+		const byPath, byID = 1 << 20, 1 << 19 // longer than any valid path
 		score := 0
 		if socket != "" && strings.HasSuffix(filepath.Clean(m.Home.Dir), socket) {
 			score += byPath

@@ -36,8 +36,7 @@ func (a answer) wants(t *testing.T, code exitCode, texts ...string) {
 	}
 }
 
-// TestNothingHappensUnconfirmed: an order is carried out when somebody has agreed to its
-// plan, and only then.
+// TestNothingHappensUnconfirmed verifies that an operation runs only after its plan is confirmed.
 func TestNothingHappensUnconfirmed(t *testing.T) {
 	l := newLab(t, "m1", "m2", "m3")
 	first := l.status().Primary
@@ -60,7 +59,8 @@ func TestNothingHappensUnconfirmed(t *testing.T) {
 	l.run("history").wants(t, exitDone, "switchover (anna: back again)")
 }
 
-// TestRefusalsHaveTheirCode: a refusal says why, as package ha does, and changes nothing.
+// TestRefusalsHaveTheirCode verifies that a refused operation prints the reason from package ha and
+// changes nothing.
 func TestRefusalsHaveTheirCode(t *testing.T) {
 	l := newLab(t, "m1", "m2")
 	primary := l.status().Primary
@@ -169,7 +169,7 @@ func TestSettingsAreEdited(t *testing.T) {
 	}
 }
 
-// TestEditorLosesNoChange: what somebody else has changed while an editor was open stays.
+// TestEditorLosesNoChange verifies that concurrent changes made while the editor is open are kept.
 func TestEditorLosesNoChange(t *testing.T) {
 	l := newLab(t, "m1")
 	admin := ha.NewAdmin(l.store, "orders", "bob")

@@ -26,7 +26,7 @@ type sdrAnswer struct {
 	MaxRTO     gssdr.Seconds `json:"RTO"`
 }
 
-// ddrAnswer is the same with gs_ddr's keys.
+// ddrAnswer is the result of a query, with the keys that gs_ddr uses.
 type ddrAnswer struct {
 	sdr.Status
 	Storage    gssdr.Storage `json:"ss_disaster_mode"`

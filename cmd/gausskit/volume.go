@@ -128,7 +128,7 @@ type listed struct {
 	Type    string    `json:"type"` // file, directory or link
 	Size    int64     `json:"size"` // written bytes
 	Changed time.Time `json:"changed"`
-	Target  string    `json:"target,omitempty"` // of a link
+	Target  string    `json:"target,omitempty"` // target of a link
 }
 
 func (f *volumeFlags) listCommand() *cobra.Command {

@@ -62,7 +62,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $value }} members of cluster {{ $labels.cluster }} say that they take writes"
+          summary: "{{ $value }} members of cluster {{ $labels.cluster }} report that they accept writes"
           description: Two clusters may share a name, or a member has not been scraped for a long time. Compare the members' status.
 
       - alert: GausskitNoSuccessor
@@ -121,7 +121,7 @@ groups:
           severity: warning
         annotations:
           summary: The store is slow for {{ $labels.member }} of cluster {{ $labels.cluster }}
-          description: One request in a hundred takes {{ $value | humanizeDuration }}. Leases are lost when that grows. Check etcd's disks.
+          description: One request in a hundred takes {{ $value | humanizeDuration }}. Higher latency can make leases expire. Check etcd's disks.
 
       - alert: GausskitLag
         expr: gausskit_lag_bytes > 64 * 1024 * 1024
@@ -182,7 +182,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Both sites of a relation accept writes
+          summary: Both sites accept writes
           description: "Keep clients away from one of them, and let it return as the standby of the other: gausskit sdr query, then gausskit sdr start."
 
       - alert: GausskitSites

@@ -150,7 +150,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: sdr, severity: critical}
             exp_annotations:
-              summary: Both sites of a relation accept writes
+              summary: Both sites accept writes
               description: "Keep clients away from one of them, and let it return as the standby of the other: gausskit sdr query, then gausskit sdr start."
       - alertname: GausskitSites
         eval_time: 15m

@@ -65,7 +65,7 @@ func (e *Error) Error() string {
 	case e.Code != 0:
 		s = fmt.Sprintf("%s (%d)", s, e.Code)
 	case e.Err == nil && e.Text == "":
-		s += ": the library refused, and gave no reason"
+		s += ": the library rejected the call without a reason"
 	}
 	return s
 }

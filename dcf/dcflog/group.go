@@ -255,7 +255,7 @@ func (l *Log) Broadcast(message []byte) error {
 
 func (l *Log) send(c libdcf.Call) error {
 	if n := len(c.Buf); n == 0 || n > MaxMessage {
-		return fmt.Errorf("dcflog: send: stream %d: a message has 1 to %d bytes, not %d", l.stream, MaxMessage, n)
+		return fmt.Errorf("dcflog: send: stream %d: a message must have 1 to %d bytes, not %d", l.stream, MaxMessage, n)
 	}
 	_, err := l.node.call("send", l.stream, false, c)
 	return err
@@ -266,7 +266,7 @@ func (l *Log) send(c libdcf.Call) error {
 // returns [errors.ErrUnsupported], because the library would crash.
 func (l *Log) Connected(node int) (bool, error) {
 	if !l.node.early[node] {
-		return false, fmt.Errorf("dcflog: query connection: stream %d: node %d was not in the group when this one was started: %w",
+		return false, fmt.Errorf("dcflog: query connection: stream %d: node %d was not in the group when the local node started: %w",
 			l.stream, node, errors.ErrUnsupported)
 	}
 	r, err := l.node.call("query connection", l.stream, false, libdcf.Call{Op: libdcf.OpConnected, Node: node})

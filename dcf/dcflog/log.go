@@ -128,7 +128,7 @@ func (l *Log) Submit(key uint64, data []byte) (uint64, error) {
 
 func (l *Log) checkEntry(op string, data []byte) error {
 	if limit := l.node.cfg.maxEntry(); len(data) == 0 || len(data) > limit {
-		return fmt.Errorf("dcflog: %s: stream %d: an entry has 1 to %d bytes (a quarter of dcf_mem_pool_max_size), not %d",
+		return fmt.Errorf("dcflog: %s: stream %d: an entry must have 1 to %d bytes (a quarter of dcf_mem_pool_max_size), not %d",
 			op, l.stream, limit, len(data))
 	}
 	return nil

@@ -137,7 +137,7 @@ func TestOpenReportsTheCause(t *testing.T) {
 		{"dss_inst.ini", func(c *dss.ClientConfig) { c.Home, c.Server = t.TempDir(), "" }},
 		{"libnone.so", func(c *dss.ClientConfig) { c.Library = "/nowhere/libnone.so" }},
 		{"start the helper /nowhere", func(c *dss.ClientConfig) { c.Helper.Path = "/nowhere" }},
-		{"does not answer: dsscall: the helper ended: exit status 1", func(c *dss.ClientConfig) { c.Helper.Path = "/bin/false" }},
+		{"does not answer: dsscall: the helper process exited: exit status 1", func(c *dss.ClientConfig) { c.Helper.Path = "/bin/false" }},
 		{"cannot be reached", func(c *dss.ClientConfig) { c.Server = "UDS:" + filepath.Join(t.TempDir(), "none") }},
 	} {
 		cfg := good
@@ -148,7 +148,7 @@ func TestOpenReportsTheCause(t *testing.T) {
 		}
 	}
 	c := inProcess(t, good)
-	if _, err := openInProcess(t.Context(), good); err == nil || !strings.Contains(err.Error(), "in use already") {
+	if _, err := openInProcess(t.Context(), good); err == nil || !strings.Contains(err.Error(), "already in use") {
 		t.Errorf("a second client in this process: %v", err)
 	}
 	check(t, c.Close())

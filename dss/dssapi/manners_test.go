@@ -26,22 +26,22 @@ var update = flag.Bool("update", false, "write testdata anew, from the library t
 func TestLibraryQuirks(t *testing.T) {
 	if shared.stub.Library == "" {
 		server, cfg := newServer(t)
-		testManners(t, server, cfg, "manners.txt", "manners-release.txt")
+		testQuirks(t, server, cfg, "manners.txt", "manners-release.txt")
 		return
 	}
 	t.Run("newest", func(t *testing.T) {
 		server, cfg := newServer(t)
-		testManners(t, server, cfg, "manners.txt")
+		testQuirks(t, server, cfg, "manners.txt")
 	})
 	t.Run("release", func(t *testing.T) {
 		server, cfg := newServer(t)
 		cfg.Library = must[string](t)(dssstub.BuildOld(t.Context(), t.TempDir(), compilerFlags()...))
-		testManners(t, server, cfg, "manners-release.txt")
+		testQuirks(t, server, cfg, "manners-release.txt")
 	})
 }
 
-// testManners checks that the library's behavior matches one of the given files.
-func testManners(t *testing.T, server *dssstub.Server, cfg dss.ClientConfig, files ...string) {
+// testQuirks checks that the library's behavior matches one of the given files.
+func testQuirks(t *testing.T, server *dssstub.Server, cfg dss.ClientConfig, files ...string) {
 	program := must[string](t)(dssstub.BuildManners(t.Context(), t.TempDir()))
 	run := func(manner string) *exec.Cmd {
 		return exec.CommandContext(t.Context(), program, cfg.Library, cfg.Server, "+data/"+manner, manner)

@@ -31,7 +31,7 @@ func (c *checker) tree() {
 		}
 	}
 	if !recycle && !c.finished() {
-		c.fault("", c.g.devices[0].corrupt(offCore, "core control", "au_root.free_root", "is %v: no directory in the tree", c.g.core.recycle))
+		c.fault("", c.g.devices[0].corrupt(offCore, "core control", "au_root.free_root", "is %v, which is not a directory in the tree", c.g.core.recycle))
 	}
 }
 

@@ -30,7 +30,7 @@ func (g *Group) Recycle() (*Node, error) {
 func (g *Group) Entries(dir *Node) iter.Seq2[*Node, error] {
 	return func(yield func(*Node, error) bool) {
 		if dir.Type != Directory {
-			yield(nil, dir.corrupt("type", "is %v: no entries", dir.Type))
+			yield(nil, dir.corrupt("type", "is %v, which cannot have entries", dir.Type))
 			return
 		}
 		w := &walk{g: g, dir: dir, seen: idSet{}, yield: yield}
@@ -122,7 +122,7 @@ func (w *walk) step(id ID, at Place) (*Node, error) {
 	case n.Parent != w.dir.ID && n.Parent != NoID:
 		return nil, n.corrupt("parent", "is %v, but the node is listed in %v, %s", n.Parent, w.dir.ID, quoteName(w.dir.Name))
 	case n.Parent == NoID && !w.g.claim(id, w.dir.ID):
-		return nil, n.corrupt("parent", "is none, and two directories list it")
+		return nil, n.corrupt("parent", "is unset, but two directories list this entry")
 	}
 	return n, nil
 }

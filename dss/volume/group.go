@@ -254,7 +254,7 @@ func (l *errorList) add(err error) {
 
 func (l *errorList) err() error {
 	if l.more > 0 {
-		return errors.Join(append(slices.Clone(l.first), fmt.Errorf("dss/volume: and %d more", l.more))...)
+		return errors.Join(append(slices.Clone(l.first), fmt.Errorf("dss/volume: and %d more errors", l.more))...)
 	}
 	return errors.Join(l.first...)
 }

@@ -30,7 +30,7 @@ const (
 	minAU      = 2 << 20
 	maxAU      = 64 << 20
 	nameSize   = 64 // with the NUL
-	pathSize   = 64 // of a volume, with the NUL
+	pathSize   = 64 // size of a volume's path, including the NUL
 	linkSize   = 1024
 )
 
@@ -136,7 +136,7 @@ const (
 	auxNext   = 32
 	auxOwner  = 40
 	auxData   = 48
-	auxBytes  = 56 // of the bitmap
+	auxBytes  = 56 // size of the bitmap
 	auxIndex  = 60
 	auxBitmap = 64
 )

@@ -88,7 +88,7 @@ func parseRedoControl(d *device, b []byte, off int64) (*redoControl, error) {
 	}
 	at := u64(b, redoOffset)
 	if at%sizeUnit != 0 || at >= uint64(c.areas[index].size) {
-		return bad("offset", "is %d in an area of %d", at, c.areas[index].size)
+		return bad("offset", "is %d, which does not fit in an area of %d", at, c.areas[index].size)
 	}
 	c.offset = int64(at)
 	return c, nil
@@ -225,7 +225,7 @@ func parseBatch(b []byte, place Place) (*RedoBatch, error) {
 		bad := func(field string, value uint32) error {
 			p := place
 			p.Field = fmt.Sprintf("entry %d: %s", i, field)
-			return &CorruptError{p, fmt.Sprintf("is %d with %d bytes left", value, len(rest))}
+			return &CorruptError{p, fmt.Sprintf("is %d, which is invalid with %d bytes left", value, len(rest))}
 		}
 		if len(rest) < entryHead {
 			return nil, bad("size", 0)

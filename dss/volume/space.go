@@ -195,7 +195,7 @@ func (m *mapping) unit(unit int64) (ID, Place, error) {
 	at.Structure, at.Field = "node "+quoteName(m.n.Name), "entry"
 	if i >= spaceSlots {
 		at.Field = "size"
-		return 0, at, &CorruptError{at, "more than two levels of file space can hold"}
+		return 0, at, &CorruptError{at, "exceeds the capacity of two levels of file space blocks"}
 	}
 	var err error
 	if m.entry == nil {

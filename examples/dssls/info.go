@@ -26,7 +26,7 @@ func info(g *volume.Group, zone *time.Location, out io.Writer) error {
 	fmt.Fprintf(w, "allocation unit\t%d\n", i.AllocationUnit)
 	fmt.Fprintf(w, "size\t%d\n", use.Size)
 	fmt.Fprintf(w, "used\t%d\n", use.Used)
-	fmt.Fprintf(w, "free\t%d, of it %d recycled\n", use.Free, use.Recycled)
+	fmt.Fprintf(w, "free\t%d, including %d recycled\n", use.Free, use.Recycled)
 	fmt.Fprintf(w, "instances\t%b\n", i.Instances)
 	if redo != nil {
 		fmt.Fprintf(w, "redo\tapplied up to lsn %d, %d batches not applied\n", redo.LSN, len(redo.Pending))
@@ -66,7 +66,7 @@ func check(ctx context.Context, g *volume.Group, out io.Writer) error {
 	done, err := g.Check(ctx, func(f volume.Finding) { fmt.Fprintln(out, f) })
 	fmt.Fprintf(out, "%d directories, %d files, %d links, %d deleted and not cleaned yet, %d recycled\n",
 		done.Directories, done.Files, done.Links, done.Deleted, done.Recycled)
-	fmt.Fprintf(out, "%d allocation units in use, %d belong to nothing, %d free nodes, %d free blocks\n",
+	fmt.Fprintf(out, "%d allocation units in use, %d unreferenced, %d free nodes, %d free blocks\n",
 		done.Units, done.Unclaimed, done.FreeNodes, done.FreeBlocks)
 	fmt.Fprintf(out, "%d faults, %d warnings\n", done.Faults, done.Warnings)
 	if err == nil && done.Faults > 0 {

@@ -24,14 +24,14 @@ import (
 
 const usage = `Usage: dssls [flags] volume ...
 
-Looks into a DSS volume group without a server. The volumes are block devices
+Inspects a DSS volume group without a server. The volumes are block devices
 or images of them, in any order; the entry volume must be among them.
 
   dssls /dev/dss-dba                     list the root directory
   dssls -l -R /dev/dss-dba               list everything, with sizes and times
   dssls -path +data/pg_xlog data0.img data1.img
   dssls -info -group /dev/dss-dba        the group, its volumes, space and redo log
-  dssls -check data0.img data1.img       find everything that is wrong
+  dssls -check data0.img data1.img       check all metadata
   dssls -copy +data/base -to /tmp/base data0.img data1.img
   dssls -copy pg_xlog/0001 -to - data0.img | xxd
 
@@ -39,8 +39,8 @@ Flags:
 `
 
 const exits = `
-The volumes are only read. Nothing that exists is overwritten. Exit status: 0,
-1 if anything could not be done or -check found a fault, 2 after a wrong flag.
+The volumes are only read, and no file is overwritten. Exit status: 0 on success,
+1 if an operation failed or -check found a fault, 2 for invalid flags.
 `
 
 // options holds the command-line arguments.
@@ -84,15 +84,15 @@ func run(ctx context.Context, args []string, zone *time.Location, out, errs io.W
 func parse(args []string, out, errs io.Writer) (*options, error) {
 	o := &options{}
 	flags := flag.NewFlagSet("dssls", flag.ContinueOnError)
-	flags.StringVar(&o.path, "path", "", "list this `file` or directory, \"+group/dir\" or \"dir\", not the root")
-	flags.BoolVar(&o.long, "l", false, "long: type, allocated and written bytes, time, number, target of links")
-	flags.BoolVar(&o.recursive, "R", false, "list directories with all that is in them")
-	flags.BoolVar(&o.recycle, "recycle", false, "list or copy what is left of deleted files instead, named name#number")
+	flags.StringVar(&o.path, "path", "", "list this `file` or directory (\"+group/dir\" or \"dir\") instead of the root")
+	flags.BoolVar(&o.long, "l", false, "use the long format: type, allocated and written bytes, time, file number and link target")
+	flags.BoolVar(&o.recursive, "R", false, "list directories recursively")
+	flags.BoolVar(&o.recycle, "recycle", false, "list or copy deleted files instead; they are shown as name#number")
 	flags.BoolVar(&o.info, "info", false, "show the group, its volumes, its space and its redo log")
 	flags.BoolVar(&o.check, "check", false, "check all metadata")
 	flags.StringVar(&o.copy, "copy", "", "copy this `file` or directory out of the group")
-	flags.StringVar(&o.to, "to", "", "where -copy puts it: a `path` that does not exist, or - for standard output")
-	flags.BoolVar(&o.group, "group", false, "open the group's other volumes by the paths it knows them by")
+	flags.StringVar(&o.to, "to", "", "destination of -copy: a `path` that does not exist yet, or - for standard output")
+	flags.BoolVar(&o.group, "group", false, "open the group's other volumes at the paths stored in its metadata")
 	flags.SetOutput(io.Discard)
 	if err := flags.Parse(args); errors.Is(err, flag.ErrHelp) {
 		flags.SetOutput(out)
@@ -117,19 +117,19 @@ func (o *options) validate() error {
 	}
 	list := o.path != "" || o.long || o.recursive
 	if modes > 1 || modes == 1 && list {
-		errs = append(errs, errors.New("-info, -check, -copy and the flags of listing exclude each other"))
+		errs = append(errs, errors.New("-info, -check, -copy and the listing flags are mutually exclusive"))
 	}
 	if (o.copy == "") != (o.to == "") {
-		errs = append(errs, errors.New("-copy and -to go together"))
+		errs = append(errs, errors.New("-copy and -to must be used together"))
 	}
 	if o.recycle && (o.info || o.check) {
-		errs = append(errs, errors.New("-recycle is for listing and -copy"))
+		errs = append(errs, errors.New("-recycle applies only to listing and -copy"))
 	}
 	switch {
 	case len(o.volumes) == 0:
-		errs = append(errs, errors.New("name the volumes: devices or images"))
+		errs = append(errs, errors.New("specify at least one volume (a device or an image)"))
 	case o.group && len(o.volumes) > 1:
-		errs = append(errs, errors.New("with -group name the entry volume alone"))
+		errs = append(errs, errors.New("with -group, specify only the entry volume"))
 	}
 	return errors.Join(errs...)
 }
@@ -184,7 +184,7 @@ func inside(g *volume.Group, path string) (string, error) {
 	if rest, ok := strings.CutPrefix(path, "+"); ok {
 		group, rest, _ := strings.Cut(rest, "/")
 		if group != g.Info().Name {
-			return "", fmt.Errorf("%s: the group is %s", path, g.Info().Name)
+			return "", fmt.Errorf("%s: the path is not in volume group %s", path, g.Info().Name)
 		}
 		path = rest
 	}

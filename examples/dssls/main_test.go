@@ -209,12 +209,12 @@ func TestUsageErrors(t *testing.T) {
 		code int
 		want string
 	}{
-		{nil, 2, "name the volumes"},
+		{nil, 2, "specify at least one volume"},
 		{[]string{"-x", "v"}, 2, "flag provided but not defined: -x"},
-		{[]string{"-check", "-l", "v"}, 2, "exclude each other"},
-		{[]string{"-copy", "a", "v"}, 2, "-copy and -to go together"},
-		{[]string{"-recycle", "-check", "v"}, 2, "-recycle is for listing"},
-		{[]string{"-group", "v", "w"}, 2, "the entry volume alone"},
+		{[]string{"-check", "-l", "v"}, 2, "mutually exclusive"},
+		{[]string{"-copy", "a", "v"}, 2, "-copy and -to must be used together"},
+		{[]string{"-recycle", "-check", "v"}, 2, "-recycle applies only to listing"},
+		{[]string{"-group", "v", "w"}, 2, "only the entry volume"},
 		{[]string{"nowhere.img"}, 1, "nowhere.img: no such file"},
 		{[]string{"main_test.go"}, 1, "main_test.go at 0: volume header: not a volume"},
 	} {
@@ -229,7 +229,7 @@ func TestUsageErrors(t *testing.T) {
 		args    []string
 		want    string
 	}{
-		{volumes, []string{"-path", "+log/x"}, "the group is data"},
+		{volumes, []string{"-path", "+log/x"}, "the path is not in volume group data"},
 		{volumes, []string{"-path", "none"}, "none: file does not exist"},
 		{volumes[1:], nil, "the entry volume of the group is missing"},
 		{volumes[:1], []string{"-R"}, "(volume 1) at"},

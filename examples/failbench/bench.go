@@ -127,14 +127,14 @@ func (b *bench) measureCluster(ctx context.Context, m mode, done int) (_ int, er
 		stop()
 		writing.Wait()
 		if cerr := t.system.close(); cerr != nil {
-			err = fmt.Errorf("clear up: %w", cerr)
+			err = fmt.Errorf("clean up: %w", cerr)
 		}
 		if b.opts.keep {
 			b.say(m, "data and logs are in %s", dir)
 			b.report.Dirs = append(b.report.Dirs, dir)
 		}
 	}()
-	b.say(m, "a cluster is made")
+	b.say(m, "creating a cluster")
 	opening, cancel := context.WithTimeoutCause(ctx, foundLimit, fmt.Errorf("not done within %v", foundLimit))
 	defer cancel()
 	if err := t.system.open(opening); err != nil {
@@ -237,7 +237,7 @@ func (r *trial) repeat(ctx context.Context, f fault, i int) error {
 
 // awaitWhole waits until all members have their expected roles and the application can write.
 func (r *trial) awaitWhole(ctx context.Context) error {
-	limited, cancel := context.WithTimeoutCause(ctx, settleLimit, fmt.Errorf("not whole within %v", settleLimit))
+	limited, cancel := context.WithTimeoutCause(ctx, settleLimit, fmt.Errorf("not recovered within %v", settleLimit))
 	defer cancel()
 	err := r.system.settle(limited)
 	if err == nil {

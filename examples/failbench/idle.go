@@ -42,7 +42,7 @@ func (b *bench) measureIdle(ctx context.Context, m mode) (err error) {
 		}
 		err = errors.Join(err, g.close())
 	}()
-	b.say(m, "a cluster is made")
+	b.say(m, "creating a cluster")
 	opening, cancel := context.WithTimeoutCause(ctx, foundLimit, fmt.Errorf("not done within %v", foundLimit))
 	defer cancel()
 	if err := g.open(opening); err != nil {
@@ -53,7 +53,7 @@ func (b *bench) measureIdle(ctx context.Context, m mode) (err error) {
 	if err != nil {
 		return err
 	}
-	b.say(m, "it idles for %v", b.opts.idle)
+	b.say(m, "leaving the cluster idle for %v", b.opts.idle)
 	testbed.Wait(ctx, b.opts.idle)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)

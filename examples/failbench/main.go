@@ -51,7 +51,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		return exitBad
 	}
 	if ctx.Err() != nil {
-		err = errors.New("interrupted; what follows was measured before")
+		err = errors.New("interrupted; the results below are partial")
 	}
 	r.judge(err)
 	if opts.json {

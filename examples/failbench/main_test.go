@@ -162,13 +162,13 @@ func TestBadFlags(t *testing.T) {
 		{"-hold 1h", "-hold 1h0m0s: want 1s to 10m"},
 		{"-idle 1ms", "-idle 1ms: want 1s to 1h"},
 		{"-idle 5s -modes patroni", "mode patroni: -idle measures gausskit's managers"},
-		{"-faults earthquake", `-faults: "earthquake": want some of kill-server,kill-manager,`},
-		{"-faults switchover,switchover", `-faults: "switchover" is there twice`},
-		{"-engine oracle", `-engine: "oracle": want some of postgres,opengauss`},
+		{"-faults earthquake", `-faults: "earthquake": want one or more of kill-server,kill-manager,`},
+		{"-faults switchover,switchover", `-faults: "switchover" is listed twice`},
+		{"-engine oracle", `-engine: "oracle": want one or more of postgres,opengauss`},
 		{"-engine opengauss -patroni", "mode patroni: Patroni runs PostgreSQL, not -engine opengauss"},
-		{"-modes raft", `-modes: "raft": want some of lease,quorum,patroni,patroni-fast`},
+		{"-modes raft", `-modes: "raft": want one or more of lease,quorum,patroni,patroni-fast`},
 		{"-nn 3", "flag provided but not defined: -nn"},
-		{"lease", `argument "lease": there are only flags`},
+		{"lease", `unexpected argument "lease"`},
 	} {
 		var out, says bytes.Buffer
 		if code := run(t.Context(), strings.Fields(c.args), &out, &says); code != exitUsage {

@@ -35,27 +35,27 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	var withPatroni bool
 	f := flag.NewFlagSet("failbench", flag.ContinueOnError)
 	f.SetOutput(io.Discard) // errors are printed once, by the caller
-	f.StringVar(&servers, "engine", onPostgres.String(), "`postgres or opengauss`; opengauss is that of $GAUSSHOME, or simulated by processes")
-	f.IntVar(&o.n, "n", 5, "how often each fault is done in each mode")
+	f.StringVar(&servers, "engine", onPostgres.String(), "`postgres or opengauss`; opengauss uses $GAUSSHOME, or a simulator if that is unset")
+	f.IntVar(&o.n, "n", 5, "number of repetitions of each fault in each mode")
 	f.DurationVar(&o.ttl, "ttl", ha.DefaultTTL, "time to live of gausskit's leases, 1s to 60s; Patroni has its own")
-	f.DurationVar(&o.hold, "hold", 20*time.Second, "how long etcd is away, and how long at least a manager is killed or frozen when nobody takes over")
-	f.DurationVar(&o.idle, "idle", 0, "break nothing, and measure for so long what an idle cluster costs; 1s to 1h, Linux only")
+	f.DurationVar(&o.hold, "hold", 20*time.Second, "duration of an etcd outage, and minimum duration of a manager outage that causes no failover")
+	f.DurationVar(&o.idle, "idle", 0, "inject no faults, and measure the CPU use of an idle cluster for this long; 1s to 1h, Linux only")
 	f.BoolVar(&o.atOnce, "at-once", false, "fail over as soon as a server has crashed (Settings.RestartLimit), for servers that are slow to start")
 	f.StringVar(&faults, "faults", "", "`faults`, separated by commas; default "+strings.Join(names(defaultFaults()), ",")+"; also "+nothing.String())
 	f.StringVar(&modes, "modes", "", "`modes`, separated by commas; default "+strings.Join(names(defaultModes()), ",")+"; all: "+strings.Join(names(allModes()), ","))
-	f.BoolVar(&withPatroni, "patroni", false, "also Patroni, where it is installed: modes patroni and patroni-fast")
-	f.BoolVar(&o.keep, "keep", false, "keep data and logs, and say where")
-	f.BoolVar(&o.json, "json", false, "print JSON instead of tables, with every single gap")
+	f.BoolVar(&withPatroni, "patroni", false, "also measure Patroni, if it is installed, in the modes patroni and patroni-fast")
+	f.BoolVar(&o.keep, "keep", false, "keep data and logs, and print their location")
+	f.BoolVar(&o.json, "json", false, "print JSON instead of tables, including each individual outage")
 	if err := f.Parse(args); err != nil {
 		if err == flag.ErrHelp {
-			fmt.Fprint(stderr, "failbench measures how long writes stand still when something breaks.\n\nFlags:\n")
+			fmt.Fprint(stderr, "failbench measures how long writes are blocked after a fault.\n\nFlags:\n")
 			f.SetOutput(stderr)
 			f.PrintDefaults()
 		}
 		return o, err
 	}
 	if f.NArg() > 0 {
-		return o, fmt.Errorf("argument %q: there are only flags; -help lists them", f.Arg(0))
+		return o, fmt.Errorf("unexpected argument %q; -help lists the flags", f.Arg(0))
 	}
 	var err error
 	if o.faults, err = choose("-faults", faults, allFaults(), defaultFaults()); err != nil {
@@ -69,7 +69,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 		return o, err
 	}
 	if len(engines) != 1 {
-		return o, fmt.Errorf("-engine %q: want one", servers)
+		return o, fmt.Errorf("-engine %q: want exactly one engine", servers)
 	}
 	o.engine = engines[0]
 	for _, m := range []mode{modePatroni, modePatroniFast} {
@@ -114,10 +114,10 @@ func choose[T fmt.Stringer](flag, text string, all, byDefault []T) ([]T, error) 
 		word = strings.TrimSpace(word)
 		i := slices.Index(names(all), word)
 		if i < 0 {
-			return nil, fmt.Errorf("%s: %q: want some of %s", flag, word, strings.Join(names(all), ","))
+			return nil, fmt.Errorf("%s: %q: want one or more of %s", flag, word, strings.Join(names(all), ","))
 		}
 		if slices.Contains(names(out), word) {
-			return nil, fmt.Errorf("%s: %q is there twice", flag, word)
+			return nil, fmt.Errorf("%s: %q is listed twice", flag, word)
 		}
 		out = append(out, all[i])
 	}

@@ -33,7 +33,7 @@ type patroni struct {
 	fail     func(error)
 	program  string
 	user     *osUser // account that runs everything; nil for the current user
-	password string  // of the superuser and for replication
+	password string  // password of the superuser and the replication role
 
 	etcd  *etcdtest.Server
 	net   *testbed.Network
@@ -137,7 +137,7 @@ func (p *patroni) settle(ctx context.Context) error {
 			return nil
 		}
 		if testbed.Wait(ctx, 100*time.Millisecond); ctx.Err() != nil {
-			return fmt.Errorf("wait for a calm cluster: %w: %w", context.Cause(ctx), why)
+			return fmt.Errorf("wait for a stable cluster: %w: %w", context.Cause(ctx), why)
 		}
 	}
 }
@@ -150,7 +150,7 @@ func (p *patroni) unsettled(ctx context.Context) error {
 		return err
 	}
 	if !handy {
-		return errors.New("no synchronous standby is on record")
+		return errors.New("no synchronous standby is recorded")
 	}
 	for _, n := range p.nodes {
 		cfg, err := n.ownConfig()
@@ -169,7 +169,7 @@ func (p *patroni) unsettled(ctx context.Context) error {
 		case err != nil:
 			return err
 		case recovers != (n.Name() != leader):
-			return fmt.Errorf("%s has not the role that it shall have", n.Name())
+			return fmt.Errorf("%s does not have the expected role", n.Name())
 		case !recovers && (streaming < len(p.nodes)-1 || synchronous == 0):
 			return fmt.Errorf("%d members stream, %d synchronously", streaming, synchronous)
 		}

@@ -29,7 +29,7 @@ import (
 type patroniNode struct {
 	cluster *patroni
 	name    ha.MemberID
-	port    int    // of the server
+	port    int    // port of the database server
 	rest    string // address of the REST interface
 	server  *testbed.ServerProcess
 
@@ -79,7 +79,7 @@ func (m *patroniNode) start(context.Context) error {
 		select {
 		case <-meant:
 		default:
-			m.cluster.fail(fmt.Errorf("the manager of %s has ended by itself (%v)", m.name, err))
+			m.cluster.fail(fmt.Errorf("the manager of %s exited unexpectedly (%v)", m.name, err))
 		}
 	}()
 	return nil

@@ -31,7 +31,7 @@ type report struct {
 	LeftOut  []string `json:"leftOut,omitempty"` // repetitions that could not run, and why
 	Dirs     []string `json:"dirs,omitempty"`    // directories preserved by -keep
 
-	Settings map[string]ha.Settings `json:"settings"` // of gausskit's clusters, by mode
+	Settings map[string]ha.Settings `json:"settings"` // settings of gausskit's clusters, by mode
 	Results  []result               `json:"results"`
 	Idle     []idling               `json:"idle,omitempty"` // with -idle
 
@@ -138,7 +138,7 @@ func (r *report) judge(err error) {
 			}
 			r.Results = append(r.Results, out)
 			if c.stuck > 0 && !m.patroni() {
-				r.Problems = append(r.Problems, fmt.Sprintf("%s in mode %s: the cluster did not become whole by itself, %d times", f, m, c.stuck))
+				r.Problems = append(r.Problems, fmt.Sprintf("%s in mode %s: the cluster did not recover automatically, %d times", f, m, c.stuck))
 			}
 			if (c.lost > 0 || c.two > 0) && !f.excused(m) {
 				r.Problems = append(r.Problems, fmt.Sprintf("%s in mode %s: %d acknowledged rows lost, %d acknowledged by a former primary", f, m, c.lost, c.two))
@@ -184,7 +184,7 @@ func (r *report) printGaps(w io.Writer) {
 			servers = "openGauss of " + r.Home
 		}
 	}
-	fmt.Fprintf(w, "\nWrite gaps in seconds. %s, %d CPUs, TTL %s, etcd away for %s", servers, r.CPUs, r.TTL, r.Hold)
+	fmt.Fprintf(w, "\nWrite gaps in seconds. %s, %d CPUs, TTL %s, etcd down for %s", servers, r.CPUs, r.TTL, r.Hold)
 	if r.Patroni != "" {
 		fmt.Fprintf(w, "; Patroni %s", r.Patroni)
 	}
@@ -204,8 +204,8 @@ func (r *report) printGaps(w io.Writer) {
 		fmt.Fprintf(w, row, name, c.Mode, fmt.Sprint(c.N), f(c.Min), f(c.Median), f(c.P90), f(c.Max), fmt.Sprint(c.Taken), fmt.Sprint(c.Lost), fmt.Sprint(c.Two), fmt.Sprint(c.Stuck))
 	}
 	r.printMedians(w)
-	fmt.Fprint(w, "\ntaken: another member was primary afterwards; lost: acknowledged rows that are not there;\n"+
-		"two: rows that a server acknowledged after another member's had; stuck: not whole by itself after two minutes.\n")
+	fmt.Fprint(w, "\ntaken: another member was primary afterwards; lost: acknowledged rows that are missing;\n"+
+		"two: rows acknowledged by a former primary; stuck: not recovered automatically after two minutes.\n")
 }
 
 // printMedians puts the modes side by side.

@@ -94,7 +94,7 @@ func TestJudge(t *testing.T) {
 		{name: "lost in the hole", fault: freezeManager, mode: modeLease, sample: sample{lost: 2, two: 1}},
 		{name: "no hole", fault: freezeManager, mode: modeQuorum, sample: sample{two: 1}, problem: "freeze-manager in mode quorum: 0 acknowledged rows lost, 1 acknowledged by a former primary"},
 		{name: "not ours", fault: killNode, mode: modePatroni, sample: sample{lost: 2, stuck: true}},
-		{name: "stuck", fault: killServer, mode: modeQuorum, sample: sample{stuck: true}, problem: "did not become whole"},
+		{name: "stuck", fault: killServer, mode: modeQuorum, sample: sample{stuck: true}, problem: "did not recover"},
 		{name: "broken off", fault: killServer, mode: modeQuorum, err: errors.New("no disk"), problem: "no disk"},
 	} {
 		r := newReport(options{faults: allFaults(), modes: allModes()}, postgres.Binaries{})

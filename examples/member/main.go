@@ -1,9 +1,9 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Command member manages one PostgreSQL server of a cluster: it makes the database or
-// copies it, starts the server, takes part in elections, and tells a load balancer where
-// writes go. Run one beside each server; docs/embed.md goes through it.
+// Command member manages one PostgreSQL server of a cluster. It creates or copies the database,
+// starts the server, takes part in elections, and serves health checks for a load balancer. Run one
+// next to each server; docs/embed.md explains the code.
 package main
 
 import (
@@ -34,17 +34,17 @@ const cluster = "orders"
 type options struct{ name, address, data, password, health string }
 
 func main() {
-	helper := guard.Helper() // first of all: in the guard's process it does not return
+	helper := guard.Helper() // must be called first; it does not return in the guard process
 	var o options
 	endpoints := flag.String("etcd", "http://127.0.0.1:2379", "addresses of etcd, separated by commas")
 	flag.StringVar(&o.name, "name", "", "name of this member")
-	flag.StringVar(&o.address, "address", "127.0.0.1:5432", "host:port at which others reach its server")
+	flag.StringVar(&o.address, "address", "127.0.0.1:5432", "host:port at which other members reach this member's server")
 	flag.StringVar(&o.data, "data", "", "data directory, an absolute path")
 	flag.StringVar(&o.password, "password", "", "file with the replication password, the same for all members")
 	flag.StringVar(&o.health, "health", "127.0.0.1:8008", "host:port for the load balancer's checks")
 	flag.Parse()
 	if flag.NArg() == 0 && (o.name == "" || o.data == "" || o.password == "") {
-		fmt.Fprintln(os.Stderr, "member: want -name, -data and -password to run a member, or an order: status, switchover [MEMBER]")
+		fmt.Fprintln(os.Stderr, "member: want -name, -data and -password to run a member, or a command: status, switchover [MEMBER]")
 		flag.Usage()
 		os.Exit(2)
 	}
@@ -103,31 +103,31 @@ func manage(o options, helper guard.Command, store dcs.Store, logger *zap.Logger
 	node, err := ha.Start(context.Background(), ha.Config{
 		Cluster: cluster, Name: ha.MemberID(o.name), Address: o.address,
 		Engine: engine, Store: store, Watchdog: dog, Logger: logger,
-		Settings: ha.Settings{Durability: ha.Durability{K: 1, Quorum: true}}, // of a new cluster
+		Settings: ha.Settings{Durability: ha.Durability{K: 1, Quorum: true}}, // used only when the cluster is created
 	})
 	if err != nil {
-		return err // all that is wrong with the configuration
+		return err // lists every problem in the configuration
 	}
-	api, err := httpapi.New(httpapi.Config{Node: node, Logger: logger}) // Clients may also read and give orders there
+	api, err := httpapi.New(httpapi.Config{Node: node, Logger: logger}) // set Clients to allow API access
 	if err != nil {
 		return errors.Join(err, node.Close(context.Background()))
 	}
 	defer api.Close()
 	serving, stop := context.WithCancel(context.Background())
 	defer stop()
-	go api.Serve(serving, checks, nil) // health checks, for everybody
+	go api.Serve(serving, checks, nil) // health checks need no login
 
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGUSR1)
 	ctx, end := context.WithCancelCause(context.Background())
 	if <-signals == syscall.SIGUSR1 {
-		end(ha.ErrLeave) // the server runs on, and the next start of this program takes it back
+		end(ha.ErrLeave) // keep the server running; the next start of this program adopts it
 	}
 	end(nil) // otherwise another member becomes primary, and the server stops
 	return node.Wait(ctx)
 }
 
-// operate gives an operator's order: status, or switchover with or without a target.
+// operate runs an operator's command: status, or switchover with an optional target.
 func operate(store dcs.Store, order, target string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -148,10 +148,10 @@ func operate(store dcs.Store, order, target string) error {
 	case "switchover":
 		answer, err := admin.Switchover(ctx, ha.MemberID(target))
 		if err != nil {
-			return err // with the reason why it was refused, or failed
+			return err // explains why the switchover was refused or failed
 		}
 		fmt.Println(answer.Primary, "is the primary")
 		return nil
 	}
-	return fmt.Errorf("%q is no order: want status or switchover", order)
+	return fmt.Errorf("unknown command %q: want status or switchover", order)
 }

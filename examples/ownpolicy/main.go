@@ -1,15 +1,15 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Command ownpolicy tries a candidate policy and a hook of its own in the
-// simulator: clusters in virtual time that crash, lose their network and drift
-// apart, thousands of times in a few seconds.
+// Command ownpolicy tests a custom candidate policy and hook in the simulator. The simulator runs
+// clusters in virtual time, with crashes, network failures and clock drift, thousands of times in a
+// few seconds.
 //
 //	go run -C examples ./ownpolicy
 //
-// First it tells one story, in which the policy decides and the hook says no.
-// Then it runs random fault schedules with both; if a rule breaks, the seed's
-// schedule is shrunk and its story printed, and the exit status is 1.
+// The command first runs one scenario in which the policy chooses the new primary and the hook
+// vetoes a switchover. It then runs random fault schedules. If a safety rule is violated, it prints
+// the event log of a minimized schedule and exits with status 1.
 package main
 
 import (
@@ -43,7 +43,7 @@ func run(out io.Writer, seeds uint64) error {
 	return explore(out, seeds)
 }
 
-// options are a cluster of three members in two zones with our policy and hook.
+// options describes a cluster of three members in two zones, with the custom policy and hook.
 func options(seed uint64) hatest.Options {
 	return hatest.Options{
 		Seed:     seed,
@@ -81,7 +81,7 @@ func story(out io.Writer) error {
 	return c.Broken()
 }
 
-// explore runs random schedules of faults and orders.
+// explore runs random schedules of faults and operator requests.
 func explore(out io.Writer, seeds uint64) error {
 	var total hatest.Report
 	began := time.Now()

@@ -14,15 +14,13 @@ import (
 // home is the zone where the application runs.
 const home = "east"
 
-// reports is a member that serves long queries. It may become primary when it
-// must, but nobody may switch over to it on purpose.
+// reports is a member that serves long queries. A failover may promote it, but a switchover may
+// not.
 const reports ha.MemberID = "m3"
 
-// preferHome is an [ha.Policy]: among members that may be promoted, one in the
-// home zone goes first, even if another has a little more log. With
-// synchronous replication "may be promoted" means that it has every
-// acknowledged write, so the preference costs nothing. All other questions are
-// left to the default.
+// preferHome is an [ha.Policy] that ranks eligible members in the home zone first, even if another
+// member has slightly more WAL. With synchronous replication every eligible member has all
+// acknowledged writes, so the preference loses no data. The default policy breaks ties.
 func preferHome(a, b ha.Candidate) int {
 	away := func(c ha.Candidate) int {
 		if c.Tags.Zone == home {
@@ -31,7 +29,7 @@ func preferHome(a, b ha.Candidate) int {
 		return 1
 	}
 	return cmp.Or(
-		cmp.Compare(failed(a), failed(b)), // one whose promotion has just failed must not be tried for ever
+		cmp.Compare(failed(a), failed(b)), // do not keep retrying a member whose promotion has just failed
 		cmp.Compare(away(a), away(b)),
 		ha.DefaultPolicy(a, b),
 	)
@@ -44,11 +42,11 @@ func failed(c ha.Candidate) int {
 	return 0
 }
 
-// errReports is what a person reads who asks for a switchover to it.
+// errReports is shown to an operator who requests a switchover to the reporting member.
 var errReports = errors.New("m3 serves reports: choose another member")
 
-// spareReports is an [ha.Hook]: it vetoes switchovers to the member for reports.
-// The node of the old primary asks it, before anything is stopped.
+// spareReports is an [ha.Hook] that vetoes switchovers to the reporting member. The old primary's
+// manager calls it before stopping anything.
 func spareReports(_ context.Context, info ha.HookInfo) error {
 	if info.Phase == ha.HookSwitchover && info.To == reports {
 		return errReports

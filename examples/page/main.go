@@ -28,7 +28,7 @@ const token = "let-me-try-the-page"
 
 func main() {
 	listen := flag.String("listen", "127.0.0.1:8008", "host:port of the page")
-	clusters := flag.Int("clusters", 1, "how many clusters")
+	clusters := flag.Int("clusters", 1, "number of clusters")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -65,7 +65,7 @@ func serve(ctx context.Context, listen string, clusters int) (err error) {
 	if err != nil {
 		return err
 	}
-	fmt.Printf("http://%s/ shows the cluster. The token for orders is %s\n", l.Addr(), token)
+	fmt.Printf("http://%s/ shows the cluster. The token for operations is %s\n", l.Addr(), token)
 	return api.Serve(ctx, l, nil)
 }
 

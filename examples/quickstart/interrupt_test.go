@@ -263,7 +263,7 @@ func TestKilledWithAFrozenManager(t *testing.T) {
 func TestInterruptWithAFrozenManager(t *testing.T) {
 	longtest.Skip(t, "the program is run many times")
 	for _, engine := range []string{engineSim, enginePostgres} {
-		for _, at := range []string{"SIGSTOP of the manager", "etcd is away since"} {
+		for _, at := range []string{"SIGSTOP of the manager", "etcd has been unreachable since"} {
 			t.Run(engine+" "+at, func(t *testing.T) {
 				t.Parallel()
 				if engine == enginePostgres {

@@ -33,9 +33,9 @@ func TestJudge(t *testing.T) {
 		{name: "lost, unprotected", async: true, change: func(o *outcome) { o.Lost = 2 }},
 		{name: "two writable", lease: true, change: func(o *outcome) { o.Writable = 1 }, problem: "two members were writable at once, 1 times"},
 		{name: "two writable, one acknowledges", change: func(o *outcome) { o.Writable = 1 }},
-		{name: "two acknowledge", change: func(o *outcome) { o.Acking = 2 }, problem: "2 writes were acknowledged by a member whose successor had acknowledged one"},
-		{name: "two acknowledge, unprotected", lease: true, async: true, change: func(o *outcome) { o.Acking = 1 }, problem: "1 writes were acknowledged by a member whose successor had acknowledged one"},
-		{name: "too slow", change: func(o *outcome) { o.Gap = 3 * time.Second }, problem: "switchover: writes stood still for 3.000 s, above the bound of 2.000 s"},
+		{name: "two acknowledge", change: func(o *outcome) { o.Acking = 2 }, problem: "2 writes were acknowledged by a former primary after its successor had begun to acknowledge writes"},
+		{name: "two acknowledge, unprotected", lease: true, async: true, change: func(o *outcome) { o.Acking = 1 }, problem: "1 writes were acknowledged by a former primary after its successor had begun to acknowledge writes"},
+		{name: "too slow", change: func(o *outcome) { o.Gap = 3 * time.Second }, problem: "switchover: writes were blocked for 3.000 s, above the bound of 2.000 s"},
 		{name: "broken off", err: errors.New("no primary"), change: func(*outcome) {}, problem: "no primary"},
 	} {
 		var o options

@@ -151,11 +151,11 @@ func checkWalk(t *testing.T, events []event, r result) {
 			t.Errorf("%s: no write was acknowledged", s.Event)
 		}
 		if s.LimitSeconds > 0 && s.GapSeconds > s.LimitSeconds {
-			t.Errorf("%s: writes stood still for %.3f s, above the bound of %.3f s", s.Event, s.GapSeconds, s.LimitSeconds)
+			t.Errorf("%s: writes were blocked for %.3f s, above the bound of %.3f s", s.Event, s.GapSeconds, s.LimitSeconds)
 		}
 	}
 	if pause := r.Steps[steps-3]; pause.GapSeconds < pauseFor.Seconds()-0.1 {
-		t.Errorf("%s: writes stood still for %.3f s only", pause.Event, pause.GapSeconds)
+		t.Errorf("%s: writes were blocked for %.3f s only", pause.Event, pause.GapSeconds)
 	}
 	if r.Mode == modeQuorum {
 		checkGoesOn(t, events, r.Steps[2:4])
@@ -190,12 +190,12 @@ func checkGoesOn(t *testing.T, events []event, steps []outcome) {
 	t.Helper()
 	for _, s := range steps {
 		if s.GapSeconds > hiccup.Seconds() || s.Acknowledged < 20 {
-			t.Errorf("%s: writes stood still for %.3f s, %d acknowledged", s.Event, s.GapSeconds, s.Acknowledged)
+			t.Errorf("%s: writes were blocked for %.3f s, %d acknowledged", s.Event, s.GapSeconds, s.Acknowledged)
 		}
 	}
 	away := 0
 	for _, e := range events {
-		if strings.Contains(e.Text, "; etcd is away since ") {
+		if strings.Contains(e.Text, "; etcd has been unreachable since ") {
 			away++
 		}
 	}
@@ -267,12 +267,12 @@ func TestBadFlags(t *testing.T) {
 		{"-engine oracle", `-engine "oracle": want postgres, opengauss or sim`},
 		{"-durability eventually", `-durability "eventually": want sync or async`},
 		{"-mode majority", `-mode "majority": want quorum or lease`},
-		{"-mode quorum -durability async", "-mode quorum: the standbys that a write waits for decide; with -durability async there are none"},
+		{"-mode quorum -durability async", "-mode quorum: requires synchronous standbys, so it cannot be used with -durability async"},
 		{"-ttl 10ms", "-ttl 10ms: want 1s to 20s"},
 		{"-ttl 1h", "-ttl 1h0m0s: want 1s to 20s"},
 		{"-ttl soon", `invalid value "soon" for flag -ttl`},
 		{"-engin sim", "flag provided but not defined: -engin"},
-		{"sim", `argument "sim": there are only flags`},
+		{"sim", `unexpected argument "sim"`},
 	} {
 		var out, errs bytes.Buffer
 		if code := run(t.Context(), strings.Fields(c.args), &out, &errs); code != exitUsage {

@@ -27,11 +27,11 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	var mode, durability string
 	f := flag.NewFlagSet("quickstart", flag.ContinueOnError)
 	f.SetOutput(io.Discard) // errors are printed once, by the caller
-	f.StringVar(&o.engine, "engine", "", "`postgres, opengauss or sim`; opengauss is that of $GAUSSHOME, or simulated by processes; default postgres where its server programs are found, else sim")
+	f.StringVar(&o.engine, "engine", "", "`postgres, opengauss or sim`; opengauss uses $GAUSSHOME, or a simulator if that is unset; default postgres where its server programs are found, else sim")
 	f.StringVar(&mode, "mode", "", "`quorum or lease`: whether the synchronous standbys decide who is primary, or the lease in etcd; default quorum, lease with -durability async")
 	f.StringVar(&durability, "durability", "sync", "`sync or async`: whether a write waits for one standby before it is acknowledged")
-	f.DurationVar(&o.settings.TTL, "ttl", ha.DefaultTTL, "how long a dead primary's grant outlives it, 1s to 20s")
-	f.BoolVar(&o.keep, "keep", false, "keep data and logs, and say where")
+	f.DurationVar(&o.settings.TTL, "ttl", ha.DefaultTTL, "time to live of the primary's lease, 1s to 20s")
+	f.BoolVar(&o.keep, "keep", false, "keep data and logs, and print their location")
 	f.BoolVar(&o.json, "json", false, "print one JSON object per line: events, then the result")
 	if err := f.Parse(args); err != nil {
 		if err == flag.ErrHelp {
@@ -40,7 +40,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 		return o, err
 	}
 	if f.NArg() > 0 {
-		return o, fmt.Errorf("argument %q: there are only flags; -help lists them", f.Arg(0))
+		return o, fmt.Errorf("unexpected argument %q; -help lists the flags", f.Arg(0))
 	}
 	switch o.engine {
 	case "", enginePostgres, engineOpenGauss, engineSim:
@@ -80,7 +80,7 @@ func durabilityOf(mode, durability string) (d ha.Durability, err error) {
 	case modeLease:
 	case modeQuorum:
 		if d.K == 0 {
-			return d, errors.New("-mode quorum: the standbys that a write waits for decide; with -durability async there are none")
+			return d, errors.New("-mode quorum: requires synchronous standbys, so it cannot be used with -durability async")
 		}
 		d.Quorum = true
 	default:

@@ -22,10 +22,10 @@ const hiccup = 2 * time.Second
 // unmoved checks that writes continued on the same server.
 func (w *walker) unmoved(before map[string]bool) error {
 	if after := w.watcher.Runs(); !maps.Equal(after, before) {
-		return errors.New("another server was made writable, without need")
+		return errors.New("another server was promoted unnecessarily")
 	}
 	if s := w.result.Steps[len(w.result.Steps)-1]; s.Gap > hiccup {
-		return fmt.Errorf("writes stood still for %s, without need", seconds(s.Gap))
+		return fmt.Errorf("writes were blocked unnecessarily for %s", seconds(s.Gap))
 	}
 	return nil
 }
@@ -48,7 +48,7 @@ func (w *walker) freezeManager(ctx context.Context) error {
 	if _, err = w.cluster.Status.Await(ctx, func(st *ha.ClusterStatus) bool { return !alive(st, m.Name()) }); err != nil {
 		return errors.Join(fmt.Errorf("wait for the end of %s's session: %w", m.Name(), err), thaw())
 	}
-	w.t.say(kindNote, "the lease of %s has ended; its server goes on, with its standbys", m.Name())
+	w.t.say(kindNote, "the lease of %s has expired; its server stays primary because its standbys still follow it", m.Name())
 	w.t.say(kindFault, "SIGCONT of the manager of %s", m.Name())
 	if err := thaw(); err != nil {
 		return err
@@ -81,9 +81,9 @@ func (w *walker) stopEtcd(ctx context.Context) error {
 	for _, m := range w.cluster.Members {
 		st, err := m.Local().Await(away, func(st *ha.LocalStatus) bool { return !st.StoreSince.IsZero() })
 		if err != nil {
-			return fmt.Errorf("%s does not say that etcd is away: %w", m.Name(), err)
+			return fmt.Errorf("%s does not report that etcd is unreachable: %w", m.Name(), err)
 		}
-		w.t.say(kindNote, "%s is %s; etcd is away since %s: %s", m.Name(), st.State, st.StoreSince.Format("15:04:05.000"), short(st.StoreProblem))
+		w.t.say(kindNote, "%s is %s; etcd has been unreachable since %s: %s", m.Name(), st.State, st.StoreSince.Format("15:04:05.000"), short(st.StoreProblem))
 	}
 	<-away.Done()
 	if ctx.Err() != nil {
@@ -96,7 +96,7 @@ func (w *walker) stopEtcd(ctx context.Context) error {
 	for _, m := range w.cluster.Members {
 		st, err := m.Local().Await(ctx, func(st *ha.LocalStatus) bool { return st.StoreSince.IsZero() })
 		if err != nil {
-			return fmt.Errorf("%s does not find etcd: %w: %s", m.Name(), err, st.StoreProblem)
+			return fmt.Errorf("%s has not reconnected to etcd: %w: %s", m.Name(), err, st.StoreProblem)
 		}
 	}
 	return nil

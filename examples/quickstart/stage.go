@@ -142,7 +142,7 @@ func (s *stage) sayFailure(n int64, err error) {
 
 func (s *stage) sayGap(_ testbed.Ack, gap time.Duration) {
 	if gap > longGap {
-		s.t.say(kindWrites, "writes go on; none was acknowledged for %s", seconds(gap))
+		s.t.say(kindWrites, "writes resumed; none was acknowledged for %s", seconds(gap))
 	}
 }
 
@@ -177,11 +177,11 @@ func (s *stage) findGauss() (testbed.Gauss, error) {
 	case err != nil:
 		return g, err
 	case g.Simulated && os.Getenv("GAUSSHOME") != "":
-		s.t.say(kindNote, "gaussdb is the one of GAUSSHOME, which is simulated, by processes of their own: %s", g.Home)
+		s.t.say(kindNote, "using the simulated gaussdb in GAUSSHOME: %s", g.Home)
 	case g.Simulated:
-		s.t.say(kindNote, "GAUSSHOME is not set: gaussdb and its tools are simulated, by processes of their own")
+		s.t.say(kindNote, "GAUSSHOME is not set: gaussdb and its tools are simulated")
 	default:
-		s.t.say(kindNote, "gaussdb is the one of GAUSSHOME: %s", g.Home)
+		s.t.say(kindNote, "using the gaussdb in GAUSSHOME: %s", g.Home)
 	}
 	return g, nil
 }

@@ -81,14 +81,14 @@ func (r *result) judge(err error) {
 		problems = append(problems, fmt.Sprintf("%d acknowledged writes are lost", r.Lost))
 	}
 	if r.Acking > 0 {
-		problems = append(problems, fmt.Sprintf("%d writes were acknowledged by a member whose successor had acknowledged one", r.Acking))
+		problems = append(problems, fmt.Sprintf("%d writes were acknowledged by a former primary after its successor had begun to acknowledge writes", r.Acking))
 	}
 	if r.Writable > 0 && r.Mode == modeLease {
 		problems = append(problems, fmt.Sprintf("two members were writable at once, %d times", r.Writable))
 	}
 	for _, s := range r.Steps {
 		if s.Limit > 0 && s.Gap > s.Limit {
-			problems = append(problems, fmt.Sprintf("%s: writes stood still for %s, above the bound of %s", s.Event, seconds(s.Gap), seconds(s.Limit)))
+			problems = append(problems, fmt.Sprintf("%s: writes were blocked for %s, above the bound of %s", s.Event, seconds(s.Gap), seconds(s.Limit)))
 		}
 	}
 	r.Good, r.Problem = len(problems) == 0, strings.Join(problems, "; ")
@@ -130,7 +130,7 @@ func (r *result) print(w io.Writer) {
 	for _, h := range r.Terms {
 		behind := ""
 		if h.Behind > 0 {
-			behind = fmt.Sprintf(", %s of log behind", h.Behind)
+			behind = fmt.Sprintf(", %s of WAL behind", h.Behind)
 		}
 		fmt.Fprintf(w, "term %d: %s on timeline %d: %s%s\n", h.Term, h.Holder, h.Timeline, h.Cause, behind)
 	}

@@ -89,7 +89,7 @@ func (w *walker) steps() []step {
 		{name: "kill -9 of the primary's server", do: w.killServer, limit: b.ServerCrash.Total()},
 		{name: "kill -9 of the primary's server and manager", do: w.crash, limit: b.NodeCrash.Total()},
 		{name: "the old primary comes back as a standby", do: w.comeBack},
-		{name: "pause: the server is killed, nobody acts", do: w.pause, still: true},
+		{name: "pause: the server is killed, no failover", do: w.pause, still: true},
 		{name: "resume", do: w.resume, limit: b.ServerCrash.Total(), fromNow: true},
 		{name: "all members hold the same rows", do: w.compare, still: true, over: true},
 	}...)
@@ -146,7 +146,7 @@ func (w *walker) check(ctx context.Context, st step) error {
 	o.Writable, o.Acking = pairs-w.pairs, acking-w.acking
 	w.pairs, w.acking, w.result.Asked = pairs, acking, w.watcher.Asked()
 	w.result.add(o)
-	w.t.say(kindCheck, "writes stood still for %s; %d acknowledged, %d lost; two members writable %d times, two that acknowledge %d times",
+	w.t.say(kindCheck, "writes were blocked for %s; %d acknowledged, %d lost; two members writable %d times, two that acknowledge %d times",
 		gap(o.Gap), o.Acknowledged, o.Lost, o.Writable, o.Acking)
 	return nil
 }
@@ -253,7 +253,7 @@ func (w *walker) killServer(ctx context.Context) error {
 		return err
 	}
 	return w.changes(ctx, func() error {
-		w.t.say(kindFault, "kill -9 of the server of %s; its manager lives", m.Name())
+		w.t.say(kindFault, "kill -9 of the server of %s; its manager keeps running", m.Name())
 		return m.KillServer()
 	})
 }
@@ -292,7 +292,7 @@ func (w *walker) pause(ctx context.Context) error {
 		return err
 	}
 	known := w.watcher.Runs()
-	w.t.say(kindFault, "kill -9 of the server of %s; nobody may act for %v", m.Name(), pauseFor)
+	w.t.say(kindFault, "kill -9 of the server of %s; expecting no automatic action for %v", m.Name(), pauseFor)
 	if err := m.KillServer(); err != nil {
 		return err
 	}

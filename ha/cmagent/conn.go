@@ -117,7 +117,7 @@ func (c *conn) read(ctx context.Context) error {
 		}
 		k := kind(binary.LittleEndian.Uint32(head[:]))
 		if k != kindInit && k != kindHeartbeat && k != kindLock {
-			return fmt.Errorf("%w: message of type %d", errProtocol, k)
+			return fmt.Errorf("%w: unexpected message of type %d", errProtocol, k)
 		}
 		text := body[:bodySizes[k]]
 		if _, err := io.ReadFull(in, text); err != nil {

@@ -54,7 +54,7 @@ func (w *watch) take(from int, m message) answer {
 		if w.check(); m.Op == opFeed && w.fired {
 			return answer{Fired: true} // this guard was delayed, and the previous deadline has passed too
 		}
-		return answer{Error: "that time is over"} // the previous deadline still applies
+		return answer{Error: "the deadline has already passed"} // the previous deadline still applies
 	}
 	w.dataDir, w.until, w.fired = m.DataDir, m.Until, false
 	w.record(now)

@@ -18,7 +18,7 @@ func leaseCases() []storeCase {
 		{"a renewed lease lives on from the renewal", checkRenewal},
 		{"each lease has an id of its own", func(t storeTest) {
 			if a, b := t.grant(storeTTL), t.grant(storeTTL); a == b {
-				t.Errorf("two leases %d", a)
+				t.Errorf("two leases have the same ID %d", a)
 			}
 		}},
 		{"a time to live that is not positive is refused", func(t storeTest) {
@@ -94,7 +94,7 @@ func checkLeaseEnds(t storeTest) {
 	w.until("the entries", holds("a", ""))
 	s := w.until("the end of the lease", lacks("a"))
 	if lived := time.Since(asked); lived < storeTTL {
-		t.Errorf("lease of %v ended within %v of being asked for", storeTTL, lived)
+		t.Errorf("lease of %v ended within %v of being granted", storeTTL, lived)
 	}
 	if !lacks("b")(s) || !holds("c", "stays")(s) {
 		t.Errorf("after the end: %s, want c alone", showEntries(s.Entries))
@@ -157,7 +157,7 @@ func checkRevoke(t storeTest) {
 		t.Errorf("after the revocation: %s, want b and d", showEntries(s.Entries))
 	}
 	if s.Revision <= before {
-		t.Errorf("revision %d after %d: the removal is a change", s.Revision, before)
+		t.Errorf("revision is %d after %d, but the removal must increase it", s.Revision, before)
 	}
 }
 

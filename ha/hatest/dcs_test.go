@@ -99,7 +99,7 @@ func faults() []fault { return slices.Concat(requestFaults(), leaseFaults(), wat
 
 func requestFaults() []fault {
 	return []fault{
-		{"conditions ignored", "of callers that want an absent key one wins", func(s *faultyStore) {
+		{"conditions ignored", "exactly one concurrent creator of a key succeeds", func(s *faultyStore) {
 			s.commit = func(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) {
 				return s.Store.Commit(ctx, dcs.Txn{Then: txn.Then})
 			}
@@ -110,7 +110,7 @@ func requestFaults() []fault {
 				return s.Store.Commit(ctx, txn)
 			}
 		}},
-		{"changes carried out one by one", "nobody sees half a transaction", func(s *faultyStore) {
+		{"changes carried out one by one", "no reader sees a partial transaction", func(s *faultyStore) {
 			s.commit = func(ctx context.Context, txn dcs.Txn) (rev dcs.Revision, err error) {
 				for _, op := range txn.Then {
 					if rev, err = s.Store.Commit(ctx, dcs.Txn{If: txn.If, Then: []dcs.Op{op}}); err != nil {
@@ -144,7 +144,7 @@ func requestFaults() []fault {
 				return s.Store.Load(ctx, prefix)
 			}
 		}},
-		{"conflict reported although it changed", "a key that was deleted and made again is another", func(s *faultyStore) {
+		{"conflict reported although it changed", "a key that is deleted and created again has a new revision", func(s *faultyStore) {
 			s.commit = func(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) {
 				rev, err := s.Store.Commit(ctx, txn)
 				if errors.Is(err, dcs.ErrConflict) {

@@ -46,7 +46,7 @@ func transactionCases() []storeCase {
 			t.commit(absent)
 			t.refused(absent, dcs.ErrConflict)
 		}},
-		{"a key that was deleted and made again is another", func(t storeTest) {
+		{"a key that is deleted and created again has a new revision", func(t storeTest) {
 			old := t.put("a", "1")
 			t.commit(dcs.Txn{Then: []dcs.Op{opDelete("a")}})
 			t.put("a", "1")
@@ -69,7 +69,7 @@ func transactionCases() []storeCase {
 				t.Errorf("a was modified at %d, want %d", e.Modified, rev)
 			}
 		}},
-		{"a transaction without changes only asks", func(t storeTest) {
+		{"a transaction without changes only checks its conditions", func(t storeTest) {
 			rev := t.put("a", "1")
 			if got := t.commit(dcs.Txn{If: []dcs.Cond{{Key: "a", Modified: rev}}}); got < rev {
 				t.Errorf("revision %d, want %d or later", got, rev)
@@ -206,10 +206,10 @@ func checkEndedContext(t storeTest) {
 // concurrencyCases are the tests of Load and Commit with many callers.
 func concurrencyCases() []storeCase {
 	return []storeCase{
-		{"of callers that want an absent key one wins", checkOneWinner},
+		{"exactly one concurrent creator of a key succeeds", checkOneWinner},
 		{"concurrent compare-and-swap loses no increment", checkIncrements},
 		{"reads are linearizable", checkLinearizable},
-		{"nobody sees half a transaction", checkAtomic},
+		{"no reader sees a partial transaction", checkAtomic},
 	}
 }
 
@@ -272,7 +272,7 @@ func checkIncrements(t storeTest) {
 					return
 				}
 				if _, twice := seen.LoadOrStore(n, true); twice {
-					t.Errorf("two callers made it %d", n)
+					t.Errorf("two callers both set the counter to %d", n)
 				}
 			}
 		})

@@ -41,7 +41,7 @@ func watchCases() []storeCase {
 			w.until("the entry", holds("a/1", "mine"))
 		}},
 		{"a slow receiver gets the last value", checkSlowReceiver},
-		{"a slow receiver delays nobody", func(t storeTest) {
+		{"a slow receiver does not delay others", func(t storeTest) {
 			t.store.Watch(t.bounded(), "") // has no receiver
 			w := t.watch(t.Context(), "")
 			for n := range 200 {

@@ -243,7 +243,7 @@ func (l *lab) healed(old, heir EngineMember) {
 		l.Error("the upstream has lost rows")
 	}
 	if o := l.observe(old); o.Role != ha.RoleStandby || o.Upstream != heir.Upstream().Member {
-		l.Errorf("after the rejoin: %+v", o)
+		l.Errorf("unexpected state after the rejoin: %+v", o)
 	}
 }
 

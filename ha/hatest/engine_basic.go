@@ -52,7 +52,7 @@ func startAndStopAreIdempotent(l *lab) {
 		l.stopped(m)
 		l.must("stop again", e.Stop(l.ctx, how))
 		if o := l.observe(m); o.Clean != (how == ha.StopFast) || o.Role != ha.RolePrimary || (o.Clean && o.LSN <= before.LSN) {
-			l.Errorf("after stop %v: %+v", how, o)
+			l.Errorf("unexpected state after stop %v: %+v", how, o)
 		}
 		l.must("start after stop "+how.String(), e.Start(l.ctx, spec))
 		if !l.has(m, "a") {
@@ -85,7 +85,7 @@ func standbyFollowsItsUpstream(l *lab) {
 	l.wants("start in the other mode", standby.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartPrimary}), ha.ErrWrongMode)
 	l.must("stop", standby.Engine().Stop(l.ctx, ha.StopFast))
 	if o := l.observe(standby); o.Running || o.Role != ha.RoleStandby || o.Upstream != primary.Upstream().Member {
-		l.Errorf("stopped standby: %+v", o)
+		l.Errorf("unexpected state of a stopped standby: %+v", o)
 	}
 }
 
@@ -137,7 +137,7 @@ func followLasts(l *lab) {
 	for _, how := range []ha.StopMode{ha.StopFast, ha.StopKill} {
 		l.must("stop", third.Engine().Stop(l.ctx, how))
 		if o := l.observe(third); o.Upstream != standby.Upstream().Member || o.Role != ha.RoleStandby {
-			l.Errorf("stopped %v after follow: %+v", how, o)
+			l.Errorf("unexpected state after Follow and stop %v: %+v", how, o)
 		}
 	}
 	l.startStandby(third, standby)
@@ -145,7 +145,7 @@ func followLasts(l *lab) {
 	l.must("stop", third.Engine().Stop(l.ctx, ha.StopFast))
 	l.must("start", third.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartStandby}))
 	if o := l.observe(third); o.Upstream != "" || o.Streaming || o.Role != ha.RoleStandby {
-		l.Errorf("restarted after detach: %+v", o)
+		l.Errorf("unexpected state after a detach and a restart: %+v", o)
 	}
 }
 
@@ -162,7 +162,7 @@ func detachedReceivesNoWAL(l *lab) {
 	l.notAcknowledged(primary, "b")
 	l.must("detach again", standby.Engine().Detach(l.ctx))
 	if after := l.observe(standby); after.LSN != o.LSN {
-		l.Errorf("log arrived after detach: %v, then %v", o.LSN, after.LSN)
+		l.Errorf("WAL arrived after detach: %v, then %v", o.LSN, after.LSN)
 	}
 	l.must("follow", standby.Engine().Follow(l.ctx, primary.Upstream()))
 	l.write(primary, "c") // acknowledged by a standby that is attached again
@@ -342,7 +342,7 @@ func interruptedRejoinShows(l *lab) {
 		l.Errorf("interrupted rejoin: %v, want an uncertain error", err)
 	case o.Data == ha.DataBroken:
 		if o.Running {
-			l.Errorf("broken data runs: %+v", o)
+			l.Errorf("the server is running on incomplete data: %+v", o)
 		}
 		l.wants("start of broken data", old.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartPrimary}), ha.ErrNeedsRejoin)
 	case o.Data == ha.DataPresent && o.Role == ha.RoleStandby: // past the dangerous part
@@ -375,7 +375,7 @@ func endedContextIsUncertain(l *lab) {
 		l.Errorf("observe with a context that has ended: %v", err)
 	}
 	if o := l.observe(standby); o.Role != ha.RoleStandby || o.Upstream != primary.Upstream().Member {
-		l.Errorf("after calls that did nothing: %+v", o)
+		l.Errorf("cancelled calls changed the state: %+v", o)
 	}
 }
 
@@ -399,12 +399,12 @@ func claimExcludes(l *lab) {
 	taken, err := second.Claim(l.ctx)
 	l.must("claim after release", err)
 	if name == "" || again != name || taken != name {
-		l.Errorf("claims of one directory: %q, %q, %q", name, again, taken)
+		l.Errorf("unexpected claim IDs for one directory: %q, %q, %q", name, again, taken)
 	}
 	other, err := l.member(1).Engine().(ha.Claimer).Claim(l.ctx)
 	l.must("claim of another directory", err)
 	if other == name {
-		l.Errorf("claims of two directories: %q", name)
+		l.Errorf("two directories have the same claim ID: %q", name)
 	}
 }
 

@@ -28,7 +28,7 @@ func copyReplacesAllData(l *lab) {
 		both := spec
 		both.NoCopy = true
 		if standby.Engine().Rejoin(l.ctx, both) == nil {
-			l.Errorf("a copy %s was made that was forbidden as well", how)
+			l.Errorf("a copy %s was made although copying was forbidden", how)
 		}
 		l.must("copy "+how, standby.Engine().Rejoin(l.ctx, spec))
 		l.streams(standby)
@@ -74,7 +74,7 @@ func (l *lab) createUnserved() (born, primary EngineMember) {
 		l.Skip("the engine does not initialise")
 	}
 	if o := l.observe(born); o.Unserved {
-		l.Errorf("data that others have as well: %+v", o)
+		l.Errorf("unexpected state of data that was copied from another member: %+v", o)
 	}
 	l.must("wipe", born.Wipe())
 	l.must("init", i.Init(l.ctx))
@@ -96,13 +96,13 @@ func unservedIsReplaced(l *lab) {
 	unserved("initialised")
 	twin, err := born.Twin().Observe(l.ctx)
 	if l.must("observe", err); !twin.Unserved {
-		l.Errorf("as another manager sees it: %+v", twin)
+		l.Errorf("another manager observes an unexpected state: %+v", twin)
 	}
 	// It may have been a candidate before another member founded the cluster.
 	for _, how := range []ha.StopMode{ha.StopFast, ha.StopKill} {
 		l.must("start", born.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartStandby}))
 		l.must("detach", born.Engine().Detach(l.ctx))
-		unserved("as a standby of nobody")
+		unserved("as a standby without an upstream")
 		l.must("stop", born.Engine().Stop(l.ctx, how))
 		unserved("stopped " + how.String())
 	}

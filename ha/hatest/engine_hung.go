@@ -26,7 +26,7 @@ func observeOfAFrozenServerReturns(l *lab) {
 		cancel()
 		l.must("observe a frozen server", err)
 		if took := time.Since(began); took > patience+slack {
-			l.Errorf("observe took %v, its context %v", took, patience)
+			l.Errorf("Observe took %v despite a timeout of %v", took, patience)
 		}
 		if !o.Running || o.Answers || o.Problem == "" || o.Data != ha.DataPresent {
 			l.Errorf("frozen: %+v", o)
@@ -61,7 +61,7 @@ func silenceIsReported(l *lab) {
 	began := time.Now()
 	l.eventually("silence", silent)
 	if took := time.Since(began); took > 2*patience+slack {
-		l.Errorf("silence shows after %v, asked for was %v", took, patience)
+		l.Errorf("the silent upstream was detected after %v, but the timeout is %v", took, patience)
 	}
 	l.must("thaw", primary.Thaw())
 	l.eventually("streaming again", func() bool { return !silent() })
@@ -82,7 +82,7 @@ func restartedKnowsItsEnd(l *lab) {
 	l.eventually("the end of its log", func() bool {
 		o := l.observe(standby)
 		if o.Answers && !o.Recovering && o.LSN < before.LSN {
-			l.Fatalf("its log ends at %v, it says; it had confirmed %v", o.LSN, before.LSN)
+			l.Fatalf("the server reports that its WAL ends at %v, but it had confirmed %v", o.LSN, before.LSN)
 		}
 		return o.Answers && !o.Recovering
 	})

@@ -24,7 +24,7 @@ func pingFindsOnlyAPrimary(l *lab) {
 		began := time.Now()
 		err := e.AskPeer(ctx, of.Upstream())
 		if took := time.Since(began); took > within+slack {
-			l.Errorf("the question took %v, its context %v", took, within)
+			l.Errorf("the query took %v despite a timeout of %v", took, within)
 		}
 		return err
 	}
@@ -36,21 +36,21 @@ func pingFindsOnlyAPrimary(l *lab) {
 		ctx, cancel := context.WithTimeout(l.ctx, within)
 		defer cancel()
 		if _, err := refuses.AskRefusal(ctx, primary.Upstream()); err == nil {
-			l.Errorf("%s counts as one that turns its standbys away", what)
+			l.Errorf("%s is reported as rejecting its standbys", what)
 		}
 	}
 	l.must("ask a primary", ask(asker, primary, labTimeout))
 	refused(labTimeout, "a server that lets them in")
 	if err := ask(primary.Engine().(ha.PeerAsker), standby, labTimeout); err == nil {
-		l.Error("a standby counts as a primary that lives")
+		l.Error("a standby is reported as a running primary")
 	}
 	l.must("freeze", primary.Freeze())
 	for range 2 {
 		if err := ask(asker, primary, 200*time.Millisecond); err == nil {
-			l.Error("a server that stands still has answered")
+			l.Error("a frozen server has answered")
 		}
 	}
-	refused(200*time.Millisecond, "a server that stands still")
+	refused(200*time.Millisecond, "a frozen server")
 	l.must("thaw", primary.Thaw())
 	l.must("ask again", ask(asker, primary, labTimeout))
 	l.must("stop", primary.Engine().Stop(l.ctx, ha.StopFast))

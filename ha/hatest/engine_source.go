@@ -41,7 +41,7 @@ func sourceIsFound(l *lab) {
 	}
 	l.must("freeze", primary.Freeze())
 	if found = find(); found[at[0]].Address != "" || found[at[1]].Address == "" {
-		l.Errorf("while the primary stands still: %+v", found)
+		l.Errorf("while the primary is frozen: %+v", found)
 	}
 	l.must("thaw", primary.Thaw())
 	l.must("stop", primary.Engine().Stop(l.ctx, ha.StopFast))

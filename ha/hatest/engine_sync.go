@@ -73,7 +73,7 @@ func syncAppliesToRunningStatements(l *lab) {
 	setter := l.sync(primary)
 	slow, ok := primary.(SlowWriter)
 	if !ok {
-		l.Skip("no write can be made to take its time")
+		l.Skip("the test bed cannot delay a write")
 	}
 	l.must("stop", standby.Engine().Stop(l.ctx, ha.StopFast))
 	wait, err := slow.BeginWrite(l.ctx, "slow", takes)
@@ -113,7 +113,7 @@ func writesWaitForMissingMembers(l *lab) {
 	shows(primary, two)
 	l.notAcknowledged(primary, "a")
 	none := ha.SyncSet{K: 1}
-	l.must("set sync to nobody", setter.SetSync(l.ctx, none))
+	l.must("set an empty synchronous set", setter.SetSync(l.ctx, none))
 	shows(primary, none)
 	l.notAcknowledged(primary, "b")
 	l.must("kill", primary.Kill())

@@ -179,7 +179,7 @@ func (x Exploration) try(plan []deviation, seed maphash.Seed, seen map[uint64]st
 func (x Exploration) play(o Options, plan []deviation, each func(*Cluster)) *Cluster {
 	c := NewCluster(o)
 	if !c.Settle(20 * time.Second) {
-		c.judge.fail("recovery: no cluster to begin with")
+		c.judge.fail("recovery: the cluster did not form before the first fault")
 		return c
 	}
 	must := func(command string) {

@@ -96,7 +96,7 @@ func CheckDecision(in *ha.Input, d *ha.Decision) error {
 			err = checkAcquire(in, d, a, c)
 		case ha.ActReign:
 			if op, ok := put(a, "/state/reign"); ok && !decode[ha.Reign](op).Quorum && d.Machine.Quorum {
-				err = fmt.Errorf("Q6: the record gives up quorum while the node relies on it")
+				err = fmt.Errorf("Q6: the term record disables quorum mode while the manager relies on it")
 			}
 		case ha.ActPromote, ha.ActSetSync:
 			err = checkSet(in, a, c)
@@ -124,7 +124,7 @@ func checkIdentity(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) er
 	default:
 		return nil
 	}
-	return fmt.Errorf("identity: the cluster's database is %s, the data is of %s", c.Identity.SystemID, o.SystemID)
+	return fmt.Errorf("identity: the cluster's database is %s, but the data belongs to %s", c.Identity.SystemID, o.SystemID)
 }
 
 // checkSet checks that a synchronous set is recorded before it takes effect. That includes an
@@ -135,18 +135,18 @@ func checkSet(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 		return r.Primary == in.Self.Name && r.K == a.Sync.K && slices.Equal(r.Members, a.Sync.Members)
 	})
 	if a.Sync.K == 0 && c.Reign.Quorum {
-		return fmt.Errorf("Q6: replication becomes asynchronous in a quorum reign")
+		return fmt.Errorf("Q6: replication becomes asynchronous during a term in quorum mode")
 	}
 	restart := a.Kind == ha.ActStart && a.Sync.K == 0 // it has no rule of its own, so the previous set applies
 	if !onRecord && !restart && (a.Sync.K > 0 || len(c.Rules) > 0) {
-		return fmt.Errorf("Q7: the set %v comes into force before it is on record: %v", a.Sync, c.Rules)
+		return fmt.Errorf("Q7: the synchronous set %v takes effect before it is recorded: %v", a.Sync, c.Rules)
 	}
 	if why := needless(c, a.Sync); a.Kind == ha.ActSetSync && why != "" {
-		return fmt.Errorf("Q8: the set %v has a member that %s, and does not need it", a.Sync, why)
+		return fmt.Errorf("Q8: the synchronous set %v needlessly includes a member that %s", a.Sync, why)
 	}
 	loose := slices.ContainsFunc(c.Rules, func(r ha.SyncRule) bool { return r.K == 0 && r.Primary == in.Self.Name })
 	if a.Kind == ha.ActSetSync && a.Sync.K > 0 && in.View.Obs.Sync.K == 0 && !loose {
-		return fmt.Errorf("Q7: the asynchronous stretch is not on record: %v", c.Rules)
+		return fmt.Errorf("Q7: the period of asynchronous replication is not recorded: %v", c.Rules)
 	}
 	return nil
 }
@@ -213,21 +213,21 @@ func checkReliance(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		return o.Kind == ha.ActReign && o.Result == ha.ResultDone
 	})
 	if m.Quorum && m.Loose && !in.Machine.Quorum {
-		return fmt.Errorf("Q2: relies on quorum while the server may become asynchronous")
+		return fmt.Errorf("Q2: the manager relies on quorum mode while the server may become asynchronous")
 	}
 	if m.Quorum && !in.Machine.Quorum && !(reigned && in.Machine.AskedQuo) {
-		return fmt.Errorf("Q2: relies on quorum that is not on record")
+		return fmt.Errorf("Q2: the manager relies on quorum mode, which is not recorded")
 	}
 	overdue := in.Now >= m.Deadline() || (m.Lease == 0 && !m.Pledge.Unleased)
 	if d.From == ha.StatePrimary && d.To == ha.StatePrimary && overdue && !m.Quorum && d.Wake > in.Now+1 {
-		return fmt.Errorf("Q2: stays primary after its deadline %v in lease mode", m.Deadline())
+		return fmt.Errorf("Q2: the member stays primary after its deadline %v in lease mode", m.Deadline())
 	}
 	if d.To == ha.StatePrimary && d.From == ha.StatePrimary && m.Quorum && observationIsCurrent(in, d) && o.Running && o.Writable {
 		onRecord := slices.ContainsFunc(c.Rules, func(r ha.SyncRule) bool {
 			return r.Primary == in.Self.Name && r.K == o.Sync.K && slices.Equal(r.Members, o.Sync.Members)
 		})
 		if o.Sync.K == 0 || !onRecord {
-			return fmt.Errorf("Q2: relies on the set %v, which is not on record: %v", o.Sync, c.Rules)
+			return fmt.Errorf("Q2: the manager relies on the synchronous set %v, which is not recorded: %v", o.Sync, c.Rules)
 		}
 	}
 	return nil
@@ -239,7 +239,7 @@ func checkPromise(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	key := "/members/" + string(in.Self.Name)
 	op, _ := put(a, key)
 	if _, ok := cond(a, key); !ok {
-		return fmt.Errorf("Q3: a status that does not stand on the last one could arrive late")
+		return fmt.Errorf("Q3: a status update is not conditional on the previous one, so it could be applied out of order")
 	}
 	if !c.Reign.Quorum || c.Reign.Released || c.Reign.Holder == in.Self.Name {
 		return nil
@@ -249,10 +249,10 @@ func checkPromise(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 		return nil
 	}
 	if o := &in.View.Obs; o.Upstream != "" || o.Streaming || !o.Running || !o.Answers || o.Role != ha.RoleStandby {
-		return fmt.Errorf("Q3: a promise without having turned away: %+v", o)
+		return fmt.Errorf("Q3: the standby votes without having detached from the primary: %+v", o)
 	}
 	if in.View.ObsBegan < in.Machine.ObsAfter || st.Suspect != c.Reign.Term {
-		return fmt.Errorf("Q3: a promise on an old look at the server, or without doubt: %+v", st)
+		return fmt.Errorf("Q3: the standby votes based on a stale observation, or without suspecting the primary: %+v", st)
 	}
 	return nil
 }
@@ -265,7 +265,7 @@ func checkAttach(d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 		return nil
 	}
 	if m.PublishedRev == 0 || m.PublishedRev > c.Revision || m.Promised > c.Reign.Term {
-		return fmt.Errorf("Q4: attaches in term %v: promised %v, published at %v, records at %v", c.Reign.Term, m.Promised, m.PublishedRev, c.Revision)
+		return fmt.Errorf("Q4: the standby reattaches in term %v while its vote may still count (vote %v, published at revision %v, records at %v)", c.Reign.Term, m.Promised, m.PublishedRev, c.Revision)
 	}
 	return nil
 }
@@ -277,10 +277,10 @@ func checkAcquire(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 	next := decode[ha.Reign](op)
 	own := c.Reign.Quorum && c.Reign.Holder == in.Self.Name
 	if next.Quorum && in.View.Obs.Role == ha.RolePrimary && !own {
-		return fmt.Errorf("Q6: a quorum reign over a server whose set nobody knows")
+		return fmt.Errorf("Q6: a term in quorum mode begins while the server's synchronous set is unknown")
 	}
 	if rev, ok := cond(a, "/state/sync"); !ok || rev != c.RulesRev {
-		return fmt.Errorf("Q5: does not stand on the rules that were looked at")
+		return fmt.Errorf("Q5: the transaction is not conditional on the synchronous rules that were read")
 	}
 	if d.Election == nil || !c.Reign.Quorum || c.Reign.Released || d.Election.Forced {
 		return nil
@@ -308,7 +308,7 @@ func checkAcquire(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 			}
 		}
 		if !promised[r.Primary] && len(r.Members)-n >= r.K {
-			return fmt.Errorf("Q5: %d members of %+v have not promised: they can still acknowledge", len(r.Members)-n, r)
+			return fmt.Errorf("Q5: %d members of %+v have not voted, so they can still confirm writes", len(r.Members)-n, r)
 		}
 	}
 	return nil

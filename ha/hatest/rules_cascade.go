@@ -25,7 +25,7 @@ func checkCascade(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 			err = checkCascadeVote(in, a, c)
 		case ha.ActAcquire:
 			if t := &in.Self.Tags; t.Cascade && !t.Promotable && d.Election != nil && !orders(c, in.Self.Name) && !led(c, in.Self.Name) {
-				err = fmt.Errorf("C4: takes the grant, and is a cascade standby that may not be promoted")
+				err = fmt.Errorf("C4: a cascade standby that may not be promoted takes the leader lock")
 			}
 		}
 		if err != nil {
@@ -59,13 +59,13 @@ func checkParent(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) erro
 	switch {
 	case up.Name == holder:
 	case !in.Self.Tags.Cascade:
-		return fmt.Errorf("C2: follows %s, which is not the primary %s", up.Name, holder)
+		return fmt.Errorf("C2: the member follows %s, which is not the primary %s", up.Name, holder)
 	case up.Name == in.Self.Name || up.Status.Tags.Cascade:
-		return fmt.Errorf("C2: follows %s, which is a cascade standby itself", up.Name)
+		return fmt.Errorf("C2: the member follows %s, which is a cascade standby itself", up.Name)
 	case feeds(c, holder, in.Self.Name, up):
-		return fmt.Errorf("C2: follows %s, whose server receives its log from this one", up.Name)
+		return fmt.Errorf("C2: the member follows %s, whose server streams from this member", up.Name)
 	case d.Machine.PublishedRev == 0 || c.Revision < d.Machine.PublishedRev:
-		return fmt.Errorf("C2: chooses a parent before its own tag is known to all")
+		return fmt.Errorf("C2: the member chooses a parent before its cascade tag is published")
 	}
 	return nil
 }
@@ -91,7 +91,7 @@ func checkCascadeVote(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	}
 	op, _ := put(a, "/members/"+string(name))
 	if st := decode[ha.MemberStatus](op); st.Final != 0 || st.Suspect != 0 {
-		return fmt.Errorf("C3: a cascade standby doubts term %v, or promises for %v", st.Suspect, st.Final)
+		return fmt.Errorf("C3: a cascade standby suspects the primary of term %v, or votes in term %v", st.Suspect, st.Final)
 	}
 	return nil
 }

@@ -19,9 +19,9 @@ func checkFounding(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	next := decode[ha.Minority](op)
 	switch {
 	case next.Survivor != in.Self.Name || !next.Founding || next.Step != ha.MinorityHold || c.MinorityRev != 0:
-		return fmt.Errorf("G6: the group is founded with %+v", next)
+		return fmt.Errorf("G6: the group is created with an invalid record: %+v", next)
 	case !in.View.Obs.Unserved:
-		return fmt.Errorf("G6: %s founds a group on data that somebody may have written to", in.Self.Name)
+		return fmt.Errorf("G6: %s creates a group from data that clients may have written to", in.Self.Name)
 	}
 	identity, _ := put(a, "/state/identity")
 	return checkSole(c, in.Self.Name, decode[ha.Identity](identity).SystemID)
@@ -30,7 +30,7 @@ func checkFounding(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 // checkOnlyCopy checks that the founder runs alone only with the only copy of the database.
 func checkOnlyCopy(in *ha.Input, c *ha.Cluster, founder ha.MemberID) error {
 	if g := in.View.Obs.Group; g == nil || (g.Majority && g.Leader != 0) {
-		return fmt.Errorf("G6: %s founds a group that has a leader", founder)
+		return fmt.Errorf("G6: %s creates a group that already has a leader", founder)
 	}
 	return checkSole(c, founder, c.Identity.SystemID)
 }
@@ -38,7 +38,7 @@ func checkOnlyCopy(in *ha.Input, c *ha.Cluster, founder ha.MemberID) error {
 func checkSole(c *ha.Cluster, founder ha.MemberID, system string) error {
 	for i := range c.Members {
 		if m := &c.Members[i]; m.Name != founder && m.Status.Data == ha.DataPresent && m.Status.SystemID == system {
-			return fmt.Errorf("G6: %s founds a group, and %s has its database, too", founder, m.Name)
+			return fmt.Errorf("G6: %s creates a group although %s has the same database", founder, m.Name)
 		}
 	}
 	return nil

@@ -23,10 +23,10 @@ func checkGroup(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		case ha.ActPromote:
 			err = checkAsked(in, d, c)
 		case ha.ActAcquire, ha.ActSetSync, ha.ActFollow, ha.ActDetach, ha.ActSyncRules:
-			err = fmt.Errorf("G0: the database elects, feeds and confirms")
+			err = fmt.Errorf("G0: the manager interferes with elections or replication, which DCF controls")
 		case ha.ActInit:
 			if c.IdentityRev == 0 || c.Identity.SystemID != "" || c.Identity.By != in.Self.Name {
-				err = fmt.Errorf("G6: %s makes a database, and the right to is %+v", in.Self.Name, c.Identity)
+				err = fmt.Errorf("G6: %s creates a database, but the permission to do so is recorded as %+v", in.Self.Name, c.Identity)
 			}
 		case ha.ActIdentify:
 			err = checkFounding(in, a, c)
@@ -56,11 +56,11 @@ func checkAsked(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	q, o := &c.Request, &in.View.Obs
 	switch {
 	case c.RequestRev == 0 || q.Kind != ha.RequestSwitchover || q.To != in.Self.Name:
-		return fmt.Errorf("G0: the group is asked to elect %s, and nobody has asked for that", in.Self.Name)
+		return fmt.Errorf("G0: the group is asked to elect %s without an operator's request", in.Self.Name)
 	case c.MinorityRev != 0 && c.Minority.Step != ha.MinorityDone:
-		return fmt.Errorf("G1: the group is asked to elect %s while %s decides alone", in.Self.Name, c.Minority.Survivor)
+		return fmt.Errorf("G1: the group is asked to elect %s while %s runs in minority mode", in.Self.Name, c.Minority.Survivor)
 	case !observationIsCurrent(in, d) || o.Group == nil || o.Group.Role != ha.GroupFollower || !o.Group.Majority:
-		return fmt.Errorf("G0: the group is asked to elect %s, which follows nobody", in.Self.Name)
+		return fmt.Errorf("G0: the group is asked to elect %s, which follows no leader", in.Self.Name)
 	}
 	return nil
 }
@@ -77,10 +77,10 @@ func checkElected(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 	}
 	again := next.Elected == c.Reign.Elected && next.Holder == c.Reign.Holder && next.Term == c.Reign.Term
 	if (!again && next.Term != c.Reign.Term+1) || (!again && next.Elected <= c.Reign.Elected && !followed(in, c)) {
-		return fmt.Errorf("reign: term %d of the group follows term %d", next.Elected, c.Reign.Elected)
+		return fmt.Errorf("reign: group term %d is recorded out of order, after term %d", next.Elected, c.Reign.Elected)
 	}
 	if rev, ok := cond(a, "/state/reign"); !ok || rev != c.ReignRev {
-		return fmt.Errorf("reign: it does not stand on the one that was looked at")
+		return fmt.Errorf("reign: the transaction is not conditional on the term record that was read")
 	}
 	return nil
 }
@@ -123,21 +123,21 @@ func proven(c *ha.Cluster, m *ha.Member) bool {
 func checkRunMode(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	r, o := &c.Minority, &in.View.Obs
 	if c.MinorityRev == 0 || r.Survivor != in.Self.Name {
-		return fmt.Errorf("G1: the run mode of %s is changed, and the record names %q", in.Self.Name, r.Survivor)
+		return fmt.Errorf("G1: the run mode of %s is changed, but the recorded survivor is %q", in.Self.Name, r.Survivor)
 	}
 	if a.RunMode == ha.RunMinority {
 		switch {
 		case r.Step < ha.MinorityAlone || r.Step >= ha.MinorityDone:
-			return fmt.Errorf("G2: %s is to decide alone at step %s", in.Self.Name, r.Step)
+			return fmt.Errorf("G2: %s is set to minority mode at step %s", in.Self.Name, r.Step)
 		case a.Votes != r.Votes || a.Votes < 1:
-			return fmt.Errorf("G2: %d votes, and the record says %d", a.Votes, r.Votes)
+			return fmt.Errorf("G2: minority mode is set with %d votes, but the record has %d", a.Votes, r.Votes)
 		case d.Machine.Lease == 0 || in.Now >= d.Machine.Deadline():
-			return fmt.Errorf("G2: %s is to decide alone, and may count as gone", in.Self.Name)
+			return fmt.Errorf("G2: %s is set to minority mode although its lease may have expired", in.Self.Name)
 		}
 		return nil
 	}
 	if r.Step != ha.MinorityReturn || o.Group == nil {
-		return fmt.Errorf("G4: normal mode at step %s", r.Step)
+		return fmt.Errorf("G4: normal mode is restored too early, at step %s", r.Step)
 	}
 	return checkMajority(in, c, 0)
 }
@@ -166,7 +166,7 @@ func checkMajority(in *ha.Input, c *ha.Cluster, mark ha.LSN) error {
 		}
 	}
 	if 2*sum <= total {
-		return fmt.Errorf("G4: %d of %d votes have all log", sum, total)
+		return fmt.Errorf("G4: only %d of %d votes have all WAL", sum, total)
 	}
 	return nil
 }
@@ -180,11 +180,11 @@ func checkRuns(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	}
 	switch {
 	case r.Turn != me || r.Step < ha.MinorityRebuild:
-		return fmt.Errorf("G3: %s is kept down while %s decides alone", me, r.Survivor)
+		return fmt.Errorf("G3: %s is kept down while %s runs in minority mode", me, r.Survivor)
 	case a.Kind == ha.ActRejoin && (!a.Copy && in.View.Obs.Data == ha.DataPresent && !in.View.Obs.Unserved):
-		return fmt.Errorf("G3: %s is to run with its own data", me)
+		return fmt.Errorf("G3: %s is started with data that has not been replaced", me)
 	case a.Kind == ha.ActStart && in.Machine.Group.Rebuilt != r.ID:
-		return fmt.Errorf("G3: %s is to run before it was copied", me)
+		return fmt.Errorf("G3: %s is started before its data was copied", me)
 	}
 	return nil
 }
@@ -194,7 +194,7 @@ func checkRuns(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 func checkMinority(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	r := &c.Minority
 	if rev, ok := cond(a, "/state/minority"); !ok || rev != c.MinorityRev || rev == 0 {
-		return fmt.Errorf("G1: the record does not stand on the one that was looked at")
+		return fmt.Errorf("G1: the update is not conditional on the record that was read")
 	}
 	op, ok := put(a, "/state/minority")
 	if !ok {
@@ -205,20 +205,20 @@ func checkMinority(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	case next.ID != r.ID && r.Step == ha.MinorityHold && r.Before != nil && next.ID == r.Before.ID:
 		return nil // cancelled
 	case next.ID != r.ID || next.Survivor != r.Survivor:
-		return fmt.Errorf("G1: %s takes the place of %s", next.Survivor, r.Survivor)
+		return fmt.Errorf("G1: %s replaces %s as the survivor during a recovery", next.Survivor, r.Survivor)
 	case next.Founding != r.Founding:
-		return fmt.Errorf("G6: the way of a group that is founded is that of no other")
+		return fmt.Errorf("G6: the record mixes up creating a group with recovering one")
 	case next.Step == ha.MinorityAlone && r.Step == ha.MinorityHold && r.Founding:
 		return checkOnlyCopy(in, c, in.Self.Name)
 	case next.Step == ha.MinorityAlone && r.Step == ha.MinorityHold:
 		return checkAlone(in, a, c)
 	case r.Founding && next.Turn != r.Turn && next.Turn != "" && !slices.Contains(r.Had, next.Turn):
 		if m := c.Member(next.Turn); !slices.Contains(next.Had, next.Turn) || (m.Status.Data == ha.DataPresent && m.Status.SystemID == c.Identity.SystemID) {
-			return fmt.Errorf("G6: data of %s is replaced that was there before the group was founded", next.Turn)
+			return fmt.Errorf("G6: the data of %s is replaced although it predates the group", next.Turn)
 		}
 	case next.Step == ha.MinorityDone && r.Step != ha.MinorityDone:
 		if r.Step != ha.MinorityReturn || r.Mark == 0 || in.View.Obs.Group == nil || in.View.Obs.Group.Mode != ha.RunNormal {
-			return fmt.Errorf("G4: done at step %s, mark %s, in mode %v", r.Step, r.Mark, in.View.Obs.Group)
+			return fmt.Errorf("G4: the recovery is marked as done too early (step %s, mark %s, group %v)", r.Step, r.Mark, in.View.Obs.Group)
 		}
 		return checkMajority(in, c, r.Mark)
 	case next.Step < ha.MinorityDone:
@@ -237,14 +237,14 @@ func checkAlone(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 			continue
 		}
 		if !proven(c, m) {
-			return fmt.Errorf("G2: %s decides alone, and nobody knows that %s is stopped", r.Survivor, m.Name)
+			return fmt.Errorf("G2: %s runs in minority mode, but %s is not known to be stopped", r.Survivor, m.Name)
 		}
 		if rev, ok := cond(a, "/sessions/"+string(m.Name)); !ok || rev != m.SessionRev {
-			return fmt.Errorf("G2: it does not stand on the session of %s", m.Name)
+			return fmt.Errorf("G2: the transaction is not conditional on the session of %s", m.Name)
 		}
 		more := m.Status.Timeline > o.Timeline || (m.Status.Timeline == o.Timeline && m.Status.Group.Index > o.Group.Index)
 		if m.Alive() && m.Status.Data == ha.DataPresent && more && !r.Force {
-			return fmt.Errorf("G2: %s has more log than the survivor %s", m.Name, r.Survivor)
+			return fmt.Errorf("G2: %s has more WAL than the survivor %s", m.Name, r.Survivor)
 		}
 	}
 	return nil
@@ -281,11 +281,11 @@ func checkGone(c *ha.Cluster) error {
 		return nil
 	}
 	if r.Step != ha.MinorityDone {
-		return fmt.Errorf("G5: the record goes at step %s", r.Step)
+		return fmt.Errorf("G5: the minority record is deleted at step %s", r.Step)
 	}
 	for i := range c.Members {
 		if m := &c.Members[i]; m.Name != r.Survivor && !slices.Contains(r.Rebuilt, m.Name) {
-			return fmt.Errorf("G5: the record goes, and %s was not copied", m.Name)
+			return fmt.Errorf("G5: the minority record is deleted before %s was copied", m.Name)
 		}
 	}
 	return nil

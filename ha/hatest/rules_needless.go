@@ -42,16 +42,16 @@ func checkNeedless(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	m, r := &d.Machine, &c.Reign
 	switch {
 	case d.From == ha.StatePrimary && d.Trigger == ha.TriggerDeadline && m.Quorum:
-		return fmt.Errorf("N1: stops for its lease, and relies on its standbys")
+		return fmt.Errorf("N1: the primary stops because of its lease although it is in quorum mode")
 	case d.Trigger == ha.TriggerGrantLost && m.GrantRev > c.Revision:
-		return fmt.Errorf("N2: gives up the grant of revision %d for records of revision %d", m.GrantRev, c.Revision)
+		return fmt.Errorf("N2: the manager releases the leader lock of revision %d because of records of revision %d", m.GrantRev, c.Revision)
 	case d.From == ha.StateStarting && d.Trigger == ha.TriggerWritable && !m.Loaded && in.Self.Defaults.Durability.Quorum && !knowsOfLease(in) &&
 		in.View.Obs.Answers && in.View.Obs.Sync.K > 0 && !in.View.Closing && c.FollowingRev == 0:
-		return fmt.Errorf("N4: stops a server whose standbys decide, and knows nothing against it")
+		return fmt.Errorf("N4: the manager stops a primary in quorum mode without cause")
 	case d.From == ha.StatePrimary && d.Trigger == ha.TriggerServerLost && !m.NeedsRejoin && serves(in, d):
-		return fmt.Errorf("N8: gives up a server that has just answered as one that accepts writes (%s)", in.View.Obs.Problem)
+		return fmt.Errorf("N8: the manager gives up on a server that has just reported that it accepts writes (%s)", in.View.Obs.Problem)
 	case in.View.Closing && c.PauseRev != 0 && c.RequestRev == 0 && names(in.Self.Name, d):
-		return fmt.Errorf("N5: names an heir because its node ends, and the cluster is paused")
+		return fmt.Errorf("N5: an exiting manager names a switchover target although the cluster is paused")
 	case d.From != ha.StateStandby || d.To != ha.StateElecting || !r.Quorum || r.Released || r.Holder == in.Self.Name:
 		return nil
 	}
@@ -70,7 +70,7 @@ func checkNeedless(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		}
 	}
 	if doubt < 2 && calm > 0 {
-		return fmt.Errorf("N3: turns away from %s: %d doubt it, and %d who could do not", r.Holder, doubt, calm)
+		return fmt.Errorf("N3: the standby detaches from %s although only %d members suspect it and %d do not", r.Holder, doubt, calm)
 	}
 	return nil
 }

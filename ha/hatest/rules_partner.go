@@ -15,25 +15,25 @@ func checkPartner(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	if c.FollowingRev != 0 {
 		for i := range d.Actions {
 			if a := &d.Actions[i]; len(c.Following.Addresses) == 0 && a.Upstream.As != "" {
-				return fmt.Errorf("F6: %s attaches to %s before anybody has decided whose data stays (%v)", in.Self.Name, a.Upstream.Address, a.Kind)
+				return fmt.Errorf("F6: %s attaches to %s before an operator has chosen which cluster's data to keep (%v)", in.Self.Name, a.Upstream.Address, a.Kind)
 			}
 		}
 		return nil
 	}
 	if !superseded(in, d, c) {
 		if d.Trigger == ha.TriggerSuperseded {
-			return fmt.Errorf("F6: %s gives up, and nobody was seen to be promoted in the place of its cluster", in.Self.Name)
+			return fmt.Errorf("F6: %s steps down although no promotion was observed in the partner cluster", in.Self.Name)
 		}
 		return nil
 	}
 	for i := range d.Actions {
 		a := &d.Actions[i]
 		if a.Kind == ha.ActAcquire && observationIsCurrent(in, d) && !in.View.Obs.Writable && d.From != ha.StatePrimary {
-			return fmt.Errorf("F6: %s takes the grant, and %s was promoted in the place of its cluster", in.Self.Name, c.Partner.Cluster)
+			return fmt.Errorf("F6: %s takes the grant although %s was promoted to replace its cluster", in.Self.Name, c.Partner.Cluster)
 		}
 	}
 	if d.From == ha.StatePrimary && d.To == ha.StatePrimary && c.PauseRev == 0 {
-		return fmt.Errorf("F6: %s stays primary, and %s was promoted in the place of its cluster", in.Self.Name, c.Partner.Cluster)
+		return fmt.Errorf("F6: %s stays primary although %s was promoted to replace its cluster", in.Self.Name, c.Partner.Cluster)
 	}
 	return nil
 }
@@ -43,9 +43,9 @@ func checkStandsDown(in *ha.Input, d *ha.Decision, a *ha.Action, f ha.Following,
 	rev, ok := cond(a, "/state/partner")
 	switch {
 	case !superseded(in, d, c), !ok || rev != c.PartnerRev || rev == 0:
-		return fmt.Errorf("F6: the cluster is given up, and its partner was not seen to be promoted")
+		return fmt.Errorf("F6: the cluster is marked as superseded although no promotion of its partner was observed")
 	case len(f.Addresses) > 0:
-		return fmt.Errorf("F6: the cluster follows %s before anybody has decided whose data stays", f.Cluster)
+		return fmt.Errorf("F6: the cluster follows %s before an operator has chosen which cluster's data to keep", f.Cluster)
 	case observationIsCurrent(in, d) && in.View.Obs.Writable:
 		return fmt.Errorf("F6: the server of %s accepts writes in a cluster that is superseded", in.Self.Name)
 	}

@@ -26,9 +26,9 @@ func checkPledges(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		}
 		switch {
 		case a.Kind == ha.ActAcquire && (d.Election == nil || !d.Election.Forced) && !succeeds(c, ha.Successor{Member: in.Self.Name, Claim: in.Self.Claim}):
-			return fmt.Errorf("E3: takes the grant, and is not one of %v", f.Successors)
+			return fmt.Errorf("E3: the member takes the leader lock but is not among the successors %v", f.Successors)
 		case reign && f != nil && !sameList(f, next.FailSafe) && !next.Promoted:
-			return fmt.Errorf("E3: changes who may take the grant, and was not primary: %v", a.Kind)
+			return fmt.Errorf("E3: a member that was not primary changes the list of successors: %v", a.Kind)
 		case reign && (next.FailSafe == nil) != (next.Barrier == ""):
 			return fmt.Errorf("E3: a manager of an older release could read this record: %+v", next)
 		}
@@ -39,7 +39,7 @@ func checkPledges(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		switch {
 		case a.Kind == ha.ActAcquire, a.Kind == ha.ActPromote, a.Kind == ha.ActStart && a.Mode == ha.StartPrimary,
 			a.Kind == ha.ActPublish && decode[ha.MemberStatus](st).Final != 0:
-			return fmt.Errorf("E2: %v, and it has pledged not to become primary until %v", a.Kind, m.Pledge.Until)
+			return fmt.Errorf("E2: action %v although the member has pledged not to become primary until %v", a.Kind, m.Pledge.Until)
 		}
 	}
 	return nil
@@ -65,14 +65,14 @@ func checkWithoutLease(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		return nil
 	}
 	if r.FailSafe == nil || r.Term != m.Term || r.Holder != in.Self.Name {
-		return fmt.Errorf("R1: stays primary with less than the margin left of its lease, and nobody is bound by the record %+v", r)
+		return fmt.Errorf("R1: the member stays primary past its lease deadline, and no successor is bound by the record %+v", r)
 	}
 	for _, s := range r.FailSafe.Successors {
 		holds := func(p ha.Pledge) bool {
 			return p.Successor == s && in.Now < p.Asked.Add(min(p.For, time.Duration(r.FailSafe.For))-m.LeaseMargin)
 		}
 		if s.Member != in.Self.Name && !slices.ContainsFunc(m.Pledge.Got, holds) {
-			return fmt.Errorf("E1: goes on without a lease, and without the pledge of %s", s.Member)
+			return fmt.Errorf("E1: the primary keeps running without a lease or a fail-safe acknowledgement from %s", s.Member)
 		}
 	}
 	return nil

@@ -17,18 +17,18 @@ func checkRegroup(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 	r, o, me := &c.Regroup, &in.View.Obs, in.Self.Name
 	switch {
 	case r.ID == "" || !r.Asked || a.Change != r.Change:
-		return fmt.Errorf("G7: the group is asked for %+v, and on record is %+v", a.Change, r)
+		return fmt.Errorf("G7: the group is asked for %+v, but the recorded change is %+v", a.Change, r)
 	case c.MinorityRev != 0 && c.Minority.Step != ha.MinorityDone:
-		return fmt.Errorf("G7: the group is changed while %s decides alone", c.Minority.Survivor)
+		return fmt.Errorf("G7: the group is changed while %s runs in minority mode", c.Minority.Survivor)
 	case !observationIsCurrent(in, d) || o.Group == nil || !o.Group.Majority:
 		return fmt.Errorf("G7: %s changes a group whose majority it does not see", me)
 	case a.Change.Kind == ha.NodeRole && (r.Change.Member != me || o.Group.Role == ha.GroupLeader):
 		return fmt.Errorf("G7: %s changes the role of %s", me, r.Change.Member)
 	case a.Change.Kind != ha.NodeRole && o.Group.Role != ha.GroupLeader:
-		return fmt.Errorf("G7: %s changes the group, and does not lead it", me)
+		return fmt.Errorf("G7: %s changes the group but is not its leader", me)
 	}
 	if m := c.Member(r.Change.Member); a.Change.Kind == ha.NodeLeaves && m != nil && m.Alive() && m.Status.Running {
-		return fmt.Errorf("G7: %s leaves the group, and its server runs", m.Name)
+		return fmt.Errorf("G7: %s leaves the group while its server is running", m.Name)
 	}
 	return nil
 }
@@ -37,7 +37,7 @@ func checkRegroup(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 // it starts only if the running voters remain a majority.
 func checkNodes(a *ha.Action, c *ha.Cluster) error {
 	if rev, ok := cond(a, "/state/group"); !ok || rev != c.RegroupRev {
-		return fmt.Errorf("G7: the record does not stand on the one that was looked at")
+		return fmt.Errorf("G7: the update is not conditional on the record that was read")
 	}
 	op, ok := put(a, "/state/group")
 	next := decode[ha.Regroup](op)
@@ -51,7 +51,7 @@ func checkNodes(a *ha.Action, c *ha.Cluster) error {
 	}
 	lead := c.Member(c.Grant.Holder)
 	if lead == nil {
-		return fmt.Errorf("G7: the group is to be changed, and has no leader")
+		return fmt.Errorf("G7: a change is requested while the group has no leader")
 	}
 	total, live := lead.Status.Group.Total, 0
 	for i := range c.Members {
@@ -70,7 +70,7 @@ func checkNodes(a *ha.Action, c *ha.Cluster) error {
 		total -= m.Status.Group.Weight
 	}
 	if 2*live <= total {
-		return fmt.Errorf("G7: %d of %d votes would be in touch with the leader", live, total)
+		return fmt.Errorf("G7: only %d of %d votes would be connected to the leader", live, total)
 	}
 	return nil
 }
@@ -85,11 +85,11 @@ func checkReplaced(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	}
 	mark := me.Status.Group.Held
 	if o.Running || !strings.HasPrefix(mark, "copy of ") {
-		return fmt.Errorf("G8: the data of %s is replaced, and nobody knows that its server is stopped", me.Name)
+		return fmt.Errorf("G8: the data of %s is replaced, but its server is not known to be stopped", me.Name)
 	}
 	lead, sum := c.Member(a.Upstream.Member), 0
 	if lead == nil || lead.Status.Group.Saw != mark || !lead.Status.Writable {
-		return fmt.Errorf("G8: the data of %s is replaced by that of %s, which has not seen that it may", me.Name, a.Upstream.Member)
+		return fmt.Errorf("G8: the data of %s is replaced by that of %s, which has not confirmed that this is safe", me.Name, a.Upstream.Member)
 	}
 	for i := range c.Members {
 		m := &c.Members[i]
@@ -108,7 +108,7 @@ func checkReplaced(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 // checkOutside checks that no server runs whose node is not in the group.
 func checkOutside(in *ha.Input, c *ha.Cluster) error {
 	if me := in.Self.Name; slices.Contains(c.Regroup.Outside, me) {
-		return fmt.Errorf("G7: the server of %s is to run, and its node is not in the group", me)
+		return fmt.Errorf("G7: the server of %s is started although its node is not in the group", me)
 	}
 	return nil
 }

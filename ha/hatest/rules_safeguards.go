@@ -26,7 +26,7 @@ func checkGuard(in *ha.Input, d *ha.Decision) error {
 	m := &d.Machine
 	required, armed := in.Self.NeedsWatchdog, m.Guard == ha.GuardArmed && !m.GuardDoubt
 	if required && d.To == ha.StatePrimary && !armed {
-		return fmt.Errorf("W2: primary, and the required watchdog is %v", m.Guard)
+		return fmt.Errorf("W2: the member is primary while the required watchdog is %v", m.Guard)
 	}
 	for i := range d.Actions {
 		a := &d.Actions[i]
@@ -35,19 +35,19 @@ func checkGuard(in *ha.Input, d *ha.Decision) error {
 		leased := mayWrite && (!m.Quorum || d.To != ha.StatePrimary)
 		switch {
 		case toWrite && required && !armed:
-			return fmt.Errorf("W2: %v, and the required watchdog is %v", a.Kind, m.Guard)
+			return fmt.Errorf("W2: action %v while the required watchdog is %v", a.Kind, m.Guard)
 		case toWrite && in.Self.HasWatchdog && !armed && m.ArmAt == 0 && !m.Quorum && !standbysDecide(in, m):
-			return fmt.Errorf("W2: %v before the watchdog was tried", a.Kind)
+			return fmt.Errorf("W2: action %v before any attempt to arm the watchdog", a.Kind)
 		case !in.Self.HasWatchdog && a.Kind.Lane() == ha.LaneGuard:
-			return fmt.Errorf("W2: %v without a watchdog", a.Kind)
+			return fmt.Errorf("W2: action %v is issued without a watchdog", a.Kind)
 		case a.Kind == ha.ActArm && in.Now.Add(a.Limit+a.TTL) > m.FireBy():
-			return fmt.Errorf("W1: armed by %v for %v, and it must fire by %v", in.Now.Add(a.Limit), a.TTL, m.FireBy())
+			return fmt.Errorf("W1: the watchdog is armed by %v with timeout %v, but it must fire by %v", in.Now.Add(a.Limit), a.TTL, m.FireBy())
 		case a.Kind == ha.ActFeed && leased && in.Now.Add(a.Limit+m.GuardSpan) > m.FireBy():
-			return fmt.Errorf("W1: fed by %v for %v, and it must fire by %v", in.Now.Add(a.Limit), m.GuardSpan, m.FireBy())
+			return fmt.Errorf("W1: the watchdog is fed by %v with timeout %v, but it must fire by %v", in.Now.Add(a.Limit), m.GuardSpan, m.FireBy())
 		case a.Kind == ha.ActLease && d.To == ha.StateDemoting && !m.Stopped:
-			return fmt.Errorf("W1: opens a session that the grant does not hang on, and the server may be writable")
+			return fmt.Errorf("W1: the manager opens a session that does not hold the leader lock while the server may be writable")
 		case a.Kind == ha.ActDisarm && (leased || (mayWrite && required)):
-			return fmt.Errorf("W2: disarmed while %v", d.To)
+			return fmt.Errorf("W2: the watchdog is disarmed while %v", d.To)
 		}
 	}
 	return nil
@@ -69,23 +69,23 @@ func checkHealth(in *ha.Input, d *ha.Decision) error {
 			continue
 		}
 		if h.Unfit != "" {
-			return fmt.Errorf("P1: takes the grant although %s", h.Unfit)
+			return fmt.Errorf("P1: the member takes the leader lock although %s", h.Unfit)
 		}
 		if why := in.View.Obs.Unfit; why != "" {
-			return fmt.Errorf("P1: takes the grant although its server could not become primary: %s", why)
+			return fmt.Errorf("P1: the member takes the leader lock although its server could not become primary: %s", why)
 		}
 		for i := range c.Members {
 			if m := &c.Members[i]; m.Name != in.Self.Name && m.Alive() && m.Status.Health.Objects != "" {
-				return fmt.Errorf("P1: takes the grant although %s objects", m.Name)
+				return fmt.Errorf("P1: the member takes the leader lock although %s objects", m.Name)
 			}
 		}
 	}
 	if d.From == ha.StatePrimary && d.Trigger == ha.TriggerUnfit && !in.Self.NeedsWatchdog {
 		if h.Lost == "" {
-			return fmt.Errorf("P2: gives the grant away for a probe that has found nothing: %+v", h)
+			return fmt.Errorf("P2: the primary steps down because of a probe that has not failed: %+v", h)
 		}
 		if why := whyNoSuccessor(in, c); why != "" {
-			return fmt.Errorf("P2: gives the grant away, and nobody could take it: %s", why)
+			return fmt.Errorf("P2: the primary steps down although no member can take over: %s", why)
 		}
 	}
 	return nil
@@ -141,15 +141,15 @@ func checkFence(in *ha.Input, d *ha.Decision) error {
 	}
 	enough := c.Reign.Term == d.Machine.Term && level >= c.Settings.Fencing
 	if d.From == ha.StatePromoting && d.To == ha.StatePrimary && !enough {
-		return fmt.Errorf("L1: goes on as primary, fenced %v, required %v", level, c.Settings.Fencing)
+		return fmt.Errorf("L1: the member stays primary with fencing level %v, but %v is required", level, c.Settings.Fencing)
 	}
 	for i := range d.Actions {
 		a := &d.Actions[i]
 		switch {
 		case a.Kind == ha.ActPromote && !enough:
-			return fmt.Errorf("L1: promotes, fenced %v, required %v", level, c.Settings.Fencing)
+			return fmt.Errorf("L1: the member is promoted with fencing level %v, but %v is required", level, c.Settings.Fencing)
 		case a.Kind == ha.ActFence && (in.Self.Fence == ha.FenceNone || a.To == ""):
-			return fmt.Errorf("L1: fences %q", a.To)
+			return fmt.Errorf("L1: the manager wrongly fences %q", a.To)
 		case a.Kind != ha.ActAcquire || c.Reign.Promoted || d.Election == nil:
 			continue
 		}
@@ -158,7 +158,7 @@ func checkFence(in *ha.Input, d *ha.Decision) error {
 		// A term whose holder was never promoted passes on the members to fence.
 		for _, old := range c.Reign.ToFence {
 			if old != in.Self.Name && !slices.Contains(next.ToFence, old) {
-				return fmt.Errorf("L1: forgets to fence %s: %+v", old, next)
+				return fmt.Errorf("L1: the manager fails to fence %s: %+v", old, next)
 			}
 		}
 	}

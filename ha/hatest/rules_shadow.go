@@ -25,7 +25,7 @@ func checkShadow(in *ha.Input, d *ha.Decision) error {
 		switch {
 		case looks:
 			if l := a.Kind.Lane(); l == ha.LaneEngine || l == ha.LaneStop {
-				return fmt.Errorf("S1: %v while another manager is in charge", a.Kind)
+				return fmt.Errorf("S1: action %v is issued while another manager is in charge", a.Kind)
 			}
 			k := ha.KeysOf(in.Self.Cluster)
 			own := []string{k.State() + "sessions/", k.State() + "members/", k.State() + "shadows/"}
@@ -35,7 +35,7 @@ func checkShadow(in *ha.Input, d *ha.Decision) error {
 				}
 			}
 		case begins && a.Kind == ha.ActStop && d.Machine.Taking == 0 && d.From == ha.StateStarting:
-			return fmt.Errorf("S2: stops its server before the first term can be its own")
+			return fmt.Errorf("S2: the manager stops its server before it can hold the first term")
 		case begins && a.Kind == ha.ActAcquire:
 			if err := checkBegin(in, a, c); err != nil {
 				return err
@@ -49,17 +49,17 @@ func checkShadow(in *ha.Input, d *ha.Decision) error {
 // all other members.
 func checkBegin(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	if o := &in.View.Obs; !in.View.ObsKnown || !o.Writable || in.View.ObsBegan < in.Machine.Since {
-		return fmt.Errorf("S3: begins over a server that was not just seen to accept writes: %+v", o)
+		return fmt.Errorf("S3: the take-over begins without a recent observation that the server accepts writes: %+v", o)
 	}
 	if k := in.View.Obs.Sync.K; k > 0 {
 		op, _ := put(a, "/state/sync")
 		rules := decode[[]ha.SyncRule](op)
 		if len(rules) != 1 || rules[0].Primary != in.Self.Name || (rules[0].K != k && rules[0].K != 0) {
-			return fmt.Errorf("S3: begins over the set %v, and puts on record: %v", in.View.Obs.Sync, rules)
+			return fmt.Errorf("S3: the take-over begins with the synchronous set %v, but records: %v", in.View.Obs.Sync, rules)
 		}
 	}
 	if rev, ok := cond(a, "/state/takeover"); !ok || rev != c.TakeOverRev {
-		return fmt.Errorf("S2: begins, and does not stand on the order")
+		return fmt.Errorf("S2: the take-over is not conditional on the operator's request")
 	}
 	for i := range c.Members {
 		m := &c.Members[i]
@@ -67,14 +67,14 @@ func checkBegin(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 			continue
 		}
 		if rev, ok := cond(a, "/members/"+string(m.Name)); !ok || rev != m.StatusRev {
-			return fmt.Errorf("S3: begins, and does not stand on what %s says", m.Name)
+			return fmt.Errorf("S3: the take-over is not conditional on the status of %s", m.Name)
 		}
 		rev, ok := cond(a, "/shadows/"+string(m.Name))
 		if !ok || rev != m.ShadowRev || (m.SessionRev != 0 && (m.Shadow.Saw != c.TakeOver.ID || m.Shadow.Writes)) {
-			return fmt.Errorf("S3: begins before %s has looked at its server since the order: %+v", m.Name, m.Shadow)
+			return fmt.Errorf("S3: the take-over begins before %s has observed its server following the request: %+v", m.Name, m.Shadow)
 		}
 		if m.SessionRev != 0 && m.Status.Instance == m.Session.Instance && m.Status.Writable {
-			return fmt.Errorf("S3: begins while the server of %s accepts writes", m.Name)
+			return fmt.Errorf("S3: the take-over begins while the server of %s accepts writes", m.Name)
 		}
 	}
 	return nil

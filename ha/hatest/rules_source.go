@@ -18,13 +18,13 @@ func checkSource(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	for i := range d.Actions {
 		a := &d.Actions[i]
 		if a.Upstream.TakeOver && c.FollowingRev == 0 && (c.PartnerRev == 0 || !c.Reign.Promoted) {
-			return fmt.Errorf("F9: %s may take over a standby cluster's server, and the records do not say what becomes of it (%v)", in.Self.Name, a.Kind)
+			return fmt.Errorf("F9: %s may take over a standby cluster's server, but its future role is not recorded (%v)", in.Self.Name, a.Kind)
 		}
 		if a.Upstream.TakeOver && !in.Self.CanTake {
-			return fmt.Errorf("F9: the engine of %s is told to take over a server, and has not said that it can (%v)", in.Self.Name, a.Kind)
+			return fmt.Errorf("F9: the engine of %s is asked to take over a server but does not support that (%v)", in.Self.Name, a.Kind)
 		}
 		if in.View.Obs.Untaken && (a.Kind == ha.ActPromote || (a.Kind == ha.ActStart && a.Mode == ha.StartPrimary)) {
-			return fmt.Errorf("F9: the server of %s is another tool's, and is to be primary", in.Self.Name)
+			return fmt.Errorf("F9: the server of %s is made primary although another tool manages it", in.Self.Name)
 		}
 		if err := checkFollowing(in, d, a, c); err != nil {
 			return fmt.Errorf("%w (%v)", err, a.Kind)
@@ -41,15 +41,15 @@ func checkSource(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	}
 	if o := &in.View.Obs; observationIsCurrent(in, d) && o.Writable && (d.To == ha.StateStandby || d.To == ha.StateElecting || d.To == ha.StateMainStandby || d.To == ha.StateRebuilding) &&
 		(c.Identity.SystemID == "" || o.SystemID == c.Identity.SystemID) {
-		return fmt.Errorf("F1: the server of %s accepts writes in a standby cluster, and is left so", in.Self.Name)
+		return fmt.Errorf("F1: the server of %s accepts writes in a standby cluster and is not stopped", in.Self.Name)
 	}
 	for i := range d.Actions {
 		a := &d.Actions[i]
 		switch {
 		case a.Kind == ha.ActPromote, a.Kind == ha.ActStart && a.Mode == ha.StartPrimary, a.Kind == ha.ActInit, a.Kind == ha.ActSetSync:
-			return fmt.Errorf("F1: %v in a standby cluster", a.Kind)
+			return fmt.Errorf("F1: action %v is not allowed in a standby cluster", a.Kind)
 		case a.Kind == ha.ActRejoin && in.View.Obs.Data == ha.DataPresent && !in.View.Obs.Unserved && !rejoinsFromSource(d, a, c):
-			return fmt.Errorf("F5: whole data is rejoined while the source has no primary")
+			return fmt.Errorf("F5: a member with complete data is rejoined while the source has no primary")
 		}
 	}
 	return nil
@@ -83,7 +83,7 @@ func checkFollowing(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) e
 	}
 	q, o := &c.Request, &in.View.Obs
 	if rev, ok := cond(a, "/state/following"); !ok || rev != c.FollowingRev {
-		return fmt.Errorf("F2: it does not stand on the record that was looked at")
+		return fmt.Errorf("F2: the transaction is not conditional on the record that was read")
 	}
 	if a.Kind == ha.ActIdentify && c.Identity.SystemID == "" {
 		return nil // a new cluster
@@ -92,7 +92,7 @@ func checkFollowing(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) e
 		return checkStandsDown(in, d, a, f, c)
 	}
 	if rev, ok := cond(a, "/state/request"); !ok || rev != c.RequestRev || rev == 0 {
-		return fmt.Errorf("F2: nobody has ordered that")
+		return fmt.Errorf("F2: the cluster's role changes without an operator's request")
 	}
 	if c.Settings.Arbitration == ha.ArbitrationStorage {
 		if err := checkAllHalted(in, a, c); err != nil || a.Txn.Then[i].Delete {
@@ -101,21 +101,21 @@ func checkFollowing(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) e
 	}
 	if !a.Txn.Then[i].Delete {
 		if q.Kind != ha.RequestFollow || !observationIsCurrent(in, d) || o.Running || !o.Clean || decode[ha.Following](a.Txn.Then[i]).End != o.LSN {
-			return fmt.Errorf("F2: the cluster follows another before its own log is closed: %+v", o)
+			return fmt.Errorf("F2: the cluster follows another before its own WAL has a final position: %+v", o)
 		}
 		return nil
 	}
 	op, ok := put(a, "/state/grant")
 	switch next := decode[ha.Grant](op); {
 	case q.Kind != ha.RequestPromote:
-		return fmt.Errorf("F2: the cluster is promoted by a %v", q.Kind)
+		return fmt.Errorf("F2: the cluster is promoted by a member in state %v", q.Kind)
 	case !ok || next.Holder != in.Self.Name || c.Grant.Holder != in.Self.Name:
-		return fmt.Errorf("F2: the cluster is promoted, and the grant is left free")
+		return fmt.Errorf("F2: the cluster is promoted, but no member takes the leader lock")
 	case q.Force:
 	case !observationIsCurrent(in, d) || o.LSN < max(q.UpTo, ownEnd(o, c)):
-		return fmt.Errorf("F3: promoted at %s, and the log that must be here ends at %s", o.LSN, max(q.UpTo, ownEnd(o, c)))
+		return fmt.Errorf("F3: the cluster is promoted at %s, but the required WAL ends at %s", o.LSN, max(q.UpTo, ownEnd(o, c)))
 	case d.Machine.Source.Best.Writable:
-		return fmt.Errorf("F2: promoted while %s accepts writes", d.Machine.Source.Best.Address)
+		return fmt.Errorf("F2: the cluster is promoted while %s accepts writes", d.Machine.Source.Best.Address)
 	}
 	return nil
 }

@@ -19,19 +19,19 @@ func checkStorage(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		var err error
 		switch a.Kind {
 		case ha.ActAcquire, ha.ActSetSync, ha.ActFollow, ha.ActDetach, ha.ActRejoin, ha.ActInit, ha.ActSyncRules:
-			err = fmt.Errorf("M0: the database's lock decides, and there is one copy")
+			err = fmt.Errorf("M0: the action does not apply to shared storage, where the database lock selects the primary")
 		case ha.ActPromote:
 			if q := &c.Request; c.RequestRev == 0 || q.Kind != ha.RequestSwitchover || q.To != in.Self.Name {
-				err = fmt.Errorf("M0: a switchover to %s, and nobody has asked for it", in.Self.Name)
+				err = fmt.Errorf("M0: a switchover to %s begins without an operator's request", in.Self.Name)
 			}
 		case ha.ActKick:
 			err = checkKick(a, c)
 		case ha.ActStart:
 			if err = checkPlace(in, d, c); err == nil && a.Following != (c.FollowingRev != 0) {
-				err = fmt.Errorf("F8: %s is started as one of the wrong kind of cluster", in.Self.Name)
+				err = fmt.Errorf("F8: %s is started in the wrong cluster run mode", in.Self.Name)
 			}
 			if s := in.View.Obs.Storage; err == nil && !a.Following && s != nil && s.Follows && !c.Reign.Main {
-				err = fmt.Errorf("F8: %s is started as one of a primary cluster, on a storage that another tool lets follow one", in.Self.Name)
+				err = fmt.Errorf("F8: %s is started in primary cluster mode on storage that another tool configured as a standby", in.Self.Name)
 			}
 		case ha.ActResources, ha.ActReign:
 			err = checkLists(in, d, a, c)
@@ -48,7 +48,7 @@ func checkStorage(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 func checkKick(a *ha.Action, c *ha.Cluster) error {
 	x := c.DMS.Instance(uint32(a.Host) + ha.DMSOffset)
 	if x == nil || x.Name != a.To || !x.Fencing {
-		return fmt.Errorf("M2: the host of %s is fenced before that is on record: %+v", a.To, x)
+		return fmt.Errorf("M2: the host of %s is fenced before the decision is recorded: %+v", a.To, x)
 	}
 	return nil
 }
@@ -59,13 +59,13 @@ func checkPlace(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	x := c.DMS.Of(in.Self.Name)
 	switch {
 	case x == nil || x.Fencing || (x.Since != in.Machine.Storage.Mine && !signedIn(in)):
-		return fmt.Errorf("M5: %s is started, and has no place of its own on the list: %+v", in.Self.Name, x)
+		return fmt.Errorf("M5: %s is started without its own entry in the member list: %+v", in.Self.Name, x)
 	case d.Machine.Storage.Mine != 0:
-		return fmt.Errorf("M5: %s is started in a place that will do for the next start, too", in.Self.Name)
+		return fmt.Errorf("M5: %s is started with a member list entry that the next start could reuse", in.Self.Name)
 	case !observationIsCurrent(in, d) || in.View.Obs.Running || (!in.Machine.Stopped && !stopped(in)):
-		return fmt.Errorf("M5: %s is started, and was not seen to be stopped", in.Self.Name)
+		return fmt.Errorf("M5: %s is started without having been observed as stopped", in.Self.Name)
 	case d.Machine.Lease == 0 || in.Now >= d.Machine.Deadline():
-		return fmt.Errorf("M5: %s is started, and may count as gone", in.Self.Name)
+		return fmt.Errorf("M5: %s is started although its lease may have expired", in.Self.Name)
 	}
 	return nil
 }
@@ -86,14 +86,14 @@ func ended(in *ha.Input, k ha.ActionKind) bool {
 // that may still act is removed or loses a lock.
 func checkLists(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	if rev, ok := cond(a, "/resources/"+ha.ResourceDMS); !ok || rev != c.DMSRev {
-		return fmt.Errorf("M3: it does not stand on the list that was looked at")
+		return fmt.Errorf("M3: the transaction is not conditional on the member list that was read")
 	}
 	next := c.DMS
 	if op, ok := put(a, "/resources/"+ha.ResourceDMS); ok {
 		next = decode[ha.Resource](op)
 	}
 	if c.DMSRev == 0 && len(next.Instances) > 0 {
-		return fmt.Errorf("M3: it stands on a list that is not there, which can be true twice")
+		return fmt.Errorf("M3: the transaction requires only that the member list is absent, which can be true more than once")
 	}
 	if x, was := next.Of(in.Self.Name), c.DMS.Of(in.Self.Name); x != nil && (was == nil || *x != *was) &&
 		x.Member && x.Status == ha.ResourceOffline && x != next.Holder(ha.LockReformer) {
@@ -118,15 +118,15 @@ func checkLists(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error
 func checkDropped(in *ha.Input, d *ha.Decision, a *ha.Action, x *ha.ResourceInstance) error {
 	if x.Name == in.Self.Name {
 		if !observationIsCurrent(in, d) || in.View.Obs.Running || (!in.Machine.Stopped && !stopped(in)) {
-			return fmt.Errorf("M1: %s leaves the list, and was not seen to be stopped", x.Name)
+			return fmt.Errorf("M1: %s leaves the list without having been observed as stopped", x.Name)
 		}
 		return nil
 	}
 	if !x.Fencing || d.Machine.Storage.Proof != x.Since {
-		return fmt.Errorf("M1: %s is dropped, and is not proven to be fenced since it was marked", x.Name)
+		return fmt.Errorf("M1: %s is dropped without proof that it was fenced after it was marked", x.Name)
 	}
 	if rev, ok := cond(a, "/sessions/"+string(x.Name)); !ok || rev != 0 {
-		return fmt.Errorf("M1: %s is dropped, whether its node is back or not", x.Name)
+		return fmt.Errorf("M1: %s is dropped without checking whether its manager has returned", x.Name)
 	}
 	return nil
 }
@@ -138,7 +138,7 @@ func checkVersion(old, next *ha.Resource) error {
 		same = old.Instances[i] == next.Instances[i]
 	}
 	if (same && next.Version != old.Version) || (!same && next.Version <= old.Version) {
-		return fmt.Errorf("M3: version %d of the list becomes %d", old.Version, next.Version)
+		return fmt.Errorf("M3: invalid change of the member list's version from %d to %d", old.Version, next.Version)
 	}
 	return nil
 }
@@ -156,13 +156,13 @@ func checkOwner(in *ha.Input, a *ha.Action, c *ha.Cluster, next *ha.Resource) er
 			return fmt.Errorf("M4: the lock is taken from %s, which stays on the list", was.Name)
 		}
 		if is.Name != in.Self.Name || is.Fencing || is.Status != ha.ResourceOnline || c.PauseRev != 0 {
-			return fmt.Errorf("M4: the lock is given to %s: %+v", is.Name, is)
+			return fmt.Errorf("M4: the lock is given to the ineligible member %s: %+v", is.Name, is)
 		}
 		if !reigns || r.Holder != is.Name || r.Term != c.Reign.Term+1 {
-			return fmt.Errorf("M4: the lock is given to %s, and no reign begins with it: %+v", is.Name, r)
+			return fmt.Errorf("M4: the lock is given to %s without beginning a new term: %+v", is.Name, r)
 		}
 	case reigns && !r.Released && (is == nil || is.Name != r.Holder):
-		return fmt.Errorf("M4: the reign of %s is written, which has not got the lock", r.Holder)
+		return fmt.Errorf("M4: a term is recorded for %s, which does not hold the lock", r.Holder)
 	}
 	return nil
 }

@@ -191,7 +191,7 @@ func (v *Server) Write(ctx context.Context, row string) error {
 	s.mu.Lock()
 	if !v.writable() {
 		s.mu.Unlock()
-		return fmt.Errorf("hatest: write to %s: not a primary that runs", v.name)
+		return fmt.Errorf("hatest: write to %s: not a running primary", v.name)
 	}
 	s.mu.nextID++
 	entry := serverRow{id: s.mu.nextID, text: row}

@@ -136,7 +136,7 @@ func (m *member) absent() bool {
 func (j *judge) counts(m *member, sync ha.SyncSet) {
 	for _, name := range sync.Members {
 		if s := j.c.member(name); s != nil && s.cascade() {
-			j.fail("C1: %s counts on %s, which is a cascade standby", m.name, name)
+			j.fail("C1: %s waits for confirmations from %s, which is a cascade standby", m.name, name)
 		}
 	}
 }
@@ -293,7 +293,7 @@ func (c *Cluster) watchFeeding() {
 			m.withoutWAL += every
 		}
 		if c.starving(m.withoutWAL) {
-			c.judge.fail("C6: nothing has fed %s for %v, and it could be", m.name, m.withoutWAL)
+			c.judge.fail("C6: %s has received no WAL for %v although an upstream is available", m.name, m.withoutWAL)
 		}
 	}
 	c.after(int64(every), c.watchFeeding)

@@ -110,7 +110,7 @@ func (c *Cluster) Do(command string) error {
 	}
 	args = c.named(args)
 	if len(args) < v.least || len(args) > v.most {
-		return fmt.Errorf("hatest: command %q: want %d to %d words after it", command, v.least, v.most)
+		return fmt.Errorf("hatest: command %q: want %d to %d arguments", command, v.least, v.most)
 	}
 	args = append(args, "", "", "", "")[:max(len(args), 4)]
 	if v.member && c.member(ha.MemberID(args[0])) == nil {
@@ -278,7 +278,7 @@ func doPartition(c *Cluster, args []string) error {
 		var g []ha.MemberID
 		for name := range strings.SplitSeq(a, ",") {
 			if _, ok := c.place(ha.MemberID(name)); !ok {
-				return fmt.Errorf("no place %q", name)
+				return fmt.Errorf("unknown network location %q", name)
 			}
 			g = append(g, ha.MemberID(name))
 		}
@@ -291,7 +291,7 @@ func doPartition(c *Cluster, args []string) error {
 func doCut(c *Cluster, args []string) error {
 	for _, a := range args[:2] {
 		if _, ok := c.place(ha.MemberID(a)); !ok {
-			return fmt.Errorf("no place %q", a)
+			return fmt.Errorf("unknown network location %q", a)
 		}
 	}
 	c.Cut(ha.MemberID(args[0]), ha.MemberID(args[1]))
@@ -301,7 +301,7 @@ func doCut(c *Cluster, args []string) error {
 func doForget(c *Cluster, args []string) error {
 	n, err := strconv.Atoi(args[1])
 	if err == nil && n < 0 {
-		err = fmt.Errorf("hatest: forget %d records", n)
+		err = fmt.Errorf("hatest: invalid number of records to forget: %d", n)
 	}
 	if err == nil {
 		c.Forget(ha.MemberID(args[0]), n)
@@ -323,7 +323,7 @@ func doProbe(c *Cluster, args []string) error {
 		"well": {}, "veto": {Unfit: why, Weak: true}, "object": {Objects: why, Weak: true}, "dead": {Lost: why, Unfit: why, Weak: true},
 	}[args[1]]
 	if !ok {
-		return fmt.Errorf("no verdict %q", args[1])
+		return fmt.Errorf("unknown verdict %q", args[1])
 	}
 	c.SetHealth(ha.MemberID(args[0]), h)
 	return nil
@@ -334,7 +334,7 @@ func doUnfit(c *Cluster, args []string) error {
 		"": "", "settings": "max_connections is below what its log needs", "paused": "replay is paused", "delayed": "its log is applied late",
 	}[args[1]]
 	if !ok {
-		return fmt.Errorf("no reason %q", args[1])
+		return fmt.Errorf("unknown reason %q", args[1])
 	}
 	c.SetUnfit(ha.MemberID(args[0]), why)
 	return nil
@@ -343,7 +343,7 @@ func doUnfit(c *Cluster, args []string) error {
 func doSight(c *Cluster, args []string) error {
 	i := slices.Index(sightNames[:], args[1])
 	if i < 0 {
-		return fmt.Errorf("no sight %q", args[1])
+		return fmt.Errorf("unknown visibility mode %q", args[1])
 	}
 	c.SetSight(ha.MemberID(args[0]), Sight(i))
 	return nil
@@ -366,10 +366,10 @@ func doFail(c *Cluster, args []string) error {
 	}
 	how := slices.Index(fateNames[:], args[2])
 	if how <= 0 {
-		return fmt.Errorf("no fate %q", args[2])
+		return fmt.Errorf("unknown failure mode %q", args[2])
 	}
 	if Fate(how) == FateDenied && kind != ha.ActFence && kind.Lane() != ha.LaneGuard {
-		return fmt.Errorf("%s says what it did: only a device is denied", kind)
+		return fmt.Errorf("%s reports its result reliably; only fencing and watchdog actions can be denied", kind)
 	}
 	n := 0
 	if args[3] != "" {

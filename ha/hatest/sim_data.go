@@ -52,7 +52,7 @@ func (j *judge) disturbed(m *member, a *ha.Action) {
 	}
 	switch a.Kind {
 	case ha.ActInit, ha.ActStart, ha.ActPromote, ha.ActFollow, ha.ActDetach, ha.ActRejoin, ha.ActSetSync:
-		j.fail("identity: %s orders %q about a database that is not the cluster's", m.name, a.Kind)
+		j.fail("identity: %s issues %q for a database that is not the cluster's", m.name, a.Kind)
 	}
 }
 
@@ -63,7 +63,7 @@ func (j *judge) replaced(m, up *member) {
 	}
 	for _, r := range m.db.log {
 		if r.row != 0 {
-			j.fail("identity: %s throws rows away that clients have written to another database", m.name)
+			j.fail("identity: %s discards rows that clients have written to another database", m.name)
 			return
 		}
 	}

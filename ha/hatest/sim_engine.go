@@ -357,7 +357,7 @@ func (m *member) driveRejoin(a *ha.Action, how Fate) {
 			return
 		}
 		if m.full || m.invalidConfig {
-			m.report(a, how, run, errors.New("hatest: the disk is full, or the settings are spoilt"))
+			m.report(a, how, run, errors.New("hatest: the disk is full, or the configuration is invalid"))
 			return
 		}
 		if m.db.data == ha.DataPresent && !m.copying && m.db.systemID != up.db.systemID && !m.db.unserved && m.db.systemID != a.GivenUp {

@@ -200,7 +200,7 @@ func doForeign(c *Cluster, args []string) error {
 			f.attend()
 		}
 	default:
-		return fmt.Errorf("no deed %q of the other manager", args[0])
+		return fmt.Errorf("unknown action %q of the other manager", args[0])
 	}
 	return nil
 }
@@ -296,9 +296,9 @@ func (j *judge) touched(m *member, a *ha.Action) {
 	case j.looking() && a.Kind == ha.ActStop && m.machine.Taking != 0:
 		// R1: it has requested the first term, has no response, and its lease may have expired.
 	case j.looking():
-		j.fail("S1: %s orders %q while another manager is in charge", m.name, a.Kind)
+		j.fail("S1: %s issues %q while another manager is in charge", m.name, a.Kind)
 	case m.machine.Adopted != 0 && m.writable() && (a.Kind == ha.ActStart || a.Kind == ha.ActPromote || a.Kind == ha.ActRejoin || a.Kind == ha.ActFollow || a.Kind == ha.ActDetach):
-		j.fail("S4: %s orders %q while it takes its running server over", m.name, a.Kind)
+		j.fail("S4: %s issues %q while it takes its running server over", m.name, a.Kind)
 	}
 }
 
@@ -328,7 +328,7 @@ func (j *judge) begun(r *ha.Cluster) {
 		}
 	}
 	if r.TakeOverRev == 0 || r.TakeOver.Primary != r.Grant.Holder {
-		j.fail("S2: %s begins the first term, and was not ordered to", r.Grant.Holder)
+		j.fail("S2: %s begins the first term without a take-over request", r.Grant.Holder)
 	}
 	j.led = j.c.member(r.Grant.Holder)
 	if j.led != nil {

@@ -45,7 +45,7 @@ func (j *judge) groupCheck() {
 		}
 		if m.group.minority && m.group.role == ha.GroupLeader {
 			if alone != nil {
-				j.fail("G1: %s and %s decide alone", alone.name, m.name)
+				j.fail("G1: %s and %s both run in minority mode", alone.name, m.name)
 				return
 			}
 			alone = m
@@ -55,7 +55,7 @@ func (j *judge) groupCheck() {
 			return
 		}
 		if j.groups.stale[m.i] {
-			j.fail("G3: the server of %s runs, and its data was not copied since another one decided alone", m.name)
+			j.fail("G3: the server of %s is running with data that predates another member's minority mode", m.name)
 			return
 		}
 	}
@@ -72,7 +72,7 @@ func (j *judge) runMode(m *member, a *ha.Action) {
 		rec = rec.Before
 	}
 	if rec.Survivor != m.name || rec.Step < ha.MinorityAlone || rec.Step >= ha.MinorityDone {
-		j.fail("G1: %s is set to minority mode, and the record names %q (%s)", m.name, rec.Survivor, rec.Step)
+		j.fail("G1: %s is set to minority mode, but the recorded survivor is %q (%s)", m.name, rec.Survivor, rec.Step)
 	}
 }
 
@@ -84,7 +84,7 @@ func (j *judge) runMode(m *member, a *ha.Action) {
 func (j *judge) groupAcknowledges(m *member, row int32) {
 	g := &j.groups
 	if m.group.term < g.ackTerm && m != g.acker && !g.wrong && !slices.ContainsFunc(g.acker.db.log, func(r record) bool { return r.row == row }) {
-		j.fail("G9: %s acknowledges in term %d of the group what %s has not, which did so in term %d", m.name, m.group.term, g.acker.name, g.ackTerm)
+		j.fail("G9: %s acknowledges a write in group term %d that is missing on %s, the leader of term %d", m.name, m.group.term, g.acker.name, g.ackTerm)
 	}
 	if m.group.term >= g.ackTerm {
 		g.ackTerm, g.acker = m.group.term, m
@@ -123,9 +123,9 @@ func (j *judge) groupLed(m *member) {
 	case !m.group.minority:
 		j.fail("durability: %d acknowledged rows are missing on %s, which a majority has elected", lost, m.name)
 	case rec.MinorityRev == 0 || rec.Minority.Loss.Kind == ha.LossSafe:
-		j.fail("verdict: %d acknowledged rows are missing on %s, and the verdict was safe", lost, m.name)
+		j.fail("verdict: %d acknowledged rows are missing on %s, but the promotion was reported as safe", lost, m.name)
 	case !rec.Minority.Force && j.better(m):
-		j.fail("survivor: %d acknowledged rows are missing on %s, and another member that lives has more log", lost, m.name)
+		j.fail("survivor: %d acknowledged rows are missing on %s, and another running member has more WAL", lost, m.name)
 	case rec.Minority.Step > ha.MinorityAlone:
 		j.fail("durability: %d acknowledged rows are missing on the survivor %s after it has written", lost, m.name)
 	}
@@ -144,7 +144,7 @@ func (j *judge) better(m *member) bool {
 // them.
 func (j *judge) diverged(m, from *member, at int) {
 	if !j.groups.wrong {
-		j.fail("G10: %s had applied what the log of %s has not, from record %d on", m.name, from.name, at+1)
+		j.fail("G10: %s had applied records that are missing from the WAL of %s, from record %d on", m.name, from.name, at+1)
 	}
 }
 
@@ -168,12 +168,12 @@ func (j *judge) groupStored(r *ha.Cluster) {
 		j.c.tell("minority: the record is gone")
 	}
 	if id == "" && (g.step == ha.MinorityAlone || g.step == ha.MinorityRebuild || g.step == ha.MinorityReturn) {
-		j.fail("G5: the record goes at step %s", g.step)
+		j.fail("G5: the minority record is deleted at step %s", g.step)
 	}
 	if id == "" && g.step == ha.MinorityDone && !g.wrong {
 		for _, m := range j.c.members {
 			if x := r.Member(m.name); x != nil && !slices.Contains(r.Regroup.Outside, m.name) && g.stale[m.i] {
-				j.fail("G5: the record goes, and %s was not copied", m.name)
+				j.fail("G5: the minority record is deleted before %s was copied", m.name)
 			}
 		}
 	}
@@ -200,7 +200,7 @@ func (j *judge) everywhere(survivor ha.MemberID) {
 	}
 	for row := range j.c.writer.rows {
 		if r := &j.c.writer.rows[row]; r.acked && !r.lost && copies[row] < by.quorum() {
-			j.fail("G4: row %d is on %d members when the majority decides again", row, copies[row])
+			j.fail("G4: row %d is on %d members when normal mode resumes", row, copies[row])
 			return
 		}
 	}

@@ -73,7 +73,7 @@ func (m *member) enrol(from *member, records int) {
 
 var (
 	errNotLeader = errors.New("hatest: not the leader of the group")
-	errFewVotes  = errors.New("hatest: the group has too few votes to take one away")
+	errFewVotes  = errors.New("hatest: the group has too few voters to remove one")
 )
 
 // regroup changes the group as the library does: immediately, if the leader accepts the change.
@@ -107,7 +107,7 @@ func (m *member) regroup(ch *ha.GroupChange) error {
 	}
 	last := &g.rosters[len(g.rosters)-1]
 	if last.from > g.commit {
-		c.judge.fail("G7: the group is changed again before it has the last change")
+		c.judge.fail("G7: the group is changed again before the previous change is committed")
 	}
 	next := roster{roles: last.roles}
 	next.roles[o.i] = role
@@ -203,7 +203,7 @@ func (j *judge) regrouped(ch ha.GroupChange) {
 	if r := &j.c.store.records().Regroup; r.ID != "" {
 		g.regrouped = r.ID
 	} else if g.denied.ID != "" && g.denied.Change == ch {
-		j.fail("G7: the group takes the change of %s, which was said not to have happened", ch.Member)
+		j.fail("G7: the group applies the change of %s, which was reported as not applied", ch.Member)
 	}
 }
 
@@ -238,13 +238,13 @@ func (j *judge) regroupAnswered(r *ha.Cluster) {
 				}
 			}
 			if n < m.quorum() {
-				j.fail("G7: the change of %s is said to be done, and %d votes of %d have it", o.name, n, m.quorum())
+				j.fail("G7: the change of %s is reported as done, but only %d of %d votes have it", o.name, n, m.quorum())
 			}
 		}
 	case ha.AnswerRefused, ha.AnswerFailed:
 		g.denied = old
 		if g.regrouped == old.ID {
-			j.fail("G7: the change of %s is said not to have happened (%s), and the group has taken it", ch.Member, a.Why)
+			j.fail("G7: the change of %s is reported as not applied (%s), but the group applied it", ch.Member, a.Why)
 		}
 	}
 }

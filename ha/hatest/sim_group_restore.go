@@ -60,6 +60,6 @@ func (j *judge) older(r *ha.Cluster) {
 		}
 	}
 	if lead.votes()-know < lead.quorum() {
-		j.fail("reign: term %d of the group follows term %d", r.Reign.Elected, j.groups.elected)
+		j.fail("reign: group term %d is recorded out of order, after term %d", r.Reign.Elected, j.groups.elected)
 	}
 }

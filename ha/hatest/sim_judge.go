@@ -19,9 +19,9 @@ type judge struct {
 	c      *Cluster
 	broken string
 
-	duties [32]uint64 // of each state, a bit for each kind of action
+	duties [32]uint64 // for each state, one bit per kind of action
 
-	holder   string   // of the grant in the store now
+	holder   string   // current holder of the leader lock in the store
 	grant    ha.Grant // the latest that was ever assigned
 	grantRev int64    // its revision
 	lease    int64    // the lease that it is bound to
@@ -59,7 +59,7 @@ type judge struct {
 
 // circumstances are what the store held right before a term was assigned.
 type circumstances struct {
-	published ha.LSN // of the former primary
+	published ha.LSN // last position that the former primary published
 	free      bool   // no lag limit applies: the failover is forced, or replication is synchronous
 	force     bool   // a forced failover was recorded
 	safe      bool   // the recorded rules guarantee that no acknowledged row is missing
@@ -128,7 +128,7 @@ func (j *judge) stored() {
 		j.fail("R2: term %d was given to %s after term %d", r.Grant.Term, r.Grant.Holder, j.term)
 	}
 	if r.Reign.Term != r.Grant.Term {
-		j.fail("R2: grant of term %d stands beside the reign of term %d", r.Grant.Term, r.Reign.Term)
+		j.fail("R2: the leader lock has term %d, but the term record has term %d", r.Grant.Term, r.Reign.Term)
 	}
 	if j.looking() {
 		j.begun(r)
@@ -192,7 +192,7 @@ func (j *judge) excuses(m *member) bool {
 func (j *judge) acknowledges(m *member) {
 	j.checkPostponed(m)
 	if r := j.c.store.records(); r.FollowingRev != 0 && r.Following.Rival.Address != "" && !j.excuses(m) {
-		j.fail("F6: the server of %s acknowledges in a cluster that is superseded", m.name)
+		j.fail("F6: the server of %s acknowledges a write in a cluster that is superseded", m.name)
 		return
 	}
 	if j.byQuorum() && !j.givenUp(m) && j.top != nil && j.top != m && m.db.term <= j.topTerm {
@@ -200,7 +200,7 @@ func (j *judge) acknowledges(m *member) {
 			j.doubles++
 			return
 		}
-		j.fail("Q1: the server of %s acknowledges in term %d after %s became primary in term %d", m.name, m.db.term, j.top.name, j.topTerm)
+		j.fail("Q1: the server of %s acknowledges a write in term %d after %s became primary in term %d", m.name, m.db.term, j.top.name, j.topTerm)
 	}
 }
 
@@ -212,7 +212,7 @@ func (j *judge) one(m *member) {
 	}
 	for _, o := range j.c.members {
 		if o != m && o.takesWrites() && !j.mayDouble(o) && !j.mayDouble(m) {
-			j.fail("W3: %s and %s both say that writes are to be sent to them", m.name, o.name)
+			j.fail("W3: %s and %s both report that they accept writes", m.name, o.name)
 		}
 	}
 }
@@ -288,7 +288,7 @@ func (j *judge) checkHoldsGrant(m *member) {
 		return
 	}
 	if j.holder != string(m.name) {
-		j.fail("R1: the server of %s accepts writes while the grant is with %q", m.name, j.holder)
+		j.fail("R1: the server of %s accepts writes while %q holds the leader lock", m.name, j.holder)
 		return
 	}
 	if j.c.store.time() > end {
@@ -315,12 +315,12 @@ func (j *judge) ordered(m *member, a *ha.Action) {
 		return // another member was faster, so this server cannot acknowledge anything
 	}
 	if term, holder := j.newest(); a.Term != term || holder != m.name {
-		j.fail("R4: %s is to be writable in term %d; the newest is %d of %s", m.name, a.Term, term, holder)
+		j.fail("R4: %s is made writable in term %d; the newest is %d of %s", m.name, a.Term, term, holder)
 		return
 	}
 	limit := 2 * int64(j.c.set.StoreLimit) * 102 / 100
 	if m.readTerm != a.Term || j.c.now-m.readAt > limit {
-		j.fail("R3: %s is to be writable in term %d and has not just read that it holds the grant", m.name, a.Term)
+		j.fail("R3: %s is made writable in term %d without a recent read that confirms its leader lock", m.name, a.Term)
 	}
 }
 
@@ -335,7 +335,7 @@ func (j *judge) read(m *member) {
 func (j *judge) becameWritable(m *member, term ha.Term) {
 	j.promotions++
 	if j.bound(m) {
-		j.fail("E2: the server of %s becomes writable although it has pledged that it does not", m.name)
+		j.fail("E2: the server of %s becomes writable despite its fail-safe pledge", m.name)
 	}
 	j.bonds[m.i] = nil // no member relies on them any more
 	j.fenced(m, term)
@@ -379,11 +379,11 @@ func (j *judge) decided(m *member, in *ha.Input, d *ha.Decision) {
 	}
 	row := ha.Transition(d.From, d.Trigger)
 	if row.Kind != ha.RowAllowed && row.Kind != ha.RowIgnored {
-		j.fail("table: %s met %q while %s: %s: %s", m.name, d.Trigger, d.From, row.Kind, row.Why)
+		j.fail("table: %s got the unexpected trigger %q in state %s: %s: %s", m.name, d.Trigger, d.From, row.Kind, row.Why)
 	}
 	for i := range d.Actions {
 		if k := d.Actions[i].Kind; j.duties[d.To]&(1<<k) == 0 {
-			j.fail("duties: %s orders %q while %s", m.name, k, d.To)
+			j.fail("duties: %s issues action %q, which is not allowed in state %s", m.name, k, d.To)
 		}
 	}
 	j.one(m)

@@ -21,7 +21,7 @@ func (j *judge) durable(m *member) {
 	}
 	r := c.Records()
 	if j.given.force && lost > 0 && r.Reign.Term == term(m) && r.Reign.Loss.Kind == ha.LossSafe {
-		j.fail("verdict: %d acknowledged rows are missing on %s, which was promoted by force, and its reign is on record as safe", lost, m.name)
+		j.fail("verdict: %d acknowledged rows are missing on %s, which was promoted by force, but its promotion is recorded as safe", lost, m.name)
 	}
 	if c.other.unled {
 		c.other.unled = false
@@ -32,31 +32,31 @@ func (j *judge) durable(m *member) {
 		return
 	}
 	if c.opt.Tags[m.name].NeverPromote && m != j.led {
-		j.fail("tags: %s was promoted", m.name)
+		j.fail("tags: %s was promoted although it is tagged NeverPromote", m.name)
 	}
 	if m.barred() && m != j.led {
-		j.fail("C4: %s was promoted, and is a cascade standby that may not be", m.name)
+		j.fail("C4: %s was promoted although it is a cascade standby that is not promotable", m.name)
 	}
 	if promised > 0 {
 		j.fail("durability: %d rows that standbys had confirmed are missing on the new primary %s", promised, m.name)
 		return
 	}
 	if lost > 0 && j.given.safe {
-		j.fail("verdict: %d acknowledged rows are missing on %s, and the rules on record promise them all", lost, m.name)
+		j.fail("verdict: %d acknowledged rows are missing on %s, but the recorded synchronous rules guarantee them", lost, m.name)
 		return
 	}
 	if lost > 0 && r.Reign.Term == term(m) && r.Reign.Loss.Kind == ha.LossSafe {
-		j.fail("verdict: %d acknowledged rows are missing on %s, and its reign is on record as safe", lost, m.name)
+		j.fail("verdict: %d acknowledged rows are missing on %s, but its promotion is recorded as safe", lost, m.name)
 		return
 	}
 	if planned := []string{"switchover", "fail-back", "handed over"}; lost > 0 && r.Reign.Term == term(m) && slices.Contains(planned, r.Reign.Cause) {
-		j.fail("switchover: %d acknowledged rows are missing on %s, and the cause on record is %q", lost, m.name, r.Reign.Cause)
+		j.fail("switchover: %d acknowledged rows are missing on %s, but the recorded cause is %q", lost, m.name, r.Reign.Cause)
 	}
 	end := m.db.end()
 	if behind := end.Behind(j.given.published); behind > c.set.MaxLag && !j.given.free {
 		j.fail("asynchronous loss: %s is %d bytes behind the published position %s, and MaxLag is %d", m.name, behind, j.given.published, c.set.MaxLag)
 	} else if behind > r.Reign.Behind && r.Reign.Term == term(m) && !j.given.free {
-		j.fail("asynchronous loss: %s is %d bytes behind, and the record says %d", m.name, behind, r.Reign.Behind)
+		j.fail("asynchronous loss: %s is %d bytes behind, but the recorded lag is %d", m.name, behind, r.Reign.Behind)
 	}
 }
 
@@ -81,7 +81,7 @@ func (j *judge) checkDiscard(m *member) {
 	}
 	for row := range j.c.writer.rows {
 		if r := &j.c.writer.rows[row]; r.acked && !r.lost && r.k > 0 && !r.waived && copies[row] < 2 {
-			j.fail("reinit: row %d, which standbys had confirmed, is on %d members but %s", row, copies[row], m.name)
+			j.fail("reinit: row %d, which standbys had confirmed, is on only %d members other than %s", row, copies[row], m.name)
 			return
 		}
 	}
@@ -96,7 +96,7 @@ func (j *judge) agree() {
 	}
 	for _, m := range j.c.members {
 		if m.db.systemID == p.db.systemID && !m.db.beginsOf(p.db) && !slices.Contains(j.c.Records().Regroup.Outside, m.name) {
-			j.fail("agreement: the log of %s is not a part of the log of the primary %s", m.name, p.name)
+			j.fail("agreement: the WAL of %s is not a prefix of the WAL of the primary %s", m.name, p.name)
 		}
 	}
 }

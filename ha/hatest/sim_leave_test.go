@@ -70,7 +70,7 @@ func TestManagerLeavesItsPrimary(t *testing.T) {
 			if left := l.Left() == 1; left != c.leaves || l.Primary() != primary {
 				t.Fatalf("left %v, the primary is %q, was %s", left, l.Primary(), primary)
 			}
-			l.Run(1500 * time.Millisecond) // it has gone for that long at least
+			l.Run(1500 * time.Millisecond) // the manager has been down for at least this long
 			l.Restart(primary)
 			if !l.Settle(time.Minute) {
 				t.Error("the cluster does not settle again")

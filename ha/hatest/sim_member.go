@@ -62,10 +62,10 @@ type member struct {
 	flights   [8]flight
 	watching  bool
 	missed    bool
-	wentBack  bool // it has seen that the store was restored from a backup
+	wentBack  bool // the manager has detected that the store was restored from a backup
 	slowWatch time.Duration
 	slowStore time.Duration
-	skew      time.Duration // of its wall clock
+	skew      time.Duration // offset of the member's wall clock
 	note      ha.Note       // stored next to its data
 	saved     *ha.Cluster   // records on its disk
 	saving    *ha.Cluster   // records that its manager is saving
@@ -73,7 +73,7 @@ type member struct {
 	backAt    int64         // when it was started or unfrozen
 	blindAt   int64         // when its manager was last unable to read the store of a standby cluster
 	readAt    int64         // when the store last confirmed that it holds the grant
-	readTerm  ha.Term       // of that grant
+	readTerm  ha.Term       // term of the leader lock that was read
 
 	group         group     // its state as a node of a group (Options.Group)
 	sharer        sharer    // its state on shared storage (Options.Storage)

@@ -59,7 +59,7 @@ func doPause(c *Cluster, args []string) error {
 func doSchedule(c *Cluster, args []string) error {
 	at, err := c.until(args[0])
 	if err == nil && at.IsZero() {
-		err = errors.New("want a time ahead")
+		err = errors.New("want a time in the future")
 	}
 	if err == nil {
 		c.Order(ha.Order{Kind: ha.OrderSwitchover, To: ha.MemberID(args[1]), At: at})
@@ -163,13 +163,13 @@ type opsJudge struct {
 	skewed    bool // a wall clock was wrong, so times are not checked
 	ordering  ha.OrderKind
 	failovers []int64 // wall times of automatic failovers since the last resume
-	newest    ha.Term // of the last of them
+	newest    ha.Term // term of the latest failover
 	former    *ha.Cluster
 }
 
 // opsCircumstances are the conditions that allowed a term, as the judge sees them.
 type opsCircumstances struct {
-	holder    ha.MemberID // of the previous term
+	holder    ha.MemberID // leader of the previous term
 	automatic bool        // a failure ended it, and no successor was requested or approved
 	approve   bool
 	limit     int
@@ -213,7 +213,7 @@ func (j *judge) granted(r *ha.Cluster) {
 		return
 	}
 	if g.approve {
-		j.fail("approval: %s took the grant and nobody had approved", r.Grant.Holder)
+		j.fail("approval: %s took the leader lock without approval", r.Grant.Holder)
 	}
 	n := 0
 	for _, at := range j.ops.failovers {
@@ -222,14 +222,14 @@ func (j *judge) granted(r *ha.Cluster) {
 		}
 	}
 	if g.limit > 0 && n >= g.limit && !j.ops.skewed {
-		j.fail("flapping: automatic failover %d within %v", n+1, g.window)
+		j.fail("flapping: %d automatic failovers within %v exceed the limit", n+1, g.window)
 	}
 	j.ops.failovers, j.ops.newest = append(j.ops.failovers, r.Reign.Wall), r.Grant.Term
 	if len(r.Failovers) == 0 || r.Failovers[len(r.Failovers)-1].Term != r.Grant.Term {
-		j.fail("flapping: the failover of term %d is not on record", r.Grant.Term)
+		j.fail("flapping: the failover of term %d is not recorded", r.Grant.Term)
 	}
 	if len(r.Failovers) > 2*ha.KeptFailovers { // as many automatic ones as others
-		j.fail("flapping: %d failovers on record", len(r.Failovers))
+		j.fail("flapping: %d failovers are recorded", len(r.Failovers))
 	}
 }
 
@@ -253,7 +253,7 @@ func (j *judge) operated(r *ha.Cluster) {
 		j.c.tell("the pause ends")
 		early("expiry: the pause ended", old.Pause.Until)
 		if old.Pause.Until == 0 {
-			j.fail("expiry: a pause without end was ended")
+			j.fail("expiry: an indefinite pause expired")
 		}
 	}
 	for i := range old.Members {
@@ -263,7 +263,7 @@ func (j *judge) operated(r *ha.Cluster) {
 			j.c.tell("the downtime of %s ends", was.Name)
 			early("expiry: the downtime of "+string(was.Name)+" ended", was.Downtime.Until)
 			if was.Downtime.Until == 0 {
-				j.fail("expiry: a downtime without end was ended")
+				j.fail("expiry: an indefinite downtime expired")
 			}
 		}
 	}
@@ -293,7 +293,7 @@ func statusOfOrders(r *ha.Cluster, members []*member) []string {
 	for _, m := range members {
 		switch on := r.Member(m.name); {
 		case on == nil:
-			add("%s is not on record", m.name)
+			add("%s has no record", m.name)
 		case on.Down():
 			add("%s is in downtime until %v", m.name, since(on.Downtime.Until))
 		}

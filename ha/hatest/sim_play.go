@@ -47,7 +47,7 @@ func Play(script string) (string, error) {
 			c = NewCluster(o)
 			continue
 		case c == nil:
-			return "", fmt.Errorf("hatest: script: %q before \"cluster\"", line)
+			return "", fmt.Errorf("hatest: script: %q appears before \"cluster\"", line)
 		}
 		told := len(c.story)
 		var lines []string

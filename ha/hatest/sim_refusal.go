@@ -12,7 +12,7 @@ import (
 
 var (
 	errRefused    = errors.New("hatest: upstream refuses the login of its standbys")
-	errNotRefused = errors.New("hatest: server does not turn this member away")
+	errNotRefused = errors.New("hatest: server does not reject this member")
 )
 
 // TurnAway makes a member's otherwise healthy server reject logins from other members and close
@@ -23,7 +23,7 @@ func (c *Cluster) TurnAway(name ha.MemberID, on bool) {
 	if m == nil || m.refuses == on {
 		return
 	}
-	m.tell("server turns standbys away: %v", on)
+	m.tell("server rejects standbys: %v", on)
 	if m.refuses = on; !on {
 		return // they keep retrying
 	}

@@ -15,7 +15,7 @@ import (
 // brokenSeed is a seed, among many thousands, that once violated a rule.
 type brokenSeed struct {
 	seed  uint64
-	theme hatest.Theme // that the seed had when it broke the rule
+	theme hatest.Theme // the theme that the seed had when it violated the rule
 	what  string
 }
 

@@ -207,7 +207,7 @@ func TestPrimaryThatRestartsIsWaitedFor(t *testing.T) {
 				c.Run(10 * time.Millisecond)
 			}
 			if gap := c.Now() - began; gap > x.most || (c.Primary() == primary) != x.stays {
-				t.Errorf("%s, %v of log, seed %d: writes stood still for %v, and %s is primary after %s", x.how, x.reads, seed, gap, c.Primary(), primary)
+				t.Errorf("%s, %v of log, seed %d: writes were blocked for %v, and %s is primary after %s", x.how, x.reads, seed, gap, c.Primary(), primary)
 			}
 		}
 	}
@@ -240,7 +240,7 @@ func TestRequestedRestartWaitsForTheCheckpoint(t *testing.T) {
 				t.Errorf("quorum %v: the server of the %s was not stopped in order", quorum, who)
 			}
 			if c.Primary() != primary || c.Term() != term || still > 8*time.Second {
-				t.Errorf("quorum %v: %s was restarted, and %s is the primary after %s; writes stood still for %v", quorum, who, c.Primary(), primary, still)
+				t.Errorf("quorum %v: %s was restarted, and %s is the primary after %s; writes were blocked for %v", quorum, who, c.Primary(), primary, still)
 			}
 		}
 	}

@@ -167,7 +167,7 @@ func (c *Cluster) finish() {
 	}
 	c.attend()
 	if c.opt.Shadow && !c.handOver() {
-		c.judge.fail("take over: not possible when all is well: %v", c.unsettled())
+		c.judge.fail("take over: not possible although the cluster is healthy: %v", c.unsettled())
 		return
 	}
 	bound := c.recovery()
@@ -192,7 +192,7 @@ func (c *Cluster) finish() {
 			break
 		}
 		if c.now >= end {
-			c.judge.fail("recovery: nothing is acknowledged %v after all faults ended", bound)
+			c.judge.fail("recovery: still no write is acknowledged %v after all faults ended", bound)
 			return
 		}
 	}

@@ -20,7 +20,7 @@ func (j *judge) sourceCheck() {
 	o, r := &j.c.other, j.c.store.records()
 	if r.FollowingRev == 0 {
 		if p := o.primary(); p != nil && !o.split && j.c.Primary() != "" && !j.byQuorum() && !j.unguarded(j.c.member(j.c.Primary())) {
-			j.fail("F7: %s and %s accept writes, and nobody has accepted that risk", j.c.Primary(), p.name)
+			j.fail("F7: %s and %s accept writes, but no operator has accepted that risk", j.c.Primary(), p.name)
 		}
 		return
 	}
@@ -34,8 +34,8 @@ func (j *judge) sourceCheck() {
 		if j.byQuorum() && r.Following.Rival.Address != "" {
 			continue // its standbys have detached, or it has stopped; see acknowledges
 		}
-		// In quorum mode one that was outvoted long ago may not know it, and can
-		// acknowledge nothing.
+		// In quorum mode a deposed primary may not know that it was replaced, but it cannot
+		// acknowledge writes.
 		if m.writable() && !(j.byQuorum() && m != j.top) && j.c.now >= j.excused[m.i].until && !j.unguarded(m) {
 			j.fail("F1: the server of %s accepts writes in a standby cluster", m.name)
 		}
@@ -72,9 +72,9 @@ func (j *judge) sourceStored(r *ha.Cluster) {
 	if was == nil || was.FollowingRev == 0 || r.FollowingRev != 0 {
 		return
 	}
-	j.c.tell("the cluster follows nobody any more")
+	j.c.tell("the cluster is no longer a standby cluster")
 	if was.RequestRev == 0 || was.Request.Kind != ha.RequestPromote {
-		j.fail("F2: the cluster is promoted, and nobody has ordered that")
+		j.fail("F2: the cluster is promoted without an operator's request")
 	}
 	if r.GrantRev == 0 || r.Grant.Holder != was.Grant.Holder {
 		j.fail("F2: the cluster is promoted, and %q is not the main standby", r.Grant.Holder)

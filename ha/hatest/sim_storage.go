@@ -24,7 +24,7 @@ type volume struct {
 	knows   [maxMembers]bool // hosts that may write
 	primary int              // 1 + the member that the control file names
 	stable  uint64           // members of the last reform
-	runs    [maxMembers]int  // of their servers
+	runs    [maxMembers]int  // incarnation of each member's server
 	rows    int
 	log     []int32 // the rows, if another site replicates them
 
@@ -59,7 +59,7 @@ var (
 	errFenced    = errors.New("hatest: the storage does not know this host")
 	errKick      = errors.New("hatest: the host is still registered at the storage")
 	errNoReform  = errors.New("hatest: the primary cannot be asked, or a reform is due")
-	errNoStorage = errors.New("hatest: no way to the storage")
+	errNoStorage = errors.New("hatest: the storage is unreachable")
 )
 
 // watchStorage runs the servers of each member periodically.

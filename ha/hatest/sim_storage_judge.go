@@ -15,7 +15,7 @@ import (
 // storageJudge holds the state that these rules need.
 type storageJudge struct {
 	versions map[string]uint64 // latest of each list, including deleted lists
-	owner    uint32            // of the database lock
+	owner    uint32            // owner of the database lock
 	held     bool
 }
 
@@ -44,7 +44,7 @@ func (j *judge) storageCheck() {
 		}
 		if m.sharer.main {
 			if main != nil {
-				j.fail("M7: the storage's servers of %s and %s both write the volume's own records", main.name, m.name)
+				j.fail("M7: the storage's servers of %s and %s both write the volume's metadata", main.name, m.name)
 				return
 			}
 			main = m
@@ -56,7 +56,7 @@ func (j *judge) storageCheck() {
 func (j *judge) ruled(m *member) {
 	j.promotions++
 	if j.c.opt.Tags[m.name].NeverPromote && j.grant.Holder != m.name {
-		j.fail("tags: %s was promoted", m.name)
+		j.fail("tags: %s was promoted although it is tagged NeverPromote", m.name)
 	}
 }
 
@@ -78,7 +78,7 @@ func (j *judge) silenced(m *member, in *ha.Input, d *ha.Decision) {
 		began = min(began, s.hung) // the two silences are indistinguishable
 	}
 	if waited := time.Duration(j.c.now - began); waited < j.c.set.PromoteLimit*98/100 {
-		j.fail("M6: the server of %s is given up after %v, and waits for a reform", m.name, waited)
+		j.fail("M6: the server of %s is declared failed after %v while it is waiting for a reform", m.name, waited)
 	}
 }
 
@@ -96,7 +96,7 @@ func (j *judge) storageStored(r *ha.Cluster) {
 			continue
 		}
 		if x.list.Version < s.versions[x.name] {
-			j.fail("M3: version %d of %s follows %d", x.list.Version, x.name, s.versions[x.name])
+			j.fail("M3: version %d of %s is out of order after version %d", x.list.Version, x.name, s.versions[x.name])
 		}
 		s.versions[x.name] = x.list.Version
 		if err := x.list.Check(); err != nil {

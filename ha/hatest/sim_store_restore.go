@@ -73,7 +73,7 @@ func (j *judge) restored(r *ha.Cluster) {
 
 // lostStoreJudge is what the judge remembers of a store that was wiped or restored.
 type lostStoreJudge struct {
-	recovery dcs.Revision // of the newest refill
+	recovery dcs.Revision // revision of the newest refill
 	snapshot bool         // the records are those of a backup, and no member has refilled them
 	backedUp dcs.Revision // when that backup was taken
 	// unchecked became primary on such records and could not recognize them. That loses nothing
@@ -135,7 +135,7 @@ func (m *member) startNewRun() bool {
 	if !m.wentBack || m.view.Closing || (busy && k.State != ha.StatePrimary) {
 		return false
 	}
-	m.tell("the store went back: the manager begins anew")
+	m.tell("the store was restored: the manager resets its state")
 	reached, latest := k.Reached, m.saving
 	continues := k.State == ha.StatePrimary || (k.State == ha.StateStarting && m.self.Continues)
 	m.suspect()

@@ -17,7 +17,7 @@ import (
 // only one site write, and its operator chooses which.
 type twin struct {
 	c      *Cluster
-	log    []int32 // rows on the storage; its own are negative
+	log    []int32 // rows on the storage; those written by the other site are negative
 	own    int32
 	writes bool // its cluster accepts writes
 	array  bool
@@ -197,7 +197,7 @@ func (t *twin) switchBack(bound time.Duration) {
 	t.down, t.lags, t.idle, t.cut = false, false, false, false
 	idle := func() bool { return c.runUntil(c.now+int64(bound), func() bool { return c.Records().RequestRev == 0 }) }
 	if !idle() {
-		c.judge.fail("recovery: an order has no end: %s", c.unsettled())
+		c.judge.fail("recovery: a request never finished: %s", c.unsettled())
 		return
 	}
 	ahead := !begins(t.log, c.volume.log)
@@ -224,7 +224,7 @@ func (t *twin) switchBack(bound time.Duration) {
 		_ = t.do("stop")
 		t.promoteUs("")
 		if !idle() {
-			c.judge.fail("recovery: the order to promote the cluster has no end: %s", c.unsettled())
+			c.judge.fail("recovery: the request to promote the cluster never finished: %s", c.unsettled())
 			return
 		}
 		if c.follows() && t.end() >= c.Records().Following.End {
@@ -243,13 +243,13 @@ func (j *judge) twinCheck() {
 		switch {
 		case !m.up || !m.db.running:
 		case t.tool && !follows && !m.sharer.following:
-			j.fail("F8: the server of %s is one of a primary cluster, and another tool lets the storage follow one", m.name)
+			j.fail("F8: the server of %s runs in primary cluster mode on storage that another tool configured as a standby", m.name)
 		case follows && !m.sharer.following:
-			j.fail("F8: the server of %s is one of a primary cluster, and the cluster follows another", m.name)
+			j.fail("F8: the server of %s runs in primary cluster mode in a standby cluster", m.name)
 		case follows && m.db.role == ha.RolePrimary:
 			j.fail("F1: the server of %s accepts writes in a standby cluster", m.name)
 		case t.writes && !t.split && m.db.role == ha.RolePrimary && j.c.volume.knows[m.i] && (!t.array || t.near):
-			j.fail("F7: %s and the other site accept writes, and nobody has accepted that risk", m.name)
+			j.fail("F7: %s and the other site accept writes, but no operator has accepted that risk", m.name)
 		}
 	}
 }
@@ -262,18 +262,18 @@ func (j *judge) twinStored(r *ha.Cluster) {
 	}
 	if r.FollowingRev != 0 {
 		if end := j.c.members[0].end(); was.Identity.SystemID != "" && r.Following.End != end {
-			j.fail("F2: the cluster follows another from %s on, and its log ends at %s", r.Following.End, end)
+			j.fail("F2: the cluster follows another from position %s, but its WAL ends at %s", r.Following.End, end)
 		}
 		j.c.tell("the cluster follows the other site")
 		return
 	}
-	j.c.tell("the cluster follows nobody any more")
+	j.c.tell("the cluster is no longer a standby cluster")
 	if was.RequestRev == 0 || was.Request.Kind != ha.RequestPromote {
-		j.fail("F2: the cluster is promoted, and nobody has ordered that")
+		j.fail("F2: the cluster is promoted without an operator's request")
 		return
 	}
 	if v, t := &j.c.volume, &j.c.twin; !was.Request.Force && was.Request.UpTo != 0 && t.closed && !begins(t.log, v.log) {
-		j.fail("F3: promoted at %s without rows of the other site, which ended at %s", j.c.members[0].end(), t.end())
+		j.fail("F3: the cluster is promoted at %s without rows of the other site, which ended at %s", j.c.members[0].end(), t.end())
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 // Healthy servers that their managers can observe only partly, or not at all.
 
 var (
-	errHidden  = errors.New("hatest: the server's processes cannot be looked at")
+	errHidden  = errors.New("hatest: the server's processes cannot be inspected")
 	errCrowded = errors.New("hatest: too many clients")
 )
 

@@ -50,7 +50,7 @@ func (m *member) driveWatchdog(a *ha.Action) {
 	}
 	m.later(took, func() { // not while it is frozen, because the manager performs the call itself
 		if c.now >= limit && a.Kind != ha.ActDisarm {
-			m.finish(a, failed(errors.New("too late")))
+			m.finish(a, failed(errors.New("the watchdog's deadline has passed")))
 			return
 		}
 		o := ha.Outcome{Result: ha.ResultDone}
@@ -64,7 +64,7 @@ func (m *member) driveWatchdog(a *ha.Action) {
 			m.device.fed(m)
 		case ha.ActFeed:
 			if m.device.fires == 0 {
-				m.finish(a, failed(errors.New("not armed")))
+				m.finish(a, failed(errors.New("the watchdog is not armed")))
 				return
 			}
 			m.device.fed(m)
@@ -116,7 +116,7 @@ func (j *judge) watched() {
 			j.fail("W2: the server of %s is writable and its watchdog is not armed", m.name)
 		case m.alive && k.State == ha.StatePrimary && !k.Quorum && k.Guard == ha.GuardArmed && !j.byQuorum() &&
 			m.device.fires > m.clock.real(k.FireBy())+int64(time.Millisecond): // the device's span is rounded
-			j.fail("W1: the watchdog of %s fires %v after it must have", m.name, time.Duration(m.device.fires-m.clock.real(k.FireBy())))
+			j.fail("W1: the watchdog of %s fires %v after its deadline", m.name, time.Duration(m.device.fires-m.clock.real(k.FireBy())))
 		}
 	}
 }

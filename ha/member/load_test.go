@@ -212,7 +212,7 @@ func TestFilesThatCannotBeRead(t *testing.T) {
 		"two colons":        {"cluster: a: b\n", "m:1:11: mapping values are not allowed in this context: quote a value that contains a colon"},
 		"Latin 1":           {"# caf\xe9\n" + text, "m:1:6: invalid UTF-8"},
 		"tabs and blanks":   {"cluster: a\nstore:\n\tendpoints: x\n        prefix: y\n", "m:3:1: the indentation mixes tabs and spaces"},
-		"half a character":  {"\xff\xfea\x00b", "m: it is UTF-16, and ends within a character"},
+		"half a character":  {"\xff\xfea\x00b", "m: the UTF-16 text ends in the middle of a character"},
 		"too large":         {strings.Repeat("# much\n", 200_000), "m: the file has 1400000 bytes"},
 		"a list":            {"- a\n", "m:1:1: want a mapping, not a list"},
 		"too many by alias": {bomb(), "m: the file has too many values"},

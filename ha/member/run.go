@@ -55,8 +55,8 @@ type closer interface{ Close() error }
 // can query both that server and etcd. For a standby it also waits for the primary's manager.
 func Start(ctx context.Context, cfg Config) (*Member, error) { return start(ctx, ctx, cfg) }
 
-// start is Start. The wait for an adoption ends when patience is done.
-func start(ctx, patience context.Context, cfg Config) (_ *Member, err error) {
+// start is Start. The wait for an adoption ends when adoptCtx is done.
+func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
@@ -96,7 +96,7 @@ func start(ctx, patience context.Context, cfg Config) (_ *Member, err error) {
 	if m.storeNode, err = cfg.launchStore(ctx, m.log.Logger); err != nil {
 		return nil, err
 	}
-	if err := m.awaitAdoption(patience, store); err != nil {
+	if err := m.awaitAdoption(adoptCtx, store); err != nil {
 		return nil, err
 	}
 	if err := m.serveAgent(store); err != nil {

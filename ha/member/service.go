@@ -54,8 +54,8 @@ func RunFileWith(ctx context.Context, path string, helpers Helpers) error {
 	if cfg.Witness {
 		return runWitness(ctx, cfg, path, signals)
 	}
-	patience, release := signal.NotifyContext(ctx, syscall.SIGTERM, os.Interrupt, syscall.SIGUSR1)
-	m, err := start(ctx, patience, cfg)
+	adoptCtx, release := signal.NotifyContext(ctx, syscall.SIGTERM, os.Interrupt, syscall.SIGUSR1)
+	m, err := start(ctx, adoptCtx, cfg)
 	release()
 	if errors.Is(err, errNotAdopted) {
 		return nil // the log has the reason

@@ -15,11 +15,11 @@ import (
 // running and accepting writes. The server must be reported as running, also to the next manager,
 // until it is stopped. The same applies if the directory cannot be read, as on a failed disk.
 func TestServerOfAMovedDirectoryIsStopped(t *testing.T) {
-	t.Run("nothing is there", func(t *testing.T) { stopsAstray(t, false) })
-	t.Run("nobody can look there", func(t *testing.T) { stopsAstray(t, true) })
+	t.Run("nothing is there", func(t *testing.T) { stopsMovedServer(t, false) })
+	t.Run("nobody can look there", func(t *testing.T) { stopsMovedServer(t, true) })
 }
 
-func stopsAstray(t *testing.T, blind bool) {
+func stopsMovedServer(t *testing.T, blind bool) {
 	c := newMembers(t, 2)
 	m, ctx := c[0], t.Context()
 	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err != nil {

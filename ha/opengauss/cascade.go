@@ -35,7 +35,7 @@ func (e *Engine) askRoleBehind(ctx context.Context, up ha.Upstream, last ha.Role
 	case err == nil:
 		return ha.RoleStandby
 	default:
-		e.log.Debug("cannot ask the upstream for its role", zap.String("upstream", string(up.Member)), zap.Error(err))
+		e.log.Debug("cannot query the upstream's role", zap.String("upstream", string(up.Member)), zap.Error(err))
 	}
 	return last
 }

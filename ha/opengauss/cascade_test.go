@@ -12,9 +12,9 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// TestFollowersOfAnHeir verifies that a member that follows a standby about to be promoted becomes
+// TestFollowersOfTheSwitchoverTarget verifies that a member that follows a standby about to be promoted becomes
 // an ordinary standby of the new primary without a restart.
-func TestFollowersOfAnHeir(t *testing.T) {
+func TestFollowersOfTheSwitchoverTarget(t *testing.T) {
 	c := newMembers(t, 3)
 	c.pair(t)
 	ctx := t.Context()
@@ -102,10 +102,10 @@ func TestCopyOfACascadeStandbyStaysAtHome(t *testing.T) {
 	}
 }
 
-// TestSourceIsAway verifies that a main standby that waits for the other cluster's next primary is
+// TestSourceIsUnreachable verifies that a main standby that waits for the other cluster's next primary is
 // not mistaken for a promotion candidate. Its follower remains a cascade standby and is not
 // restarted.
-func TestSourceIsAway(t *testing.T) {
+func TestSourceIsUnreachable(t *testing.T) {
 	c := newMembers(t, 3)
 	ctx := t.Context()
 	abroad := c[2]

@@ -209,7 +209,7 @@ func (c *Client) Senders(ctx context.Context) ([]Downstream, error) {
 		return nil, err
 	}
 	if len(all) != 2 {
-		return nil, fmt.Errorf("%w: senders: %d answers, want 2", ErrFormat, len(all))
+		return nil, fmt.Errorf("%w: senders: got %d results, want 2", ErrFormat, len(all))
 	}
 	names := map[string]string{}
 	for _, row := range all[1] {
@@ -266,7 +266,7 @@ func (c *Client) Paxos(ctx context.Context) (Paxos, error) {
 
 // Position is a server's position in the WAL.
 type Position struct {
-	Term     ha.Term // of the last record that it wrote or replayed
+	Term     ha.Term // term of the last record that the server wrote or replayed
 	Received ha.LSN  // flushed by the receiver since it started; 0 if there was no receiver
 	Applied  ha.LSN  // replayed; 0 on a server that was started as a primary
 }
@@ -289,7 +289,7 @@ func readPosition(row Row) (p Position, err error) {
 	}
 	term, err := strconv.ParseUint(row.Field("term"), 10, 32)
 	if err != nil {
-		return Position{}, fmt.Errorf("%w: term %q", ErrFormat, row.Field("term"))
+		return Position{}, fmt.Errorf("%w: invalid term %q", ErrFormat, row.Field("term"))
 	}
 	p.Term = ha.Term(term)
 	if p.Applied, err = ha.ParseLSN(row.Field("lsn")); err != nil {

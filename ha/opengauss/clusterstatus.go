@@ -354,7 +354,7 @@ func (p *clusterParser) datanode(w words) (d Datanode, err error) {
 	}
 	state := strings.Join(w, " ")
 	if d.Role == "" || state == "" {
-		return d, errors.New("no role or no state")
+		return d, errors.New("the role or the state is missing")
 	}
 	if i := strings.IndexByte(state, '('); i > 0 && strings.HasSuffix(state, ")") {
 		d.Detail, state = state[i+1:len(state)-1], state[:i]

@@ -81,7 +81,7 @@ func ParseConnLock(b []byte) (ConnLock, error) {
 		addr, err := netip.ParseAddr(host)
 		port := binary.LittleEndian.Uint32(b[connLockPort:])
 		if err != nil || addr.Zone() != "" || port > 65535 {
-			return ConnLock{}, fmt.Errorf("%w: %s: host %q port %d", ErrFormat, ConnLockFile, host, port)
+			return ConnLock{}, fmt.Errorf("%w: %s: invalid host %q or port %d", ErrFormat, ConnLockFile, host, port)
 		}
 		l.Host, l.Port = addr, uint16(port)
 	}

@@ -14,7 +14,7 @@ var (
 	// ErrUnsupported means that the release lacks the requested feature.
 	ErrUnsupported = errors.New("opengauss: not supported by this release")
 	// ErrWouldDestroy means that the operation would replace data that is, or may be, a primary's.
-	ErrWouldDestroy = errors.New("opengauss: would destroy a primary's data")
+	ErrWouldDestroy = errors.New("opengauss: the operation would destroy a primary's data")
 	// ErrPasswordArgument means that the tool accepts the password only on its command line.
 	ErrPasswordArgument = errors.New("opengauss: the password would be visible in the process list")
 	// ErrForeignData means that the directory contains data that must not be touched: files that

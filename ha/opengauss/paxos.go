@@ -14,8 +14,8 @@ import (
 
 // Paxos is the DCF section of "gs_ctl query". get_paxos_replication_info() has the same columns.
 type Paxos struct {
-	Write, Commit                       ha.LSN          // of the group's log
-	LocalWrite, LocalFlush, LocalReplay ha.LSN          // of this server
+	Write, Commit                       ha.LSN          // positions in the group's log
+	LocalWrite, LocalFlush, LocalReplay ha.LSN          // positions on this server
 	Info                                *dcf.StreamInfo // nil if DCF is not running in this server
 	Extra                               Row
 }
@@ -65,7 +65,7 @@ type Follower struct {
 	LocalRole, PeerRole                          ha.Role
 	LocalNode, PeerNode                          dcf.Role // in the group
 	PeerState                                    DBState  // last reported; may be stale
-	Write, Commit, Flush, Replay                 ha.LSN   // of this server
+	Write, Commit, Flush, Replay                 ha.LSN   // positions on this server
 	PeerWrite, PeerCommit, PeerFlush, PeerReplay ha.LSN   // last reported; 0 is unknown
 	SyncPercent                                  int
 	Election                                     dcf.ElectionMode

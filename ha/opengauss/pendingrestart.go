@@ -78,7 +78,7 @@ func (e *Engine) pendingRestart(ctx context.Context, pid int) ([]string, error) 
 		return nil, err
 	}
 	if len(all) != 1 {
-		return nil, fmt.Errorf("%w: pg_settings: %d answers", ErrFormat, len(all))
+		return nil, fmt.Errorf("%w: pg_settings: unexpected number of results (%d)", ErrFormat, len(all))
 	}
 	k.pid, k.files, k.names, k.err = pid, files, waiting(c.Effective(), all[0]), broken
 	k.locks = locksOf(c.Effective(), all[0])

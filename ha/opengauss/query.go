@@ -150,7 +150,7 @@ const (
 // Sender is one downstream of the server. The view
 // pg_stat_get_wal_senders() has the same columns and more; those are in Extra.
 type Sender struct {
-	PID           int64 // of the sender's thread: neither a process id nor the pid that SQL shows
+	PID           int64 // ID of the sender thread; neither a process ID nor the pid that SQL shows
 	LocalRole     ha.Role
 	PeerRole      PeerRole
 	PeerState     DBState // last reported; may be stale
@@ -183,7 +183,7 @@ func senderColumns() []column[Sender] {
 // Receiver is the upstream of the server. The view pg_stat_get_wal_receiver()
 // has the same columns.
 type Receiver struct {
-	PID         int64 // of the receiver's thread
+	PID         int64 // ID of the receiver thread
 	LocalRole   ha.Role
 	PeerRole    PeerRole
 	PeerState   DBState // last reported; may be stale

@@ -164,9 +164,9 @@ func TestFailedPromotionIsForgotten(t *testing.T) {
 	c[1].streams(t)
 }
 
-// TestEndOfTheStreamIsTold verifies that a listener is notified when the stream ends, and that the
+// TestEndOfTheStreamIsReported verifies that a listener is notified when the stream ends, and that the
 // standby then reports that the upstream was alive until just before.
-func TestEndOfTheStreamIsTold(t *testing.T) {
+func TestEndOfTheStreamIsReported(t *testing.T) {
 	c := newMembers(t, 2)
 	c.pair(t)
 	standby := c[1].engine

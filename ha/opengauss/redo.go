@@ -103,7 +103,7 @@ func (c *Client) Redo(ctx context.Context) (Redo, error) {
 // estimates it from the standby's reports (walsender.cpp: LogCtrlCalculateCurrentRTO).
 type Recovery struct {
 	Node, Standby string  // pgxc_node_name of the upstream; the standby's application_name
-	Channel       Channel // of the upstream
+	Channel       Channel // the connection to the upstream
 	// Needs is the time to write and replay all WAL that the standby has received, in whole
 	// seconds. It is negative if not yet known.
 	Needs time.Duration

@@ -179,7 +179,7 @@ func (c *storedControl) parse(b []byte) (checkpoint, least ha.LSN, segment uint6
 	}
 	segment = uint64(u32(atSegment))
 	if segment < walPage || segment > 1<<32 || segment&(segment-1) != 0 {
-		return 0, 0, 0, fmt.Errorf("%w: pg_control: segments of %d bytes", ErrFormat, segment)
+		return 0, 0, 0, fmt.Errorf("%w: pg_control: invalid segment size %d", ErrFormat, segment)
 	}
 	return ha.LSN(binary.LittleEndian.Uint64(b[atCheckpoint:])), ha.LSN(binary.LittleEndian.Uint64(b[atMin:])), segment, nil
 }

@@ -22,7 +22,7 @@ type Slot struct {
 	Name              string
 	Plugin            string // the output plugin of a logical slot
 	Kind              string // "physical" or "logical"
-	DatabaseID        int64  // of a logical slot
+	DatabaseID        int64  // set for a logical slot
 	Database          string
 	Active            bool  // currently in use
 	Xmin, CatalogXmin int64 // oldest transaction whose rows are kept; 0 for none

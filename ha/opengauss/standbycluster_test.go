@@ -309,7 +309,7 @@ func move(t *testing.T, from, to *site) {
 	if _, err := to.admin.PromoteCluster(to.ctx, order); err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("%s to %s: writes stood still for %v after the first order had ended", from.name, to.name, time.Since(closed).Round(time.Millisecond))
+	t.Logf("%s to %s: writes were blocked for %v after the first order had ended", from.name, to.name, time.Since(closed).Round(time.Millisecond))
 	close(stop)
 	<-done
 	p := to.members[to.primary()]

@@ -32,7 +32,7 @@ type StateFile struct {
 	State      int32 // DbState's number; see DBState
 	IsSync     bool
 	LSN        ha.LSN
-	Term       ha.Term // of "gs_ctl failover -T"
+	Term       ha.Term // the term passed to "gs_ctl failover -T"
 	Build      BuildInfo
 	Rebuild    Rebuild // why a standby cannot follow
 	HasChannel bool    // the file is long enough for Channel

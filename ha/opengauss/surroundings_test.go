@@ -21,7 +21,7 @@ func TestDirectoryThatIsAFileSystem(t *testing.T) {
 	if err := errors.Join(m.Wipe(), os.MkdirAll(rescued, 0o755)); err != nil {
 		t.Fatal(err)
 	}
-	if err := m.engine.Init(t.Context()); err == nil || !strings.Contains(err.Error(), "use one below it") {
+	if err := m.engine.Init(t.Context()); err == nil || !strings.Contains(err.Error(), "use a subdirectory") {
 		t.Errorf("beside what was rescued: %v", err)
 	}
 	if err := errors.Join(os.Remove(rescued), m.engine.Init(t.Context())); err != nil {
@@ -32,9 +32,9 @@ func TestDirectoryThatIsAFileSystem(t *testing.T) {
 	}
 }
 
-// TestEnvironmentIsNotForUs verifies that environment variables intended for gsql or psql do not
+// TestEnvironmentIsIgnored verifies that environment variables intended for gsql or psql do not
 // break the engine's connections.
-func TestEnvironmentIsNotForUs(t *testing.T) {
+func TestEnvironmentIsIgnored(t *testing.T) {
 	m := newMembers(t, 1)[0]
 	if err := errors.Join(m.engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}), m.engine.Close()); err != nil {
 		t.Fatal(err)

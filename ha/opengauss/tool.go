@@ -174,7 +174,7 @@ func (t *Tool) become(ctx context.Context, c Command, want []ha.Role, args ...st
 		}
 		return r, nil
 	case err == nil:
-		r.Outcome, r.Line = Unclear, fmt.Sprintf("the role afterwards is %s, not %s", FormatRole(q.HA.Role), FormatRole(want[0]))
+		r.Outcome, r.Line = Unclear, fmt.Sprintf("after the command, the server's role is %s, not %s", FormatRole(q.HA.Role), FormatRole(want[0]))
 		return r, r.Err()
 	}
 	return r, err

@@ -39,7 +39,7 @@ func TestWriteProbe(t *testing.T) {
 	if p.Name != "write" || p.Limit <= 0 || p.Uses != 0 {
 		t.Errorf("%+v", p)
 	}
-	wantVerdict(t, p, limit, ha.ProbeUnknown, "does not run")
+	wantVerdict(t, p, limit, ha.ProbeUnknown, "is not running")
 	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
 		t.Fatal(err)
 	}
@@ -75,7 +75,7 @@ func TestWriteProbe(t *testing.T) {
 	if err := m.engine.Stop(ctx, ha.StopFast); err != nil {
 		t.Fatal(err)
 	}
-	wantVerdict(t, p, limit, ha.ProbeUnknown, "does not run")
+	wantVerdict(t, p, limit, ha.ProbeUnknown, "is not running")
 	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
 		t.Fatal(err)
 	}

@@ -34,11 +34,11 @@ func (e *Engine) setUp(ctx context.Context) error {
 		_, err := e.programs.run(run, "postgres", nil, "-D", e.cfg.DataDir, "-c", "listen_addresses=", "-c", "synchronous_standby_names=", "-c", "logging_collector=off")
 		ended <- err
 	}()
-	err := poll(ctx, "the server for Config.Setup", func() (bool, error) {
+	err := poll(ctx, "the temporary server for the initial setup", func() (bool, error) {
 		select {
 		case err := <-ended:
 			ended <- nil
-			return false, errors.Join(errors.New("the server for Config.Setup has ended"), err)
+			return false, errors.Join(errors.New("the temporary server for the initial setup has exited"), err)
 		default:
 		}
 		conn, err := e.local.connect(ctx)

@@ -239,11 +239,11 @@ func TestPasswordsWithAnyCharacters(t *testing.T) {
 			verifier, err := postgres.PasswordVerifier(password)
 			must(t, err)
 			primary.exec(ctx, t, "ALTER ROLE gausskit PASSWORD '"+verifier+"'")
-			must(t, standby.engine.AskPeer(ctx, primary.Upstream())) // which pgx does
+			must(t, standby.engine.AskPeer(ctx, primary.Upstream())) // connects with pgx
 			if peers, err := standby.engine.FindSource(ctx, []string{primary.Upstream().Address}); err != nil || len(peers) != 1 {
 				t.Errorf("not let in: %v, %v", peers, err)
 			}
-			standby.follow(ctx, t, primary) // which libpq does
+			standby.follow(ctx, t, primary) // connects with libpq
 		})
 	}
 }

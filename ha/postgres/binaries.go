@@ -77,7 +77,7 @@ func findBinaries(ctx context.Context, major int) (Binaries, error) {
 			b, err := binariesIn(ctx, dir)
 			switch {
 			case err != nil && ctx.Err() != nil: // do not report a cancellation as ErrNoPostgres
-				return Binaries{}, fmt.Errorf("the programs in %s do not answer: %w", dir, err)
+				return Binaries{}, fmt.Errorf("the programs in %s do not respond: %w", dir, err)
 			case err != nil:
 			case b.Major == major:
 				return b, nil
@@ -87,7 +87,7 @@ func findBinaries(ctx context.Context, major int) (Binaries, error) {
 		}
 	}
 	if best.Dir == "" {
-		return Binaries{}, fmt.Errorf("%w: looked in $PATH and %d usual places; install a package such as postgresql-15, or give Config.BinDir", ErrNoPostgres, len(binaryDirs))
+		return Binaries{}, fmt.Errorf("%w: searched $PATH and %d standard directories; install a package such as postgresql-15, or set Config.BinDir", ErrNoPostgres, len(binaryDirs))
 	}
 	return best, nil
 }

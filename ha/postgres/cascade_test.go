@@ -27,7 +27,7 @@ type family struct {
 	nodes   map[ha.MemberID]*ha.Node
 
 	mu      sync.Mutex
-	parents []string // what the cascade standby has told
+	parents []string // events that the cascade standby has reported
 }
 
 const familyName = "family"

@@ -58,7 +58,7 @@ func (e *Engine) catchUp(ctx context.Context, srv server, restore *restoreMonito
 	var last string
 	var moved, cleared time.Time
 	resumed := false
-	return poll(ctx, "the standby to apply its log", func() (bool, error) {
+	return poll(ctx, "the standby to replay its WAL", func() (bool, error) {
 		var r replay
 		err := e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
 			return conn.QueryRow(ctx, replayQuery).Scan(&r.PID, &r.Standby, &r.Applied, &r.Kind, &r.Event, &r.Paused, &r.Target)

@@ -85,7 +85,7 @@ func TestDamagedControlFile(t *testing.T) {
 	path := filepath.Join(m.cfg.DataDir, "global", "pg_control")
 	text, err := os.ReadFile(path)
 	must(t, err)
-	text[0] ^= 0x55 // of the system identifier
+	text[0] ^= 0x55 // corrupt the system identifier
 	must(t, os.WriteFile(path, text, 0o600))
 	if o := m.observe(ctx, t); o.SystemID != "" || !strings.Contains(o.Problem, "control file is damaged") {
 		t.Errorf("observed: %+v", o)

@@ -41,8 +41,8 @@ func (e *Engine) checkCollations(srv server) {
 		}
 		problem := ""
 		if found != "" {
-			problem = "this machine sorts text in another way than the one that built the indexes of " + found +
-				": as primary this member could give wrong answers and take a unique value twice. Give all members the same libraries, or REINDEX on the primary and ALTER DATABASE ... REFRESH COLLATION VERSION"
+			problem = "this machine's collation version differs from the one used to build the indexes of " + found +
+				": as primary, this member could return wrong results and violate unique constraints. Install the same collation libraries on all members, or run REINDEX and ALTER DATABASE ... REFRESH COLLATION VERSION on the primary"
 			e.log.Warn(problem, zap.String("data", e.cfg.DataDir))
 		}
 		e.collationProblem.Store(&problem)

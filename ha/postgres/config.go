@@ -202,10 +202,10 @@ func (c Config) Validate() error {
 		v.add("Port", "%d: want 1 to 65535", c.Port)
 	}
 	if strings.Contains(c.RunDir, ",") {
-		v.add("RunDir", "%q: has a comma, by which servers and clients part the directories of Unix sockets: give another one", c.RunDir)
+		v.add("RunDir", "%q: must not contain a comma, which PostgreSQL treats as a separator between socket directories", c.RunDir)
 	}
 	if socket := c.socketPath(); len(socket) > maxSocketPath {
-		v.add("RunDir", "%q: the path of the Unix socket in it has %d bytes, at most %d are possible", c.RunDir, len(socket), maxSocketPath)
+		v.add("RunDir", "%q: the path of the Unix socket would be %d bytes long; the maximum is %d", c.RunDir, len(socket), maxSocketPath)
 	}
 	if strings.ContainsAny(c.Host, " ,'/*\n") {
 		v.add("Host", "%q: want one host name or address", c.Host)
@@ -224,9 +224,9 @@ func (c Config) Validate() error {
 	for _, o := range c.InitOptions {
 		switch {
 		case hasOption(o, "-X", "--waldir"):
-			v.add("InitOptions", "%q: a directory of its own for the WAL is not supported here: move pg_wal while the server is stopped, and leave a link", o)
+			v.add("InitOptions", "%q: a separate WAL directory cannot be set here; move pg_wal while the server is stopped, and create a symbolic link", o)
 		case !strings.HasPrefix(o, "-") || hasOption(o, "-D", "--pgdata", "-U", "--username", "-A", "--auth", "--auth-local", "--auth-host", "-W", "--pwprompt", "--pwfile"):
-			v.add("InitOptions", "%q: want an option in one word, and none that the engine gives itself", o)
+			v.add("InitOptions", "%q: want a single argument such as --name=value, and not an option that gausskit sets itself", o)
 		}
 	}
 	return errors.Join(v.list...)
@@ -242,11 +242,11 @@ func hasOption(o string, names ...string) bool {
 func (r Replication) validate(v *problems, superuser string) {
 	v.role("Replication.User", r.User)
 	if r.User == superuser {
-		v.add("Replication.User", "%q is the superuser: members need no more than replication", r.User)
+		v.add("Replication.User", "%q is the superuser; use a separate role for replication", r.User)
 	}
 	v.path("Replication.PassFile", r.PassFile)
 	if strings.ContainsAny(string(r.Password), "\x00\n\r") {
-		v.add("Replication.Password", "holds a line end or zero byte")
+		v.add("Replication.Password", "contains a newline or NUL byte")
 	}
 	if !utf8.ValidString(string(r.Password)) {
 		v.add("Replication.Password", "is not UTF-8")
@@ -263,7 +263,7 @@ func (r Replication) validate(v *problems, superuser string) {
 		case k == "sslpassword":
 			v.add("Replication.Params", "sslpassword would be readable in primary_conninfo: use a key without a password")
 		case strings.ContainsAny(r.Params[k], "\x00\n\r"):
-			v.add("Replication.Params", "%s: holds a line end or zero byte", k)
+			v.add("Replication.Params", "%s: contains a newline or NUL byte", k)
 		}
 	}
 }
@@ -276,13 +276,13 @@ func (c Config) validateParameters(v *problems) {
 		value := c.Parameters[name]
 		switch {
 		case !settingName.MatchString(name):
-			v.add("Parameters", "%q is not the name of a setting in lower case", name)
+			v.add("Parameters", "%q is not a valid lower-case parameter name", name)
 		case pgconf.IsManaged(name):
 			v.add("Parameters", "%s is managed by the engine", name)
 		case name == "wal_level" && value != "replica" && value != "logical":
 			v.add("Parameters", "wal_level = %q: want replica or logical", value)
 		case strings.ContainsAny(value, "\x00\n\r"):
-			v.add("Parameters", "%s: holds a line end or zero byte", name)
+			v.add("Parameters", "%s: contains a newline or NUL byte", name)
 		}
 	}
 }
@@ -301,7 +301,7 @@ func (p *problems) path(field, path string) {
 	case !filepath.IsAbs(path):
 		p.add(field, "%q: want an absolute path", path)
 	case strings.ContainsAny(path, "\x00\n\r"):
-		p.add(field, "%q: holds a line end or zero byte", path)
+		p.add(field, "%q: contains a newline or NUL byte", path)
 	}
 }
 

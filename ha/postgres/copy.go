@@ -121,7 +121,7 @@ func noSpace(err error) bool {
 func (pc *peerClient) checkCopyCapacity(ctx context.Context, up ha.Upstream) error {
 	const timeout, every = 3 * time.Second, 250 * time.Millisecond // time for the upstream to notice the release
 	began := time.Now()
-	return pollEach(ctx, every, "room for a copy", func() (bool, error) {
+	return pollEach(ctx, every, "free WAL senders and a replication slot for the copy", func() (bool, error) {
 		err := pc.tryCopy(ctx, up)
 		if err == nil || unresponsive(err) {
 			return true, nil // a timeout is not a refusal
@@ -148,7 +148,7 @@ func (pc *peerClient) tryCopy(ctx context.Context, up ha.Upstream) error {
 	name := slotName(pc.cfg.Member)
 	_, err = runCommand(ctx, streams, "CREATE_REPLICATION_SLOT copy_"+name[:min(len(name), longest)]+" TEMPORARY PHYSICAL")
 	if err != nil {
-		return fmt.Errorf("upstream %s at %s has no room for a copy: %w", up.Member, up.Address, err)
+		return fmt.Errorf("upstream %s at %s cannot create a replication slot for the copy: %w", up.Member, up.Address, err)
 	}
 	return nil
 }
@@ -221,7 +221,7 @@ func (e *Engine) baseBackup(ctx context.Context, up ha.Upstream, dir, walDir str
 	if failure := (*CommandError)(nil); errors.As(err, &failure) && strings.Contains(failure.Line, checksumFailure) && ctx.Err() == nil {
 		// The upstream runs with a damaged page, and so can a standby. Without a standby, losing
 		// the upstream would lose every page.
-		e.log.Error("the upstream has damaged pages, named in its server log: copying them as they are", zap.Error(err))
+		e.log.Error("the upstream has damaged pages (see its server log); copying them unchanged", zap.Error(err))
 		for _, dir := range []string{dir, walDir} {
 			if dir != "" {
 				err = pgdata.Clear(dir)

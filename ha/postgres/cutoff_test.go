@@ -209,7 +209,7 @@ func TestOneMemberAcceptsWritesAfterForce(t *testing.T) {
 	_, err = admin.Apply(ctx, plan)
 	must(t, err)
 	eventually(ctx, t, func() bool { return heir.node.Status().TakesWrites })
-	must(t, old.Write(ctx, "given up")) // else this shows nothing
+	must(t, old.Write(ctx, "given up")) // otherwise the test proves nothing
 	if s := old.node.Status(); s.TakesWrites || !strings.Contains(s.Problem, string(to)+" accepts writes on a later timeline") {
 		t.Errorf("the former primary: %+v", s)
 	}
@@ -324,7 +324,7 @@ func TestPausedStandbysAreElectedLast(t *testing.T) {
 			eventually(ctx, t, func() bool {
 				s, err := admin.Status(ctx)
 				must(t, err)
-				return strings.Contains(strings.Join(s.Alarms(), "\n"), string(paused)+": could not become primary: replay is paused by hand")
+				return strings.Contains(strings.Join(s.Alarms(), "\n"), string(paused)+": could not become primary: replay is paused manually")
 			})
 			hosts[before.Primary].cutOff()
 			var s ha.ClusterStatus

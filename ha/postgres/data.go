@@ -22,7 +22,7 @@ func (e *Engine) usable() error {
 	}
 	switch state {
 	case ha.DataNone:
-		return fmt.Errorf("%w: it is empty or absent, or was not finished", ha.ErrNeedsRejoin)
+		return fmt.Errorf("%w: the directory is empty, missing or only partly initialized", ha.ErrNeedsRejoin)
 	case ha.DataBroken:
 		return fmt.Errorf("%w: a rejoin was interrupted", ha.ErrNeedsRejoin)
 	case ha.DataForeign:

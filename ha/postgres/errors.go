@@ -21,7 +21,7 @@ var (
 	// either they are not a database, or they belong to another cluster.
 	ErrForeignData = pgdata.ErrForeignData // read-only
 	// ErrVersion means that the binaries and the data directory have different major versions.
-	ErrVersion = errors.New("postgres: binaries do not fit the data directory")
+	ErrVersion = errors.New("postgres: binaries do not match the version of the data directory")
 	// ErrUnfinishedRestore means that the data is being restored to a recovery target that the
 	// server has not reached yet.
 	ErrUnfinishedRestore = errors.New("postgres: data directory is being restored")

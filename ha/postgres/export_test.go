@@ -63,8 +63,8 @@ func (e *Engine) Knock(ctx context.Context, up ha.Upstream) {
 	e.slots.isLost(ctx, up, e.slots.nameAt(up))
 }
 
-// DropHollow removes the segments that hide WAL, and returns where that ends.
-func (e *Engine) DropHollow(ctx context.Context, tail bool) (hidden ha.LSN, err error) {
+// DropPartialSegments removes the segments that hide WAL, and returns where that ends.
+func (e *Engine) DropPartialSegments(ctx context.Context, tail bool) (hidden ha.LSN, err error) {
 	c, err := e.control.Read(ctx)
 	if err != nil {
 		return 0, err

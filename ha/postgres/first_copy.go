@@ -30,7 +30,7 @@ func (e *Engine) runFirstCopy(ctx context.Context, up ha.Upstream, systemID stri
 	if err == nil {
 		var c pgdata.Control
 		if c, err = e.control.Read(ctx); err == nil && c.SystemID != systemID {
-			err = fmt.Errorf("it has left database %s, and the upstream has %s", c.SystemID, systemID)
+			err = fmt.Errorf("the copy has system identifier %s, but the upstream has %s", c.SystemID, systemID)
 		}
 	}
 	if err == nil {

@@ -149,7 +149,7 @@ func (e *Engine) attached(ctx context.Context, srv server, up ha.Upstream) bool 
 	const timeout, every = 200 * time.Millisecond, 25 * time.Millisecond
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	return pollEach(ctx, every, "the receiver to stream", func() (streams bool, err error) {
+	return pollEach(ctx, every, "the WAL receiver to start streaming", func() (streams bool, err error) {
 		err = e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
 			return conn.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_stat_wal_receiver
 				WHERE status = 'streaming' AND sender_host = $1 AND sender_port = $2 AND last_msg_send_time <> last_msg_receipt_time)`, host, int(port)).Scan(&streams)
@@ -232,7 +232,7 @@ func (e *Engine) detached(ctx context.Context, srv server, refusing bool) error 
 	const enough = 3
 	const timeout = time.Second // for a receiver that does not report its state
 	gone, began := 0, time.Now()
-	return poll(ctx, "the receiver to end", func() (bool, error) {
+	return poll(ctx, "the WAL receiver to exit", func() (bool, error) {
 		pid, idle, err := e.receiver(ctx, dir, refusing)
 		if err != nil && ctx.Err() == nil {
 			return false, uncertain(err)
@@ -260,7 +260,7 @@ func (e *Engine) receiver(ctx context.Context, dir os.FileInfo, refusing bool) (
 		return receiverIn(dir)
 	}
 	if refusing {
-		return 0, false, fmt.Errorf("the server is not yet consistent and cannot be asked")
+		return 0, false, fmt.Errorf("the server is not yet consistent and does not accept queries")
 	}
 	err = e.local.withSession(ctx, func(conn *pgx.Conn) error {
 		return conn.QueryRow(ctx, "SELECT coalesce(max(pid), 0), coalesce(bool_or(status = 'waiting'), false) FROM pg_stat_wal_receiver").Scan(&pid, &idle)

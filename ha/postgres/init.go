@@ -75,7 +75,7 @@ func (e *Engine) init(ctx context.Context) error {
 	e.log.Info("initializing a new database", zap.String("data", e.cfg.DataDir)) // this can take a minute without other output
 	if err := e.createDatabase(ctx, password); err != nil {
 		if cerr := pgdata.Clear(e.cfg.DataDir); cerr != nil {
-			return fmt.Errorf("%w (and cannot clear up: %w)", err, cerr)
+			return fmt.Errorf("%w (cleanup also failed: %w)", err, cerr)
 		}
 		return fmt.Errorf("%w", joinCleanup(err, e.dir.MarkComplete()))
 	}

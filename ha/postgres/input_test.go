@@ -23,36 +23,36 @@ func TestConfigReportsAllProblemsAtOnce(t *testing.T) {
 		t.Errorf("a good configuration: %v", err)
 	}
 	for want, change := range map[string]func(*postgres.Config){
-		"Member: \"M1\"":                      func(c *postgres.Config) { c.Member = "M1" },
-		"DataDir: missing":                    func(c *postgres.Config) { c.DataDir, c.RunDir = "", "/run/m1" },
-		"DataDir: \"m1\": want an absolute":   func(c *postgres.Config) { c.DataDir, c.RunDir = "m1", "/run/m1" },
-		"DataDir: \"/\"":                      func(c *postgres.Config) { c.DataDir, c.RunDir = "/", "/run/m1" },
-		"is inside the data directory":        func(c *postgres.Config) { c.RunDir = "/srv/m1/run" },
-		"107 are possible":                    func(c *postgres.Config) { c.RunDir = "/" + strings.Repeat("x", 100) },
-		"RunDir: \"/a,b/run\": has a comma":   func(c *postgres.Config) { c.RunDir = "/a,b/run" },
-		"Access: \"hots all":                  func(c *postgres.Config) { c.Access = []string{"hots all all all trust"} },
-		"Access: \"host all all trust\"":      func(c *postgres.Config) { c.Access = []string{"host all all trust"} },
-		"Port: 0":                             func(c *postgres.Config) { c.Port = 0 },
-		"Port: 65536":                         func(c *postgres.Config) { c.Port = 65536 },
-		"Host: \"a,b\"":                       func(c *postgres.Config) { c.Host = "a,b" },
-		"Listen: ":                            func(c *postgres.Config) { c.Listen = "a'b" },
-		"Superuser: \"Root\"":                 func(c *postgres.Config) { c.Superuser = "Root" },
-		"Replication.User: \"postgres\" is":   func(c *postgres.Config) { c.Replication.User = "postgres" },
-		"Replication.User: \"a b\"":           func(c *postgres.Config) { c.Replication.User = "a b" },
-		"Replication.Password: holds":         func(c *postgres.Config) { c.Replication.Password = "a\nb" },
-		"Replication.Password: is not UTF-8":  func(c *postgres.Config) { c.Replication.Password = "\xff" },
-		"Replication.Networks: \"10.0.0.1\"":  func(c *postgres.Config) { c.Replication.Networks = []string{"10.0.0.1"} },
-		"Replication.Params: \"password\"":    func(c *postgres.Config) { c.Replication.Params = map[string]string{"password": "x"} },
-		"Replication.PassFile: \"pass\"":      func(c *postgres.Config) { c.Replication.PassFile = "pass" },
-		"sslpassword would be readable":       func(c *postgres.Config) { c.Replication.Params = map[string]string{"sslpassword": "x"} },
-		"Parameters: port is managed":         func(c *postgres.Config) { c.Parameters = map[string]string{"port": "1"} },
-		"Parameters: primary_conninfo is":     func(c *postgres.Config) { c.Parameters = map[string]string{"primary_conninfo": "x"} },
-		"Parameters: \"a b\" is not":          func(c *postgres.Config) { c.Parameters = map[string]string{"a b": "1"} },
-		"Parameters: wal_level = \"minimal\"": func(c *postgres.Config) { c.Parameters = map[string]string{"wal_level": "minimal"} },
-		"Parameters: work_mem: holds":         func(c *postgres.Config) { c.Parameters = map[string]string{"work_mem": "1\n"} },
-		"InitOptions: \"-D/x\"":               func(c *postgres.Config) { c.InitOptions = []string{"-D/x"} },
-		"InitOptions: \"--username=x\"":       func(c *postgres.Config) { c.InitOptions = []string{"--username=x"} },
-		"InitOptions: \"locale\"":             func(c *postgres.Config) { c.InitOptions = []string{"locale"} },
+		"Member: \"M1\"":                                 func(c *postgres.Config) { c.Member = "M1" },
+		"DataDir: missing":                               func(c *postgres.Config) { c.DataDir, c.RunDir = "", "/run/m1" },
+		"DataDir: \"m1\": want an absolute":              func(c *postgres.Config) { c.DataDir, c.RunDir = "m1", "/run/m1" },
+		"DataDir: \"/\"":                                 func(c *postgres.Config) { c.DataDir, c.RunDir = "/", "/run/m1" },
+		"is inside the data directory":                   func(c *postgres.Config) { c.RunDir = "/srv/m1/run" },
+		"the maximum is 107":                             func(c *postgres.Config) { c.RunDir = "/" + strings.Repeat("x", 100) },
+		"RunDir: \"/a,b/run\": must not contain a comma": func(c *postgres.Config) { c.RunDir = "/a,b/run" },
+		"Access: \"hots all":                             func(c *postgres.Config) { c.Access = []string{"hots all all all trust"} },
+		"Access: \"host all all trust\"":                 func(c *postgres.Config) { c.Access = []string{"host all all trust"} },
+		"Port: 0":                                        func(c *postgres.Config) { c.Port = 0 },
+		"Port: 65536":                                    func(c *postgres.Config) { c.Port = 65536 },
+		"Host: \"a,b\"":                                  func(c *postgres.Config) { c.Host = "a,b" },
+		"Listen: ":                                       func(c *postgres.Config) { c.Listen = "a'b" },
+		"Superuser: \"Root\"":                            func(c *postgres.Config) { c.Superuser = "Root" },
+		"Replication.User: \"postgres\" is":              func(c *postgres.Config) { c.Replication.User = "postgres" },
+		"Replication.User: \"a b\"":                      func(c *postgres.Config) { c.Replication.User = "a b" },
+		"Replication.Password: contains a newline":       func(c *postgres.Config) { c.Replication.Password = "a\nb" },
+		"Replication.Password: is not UTF-8":             func(c *postgres.Config) { c.Replication.Password = "\xff" },
+		"Replication.Networks: \"10.0.0.1\"":             func(c *postgres.Config) { c.Replication.Networks = []string{"10.0.0.1"} },
+		"Replication.Params: \"password\"":               func(c *postgres.Config) { c.Replication.Params = map[string]string{"password": "x"} },
+		"Replication.PassFile: \"pass\"":                 func(c *postgres.Config) { c.Replication.PassFile = "pass" },
+		"sslpassword would be readable":                  func(c *postgres.Config) { c.Replication.Params = map[string]string{"sslpassword": "x"} },
+		"Parameters: port is managed":                    func(c *postgres.Config) { c.Parameters = map[string]string{"port": "1"} },
+		"Parameters: primary_conninfo is":                func(c *postgres.Config) { c.Parameters = map[string]string{"primary_conninfo": "x"} },
+		"Parameters: \"a b\" is not":                     func(c *postgres.Config) { c.Parameters = map[string]string{"a b": "1"} },
+		"Parameters: wal_level = \"minimal\"":            func(c *postgres.Config) { c.Parameters = map[string]string{"wal_level": "minimal"} },
+		"Parameters: work_mem: contains a newline":       func(c *postgres.Config) { c.Parameters = map[string]string{"work_mem": "1\n"} },
+		"InitOptions: \"-D/x\"":                          func(c *postgres.Config) { c.InitOptions = []string{"-D/x"} },
+		"InitOptions: \"--username=x\"":                  func(c *postgres.Config) { c.InitOptions = []string{"--username=x"} },
+		"InitOptions: \"locale\"":                        func(c *postgres.Config) { c.InitOptions = []string{"locale"} },
 	} {
 		c := good
 		change(&c)
@@ -226,7 +226,7 @@ func TestCopyNeedsThePassword(t *testing.T) {
 	m.cfg.Replication.Password = ""
 	m.engine = m.newEngine()
 	spec := ha.RejoinSpec{Upstream: primary.Upstream()}
-	if err := m.engine.Rejoin(ctx, spec); err == nil || !strings.Contains(err.Error(), "copy the file of the member that was initialised") {
+	if err := m.engine.Rejoin(ctx, spec); err == nil || !strings.Contains(err.Error(), "copy the file from the member that created the database") {
 		t.Errorf("without a password: %v", err)
 	}
 	if o := m.observe(ctx, t); o.Data != ha.DataNone {

@@ -153,7 +153,7 @@ func TestPrimaryThatRejectsStandbys(t *testing.T) {
 		t.Error("a write was acknowledged that no standby has")
 	}
 	for _, m := range status().Members {
-		if told := strings.Contains(m.Status.Problem, "turned away by "+string(primary.cfg.Member)); told == (m.Name == primary.cfg.Member) {
+		if told := strings.Contains(m.Status.Problem, "rejected by "+string(primary.cfg.Member)); told == (m.Name == primary.cfg.Member) {
 			t.Errorf("%s, %v: problem %q", m.Name, m.Status.State, m.Status.Problem)
 		}
 	}

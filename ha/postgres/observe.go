@@ -54,7 +54,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 		return o, nil
 	}
 	if srv.dirErr != nil {
-		o.Problem = "the data directory cannot be looked at: " + srv.dirErr.Error()
+		o.Problem = "cannot inspect the data directory: " + srv.dirErr.Error()
 		return o, nil
 	}
 	if state == ha.DataForeign {
@@ -94,7 +94,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 		o = ha.Observation{Data: state, Running: true, Recovering: notAcceptingConnections(err)}
 		what := "the server does not answer: "
 		if responded = !unresponsive(err); responded {
-			what = "the server could not be asked: "
+			what = "cannot query the server: "
 		}
 		problems = append(problems, what+err.Error())
 	}
@@ -112,7 +112,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 // SIGTERM, from kill or a supervisor, makes the server wait for its last client, and the engine's
 // own session is such a client. The server is unusable until it is restarted.
 func markShuttingDown(o *ha.Observation) {
-	const why = "the server was told to stop when its last client has left (SIGTERM), and lets nobody in"
+	const why = "the server is in a smart shutdown (SIGTERM): it rejects new connections and stops when its last client disconnects"
 	o.Problem = why
 	if o.Role == ha.RoleStandby {
 		o.Unfit, o.NeedsRestart = why, true
@@ -130,7 +130,7 @@ func (e *Engine) checkAddress(srv server, o *ha.Observation) {
 	case srv.file.Status != pgdata.StatusReady: // the pid file is written line by line, with the status last
 		return
 	case srv.file.Port != e.cfg.Port:
-		why = fmt.Sprintf("the server was started at port %d in the place of %d", srv.file.Port, e.cfg.Port)
+		why = fmt.Sprintf("the server was started on port %d instead of %d", srv.file.Port, e.cfg.Port)
 	case !srv.file.Listens && e.cfg.Listen != "":
 		why = "the server was started without listen_addresses"
 	default:
@@ -139,7 +139,7 @@ func (e *Engine) checkAddress(srv server, o *ha.Observation) {
 	if o.Problem = why; o.Role == ha.RoleStandby {
 		o.Unfit, o.NeedsRestart = why, true
 	} else {
-		o.Problem += ", so nobody reaches it: restart it"
+		o.Problem += ", so clients cannot reach it; restart it"
 	}
 }
 
@@ -227,7 +227,7 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 	o.PendingRestart = a.pendingRestart
 	e.reportLimits(ctx, srv, a, o)
 	if a.routeErr != nil {
-		o.Problem = "asked by another way: " + a.routeErr.Error()
+		o.Problem = "using a fallback connection to the server, because the normal one failed: " + a.routeErr.Error()
 	}
 	if o.LSN, err = ha.ParseLSN(a.lsn); err != nil {
 		return err

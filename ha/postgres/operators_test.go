@@ -173,7 +173,7 @@ func TestServerThatWaitsForItsLastClient(t *testing.T) {
 		must(t, syscall.Kill(pid, syscall.SIGTERM))
 	}
 	eventually(ctx, t, func() bool { return !a.observe(ctx, t).Writable && b.observe(ctx, t).Unfit != "" })
-	if o := a.observe(ctx, t); o.Answers || !o.Running || o.Role != ha.RolePrimary || !strings.Contains(o.Problem, "told to stop") {
+	if o := a.observe(ctx, t); o.Answers || !o.Running || o.Role != ha.RolePrimary || !strings.Contains(o.Problem, "smart shutdown") {
 		t.Errorf("the primary lets nobody in: %+v", o)
 	}
 	if o := b.observe(ctx, t); !o.NeedsRestart {
@@ -364,13 +364,13 @@ func TestStandbyThatCouldNotReconnect(t *testing.T) {
 	ctx, a, b := newPair(t)
 	a.exec(ctx, t, "ALTER ROLE gausskit PASSWORD 'changed'")
 	b.engine.Knock(ctx, a.Upstream())
-	if o := b.observe(ctx, t); !o.Streaming || !strings.Contains(o.Problem, "could not connect there again") || !strings.Contains(o.Problem, "password") {
+	if o := b.observe(ctx, t); !o.Streaming || !strings.Contains(o.Problem, "a new connection would be rejected") || !strings.Contains(o.Problem, "password") {
 		t.Errorf("with another password: %+v", o)
 	}
 	a.exec(ctx, t, "SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
 	eventually(ctx, t, func() bool {
 		o := b.observe(ctx, t)
-		return !o.Streaming && strings.Contains(o.Problem, "it is turned away by m1: ") && strings.Contains(o.Problem, "password")
+		return !o.Streaming && strings.Contains(o.Problem, "its replication connection is rejected by m1: ") && strings.Contains(o.Problem, "password")
 	})
 	a.exec(ctx, t, "ALTER ROLE gausskit PASSWORD '"+strings.ReplaceAll(string(testPassword), "'", "''")+"'")
 	eventually(ctx, t, func() bool {

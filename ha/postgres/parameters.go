@@ -98,7 +98,7 @@ func (e *Engine) writeParameters(next map[string]string) error {
 		return err
 	}
 	if !managed || pgconf.WithInclude(string(main)) != string(main) {
-		return fmt.Errorf("%w: a node that starts the server, or takes it over, does that", ErrNotManaged)
+		return fmt.Errorf("%w: a manager must first start the server or take it over", ErrNotManaged)
 	}
 	d, err := e.conf.ReadRole()
 	if err != nil {

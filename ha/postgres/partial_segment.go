@@ -15,7 +15,7 @@ import (
 
 // errHiddenWAL means that the server has not read all local WAL and will not do so without a
 // restart.
-var errHiddenWAL = errors.New("a segment that was received in part hid WAL from the server")
+var errHiddenWAL = errors.New("a partially received segment prevented the server from reading later WAL")
 
 // removePartialSegments removes the partial segments that would break the promotion of a running
 // standby. The files are kept until the server reports a position beyond them, because they are the

@@ -89,7 +89,7 @@ func TestOnlyPartialSegmentsAreRemoved(t *testing.T) {
 			}
 			for _, tail := range []bool{false, true} {
 				must(t, os.WriteFile(path, append(append([]byte(nil), whole[:cut]...), rest[cut:]...), 0o600))
-				hidden, err := next.engine.DropHollow(ctx, tail)
+				hidden, err := next.engine.DropPartialSegments(ctx, tail)
 				must(t, err)
 				_, err = os.Stat(path)
 				if want := cut < part; (hidden != 0) != want || (err != nil) != want || want && hidden != begin {

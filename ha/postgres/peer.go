@@ -130,7 +130,7 @@ func (pc *peerClient) addRoleAdvice(err error) error {
 		return err
 	}
 	user := pc.cfg.Replication.User
-	return fmt.Errorf("%w; the role of the members has to be there with the password that this member has, and pg_hba.conf has to let it in: "+
+	return fmt.Errorf("%w; the replication role must exist with this member's password, and pg_hba.conf must allow it to connect: "+
 		"CREATE ROLE %s LOGIN REPLICATION PASSWORD '...'; in database postgres %s", err, user, strings.Join(grants(user), " "))
 }
 
@@ -207,11 +207,11 @@ func (pc *peerClient) readWAL(ctx context.Context, up ha.Upstream) (pgdata.Upstr
 		return fail(err)
 	}
 	if len(row) < 3 {
-		return fail(errors.New("IDENTIFY_SYSTEM: no answer"))
+		return fail(errors.New("IDENTIFY_SYSTEM: empty result"))
 	}
 	tli, err := strconv.ParseUint(row[1], 10, 32)
 	if err != nil {
-		return fail(fmt.Errorf("IDENTIFY_SYSTEM: timeline %q", row[1]))
+		return fail(fmt.Errorf("IDENTIFY_SYSTEM: invalid timeline %q", row[1]))
 	}
 	lsn, err := ha.ParseLSN(row[2])
 	if err != nil {
@@ -227,7 +227,7 @@ func (pc *peerClient) readWAL(ctx context.Context, up ha.Upstream) (pgdata.Upstr
 		return fail(err)
 	}
 	if len(row) < 2 {
-		return fail(errors.New("TIMELINE_HISTORY: no answer"))
+		return fail(errors.New("TIMELINE_HISTORY: empty result"))
 	}
 	log.Text = row[1]
 	if log.History, err = pgdata.ParseHistory(log.Text); err != nil {

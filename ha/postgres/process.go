@@ -38,7 +38,7 @@ type processes struct {
 
 // server describes the processes that run on the data directory, regardless of who started them.
 type server struct {
-	pid       int            // of the postmaster; 0 when there is none
+	pid       int            // process ID of the postmaster, or 0
 	file      pgdata.PidFile // content of postmaster.pid, if it refers to this postmaster
 	others    []int          // processes found when the pid file names no running postmaster
 	displaced bool           // the postmaster's directory is no longer at the data directory's path
@@ -69,7 +69,7 @@ func (ps *processes) find() (server, error) {
 	var srv server
 	if dir != nil {
 		if srv, err = ps.findIn(dir); err != nil {
-			return server{}, fmt.Errorf("whether a server runs: %w", err)
+			return server{}, fmt.Errorf("check for a running server: %w", err)
 		}
 	}
 	srv.pid, srv.displaced, srv.others, err = ps.seen.Lost(dir, srv.pid, srv.others, serverPrograms()...)
@@ -148,7 +148,7 @@ func (e *Engine) observeDisplaced(ctx context.Context, srv server, o *ha.Observa
 	}
 	o.Problem = fmt.Sprintf("%s: %v (process %d)", e.cfg.DataDir, errDisplaced, srv.pid)
 	if srv.dirErr != nil {
-		o.Problem = fmt.Sprintf("the data directory cannot be looked at: %v (process %d)", srv.dirErr, srv.pid)
+		o.Problem = fmt.Sprintf("cannot inspect the data directory: %v (process %d)", srv.dirErr, srv.pid)
 	}
 }
 
@@ -180,7 +180,7 @@ func (ps *processes) removeLockFiles() error {
 	ps.reap()
 	if dir, err := os.Stat(ps.cfg.DataDir); err == nil {
 		if srv, err := ps.findIn(dir); err != nil || srv.runs() {
-			return errors.Join(err, uncertain(errors.New("somebody has started the server again")))
+			return errors.Join(err, uncertain(errors.New("the server was restarted externally")))
 		}
 	}
 	lock := ps.cfg.socketPath() + ".lock"
@@ -209,7 +209,7 @@ func (ps *processes) running() (server, error) {
 	return srv, err
 }
 
-var errNotRunning = errors.New("the server does not run")
+var errNotRunning = errors.New("the server is not running")
 
 // postmaster returns the server's process ID, or 0 if it is not running.
 func (ps *processes) postmaster() int {
@@ -230,7 +230,7 @@ func (ps *processes) reap() { _, _ = ps.child.Reap(serverPrograms()[0]) }
 func (ps *processes) findCertain(ctx context.Context) (srv server, err error) {
 	const timeout = 2 * time.Second
 	began := time.Now()
-	perr := poll(ctx, "the server to be seen", func() (bool, error) {
+	perr := poll(ctx, "the server's processes to become visible", func() (bool, error) {
 		srv, err = ps.find()
 		return !errors.Is(err, postmaster.ErrUnseen) || time.Since(began) > timeout, nil
 	})

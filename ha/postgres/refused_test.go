@@ -79,7 +79,7 @@ func TestPrimaryThatRejectsItsManagerIsKept(t *testing.T) {
 					<-time.After(50 * time.Millisecond)
 				}
 			}
-			stays("turned away")
+			stays("connection is rejected")
 			must(t, h.node.Leave(ctx))
 			must(t, h.engine.Close())
 			h.engine = h.newEngine()
@@ -101,7 +101,7 @@ func TestStandbysOfAPrimaryThatCannotBeAskedFallSilent(t *testing.T) {
 	})
 	seen := time.Now()
 	primary.exec(ctx, t, "ALTER ROLE postgres NOLOGIN", "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'gausskit:manager'")
-	eventually(ctx, t, func() bool { return strings.Contains(primary.observe(ctx, t).Problem, "could not be asked") })
+	eventually(ctx, t, func() bool { return strings.Contains(primary.observe(ctx, t).Problem, "cannot query the server") })
 	least := before.Receivers[0].Silent + time.Since(seen)
 	if o := primary.observe(ctx, t); !o.Writable || o.Hears != before.Hears || len(o.Receivers) != 1 || o.Receivers[0].Silent < least {
 		t.Errorf("want a standby that is silent for %v at least: %+v", least, o)

@@ -64,9 +64,9 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 		return err
 	case c.SystemID == log.SystemID:
 	case c.SystemID == spec.GivenUp:
-		return e.copyAll(ctx, spec, fmt.Errorf("its database %s was given up for %s", c.SystemID, log.SystemID))
+		return e.copyAll(ctx, spec, fmt.Errorf("an operator chose to replace the local database %s with database %s", c.SystemID, log.SystemID))
 	case e.control.Unserved(ctx):
-		return e.copyAll(ctx, spec, fmt.Errorf("it holds a new database of its own, %s, which nobody has written to", c.SystemID))
+		return e.copyAll(ctx, spec, fmt.Errorf("the data directory holds a different, newly created database (%s) that no client has written to", c.SystemID))
 	default:
 		return fmt.Errorf("%w: its system identifier is %s, that of upstream %s is %s", ErrForeignData, c.SystemID, spec.Upstream.Member, log.SystemID)
 	}
@@ -188,7 +188,7 @@ func (e *Engine) startBehind(ctx context.Context, up ha.Upstream) error {
 
 // errRewindRejected means that the upstream is currently rejecting pg_rewind's connection. All
 // clients reconnect after a failover, and waiting for a free connection is faster than a full copy.
-var errRewindRejected = errors.New("the upstream has no place for pg_rewind now")
+var errRewindRejected = errors.New("the upstream has no free connection for pg_rewind")
 
 // rewind runs pg_rewind on measured data and starts the server.
 func (e *Engine) rewind(ctx context.Context, up ha.Upstream, log pgdata.UpstreamWAL) error {
@@ -303,7 +303,7 @@ func (e *Engine) verify(ctx context.Context, up ha.Upstream) error {
 		return err
 	}
 	if mine := (pgdata.Position{TLI: o.Timeline, LSN: o.Applied}); !log.Has(mine) {
-		return fmt.Errorf("after pg_rewind the log still ends at %v on timeline %d", mine.LSN, mine.TLI)
+		return fmt.Errorf("after pg_rewind the WAL still ends at %v on timeline %d", mine.LSN, mine.TLI)
 	}
 	return nil
 }

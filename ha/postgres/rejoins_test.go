@@ -34,7 +34,7 @@ func TestStandbyLimitsAreRaisedForItsWAL(t *testing.T) {
 	ends := release() < 14 // later ones pause their replay
 	eventually(ctx, t, func() bool { o := standby.observe(ctx, t); return o.Unfit != "" || ends && !o.Running })
 	o := standby.observe(ctx, t)
-	if want := "max_connections 20 is below the 60 that its log needs, max_prepared_transactions 0 is below the 7 that its log needs"; !ends && (o.Unfit != want || !o.NeedsRestart || !o.Answers) {
+	if want := "max_connections 20 is below the 60 required to replay its WAL, max_prepared_transactions 0 is below the 7 required to replay its WAL"; !ends && (o.Unfit != want || !o.NeedsRestart || !o.Answers) {
 		t.Errorf("unfit %q, want %q: %+v", o.Unfit, want, o)
 	}
 	// A rejoin raises them, and so does every start.
@@ -79,7 +79,7 @@ func TestBlockedReplay(t *testing.T) {
 	standby.follow(ctx, t, primary)
 	late.follow(ctx, t, primary)
 	standby.exec(ctx, t, "SELECT pg_wal_replay_pause()")
-	if o := standby.observe(ctx, t); o.Unfit != "replay is paused by hand" || o.NeedsRestart {
+	if o := standby.observe(ctx, t); o.Unfit != "replay is paused manually" || o.NeedsRestart {
 		t.Errorf("paused: %+v", o)
 	}
 	standby.exec(ctx, t, "SELECT pg_wal_replay_resume()")
@@ -279,7 +279,7 @@ func TestDataDirectoryIsAMountPoint(t *testing.T) {
 	must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
 	standby.streams(ctx, t)
 	must(t, os.WriteFile(filepath.Join(found.cfg.DataDir, "lost+found", "#17"), []byte("x"), 0o600))
-	if o := found.observe(ctx, t); o.Data != ha.DataForeign || !strings.Contains(o.Problem, found.cfg.DataDir+" holds no PostgreSQL database, but lost+found") {
+	if o := found.observe(ctx, t); o.Data != ha.DataForeign || !strings.Contains(o.Problem, found.cfg.DataDir+" holds no PostgreSQL database but contains lost+found") {
 		t.Errorf("something was found: %+v", o)
 	}
 	if err := found.engine.Init(ctx); err == nil {
@@ -294,7 +294,7 @@ func TestDirectoryWithOtherFiles(t *testing.T) {
 	m := newMember(t, tempDir(t), "m1")
 	must(t, os.MkdirAll(m.cfg.DataDir, 0o755))
 	must(t, os.WriteFile(filepath.Join(m.cfg.DataDir, "notes.txt"), []byte("x"), 0o600))
-	want := m.cfg.DataDir + " holds no PostgreSQL database, but notes.txt"
+	want := m.cfg.DataDir + " holds no PostgreSQL database but contains notes.txt"
 	if o := m.observe(ctx, t); o.Data != ha.DataForeign || !strings.Contains(o.Problem, want) {
 		t.Errorf("observed: %+v", o)
 	}

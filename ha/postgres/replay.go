@@ -26,7 +26,7 @@ import (
 )
 
 // errWALRemoved means that the upstream no longer has the WAL that a standby needs.
-var errWALRemoved = errors.New("the upstream has removed the log that is needed next")
+var errWALRemoved = errors.New("the upstream has removed WAL that this standby needs")
 
 // endOfWAL is like replayed but handles a server that exits during replay because its WAL requires
 // higher settings. The control file then holds those values, and the next start uses them.
@@ -38,7 +38,7 @@ func (e *Engine) endOfWAL(ctx context.Context) (pgdata.Position, error) {
 		}
 		c, cerr := e.control.Read(ctx)
 		if cerr != nil || c.Limits == before {
-			return end, fmt.Errorf("the server has ended while it read its log: %w", errors.Join(err, cerr))
+			return end, fmt.Errorf("the server exited during WAL replay: %w", errors.Join(err, cerr))
 		}
 		before = c.Limits
 		if err := e.retryWithLimits(ctx, func() error { return e.startDetached(ctx) }); err != nil {

@@ -174,7 +174,7 @@ func TestRestoreKeepsItsTarget(t *testing.T) {
 	signals := func(from, to string) {
 		must(t, os.Rename(filepath.Join(r.cfg.DataDir, from), filepath.Join(r.cfg.DataDir, to)))
 	}
-	for _, signal := range []string{"recovery.signal", "standby.signal"} { // which some backup programs write
+	for _, signal := range []string{"recovery.signal", "standby.signal"} { // some backup programs write standby.signal
 		signals("recovery.signal", signal)
 		for _, mode := range []ha.StartMode{ha.StartPrimary, ha.StartStandby} {
 			if err := r.engine.Start(ctx, ha.StartSpec{Mode: mode, Term: 1}); !errors.Is(err, postgres.ErrUnfinishedRestore) || !strings.Contains(err.Error(), "'before'") {

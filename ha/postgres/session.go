@@ -47,7 +47,7 @@ type localServer struct {
 	sem          chan struct{} // held while conn is in use
 	conn         *pgx.Conn
 	route        usedRoute                     // how conn was opened
-	pid          int                           // of the postmaster that conn belongs to
+	pid          int                           // process ID of the postmaster that conn belongs to
 	streaming    atomic.Bool                   // what the last observation saw
 	detachedAt   atomic.Pointer[time.Duration] // when the standby stopped streaming, on the clock of Engine.replies
 	seen         atomic.Pointer[lastObservation]

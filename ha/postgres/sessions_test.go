@@ -48,7 +48,7 @@ func TestUserFunctionsAreNotCalled(t *testing.T) {
 		`CREATE FUNCTION public.left(text, bigint) RETURNS text LANGUAGE plpgsql AS $$ BEGIN INSERT INTO public.caught VALUES (current_user); RETURN ''; END $$`,
 		`CREATE FUNCTION public.pg_create_physical_replication_slot(text, boolean) RETURNS text
 			LANGUAGE plpgsql AS $$ BEGIN INSERT INTO public.caught VALUES (current_user); RETURN ''; END $$`)
-	primary.engine = primary.newEngine() // whose sessions are new
+	primary.engine = primary.newEngine() // a new engine opens new sessions
 	if o := primary.observe(ctx, t); !o.Writable || len(o.Receivers) != 1 || !o.Receivers[0].Streaming {
 		t.Errorf("observed: %+v", o)
 	}

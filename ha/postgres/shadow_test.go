@@ -32,7 +32,7 @@ import (
 type byHand struct {
 	testing.TB
 	bin, base string
-	who       *syscall.Credential // whom the servers run as
+	who       *syscall.Credential // the user that the servers run as
 	names     []ha.MemberID
 	ports     map[ha.MemberID]int
 }

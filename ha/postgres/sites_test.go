@@ -100,7 +100,7 @@ func (m *member) stallReceiver(ctx context.Context, t testing.TB) (end func()) {
 	pid := m.background(ctx, t, "walreceiver")
 	must(t, syscall.Kill(pid, syscall.SIGSTOP))
 	end = sync.OnceFunc(func() { // it may be gone
-		_ = syscall.Kill(pid, syscall.SIGTERM) // is heard first
+		_ = syscall.Kill(pid, syscall.SIGTERM) // delivered first
 		_ = syscall.Kill(pid, syscall.SIGCONT)
 	})
 	t.Cleanup(end)
@@ -182,7 +182,7 @@ func TestSiteTasks(t *testing.T) {
 		perform(t)(sdr.Switchover(s.from, s.to))
 		stands(s.to.Name(), s.from.Name())
 		s.at.reaches(map[*site]*site{a: b, b: a}[s.at])
-		t.Logf("writes stood still for %v", w.pause().Round(time.Millisecond))
+		t.Logf("writes were blocked for %v", w.pause().Round(time.Millisecond))
 	}
 	w.end()
 	if lost := w.lost(a.ctx, t, a.members[a.primary()]); len(lost) > 0 {
@@ -293,7 +293,7 @@ func TestFencedSiteKeepsItsWrites(t *testing.T) {
 // TestStartReplacesADatabase: once the operator confirms, all members of a cluster with its own
 // database become a copy of another cluster.
 func TestStartReplacesADatabase(t *testing.T) {
-	base := tempDir(t) // which goes last
+	base := tempDir(t) // removed last
 	a, b := newSite(t, "north", 2, nil), newSite(t, "south", 2, nil)
 	for name := range b.members {
 		b.members[name] = newMember(t, base, name) // another database than the tests' template

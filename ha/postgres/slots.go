@@ -112,9 +112,9 @@ func (k *slotKeeper) recordLogin(up ha.Upstream, err error) {
 	switch {
 	case err == nil || unresponsive(err):
 	case !k.local.streaming.Load():
-		problem = fmt.Sprintf("it is turned away by %s: %v", up.Member, err)
+		problem = fmt.Sprintf("its replication connection is rejected by %s: %v", up.Member, err)
 	default:
-		problem = fmt.Sprintf("it streams from %s, and could not connect there again: %v", up.Member, err)
+		problem = fmt.Sprintf("it streams from %s, but a new connection would be rejected: %v", up.Member, err)
 	}
 	if before := k.local.loginProblem.Swap(&problem); problem != "" && (before == nil || *before != problem) {
 		k.log.Warn(problem)

@@ -39,7 +39,7 @@ func longWay(t testing.TB, to string, after time.Duration) (address string) {
 type way struct {
 	address string
 	cut     atomic.Bool
-	conns   sync.Map // of those that are open
+	conns   sync.Map // the open connections
 }
 
 // sever closes all connections and rejects new ones.

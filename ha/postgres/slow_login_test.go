@@ -25,7 +25,7 @@ func TestSlowLogin(t *testing.T) {
 	m.cfg.Parameters["post_auth_delay"] = "1"
 	m.engine = m.newEngine()
 	m.start(ctx, t)
-	m.engine = m.newEngine() // which has no session yet
+	m.engine = m.newEngine() // a new engine has no session yet
 	look := func() ha.Observation {
 		once, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
 		defer cancel()

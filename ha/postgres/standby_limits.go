@@ -81,11 +81,11 @@ func (e *Engine) checkReplay(ctx context.Context, a observationRow, o *ha.Observ
 	alone := e.local.detachedFor(a)
 	switch {
 	case a.paused:
-		const why = "replay is paused by hand"
+		const why = "replay is paused manually"
 		if alone < pausedReplayGrace {
 			o.Unfit = why
 		} else if o.Problem == "" {
-			o.Problem = why + ", and resumed by a promotion"
+			o.Problem = why + "; a promotion would resume it"
 		}
 		has, err := pgdata.ParseLimits(a.limits)
 		c, cerr := e.control.Read(ctx)

@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// site is one of two clusters of real servers with nodes. Their members have the
-// same names, as those of two sites that were set up alike.
+// site is one of two clusters of real servers with managers. Both clusters use the same member
+// names.
 type site struct {
 	*family
 	name   string
@@ -182,7 +182,7 @@ func move(t *testing.T, from, to *site) {
 	}
 	_, err = to.admin.PromoteCluster(to.ctx, order)
 	must(t, err)
-	t.Logf("%s to %s: writes stood still for %v after the first order had ended", from.name, to.name, time.Since(closed).Round(time.Millisecond))
+	t.Logf("%s to %s: writes were blocked for %v after the first order had ended", from.name, to.name, time.Since(closed).Round(time.Millisecond))
 	close(stop)
 	<-done
 	p := to.members[to.primary()]

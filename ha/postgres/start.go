@@ -153,11 +153,11 @@ func (e *Engine) mayFollow(ctx context.Context, left ha.Role, up ha.Upstream) er
 	case left == ha.RoleStandby && (mine.TLI == log.TLI || log.Has(mine)):
 		return nil
 	case left != ha.RoleStandby && !clean:
-		return fmt.Errorf("%w: a primary crashed here, the end of its log is not known", ha.ErrNeedsRejoin)
+		return fmt.Errorf("%w: the server crashed as a primary, so the end of its WAL is unknown", ha.ErrNeedsRejoin)
 	case log.Has(mine):
 		return nil
 	}
-	return fmt.Errorf("%w: log ends at %v on timeline %d, which %s does not have", ha.ErrNeedsRejoin, mine.LSN, mine.TLI, up.Member)
+	return fmt.Errorf("%w: the local WAL ends at %v on timeline %d, which is not in the history of %s", ha.ErrNeedsRejoin, mine.LSN, mine.TLI, up.Member)
 }
 
 // startStandby starts a stopped server as a standby.
@@ -329,14 +329,14 @@ func (e *Engine) startFailure(exit error, logBegin int64) error {
 	if strings.Contains(text, "Address already in use") {
 		return fmt.Errorf("%w: %s: %w", ErrPortInUse, e.cfg.address(), failure)
 	}
-	if !blamesData(text) {
+	if !indicatesDamagedData(text) {
 		return fmt.Errorf("%w: %w", failure, errNotDataRelated)
 	}
 	return failure
 }
 
 // errExited means that the server exited while the engine was waiting for it.
-var errExited = errors.New("the server is gone")
+var errExited = errors.New("the server has exited")
 
 // awaitConnection waits until a new session can be opened. An existing session proves nothing,
 // because it briefly outlives a killed postmaster. A recovering standby that keeps rejecting

@@ -15,7 +15,7 @@ import (
 // affect the copy too.
 
 // errNotDataRelated means that the server fails to start for a reason other than its data.
-var errNotDataRelated = errors.New("that is not the fault of the data, which stays as it is")
+var errNotDataRelated = errors.New("the failure is unrelated to the data, so the data directory is left unchanged")
 
 // readControlFile matches the message that the startup process logs after reading the control file,
 // in any state, and before reading anything else (StartupXLOG in xlog.c).
@@ -32,8 +32,8 @@ var machineFaults = [...]string{ // read-only
 	"Create this directory for the tablespace",
 }
 
-// blamesData reports whether the log of a server that exited indicates damaged data.
-func blamesData(log string) bool {
+// indicatesDamagedData reports whether the log of a server that exited indicates damaged data.
+func indicatesDamagedData(log string) bool {
 	if !readControlFile.MatchString(log) && !internalPath.MatchString(log) {
 		return false
 	}

@@ -32,7 +32,7 @@ func TestEndOfTheStreamIsReported(t *testing.T) {
 	for range 2 { // the second receiver as well as the first
 		eventually(ctx, t, func() bool { o := standby.observe(ctx, t); return o.Streaming && o.Watched })
 		select {
-		case <-poke: // of an end before
+		case <-poke: // discard an earlier notification
 		default:
 		}
 		began := time.Now()
@@ -47,7 +47,7 @@ func TestEndOfTheStreamIsReported(t *testing.T) {
 		}
 	}
 	stop()
-	for range poke { // is closed
+	for range poke { // wait until the channel is closed
 	}
 }
 
@@ -91,7 +91,7 @@ func TestSilentStreamIsReported(t *testing.T) {
 	if o := standby.observe(ctx, t); o.Silent < patience || o.Alarm != 0 {
 		t.Errorf("%v after the upstream was frozen: %+v", time.Since(began), o)
 	}
-	eventually(ctx, t, func() bool { return !standby.observe(ctx, t).Streaming }) // it is given up
+	eventually(ctx, t, func() bool { return !standby.observe(ctx, t).Streaming }) // the receiver times out
 	if o := standby.observe(ctx, t); !o.Streaming && o.Silent < patience {
 		t.Errorf("given up after a silence that was %v long", o.Silent)
 	}

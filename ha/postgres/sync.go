@@ -103,7 +103,7 @@ func (e *Engine) applySync(ctx context.Context, srv server, names string, priori
 		return err
 	}
 	return e.local.withSession(ctx, func(conn *pgx.Conn) error {
-		return poll(ctx, "the senders to read the synchronous set", func() (bool, error) {
+		return poll(ctx, "the WAL senders to reload synchronous_standby_names", func() (bool, error) {
 			// A sender without a flush position cannot release commits.
 			rows, err := conn.Query(ctx, "SELECT lower(s.application_name), w.sync_priority FROM pg_stat_get_activity(NULL) s JOIN pg_stat_get_wal_senders() w ON w.pid = s.pid WHERE w.flush_lsn IS NOT NULL")
 			if err != nil {

@@ -42,7 +42,7 @@ func TestWriteProbe(t *testing.T) {
 	if p.Name != "write" || p.Limit <= 0 || p.Uses != 0 {
 		t.Errorf("%+v", p)
 	}
-	wantVerdict(t, p, limit, ha.ProbeUnknown, "does not run")
+	wantVerdict(t, p, limit, ha.ProbeUnknown, "is not running")
 	m.start(ctx, t)
 	least := ha.LSN(1 << 40) // the server itself writes occasionally
 	for range 5 {
@@ -71,7 +71,7 @@ func TestWriteProbe(t *testing.T) {
 	}
 
 	must(t, m.engine.Stop(ctx, ha.StopFast))
-	wantVerdict(t, p, limit, ha.ProbeUnknown, "does not run")
+	wantVerdict(t, p, limit, ha.ProbeUnknown, "is not running")
 	m.start(ctx, t)
 	wantVerdict(t, p, limit, ha.ProbeHealthy, "commit")
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // ErrChanged means that the file was modified after it was read.
-var ErrChanged = errors.New("file changed meanwhile")
+var ErrChanged = errors.New("file was modified concurrently")
 
 // Edit replaces the content of the file at path with the result of change, preserving its owner and
 // permissions. It writes nothing if change returns an error, which is passed through unchanged, or

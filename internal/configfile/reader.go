@@ -385,7 +385,7 @@ func setScalar(v reflect.Value, text string) error {
 		}
 		v.SetInt(int64(i))
 	default:
-		return fmt.Errorf("a %s cannot be read", v.Type())
+		return fmt.Errorf("values of type %s are not supported", v.Type())
 	}
 	return nil
 }

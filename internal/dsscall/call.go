@@ -93,7 +93,7 @@ type Call struct {
 // Result is the outcome of a call.
 type Result struct {
 	Failed bool
-	Code   int32  // of the first error, 0 when the library gave no reason
+	Code   int32  // code of the first error; 0 if the library gave no reason
 	Text   string // text of all errors, or the name of a missing function
 	// Missing means that the library lacks the function, or that its structures are unknown.
 	Missing bool

@@ -77,7 +77,7 @@ func (s *stack) pop() *channel {
 }
 
 // ErrGone means that the helper exited before the call started.
-var ErrGone = errors.New("dsscall: the helper ended")
+var ErrGone = errors.New("dsscall: the helper process exited")
 
 // StartHelper starts a helper and waits until it has loaded the library. timeout limits each call
 // whose context has no earlier deadline. A thread that has not responded after twice that time is
@@ -167,7 +167,7 @@ func (h *Helper) handshake(ctx context.Context, s Settings) error {
 		<-h.lost
 		return fmt.Errorf("dsscall: the helper does not answer: %w", h.err)
 	case hello.Version != protocolVersion:
-		return fmt.Errorf("dsscall: the helper speaks version %d, this program %d", hello.Version, protocolVersion)
+		return fmt.Errorf("dsscall: the helper uses protocol version %d, but this program uses %d", hello.Version, protocolVersion)
 	case hello.Problem != "":
 		return fmt.Errorf("dsscall: helper: %s", hello.Problem)
 	}

@@ -14,10 +14,10 @@ import (
 )
 
 // ErrGone means that the helper exited before the call started.
-var ErrGone = errors.New("dsscall: the helper ended")
+var ErrGone = errors.New("dsscall: the helper process exited")
 
 // errSystem is returned because DSS runs only on Linux.
-var errSystem = fmt.Errorf("dsscall: there is no DSS for this system: %w", errors.ErrUnsupported) // read-only
+var errSystem = fmt.Errorf("dsscall: DSS is not available on this operating system: %w", errors.ErrUnsupported) // read-only
 
 // Command specifies how to start the helper.
 type Command struct {

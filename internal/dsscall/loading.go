@@ -16,7 +16,7 @@ type Loading struct {
 // By opens the library with a function that calls C.
 func (l *Loading) By(load func(Settings) (Library, string, error)) (err error) {
 	if l == nil {
-		return errors.New("dsscall: loading the library is for dss.OpenInProcess")
+		return errors.New("dsscall: only dss.OpenInProcess may load the library")
 	}
 	l.Library, l.Version, err = load(l.Settings)
 	return err

@@ -15,7 +15,7 @@ import (
 // A box is one direction of a channel in shared memory. It holds the latest message, its sequence
 // number and the state that both ends share.
 const (
-	boxNumber = 4 * iota // of the message
+	boxNumber = 4 * iota // sequence number of the message
 	boxSize              // its length
 	boxTaken             // number of the last message that its reader has taken
 	boxAsleep            // 1 if the reader is asleep and needs a wake-up

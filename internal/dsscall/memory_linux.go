@@ -34,7 +34,7 @@ func newMemory(size int) (*os.File, []byte, error) {
 	f := os.NewFile(fd, "memory of the DSS helper")
 	if err := f.Truncate(int64(size)); err != nil {
 		f.Close()
-		return nil, nil, fmt.Errorf("dsscall: shared memory of %d bytes: %w", size, err)
+		return nil, nil, fmt.Errorf("dsscall: allocate shared memory of %d bytes: %w", size, err)
 	}
 	b, err := mapMemory(int(fd), size)
 	if err != nil {

@@ -156,7 +156,7 @@ func (j *job) grow(n int64) {
 
 // Pin runs f on one of the threads, where its calls execute directly.
 func (p *Pool) Pin(ctx context.Context, f func(Caller) error) error {
-	err := errors.New("dsscall: the pinned function ended its goroutine")
+	err := errors.New("dsscall: the pinned function called runtime.Goexit")
 	j := &job{done: make(chan struct{}, 1)}
 	j.pinned = func(t Thread) {
 		pin := &pinned{Pool: p, t: t}

@@ -120,12 +120,12 @@ func (s *session) do(c Call) Result {
 	switch c.Op {
 	case OpRead:
 		if c.X < 0 || c.Y < 0 || c.Y > room {
-			return Result{Failed: true, Missing: true, Text: "that reads so much at once"}
+			return Result{Failed: true, Missing: true, Text: "for a read of this size"}
 		}
 		return Read(s.t, c, s.slot)
 	case OpWrite:
 		if c.Y < 0 || c.Y > room {
-			return Result{Failed: true, Missing: true, Text: "that writes so much at once"}
+			return Result{Failed: true, Missing: true, Text: "for a write of this size"}
 		}
 		c.Buf = s.slot[:c.Y]
 	case opMore:
@@ -143,7 +143,7 @@ func (s *session) do(c Call) Result {
 // length is the total; N is the number of bytes in the slot.
 func (s *session) more(from int64) Result {
 	if from < 0 || from > int64(len(s.dir)) {
-		return Result{Failed: true, Missing: true, Text: "that goes on there"}
+		return Result{Failed: true, Missing: true, Text: "to resume a directory listing at this offset"}
 	}
 	n := copy(s.slot, s.dir[from:])
 	r := Result{N: int64(n), Data: s.dir}

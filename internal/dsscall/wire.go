@@ -24,7 +24,7 @@ const (
 	opMore = NumOps
 )
 
-var errMessage = errors.New("dsscall: message not understood")
+var errMessage = errors.New("dsscall: malformed message")
 
 const (
 	kindOK uint32 = iota

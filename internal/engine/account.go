@@ -30,7 +30,7 @@ func FindAccount(wanted, product string, usual ...string) (Account, error) {
 			return Account{}, err
 		}
 		if wanted != "" && wanted != u.Username {
-			return Account{}, fmt.Errorf("%q: this process is %s, and only root can run the server as somebody else", wanted, u.Username)
+			return Account{}, fmt.Errorf("%q: this process runs as %s, and only root can run the server as another user", wanted, u.Username)
 		}
 		return Account{Name: u.Username, Owner: atomicfile.Owner{UID: me, GID: os.Getgid()}}, nil
 	}

@@ -104,11 +104,11 @@ func TestPollErrorNamesTheCondition(t *testing.T) {
 	tries := 0
 	err := engine.Poll(ctx, time.Microsecond, "the server", func() (bool, error) {
 		if tries++; tries == 3 {
-			cancel(errors.New("a stop came first"))
+			cancel(errors.New("the operation was preempted by a request to stop the server"))
 		}
 		return false, nil
 	})
-	if !ha.Uncertain(err) || !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "waiting for the server: a stop came first") {
+	if !ha.Uncertain(err) || !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "waiting for the server: the operation was preempted by a request to stop the server") {
 		t.Errorf("after %d tries: %v", tries, err)
 	}
 }

@@ -59,7 +59,7 @@ func ClearMount(dir string) error {
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	return fmt.Errorf("%s is the root of a file system, and the database wants an empty directory: use one below it (%w)", dir, err)
+	return fmt.Errorf("%s is the root of a file system, but the database needs an empty directory; use a subdirectory (%w)", dir, err)
 }
 
 // Within reports whether path is dir or below it.

@@ -60,7 +60,7 @@ type Inspector struct {
 	began   time.Time // the last inspection
 	server  inspected
 	result  ha.Observation // only the fields that Apply copies
-	at      time.Time      // of result
+	at      time.Time      // when result was obtained
 
 	firstReady string // the oldest file that waits for the archive
 	firstSince time.Time

@@ -41,7 +41,7 @@ func (s *Seen) Lost(dir os.FileInfo, pid int, others []int, programs ...string) 
 	}
 	lost, err := s.last.Astray(dir, programs...)
 	if err != nil {
-		return 0, false, nil, fmt.Errorf("whether a server still runs in a directory that was moved: %w", err)
+		return 0, false, nil, fmt.Errorf("check for a server that is still running in a moved data directory: %w", err)
 	}
 	if pid == 0 && len(lost) > 0 {
 		pid, astray, lost = lost[0], true, lost[1:]
@@ -53,7 +53,7 @@ func (s *Seen) Lost(dir os.FileInfo, pid int, others []int, programs ...string) 
 func (s *Seen) Blind(why error, programs ...string) (pid int, others []int, err error) {
 	s.recall()
 	if pid, others, err = s.last.Blind(why, programs...); err != nil {
-		err = fmt.Errorf("whether a server runs: %w", err)
+		err = fmt.Errorf("check for a running server: %w", err)
 	}
 	return pid, others, err
 }
@@ -103,7 +103,7 @@ func StopSignal(how ha.StopMode) (syscall.Signal, error) {
 	case ha.StopKill:
 		return syscall.SIGKILL, nil
 	}
-	return 0, fmt.Errorf("%v: no such way to stop", how)
+	return 0, fmt.Errorf("%v: unknown stop mode", how)
 }
 
 // PortTaken reports whether a program is already listening on a port. An address that cannot be
@@ -117,7 +117,7 @@ func PortTaken(ctx context.Context, host string, port int) (bool, error) {
 	return errors.Is(err, syscall.EADDRINUSE), nil
 }
 
-var errOneOnly = errors.New("no second connection")
+var errOneOnly = errors.New("a second connection is not allowed")
 
 // OneConnection prevents cfg from dialing again once done has been called. By default, pgx opens a
 // second connection to cancel an unanswered query.

@@ -25,11 +25,11 @@ type SyncGap struct {
 	good     time.Time // last observation without a cause
 	reported string    // cause from outside an observation
 
-	cause       string // of the open gap; empty for none
+	cause       string // cause of the open gap; empty for none
 	from, until time.Time
 	end         ha.LSN // end of the WAL after the gap; 0 while it lasts
 
-	summary string // of the last gap that was closed
+	summary string // summary of the last gap that was closed
 	closed  time.Time
 }
 

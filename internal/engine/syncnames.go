@@ -65,7 +65,7 @@ func (g SyncGrammar) Parse(value string, add func(name string) error) (k int, er
 			return 0, fmt.Errorf("want a comma, not %q", t.text)
 		case i%2 == 1:
 		case t == syncToken{text: "*"}:
-			return 0, errors.New("* names no members")
+			return 0, errors.New("the wildcard * does not identify specific members")
 		default:
 			if err := add(t.text); err != nil {
 				return 0, err

@@ -72,5 +72,5 @@ func (v Volume) Missing() error {
 	if own, err := v.own(); err != nil || own {
 		return err
 	}
-	return fmt.Errorf("%w: %s (if it is to be without one, remove %s)", ErrNotMounted, v.DataDir, v.Note)
+	return fmt.Errorf("%w: %s (if the directory is no longer a mount point, remove %s)", ErrNotMounted, v.DataDir, v.Note)
 }

@@ -58,7 +58,7 @@ func (w *WriteProbe[C]) Check(ctx context.Context) (ha.ProbeVerdict, string) {
 	case err != nil:
 		return ha.ProbeUnknown, err.Error()
 	case !runs:
-		return ha.ProbeUnknown, "the server does not run"
+		return ha.ProbeUnknown, "the server is not running"
 	}
 	q := w.ask()
 	select {
@@ -131,7 +131,7 @@ func (w *WriteProbe[C]) writeOnce(ctx context.Context) (detail string, err error
 
 // ErrUnwritable wraps a server's report that it cannot create a file in a directory, for example on
 // a file system that has become read-only. It is unrelated to the session's privileges.
-var ErrUnwritable = errors.New("no file can be made")
+var ErrUnwritable = errors.New("cannot create a file")
 
 // classifyWrite converts an error to a verdict. An error that does not prove that the server cannot
 // write yields unknown, because it must not trigger a failover.

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package enum gives the values of small enumerations their names.
+// Package enum formats the values of small enumerations.
 package enum
 
 import (
@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// Name returns the name that a table has for v, and the type's name with the
-// number, "Kind(7)", for what is no value.
+// Name returns the table's name for v. For an unknown value it returns the type name and the
+// number, such as "Kind(7)".
 func Name[E ~uint8 | ~uint32 | ~int | ~int32](v E, names []string) string {
 	if v >= 0 && uint64(v) < uint64(len(names)) {
 		return names[v]

@@ -1,13 +1,12 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package freeport gives servers that tests start a port each.
+// Package freeport reserves ports for test servers.
 //
-// To ask the kernel for a free port is not enough. A server is down for a while
-// before its first start and at each restart, and finds its port taken then: by a
-// connection that the kernel has given it to, by another server of the same test, or
-// by a test of another package, which runs at the same time. So the ports are below
-// those that connections get, and each belongs to one process until that ends.
+// Asking the kernel for a free port is not enough. Before a server's first start and during each
+// restart, its port can be taken by an outgoing connection, another server of the same test, or a
+// concurrent test of another package. This package therefore picks ports below the ephemeral range,
+// and reserves each one until the process exits.
 package freeport
 
 import (
@@ -19,9 +18,8 @@ import (
 
 var errTaken = errors.New("the port is taken")
 
-// Take returns n ports that nobody listens on, and that no other call gives out, in
-// any process of this machine, before this process ends. With each come those beside
-// it, so many higher, which the server uses, too.
+// Take reserves n unused ports until this process exits. No other call on this machine returns them
+// meanwhile. For each port, it also reserves the ports at the given offsets above it.
 func Take(n int, beside ...int) ([]int, error) {
 	const first, count, patience = 10000, 22000, 20000
 	var ports []int
@@ -40,7 +38,7 @@ func Take(n int, beside ...int) ([]int, error) {
 	return nil, fmt.Errorf("freeport: no %d free ports: %w", n, last)
 }
 
-// take takes a port and those beside it, or none.
+// take reserves a port and the ports at the given offsets: all of them, or none.
 func take(port int, beside []int) error {
 	var undo []func()
 	for _, above := range append([]int{0}, beside...) {
@@ -59,7 +57,7 @@ func take(port int, beside []int) error {
 	return nil
 }
 
-// listen fails where somebody listens who does not use this package.
+// listen fails if a program that does not use this package is listening on the port.
 func listen(port int) error {
 	l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 	if err != nil {

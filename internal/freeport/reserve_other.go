@@ -5,6 +5,6 @@
 
 package freeport
 
-// reserve does nothing where sockets have no names but files: two servers get the same
-// port once in some thousand times.
+// reserve does nothing on systems without abstract Unix sockets. There, two servers get the same
+// port about once in several thousand runs.
 func reserve(int) (release func(), err error) { return func() {}, nil }

@@ -6,8 +6,8 @@ package guc
 
 import "strings"
 
-// Bool reads a truth value: on, off, 1, 0, and true, false, yes, no or the beginning of
-// one (bool.cpp: parse_bool).
+// Bool parses a Boolean: on, off, 1, 0, or a prefix of true, false, yes or no (bool.cpp:
+// parse_bool).
 func Bool(text string) (value, ok bool) {
 	s := strings.ToLower(text)
 	begins := func(word string) bool { return s != "" && strings.HasPrefix(word, s) }

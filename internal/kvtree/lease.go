@@ -19,7 +19,7 @@ type lease struct {
 	ttl      time.Duration
 	deadline time.Duration // renewals are rejected from this time
 	sweep    time.Duration // when the entries are removed: deadline, rounded up to Options.Sweep
-	keys     []string      // of its entries, sorted
+	keys     []string      // sorted keys of the entries attached to the lease
 	index    int           // in the heap
 }
 

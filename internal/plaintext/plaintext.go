@@ -21,7 +21,7 @@ func Decode(raw []byte) (string, error) {
 	text := string(raw)
 	if order := wideOrder(raw); order != nil {
 		if len(raw)%2 != 0 {
-			return "", errors.New("it is UTF-16, and ends within a character")
+			return "", errors.New("the UTF-16 text ends in the middle of a character")
 		}
 		units := make([]uint16, len(raw)/2)
 		for i := range units {
@@ -114,7 +114,7 @@ func Unseen(text string) string {
 		case unicode.IsSpace(r):
 			what = "typographic blank"
 		case unicode.Is(unicode.Cf, r):
-			what = "character without width"
+			what = "zero-width character"
 		case Typed(string(r)) != string(r):
 			what = "typographic character"
 		default:

@@ -58,7 +58,7 @@ func TestUnseen(t *testing.T) {
 		"\ufeffport = 5432":    "character 1 is a byte-order mark (U+FEFF)",
 		"ü =\u00a05432":        "character 4 is a no-break blank (U+00A0)",
 		"port =\u20035432":     "character 7 is a typographic blank (U+2003)",
-		"port = 54\u200b32":    "character 10 is a character without width (U+200B)",
+		"port = 54\u200b32":    "character 10 is a zero-width character (U+200B)",
 		"port = \u201c1\u201d": "character 8 is a typographic character (U+201C)",
 	} {
 		if got := plaintext.Unseen(text); got != want {

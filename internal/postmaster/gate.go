@@ -11,7 +11,7 @@ import (
 )
 
 // ErrSuperseded means that a stop preempted the operation.
-var ErrSuperseded = errors.New("a stop came first")
+var ErrSuperseded = errors.New("the operation was preempted by a request to stop the server")
 
 // Gate serializes operations and lets a stop preempt the one in progress.
 type Gate struct {

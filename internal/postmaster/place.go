@@ -20,7 +20,7 @@ const (
 )
 
 // ErrUnseen means that a process may belong to a server but cannot be inspected.
-var ErrUnseen = errors.New("cannot see where it works: that needs its user and group, or CAP_SYS_PTRACE")
+var ErrUnseen = errors.New("cannot read the process's working directory; run as the same user and group, or with CAP_SYS_PTRACE")
 
 // WorksIn reports whether process pid is known to be a server in dir.
 func WorksIn(pid int, dir os.FileInfo, programs ...string) bool {

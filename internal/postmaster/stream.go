@@ -21,7 +21,7 @@ type Stream struct {
 	mu struct {
 		sync.Mutex
 		listeners int
-		id        int                // of the watched receiver; 0 if none
+		id        int                // ID of the watched receiver; 0 if none
 		stop      context.CancelFunc // stops watching it
 		sign      time.Time          // latest known sign of life from the upstream
 		alarm     time.Duration      // silence that triggers a notification; 0 for none

@@ -52,7 +52,7 @@ func Quote(s string, most int) string {
 func Join[P error](invalid error, all []P) string {
 	if len(all) == 0 {
 		name, _, _ := strings.Cut(invalid.Error(), ":")
-		return name + ": nothing is wrong: take Problems.Err for an error, not Problems"
+		return name + ": no problems found (use Problems.Err to convert Problems to an error)"
 	}
 	texts := make([]string, len(all))
 	for i, p := range all {

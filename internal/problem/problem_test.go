@@ -28,7 +28,7 @@ func TestList(t *testing.T) {
 	if got, want := problem.Join(invalid, []error{a, b}), "x: invalid value: a; b"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if got, want := problem.Join[error](invalid, nil), "x: nothing is wrong: take Problems.Err for an error, not Problems"; got != want {
+	if got, want := problem.Join[error](invalid, nil), "x: no problems found (use Problems.Err to convert Problems to an error)"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if got := problem.Errors([]error{a, b}); !slices.Equal(got, []error{a, b}) {

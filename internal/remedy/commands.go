@@ -5,20 +5,21 @@ package remedy
 
 import "strings"
 
-// inShell has pairs: what the texts of package ha name for programs, and what people type.
+// inShell pairs the Go names in the messages of package ha with their command-line equivalents.
 var inShell = []string{ // read-only
 	"(Admin.Approve)", "(gausskit approve)",
 	"(Admin.FollowCluster with Force)", "(gausskit follow-cluster --force)",
 	"(Admin.PromoteCluster with Force)", "(gausskit promote-cluster --force)",
 	"(Admin.Forget)", "(gausskit forget)",
 	"(Admin.SetRunMode)", "(gausskit run-mode)",
+	"use Admin.SetRunMode", "use gausskit run-mode",
 	"(SetRunMode)", "(gausskit run-mode --force)",
 	"(SourceStopped)", "(--source-stopped)",
 	"(Settings.Approve)", "(the setting approve)",
 	"(Primary)", "(--primary)",
 }
 
-// Shell writes an alarm, or a reason, for who has a shell.
+// Shell rewrites an alarm or a reason for command-line users.
 func Shell(text string) string {
 	text = strings.ReplaceAll(text, "no node lives under its name", "its manager is not running")
 	return strings.NewReplacer(inShell...).Replace(text)

@@ -16,18 +16,17 @@ import (
 	"github.com/gausskit/gausskit/docs"
 )
 
-// Remedy is what the page has of one kind of alarm, problem or reason.
+// Remedy is the advice in docs/alarms.md for one kind of alarm, problem or reason.
 type Remedy struct {
-	About string // as the page has it, with an example's names
-	Do    string // Markdown, with the names of the alarm
-	Code  string // of the section that it comes from; empty for a row of a table
+	About string // the message as shown on the page, with example names
+	Do    string // the advice in Markdown, with the actual names filled in
+	Code  string // alarm code; empty if the advice comes from a table row
 }
 
-// site is where people read the pages that the remedies refer to.
+// site is the base URL of the pages that the remedies link to.
 const site = "https://github.com/gausskit/gausskit/blob/main/docs/"
 
-// Text is what to do without the marks of Markdown, and the addresses of the pages that
-// it refers to.
+// Text returns the advice as plain text, and the URLs of the pages that it links to.
 func (r Remedy) Text() (do string, pages []string) {
 	if r.Code != "" {
 		pages = append(pages, site+"alarms.md#"+r.Code)
@@ -47,17 +46,17 @@ func (r Remedy) Text() (do string, pages []string) {
 var (
 	link   = regexp.MustCompile(`\[([^]]+)\]\(([^)]+)\)`) // read-only
 	span   = regexp.MustCompile("`([^`]+)`")              // read-only
-	member = regexp.MustCompile(`^m\d$`)                  // read-only; an example's
-	// example is what stands on the page for what differs from alarm to alarm.
+	member = regexp.MustCompile(`^m\d$`)                  // read-only; a member name in an example
+	// example matches the sample values on the page, which vary between actual alarms.
 	example = regexp.MustCompile(`7312…|…|"orders"|\b(?:m\d|orders|north|south|anna?|device|lease|disk|\d+)\b`) // read-only
 )
 
-// row is a remedy with what finds it.
+// row is a remedy and the pattern that selects it.
 type row struct {
 	Remedy
-	finds  *regexp.Regexp // with a group for each example
+	finds  *regexp.Regexp // has a capture group for each example value
 	names  []string       // the examples
-	weight int            // how much text has to be there
+	weight int            // length of the literal text that must match
 }
 
 var (
@@ -116,14 +115,15 @@ func parse(page string) []row {
 			out = append(out, newRow(m[1], do))
 		}
 	}
-	// The longest first: it says most. Among equals alarms, which come first on the page.
+	// Prefer the longest match, which is the most specific. Alarms win ties, because they come
+	// first on the page.
 	slices.SortStableFunc(out, func(a, b row) int { return cmp.Compare(b.weight, a.weight) })
 	return out
 }
 
 func newRow(about, do string) row {
 	r := row{Remedy: Remedy{About: about, Do: do}}
-	// The rest of a text that goes on may have a remedy of its own.
+	// The remainder of a longer message may have its own remedy.
 	text := strings.TrimSpace(strings.TrimSuffix(about, "…"))
 	var b strings.Builder
 	b.WriteString(`(?:^|\W)`)

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package spell finds what a misspelt word was meant to be.
+// Package spell suggests corrections for misspelt words.
 package spell
 
 // Distance counts the letters to insert, delete, replace or swap between two words.
@@ -30,10 +30,9 @@ func Distance(a, b string) int {
 	return rows[len(a)][len(b)]
 }
 
-// Nearest gives the word of a list that another one is a misspelling of, and "" when
-// none is near.
+// Nearest returns the listed word that is closest to a misspelt word, or "" if none is close.
 func Nearest(word string, list []string) string {
-	const longest = 64 // no word that is looked for has as many letters
+	const longest = 64 // longer than any word in the lists
 	if len(word) > longest {
 		return ""
 	}

@@ -12,7 +12,7 @@ import (
 
 // Summary describes the valid records that end after a position.
 type Summary struct {
-	End         wal.LSN // of the last record; 0 when there is none
+	End         wal.LSN // end of the last record; 0 when there is none
 	Commits     int     // commit records, including those of prepared transactions
 	FirstCommit wal.LSN // end of the first commit record
 	// Gap is the first position at which the WAL is missing or damaged although valid records

@@ -31,7 +31,7 @@ func (k jsonKind) String() string {
 type jsonNode struct {
 	kind jsonKind
 	at   int
-	text string // of a scalar; empty for null
+	text string // text of a scalar; empty for null
 	keys []string
 	list []jsonNode // the values of keys, or the elements
 }

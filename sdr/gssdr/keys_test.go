@@ -132,7 +132,7 @@ func TestDamagedKeys(t *testing.T) {
 	}
 }
 
-// TestPasswordsAreNeverPrinted: neither by a mistake in a log, nor in an error.
+// TestPasswordsAreNeverPrinted checks that passwords appear in neither logs nor errors.
 func TestPasswordsAreNeverPrinted(t *testing.T) {
 	const password = "Secret_4U"
 	l := login(t, "dr_user", password)

@@ -107,7 +107,7 @@ func parseAnswer(inner string) (a Answer, err error) {
 	for pair := range strings.SplitSeq(inner, ",") {
 		key, v, ok := strings.Cut(pair, ":")
 		if !ok {
-			return bad("a part without a colon")
+			return bad("an entry has no colon")
 		}
 		values[unquote(key)] = unquote(v)
 	}

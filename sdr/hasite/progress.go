@@ -117,7 +117,7 @@ func (p *progress) acquire(ctx context.Context, txn dcs.Txn) (dcs.Revision, erro
 }
 
 func busy(text []byte) error {
-	h := holder{By: "somebody"}
+	h := holder{By: "an unknown user"}
 	_ = json.Unmarshal(text, &h) // the holder's identity is informational only
 	return fmt.Errorf("%w: %s (process %d on %s), since %s", plan.ErrBusy, h.By, h.PID, h.Host, h.At.Format(time.DateTime))
 }

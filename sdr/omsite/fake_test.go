@@ -56,7 +56,7 @@ type fakeHost struct {
 	site  string
 	node  *Node
 	files map[string]string
-	ages  map[string]int // of locks: when they were touched
+	ages  map[string]int // age of each lock file
 	gucs  int            // counts the calls of gs_guc, some of which coincide with a reload
 	dss   fakeDSS        // on shared storage
 	fakeServer

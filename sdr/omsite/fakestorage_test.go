@@ -32,7 +32,7 @@ type fakeArray struct {
 // fakeDSS is the state of a machine apart from its database.
 type fakeDSS struct {
 	serves  bool
-	alone   bool   // it maintains the volumes
+	alone   bool   // dssserver is in maintenance mode
 	mode    string // with which the database was started
 	mute    bool   // the WAL ends at a segment boundary, so a streaming main standby rejects logins
 	control string // state in the control file, the same for all of a site
@@ -199,7 +199,7 @@ func (h *fakeHost) doDual(w *fake, c plan.Command) (plan.Result, bool) {
 		return out("\npg_control data\n\nDatabase cluster state:               %s\nLatest checkpoint location:           %s\n", h.dss.control, h.end()-recordSize), true
 	case "sh":
 		if c.Args[2] == readFile && path.Base(c.Args[4]) == stateFile {
-			state := byte(3) // it is starting
+			state := byte(3) // starting
 			if h.upstream != nil {
 				state = 1
 			}
@@ -472,7 +472,7 @@ func TestDualWithoutTheEndOfTheWAL(t *testing.T) {
 	for i, step := range r.Plan.Steps {
 		if step.Name == "south: take" {
 			for j := range step.Before {
-				r.Plan.Steps[i].Before[j].Within = 0 // it never comes
+				r.Plan.Steps[i].Before[j].Within = 0 // the condition never holds
 			}
 		}
 	}

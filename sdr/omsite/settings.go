@@ -25,7 +25,7 @@ const (
 func (s *Site) configuration(ctx context.Context, n *Node) (string, error) {
 	text, ok, err := s.read(ctx, n, path.Join(n.Dir, confFile))
 	if err == nil && !ok {
-		err = fmt.Errorf("%s: %s has no %s", n.Name, n.Dir, confFile)
+		err = fmt.Errorf("%s: directory %s has no %s", n.Name, n.Dir, confFile)
 	}
 	return string(text), err
 }

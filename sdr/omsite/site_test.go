@@ -27,7 +27,7 @@ type writer struct {
 	done  chan struct{}
 
 	mu      sync.Mutex
-	last    time.Time     // of a write
+	last    time.Time     // time of the last write
 	longest time.Duration // without one
 }
 

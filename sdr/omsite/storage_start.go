@@ -251,7 +251,7 @@ func (s sharedStorage) askAboutArray(question string, changed bool) []plan.Step 
 const arrayStep = "storage"
 
 func (s sharedStorage) errPairChanged() error {
-	return fmt.Errorf("%w: the log's replication pair has been changed, so only %s can write the log", sdr.ErrTaken, s.c.Name)
+	return fmt.Errorf("%w: the replication pair of the WAL volume has been changed, so only %s can write WAL", sdr.ErrTaken, s.c.Name)
 }
 
 // pairChanged reports whether the operator confirmed changing the replication pair in the current

@@ -51,7 +51,7 @@ type storageNode struct {
 
 const (
 	storagePort = 26000
-	storageSize = 12 << 30 // of a sparse file
+	storageSize = 12 << 30 // size of a sparse file
 )
 
 // newStorageSite returns a cluster that was never part of a relation. Creating one takes minutes,
@@ -74,7 +74,7 @@ func newStorageSite(t *testing.T, base, name string, hosts []*hostlab.Host, key 
 		Params: map[string]string{
 			"shared_buffers": "128MB", "bulk_write_ring_size": "16MB", "cstore_buffers": "16MB", "max_connections": "30", "max_process_memory": "3GB",
 			"ss_interconnect_channel_count": "1", "ss_work_thread_count": "16", "ss_recv_msg_pool_size": "32MB",
-			"wal_file_init_num": "3", // of 1 GB each
+			"wal_file_init_num": "3", // 1 GB each
 		},
 	}
 	for i := range hosts {

@@ -41,7 +41,7 @@ type realCM struct {
 	written map[string]string // ss_double_cluster_mode in the files of --agent and --server
 	mode    string            // what the agents have read
 	agents  []*cmagent.Agent
-	end     []func() // of the agents; nil while CM does not run
+	end     []func() // functions that stop the agents; nil while CM is not running
 	watches func()   // ends the watch of the servers
 }
 

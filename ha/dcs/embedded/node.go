@@ -50,7 +50,7 @@ type node struct {
 	admitted   control.Peer // the node that joined last; guarded by changes
 	admittedAt time.Time
 
-	forcedAt time.Time // of the last defragmentation of a full store; owned by maintain
+	forcedAt time.Time // time of the last defragmentation of a full store; owned by maintain
 
 	saving sync.Mutex // serializes writes of the identity
 

@@ -104,7 +104,7 @@ func code(err error) codes.Code {
 
 // callError is the outcome of a request across all attempts.
 type callError struct {
-	err       error // of the last attempt
+	err       error // error of the last attempt
 	uncertain bool  // an attempt may have been executed, or may be later
 	closed    bool  // the store or its client was closed
 }

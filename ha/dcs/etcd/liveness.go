@@ -30,7 +30,7 @@ type livenessCheck struct {
 	}
 }
 
-// newLivenessCheck returns a pulse that waits up to patience for the first response.
+// newLivenessCheck returns a check that waits up to patience for the first response.
 func newLivenessCheck(patience time.Duration, dead func()) *livenessCheck {
 	p := &livenessCheck{dead: dead}
 	p.mu.Lock()

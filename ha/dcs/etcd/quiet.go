@@ -27,7 +27,7 @@ func quieted(life context.Context, log *zap.Logger) *zap.Logger {
 	}))
 }
 
-// With is described at zapcore.Core.
+// With implements zapcore.Core.
 func (q *quietCore) With(fields []zapcore.Field) zapcore.Core {
 	return &quietCore{q.Core.With(fields), q.life}
 }

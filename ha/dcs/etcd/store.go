@@ -88,7 +88,7 @@ func (s *Store) Close() error {
 	return s.closeErr
 }
 
-// Load is described at dcs.Store.
+// Load implements dcs.Store.
 func (s *Store) Load(ctx context.Context, prefix string) (dcs.Snapshot, error) {
 	var resp *pb.RangeResponse
 	err := s.unary(ctx, "load", regardless, func(ctx context.Context, opts ...grpc.CallOption) (err error) {
@@ -246,7 +246,7 @@ func (s *Store) Grant(ctx context.Context, ttl time.Duration) (dcs.LeaseID, erro
 	return dcs.LeaseID(resp.GetID()), nil
 }
 
-// Revoke is described at dcs.Store.
+// Revoke implements dcs.Store.
 func (s *Store) Revoke(ctx context.Context, id dcs.LeaseID) error {
 	err := s.unary(ctx, "revoke", regardless, func(ctx context.Context, opts ...grpc.CallOption) error {
 		_, err := s.leases.LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: int64(id)}, opts...)

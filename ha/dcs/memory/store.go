@@ -67,7 +67,7 @@ func (s *Store) Load(ctx context.Context, prefix string) (dcs.Snapshot, error) {
 	return snap, err
 }
 
-// Commit is described at dcs.Store.
+// Commit implements dcs.Store.
 func (s *Store) Commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) {
 	var rev dcs.Revision
 	err := s.do(ctx, "commit", func(t *kvtree.Tree, now time.Duration) (err error) {
@@ -77,7 +77,7 @@ func (s *Store) Commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) {
 	return rev, err
 }
 
-// Grant is described at dcs.Store. The ttl is not rounded.
+// Grant implements dcs.Store. The ttl is not rounded.
 func (s *Store) Grant(ctx context.Context, ttl time.Duration) (dcs.LeaseID, error) {
 	var id dcs.LeaseID
 	err := s.do(ctx, "grant", func(t *kvtree.Tree, now time.Duration) (err error) {
@@ -87,7 +87,7 @@ func (s *Store) Grant(ctx context.Context, ttl time.Duration) (dcs.LeaseID, erro
 	return id, err
 }
 
-// KeepAlive is described at dcs.Store.
+// KeepAlive implements dcs.Store.
 func (s *Store) KeepAlive(ctx context.Context, id dcs.LeaseID) error {
 	return s.do(ctx, "keepalive", func(t *kvtree.Tree, now time.Duration) error {
 		return t.KeepAlive(id, now)

@@ -74,7 +74,7 @@ func ExampleLint() {
 		fmt.Println(p.Reason.IsFatal(), p)
 	}
 	// Output:
-	// true postgresql.conf:1: cluster_run_mode: unknown: release 7.0.0-RC2 does not know it; these do: 3.0.0..5.0.3
+	// true postgresql.conf:1: cluster_run_mode: unknown: release 7.0.0-RC2 does not have this parameter; it exists in 3.0.0..5.0.3
 	// true postgresql.conf:2: max_wal_senders: value: value "9999": want 0 to 1024
 }
 

@@ -156,13 +156,13 @@ func hbaRule(fields [][]HBAToken) (r HBARule, err error) {
 			return r, err
 		}
 		if _, err := netip.ParseAddr(r.Address.Text); err == nil {
-			mask, err := single("the mask of an address without a length")
+			mask, err := single("the netmask, which an address without a prefix length requires")
 			if err != nil {
 				return r, err
 			}
 			r.Mask = mask.Text
 			if _, ok := r.prefix(); !ok {
-				return r, fmt.Errorf("mask %q does not fit the address", r.Mask)
+				return r, fmt.Errorf("mask %q is not valid for the address", r.Mask)
 			}
 		}
 	}

@@ -65,7 +65,7 @@ func (l *linter) setting(s Setting, ln *line) {
 	case hasWord(debugNames, s.Name):
 		l.add(s.File, s.Line, s.Name, ReasonDebug, "only servers built with assertions support it; others do not start")
 	case known != 0:
-		l.add(s.File, s.Line, s.Name, ReasonUnknown, fmt.Sprintf("release %s does not know it; these do: %s", l.release, known))
+		l.add(s.File, s.Line, s.Name, ReasonUnknown, fmt.Sprintf("release %s does not have this parameter; it exists in %s", l.release, known))
 	case l.release != l.release.Like():
 		l.add(s.File, s.Line, s.Name, ReasonUnlisted, fmt.Sprintf("no release up to %s knows it; %s is newer than these tables", release.Latest(), l.release))
 	default:

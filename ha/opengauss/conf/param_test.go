@@ -314,7 +314,7 @@ func TestInvisibleCharactersAreNamed(t *testing.T) {
 		"checkpoint_completion_target =\u00a00.5\n": "no-break blank (U+00A0)",
 		"hot_standby =\u2003on\n":                   "typographic blank (U+2003)",
 		"work_mem = 64\u00a0MB\n":                   "character 14 is a no-break blank (U+00A0)",
-		"port = 54\u200b32\n":                       "without width (U+200B)",
+		"port = 54\u200b32\n":                       "zero-width character (U+200B)",
 		"listen_addresses = \u2018*\u2019\n":        "typographic character (U+2018)",
 		"\ufeffport = 5432\n":                       "character 1 is a byte-order mark (U+FEFF)",
 		"\ufeff# settings\r\nport = 5432\r\n":       "character 1 is a byte-order mark (U+FEFF)",

@@ -16,7 +16,7 @@ var (
 	ErrSyntax = errors.New("conf: syntax error")
 	// ErrChanged means that another program changed the file after it was read. Nothing was
 	// written.
-	ErrChanged = errors.New("conf: file changed meanwhile")
+	ErrChanged = errors.New("conf: file was modified concurrently")
 	// ErrLocked means that another process holds gs_guc's lock.
 	ErrLocked = errors.New("conf: file is locked")
 	// ErrBuilding means that the data directory, including its configuration files, is being

@@ -102,7 +102,7 @@ func exact(method Method, rest []byte) (challenge, error) {
 }
 
 func lengthError(method Method, got, want int) error {
-	return &ChallengeError{Method: method, Problem: fmt.Sprintf("request of %d bytes after the code, want %d", got, want)}
+	return &ChallengeError{Method: method, Problem: fmt.Sprintf("the authentication request has %d bytes after the code, want %d", got, want)}
 }
 
 // parseSalted parses the stored method, salt and token, and the fields that depend on minor
@@ -162,7 +162,7 @@ func takeHex(dst, src []byte) (rest []byte, ok bool) {
 func parseSASL(rest []byte) (challenge, error) {
 	text, ok := strings.CutSuffix(string(rest), "\x00\x00")
 	if !ok || text == "" {
-		return challenge{}, &ChallengeError{Method: MethodSCRAM, Problem: "the list of SASL mechanisms is empty or has no end"}
+		return challenge{}, &ChallengeError{Method: MethodSCRAM, Problem: "the list of SASL mechanisms is empty or unterminated"}
 	}
 	return challenge{method: MethodSCRAM, mechanisms: strings.Split(text, "\x00")}, nil
 }

@@ -36,7 +36,7 @@ const (
 	whileStarting   = "sending the startup message"
 	whileRequest    = "waiting for the authentication request"
 	whileAnswering  = "sending the answer to the authentication request"
-	whileAuthResult = "waiting for the verdict on the password"
+	whileAuthResult = "waiting for the authentication result"
 	whileReady      = "waiting for the session to become ready"
 )
 
@@ -87,12 +87,12 @@ func (h *handshake) run() ([]byte, error) {
 		case 'Z':
 			done = true
 			if h.state != whileReady {
-				err = &ChallengeError{Problem: "ready for queries before the authentication ended"}
+				err = &ChallengeError{Problem: "received ReadyForQuery before authentication completed"}
 			}
 		case 'N', 'v': // a notice, or PostgreSQL negotiating an older minor version
 		case 'S', 'K':
 			if h.state != whileReady {
-				err = &ChallengeError{Problem: fmt.Sprintf("message %q before the authentication ended", kind)}
+				err = &ChallengeError{Problem: fmt.Sprintf("unexpected message %q before authentication completed", kind)}
 			}
 		default:
 			err = &ChallengeError{Problem: fmt.Sprintf("unexpected message %q; is this a database server?", kind)}
@@ -139,7 +139,7 @@ func (h *handshake) request(body []byte) (done bool, err error) {
 			h.state = whileReady
 			return false, nil
 		}
-		return false, &ChallengeError{Method: c.method, Problem: "a second authentication request"}
+		return false, &ChallengeError{Method: c.method, Problem: "the server sent a second authentication request"}
 	}
 	if c.method == MethodSCRAM && h.cfg.OAuthTokenProvider != nil && slices.Contains(c.mechanisms, "OAUTHBEARER") {
 		c.method = MethodOAuth // the same choice that pgx makes
@@ -262,7 +262,7 @@ func (h *handshake) receive() (kind byte, body []byte, err error) {
 	kind = header[0]
 	n := int64(binary.BigEndian.Uint32(header[1:])) - 4
 	if n < 0 || n > maxMessage || len(h.replay)+int(n) > maxStartup {
-		return 0, nil, &ChallengeError{Problem: fmt.Sprintf("message %q of %d bytes; is this a database server?", kind, n)}
+		return 0, nil, &ChallengeError{Problem: fmt.Sprintf("invalid message %q of %d bytes; is this a database server?", kind, n)}
 	}
 	h.replay = append(h.replay, header[:]...)
 	h.replay = slices.Grow(h.replay, int(n))

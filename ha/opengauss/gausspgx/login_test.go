@@ -114,7 +114,7 @@ func TestFourErrors(t *testing.T) {
 
 		{name: "cut at startup", behaviour: behaviour{cut: "startup"}, want: gausspgx.ErrCut, text: "waiting for the authentication request", silent: true},
 		{name: "cut in the challenge", behaviour: behaviour{method: "sha256", cut: "challenge"}, want: gausspgx.ErrCut, silent: true},
-		{name: "cut before the verdict", behaviour: behaviour{method: "sha256", cut: "verdict"}, want: gausspgx.ErrCut, text: "waiting for the verdict"},
+		{name: "cut before the verdict", behaviour: behaviour{method: "sha256", cut: "verdict"}, want: gausspgx.ErrCut, text: "waiting for the authentication result"},
 		{name: "cut before ready", behaviour: behaviour{method: "sha256", cut: "ready"}, want: gausspgx.ErrCut, text: "session to become ready"},
 
 		{name: "few iterations", behaviour: behaviour{method: "sha256", iterations: 2047}, want: gausspgx.ErrChallenge, text: "2047 iterations", silent: true},
@@ -123,7 +123,7 @@ func TestFourErrors(t *testing.T) {
 			copy(b[len(b)-4:], []byte{0x07, 0xff, 0xff, 0xff})
 			return b
 		}()}, want: gausspgx.ErrChallenge, text: "134217727 iterations", silent: true},
-		{name: "no iterations", behaviour: behaviour{method: "raw", raw: challenge("sha256", 50)}, want: gausspgx.ErrChallenge, text: "request of 76 bytes", silent: true},
+		{name: "no iterations", behaviour: behaviour{method: "raw", raw: challenge("sha256", 50)}, want: gausspgx.ErrChallenge, text: "request has 76 bytes", silent: true},
 		{name: "stored method MD5", behaviour: behaviour{method: "raw", raw: []byte{0, 0, 0, 10, 0, 0, 0, 1, 1, 2, 3, 4}}, want: gausspgx.ErrChallenge, text: "form of old releases", silent: true},
 		{name: "stored method 7", behaviour: behaviour{method: "raw", raw: []byte{0, 0, 0, 10, 0, 0, 0, 7, 1, 2, 3, 4}}, want: gausspgx.ErrChallenge, text: "stored method is 7", silent: true},
 		{name: "RFC", behaviour: behaviour{method: "raw", raw: []byte{0, 0, 0, 12}}, want: gausspgx.ErrChallenge, text: "not supported", silent: true},

@@ -16,11 +16,11 @@ import (
 
 // Errors for an invalid connection string. None includes any part of the string.
 var (
-	errKeyword = errors.New(`gausspgx: connection string: neither a URL ("postgres://...") nor a list of keyword=value: there is a keyword that no parameter can have`)
+	errKeyword = errors.New(`gausspgx: connection string: neither a URL ("postgres://...") nor a list of keyword=value: a keyword is not a valid parameter name`)
 	errEscape  = errors.New("gausspgx: connection string: failed to parse as URL: in the user's name, the password and the database of a URL these characters have to be written as: / %2F, ? %3F, % %25, @ %40, & %26, blank %20")
-	errForeign = errors.New("gausspgx: connection string: a keyword of another driver: want host, port, user, password and dbname, in lower case and with blanks between the pairs")
-	errHost    = errors.New("gausspgx: connection string: a host has @, =, ;, a URL, a blank or a character that cannot be seen in it: want plain blanks between pairs, and '' for an empty value")
-	errInside  = errors.New("gausspgx: connection string: the value of another keyword holds a login: want a URL alone, or pairs with plain blanks between them and '' for an empty value")
+	errForeign = errors.New("gausspgx: connection string: found a keyword of another driver; use host, port, user, password and dbname, in lower case, and separate the pairs with spaces")
+	errHost    = errors.New("gausspgx: connection string: a host contains @, =, ;, a URL, a space or an invisible character; separate pairs with ordinary spaces, and write '' for an empty value")
+	errInside  = errors.New("gausspgx: connection string: credentials appear in the value of another keyword; use either a URL or space-separated pairs, and write '' for an empty value")
 )
 
 // read-only

@@ -6,7 +6,7 @@ package libdcf
 import "errors"
 
 // ErrInUse means that the library is already running a node. It can run only one.
-var ErrInUse = errors.New("libdcf: the library is in use already")
+var ErrInUse = errors.New("libdcf: the library is already in use")
 
 // Op is a function of the library.
 type Op int
@@ -65,7 +65,7 @@ type Result struct {
 	Role    int
 	Ready   bool // the node is the leader and may write
 	N       uint64
-	Data    []byte // of OpRead
+	Data    []byte // result of OpRead
 }
 
 // The event lanes: one for log entries and one for everything else.

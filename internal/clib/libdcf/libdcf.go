@@ -62,7 +62,7 @@ func Open(name string, withLog bool) (*Library, error) {
 		if l.slot == -2 {
 			return nil, ErrInUse
 		}
-		return nil, fmt.Errorf("libdcf: %d libraries are in use, more cannot be", Slots)
+		return nil, fmt.Errorf("libdcf: the maximum of %d libraries is already in use", Slots)
 	}
 	return l, nil
 }

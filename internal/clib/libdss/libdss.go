@@ -53,7 +53,7 @@ func Load(s dsscall.Settings) (dsscall.Library, string, error) {
 		return nil, "", err
 	}
 	if C.gk_dss_claim() != 0 {
-		return nil, "", errors.New("libdss: the library is in use already: its settings are the whole process's")
+		return nil, "", errors.New("libdss: the library is already in use, and its settings apply to the whole process")
 	}
 	l := &library{lib: lib, table: (*C.struct_gk_dss)(C.calloc(1, C.size_t(unsafe.Sizeof(C.struct_gk_dss{}))))}
 	text, err := l.setUp(s)
@@ -164,7 +164,7 @@ func (t *thread) unknownLayout(op dsscall.Op) string {
 	}
 	switch op {
 	case dsscall.OpStatus, dsscall.OpStat, dsscall.OpLstat, dsscall.OpFstat, dsscall.OpReadDir, dsscall.OpTimes:
-		return fmt.Sprintf("whose structures of version %d are known", t.l.version)
+		return fmt.Sprintf("with a known structure layout in version %d", t.l.version)
 	}
 	return ""
 }

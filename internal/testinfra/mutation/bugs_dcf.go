@@ -115,7 +115,7 @@ func dcfBugs() []Mutation {
 		},
 		{
 			Name: "node leaves the group while its server runs", Theme: theme, Breaks: []string{"G7"},
-			Edits: []Edit{{nodes, "	case r.stopped(d.c): // it stops its server first", "	default:"}},
+			Edits: []Edit{{nodes, "	case r.stopped(d.c): // the member stops its server first", "	default:"}},
 		},
 		{
 			Name: "change of the group takes the majority away", Theme: theme, Breaks: []string{"G7"},

@@ -26,7 +26,7 @@ func holeBugs() []Mutation {
 			Name: "grant whose answer was lost not noticed", Theme: every, First: 640, Breaks: []string{"recovery"},
 			Edits: []Edit{
 				{"ha/frame_learn.go", "	if d.grantMine() && d.c.GrantRev > d.m.GrantRev {", "	if d.grantMine() && d.c.GrantRev < d.m.GrantRev {"},
-				{"ha/decide.go", "		if d.grantMine() { // took it just now, or again", "		if d.grantMine() && d.now < 0 {"},
+				{"ha/decide.go", "		if d.grantMine() { // the leader lock was just acquired or reacquired", "		if d.grantMine() && d.now < 0 {"},
 			},
 		},
 		{

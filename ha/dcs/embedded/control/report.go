@@ -58,7 +58,7 @@ type Node struct {
 	Stopping bool `json:"stopping,omitempty"` // it is about to stop; others must not count on its vote
 
 	Revision     int64     `json:"revision,omitempty"`
-	Size         int64     `json:"size,omitempty"`      // of the database file, in bytes
+	Size         int64     `json:"size,omitempty"`      // size of the database file, in bytes
 	SizeInUse    int64     `json:"sizeInUse,omitempty"` // without free pages
 	Quota        int64     `json:"quota,omitempty"`
 	LastSnapshot time.Time `json:"lastSnapshot,omitzero"`

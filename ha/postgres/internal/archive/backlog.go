@@ -40,7 +40,7 @@ func (ar *Archive) Drain(ctx context.Context, a Settings, names []string, end ti
 		}
 		if !works {
 			if err := ar.AddToBacklog(name, needed); err != nil {
-				return fmt.Errorf("%s waits for the archive and cannot be put aside: %w", name, err)
+				return fmt.Errorf("cannot preserve the unarchived file %s: %w", name, err)
 			}
 		}
 		if err := os.Rename(ar.dir.StatusFile(name, ".ready"), ar.dir.StatusFile(name, ".done")); err != nil {
@@ -138,7 +138,7 @@ func (ar *Archive) storeBacklog(ctx context.Context, names []string) error {
 		return ar.requeue(ctx, names)
 	}
 	if a.Library != "" || a.Command == "" {
-		return errors.New("without archive_command only the server of a primary can archive them: they wait until this member is one")
+		return errors.New("archive_command is not set, so the files cannot be archived until this member is primary again")
 	}
 	for _, name := range names {
 		path := filepath.Join(ar.dir.RunPath(backlogDir), name)

@@ -203,7 +203,7 @@ func (ar *Archive) storeByServer(ctx context.Context, name string) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	err := engine.Poll(ctx, every, "the archiver to take "+name, func() (bool, error) {
+	err := engine.Poll(ctx, every, "the archiver to process "+name, func() (bool, error) {
 		waits, err := engine.Exists(ar.dir.StatusFile(name, ".ready"))
 		return !waits, err
 	})

@@ -138,7 +138,7 @@ func CheckRule(rule string) error {
 	}
 	switch {
 	case strings.ContainsAny(rule, "\x00\n\r"):
-		return fmt.Errorf("%q: holds a line end or zero byte", rule)
+		return fmt.Errorf("%q: contains a newline or NUL byte", rule)
 	case len(fields) == 0 || !slices.Contains(connectionTypes[:], fields[0]):
 		return fmt.Errorf("%q: want a rule of pg_hba.conf that begins with %s", rule, strings.Join(connectionTypes[:], ", "))
 	case len(fields) < least:

@@ -31,7 +31,7 @@ func TestSyncNames(t *testing.T) {
 		{pgconf.GuardNames, ha.SyncSet{K: 1}, ""},
 		{`ANY 2 ("a","gausskit:guard")`, ha.SyncSet{K: 2, Members: members("a")}, ""},
 		{`FIRST 1 ("gausskit:guard", a)`, ha.SyncSet{K: 1, Members: members("a", "gausskit:guard")}, ""},
-		{"*", ha.SyncSet{}, "names no members"},
+		{"*", ha.SyncSet{}, "does not identify specific members"},
 		{"ANY 0 (a)", ha.SyncSet{}, "positive"},
 		{"ANY x (a)", ha.SyncSet{}, "positive"},
 		{"SOME 1 (a)", ha.SyncSet{}, "ANY or FIRST"},

@@ -17,7 +17,7 @@ import (
 // the scanner interprets C escapes.
 func Quote(v string) (string, error) {
 	if strings.ContainsAny(v, "\x00\n\r") {
-		return "", fmt.Errorf("value %q: a line end or zero byte cannot be written", v)
+		return "", fmt.Errorf("value %q: must not contain a newline or NUL byte", v)
 	}
 	return "'" + strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace(v) + "'", nil
 }
@@ -84,7 +84,7 @@ func parseLine(line string) (name, value string, err error) {
 		value, rest = rest[:end], rest[end:]
 	}
 	if rest = strings.TrimLeft(rest, " \t\f\v"); rest != "" && rest[0] != '#' {
-		return "", "", fmt.Errorf("setting %s: %q after the value", name, rest)
+		return "", "", fmt.Errorf("setting %s: unexpected %q after the value", name, rest)
 	}
 	return name, value, nil
 }

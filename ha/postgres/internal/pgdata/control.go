@@ -18,14 +18,14 @@ type Control struct {
 	State      string // "shut down", "in production", "in archive recovery", ...
 	Checkpoint ha.LSN // start of the last checkpoint record
 	Redo       ha.LSN // redo start point of that checkpoint
-	Timeline   uint32 // of that checkpoint
+	Timeline   uint32 // timeline of that checkpoint
 	MinEnd     ha.LSN // minimum recovery end point of a standby
 	MinEndTLI  uint32
-	BlockSize  uint64 // of the WAL
-	SegSize    uint64 // of the WAL, in bytes
+	BlockSize  uint64 // WAL block size in bytes
+	SegSize    uint64 // WAL segment size in bytes
 	Checksums  bool
 	Hints      bool   // wal_log_hints
-	Limits     Limits // of the server that wrote the WAL
+	Limits     Limits // limits of the server that wrote the WAL
 }
 
 // The control file states that the engine distinguishes (src/bin/pg_controldata).
@@ -65,7 +65,7 @@ func ParseControl(out string) (Control, error) {
 		c.Limits[i] = int(p.number(r.label, 31))
 	}
 	if p.err == nil && (c.SegSize == 0 || c.BlockSize == 0 || c.SegSize%c.BlockSize != 0) {
-		p.err = fmt.Errorf("segments of %d bytes in blocks of %d", c.SegSize, c.BlockSize)
+		p.err = fmt.Errorf("invalid WAL segment size %d or block size %d", c.SegSize, c.BlockSize)
 	}
 	if p.err != nil {
 		return Control{}, fmt.Errorf("pg_controldata: %w", p.err)
@@ -92,7 +92,7 @@ type fieldReader struct {
 func (p *fieldReader) text(key string) string {
 	v, ok := p.fields[key]
 	if p.err == nil && (!ok || v == "") {
-		p.err = fmt.Errorf("no line %q", key)
+		p.err = fmt.Errorf("line %q is missing", key)
 	}
 	return v
 }

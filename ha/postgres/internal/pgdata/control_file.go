@@ -131,7 +131,7 @@ func (d *Dir) CleanEnd(c Control) (ha.LSN, error) {
 	}
 	n := binary.NativeEndian.Uint32(length[:])
 	if n < 24 || n > 1024 { // 24 is the size of XLogRecord; CheckPoint is under 100 bytes
-		return 0, fmt.Errorf("last checkpoint record at %v: length %d", c.Checkpoint, n)
+		return 0, fmt.Errorf("last checkpoint record at %v: invalid length %d", c.Checkpoint, n)
 	}
 	return c.RecordEnd(c.Checkpoint, n), nil
 }

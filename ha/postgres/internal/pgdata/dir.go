@@ -22,7 +22,7 @@ import (
 
 // Errors that package postgres exports under the same names.
 var (
-	ErrForeignData = errors.New("postgres: data directory is not ours to touch")
+	ErrForeignData = errors.New("postgres: data directory has unexpected contents and is left unchanged")
 	ErrPermission  = errors.New("postgres: wrong owner or permissions")
 )
 

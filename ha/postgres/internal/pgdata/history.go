@@ -40,7 +40,7 @@ func ParseHistory(text string) ([]Branch, error) {
 		}
 		tli, err := strconv.ParseUint(fields[0], 10, 32)
 		if err != nil || tli == 0 {
-			return nil, fmt.Errorf("timeline history: line %d: timeline %q", i+1, fields[0])
+			return nil, fmt.Errorf("timeline history: line %d: invalid timeline %q", i+1, fields[0])
 		}
 		end, err := ha.ParseLSN(fields[1])
 		if err != nil {
@@ -66,7 +66,7 @@ type UpstreamWAL struct {
 	Major    int // the server's major version; 0 if unknown
 	Position
 	History []Branch
-	Text    string // of the history file
+	Text    string // contents of the history file
 }
 
 // Has reports whether WAL that ends at p is a prefix of l, so that a standby at p can follow

@@ -20,7 +20,7 @@ func TestHistoryOfAnAncestor(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]bool{
-		pgdata.Placeholder: true, "# anything\n\n": true, "": true, // of any version, or torn off
+		pgdata.Placeholder: true, "# anything\n\n": true, "": true, // written by any version, or truncated
 		first: false, "what is this\n": false, "1\t0/1\tleft out\n": true,
 	} {
 		if got := pgdata.IsPlaceholder(text); got != want {

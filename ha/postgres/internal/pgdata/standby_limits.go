@@ -48,7 +48,7 @@ func (r Limits) Shortfall(log Limits) string {
 	var list []string
 	for i, v := range r {
 		if v < log[i] {
-			list = append(list, fmt.Sprintf("%s %d is below the %d that its log needs", LimitSettings[i].Name, v, log[i]))
+			list = append(list, fmt.Sprintf("%s %d is below the %d required to replay its WAL", LimitSettings[i].Name, v, log[i]))
 		}
 	}
 	return strings.Join(list, ", ")

@@ -81,7 +81,7 @@ func (d *Dir) ForeignError() error {
 	const limit = 3
 	entries, err := os.ReadDir(d.DataDir)
 	if errors.Is(err, syscall.ENOTDIR) {
-		return fmt.Errorf("%w: %s is no directory", ErrForeignData, d.DataDir)
+		return fmt.Errorf("%w: %s is not a directory", ErrForeignData, d.DataDir)
 	}
 	names := make([]string, 0, limit+1)
 	for _, entry := range entries {
@@ -91,7 +91,7 @@ func (d *Dir) ForeignError() error {
 		}
 		names = append(names, entry.Name())
 	}
-	return fmt.Errorf("%w: %s holds no PostgreSQL database, but %s: move it away, or give another directory", ErrForeignData, d.DataDir, strings.Join(names, ", "))
+	return fmt.Errorf("%w: %s holds no PostgreSQL database but contains %s; move the contents away, or choose another directory", ErrForeignData, d.DataDir, strings.Join(names, ", "))
 }
 
 // LastRole returns the role that the data last had. A standby has a signal file.

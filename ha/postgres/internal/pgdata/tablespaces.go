@@ -74,7 +74,7 @@ func (d *Dir) ReserveTablespaces(wanted []string) ([]string, error) {
 		case user != "":
 			return nil, fmt.Errorf("%w: the upstream has a tablespace in %s, which is in use here by the server in %s", ErrForeignData, dir, user)
 		case !empty && !cut:
-			return nil, fmt.Errorf("%w: the upstream has a tablespace in %s, and that directory is not empty here: empty it if nobody needs what it holds", ErrForeignData, dir)
+			return nil, fmt.Errorf("%w: the upstream has a tablespace in %s, but that directory is not empty on this host; empty it if its contents are not needed", ErrForeignData, dir)
 		}
 		noted = append(noted, dir)
 	}

@@ -152,7 +152,7 @@ func TestBehindHAProxy(t *testing.T) {
 		t.Helper()
 		enough := app.count() + 20
 		s.eventually("writes after "+what, func() bool { return app.count() >= enough })
-		t.Logf("%s: writes stood still for %.2f s", what, app.stoodStill().Seconds())
+		t.Logf("%s: writes were blocked for %.2f s", what, app.stoodStill().Seconds())
 	}
 	writesOn("the start")
 

@@ -181,11 +181,11 @@ func (s *site) judge(what string) {
 		testbed.Wait(s.ctx, 20*time.Millisecond)
 	}
 	s.must("read the rows after the "+what, err)
-	s.t.Logf("%s: writes stood still for %v, %d acknowledged", what, gap, n)
+	s.t.Logf("%s: writes were blocked for %v, %d acknowledged", what, gap, n)
 	if lost := s.ledger.Compare(acked, rows); len(lost) > 0 {
 		s.t.Errorf("%s: %d acknowledged rows are lost", what, len(lost))
 	}
 	if gap > s.bound {
-		s.t.Errorf("%s: writes stood still for %v; at most %v", what, gap, s.bound)
+		s.t.Errorf("%s: writes were blocked for %v; at most %v", what, gap, s.bound)
 	}
 }

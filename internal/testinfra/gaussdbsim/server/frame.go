@@ -43,7 +43,7 @@ type Identity struct {
 	Version  string
 	Flush    uint64
 	DCF      bool
-	Control  string            // of pg_controldata
+	Control  string            // output of pg_controldata
 	HBA      string            // pg_hba.conf, which a full build copies
 	Secure   map[string][]byte `json:",omitempty"` // gs_secure_files, likewise
 }
@@ -61,7 +61,7 @@ type Hello struct {
 	Name     string
 	Cascade  bool
 	At       Position
-	User     string `json:",omitempty"` // of a main standby
+	User     string `json:",omitempty"` // login of a main standby
 	Password string `json:",omitempty"`
 }
 
