@@ -41,7 +41,7 @@ type Engine struct {
 	slots    *slotKeeper
 	archiver *localArchiver
 	archive  *archive.Archive
-	tasks    *tasks
+	tasks    tasks
 
 	// Synchronous replication.
 	syncConfirmed atomic.Int64                 // postmaster whose backends are known to wait for synchronous standbys
@@ -112,7 +112,7 @@ func New(cfg Config) (*Engine, error) {
 // assemble creates an engine and its parts without accessing the machine.
 func assemble(cfg Config) *Engine {
 	log := cfg.Logger.With(zap.String("member", string(cfg.Member)))
-	e := &Engine{cfg: cfg, log: log, ops: postmaster.NewGate(), tasks: &tasks{}, asker: newAsker(), replies: replies{clock: monotime.Start()}}
+	e := &Engine{cfg: cfg, log: log, ops: postmaster.NewGate(), asker: newAsker(), replies: replies{clock: monotime.Start()}}
 	e.tasks.ctx, e.tasks.cancel = context.WithCancel(context.Background())
 	e.stream = postmaster.NewStream(e.tasks.ctx, &e.tasks.workers)
 
@@ -124,9 +124,9 @@ func assemble(cfg Config) *Engine {
 	e.procs = &processes{cfg: &e.cfg, dir: e.dir, log: log}
 	e.procs.seen.Record = e.dir.RunPath(serverRecord)
 
-	e.local = &localServer{cfg: &e.cfg, dir: e.dir, programs: e.programs, procs: e.procs, tasks: e.tasks, sem: make(chan struct{}, 1)}
+	e.local = &localServer{cfg: &e.cfg, dir: e.dir, programs: e.programs, procs: e.procs, tasks: &e.tasks, sem: make(chan struct{}, 1)}
 	e.peers = &peerClient{cfg: &e.cfg, passFile: e.passFile, programs: e.programs}
-	e.slots = &slotKeeper{cfg: &e.cfg, log: log, procs: e.procs, local: e.local, peers: e.peers, tasks: e.tasks}
+	e.slots = &slotKeeper{cfg: &e.cfg, log: log, procs: e.procs, local: e.local, peers: e.peers, tasks: &e.tasks}
 	e.archiver = &localArchiver{cfg: &e.cfg, programs: e.programs, procs: e.procs, local: e.local}
 	e.archive = archive.New(archive.Config{Dir: e.dir, Control: e.control, Files: e.conf, Archiver: e.archiver, Env: environment(), Go: e.tasks.run})
 	return e
