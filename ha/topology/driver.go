@@ -175,6 +175,6 @@ type Hosts struct {
 	// Executor runs programs as the database's operating system user, on the host of a member's
 	// address. If it is nil, operations that need a program are unsupported.
 	Executor plan.Executor
-	BinDir   string   // directory of the database's programs; empty: search PATH
+	BinDir   string   // directory of the database's programs; empty: that of the server's last start, then PATH
 	Env      []string // environment of the programs, as NAME=value
 }

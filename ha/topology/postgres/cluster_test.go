@@ -9,9 +9,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -179,6 +181,44 @@ func TestRejoinAndRebuildKeepDivergedData(t *testing.T) {
 	}
 	p.Await("SELECT count(*) FROM t", "0")
 	s2.Await("SELECT count(*) FROM t", "0")
+}
+
+// A stop serves as a fence, so it must not succeed if it cannot see the server.
+func TestStopFailsWithWrongAccess(t *testing.T) {
+	l := newLab(t)
+	l.discover(l.Primary)
+	onlyShell := l.Primary.DataDir + ".bin"
+	l.must(errors.Join(os.Mkdir(onlyShell, 0o755), os.Symlink("/bin/sh", onlyShell+"/sh")))
+	mistakes := map[string]topology.Hosts{"pg_ctl": {Executor: l.Hosts().Executor, BinDir: onlyShell, Env: []string{"PATH=" + onlyShell}}}
+	if os.Getuid() == 0 {
+		mistakes["does not belong to the user root"] = topology.Hosts{Executor: pgtest.As{}, BinDir: l.BinDir}
+	}
+	for want, hosts := range mistakes {
+		if err := postgres.New(postgres.Config{Hosts: hosts}).Stop(l.ctx(), l.member(l.Primary)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got the error %v, want one with %q", err, want)
+		}
+	}
+}
+
+// Debian keeps the configuration outside the data directory, and the programs outside PATH.
+func TestRejoinAfterCrashWithDebianLayout(t *testing.T) {
+	l := newLab(t, "wal_keep_size = 0")
+	p, s1 := l.Primary, l.Standby("s1", l.Primary, "wal_keep_size = 32MB")
+	p.Stop()
+	file := p.DataDir + ".conf"
+	l.must(os.Rename(filepath.Join(p.DataDir, "postgresql.conf"), file))
+	l.Run("pg_ctl", "start", "-D", p.DataDir, "-l", p.DataDir+".log", "-o", "-c config_file="+file)
+	l.discover(p)
+	l.expect()
+	s1.SQL("SELECT pg_promote()")
+	p.Await("SELECT count(pg_drop_replication_slot(slot_name)) FROM pg_replication_slots WHERE NOT active", "1")
+	p.SQL("INSERT INTO t VALUES (1)", "SELECT pg_switch_wal()", "INSERT INTO t VALUES (2)")
+	p.Kill()
+
+	driver := postgres.New(postgres.Config{Credentials: l.Credentials(), Hosts: topology.Hosts{Executor: l.Hosts().Executor, Env: []string{"PATH=/usr/bin:/bin"}}})
+	defer driver.Close()
+	l.must(driver.Rejoin(l.ctx(), l.member(p), l.member(s1)))
+	p.Await("SELECT count(*) FROM t", "0")
 }
 
 func TestFenceAcknowledgesNoWaitingCommit(t *testing.T) {

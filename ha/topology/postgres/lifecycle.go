@@ -16,15 +16,19 @@ import (
 	"github.com/gausskit/gausskit/ha/wal"
 )
 
-// functions are shared by all scripts. start reuses the options of the last start, such as
-// the location of the configuration file, but not a relative data directory. A fast shutdown waits for the standbys, or for a frozen server,
-// so it is followed by an immediate one.
+// functions are shared by all scripts. Only the statuses 3 (stopped) and 4 (no data) of pg_ctl show that
+// no server runs. start reuses the options of the last start, such as the location of the configuration
+// file, but not a relative data directory. A fast shutdown waits for the standbys, or for a frozen
+// server, so it is followed by an immediate one.
 const functions = `
-running() { pg_ctl status -D "$data" >/dev/null; }
+running() {
+	status=0; pg_ctl status -D "$data" >/dev/null || status=$?
+	case $status in 0) return 0 ;; 3 | 4) return 1 ;; *) exit $status ;; esac
+}
+last_options() { [ ! -f "$data/postmaster.opts" ] || sed 's/^[^"]*//; s|"-D" "[^/"][^"]*"||' "$data/postmaster.opts"; }
 start() {
 	running && return
-	options=
-	[ ! -f "$data/postmaster.opts" ] || options=$(sed 's/^[^"]*//; s|"-D" "[^/"][^"]*"||' "$data/postmaster.opts")
+	options=$(last_options)
 	pg_ctl start -D "$data" ${options:+-o "$options"} -l "$data/gausskit-start.log" -s -w -t 86400 || { tail -n 3 "$data/gausskit-start.log"; exit 1; }
 }
 stop() {
@@ -53,14 +57,24 @@ password() { IFS= read -r PGPASSWORD; export PGPASSWORD; }
 // exitNoRewind is the status of rewindScript when pg_rewind fails.
 const exitNoRewind = 9
 
-// rewindScript first saves the WAL, which may hold the only copy of committed transactions. A
-// backup_label means that an interrupted run has already rewound the directory.
+// rewindScript first saves the WAL, which may hold the only copy of committed transactions. It
+// does not save it again if the server has not run since the latest copy, so retries cannot fill the disk.
+// A backup_label means that an interrupted run has already rewound the directory.
+//
+// The script runs crash recovery itself. pg_rewind would not find a configuration file outside the data
+// directory, and would let the final checkpoint remove WAL that it needs.
 const rewindScript = `password; keep
 if [ ! -f "$data/backup_label" ]; then
-	saved=$data.gausskit-wal-$(date -u +%Y%m%dT%H%M%SZ)
-	mkdir -p "$saved"; cp -pR "$data/pg_wal/." "$saved"
+	for saved in "$data".gausskit-wal-*; do :; done
+	if ! cmp -s "$data/global/pg_control" "$saved/pg_control"; then
+		saved=$data.gausskit-wal-$(date -u +%Y%m%dT%H%M%SZ)
+		mkdir -p "$saved"; cp -pR "$data/pg_wal/." "$saved"; cp -p "$data/global/pg_control" "$saved"
+	fi
 	rm -f "$data/standby.signal"
-	pg_rewind -D "$data" --source-server "$1" || { restore; : >"$data/standby.signal"; exit 9; }
+	{
+		LC_ALL=C pg_controldata "$data" | grep -q 'cluster state: *shut down' ||
+			eval 'postgres --single -D "$data"' "$(last_options)" -c wal_keep_size=1TB template1 </dev/null >/dev/null
+	} && pg_rewind -D "$data" --source-server "$1" || { restore; : >"$data/standby.signal"; exit 9; }
 fi
 follow`
 

@@ -93,7 +93,8 @@ type Database struct {
 	// OSUser is the account on the database hosts that ssh logs in to. Without it, operations that
 	// run a program on a host are not available.
 	OSUser string `json:"osUser,omitempty"`
-	// Programs is the directory of the database's programs on the hosts. Default: search PATH.
+	// Programs is the directory of the database's programs on the hosts. Default: the directory from
+	// which the server was last started, then PATH.
 	Programs string `json:"programs,omitempty"`
 	// Env is the environment of those programs, as NAME=value.
 	Env []string `json:"env,omitempty"`

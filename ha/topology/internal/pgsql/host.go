@@ -29,6 +29,15 @@ type ScriptError struct {
 // Error returns the output and the status.
 func (e *ScriptError) Error() string { return fmt.Sprintf("%s (exit status %d)", e.Output, e.Exit) }
 
+// prelude starts every script. To any user but its owner, a running server can look stopped, which
+// would pass for a fence. Packages rarely put the programs on PATH, but postmaster.opts records where
+// the server's own are.
+const prelude = `exec 2>&1; set -e; umask 077; cd /; bin=$1; data=$2; shift 2
+[ ! -e "$data" ] || [ -O "$data" ] || { echo "$data does not belong to the user $(id -un); log in as its owner"; exit 1; }
+[ -n "$bin" ] || [ ! -f "$data/postmaster.opts" ] || bin=$(sed -n 's/ ".*//; s|^\(/.*\)/[^/]*$|\1|p' "$data/postmaster.opts")
+PATH=${bin:+$bin:}$PATH; export PATH
+`
+
 // Script runs a shell script on a member's host and returns its output. The script stops at the first
 // failure. It has the data directory in $data, the programs on PATH, and args as its arguments.
 func Script(ctx context.Context, hosts topology.Hosts, m topology.Member, script string, stdin []byte, args ...string) (string, error) {
@@ -39,7 +48,6 @@ func Script(ctx context.Context, hosts topology.Hosts, m topology.Member, script
 	if err != nil {
 		return "", err
 	}
-	const prelude = `exec 2>&1; set -e; umask 077; cd /; PATH=${1:+$1:}$PATH; data=$2; shift 2; export PATH` + "\n"
 	command := append([]string{"sh", "-c", prelude + script, "sh", hosts.BinDir, path.Clean(m.DataDir)}, args...)
 	result, err := hosts.Executor.Run(ctx, host, plan.Command{Args: command, Env: hosts.Env, Stdin: stdin})
 	output := strings.TrimSpace(string(result.Stdout) + string(result.Stderr))
