@@ -32,7 +32,7 @@ func overloaded(s *monitor.Settings) {
 // postgresCluster has PostgreSQL's default timeouts, with which standbys notice a silent primary
 // only after a minute.
 func postgresCluster(t *testing.T) (*pgtest.Cluster, recoverytest.Cluster) {
-	c := pgtest.New(t, "wal_log_hints = on", "wal_keep_size = 256MB")
+	c := pgtest.New(t, "wal_log_hints = on", "wal_keep_size = 256MB", "wal_retrieve_retry_interval = 5s")
 	c.Primary.SQL("CREATE TABLE writes (id bigint PRIMARY KEY)")
 	for _, name := range []string{"a", "b", "c"} {
 		c.Standby(name, c.Primary)

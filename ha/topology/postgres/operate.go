@@ -32,6 +32,10 @@ const (
 const replayIdle = `EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'startup'
 	AND wait_event IN ('RecoveryRetrieveRetryInterval', 'RecoveryWalStream', 'RecoveryWalAll'))`
 
+// wakeReplay ends the pause between two attempts to fetch WAL. A standby can begin that pause, which is
+// 5 s by default, even after it has been told to promote.
+const wakeReplay = `(SELECT pg_reload_conf() FROM pg_stat_activity WHERE backend_type = 'startup' AND wait_event = 'RecoveryRetrieveRetryInterval')`
+
 const noReceiver = `NOT EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'walreceiver')`
 
 func parsePrimaryConninfo(setting string) (conninfo pgsql.Conninfo, detached bool, err error) {
@@ -247,7 +251,7 @@ func (d *Driver) Promote(ctx context.Context, m topology.Member, p topology.Prom
 		if err := s.Exec(ctx, "SELECT pg_wal_replay_resume()", "SELECT pg_promote(false)"); err != nil {
 			return err
 		}
-		return s.Await(ctx, "the promotion", "SELECT NOT pg_is_in_recovery() AS ok")
+		return s.Await(ctx, "the promotion", "SELECT NOT pg_is_in_recovery() AS ok, "+wakeReplay)
 	})
 	return pgsql.Failed(err, "promote", m)
 }
