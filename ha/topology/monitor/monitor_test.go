@@ -219,6 +219,34 @@ func TestCoolDownBlocksOnlyItsOwnKind(t *testing.T) {
 	})
 }
 
+func TestHopelessRejoinIsNotRepeated(t *testing.T) {
+	inVirtualTime(t, func(b *bench) {
+		_, stop := b.start(b.store)
+		var attempts atomic.Int32
+		b.intercept(func(_ context.Context, call string) error {
+			if call != "rejoin db0:1" {
+				return nil
+			}
+			attempts.Add(1)
+			return topology.ErrNeedsRebuild
+		})
+		b.fail("db0:1", topology.Refused)
+		pass(time.Second)
+		b.fail("db0:1", "")
+		pass(20 * time.Second)
+		if c := b.show(); !strings.Contains(c.Blocked, "needs a rebuild") {
+			b.t.Errorf("%+v", c.Summary)
+		}
+		stop()
+		b.settings.Recovery.Rebuild = true
+		b.start(b.store)
+		b.expect("promote db1:1", "fence db0:1", "rebuild db0:1")
+		if n := attempts.Load(); n != 1 {
+			b.t.Errorf("%d attempts to rejoin, want 1", n)
+		}
+	})
+}
+
 func TestAnotherInstanceResumesAtEveryStep(t *testing.T) {
 	for _, step := range []string{"detach db1", "detach db2", "promote", "follow", "read-only=false"} {
 		t.Run(step, func(t *testing.T) {

@@ -92,8 +92,17 @@ func (x *execution) actOnHost(ctx context.Context, s Step, m, parent topology.Me
 		return host.Stop(ctx, m)
 	case ActRejoin:
 		err := host.Rejoin(ctx, m, parent)
-		if !s.Copy || !errors.Is(err, topology.ErrNeedsRebuild) {
+		if !errors.Is(err, topology.ErrNeedsRebuild) {
 			return x.then(err, settled)
+		}
+		x.change(func(j *Job) {
+			if former, ok := j.State.Former[m.Address]; ok {
+				former.NeedsRebuild = true
+				j.State.Former[m.Address] = former
+			}
+		})
+		if !s.Copy {
+			return err
 		}
 		x.log("copy "+parent.Address+" instead", err)
 	}

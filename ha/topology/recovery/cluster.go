@@ -85,6 +85,9 @@ type Former struct {
 	Fenced bool `json:"fenced,omitempty"`
 	// Rejoining reports that a rejoin has begun, and may have left the server stopped.
 	Rejoining bool `json:"rejoining,omitempty"`
+	// NeedsRebuild reports that a rejoin has found that only a new copy helps. Another attempt would
+	// save its WAL once more, and repeated attempts would fill its disk.
+	NeedsRebuild bool `json:"needs_rebuild,omitempty"`
 }
 
 // Clone returns a copy that shares nothing with s.

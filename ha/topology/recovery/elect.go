@@ -295,6 +295,9 @@ func (p *planner) regroup(old, target *topology.Member, replicas []*topology.Mem
 		p.add(writable)
 	}
 	available := len(slices.DeleteFunc(serving, func(m *topology.Member) bool { return !m.Up() || !rule.Admits(m) }))
+	if len(rule.Names) > 0 { // the promotion adds the replicas' names if too few of them are listed
+		available = max(available, len(steps))
+	}
 	if p.Request.Operation == Switchover && p.demote(old, target) {
 		available += count(rule.Admits(&topology.Member{Name: cmp.Or(p.Cluster.State.Names[old.Address], old.Name)}))
 	}

@@ -92,6 +92,9 @@ func (p *planner) failover() {
 		expected.Fenced = true
 	case !outvoted && (fenceHook || p.stopsOnHost(old)):
 		p.add(Step{Action: ActFenceHost, Member: old.Address, Optional: optional})
+		if !fenceHook {
+			p.risk("%s accepts writes after a restart, until the monitor fences it", old.Address)
+		}
 		expected.Fenced = true
 	}
 	p.detachAndElect(old, expected)

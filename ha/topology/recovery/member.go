@@ -232,6 +232,11 @@ func (p *planner) rejoin() {
 	default:
 		p.need(topology.OpRejoin, m)
 		step.Copy = p.Policy.Rebuild && p.NoLoss && p.supports(topology.OpRebuild, m)
+		if former.NeedsRebuild && step.Copy {
+			step.Action, step.Copy = ActRebuild, false
+		} else if former.NeedsRebuild {
+			p.object("an earlier rejoin of %s has shown that it needs a rebuild", m.Address)
+		}
 	}
 	p.add(step)
 }

@@ -361,6 +361,15 @@ func TestPlans(t *testing.T) {
 	}
 }
 
+func TestUnlistedReplicaTakesOverAcknowledgements(t *testing.T) {
+	w := newWorld(false, 1, 0, 0)
+	w.sync.Names = []string{"s1"}
+	w.poll()
+	if p := w.cluster.Rehearse(); p.Target != "s1:1" || !p.NoLoss || len(p.Risks) > 0 {
+		t.Errorf("%+v", p)
+	}
+}
+
 // A replica that an operator promoted for a test must not replace the primary when that is briefly
 // unreachable: the real primary would be fenced when it answers again.
 func TestStrayIsNotAdopted(t *testing.T) {
