@@ -178,6 +178,9 @@ func (p *Pool) Connect(ctx context.Context, address string) (*Conn, error) {
 	pg, err := pgconn.ConnectConfig(ctx, cfg)
 	if err != nil {
 		err = p.explain(ctx, err, cfg, &seen)
+		if topology.FailureOf(err) == topology.Denied && strings.TrimSpace(cfg.Password) != cfg.Password {
+			err = fmt.Errorf("%w; spaces around a password count as part of it", err)
+		}
 	}
 
 	p.mu.Lock()
