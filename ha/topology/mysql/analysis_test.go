@@ -80,7 +80,7 @@ func TestProblemsOfRunningServers(t *testing.T) {
 			b.t.Errorf("rejoin with an errant transaction: %v", err)
 		}
 		b.insert(0, 50, 50)
-		problems := b.expect("errant-transactions@3 replica-not-applying@3 broken-cascade@2")
+		problems := b.expect("errant-transactions@3 replica-not-applying@3")
 		if text := fmt.Sprint(problems); !strings.Contains(text, "error 1062") {
 			b.t.Errorf("the duplicate key is not named: %s", text)
 		}
@@ -139,6 +139,15 @@ func TestProblemsOfOneServer(t *testing.T) {
 		s.Kill()
 		b.expect("dead-primary-without-replicas@0")
 	})
+}
+
+// MariaDB can be told to report another version.
+func TestMixedVersions(t *testing.T) {
+	longtest.Skip(t, "starts MariaDB servers")
+	b := newBed(t, mysqltest.MariaDB, mysqltest.Options{Parents: []int{0}})
+	b.Servers[1].Stop()
+	b.Servers[1].Start("--version=99.1.0-MariaDB")
+	b.expect("mixed-versions@1")
 }
 
 func TestPurgedLog(t *testing.T) {

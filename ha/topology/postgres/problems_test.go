@@ -178,6 +178,9 @@ func TestAccessProblems(t *testing.T) {
 	l.expect("address-not-allowed p")
 	discover(&topology.Collector{}, p.Address)
 	l.expect("replica-not-found p")
+	unknown := strings.Repeat("x", 64) + ".invalid:5432" // too long for DNS, so no query is sent
+	discover(&topology.Collector{}, s1.Address, unknown)
+	l.expect("unresolved-host " + unknown)
 	other := pgtest.New(t).Primary
 	discover(&topology.Collector{}, s1.Address, other.Address)
 	l.expect("foreign-server " + other.Address)
