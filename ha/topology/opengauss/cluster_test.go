@@ -17,6 +17,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5"
+
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/opengauss"
@@ -31,7 +33,8 @@ import (
 
 const password = "Test@12345"
 
-// lab is a real openGauss cluster, set up by hand: primary p, standbys s1 and s2, and cascades c1 and c2.
+// lab is a real openGauss cluster, set up by hand. The first letter of a server's name gives its first
+// role: p for the primary, s for a synchronous standby, and c for a cascade standby.
 type lab struct {
 	t         *testing.T
 	dir       string
@@ -80,13 +83,15 @@ func (l *lab) kill(address string) {
 	l.sh("pid=$(head -n 1 %s/postmaster.pid); kill -9 $pid; while kill -0 $pid; do sleep 0.1; done", l.name(address))
 }
 
-func newLab(t *testing.T) *lab {
-	longtest.Skip(t, "starts five real servers")
+func (l *lab) start(name, mode string) { l.sh("gs_ctl start -D %s/%s -t 300 -M %s", l.dir, name, mode) }
+
+func newLab(t *testing.T, names ...string) *lab {
+	longtest.Skip(t, "starts real servers")
 	home := os.Getenv("GAUSSHOME")
 	if home == "" {
 		t.Skip("GAUSSHOME does not name an openGauss installation")
 	}
-	l := &lab{t: t, names: []string{"p", "s1", "s2", "c1", "c2"}}
+	l := &lab{t: t, names: names}
 	var err error
 	l.dir, err = os.MkdirTemp("", "ogtest")
 	l.must(err)
@@ -100,17 +105,17 @@ func newLab(t *testing.T) *lab {
 	}
 	l.hosts = topology.Hosts{Executor: executor, Env: []string{"GAUSSHOME=" + home, "LD_LIBRARY_PATH=" + home + "/lib", "PATH=" + home + "/bin:/usr/bin:/bin"}}
 	t.Cleanup(func() {
-		l.sh("for d in %s; do gs_ctl stop -D $d -m immediate || true; done", strings.Join(l.names, " "))
+		l.sh("for d in %s; do kill -CONT $(head -n 1 $d/postmaster.pid) && gs_ctl stop -D $d -m immediate || true; done", strings.Join(l.names, " "))
 		l.must(os.RemoveAll(l.dir))
 	})
 	l.ports, err = freeport.Take(len(l.names), 1, 4, 5)
 	l.must(err)
 
 	l.sh("gs_initdb -D p --nodename=dn -w %s --locale=C -E UTF8", password)
-	l.sh("for d in s1 s2 c1 c2; do cp -pR p $d; done")
+	l.sh("for d in %s; do cp -pR p $d; done", strings.Join(names[1:], " "))
 	for i, name := range l.names {
 		l.configure(i)
-		l.sh("gs_ctl start -D %s/%s -t 300 -M %s", l.dir, name, map[byte]string{'p': "primary", 's': "standby", 'c': "cascade_standby"}[name[0]])
+		l.start(name, map[byte]string{'p': "primary", 's': "standby", 'c': "cascade_standby"}[name[0]])
 	}
 	l.sh(`gsql -h %s -p %d -d postgres -v ON_ERROR_STOP=1 -c "CREATE USER dba SYSADMIN PASSWORD '%[3]s'; CREATE USER viewer MONADMIN PASSWORD '%[3]s';
 		CREATE USER app PASSWORD '%[3]s'; CREATE TABLE app.t (n int); GRANT ALL ON app.t TO app"`, l.dir, l.ports[0], password)
@@ -121,11 +126,13 @@ func newLab(t *testing.T) *lab {
 
 func (l *lab) configure(i int) {
 	name, port := l.names[i], l.ports[i]
+	standbys := slices.DeleteFunc(slices.Clone(l.names), func(name string) bool { return name[0] != 's' })
 	lines := []string{
 		fmt.Sprint("port = ", port), "application_name = '" + name + "'", "listen_addresses = '127.0.0.1'", "unix_socket_directory = '" + l.dir + "'",
 		"shared_buffers = 64MB", "cstore_buffers = 16MB", "max_connections = 60", "wal_file_init_num = 0", "fsync = off", "enable_double_write = off",
 		"enable_incremental_checkpoint = off", "wal_level = hot_standby", "hot_standby = on", "max_wal_senders = 10", "audit_enabled = off",
-		"synchronous_standby_names = 'ANY 1 (s1, s2)'", "wal_sender_timeout = 30s", "wal_receiver_timeout = 30s", "ustore_attr = 'ustats_tracker_naptime=1'",
+		"synchronous_standby_names = 'ANY 1 (" + strings.Join(standbys, ", ") + ")'",
+		"wal_sender_timeout = 30s", "wal_receiver_timeout = 30s", "ustore_attr = 'ustats_tracker_naptime=1'",
 	}
 	slot := 0
 	for j, remote := range l.ports {
@@ -147,8 +154,12 @@ func (l *lab) login(user, password string) *opengauss.Driver {
 	return driver
 }
 
+func connect(ctx context.Context, address string) (*pgx.Conn, error) {
+	return gausspgx.Connect(ctx, "postgres://app:Test%4012345@"+address+"/postgres?sslmode=disable")
+}
+
 func query(ctx context.Context, address, sql string) (string, error) {
-	conn, err := gausspgx.Connect(ctx, "postgres://app:Test%4012345@"+address+"/postgres?sslmode=disable")
+	conn, err := connect(ctx, address)
 	if err != nil {
 		return "", err
 	}
@@ -207,7 +218,7 @@ func (l *lab) conformance(driver topology.Driver) topologytest.Cluster {
 
 // TestRealCluster runs all steps on one cluster, because it takes minutes to create.
 func TestRealCluster(t *testing.T) {
-	l := newLab(t)
+	l := newLab(t, "p", "s1", "s2", "c1", "c2")
 	l.expect()
 	l.must(l.driver.Follow(l.ctx(), l.member("c1"), l.member("s1")))
 	l.must(l.driver.Follow(l.ctx(), l.member("c2"), l.member("s2")))
@@ -241,6 +252,9 @@ func TestRealCluster(t *testing.T) {
 	_, err = query(l.ctx(), l.address("p"), "INSERT INTO app.t VALUES (1)")
 	l.must(err)
 	l.expect("multiple-primaries s1")
+	l.must(l.driver.Stop(l.ctx(), l.member("s1")))
+	l.start("s1", "standby")
+	l.expect("needs-rebuild s1")
 	l.must(l.driver.Rejoin(l.ctx(), l.member("s1"), l.member("p")))
 	l.expect()
 	if saved, _ := filepath.Glob(l.dir + "/s1.gausskit-wal-*/0*"); len(saved) == 0 {

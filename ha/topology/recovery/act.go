@@ -104,7 +104,7 @@ func (x *execution) actOnHost(ctx context.Context, s Step, m, parent topology.Me
 		if !s.Copy {
 			return err
 		}
-		x.log("copy "+parent.Address+" instead", err)
+		x.log(fmt.Sprintf("copy %s instead (%v)", parent.Address, err), nil)
 	}
 	return x.then(host.Rebuild(ctx, m, parent), settled)
 }

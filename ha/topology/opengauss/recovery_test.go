@@ -1,0 +1,73 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build unix
+
+package opengauss_test
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/gausskit/gausskit/ha/topology/monitor"
+	"github.com/gausskit/gausskit/internal/testinfra/recoverytest"
+)
+
+func TestMonitorRecovers(t *testing.T) {
+	l := newLab(t, "p", "s1", "s2", "s3")
+	l.expect()
+	var sessions sync.Map // by address
+	t.Cleanup(func() {
+		for _, conn := range sessions.Range {
+			conn.(*pgx.Conn).Close(context.Background())
+		}
+	})
+	modes := map[string]string{} // of the killed servers
+	signal := func(name string) func(string) {
+		return func(address string) { l.sh("kill -%s $(head -n 1 %s/postmaster.pid)", name, l.name(address)) }
+	}
+	c := recoverytest.Cluster{
+		Driver: l.driver, Freeze: signal("STOP"), Thaw: signal("CONT"),
+		Kill: func(address string) {
+			mode, err := query(l.ctx(), address, "SELECT lower(replace(local_role, ' ', '_')) FROM pg_stat_get_stream_replications()")
+			l.must(err)
+			modes[address] = mode
+			l.kill(address)
+		},
+		Start: func(address string) { l.start(l.name(address), modes[address]) },
+		Write: func(ctx context.Context, address string, id int64) error {
+			conn, ok := sessions.Load(address)
+			if !ok || conn.(*pgx.Conn).IsClosed() {
+				fresh, err := connect(ctx, address)
+				if err != nil {
+					return err
+				}
+				conn = fresh
+				sessions.Store(address, conn)
+			}
+			_, err := conn.(*pgx.Conn).Exec(ctx, fmt.Sprintf("INSERT INTO app.t VALUES (%d)", id))
+			return err
+		},
+		Rows: func(ctx context.Context, address string) (ids []int64, err error) {
+			conn, err := connect(ctx, address)
+			if err != nil {
+				return nil, err
+			}
+			defer conn.Close(ctx)
+			err = conn.QueryRow(ctx, "SELECT array_agg(n) FROM app.t").Scan(&ids)
+			return ids, err
+		},
+		Tune: func(s *monitor.Settings) { // four servers keep a small machine busy
+			s.Poll.Timeout, s.Recovery.Interval, s.Lease = 5*time.Second, time.Second, 15*time.Second
+		},
+	}
+	for _, name := range l.names {
+		c.Addresses = append(c.Addresses, l.address(name))
+	}
+	recoverytest.Accept(t, c)
+}
