@@ -141,7 +141,7 @@ func TestProblemsOfOneServer(t *testing.T) {
 	})
 }
 
-// MariaDB can be told to report another version.
+// TestMixedVersions makes a MariaDB replica report another version.
 func TestMixedVersions(t *testing.T) {
 	longtest.Skip(t, "starts MariaDB servers")
 	b := newBed(t, mysqltest.MariaDB, mysqltest.Options{Parents: []int{0}})
