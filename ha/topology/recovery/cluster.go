@@ -273,6 +273,12 @@ func top(s topology.Snapshot, m *topology.Member) string {
 func isPrimary(m *topology.Member) bool { return m != nil && m.Up() && m.Role == topology.Primary }
 func isReplica(m *topology.Member) bool { return m != nil && m.Up() && m.Role == topology.Replica }
 
+// isCascadeStandby reports whether a member runs in the openGauss mode that can neither follow a
+// primary nor have replicas.
+func isCascadeStandby(m *topology.Member) bool {
+	return m.Kind == topology.OpenGauss && isReplica(m) && m.Upstream != nil && !m.Upstream.Acknowledges
+}
+
 func linkState(m *topology.Member) topology.LinkState {
 	if m.Upstream == nil {
 		return topology.Stopped

@@ -287,6 +287,12 @@ func (p *planner) regroup(old, target *topology.Member, replicas []*topology.Mem
 			serving = append(serving, m)
 		}
 	}
+	// The target's cascade standbys look for another standby. If none is left, they must become standbys.
+	if len(steps) == 0 && p.Request.Operation == Failover {
+		for _, m := range p.where(func(m *topology.Member) bool { return m.Parent == target.Address && isCascadeStandby(m) }) {
+			steps = append(steps, Step{Action: ActFollow, Member: m.Address, Parent: target.Address, Optional: true})
+		}
+	}
 	// With a strict rule, commits wait for the replicas by themselves.
 	if writable := (Step{Action: ActWritable, Member: target.Address}); rule.Strict() || rule.Required == 0 {
 		p.addAll(append(steps, writable))

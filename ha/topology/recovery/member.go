@@ -71,6 +71,8 @@ func (p *planner) unfitParent(m, parent *topology.Member) string {
 		return ""
 	case parent.Binlog != nil && !(parent.Binlog.Enabled && parent.Binlog.LogsApplied):
 		return parent.Address + " does not write replicated transactions to a binary log"
+	case isCascadeStandby(parent):
+		return parent.Address + " is a cascade standby, which cannot have replicas"
 	case !parent.Replicating():
 		return parent.Address + " is not replicating"
 	case p.tainted(parent) != "":

@@ -268,6 +268,8 @@ func TestStoredClusterGivesTheSamePlan(t *testing.T) {
 	}
 }
 
+func cascadeStandby(m *topology.Member) { m.Kind, m.Upstream.Acknowledges = topology.OpenGauss, false }
+
 func TestPlans(t *testing.T) {
 	failover := recovery.Request{Operation: recovery.Failover}
 	edit := func(w *world, i int, change func(*topology.Member)) {
@@ -333,6 +335,12 @@ func TestPlans(t *testing.T) {
 		{"switchover checks after the fence", recovery.Request{Operation: recovery.Switchover, To: "s2:1"}, func(*world) {},
 			"fence s0:1, so that it acknowledges no commit; wait until s2:1 has caught up with s0:1"},
 		{"switchover to a cascade", recovery.Request{Operation: recovery.Switchover, To: "s3:1"}, func(*world) {}, "does not follow the primary directly"},
+		{"cascade standby of the last standby", failover, func(w *world) {
+			w.sync.Names = []string{"s1"}
+			edit(w, 3, cascadeStandby)
+			w.kill(0, 2)
+		}, "promote s1:1; make s3:1 follow s1:1"},
+		{"move under a cascade standby", recovery.Request{Operation: recovery.Move, Member: "s2:1", To: "s3:1"}, func(w *world) { edit(w, 3, cascadeStandby) }, "cannot have replicas"},
 		{"move into a cycle", recovery.Request{Operation: recovery.Move, Member: "s1:1", To: "s3:1"}, func(*world) {}, "cycle"},
 		{"move of the last synchronous replica", recovery.Request{Operation: recovery.Move, Member: "s2:1", To: "s1:1"}, func(w *world) { w.sync.Required = 2; w.poll() }, "commits need 2"},
 		{"unknown member", recovery.Request{Operation: recovery.Stop, Member: "s9:1"}, func(*world) {}, "the members are s0:1, s1:1"},
