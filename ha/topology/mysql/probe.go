@@ -50,7 +50,7 @@ const waitingForAck = "Waiting for semi-sync ACK"
 // lingerTimeout is how long a probe may go on after its caller has given up.
 const lingerTimeout = 10 * time.Second
 
-// answeredKey is the context key of a flag that a session sets when the server answers.
+// answeredKey is the context key under which a session records the time of the server's last answer.
 type answeredKey struct{}
 
 // Probe reads the server at address. When ctx is done it returns, but one probe per address finishes
@@ -60,12 +60,14 @@ func (d *Driver) Probe(ctx context.Context, address string) (topology.Member, er
 	if err := ctx.Err(); err != nil {
 		return topology.Member{}, err
 	}
-	var answered atomic.Bool
+	var answered atomic.Pointer[time.Time]
+	start := time.Now()
 	m, err := d.linger(context.WithValue(ctx, answeredKey{}, &answered), address)
 	if err == nil {
 		return m, nil
 	}
-	if ctx.Err() != nil && answered.Load() {
+	// A server that fell silent in the first half of the probe is unreachable rather than slow.
+	if last := answered.Load(); ctx.Err() != nil && last != nil && time.Since(*last) < last.Sub(start) {
 		err = &topology.ProbeError{Failure: topology.Unavailable, Err: errors.New("the server answers too slowly")}
 	}
 	return topology.Member{}, err

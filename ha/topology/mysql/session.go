@@ -195,8 +195,8 @@ func (s *session) query(ctx context.Context, statement string) (result []row, er
 			return
 		}
 		s.denied = s.denied || isDenied(err)
-		if answered, ok := ctx.Value(answeredKey{}).(*atomic.Bool); ok {
-			answered.Store(true)
+		if answered, ok := ctx.Value(answeredKey{}).(*atomic.Pointer[time.Time]); ok {
+			answered.Store(new(time.Now()))
 		}
 	}()
 	rows, err := s.QueryContext(ctx, statement, nil)
