@@ -8,11 +8,9 @@ import (
 	"flag"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/gausskit/gausskit/ha/topology/monitor"
 	"github.com/gausskit/gausskit/ha/topology/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
@@ -23,11 +21,6 @@ var (
 	faults = flag.Duration("faults", 0, "duration of TestRandomFaults; 0 skips it")
 	slow   = flag.Bool("slow", false, "give TestRandomFaults the timeouts for an overloaded machine, instead of the defaults")
 )
-
-// overloaded keeps a busy machine from making healthy servers look silent.
-func overloaded(s *monitor.Settings) {
-	s.Poll.Timeout, s.Recovery.ReconnectTimeout, s.Recovery.StepTimeout, s.Lease = 5*time.Second, 3*time.Second, time.Minute, 15*time.Second
-}
 
 // postgresCluster has PostgreSQL's default timeouts, with which standbys notice a silent primary
 // only after a minute.
@@ -85,7 +78,7 @@ func postgresCluster(t *testing.T) (*pgtest.Cluster, recoverytest.Cluster) {
 func TestRecoversPostgreSQL(t *testing.T) {
 	longtest.Skip(t, "runs four servers through seven faults")
 	_, lab := postgresCluster(t)
-	lab.Tune = overloaded
+	lab.Tune = recoverytest.Overloaded
 	recoverytest.Accept(t, lab)
 }
 
@@ -95,7 +88,7 @@ func TestRandomFaults(t *testing.T) {
 	}
 	_, lab := postgresCluster(t)
 	if *slow {
-		lab.Tune = overloaded
+		lab.Tune = recoverytest.Overloaded
 	}
 	recoverytest.RandomFaults(t, lab, *faults)
 }

@@ -18,7 +18,10 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/recoverytest"
 )
 
-var faults = flag.Duration("faults", 0, "duration of TestRandomFaults for each flavor; 0 skips it")
+var (
+	faults = flag.Duration("faults", 0, "duration of TestRandomFaults for each flavor; 0 skips it")
+	slow   = flag.Bool("slow", false, "give TestRandomFaults the timeouts for an overloaded machine, instead of the defaults")
+)
 
 func TestConformance(t *testing.T) {
 	eachLong(t, twoReplicasAndCascade(), func(b *bed) {
@@ -78,7 +81,11 @@ func TestRandomFaults(t *testing.T) {
 		t.Skip("set -faults, or run make faults")
 	}
 	mysqltest.Each(t, func(t *testing.T, f mysqltest.Flavor) {
-		recoverytest.RandomFaults(t, labOf(t, mysqltest.NewCluster(t, f, threeReplicas())), *faults)
+		lab := labOf(t, mysqltest.NewCluster(t, f, threeReplicas()))
+		if *slow {
+			lab.Tune = recoverytest.Overloaded
+		}
+		recoverytest.RandomFaults(t, lab, *faults)
 	})
 }
 

@@ -40,6 +40,12 @@ type Cluster struct {
 	Tune func(*monitor.Settings)
 }
 
+// Overloaded, as [Cluster].Tune, keeps a busy machine from making healthy servers look silent.
+func Overloaded(s *monitor.Settings) {
+	s.Poll.Timeout, s.Recovery.Interval, s.Lease = 5*time.Second, time.Second, 15*time.Second
+	s.Recovery.ReconnectTimeout, s.Recovery.StepTimeout = 3*time.Second, time.Minute
+}
+
 // Name is the name of the cluster in the monitors.
 const Name = "lab"
 
