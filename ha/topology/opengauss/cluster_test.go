@@ -7,6 +7,7 @@ package opengauss_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/user"
@@ -34,7 +35,8 @@ import (
 const password = "Test@12345"
 
 // lab is a real openGauss cluster, set up by hand. The first letter of a server's name gives its first
-// role: p for the primary, s for a synchronous standby, and c for a cascade standby.
+// role: p for the primary, s for a synchronous standby, c for a cascade standby, and d for a member of
+// a DCF group.
 type lab struct {
 	t         *testing.T
 	dir       string
@@ -62,11 +64,16 @@ func (l *lab) ctx() context.Context {
 // sh runs a script in the lab's directory as the servers' user.
 func (l *lab) sh(format string, args ...any) {
 	l.t.Helper()
+	l.must(l.try(format, args...))
+}
+
+func (l *lab) try(format string, args ...any) error {
 	script := fmt.Sprintf("set -e; cd %s; { %s; } >sh.log 2>&1 </dev/null || { tail sh.log; exit 1; }", l.dir, fmt.Sprintf(format, args...))
 	result, err := l.hosts.Executor.Run(context.Background(), "", plan.Command{Args: []string{"sh", "-c", script}, Env: l.hosts.Env})
 	if err != nil || result.Exit != 0 {
-		l.t.Fatalf("%s: %v\n%s%s", script, err, result.Stdout, result.Stderr)
+		return errors.Join(err, fmt.Errorf("%s:\n%s%s", script, result.Stdout, result.Stderr))
 	}
+	return nil
 }
 
 func (l *lab) address(name string) string {
@@ -108,17 +115,25 @@ func newLab(t *testing.T, names ...string) *lab {
 		l.sh("for d in %s; do kill -CONT $(head -n 1 $d/postmaster.pid) && gs_ctl stop -D $d -m immediate || true; done", strings.Join(l.names, " "))
 		l.must(os.RemoveAll(l.dir))
 	})
-	l.ports, err = freeport.Take(len(l.names), 1, 4, 5)
+	l.ports, err = freeport.Take(len(l.names), 1, 2, 4, 5)
 	l.must(err)
 
-	l.sh("gs_initdb -D p --nodename=dn -w %s --locale=C -E UTF8", password)
-	l.sh("for d in %s; do cp -pR p $d; done", strings.Join(names[1:], " "))
+	l.sh("gs_initdb -D %s --nodename=dn -w %s --locale=C -E UTF8 %s", names[0], password, map[byte]string{'d': "-c"}[names[0][0]])
+	l.sh("for d in %s; do cp -pR %s $d; done", strings.Join(names[1:], " "), names[0])
 	for i, name := range l.names {
 		l.configure(i)
-		l.start(name, map[byte]string{'p': "primary", 's': "standby", 'c': "cascade_standby"}[name[0]])
+		l.start(name, map[byte]string{'p': "primary", 's': "standby", 'd': "standby", 'c': "cascade_standby"}[name[0]])
 	}
+	var primary int
+	testkit.Eventually(t, func() error {
+		primary = slices.IndexFunc(names, func(name string) bool { return l.try("gs_ctl query -D %s | grep 'local_role *: Primary'", name) == nil })
+		if primary < 0 {
+			return errors.New("no server is the primary")
+		}
+		return nil
+	})
 	l.sh(`gsql -h %s -p %d -d postgres -v ON_ERROR_STOP=1 -c "CREATE USER dba SYSADMIN PASSWORD '%[3]s'; CREATE USER viewer MONADMIN PASSWORD '%[3]s';
-		CREATE USER app PASSWORD '%[3]s'; CREATE TABLE app.t (n int); GRANT ALL ON app.t TO app"`, l.dir, l.ports[0], password)
+		CREATE USER app PASSWORD '%[3]s'; CREATE TABLE app.t (n int); GRANT ALL ON app.t TO app"`, l.dir, l.ports[primary], password)
 	l.driver = l.login("dba", password)
 	l.collector = &topology.Collector{Drivers: []topology.Driver{l.driver}, Timeout: 30 * time.Second}
 	return l
@@ -131,8 +146,18 @@ func (l *lab) configure(i int) {
 		fmt.Sprint("port = ", port), "application_name = '" + name + "'", "listen_addresses = '127.0.0.1'", "unix_socket_directory = '" + l.dir + "'",
 		"shared_buffers = 64MB", "cstore_buffers = 16MB", "max_connections = 60", "wal_file_init_num = 0", "fsync = off", "enable_double_write = off",
 		"enable_incremental_checkpoint = off", "wal_level = hot_standby", "hot_standby = on", "max_wal_senders = 10", "audit_enabled = off",
-		"synchronous_standby_names = 'ANY 1 (" + strings.Join(standbys, ", ") + ")'",
 		"wal_sender_timeout = 30s", "wal_receiver_timeout = 30s", "ustore_attr = 'ustats_tracker_naptime=1'",
+	}
+	if name[0] == 'd' {
+		var nodes []string
+		for j, port := range l.ports {
+			nodes = append(nodes, fmt.Sprintf(`{"stream_id":1,"node_id":%d,"ip":"127.0.0.1","port":%d,"role":"FOLLOWER"}`, j+1, port+2))
+		}
+		lines = append(lines, "enable_dcf = on", "dcf_ssl = off", "dcf_election_timeout = 10", fmt.Sprint("dcf_node_id = ", i+1),
+			"dcf_config = '["+strings.Join(nodes, ",")+"]'",
+			"dcf_data_path = '"+filepath.Join(l.dir, name, "dcf_data")+"'", "dcf_log_path = '"+filepath.Join(l.dir, name, "dcf_log")+"'")
+	} else {
+		lines = append(lines, "synchronous_standby_names = 'ANY 1 ("+strings.Join(standbys, ", ")+")'")
 	}
 	slot := 0
 	for j, remote := range l.ports {
@@ -176,7 +201,7 @@ func (l *lab) expect(want ...string) {
 	l.t.Helper()
 	testkit.Eventually(l.t, func() (err error) {
 		if len(l.snapshot.Members) == 0 {
-			if l.snapshot, err = l.collector.Discover(l.t.Context(), l.address("p")); err != nil {
+			if l.snapshot, err = l.collector.Discover(l.t.Context(), l.address(l.names[0])); err != nil {
 				return err
 			}
 		}
@@ -214,6 +239,29 @@ func (l *lab) conformance(driver topology.Driver) topologytest.Cluster {
 			return strconv.Atoi(text)
 		},
 	}
+}
+
+func TestRealDCFGroup(t *testing.T) {
+	l := newLab(t, "d1", "d2", "d3")
+	l.expect()
+	leader := *l.snapshot.Primary()
+	viewer := &topology.Collector{Drivers: []topology.Driver{l.login("viewer", password)}, Timeout: 30 * time.Second}
+	for _, name := range l.names {
+		s, err := viewer.Discover(l.ctx(), l.address(name))
+		l.must(err)
+		missing := s.Member(l.address(name)).MissingRights
+		if len(s.Children(leader.Address)) != 2 || !slices.Equal(missing, []string{`GRANT gs_role_replication TO "viewer"`}) {
+			t.Errorf("from %s: %+v", name, s.Members)
+		}
+	}
+	if g := leader.Group; g == nil || g.Kind != topology.DCF || g.Size != 3 {
+		t.Errorf("group: %+v", g)
+	}
+	if err := l.driver.Fence(l.ctx(), leader); !errors.Is(err, errors.ErrUnsupported) {
+		t.Errorf("fencing a group member: %v", err)
+	}
+	l.sh("gs_ctl setrunmode -D %s -x minority -v 1", l.name(leader.Address))
+	l.expect("minority-mode " + l.name(leader.Address))
 }
 
 // TestRealCluster runs all steps on one cluster, because it takes minutes to create.

@@ -234,6 +234,8 @@ func (s state) readGroup(m *topology.Member) {
 		if info, err := dcf.ParseStreamInfo(s.dcf["dcf_replication_info"]); err == nil {
 			m.Group.Role, m.Group.Size, m.Group.HasQuorum = info.Role.String(), len(info.Nodes), info.Leader != nil
 			m.Group.Minority, m.Term = info.RunMode != dcf.RunNormal, info.Term
+		} else if s.dcf != nil && s.dcf["dcf_replication_info"] == "" { // MONADMIN gets a row of nulls
+			m.MissingRights = append(m.MissingRights, "GRANT gs_role_replication TO "+pgsql.Identifier(s.server["login"]))
 		}
 	case s.settings.Bool("ss_enable_dms"):
 		m.Group = &topology.Group{Kind: topology.SharedStorage, Name: s.settings["ss_interconnect_url"], Role: "instance " + s.settings["ss_instance_id"], HasQuorum: true}

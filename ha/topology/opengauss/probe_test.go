@@ -28,6 +28,9 @@ func TestKindsOfClusters(t *testing.T) {
 			server: role("Primary", "Normal", "Normal"), dcf: pgsql.Row{"dcf_replication_info": group},
 			settings: pgsql.Row{"enable_dcf": "on", "replconninfo1": channel, "synchronous_standby_names": "*"},
 		},
+		"primary [] &{dcf   0 true false} [missing-rights]": {
+			server: role("Primary", "Normal", "Normal"), dcf: pgsql.Row{}, settings: pgsql.Row{"enable_dcf": "on"},
+		},
 		"replica [10.0.0.1:5432] &{shared-storage 0:10.0.0.1:1611,1:10.0.0.2:1611 instance 1 2 true false} [no-primary]": {
 			server:   role("Standby", "Normal", "Normal"),
 			settings: pgsql.Row{"ss_enable_dms": "on", "ss_instance_id": "1", "ss_interconnect_url": "0:10.0.0.1:1611,1:10.0.0.2:1611"},

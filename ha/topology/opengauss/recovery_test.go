@@ -10,16 +10,25 @@ import (
 	"fmt"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/gausskit/gausskit/ha/topology/monitor"
 	"github.com/gausskit/gausskit/internal/testinfra/recoverytest"
 )
 
 func TestMonitorRecovers(t *testing.T) {
-	l := newLab(t, "p", "s1", "s2", "s3")
+	recoverytest.Accept(t, monitored(t, "p", "s1", "s2", "s3"))
+}
+
+// After this failover, only the former cascade standby can acknowledge commits.
+func TestMonitorPromotesTheOnlyStandby(t *testing.T) {
+	l := recoverytest.New(t, monitored(t, "p", "s1", "c1"))
+	l.LosePrimary(l.Kill, l.Start)
+	l.Settle()
+}
+
+func monitored(t *testing.T, names ...string) recoverytest.Cluster {
+	l := newLab(t, names...)
 	l.expect()
 	var sessions sync.Map // by address
 	t.Cleanup(func() {
@@ -62,12 +71,10 @@ func TestMonitorRecovers(t *testing.T) {
 			err = conn.QueryRow(ctx, "SELECT array_agg(n) FROM app.t").Scan(&ids)
 			return ids, err
 		},
-		Tune: func(s *monitor.Settings) { // four servers keep a small machine busy
-			s.Poll.Timeout, s.Recovery.Interval, s.Lease = 5*time.Second, time.Second, 15*time.Second
-		},
+		Tune: recoverytest.Overloaded,
 	}
 	for _, name := range l.names {
 		c.Addresses = append(c.Addresses, l.address(name))
 	}
-	recoverytest.Accept(t, c)
+	return c
 }
