@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"go.uber.org/zap"
@@ -76,10 +77,23 @@ func (m *Member) adoptionBlocker(ctx context.Context, store dcs.Store) string {
 	if err != nil {
 		return "the store is unreachable: " + err.Error()
 	}
+	return c.upstreamBlocker(&o, &st)
+}
+
+// upstreamBlocker returns the reason to wait for the manager of a standby's upstream, or "".
+func (c *Config) upstreamBlocker(o *ha.Observation, st *ha.ClusterStatus) string {
 	// The first member of a new cluster is promoted, which would give the database two primaries.
 	wouldLead := st.Term == 0 && c.StandbyOf == nil && c.Settings.Arbitration == ha.ArbitrationGrant
 	if wouldLead && o.Streaming && !o.Untaken {
 		return "the server is a standby of a primary that has no manager yet; start the primary's manager"
+	}
+	// Without a known parent it would follow the primary, for which openGauss must be restarted.
+	isCascade := c.Tags.Cascade && o.Role == ha.RoleCascade && c.StandbyOf == nil
+	isParent := func(r ha.MemberReport) bool {
+		return r.Alive && r.Status.Streaming && r.Status.Upstream == st.Primary && !r.Status.Tags.Cascade
+	}
+	if isCascade && o.Streaming && !o.Untaken && !slices.ContainsFunc(st.Members, isParent) {
+		return "the server is a cascade standby of a standby that has no manager yet; start that standby's manager"
 	}
 	return ""
 }

@@ -66,3 +66,16 @@ func TestAdoptionWaitsUntilItIsSafe(t *testing.T) {
 		})
 	}
 }
+
+func TestCascadeStandbyWaitsForItsParent(t *testing.T) {
+	c := &Config{Tags: ha.Tags{Cascade: true}}
+	seen := &ha.Observation{Role: ha.RoleCascade, Streaming: true}
+	st := &ha.ClusterStatus{Term: 1, Primary: "m1", Members: []ha.MemberReport{{Name: "m1", Alive: true}, {Name: "m2", Alive: true}}}
+	if why := c.upstreamBlocker(seen, st); !strings.Contains(why, "start that standby's manager") {
+		t.Errorf("before a standby streams: %q", why)
+	}
+	st.Members[1].Status.Streaming, st.Members[1].Status.Upstream = true, "m1"
+	if why := c.upstreamBlocker(seen, st); why != "" {
+		t.Errorf("with a parent: %q", why)
+	}
+}

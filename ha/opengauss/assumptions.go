@@ -51,7 +51,7 @@ func (e *Engine) checkAssumptions(pid int, before *string, o *ha.Observation) {
 		}
 		return conn.Close(ctx)
 	}))
-	o.Patience, _ = time.ParseDuration(e.keep.wanted()) // 0 unless this engine has set it
+	o.Patience = e.keep.patience()
 	written := a.written.Load()
 	if o.Role != ha.RolePrimary || written != before {
 		return

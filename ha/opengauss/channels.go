@@ -51,6 +51,16 @@ func (set *channelSet) store(values map[string]string, prefix string) {
 	}
 }
 
+// hasHeartbeat reports whether a channel has heartbeat ports, as those of an adopted server do until
+// it restarts. Heartbeats come once per second, and a receiver exits when the last one is older than
+// half of wal_receiver_timeout (walreceiver.cpp: WalRecCheckTimeOut), so that timeout cannot be short.
+func (set *channelSet) hasHeartbeat() bool {
+	return slices.ContainsFunc(set[:], func(value string) bool {
+		c, ok := replconn.ParseServer(value).Effective()
+		return ok && c.LocalHeartbeatPort != 0 && c.RemoteHeartbeatPort != 0
+	})
+}
+
 // placeChannels assigns positions to the channels in want, given those in the file.
 func placeChannels(f *conf.File, want map[string]string, d duty) {
 	if d.only {

@@ -4,6 +4,7 @@
 package opengauss
 
 import (
+	"context"
 	"os"
 	"time"
 
@@ -71,3 +72,12 @@ func (e *Engine) SetPatience(d time.Duration) { e.patience = d }
 
 // ApplicationName returns the name that the engine would configure for an upstream.
 func (e *Engine) ApplicationName(up ha.Upstream) string { return e.applicationName(up) }
+
+// RememberNodeName does what the check of the tablespaces does on a real server.
+func (e *Engine) RememberNodeName(name string) error { return e.mark(nodeMarker, name) }
+
+// ConfigureStart writes postgresql.conf as a start does.
+func (e *Engine) ConfigureStart(ctx context.Context) error {
+	_, err := e.configure(ctx, duty{sync: guardNames, starts: true})
+	return err
+}

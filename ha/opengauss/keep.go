@@ -24,18 +24,28 @@ import (
 type keeper struct {
 	mu      sync.Mutex
 	silence string // wal_receiver_timeout; "" if there is nothing to maintain
+	asked   string // the upstream's Patience, which heartbeats may not allow
 	looked  time.Time
 	busy    bool
 }
 
 // configured records the wal_receiver_timeout of each file that the engine writes.
-func (k *keeper) configured(d duty, silence string) {
+func (k *keeper) configured(d duty, timeout string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.silence = ""
+	k.silence, k.asked = "", ""
 	if d.upstream.Address != "" {
-		k.silence = silence
+		k.silence, k.asked = timeout, silence(d.upstream)
 	}
+}
+
+// patience returns the Patience that this engine was last given for a standby, or 0. It ignores the
+// minimum for heartbeats, because another call of Follow would not lower that.
+func (k *keeper) patience() time.Duration {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	d, _ := time.ParseDuration(k.asked)
+	return d
 }
 
 func (k *keeper) wanted() string {

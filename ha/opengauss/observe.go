@@ -74,6 +74,10 @@ func (e *Engine) Observe(ctx context.Context) (ha.Observation, error) {
 	if err := e.observeFiles(ctx, &o); err != nil {
 		problems = append(problems, err.Error())
 	}
+	// The state file's term lags behind a standby's position, which would look like diverged WAL.
+	if last := (ha.Observation{}); srv.pid != 0 && e.seen.recall(srv.pid, &last) {
+		o.Timeline = max(o.Timeline, last.Timeline)
+	}
 	o.Silent = e.stream.Silence()
 	o.Problem, o.Unserved = strings.Join(problems, "; "), state == ha.DataPresent && e.unserved(ctx)
 	return o, nil

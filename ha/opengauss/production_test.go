@@ -250,3 +250,24 @@ func TestWALRetention(t *testing.T) {
 	})
 	m.awaitObservation(t, "no warning", func(o ha.Observation) bool { return !hasWarning(ha.AlarmWALRetention)(o) })
 }
+
+// TestUnresponsiveStandbyKeepsItsTimeline verifies that the stale term in the state file does not
+// make a slow standby look diverged.
+func TestUnresponsiveStandbyKeepsItsTimeline(t *testing.T) {
+	ctx, c := t.Context(), newMembers(t, 2)
+	m := c[1]
+	noError(t, c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}), c[0].engine.Promote(ctx, ha.PromoteSpec{Term: 5, Timeline: 5}),
+		m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: c[0].Upstream()}), c[0].Write(ctx, "first"))
+	m.awaitObservation(t, "the primary's term", func(o ha.Observation) bool { return o.Answers && o.Timeline == 5 })
+	noError(t, m.Freeze())
+	defer func() { noError(t, m.Thaw()) }()
+	path := filepath.Join(m.cfg.DataDir, "gaussdb.state")
+	state, err := os.ReadFile(path)
+	noError(t, err)
+	const termOffset = 24
+	state[termOffset] = 1
+	noError(t, os.WriteFile(path, state, 0o600))
+	if o, err := m.engine.Observe(ctx); err != nil || o.Answers || o.Timeline != 5 {
+		t.Errorf("%+v, %v", o, err)
+	}
+}

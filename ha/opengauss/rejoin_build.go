@@ -65,6 +65,9 @@ func (e *Engine) build(ctx context.Context, up ha.Upstream, mode BuildMode) erro
 	if err := errors.Join(e.aboutToServe(), e.mark(brokenMarker, "build "+mode.String()+" from "+up.Address)); err != nil {
 		return err
 	}
+	if err := e.unmark(nodeMarker); err != nil { // gs_ctl uses the name in postgresql.conf
+		return err
+	}
 	if err := e.prepareBuild(ctx, up); err != nil {
 		return err
 	}

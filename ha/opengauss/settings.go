@@ -172,6 +172,10 @@ func (e *Engine) configure(ctx context.Context, d duty) (changed map[string]stri
 			return nil, err
 		}
 	}
+	if name := e.tablespaceNodeName(); d.starts && name != "" && want[nodeParameter] == "" {
+		want[nodeParameter] = name
+	}
+	var timeout string
 	edit := func(f *conf.File) error {
 		changed = map[string]string{}
 		for _, name := range dropped {
@@ -179,6 +183,10 @@ func (e *Engine) configure(ctx context.Context, d duty) (changed map[string]stri
 		}
 		want := maps.Clone(want)
 		placeChannels(f, want, d)
+		if own, _ := channelsInMap(want, ownChannel); own.hasHeartbeat() {
+			want[silenceName] = silence(ha.Upstream{Patience: max(d.upstream.Patience, defaultSilence)})
+		}
+		timeout = want[silenceName]
 		e.defaultPrune(f, want)
 		for _, name := range slices.Sorted(maps.Keys(want)) {
 			f.Spell(name) // otherwise configuration sync would not treat it as member-specific
@@ -200,7 +208,7 @@ func (e *Engine) configure(ctx context.Context, d duty) (changed map[string]stri
 	if err := conf.Edit(ctx, e.path(confFile), edit); err != nil {
 		return nil, err
 	}
-	e.keep.configured(d, want["wal_receiver_timeout"])
+	e.keep.configured(d, timeout)
 	if d.starts {
 		return changed, e.recordParameters(e.parameters())
 	}

@@ -38,6 +38,26 @@ func (e *Engine) hasTablespaces() bool {
 	return len(links) > 0 || (err != nil && !errors.Is(err, fs.ErrNotExist))
 }
 
+// nodeMarker, in the run directory, has the node name that the server last ran with. An adopted
+// primary's configuration sync replaces the name in postgresql.conf with its own, and the standby
+// would not find its tablespaces after the next start.
+const nodeMarker = "node-name"
+
+// tablespaceNodeName returns the name in nodeMarker if a tablespace is stored under it, or else "".
+func (e *Engine) tablespaceNodeName() string {
+	name, _ := e.isMarked(nodeMarker)
+	dirs, _ := fs.Glob(os.DirFS(e.path(tablespaceLinks)), "*/PG_*") // the pattern is valid
+	if slices.ContainsFunc(dirs, func(dir string) bool { return isDirOfNode(filepath.Base(dir), name) }) {
+		return name
+	}
+	return ""
+}
+
+func isDirOfNode(dir, node string) bool {
+	parts := strings.SplitN(dir, "_", 4)
+	return len(parts) == 4 && parts[3] == node
+}
+
 // compareNodeNames returns nil if the upstream is known to have this member's node name, and
 // otherwise describes the difference.
 func (e *Engine) compareNodeNames(ctx context.Context, up ha.Upstream) error {
@@ -47,6 +67,9 @@ func (e *Engine) compareNodeNames(ctx context.Context, up ha.Upstream) error {
 	}
 	own, _ := f.Get(nodeParameter)
 	name := own.Value
+	if stored := e.tablespaceNodeName(); stored != "" && stored != name {
+		return fmt.Errorf("its %s changes from %s to %s", nodeParameter, stored, name)
+	}
 	if configured, ok := e.parameters()[nodeParameter]; ok && configured != name {
 		return fmt.Errorf("its %s changes from %s to %s", nodeParameter, name, configured)
 	}
@@ -176,8 +199,12 @@ func (e *Engine) missingFiles(ctx context.Context) (missing []string, err error)
 		return nil, fmt.Errorf("%w: want the node name and the databases", ErrFormat)
 	}
 	var errs []error
+	node := all[0][0][0].Value
+	if old, _ := e.isMarked(nodeMarker); old != node {
+		errs = append(errs, e.mark(nodeMarker, node))
+	}
 	for _, db := range all[1] {
-		files := &databaseFiles{links: e.path(tablespaceLinks), node: all[0][0][0].Value, database: db.Field("oid")}
+		files := &databaseFiles{links: e.path(tablespaceLinks), node: node, database: db.Field("oid")}
 		name, home := db.Field("datname"), db.Field("dattablespace")
 		if home != "1663" && !files.has(home, "PG_VERSION") { // the server refuses to connect to it
 			missing = append(missing, "database "+name)
@@ -237,7 +264,7 @@ func (d *databaseFiles) list(tablespace string) (map[string]bool, error) {
 	root := filepath.Join(d.links, tablespace)
 	dirs, err := os.ReadDir(root)
 	for _, dir := range dirs {
-		if parts := strings.SplitN(dir.Name(), "_", 4); len(parts) != 4 || parts[3] != d.node {
+		if !isDirOfNode(dir.Name(), d.node) {
 			continue
 		}
 		var files []os.DirEntry
