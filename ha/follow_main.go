@@ -67,6 +67,10 @@ func (d sourceArbiter) mainLost() bool {
 	if !d.fresh() || d.mustNotStartServer() || !d.lasts(d.m.Since, d.set.RejoinAfter) {
 		return false
 	}
+	// openGauss restarts to follow another cluster, and a successor would have to do the same.
+	if at := d.m.Source.FollowedAt; at != 0 && !d.reached(at.Add(d.set.PromoteLimit)) {
+		return false
+	}
 	return d.lasts(d.m.DownSince, d.restartLimit()) || d.lasts(d.m.SilentSince, d.set.HangLimit)
 }
 
@@ -91,6 +95,9 @@ func (d sourceArbiter) feedMain() {
 	if m.SessionRev == 0 || !d.engineReady() || s.LookedAt == 0 {
 		return
 	}
+	if o.Answers {
+		s.FollowedAt = 0
+	}
 	d.noteCannotFollow()
 	up := Upstream{TakeOver: d.takesOver()}
 	best := d.attachTo()
@@ -109,6 +116,7 @@ func (d sourceArbiter) feedMain() {
 	case o.Untaken:
 		d.takeOverMain(up)
 	case up.Address != "" && (o.Address != up.Address || o.Upstream != ""):
+		s.FollowedAt = d.now
 		d.order(Action{Kind: ActFollow, Upstream: up, Limit: d.set.StoreLimit * 5})
 	case up.Address == "" && o.Upstream != "", d.c.Following.held() && o.Address != "":
 		// The upstream is a member of this cluster that will follow this one, or a server that the

@@ -153,6 +153,8 @@ type SourceMemory struct {
 	StillLSN  LSN     `json:"stillLsn,omitempty"`
 	StillAt   Instant `json:"stillAt,omitempty"` // since when the local WAL has not advanced, or nothing has streamed
 
+	FollowedAt Instant `json:"followedAt,omitempty"` // when the server was told to follow, until it responds again
+
 	FreeSince Instant `json:"freeSince,omitempty"` // since when there has been no main standby
 	FreeTerm  Term    `json:"freeTerm,omitempty"`
 
