@@ -100,6 +100,9 @@ func (s *Store) unary(ctx context.Context, op string, again repeatable, call fun
 			}
 		}
 		err := call(ctx, grpc.Peer(&to), grpc.OnFinish(finished), grpc.WaitForReady(true), grpc.MaxCallRecvMsgSize(math.MaxInt32))
+		if errors.Is(err, errMoved) {
+			return err
+		}
 		return cmp.Or(last, err)
 	})
 }

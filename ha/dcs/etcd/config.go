@@ -217,7 +217,6 @@ func (c Config) client(life context.Context, secure func() *tls.Config) clientv3
 	}
 	return clientv3.Config{
 		Context:     life,
-		Endpoints:   c.Endpoints,
 		TLS:         c.TLS,
 		DialTimeout: c.DialTimeout,
 		Logger:      quieted(life, logger),

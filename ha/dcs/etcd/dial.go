@@ -7,12 +7,15 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"net"
-	"strings"
+	"path"
+	"slices"
 	"sync"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 
 	"github.com/gausskit/gausskit/ha/dcs"
@@ -40,23 +43,44 @@ func (c Config) connect() (*Store, error) {
 	c.DialTimeout = cmp.Or(c.DialTimeout, DefaultDialTimeout)
 	secure := latest(c.TLS, c.ReloadTLS)
 	life, end := context.WithCancel(context.Background())
-	client, err := clientv3.New(c.client(life, secure))
-	if err != nil {
-		end()
-		return nil, &configError{fmt.Errorf("etcd: dial %s: %w", strings.Join(c.Endpoints, ", "), err)}
+	var clients []*clientv3.Client
+	var conns []grpc.ClientConnInterface
+	disconnect := func() (err error) {
+		for _, client := range clients {
+			err = errors.Join(err, client.Close())
+		}
+		return err
 	}
-	login := newLoginConn(life, client.ActiveConnection(), c.User, latest(c.Password, c.ReloadPassword))
+	settings := c.client(life, secure)
+	for _, endpoint := range c.Endpoints {
+		settings.Endpoints = []string{endpoint}
+		client, err := clientv3.New(settings)
+		if err != nil {
+			end()
+			_ = disconnect() // reports only the cancellation
+			return nil, &configError{fmt.Errorf("etcd: dial %s: %w", endpoint, err)}
+		}
+		clients, conns = append(clients, client), append(conns, client.ActiveConnection())
+	}
+	conn, endpoints := conns[0], slices.Clone(c.Endpoints)
+	var selecting sync.WaitGroup
+	if len(conns) > 1 {
+		selector := newSelector(conns, path.Join(c.Prefix, c.Scope, "probe"))
+		selecting.Go(func() { selector.run(life, endpoints) })
+		conn = selector
+	}
+	login := newLoginConn(life, conn, c.User, latest(c.Password, c.ReloadPassword))
 	login.log = c.Logger
-	conn := login.conn
 	if c.User != "" {
 		conn = login
 	}
-	s := newStore(life, conn, client.Endpoints(), c.Prefix)
+	s := newStore(life, conn, endpoints, c.Prefix)
 	s.tls, s.dial = secure, c.Dialer
 	s.owned = closerFunc(func() error {
 		end()
 		login.wait()
-		return client.Close()
+		selecting.Wait()
+		return disconnect()
 	})
 	return s, nil
 }

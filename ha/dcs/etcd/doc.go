@@ -50,11 +50,17 @@
 // With [Dial] and [Open], a store runs one login at a time, with its own timeout and exponential
 // backoff, and requests wait for it. With [New], the client handles logins itself.
 //
+// # Several endpoints
+//
+// With [Dial] and [Open], a store uses one endpoint at a time, preferably one on its own host. When a
+// request fails or has no response for 100 ms, the store probes all endpoints. If another one responds
+// at least 100 ms sooner, all requests and watches move there. Reads and renewals are repeated. A
+// transaction in progress gets another 200 ms, and then fails with an uncertain outcome.
+//
 // # Not promised
 //
-// A request to a machine that has disappeared waits until its context is done. With a client
-// created by [Open], it waits only until the machine has acknowledged nothing for two seconds, and
-// then tries another etcd member. A watch moves to another member after five seconds of silence.
+// With [New], the client uses its endpoints in turn. A request to a machine that has disappeared then
+// waits until its context is done, and a watch moves to another member after five seconds of silence.
 // The caller must give each KeepAlive a context that leaves time for another attempt.
 //
 // Use etcd 3.4.42, 3.5.28, 3.6.9 or later. In earlier versions, linearizable reads could be stale

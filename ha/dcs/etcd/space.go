@@ -43,6 +43,7 @@ type spaceCache struct {
 	sizes   map[uint64]memberSize // each etcd member has its own file
 	quota   int64                 // from the metrics endpoint
 	quotaAt time.Time
+	allAt   time.Time // when all members were last asked
 }
 
 type memberSize struct {
@@ -77,26 +78,23 @@ func (s *Store) Space(ctx context.Context) (dcs.Space, error) {
 	return space, nil
 }
 
-// checkSpace asks the next etcd member for its status, and all members when nothing
-// recent is known. Requests go to the members in turn.
+// checkSpace requests the status of the current etcd member, and occasionally that of all members.
 func (s *Store) checkSpace(ctx context.Context) (space dcs.Space, err error) {
 	c := &s.space
 	maps.DeleteFunc(c.sizes, func(_ uint64, m memberSize) bool { return time.Since(m.at) > sizeTTL })
-	requests := 1
-	if len(c.sizes) == 0 {
-		requests = len(s.endpoints)
+	var current *pb.StatusResponse
+	err = s.unary(ctx, "space", regardless, func(ctx context.Context, opts ...grpc.CallOption) (err error) {
+		current, err = pb.NewMaintenanceClient(s.conn).Status(ctx, &pb.StatusRequest{}, opts...)
+		return err
+	})
+	if err != nil {
+		return space, err
 	}
-	for i := range requests {
-		var resp *pb.StatusResponse
-		err := s.unary(ctx, "space", regardless, func(ctx context.Context, opts ...grpc.CallOption) (err error) {
-			resp, err = pb.NewMaintenanceClient(s.conn).Status(ctx, &pb.StatusRequest{}, opts...)
-			return err
-		})
-		if err != nil && i == 0 {
-			return space, err
-		} else if err != nil {
-			break
-		}
+	var all []*pb.StatusResponse
+	if len(s.endpoints) > 1 && time.Since(c.allAt) > sizeTTL/3 {
+		all, c.allAt = s.allStatuses(ctx), time.Now()
+	}
+	for _, resp := range append(all, current) {
 		// Alarms are replicated, so every member reports all of them.
 		space.Full = slices.ContainsFunc(resp.GetErrors(), func(text string) bool { return strings.Contains(text, pb.AlarmType_NOSPACE.String()) })
 		c.sizes[resp.GetHeader().GetMemberId()] = memberSize{resp.GetDbSize(), resp.GetDbSizeQuota(), time.Now()}
@@ -114,6 +112,22 @@ func (s *Store) checkSpace(ctx context.Context) (space dcs.Space, err error) {
 	}
 	space.Quota = max(space.Quota, 0) // negative means unlimited
 	return space, nil
+}
+
+// allStatuses returns the statuses of the etcd members that respond promptly. A shared client ignores
+// onEndpoint, but uses its endpoints in turn.
+func (s *Store) allStatuses(ctx context.Context) []*pb.StatusResponse {
+	ctx, cancel := context.WithTimeout(ctx, quotaTimeout/2)
+	defer cancel()
+	all := make([]*pb.StatusResponse, len(s.endpoints))
+	var requests sync.WaitGroup
+	for i := range all {
+		requests.Go(func() {
+			all[i], _ = pb.NewMaintenanceClient(s.conn).Status(ctx, &pb.StatusRequest{}, onEndpoint{index: i}) // nil after an error
+		})
+	}
+	requests.Wait()
+	return slices.DeleteFunc(all, func(r *pb.StatusResponse) bool { return r == nil })
 }
 
 // checkAlarms is for etcd releases that show their status only to root.

@@ -1,0 +1,193 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package etcd
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/url"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+)
+
+const (
+	// stallAfter is how long a request may be unanswered before all endpoints are probed.
+	stallAfter = 100 * time.Millisecond
+	// headStart is how much later than another endpoint the current one may respond to a probe.
+	headStart = 100 * time.Millisecond
+	// writeGrace is how long a write may continue on an abandoned endpoint, which may only be slow.
+	writeGrace   = 200 * time.Millisecond
+	probeTimeout = time.Second
+	// returnInterval is how often the endpoint on this host is probed while another one is in use.
+	returnInterval = 10 * time.Second
+)
+
+// selector sends all requests and streams to one endpoint, and moves them together when that
+// endpoint fails or stalls while another one responds. etcd's client uses the endpoints in turn, so
+// every third request to a cluster with one dead member times out.
+type selector struct {
+	conns   []grpc.ClientConnInterface
+	key     []byte // read by probes
+	current atomic.Pointer[selection]
+	suspect chan *selection // requests a probe of all endpoints
+}
+
+// selection is a period during which one endpoint is in use.
+type selection struct {
+	index    int
+	life     context.Context // ends when another selection replaces this one
+	end      context.CancelFunc
+	failed   atomic.Bool   // it was replaced because its requests may never be answered
+	raftTerm atomic.Uint64 // of its latest response
+}
+
+func newSelector(conns []grpc.ClientConnInterface, key string) *selector {
+	s := &selector{conns: conns, key: []byte(key), suspect: make(chan *selection, 1)}
+	s.use(0)
+	return s
+}
+
+// use switches to an endpoint.
+func (s *selector) use(index int) {
+	next := &selection{index: index}
+	next.life, next.end = context.WithCancel(context.Background())
+	if old := s.current.Swap(next); old != nil {
+		old.end()
+	}
+}
+
+// report requests a probe, unless one is already pending.
+func (s *selector) report(of *selection) {
+	select {
+	case s.suspect <- of:
+	default:
+	}
+}
+
+// run selects endpoints until ctx is done. It prefers an endpoint on this host, which the loss of
+// another host does not affect.
+func (s *selector) run(ctx context.Context, endpoints []string) {
+	var finder sync.WaitGroup
+	defer finder.Wait()
+	recovered := make(chan int)
+	finder.Go(func() { s.watchLocal(ctx, endpoints, recovered) })
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case local := <-recovered:
+			s.use(local)
+		case current := <-s.suspect:
+			if current.life.Err() != nil {
+				continue
+			}
+			term := current.raftTerm.Load()
+			best, found := s.search(ctx, current.index)
+			// etcd neither repeats nor fails a write that it had forwarded to a lost leader.
+			newLeader := term != 0 && best.raftTerm > term
+			if found && (best.index != current.index || newLeader) {
+				current.failed.Store(true)
+				s.use(best.index)
+			}
+		}
+	}
+}
+
+// watchLocal sends the index of the endpoint on this host whenever that works but is not in use.
+func (s *selector) watchLocal(ctx context.Context, endpoints []string, recovered chan<- int) {
+	local := slices.IndexFunc(endpoints, func(endpoint string) bool { return isLocal(ctx, endpoint) })
+	for local >= 0 && ctx.Err() == nil {
+		var ready chan<- int
+		if s.current.Load().index != local {
+			if _, ok := s.probe(ctx, local); ok {
+				ready = recovered
+			}
+		}
+		select {
+		case ready <- local:
+		case <-time.After(returnInterval):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// isLocal reports whether an endpoint has an address of this host.
+func isLocal(ctx context.Context, endpoint string) bool {
+	if u, err := url.Parse(endpoint); err == nil && u.Host != "" {
+		endpoint = u.Host
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	host, _, splitErr := net.SplitHostPort(endpoint)
+	theirs, lookupErr := net.DefaultResolver.LookupIP(ctx, "ip", host)
+	ours, err := net.InterfaceAddrs()
+	return errors.Join(splitErr, lookupErr, err) == nil && slices.ContainsFunc(ours, func(a net.Addr) bool {
+		own, ok := a.(*net.IPNet)
+		return ok && slices.ContainsFunc(theirs, own.IP.Equal)
+	})
+}
+
+// response is a successful probe.
+type response struct {
+	index    int
+	raftTerm uint64 // 0 if unknown
+}
+
+// search probes all endpoints. It returns the current one, unless another responds clearly sooner.
+func (s *selector) search(ctx context.Context, current int) (best response, found bool) {
+	var probes sync.WaitGroup
+	defer probes.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	responses := make(chan response, len(s.conns))
+	for i := range s.conns {
+		probes.Go(func() {
+			if r, ok := s.probe(ctx, i); ok {
+				responses <- r
+			}
+		})
+	}
+	for deadline := time.After(probeTimeout); ; {
+		select {
+		case r := <-responses:
+			if r.index == current {
+				return r, true
+			}
+			if !found {
+				best, found, deadline = r, true, time.After(headStart)
+			}
+		case <-deadline:
+			return best, found
+		case <-ctx.Done():
+			return best, false
+		}
+	}
+}
+
+// probe reports whether an endpoint completes a linearizable read within probeTimeout. It sends no
+// token, because etcd checks permissions only after it has confirmed its leader.
+func (s *selector) probe(ctx context.Context, index int) (response, bool) {
+	ctx, cancel := context.WithTimeout(clientv3.WithRequireLeader(ctx), probeTimeout)
+	defer cancel()
+	for {
+		resp, err := pb.NewKVClient(s.conns[index]).Range(ctx, &pb.RangeRequest{Key: s.key, CountOnly: true}, grpc.WaitForReady(true))
+		if err == nil || errors.Is(rpctypes.Error(err), rpctypes.ErrUserEmpty) || code(err) == codes.PermissionDenied {
+			return response{index, resp.GetHeader().GetRaftTerm()}, true
+		}
+		select {
+		case <-time.After(headStart / 2):
+		case <-ctx.Done():
+			return response{}, false
+		}
+	}
+}
