@@ -60,8 +60,8 @@ func (d *decider) observationInterval() time.Duration {
 	if g := d.set.Durability.Degrade; g != 0 && m.State == StatePrimary {
 		every = min(every, max(g/10, usual)) // detect in time that too few standbys keep up
 	}
-	if m.State == StatePrimary && m.WritesFor != 0 && d.now >= d.ownStale() {
-		every = min(every, d.set.SuspectAfter/2) // only the standbys vouch for this primary
+	if d.needsReplies() {
+		every = min(every, d.replyInterval())
 	}
 	// Writes are blocked while the rest of the WAL is on its way to the target of a handover.
 	isTarget := m.State == StateElecting && m.FreeSince != 0 && r.Released && r.To == d.in.Self.Name

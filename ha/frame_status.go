@@ -14,7 +14,8 @@ func (d *decider) status() MemberStatus {
 	st := MemberStatus{
 		Instance: s.Instance, Address: s.Address, Tags: s.Tags, State: d.m.State, Problem: d.m.Problem,
 		Guarded: d.m.armed(), HasGuard: s.HasWatchdog, Health: d.in.View.Health, Peer: s.Peer, WritesFor: d.writesFor(), SignLasts: d.publishedSignLifetime(),
-		Warnings: d.m.Warnings.Active,
+		ShortSign: d.publishedShortSign(),
+		Warnings:  d.m.Warnings.Active,
 	}
 	st.QualifiedNames = s.CanQualify && d.m.State != StateShadow
 	st.Saves, st.Forked = s.CanSave, d.c.onFork(d.saved())

@@ -137,7 +137,17 @@ func (d *decider) suspect() bool {
 		return old == nil || !old.Alive() // no WAL was expected from its server yet
 	}
 	last, limit := d.lastSeen(), patience(old, r, &d.set)+d.switchoverGrace(old)
+	if limit == d.set.SuspectAfter && d.serverGone() {
+		limit /= 2 // a running manager has had the time to announce a restart
+	}
 	return (d.alarmed() || d.reached(last.Add(limit))) && d.in.View.ObsBegan.Sub(last) >= limit
+}
+
+// serverGone reports whether the holder's host has refused a connection since the stream ended, and
+// the holder's manager has not reported that its server is down.
+func (d *decider) serverGone() bool {
+	refused := d.m.Asked == d.c.Reign.Term && d.m.PortClosed > d.lastSeen()
+	return refused && !d.in.View.Obs.Streaming && d.holderServes()
 }
 
 // alarmed reports whether the engine signals both the end of the stream and a silence long enough
@@ -270,10 +280,10 @@ func (d grantArbiter) keepReign() {
 // healthy, for example if the receiver hangs or a firewall drops an idle connection. A standby that
 // receives nothing therefore pings the server over a client session before suspecting it.
 //
-// The ping can only prevent suspicion (V1), and for at most HangLimit after the stream fell silent
-// (V2), because a server that responds but sends no WAL acknowledges nothing. So neither a missing
-// nor a false response can move the primary. A false sign of life from a dead server only delays
-// the failover.
+// Unless the host refuses the connection (see serverGone), the ping can only prevent suspicion (V1),
+// and for at most HangLimit after the stream fell silent (V2), because a server that responds but
+// sends no WAL acknowledges nothing. So neither a missing nor a false response can move the primary.
+// A false sign of life from a dead server only delays the failover.
 //
 // Without that setting, the server is checked only after the stream has ended, and only a rejection
 // counts. A server that rejects its standbys because the role has expired, or the access rules or

@@ -173,6 +173,8 @@ type Outcome struct {
 	Shared bool `json:"shared,omitempty"` // for ActAsk for a refusal: see [RefusalAsker]
 	// Admitted is true, for the same action, if the server accepted the login; see [ErrAdmitted].
 	Admitted bool `json:"admitted,omitempty"`
+	// PortClosed is true if ActAsk failed because the host refused the TCP connection.
+	PortClosed bool `json:"portClosed,omitempty"`
 }
 
 // Action is one operation that a decision requests. The caller of [Decide] executes it on the lane
@@ -360,6 +362,7 @@ type Machine struct {
 	Asked       Term         `json:"asked,omitempty"`      // reign whose holder's server was last pinged
 	AskAt       Instant      `json:"askAt,omitempty"`      // earliest time for the next ping
 	Seen        Instant      `json:"seen,omitempty"`       // when the latest successful ping was sent
+	PortClosed  Instant      `json:"portClosed,omitempty"` // when the latest ping was sent, if the host refused the connection
 	SeenTerm    Term         `json:"seenTerm,omitempty"`   // reign of that holder
 	Shared      bool         `json:"shared,omitempty"`     // this member's login is rejected by both the primary and its own server
 	Sign        Instant      `json:"sign,omitempty"`       // last sign of life from the upstream's server

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"syscall"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
@@ -134,6 +135,7 @@ func (n *Node) drive(ctx context.Context, a Action, with runResources) error {
 
 // askPrimary checks whether the primary's server is alive.
 func (n *Node) askPrimary(ctx context.Context, a Action, o *Outcome) (err error) {
+	defer func() { o.PortClosed = errors.Is(err, syscall.ECONNREFUSED) }()
 	if r, ok := n.cfg.Engine.(RefusalAsker); ok && a.Refusal {
 		if o.Shared, err = r.AskRefusal(ctx, a.Upstream); errors.Is(err, ErrAdmitted) {
 			o.Admitted = true

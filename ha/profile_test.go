@@ -12,7 +12,7 @@ import (
 )
 
 func TestProfilesValidate(t *testing.T) {
-	suspect := map[string]time.Duration{"fast": time.Second, "balanced": 3 * time.Second, "careful": 10 * time.Second}
+	suspect := map[string]time.Duration{"fast": 400 * time.Millisecond, "balanced": 3 * time.Second, "careful": 10 * time.Second}
 	for name, s := range map[string]ha.Settings{"fast": ha.Fast(), "balanced": ha.Balanced(), "careful": ha.Careful()} {
 		for _, d := range []ha.Durability{{}, {K: 1}, {K: 1, Quorum: true}} {
 			s.Durability = d
@@ -55,7 +55,7 @@ func ExampleBalanced() {
 		fmt.Printf("%-8s lease %v, quorum %v\n", p.name, lease, p.set.Bound().NodeCrash.Detect)
 	}
 	// Output:
-	// fast     lease 4.5s, quorum 1.65s
+	// fast     lease 4.5s, quorum 1.02s
 	// balanced lease 11.5s, quorum 4.15s
 	// careful  lease 31.5s, quorum 13.5s
 }

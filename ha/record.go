@@ -296,6 +296,9 @@ type MemberStatus struct {
 	// reports that it takes writes after its standbys last confirmed it. It is published because an
 	// isolated member keeps its old settings, and a successor's may be shorter.
 	SignLasts time.Duration `json:"signLasts,omitempty"`
+	// ShortSign replaces SignLasts for a successor that is elected without force. It is published
+	// together with WritesFor. A manager that does not know this field waits for the longer SignLasts.
+	ShortSign time.Duration `json:"shortSign,omitempty"`
 	// Parent is the standby that a cascade standby has chosen to stream from, with the reason and
 	// the time (Unix nanoseconds by its own clock). Upstream is the member that its server is
 	// actually configured to follow.

@@ -265,12 +265,12 @@ func (c *Cluster) settingsOr(configured Settings) Settings {
 //	s.Durability = ha.Durability{K: 1, Quorum: true}
 //	fmt.Println(s.Bound().NodeCrash.Total())
 
-// Fast are settings that take a primary for lost after one second of silence (quorum
-// mode) or three (lease mode): for a quiet network and machines that do not pause. A pause of
-// a second can move the primary.
+// Fast returns settings for a quiet network and machines that do not stall. They replace a primary
+// after 0.4 s of silence in quorum mode, or 3 s in lease mode. In quorum mode a stall of more than
+// 0.1 s can cause a failover.
 func Fast() Settings {
 	return Settings{
-		TTL: 3 * time.Second, SuspectAfter: time.Second, ElectionWait: 300 * time.Millisecond,
+		TTL: 3 * time.Second, SuspectAfter: 400 * time.Millisecond, ElectionWait: 300 * time.Millisecond,
 		RestartLimit: 3 * time.Second, HangLimit: 3 * time.Second,
 	}
 }

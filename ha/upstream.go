@@ -134,6 +134,9 @@ func (d *decider) noteHeard() {
 // absorbAsk records a response from the server. It proves that the server was alive when the ping
 // was sent, not that it is now.
 func (d *decider) absorbAsk(o *Outcome) {
+	if d.m.PortClosed = 0; o.PortClosed {
+		d.m.PortClosed = o.Began
+	}
 	if o.Result != ResultDone {
 		return
 	}

@@ -57,14 +57,17 @@ func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
 		until = m.Deadline()
 	}
 	switch {
+	case found && v.Obs.Hears:
+		return lastsUntil(vouchedAt(v), shortSign(&set))
 	case found:
 		return lastsUntil(vouchedAt(v), signLasts(&set))
 	case m.Quorum:
-		lasts := cmp.Or(m.WritesFor, signLasts(&set))
+		lasts := signLasts(&set)
 		if told := m.Published.SignLasts; told != 0 {
 			lasts = min(lasts, told) // a successor may not have read newer settings
 		}
-		return max(until, min(lastsUntil(max(m.VouchedAt, vouchedAt(v)), lasts), m.unsucceededUntil(self, lasts)))
+		vouched := lastsUntil(max(m.VouchedAt, vouchedAt(v)), min(cmp.Or(m.WritesFor, lasts), lasts))
+		return max(until, min(vouched, m.unsucceededUntil(self, lasts)))
 	case !m.Pledge.Unleased && (m.Lease == 0 || !m.Loaded):
 		return 0
 	}
@@ -74,6 +77,12 @@ func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
 // signLasts returns how long a primary in quorum mode reports that it takes writes after the last
 // confirmation that it is primary.
 func signLasts(set *Settings) time.Duration { return set.SuspectAfter + set.Heartbeat }
+
+// shortSign replaces signLasts for a primary that publishes MemberStatus.WritesFor. Such a primary
+// requests confirmations more often than once per heartbeat, so its successor can wait less.
+func shortSign(set *Settings) time.Duration {
+	return set.SuspectAfter + min(set.Heartbeat, 200*time.Millisecond)
+}
 
 // lastsUntil returns when a confirmation expires, or 0 if there was none.
 func lastsUntil(sign Instant, lasts time.Duration) Instant {
@@ -162,16 +171,18 @@ func (d *decider) holdOffFor(next *Reign) time.Duration {
 	if next.Fenced != FenceLockedOut {
 		return r.Hush
 	}
-	old, lasts := d.c.Member(r.Holder), time.Duration(0)
+	old := d.c.Member(r.Holder)
+	var lasts, short time.Duration
 	for i := range d.c.Members { // includes a primary that was outvoted before the holder and does not know it
 		if x := &d.c.Members[i]; x == old || x.Status.Writable {
 			lasts = max(lasts, x.Status.SignLasts)
+			short = max(short, cmp.Or(x.Status.ShortSign, x.Status.SignLasts))
 		}
 	}
 	forced := d.election != nil && d.election.Forced
 	statesLimit := old != nil && old.Status.WritesFor != 0 && old.Status.Instance == r.Instance
 	if needsPromises(d.c) && statesLimit && !forced {
-		return drifted(max(old.Status.WritesFor, lasts))
+		return drifted(max(old.Status.WritesFor, short))
 	}
 	return 2 * max(signLasts(&d.set), lasts) // a manager of the first release, or an engine that cannot measure a standby's silence
 }
@@ -183,7 +194,7 @@ func (d *decider) writesFor() time.Duration {
 	case d.m.State == StateDemoting, d.m.State == StatePrimary && !o.Answers:
 		return d.m.WritesFor
 	case d.m.State == StatePrimary && d.m.Quorum && o.Hears && d.now >= d.m.Hush:
-		return signLasts(&d.set)
+		return shortSign(&d.set)
 	}
 	return 0
 }
@@ -201,15 +212,38 @@ func (d *decider) publishedSignLifetime() time.Duration {
 	return lasts
 }
 
-// ownStale returns when the store should have confirmed again that this node holds the grant. The
-// primary's status update in each heartbeat usually does that.
-func (d *decider) ownStale() Instant { return d.m.OwnAt.Add(d.set.Heartbeat + d.set.SuspectAfter/2) }
+// publishedShortSign is like publishedSignLifetime, for shortSign.
+func (d *decider) publishedShortSign() time.Duration {
+	if d.writesFor() == 0 {
+		return 0
+	}
+	lasts := shortSign(&d.set)
+	if first := d.in.Self.Defaults.WithDefaults(); first.Durability.Quorum {
+		lasts = max(lasts, shortSign(&first))
+	}
+	return lasts
+}
+
+// ownStale returns when the store must confirm again that this node holds the grant. If it does not
+// respond, enough time remains to see a reply from the standbys instead.
+func (d *decider) ownStale() Instant { return d.m.OwnAt.Add(d.set.SuspectAfter / 3) }
+
+// replyInterval is how often a primary looks for its standbys' replies while it depends on them.
+func (d *decider) replyInterval() time.Duration { return d.set.SuspectAfter / 10 }
+
+// needsReplies reports whether only its standbys' replies confirm that this member is primary.
+func (d *decider) needsReplies() bool {
+	if o := &d.in.View.Obs; d.m.State == StateStarting {
+		return o.Writable && o.Hears && d.set.Durability.Quorum
+	}
+	return d.m.State == StatePrimary && d.m.WritesFor != 0 && d.reached(d.ownStale().Add(d.replyInterval()))
+}
 
 // keepWrites rereads the grant when the store's last confirmation is too old.
 func (d grantArbiter) keepWrites() {
 	d.at(d.m.Hush)
 	switch due := d.ownStale(); {
-	case (!d.m.Quorum || !d.in.View.Obs.Hears) && !d.m.succeeded():
+	case (!d.m.Quorum || (!d.in.View.Obs.Hears && d.m.WritesFor == 0)) && !d.m.succeeded():
 	case d.now < due:
 		d.at(due)
 	default:

@@ -69,7 +69,7 @@ var rules = [...]Rule{ // read-only
 	{"W3", "at most one member at a time reports that clients should send their writes to it"},
 	{"P1", "a member does not take the grant if a probe vetoes it, or if its server could not become primary"},
 	{"P2", "a primary gives up the grant for a failed probe only while another member could take over"},
-	{"V1", "pinging the server of a quorum term's holder never makes a member suspect that holder earlier"},
+	{"V1", "pinging the server of a quorum term's holder never makes a member suspect that holder earlier, unless the holder's host refuses the connection"},
 	{"V2", "no response from that server delays a member's suspicion for long"},
 	{"L1", "no server is promoted below the required fencing level, and the members that must still be fenced stay recorded"},
 

@@ -14,8 +14,9 @@ import (
 // checkSuspicion checks V1, V2, N6 and N7 on one decision of a standby, based on the silence that the
 // standby itself has recorded.
 //
-// V1: it suspects a holder with a running node only after SuspectAfter without WAL, whatever a
-// probe of that server showed. V2: after a further HangLimit without WAL, it reports its suspicion
+// V1: it suspects a holder with a running node only after SuspectAfter without WAL, or after half
+// of that if the holder's host has since refused a connection.
+// V2: after a further HangLimit without WAL, it reports its suspicion
 // as soon as it can. N6: it waits for a server that is being restarted for as long as that server's
 // node asks, and no longer. N7: a server that has rejected the member is alive.
 func checkSuspicion(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
@@ -31,13 +32,17 @@ func checkSuspicion(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	if set.AskPrimary {
 		most += set.HangLimit
 	}
-	least := set.SuspectAfter
+	shortest := set.SuspectAfter
+	if m.PortClosed > m.Heard && !o.Streaming {
+		shortest /= 2
+	}
+	least := shortest
 	switch s := &holder.Status; { // its node knows, and may restart it
 	case !holder.Alive() || s.Instance != r.Instance || s.State != ha.StatePrimary:
 	case s.Restarting || (!s.Running && s.WaitFor == 0):
 		most += max(set.RestartLimit, ha.DefaultRestartLimit)
 	case s.WaitFor > 0:
-		least += min(s.WaitFor, max(set.RestartLimit, 0))
+		least = set.SuspectAfter + min(s.WaitFor, max(set.RestartLimit, 0))
 		most += s.WaitFor + set.SuspectAfter/2
 	}
 	refused := refusedFor(in, d, holder, &set)
@@ -47,10 +52,10 @@ func checkSuspicion(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 			op, _ := put(a, "/members/"+string(in.Self.Name))
 			tells = true
 			told = decode[ha.MemberStatus](op).Suspect == r.Term
-			if told && silent < set.SuspectAfter {
+			if told && silent < shortest {
 				return fmt.Errorf("V1: doubts %s after a silence of %v", r.Holder, silent)
 			}
-			if told && refused < set.SuspectAfter {
+			if told && refused < shortest {
 				return fmt.Errorf("N7: doubts %s, whose server has turned it away %v before", r.Holder, refused)
 			}
 			if told && silent < least {

@@ -353,7 +353,7 @@ func (m *member) finishAs(a *ha.Action, began ha.Instant, o ha.Outcome) {
 		*f = flight{}
 	}
 	o.ID, o.Kind, o.Began, o.Ended = a.ID, a.Kind, began, m.clock.local(m.c.now)
-	if m.c.tracing && (o.Result != ha.ResultDone || alwaysTraced(a.Kind)) {
+	if m.c.tracing && (o.Result != ha.ResultDone || m.alwaysTraced(a.Kind)) {
 		m.tell("%s: %s %s", a.Kind, o.Result, o.Detail)
 	}
 	m.decide(&o, false)

@@ -103,6 +103,7 @@ func (m *member) askPeer(a *ha.Action) {
 		case !a.Refusal && !peer.writable():
 			o = failed(errNotRunning)
 		}
+		o.PortClosed = !peer.db.running
 		m.later(back, func() {
 			if c.reaches(peer.i, m.i) {
 				m.finish(a, o)

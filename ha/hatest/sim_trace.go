@@ -54,17 +54,19 @@ func (c *Cluster) tell(format string, args ...any) {
 const StoryHeader = "   time s  who state      server   term lsn        lease  event"
 
 // alwaysTraced reports whether actions of a kind appear in the trace even when they succeed.
-func alwaysTraced(k ha.ActionKind) bool {
+func (m *member) alwaysTraced(k ha.ActionKind) bool {
 	switch k {
+	case ha.ActConfirm:
+		return !m.writable() // a primary does this routinely
 	case ha.ActInit, ha.ActStart, ha.ActStop, ha.ActPromote, ha.ActFollow, ha.ActRejoin, ha.ActSetSync, ha.ActHook,
-		ha.ActAcquire, ha.ActRelease, ha.ActConfirm, ha.ActReign, ha.ActSyncRules, ha.ActIdentify, ha.ActAnswer, ha.ActLease, ha.ActRevoke:
+		ha.ActAcquire, ha.ActRelease, ha.ActReign, ha.ActSyncRules, ha.ActIdentify, ha.ActAnswer, ha.ActLease, ha.ActRevoke:
 		return true
 	}
 	return false
 }
 
 func (m *member) traceAction(a *ha.Action) {
-	if !alwaysTraced(a.Kind) {
+	if !m.alwaysTraced(a.Kind) {
 		return
 	}
 	extra := ""
