@@ -35,6 +35,13 @@
 //     time with injected faults, and provides the conformance suites for engines
 //     and stores.
 //
+// Applications:
+//
+//   - [github.com/gausskit/gausskit/ha/client] provides pgx pools that follow the primary, and
+//     transactions that survive a failover.
+//   - [github.com/gausskit/gausskit/ha/proxy] forwards TCP connections to the primary or the standbys.
+//   - [github.com/gausskit/gausskit/ha/route] tracks the members' roles for both.
+//
 // Clusters that gausskit did not build:
 //
 //   - [github.com/gausskit/gausskit/ha/topology] discovers a cluster from one address and

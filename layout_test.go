@@ -63,7 +63,10 @@ func arrows() []layout.Arrow {
 		{Package: "ha/guard", May: []string{internal}},
 		{Package: "ha/cmagent", May: []string{"ha", "ha/dcs", internal, zap, xsync}},
 		{Package: "ha/probe", May: []string{"ha"}},
-		{Package: "ha/httpapi", May: []string{"ha", "ha/dcs", "sdr", internal, zap}},
+		{Package: "ha/route"},
+		{Package: "ha/client", May: []string{"ha/route", "ha/opengauss/gausspgx", pgx}},
+		{Package: "ha/proxy", May: []string{"ha/route", zap, "github.com/prometheus/client_golang/..."}},
+		{Package: "ha/httpapi", May: []string{"ha", "ha/dcs", "ha/route", "sdr", internal, zap}},
 		{Package: "ha/httpapi/page"},
 		{Package: "ha/metrics", May: []string{"ha", "sdr", "github.com/prometheus/client_golang/..."}},
 		{Package: "ha/postgres", May: []string{"ha", "ha/postgres/internal/...", internal, pgx, zap}},
@@ -107,7 +110,7 @@ func free() []string { return []string{"cmd", "examples", "internal", "tools"} }
 func values() []string {
 	return []string{
 		"replconn", "dcf", "dms", "dss", "dss/volume", "plan", "respool", "sdr", "sdr/gssdr", "sdr/omsite",
-		"ha/dcs", "ha/wal", "ha/topology", "ha/guard", "ha/watchdog", "ha/opengauss/conf", "ha/opengauss/release",
+		"ha/dcs", "ha/wal", "ha/route", "ha/topology", "ha/guard", "ha/watchdog", "ha/opengauss/conf", "ha/opengauss/release",
 	}
 }
 

@@ -82,6 +82,16 @@ type LocalStatus struct {
 	Warnings Warnings `json:"warnings,omitzero"`
 	// Backlog is the WAL that the server cannot remove yet.
 	Backlog WALBacklog `json:"backlog,omitzero"`
+	// Latest is the latest term that the manager has read from the store.
+	Latest LatestTerm `json:"latest,omitzero"`
+}
+
+// LatestTerm identifies a term and its primary. Clients follow the highest term that any member knows.
+type LatestTerm struct {
+	SystemID string   `json:"systemId,omitempty"` // of the cluster's database
+	Term     Term     `json:"term"`
+	Holder   MemberID `json:"holder"`             // the member that was elected
+	Promoted bool     `json:"promoted,omitempty"` // true from the holder's promotion until it hands over
 }
 
 // Status returns the latest local status.
@@ -147,6 +157,7 @@ func (n *Node) publishStatus(now Instant) {
 	}
 	if c := n.view.Cluster; c != nil {
 		s.Primary, s.Paused = c.Grant.Holder, c.Paused()
+		s.Latest = LatestTerm{SystemID: c.Identity.SystemID, Term: c.Reign.Term, Holder: c.Reign.Holder, Promoted: c.Reign.Promoted && !c.Reign.Released}
 		s.ByPledges = reliesOnPledges(now, &n.decision.Machine, &n.view)
 		if c.GrantRev == 0 && (needsPromises(c) || s.ByPledges) {
 			s.Primary = c.Reign.Holder

@@ -47,6 +47,7 @@ func (p *program) root() *cobra.Command {
 			p.runModeCommand(), p.groupCommand(), p.takeOverCommand(), p.followCommand(), p.partnerCommand(), p.promoteClusterCommand(),
 		}},
 		{"monitor", "Clusters that gausskit does not run:", []*cobra.Command{p.monitorCommand()}},
+		{"clients", "Connect applications:", []*cobra.Command{p.proxyCommand()}},
 		{"host", "Run on a member's host:", []*cobra.Command{p.demoCommand(), p.memberCommand(), p.lintCommand(), p.volumeCommand()}},
 	} {
 		root.AddGroup(&cobra.Group{ID: group.id, Title: group.title})

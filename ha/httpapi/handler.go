@@ -93,6 +93,7 @@ func New(cfg Config) (*Handler, error) {
 	}
 	h.handle("OPTIONS /{$}", h.serveCheck(checkPrimary))
 	h.handle("GET /{$}", h.serveRoot)
+	h.handle("GET /route", h.serveRoute)
 	h.handle("GET /metrics", h.serveMetrics)
 	for _, r := range h.routes() {
 		h.handle(r.pattern, h.serveAPI(r))

@@ -18,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/httpapi"
+	"github.com/gausskit/gausskit/ha/route"
 )
 
 var update = flag.Bool("update", false, "rewrite the schemas in openapi.json")
@@ -52,12 +53,12 @@ func asJSON(t *testing.T, v any) []byte {
 // TestDescriptionHasAllTypes verifies that the schemas match the types that the handlers send and
 // receive, including their comments.
 func TestDescriptionHasAllTypes(t *testing.T) {
-	s := schemas{t: t, all: object{}, of: map[string]reflect.Type{}, comments: readComments(t, ".", "..", "../dcs", "../wal", "../../sdr")}
+	s := schemas{t: t, all: object{}, of: map[string]reflect.Type{}, comments: readComments(t, ".", "..", "../dcs", "../wal", "../route", "../../sdr")}
 	for _, root := range []reflect.Type{
 		reflect.TypeFor[httpapi.HealthAnswer](), reflect.TypeFor[httpapi.Error](), reflect.TypeFor[httpapi.Status](), reflect.TypeFor[httpapi.Overview](), reflect.TypeFor[httpapi.Sites](),
 		reflect.TypeFor[httpapi.SettingsAnswer](), reflect.TypeFor[httpapi.OrderRequest](), reflect.TypeFor[httpapi.OrderResult](),
 		reflect.TypeFor[ha.LocalStatus](), reflect.TypeFor[ha.TermEntry](), reflect.TypeFor[ha.Order](), reflect.TypeFor[ha.Plan](),
-		reflect.TypeFor[ha.PledgeRequest](), reflect.TypeFor[ha.PledgeAnswer](),
+		reflect.TypeFor[ha.PledgeRequest](), reflect.TypeFor[ha.PledgeAnswer](), reflect.TypeFor[route.Report](),
 	} {
 		s.schema(root)
 	}

@@ -24,12 +24,15 @@ type Gate struct {
 	log            *zap.Logger
 	cross          *http.CrossOriginProtection
 	rates, denials rates
+
+	lingering, lingeringFrom Seats // in total, and by address
 }
 
 // NewGate returns the gate for a valid Access.
 func NewGate(access Access, log *zap.Logger) *Gate {
 	return &Gate{
 		Busy: Seats{each: MaxBusy, taken: map[string]int{}}, Streams: Seats{each: MaxStreams, taken: map[string]int{}},
+		lingering: Seats{each: MaxConnections / 2, taken: map[string]int{}}, lingeringFrom: Seats{each: MaxPerAddress / 2, taken: map[string]int{}},
 		access: access, log: log, cross: http.NewCrossOriginProtection(),
 		rates:   rates{second: RequestRate, once: RequestBurst, left: map[string]allowance{}},
 		denials: rates{second: denialRate, once: denialBurst, left: map[string]allowance{}},
@@ -58,6 +61,22 @@ func (g *Gate) Admit(r *http.Request, changes bool) (Caller, error) {
 			zap.String("path", r.URL.Path), zap.Error(err))
 	}
 	return c, err
+}
+
+// Linger reports whether an anonymous request may wait for an event. Such requests get half of the
+// connections, so that they cannot lock out health checks. The caller calls free afterwards.
+func (g *Gate) Linger(r *http.Request) (free func(), ok bool) {
+	host, _, _ := net.SplitHostPort(r.RemoteAddr) // other kinds of address share one limit
+	freeAddress, err := g.lingeringFrom.Take(host)
+	if err != nil {
+		return nil, false
+	}
+	freeTotal, err := g.lingering.Take("")
+	if err != nil {
+		freeAddress()
+		return nil, false
+	}
+	return func() { freeAddress(); freeTotal() }, true
 }
 
 // MayLogDenial limits the rate of log lines about rejected requests.

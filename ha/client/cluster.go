@@ -1,0 +1,165 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package client
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/ha/route"
+)
+
+// Defaults of [Options].
+const (
+	DefaultWait  = 30 * time.Second
+	DefaultTable = "gausskit_commits"
+)
+
+// Options configures a [Cluster]. The zero value is valid.
+type Options struct {
+	// Managers are the HTTP addresses of the managers, in the order of the hosts in the connection
+	// string; see [route.Member]. The default is port 8008 on each host.
+	Managers []string
+	// ManagerTLS configures https connections to the managers.
+	ManagerTLS *tls.Config
+	// MaxLag excludes from [Cluster.Standbys] the standbys that are more than this many bytes behind,
+	// or are not streaming. 0 means no limit.
+	MaxLag uint64
+	// ReadFromPrimary lets [Cluster.Standbys] use the primary while no standby qualifies.
+	ReadFromPrimary bool
+	// Wait limits how long a new connection waits for a suitable member. It also limits how long
+	// [Cluster.InTx] retries, waits for COMMIT, and tries to determine the outcome of a commit.
+	Wait time.Duration
+	// TCPTimeout is described at [route.Config].
+	TCPTimeout time.Duration
+	// Table is the table for the tokens of [Cluster.InTx], optionally with its schema. It is created
+	// on first use.
+	Table pgx.Identifier
+}
+
+// Cluster holds the connection pools for one database. It is safe for concurrent use.
+type Cluster struct {
+	router            *route.Router
+	primary, standbys *pgxpool.Pool
+	wait              time.Duration
+	tokens            *tokens
+	close             func()
+}
+
+// Open creates the pools for a connection string that lists the hosts of all members. It does not
+// wait for a connection. The string is parsed by [gausspgx.ParsePoolConfig].
+func Open(connString string, opts Options) (*Cluster, error) {
+	cfg, err := gausspgx.ParsePoolConfig(connString)
+	if err != nil {
+		return nil, fmt.Errorf("client: open: %w", err)
+	}
+	return OpenConfig(cfg, opts)
+}
+
+// OpenConfig is like [Open] for a parsed configuration. Both pools use its sizes and hooks, except
+// for ValidateConnect (target_session_attrs), because the managers report the roles.
+func OpenConfig(cfg *pgxpool.Config, opts Options) (*Cluster, error) {
+	if cfg == nil || cfg.ConnConfig == nil || cfg.ConnConfig.BuildFrontend == nil {
+		return nil, errors.New("client: open: the configuration must come from pgxpool.ParseConfig or gausspgx.ParsePoolConfig")
+	}
+	members, err := opts.members(&cfg.ConnConfig.Config)
+	if err != nil {
+		return nil, fmt.Errorf("client: open: %w", err)
+	}
+	c := &Cluster{wait: cmp.Or(opts.Wait, DefaultWait)}
+	c.router, err = route.New(route.Config{Members: members, TLS: opts.ManagerTLS, MaxLag: opts.MaxLag, ReadFromPrimary: opts.ReadFromPrimary, TCPTimeout: opts.TCPTimeout})
+	if err != nil {
+		return nil, fmt.Errorf("client: open: %w", err)
+	}
+	if c.primary, err = c.newPool(cfg, route.Write); err == nil {
+		if c.standbys, err = c.newPool(cfg, route.Read); err != nil {
+			c.primary.Close()
+		}
+	}
+	if err != nil {
+		c.router.Close()
+		return nil, fmt.Errorf("client: open: %w", err)
+	}
+	c.tokens = newTokens(c.primary, opts.Table)
+	c.close = sync.OnceFunc(func() {
+		c.tokens.close()
+		c.primary.Close()
+		c.standbys.Close()
+		c.router.Close()
+	})
+	return c, nil
+}
+
+// members validates the options, and pairs the hosts of a configuration with their managers.
+func (o *Options) members(cfg *pgconn.Config) (members []route.Member, err error) {
+	for _, host := range hosts(cfg) {
+		if network, _ := pgconn.NetworkAddress(host.Host, host.Port); network != "tcp" {
+			return nil, fmt.Errorf("host %s is a Unix socket; list the host names of all members in the connection string", host.Host)
+		}
+		if m := (route.Member{Address: address(host)}); !slices.Contains(members, m) {
+			members = append(members, m)
+		}
+	}
+	if o.Wait < 0 {
+		err = fmt.Errorf("option Wait: %v is negative", o.Wait)
+	}
+	if len(o.Managers) != 0 && len(o.Managers) != len(members) {
+		return nil, errors.Join(err, fmt.Errorf("option Managers: got %d addresses for %d hosts", len(o.Managers), len(members)))
+	}
+	for i, manager := range o.Managers {
+		members[i].Manager = manager
+	}
+	return members, err
+}
+
+// hosts returns all connection attempts of a configuration. With sslmode=prefer each host has two.
+func hosts(cfg *pgconn.Config) []*pgconn.FallbackConfig {
+	return append([]*pgconn.FallbackConfig{{Host: cfg.Host, Port: cfg.Port, TLSConfig: cfg.TLSConfig}}, cfg.Fallbacks...)
+}
+
+func address(host *pgconn.FallbackConfig) string {
+	return net.JoinHostPort(host.Host, strconv.Itoa(int(host.Port)))
+}
+
+// Primary returns the pool for the primary. When another member is elected, statements in progress
+// fail, and new ones wait for the new primary. For database/sql, pass the pool to pgx's
+// stdlib.OpenDBFromPool.
+func (c *Cluster) Primary() *pgxpool.Pool { return c.primary }
+
+// Standbys returns the pool for reads. Its connections are spread over the standbys that qualify.
+func (c *Cluster) Standbys() *pgxpool.Pool { return c.standbys }
+
+// Status returns the current primary and standbys, or the reason why there is no primary.
+func (c *Cluster) Status() route.Status { return c.router.Status() }
+
+// Close closes both pools. It waits until all acquired connections have been released.
+func (c *Cluster) Close() { c.close() }
+
+// acquire returns a connection to the primary. It waits for the primary itself, because the pool
+// reports only that the context ended, without the reason.
+func (c *Cluster) acquire(ctx context.Context) (*pgxpool.Conn, error) {
+	if _, err := c.await(ctx, route.Write); err != nil {
+		return nil, err
+	}
+	return c.primary.Acquire(ctx)
+}
+
+func (c *Cluster) await(ctx context.Context, purpose route.Purpose) (*route.Target, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.wait)
+	defer cancel()
+	return c.router.Await(ctx, purpose)
+}

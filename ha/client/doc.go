@@ -1,0 +1,25 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+// Package client provides pgx pools that follow the primary and the standbys of a gausskit cluster,
+// and transactions that survive a failover. It works with PostgreSQL and openGauss.
+//
+//	db, err := client.Open("postgres://app@db1,db2,db3/orders", client.Options{})
+//	...
+//	defer db.Close()
+//	err = db.InTx(ctx, func(tx pgx.Tx) error {
+//		_, err := tx.Exec(ctx, "UPDATE accounts SET balance = balance - 10 WHERE id = 1")
+//		return err
+//	})
+//
+// The application must be able to reach the managers' HTTP ports. It needs no access to the store.
+// docs/clients.md is the manual.
+//
+// # Interrupted commits
+//
+// [Cluster.InTx] inserts a unique token into a table as part of each transaction. If COMMIT gets no
+// response, it inserts the token again on the current primary. That statement waits for the first
+// transaction if it is still running, and conflicts only if it has committed. Either outcome is then
+// confirmed with a commit of its own, so the synchronous standbys have it before it is reported.
+// Transaction IDs cannot replace the token, because servers reuse them after a crash or a failover.
+package client

@@ -1,0 +1,120 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"sync/atomic"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/gausskit/gausskit/ha/route"
+)
+
+// session is the state of one pooled connection.
+type session struct {
+	target     *route.Target
+	committing atomic.Bool // a commit has been sent and has no response
+	warned     atomic.Bool // the server has sent a warning since the last commit began
+}
+
+// sessionKey is the key of the session in the connection's custom data.
+const sessionKey = "github.com/gausskit/gausskit/ha/client"
+
+func sessionOf(conn *pgx.Conn) *session {
+	s, _ := conn.PgConn().CustomData()[sessionKey].(*session) // set for every connection of the pools
+	return s
+}
+
+// newPool creates a pool whose connections go to the members that the router chooses.
+func (c *Cluster) newPool(base *pgxpool.Config, purpose route.Purpose) (*pgxpool.Pool, error) {
+	cfg := base.Copy()
+	cfg.ConnConfig.ValidateConnect = nil
+	// Without keepalives on its side, the server would keep the locks of a lost session for hours.
+	for name, value := range map[string]string{"tcp_keepalives_idle": "5", "tcp_keepalives_interval": "5", "tcp_keepalives_count": "4"} {
+		cfg.ConnConfig.RuntimeParams[name] = cmp.Or(cfg.ConnConfig.RuntimeParams[name], value)
+	}
+	//lint:ignore SA1019 the pool ignores the caller's BeforeAcquire once PrepareConn is set
+	beforeAcquire := cfg.BeforeAcquire
+	beforeConnect, prepare := cfg.BeforeConnect, cfg.PrepareConn
+	cfg.BeforeConnect = func(ctx context.Context, conn *pgx.ConnConfig) error {
+		target, err := c.await(ctx, purpose)
+		if err != nil {
+			return err
+		}
+		attempts := slices.DeleteFunc(hosts(&conn.Config), func(h *pgconn.FallbackConfig) bool { return address(h) != target.Address })
+		conn.Host, conn.Port, conn.TLSConfig, conn.Fallbacks = attempts[0].Host, attempts[0].Port, attempts[0].TLSConfig, attempts[1:]
+		if beforeConnect != nil {
+			if err := beforeConnect(ctx, conn); err != nil {
+				return err
+			}
+		}
+		(&session{target: target}).attach(&conn.Config)
+		return nil
+	}
+	cfg.PrepareConn = func(ctx context.Context, conn *pgx.Conn) (bool, error) {
+		switch {
+		case !sessionOf(conn).target.Current():
+			return false, nil
+		case prepare != nil:
+			return prepare(ctx, conn)
+		}
+		return beforeAcquire == nil || beforeAcquire(ctx, conn), nil
+	}
+	return pgxpool.NewWithConfig(context.Background(), cfg)
+}
+
+// attach adds the session's hooks to the configuration of one connection.
+func (s *session) attach(cfg *pgconn.Config) {
+	dial, afterConnect, onNotice := route.DialFunc(cfg.DialFunc), cfg.AfterConnect, cfg.OnNotice
+	cfg.DialFunc = func(ctx context.Context, _, address string) (net.Conn, error) {
+		// pgx sends a cancel request when it abandons a connection. That would end the commit's wait
+		// for the standbys, and make a transaction visible that a failover can still lose.
+		if s.committing.Load() {
+			return nil, errors.New("client: a commit must not be canceled")
+		}
+		return s.target.Dial(ctx, dial, address)
+	}
+	cfg.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
+		if conn.CustomData()[sessionKey] = s; afterConnect != nil {
+			return afterConnect(ctx, conn)
+		}
+		return nil
+	}
+	cfg.OnNotice = func(conn *pgconn.PgConn, n *pgconn.Notice) {
+		if n.Code == codeWarning || n.Code == codeAdminShutdown || cmp.Or(n.SeverityUnlocalized, n.Severity) == "WARNING" {
+			s.warned.Store(true)
+		}
+		if onNotice != nil {
+			onNotice(conn, n)
+		}
+	}
+}
+
+// errUnconfirmed means that a commit may or may not survive.
+var errUnconfirmed = errors.New("the commit was not confirmed")
+
+// commit commits a transaction. The error matches errUnconfirmed unless the outcome is certain.
+func commit(ctx context.Context, tx pgx.Tx) error {
+	conn := tx.Conn()
+	s := sessionOf(conn)
+	s.warned.Store(false)
+	s.committing.Store(true)
+	err := tx.Commit(ctx)
+	if err != nil && conn.IsClosed() {
+		return fmt.Errorf("%w: %w", errUnconfirmed, err)
+	}
+	s.committing.Store(false)
+	if err == nil && s.warned.Load() { // a canceled wait for the standbys is reported only as a warning
+		return fmt.Errorf("%w: the server sent a warning", errUnconfirmed)
+	}
+	return err
+}

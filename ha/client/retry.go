@@ -1,0 +1,91 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/ha/route"
+)
+
+// SQLSTATE codes.
+const (
+	codeWarning         = "01000"
+	codeUniqueViolation = "23505"
+	codeReadOnly        = "25006"
+	codeSerialization   = "40001"
+	codeDeadlock        = "40P01"
+	codeDuplicateObject = "42710"
+	codeUndefinedTable  = "42P01"
+	codeDuplicateTable  = "42P07"
+	codeTooManyClients  = "53300"
+	codeAdminShutdown   = "57P01"
+	codeCrashShutdown   = "57P02"
+	codeCannotConnect   = "57P03"
+	codeIdleTimeout     = "57P05"
+)
+
+func hasCode(err error, codes ...string) bool {
+	server, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && slices.Contains(codes, server.Code)
+}
+
+// transient marks an error after which another attempt may succeed.
+type transient struct{ error }
+
+// Unwrap returns the error.
+func (t transient) Unwrap() error { return t.error }
+
+// classifyConnect marks the errors of an unreachable, starting or stopping server as transient. A
+// rejected login is final, because openGauss locks an account after repeated failures.
+func classifyConnect(err error) error {
+	is := func(target error) bool { return errors.Is(err, target) }
+	_, rejected := errors.AsType[*pgconn.PgError](err)
+	_, network := errors.AsType[net.Error](err)
+	switch {
+	case hasCode(err, codeTooManyClients, codeAdminShutdown, codeCrashShutdown, codeCannotConnect, codeIdleTimeout):
+		return transient{err}
+	case rejected, is(route.ErrUnavailable), is(gausspgx.ErrWrongPassword):
+		return err
+	case network, slices.ContainsFunc([]error{route.ErrMoved, gausspgx.ErrCut, pgconn.ErrConnClosed, io.EOF, io.ErrUnexpectedEOF}, is):
+		return transient{err}
+	}
+	return err
+}
+
+// retry repeats attempt while it returns a transient error, for up to c.wait after the first failure.
+func (c *Cluster) retry(ctx context.Context, attempt func() error) error {
+	const longestPause = 250 * time.Millisecond
+	var first time.Time
+	for {
+		err := attempt()
+		failure, again := err.(transient)
+		if !again {
+			return err
+		}
+		if first.IsZero() {
+			first = time.Now()
+		}
+		failing := time.Since(first)
+		if failing >= c.wait {
+			return fmt.Errorf("client: the transaction still fails after %v: %w", c.wait, failure.error)
+		}
+		// The pause grows with the outage, and so adds only a fraction to it.
+		select {
+		case <-time.After(rand.N(min(2*time.Millisecond+failing/8, longestPause))):
+		case <-ctx.Done():
+			return fmt.Errorf("client: transaction: %w; last error: %w", ctx.Err(), failure.error)
+		}
+	}
+}

@@ -1,0 +1,143 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package proxy
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"go.uber.org/zap"
+	"go.uber.org/zap/zapcore"
+
+	"github.com/gausskit/gausskit/ha/route"
+)
+
+// Defaults of [Config].
+const (
+	DefaultMaxConnections = 1000
+	DefaultWait           = 30 * time.Second
+)
+
+// Config configures a [Proxy].
+type Config struct {
+	// Route lists the members, and selects the standbys for reads.
+	Route route.Config
+	// MaxConnections limits the open and waiting connections, separately for writes and for reads.
+	// Further connections are closed immediately.
+	MaxConnections int
+	// Wait is how long a new connection waits for a suitable member before it is closed.
+	Wait time.Duration
+	// Logger receives role changes and dropped connections. Nil disables logging.
+	Logger *zap.Logger
+}
+
+// Proxy forwards connections. It is safe for concurrent use, and is a Prometheus collector.
+type Proxy struct {
+	cfg    Config
+	router *route.Router
+	drops  *zap.Logger // sampled, because clients can cause any number of drops
+	ports  [2]counters // by purpose
+}
+
+type counters struct {
+	open, waiting                 atomic.Int64
+	forwarded, rejected, timedOut atomic.Int64
+	sent, received                atomic.Int64
+}
+
+// New returns a proxy that already follows the cluster. Call Close when done with it.
+func New(cfg Config) (*Proxy, error) {
+	if cfg.MaxConnections < 0 || cfg.Wait < 0 {
+		return nil, fmt.Errorf("proxy: the connection limit (%d) and the wait (%v) must not be negative", cfg.MaxConnections, cfg.Wait)
+	}
+	cfg.MaxConnections, cfg.Wait = cmp.Or(cfg.MaxConnections, DefaultMaxConnections), cmp.Or(cfg.Wait, DefaultWait)
+	log := cmp.Or(cfg.Logger, zap.NewNop())
+	changed, primary := cfg.Route.Changed, ""
+	cfg.Route.Changed = func(s route.Status) {
+		switch s.Primary {
+		case primary:
+			log.Info("the standbys for reads have changed", zap.Strings("standbys", s.Standbys))
+		case "":
+			log.Info("holding new connections until there is a primary", zap.String("reason", s.Problem))
+		default:
+			log.Info("forwarding writes to "+s.Primary, zap.Uint64("term", s.Term), zap.Strings("standbys", s.Standbys))
+		}
+		if primary = s.Primary; changed != nil {
+			changed(s)
+		}
+	}
+	router, err := route.New(cfg.Route)
+	if err != nil {
+		return nil, err
+	}
+	sample := zap.WrapCore(func(c zapcore.Core) zapcore.Core { return zapcore.NewSamplerWithOptions(c, 10*time.Second, 1, 0) })
+	return &Proxy{cfg: cfg, router: router, drops: log.WithOptions(sample)}, nil
+}
+
+// Status returns the current primary and standbys, or the reason why there is no primary.
+func (p *Proxy) Status() route.Status { return p.router.Status() }
+
+// Close stops following the cluster, and closes all connections to servers.
+func (p *Proxy) Close() { p.router.Close() }
+
+// Serve forwards the connections of l until ctx is done or l is closed. It closes l and those
+// connections before it returns. The error is nil if ctx is done.
+func (p *Proxy) Serve(ctx context.Context, l net.Listener, purpose route.Purpose) error {
+	defer l.Close()
+	if int(purpose) >= len(p.ports) {
+		return fmt.Errorf("proxy: serve %s: unknown purpose %d", l.Addr(), purpose)
+	}
+	var sessions sync.WaitGroup
+	defer sessions.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(ctx, func() { _ = l.Close() })() // unblocks Accept
+	for ctx.Err() == nil {
+		client, err := l.Accept()
+		switch {
+		case err == nil:
+			sessions.Go(func() { p.forward(ctx, client, purpose) })
+		case ctx.Err() != nil:
+		case errors.Is(err, net.ErrClosed):
+			return fmt.Errorf("proxy: serve %s: %w", l.Addr(), err)
+		default: // for example, the process has no free file descriptor
+			p.drops.Error("cannot accept a connection", zap.Error(err))
+			select {
+			case <-time.After(50 * time.Millisecond):
+			case <-ctx.Done():
+			}
+		}
+	}
+	return nil
+}
+
+// forward serves one client until either side closes the connection.
+func (p *Proxy) forward(ctx context.Context, client net.Conn, purpose route.Purpose) {
+	defer client.Close()
+	port := &p.ports[purpose]
+	defer port.open.Add(-1)
+	if port.open.Add(1) > int64(p.cfg.MaxConnections) {
+		port.rejected.Add(1)
+		p.drops.Warn("closed a new connection because the connection limit was reached", zap.Stringer("port", purpose), zap.Int("limit", p.cfg.MaxConnections))
+		return
+	}
+	port.waiting.Add(1)
+	server, early, err := p.hold(ctx, client, purpose)
+	port.waiting.Add(-1)
+	if errors.Is(err, context.DeadlineExceeded) {
+		port.timedOut.Add(1)
+		p.drops.Warn("closed a connection that timed out waiting for a server", zap.Stringer("client", client.RemoteAddr()), zap.Error(err))
+	}
+	if err != nil {
+		return
+	}
+	port.forwarded.Add(1)
+	relay(ctx, client, server, early, port)
+}

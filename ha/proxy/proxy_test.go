@@ -1,0 +1,170 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package proxy_test
+
+import (
+	"bytes"
+	"crypto/rand"
+	"errors"
+	"io"
+	"net"
+	"os"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/gausskit/gausskit/ha/proxy"
+	"github.com/gausskit/gausskit/ha/route"
+	"github.com/gausskit/gausskit/internal/testinfra/routetest"
+)
+
+// lab is a proxy in front of the members a and b, whose servers send their name and then echo.
+type lab struct {
+	*testing.T
+	a, b     *routetest.Manager
+	ports    [2]string
+	registry *prometheus.Registry
+	workers  sync.WaitGroup
+}
+
+func (l *lab) must(err error) {
+	l.Helper()
+	if err != nil {
+		l.Fatal(err)
+	}
+}
+
+func (l *lab) listen() net.Listener {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	l.must(err)
+	l.Cleanup(func() { _ = listener.Close() })
+	return listener
+}
+
+func (l *lab) server(name string) string {
+	listener := l.listen()
+	l.workers.Go(func() {
+		for c, err := listener.Accept(); err == nil; c, err = listener.Accept() {
+			l.workers.Go(func() {
+				defer c.Close()
+				_, _ = io.Copy(c, io.MultiReader(strings.NewReader(name), c)) // the client checks the result
+			})
+		}
+	})
+	return listener.Addr().String()
+}
+
+func newLab(t *testing.T, cfg proxy.Config) *lab {
+	t.Parallel()
+	l := &lab{T: t, a: routetest.New(t, "a"), b: routetest.New(t, "b"), registry: prometheus.NewPedanticRegistry()}
+	t.Cleanup(l.workers.Wait)
+	cfg.Route.Members = []route.Member{{Address: l.server("a"), Manager: l.a.URL}, {Address: l.server("b"), Manager: l.b.URL}}
+	p, err := proxy.New(cfg)
+	l.must(err)
+	t.Cleanup(p.Close)
+	l.must(l.registry.Register(p))
+	for _, purpose := range []route.Purpose{route.Write, route.Read} {
+		listener := l.listen()
+		l.ports[purpose] = listener.Addr().String()
+		l.workers.Go(func() {
+			if err := p.Serve(t.Context(), listener, purpose); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	return l
+}
+
+func (l *lab) dial(purpose route.Purpose) net.Conn {
+	c, err := net.Dial("tcp", l.ports[purpose])
+	l.must(err)
+	l.Cleanup(func() { _ = c.Close() })
+	l.must(c.SetDeadline(time.Now().Add(time.Minute)))
+	return c
+}
+
+func (l *lab) expect(c net.Conn, want []byte) {
+	l.Helper()
+	got := make([]byte, len(want))
+	if _, err := io.ReadFull(c, got); err != nil || !bytes.Equal(got, want) {
+		l.Fatalf("read %.20q, %v; want %.20q", got, err, want)
+	}
+}
+
+func (l *lab) expectClosed(c net.Conn) {
+	l.Helper()
+	if _, err := c.Read(make([]byte, 1)); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+		l.Fatalf("the connection is still open: %v", err)
+	}
+}
+
+// awaitMetric waits until the sum of a metric over both ports has the given value.
+func (l *lab) awaitMetric(name string, want float64) {
+	l.Helper()
+	for deadline := time.Now().Add(time.Minute); ; <-time.After(5 * time.Millisecond) {
+		families, err := l.registry.Gather()
+		l.must(err)
+		sums := map[string]float64{}
+		for _, f := range families {
+			for _, m := range f.GetMetric() {
+				sums[f.GetName()] += m.GetGauge().GetValue() + m.GetCounter().GetValue()
+			}
+		}
+		if got, ok := sums["gausskit_proxy_"+name]; ok && got == want {
+			return
+		}
+		if time.Now().After(deadline) {
+			l.Fatalf("%s is not %v: %v", name, want, sums)
+		}
+	}
+}
+
+func TestHoldsForwardsAndCuts(t *testing.T) {
+	l := newLab(t, proxy.Config{})
+	held, data := l.dial(route.Write), make([]byte, 1<<20)
+	rand.Read(data)
+	l.workers.Go(func() { _, _ = held.Write(data) }) // the echo is checked
+	l.awaitMetric("waiting_connections", 1)
+	l.a.Set(1, "a")
+	l.b.Set(1, "a")
+	l.expect(held, append([]byte("a"), data...))
+	l.awaitMetric("sent_bytes_total", 1<<20)
+	l.expect(l.dial(route.Read), []byte("b"))
+
+	l.b.Set(2, "b") // a still claims to be the primary
+	l.expectClosed(held)
+	l.expect(l.dial(route.Write), []byte("b"))
+}
+
+func TestConnectionLimit(t *testing.T) {
+	l := newLab(t, proxy.Config{MaxConnections: 1, Wait: time.Hour})
+	first := l.dial(route.Write)
+	l.awaitMetric("waiting_connections", 1)
+	l.expectClosed(l.dial(route.Write))
+	l.awaitMetric("rejected_total", 1)
+	l.must(first.Close())
+	l.awaitMetric("connections", 0)
+}
+
+func TestWaitLimit(t *testing.T) {
+	l := newLab(t, proxy.Config{Wait: time.Millisecond})
+	l.expectClosed(l.dial(route.Write))
+	l.awaitMetric("timed_out_total", 1)
+}
+
+func TestPageListsTheMetrics(t *testing.T) {
+	l := newLab(t, proxy.Config{})
+	page, err := os.ReadFile("../../docs/proxy.md")
+	l.must(err)
+	families, err := l.registry.Gather()
+	l.must(err)
+	for _, f := range families {
+		if !bytes.Contains(page, []byte("`"+f.GetName()+"`")) {
+			t.Errorf("docs/proxy.md lacks %s", f.GetName())
+		}
+	}
+}

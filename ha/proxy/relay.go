@@ -1,0 +1,87 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package proxy
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"net"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/route"
+)
+
+const (
+	bufferSize = 16 << 10
+	// lingerTime is how long a connection is still served after the client has closed its side. Some
+	// drivers send a cancel request and close at once.
+	lingerTime = time.Second
+)
+
+// hold connects to a server for a client, and returns what the client has sent in the meantime.
+// It reads from the client so that one that disconnects does not count against the limit.
+func (p *Proxy) hold(ctx context.Context, client net.Conn, purpose route.Purpose) (server net.Conn, early []byte, err error) {
+	ctx, cancel := context.WithTimeout(ctx, p.cfg.Wait)
+	var reader sync.WaitGroup
+	reader.Go(func() {
+		var err error
+		early, err = io.ReadAll(io.LimitReader(client, bufferSize))
+		if len(early) == bufferSize || errors.Is(err, os.ErrDeadlineExceeded) {
+			return
+		}
+		select {
+		case <-time.After(lingerTime):
+			cancel()
+		case <-ctx.Done():
+		}
+	})
+	server, err = p.router.Dial(ctx, purpose)
+	cancel()
+	_ = client.SetReadDeadline(time.Unix(1, 0)) // if the connection is broken, the read fails anyway
+	reader.Wait()
+	_ = client.SetReadDeadline(time.Time{}) // likewise
+	return server, early, err
+}
+
+// relay copies in both directions, and closes both connections when either ends or ctx is done.
+func relay(ctx context.Context, client, server net.Conn, early []byte, port *counters) {
+	closeBoth := func() { _ = errors.Join(client.Close(), server.Close()) } // either may be closed already
+	defer context.AfterFunc(ctx, closeBoth)()
+	var sender sync.WaitGroup
+	sender.Go(func() {
+		pump(server, io.MultiReader(bytes.NewReader(early), client), &port.sent)
+		// The server's last message may explain why it closed the connection.
+		if half, ok := server.(interface{ CloseWrite() error }); ok {
+			_ = half.CloseWrite() // the deadlines end the connection in any case
+		}
+		deadline := time.Now().Add(lingerTime)
+		_ = errors.Join(server.SetDeadline(deadline), client.SetDeadline(deadline)) // fails only if closed
+	})
+	pump(client, server, &port.received)
+	closeBoth()
+	sender.Wait()
+}
+
+// pump copies until the first error. io.Copy would splice, which needs four more file descriptors
+// for each connection and does not count bytes until the end.
+func pump(to io.Writer, from io.Reader, total *atomic.Int64) {
+	buffer := make([]byte, bufferSize)
+	for {
+		n, err := from.Read(buffer)
+		if n > 0 {
+			total.Add(int64(n))
+			if _, err := to.Write(buffer[:n]); err != nil {
+				return
+			}
+		}
+		if err != nil {
+			return
+		}
+	}
+}

@@ -1,0 +1,112 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package route
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"sync/atomic"
+	"time"
+)
+
+// Target is a member in the role for which it was chosen. Its connections for writes are closed as
+// soon as another member is elected. Those for reads are closed 30 seconds after the member has
+// ceased to qualify.
+type Target struct {
+	Address string // host:port of the database server
+
+	timeout  time.Duration
+	life     context.Context
+	end      context.CancelCauseFunc
+	draining atomic.Pointer[time.Time] // when the member ceased to qualify for reads, or nil
+}
+
+// Current reports whether the target's connections should be used for new work.
+func (t *Target) Current() bool { return t.life.Err() == nil && t.draining.Load() == nil }
+
+// DialFunc opens a connection, like [net.Dialer.DialContext].
+type DialFunc func(ctx context.Context, network, address string) (net.Conn, error)
+
+// Dial connects to the target at address, which is t.Address or an IP address and port that it
+// resolves to. It enables keepalives and, on Linux, TCP_USER_TIMEOUT. If the member loses its role
+// first, the error matches [ErrMoved].
+func (t *Target) Dial(ctx context.Context, dial DialFunc, address string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, t.timeout)
+	defer cancel()
+	defer context.AfterFunc(t.life, cancel)()
+	if t.life.Err() != nil {
+		cancel() // AfterFunc runs asynchronously
+	}
+	socket, err := dial(ctx, "tcp", address)
+	switch {
+	case err != nil && t.life.Err() != nil:
+		return nil, fmt.Errorf("connect to %s: %w", t.Address, context.Cause(t.life))
+	case err != nil:
+		return nil, err
+	}
+	if tcp, ok := socket.(*net.TCPConn); ok {
+		// Keepalives cover a client that waits for a response, and the user timeout one that sends.
+		const probes = 4
+		every := max(t.timeout/(probes+1), time.Second)
+		err := errors.Join(tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: every, Interval: every, Count: probes}), setUserTimeout(tcp, t.timeout))
+		if err != nil {
+			return nil, fmt.Errorf("route: set the timeouts of the connection to %s: %w", t.Address, errors.Join(err, socket.Close()))
+		}
+	}
+	return &conn{socket, context.AfterFunc(t.life, func() { abort(socket) })}, nil
+}
+
+// abort closes a connection and discards its unsent data, which must not reach the server later.
+func abort(socket net.Conn) {
+	if tcp, ok := socket.(*net.TCPConn); ok {
+		_ = tcp.SetLinger(0) // fails only if it is already closed
+	}
+	_ = socket.Close() // likewise
+}
+
+// conn is a connection that is closed when its target expires.
+type conn struct {
+	net.Conn
+	release func() bool
+}
+
+// Close closes the connection.
+func (c *conn) Close() error {
+	c.release()
+	return c.Conn.Close()
+}
+
+// CloseWrite shuts down the sending side, if the underlying connection supports that.
+func (c *conn) CloseWrite() error {
+	if half, ok := c.Conn.(interface{ CloseWrite() error }); ok {
+		return half.CloseWrite()
+	}
+	return errors.ErrUnsupported
+}
+
+// Dial connects to a member for the given purpose. It waits for one, and retries until ctx ends.
+func (r *Router) Dial(ctx context.Context, purpose Purpose) (net.Conn, error) {
+	const attemptTimeout, longestPause = 2 * time.Second, 200 * time.Millisecond
+	var dialer net.Dialer
+	for pause := 5 * time.Millisecond; ; pause = min(pause+pause/4, longestPause) {
+		t, err := r.Await(ctx, purpose)
+		if err != nil {
+			return nil, err
+		}
+		attempt, cancel := context.WithTimeout(ctx, attemptTimeout)
+		c, err := t.Dial(attempt, dialer.DialContext, t.Address)
+		cancel()
+		if err == nil {
+			return c, nil
+		}
+		select {
+		case <-time.After(pause):
+		case <-t.life.Done():
+		case <-ctx.Done():
+			return nil, fmt.Errorf("%w for %ss: %w: %w", ErrUnavailable, purpose, err, ctx.Err())
+		}
+	}
+}

@@ -1,0 +1,40 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package routetest
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha/route"
+)
+
+// Manager serves the last report that was set, without waiting for changes.
+type Manager struct {
+	*httptest.Server
+	name   string
+	report atomic.Pointer[route.Report]
+}
+
+// New starts a manager that knows no term.
+func New(t testing.TB, name string) *Manager {
+	m := &Manager{name: name}
+	m.Set(0, "")
+	m.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_ = json.NewEncoder(w).Encode(m.report.Load()) // the router may have disconnected
+	}))
+	t.Cleanup(m.Close)
+	return m
+}
+
+// Set reports the primary of a term. The member is a standby if another member is the primary.
+func (m *Manager) Set(term uint64, primary string) {
+	m.report.Store(&route.Report{
+		Cluster: "orders", Member: m.name, Term: term, Holder: primary, Promoted: primary != "",
+		Primary: primary == m.name, Replica: primary != m.name && primary != "",
+	})
+}
