@@ -19,7 +19,7 @@ RACE := GORACE=atexit_sleep_ms=50 $(GO) run ./internal/testinfra/cmd/testall -ra
 ASAN := GAUSSKIT_STUB_CFLAGS="-fsanitize=address -fno-omit-frame-pointer" $(GO) test -asan -count=1 -timeout 10m
 
 .DEFAULT_GOAL := help
-.PHONY: help test check ci shortrace drill newest compat lint cross packages race mutants fuzz sim holes explore torture calm faults failbench bench clibbench cover asan
+.PHONY: help test check ci shortrace drill newest compat lint cross packages race mutants fuzz sim holes explore torture calm outages transfers faults failbench bench clibbench cover asan
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -87,6 +87,12 @@ drill: ## test the command against operator mistakes and machine faults, on real
 
 calm: ## check that 1.5 s pauses of all processes and 20% packet loss cause no failover: three real servers of ENGINE with the balanced profile, for DURATION in each MODE
 	@set -ex; for mode in $(MODE); do $(GO) run -C internal/testinfra/etcdtest ./torture -engine $(ENGINE) -calm -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done
+
+outages: ## measure the outages that applications see through the Go client, the proxy and HAProxy, beside Patroni, and pgbench's throughput; includes openGauss with GAUSSHOME; needs root
+	@bash -o pipefail -c "$(GO) test -C internal/testinfra/etcdtest -count=1 -v -timeout 3h ./hosts -run 'TestOutages|TestThroughput' -rounds 9 | grep -oE '(RESULT|--- FAIL|--- SKIP|^FAIL).*'"
+
+transfers: ## inject faults for DURATION while the Go client transfers money, and check that each transfer took effect as reported; needs root
+	$(GO) test -C internal/testinfra/etcdtest -count=1 -v -timeout 0 ./hosts -run TestTransfers -duration $(DURATION)$(if $(SEED), -seed $(SEED))
 
 faults: ## inject random faults into real PostgreSQL, MySQL and MariaDB clusters under the monitor, for DURATION each
 	$(GO) test -p 1 -v -timeout 0 -run TestRandomFaults ./ha/topology/monitor ./ha/topology/mysql -faults $(DURATION)

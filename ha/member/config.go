@@ -61,6 +61,9 @@ type Config struct {
 
 	// Hooks are programs that can veto a role change, or are notified of one.
 	Hooks Hooks `json:"hooks,omitzero" yaml:"hooks,omitempty"`
+	// PublishPrimary keeps this member's name in the store key PREFIX/CLUSTER/primary while it
+	// accepts writes, for tools such as vip-manager.
+	PublishPrimary bool `json:"publishPrimary,omitempty" yaml:"publishPrimary,omitempty"`
 	// Watchdog configures what stops the server if the manager hangs or is killed.
 	Watchdog Watchdog `json:"watchdog,omitzero" yaml:"watchdog,omitempty"`
 	// HTTP configures the server for health checks, metrics, the API and the status page.
@@ -345,6 +348,9 @@ type Hooks struct {
 	// Role changes do not wait for it, and only one instance runs at a time. It times out after 1
 	// min by default.
 	Changed Program `json:"changed,omitzero" yaml:"changed,omitempty"`
+	// Writes is a program to run when this member starts or stops passing the /primary check, and
+	// every second while it passes. It times out after 10 s by default.
+	Writes Program `json:"writes,omitzero" yaml:"writes,omitempty"`
 }
 
 // Watchdog configures what stops the server if the manager hangs or is killed.

@@ -110,7 +110,7 @@ func roleOf(s ha.State) string {
 }
 
 func (t *notifier) changed(c ha.StateChange) {
-	if roleOf(c.To) == "" || len(t.current().Hooks.Changed.Run) == 0 {
+	if roleOf(c.To) == "" {
 		return
 	}
 	t.mu.Lock()
@@ -136,10 +136,10 @@ func (t *notifier) work(idle chan struct{}) {
 		before := t.notified
 		t.notified = role
 		t.mu.Unlock()
-		if role == before {
+		c := t.current()
+		if role == before || len(c.Hooks.Changed.Run) == 0 { // a hook that is added later still gets the former role
 			continue
 		}
-		c := t.current()
 		err := c.Hooks.Changed.run(context.Background(), DefaultChangedLimit, nil, c.about("GAUSSKIT_ROLE="+role, "GAUSSKIT_FORMER_ROLE="+before, fmt.Sprintf("GAUSSKIT_TERM=%d", next.Term))...)
 		if err != nil {
 			t.log.Warn("hooks.changed failed", zap.Error(err))

@@ -29,6 +29,7 @@ type Member struct {
 	node     *ha.Node
 	notifier *notifier
 	cfg      atomic.Pointer[Config]
+	leaving  atomic.Bool // Leave has been called, and has not failed
 
 	storeNode control.Process // nil with an external etcd
 
@@ -125,6 +126,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	m.partner = newSites(&cfg, store)
 	m.workers.Go(func() { m.partner.watch(m.life, &cfg, m.log.Logger) })
 	m.serve(&cfg)
+	m.announceWrites(store)
 	m.workers.Go(m.watchCertificates)
 	if oerr == nil && found.Running {
 		m.workers.Go(m.adopt)
@@ -169,7 +171,9 @@ func (m *Member) Engine() Engine { return m.engine }
 // Leave stops the manager and leaves the server running, even as a primary; see [ha.Node.Leave].
 // After an error other than [ha.ErrClosed], the member keeps running.
 func (m *Member) Leave(ctx context.Context) error {
+	m.leaving.Store(true)
 	if err := m.node.Leave(ctx); err != nil {
+		m.leaving.Store(false)
 		return err
 	}
 	return m.clean()

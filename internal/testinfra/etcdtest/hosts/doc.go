@@ -10,6 +10,8 @@
 //	go test -C internal/testinfra/etcdtest -v -timeout 3h ./hosts -rounds 3 -away 60s -system patroni
 //
 // -v also prints what explains each gap: HAProxy's view of the members, and the application's
-// errors. The second command runs the same test with Patroni, if Debian's package is installed,
-// using the configuration from its manual.
+// errors. The second command runs the same test with Patroni, if Debian's package is installed.
+//
+// The package also tests the embedded store, the Go client, the proxy and the recipes of
+// docs/applications.md. "make outages" and "make transfers" run the long versions.
 package hosts

@@ -35,6 +35,11 @@ type event struct {
 	none bool // with gausskit, the application must see no interruption
 }
 
+// selected reports whether -faults includes the event.
+func (e event) selected() bool {
+	return *only == "" || slices.Contains(strings.Split(*only, ","), e.name)
+}
+
 func events() []event {
 	return []event{
 		{"managers", "the managers are replaced, one after the other", replaceAll, true},
@@ -42,6 +47,7 @@ func events() []event {
 		{"switchover", "planned switchover", func(s *site, _ *testbed.Writer, p *host) error { return s.system.switchOver(s, p) }, false},
 		{"reboot", "all hosts are stopped in order and started again, one after the other", rebootAll, false},
 		{"server", "the primary's server is killed", killServer, false},
+		{"member", "the primary's server and manager are killed", killMember, false},
 		{"host", "the primary's host loses its power", losePower, false},
 		{"cable", "the primary's host is cut off", cutOff, false},
 	}
@@ -100,9 +106,13 @@ func killServer(_ *site, _ *testbed.Writer, p *host) error {
 // losePower cuts a host's power, and boots the host again after another host has taken over.
 func losePower(s *site, app *testbed.Writer, p *host) error {
 	p.CutPower(s.T)
-	_ = errors.Join(p.etcd.Wait(), p.wait()) // killed
+	_ = p.wait() // killed
 	err := s.taken(app)
 	p.Plug(s.T)
+	if p.etcd == nil { // the store is embedded
+		return errors.Join(err, s.start(p))
+	}
+	_ = p.etcd.Wait() // killed
 	again := p.Command(context.Background(), p.etcd.Path)
 	again.Args, again.Env = p.etcd.Args, p.etcd.Env
 	p.etcd = again
@@ -170,7 +180,7 @@ func TestApplication(t *testing.T) {
 	gaps := map[string][]time.Duration{}
 	for range *rounds {
 		for _, e := range events() {
-			if *only != "" && !slices.Contains(strings.Split(*only, ","), e.name) {
+			if !e.selected() {
 				continue
 			}
 			p := s.settled()

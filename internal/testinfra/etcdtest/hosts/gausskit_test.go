@@ -19,7 +19,7 @@ import (
 type gausskit struct{ program string }
 
 const (
-	appPassword = "of the app"
+	appPassword = "Test-app-1"
 	// debian holds the defaults that Debian's HAProxy package places before a site's own
 	// configuration.
 	debian = "defaults\n\tmode http\n\toption httplog\n\toption dontlognull\n\ttimeout connect 5000\n\ttimeout client 50000\n\ttimeout server 50000\n\n"
@@ -84,12 +84,6 @@ func (g *gausskit) switchOver(s *site, from *host) error {
 		return fmt.Errorf("%w: %s", err, out)
 	}
 	return nil
-}
-
-func (g *gausskit) balancer(s *site) (text, address string) {
-	text, err := manual("http.md", "defaults\n")
-	must(s, err)
-	return debian + text, "10.77.0.254:5000"
 }
 
 func (g *gausskit) calm() time.Duration { return 2 * time.Second }

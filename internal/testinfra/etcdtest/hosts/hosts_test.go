@@ -6,7 +6,6 @@
 package hosts
 
 import (
-	"bufio"
 	"context"
 	"encoding/json"
 	"errors"
@@ -18,7 +17,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -110,8 +108,6 @@ type system interface {
 	replace(s *site, h *host) error
 	// switchOver makes another host the primary.
 	switchOver(s *site, from *host) error
-	// balancer returns the HAProxy configuration from the system's documentation.
-	balancer(s *site) (text, address string)
 	// calm returns how long members may act on the old state after a change.
 	calm() time.Duration
 	// user returns the credentials of a user that may create the application's table.
@@ -258,26 +254,12 @@ func (s *site) whole() *host {
 // balance starts HAProxy on the application's host and returns its address for writes.
 func (s *site) balance() string {
 	s.Helper()
-	text, address := s.system.balancer(s)
-	file := filepath.Join(s.dir, "haproxy.cfg")
-	must(s, os.WriteFile(file, []byte(text), 0o600))
-	cmd := exec.CommandContext(s.Context(), "haproxy", "-db", "-f", file)
-	said, err := cmd.StderrPipe()
+	const address = "10.77.0.254:5000"
+	text, err := manual("http.md", "defaults\n")
 	must(s, err)
-	must(s, cmd.Start())
-	var reading sync.WaitGroup
-	reading.Go(func() {
-		for lines := bufio.NewScanner(said); lines.Scan(); {
-			s.note("haproxy: %s", lines.Text())
-		}
-	})
-	s.Cleanup(func() {
-		reading.Wait()
-		_ = cmd.Wait() // killed at the end of the test
-		if s.Failed() {
-			s.Log(text)
-		}
-	})
+	file := filepath.Join(s.dir, "haproxy.cfg")
+	must(s, os.WriteFile(file, []byte(debian+strings.ReplaceAll(text, "bind *", "bind 10.77.0.254")), 0o600)) // the proxy has these ports on loopback
+	s.background("haproxy", "-db", "-f", file)
 	return address
 }
 

@@ -19,8 +19,8 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// patroni is configured with the timeouts and the load balancer from Patroni's example files
-// (postgres0.yml and haproxy.cfg). Like the gausskit cluster, it has a synchronous standby.
+// patroni is configured with the lowest timeouts that its manual allows. Like the gausskit cluster,
+// it has a synchronous standby.
 type patroni struct{}
 
 const patroniConfig = `scope: orders
@@ -29,9 +29,9 @@ restapi: {listen: "%[2]s:8008", connect_address: "%[2]s:8008"}
 etcd3: {hosts: "10.77.0.1:2379,10.77.0.2:2379,10.77.0.3:2379"}
 bootstrap:
   dcs:
-    ttl: 30
-    loop_wait: 10
-    retry_timeout: 10
+    ttl: 20
+    loop_wait: 1
+    retry_timeout: 3
     maximum_lag_on_failover: 1048576
     synchronous_mode: true
     postgresql: {use_pg_rewind: true}
@@ -49,21 +49,6 @@ postgresql:
   - host replication replicator 10.77.0.0/24 md5
   - host all all 10.77.0.0/24 md5
   parameters: {unix_socket_directories: '%[3]s'}
-`
-
-const patroniBalancer = `defaults
-    mode tcp
-    retries 2
-    timeout client 30m
-    timeout connect 4s
-    timeout server 30m
-    timeout check 5s
-
-listen batman
-    bind *:5000
-    option httpchk
-    http-check expect status 200
-    default-server inter 3s fall 3 rise 2 on-marked-down shutdown-sessions
 `
 
 func (patroni) configure(s *site, h *host) error {
@@ -149,16 +134,8 @@ func (patroni) request(h *host, method, path, body string) (string, error) {
 	return string(text), err
 }
 
-func (patroni) balancer(s *site) (text, address string) {
-	text = patroniBalancer
-	for _, h := range s.hosts {
-		text += fmt.Sprintf("    server %s %s:5432 maxconn 100 check port 8008\n", h.name, h.Addr)
-	}
-	return text, "10.77.0.254:5000"
-}
-
-// calm returns two cycles of Patroni's loop. A primary that fails before it has chosen a
+// calm returns three cycles of Patroni's loop. A primary that fails before it has chosen a
 // synchronous standby cannot be replaced.
-func (patroni) calm() time.Duration { return 20 * time.Second }
+func (patroni) calm() time.Duration { return 3 * time.Second }
 
 func (patroni) user() (name, password, database string) { return "postgres", "patroni", "postgres" }
