@@ -38,7 +38,7 @@ func TestPage(t *testing.T) {
 	for _, p := range api.Patterns() {
 		method, path, _ := strings.Cut(strings.TrimSuffix(p, "{$}"), " ")
 		switch {
-		case strings.HasPrefix(path, "/api/") || path == "/metrics":
+		case strings.HasPrefix(path, "/api/") || path == "/metrics" || path == "/route":
 			there = append(there, p)
 		case method == "GET":
 			there = append(there, path)
