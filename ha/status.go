@@ -92,6 +92,9 @@ type LatestTerm struct {
 	Term     Term     `json:"term"`
 	Holder   MemberID `json:"holder"`             // the member that was elected
 	Promoted bool     `json:"promoted,omitempty"` // true from the holder's promotion until it hands over
+	// Superseded is true if this member is the holder, and has seen another server accept writes on a
+	// later timeline.
+	Superseded bool `json:"superseded,omitempty"`
 }
 
 // Status returns the latest local status.
@@ -158,6 +161,7 @@ func (n *Node) publishStatus(now Instant) {
 	if c := n.view.Cluster; c != nil {
 		s.Primary, s.Paused = c.Grant.Holder, c.Paused()
 		s.Latest = LatestTerm{SystemID: c.Identity.SystemID, Term: c.Reign.Term, Holder: c.Reign.Holder, Promoted: c.Reign.Promoted && !c.Reign.Released}
+		s.Latest.Superseded = n.decision.Machine.successorProblem() != ""
 		s.ByPledges = reliesOnPledges(now, &n.decision.Machine, &n.view)
 		if c.GrantRev == 0 && (needsPromises(c) || s.ByPledges) {
 			s.Primary = c.Reign.Holder

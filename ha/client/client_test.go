@@ -122,7 +122,7 @@ func (l *lab) blockCommits() {
 	db.Close()
 	l.standby.Await("SELECT count(*) FROM t", "1")
 	l.primary.Stop()
-	l.primary.Configure("synchronous_standby_names = 'absent'")
+	l.primary.Configure("synchronous_standby_names = 'absent'", "client_min_messages = error")
 	l.primary.Start()
 }
 
@@ -193,7 +193,7 @@ func TestCanceledWaitIsNoAcknowledgement(t *testing.T) {
 func TestUnknownOutcomeIsResolvedLater(t *testing.T) {
 	l := newLab(t)
 	l.blockCommits()
-	err := <-l.insert(t.Context(), l.open(client.Options{Wait: 3 * time.Second}), 1)
+	err := <-l.insert(t.Context(), l.open(client.Options{Wait: 5 * time.Second}), 1)
 	unknown, ok := errors.AsType[*client.UnknownOutcomeError](err)
 	if !ok {
 		t.Fatalf("got %v, want an unknown outcome", err)
@@ -206,7 +206,7 @@ func TestUnknownOutcomeIsResolvedLater(t *testing.T) {
 	if committed, err := db.Resolve(t.Context(), unknown.Token); !committed {
 		t.Errorf("not resolved as committed: %v", err)
 	}
-	for _, token := range []string{"", unknown.Token[:30], "2001" + unknown.Token[4:]} {
+	for _, token := range []string{"", unknown.Token[:30], unknown.Token + "0" /* another table */, "2001" + unknown.Token[4:]} {
 		if _, err := db.Resolve(t.Context(), token); err == nil {
 			t.Errorf("token %q was resolved", token)
 		}
@@ -229,8 +229,14 @@ func TestOnlyTransientErrorsAreRetried(t *testing.T) {
 		"error at commit":       {exec("CREATE TABLE d (n int UNIQUE INITIALLY DEFERRED); INSERT INTO d VALUES (1), (1)"), false},
 		"application's error":   {func(pgx.Tx) error { return io.EOF }, false},
 		"ignored error":         {func(tx pgx.Tx) error { _ = exec("SELECT 1/0")(tx); return nil }, false},
-		"own commit":            {func(tx pgx.Tx) error { return tx.Commit(ctx) }, false},
-		"open rows":             {func(tx pgx.Tx) error { _, err := tx.Query(ctx, "SELECT 1"); return err }, false},
+		"statement's own timeout": {func(tx pgx.Tx) error {
+			ctx, cancel := context.WithTimeout(ctx, 50*time.Millisecond)
+			defer cancel()
+			_, err := tx.Exec(ctx, "SELECT pg_sleep(600)")
+			return err
+		}, false},
+		"own commit": {func(tx pgx.Tx) error { return tx.Commit(ctx) }, false},
+		"open rows":  {func(tx pgx.Tx) error { _, err := tx.Query(ctx, "SELECT 1"); return err }, false},
 	} {
 		runs := 0
 		err := db.InTx(ctx, func(tx pgx.Tx) error {
@@ -271,6 +277,19 @@ func TestPoolsFollowTheRoles(t *testing.T) {
 		if writer+reader != roles {
 			t.Errorf("term %d: writes go to %s and reads to %s", term+1, writer, reader)
 		}
+	}
+}
+
+func TestPoolWaitsOutADeadPrimary(t *testing.T) {
+	l := newLab(t)
+	l.primary.Kill()
+	db, name := l.open(client.Options{}), ""
+	done := make(chan error, 1)
+	go func() { done <- db.Primary().QueryRow(t.Context(), "SHOW cluster_name").Scan(&name) }()
+	l.standby.SQL("SELECT pg_promote()")
+	l.managers[1].Set(2, "s")
+	if err := <-done; name != "s" {
+		t.Errorf("reached %q: %v", name, err)
 	}
 }
 

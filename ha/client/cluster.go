@@ -71,7 +71,8 @@ func Open(connString string, opts Options) (*Cluster, error) {
 }
 
 // OpenConfig is like [Open] for a parsed configuration. Both pools use its sizes and hooks, except
-// for ValidateConnect (target_session_attrs), because the managers report the roles.
+// for ValidateConnect (target_session_attrs), because the managers report the roles, and
+// LookupFunc, because DialFunc receives the host names.
 func OpenConfig(cfg *pgxpool.Config, opts Options) (*Cluster, error) {
 	if cfg == nil || cfg.ConnConfig == nil || cfg.ConnConfig.BuildFrontend == nil {
 		return nil, errors.New("client: open: the configuration must come from pgxpool.ParseConfig or gausspgx.ParsePoolConfig")
@@ -152,14 +153,10 @@ func (c *Cluster) Close() { c.close() }
 // acquire returns a connection to the primary. It waits for the primary itself, because the pool
 // reports only that the context ended, without the reason.
 func (c *Cluster) acquire(ctx context.Context) (*pgxpool.Conn, error) {
-	if _, err := c.await(ctx, route.Write); err != nil {
+	waiting, cancel := context.WithTimeout(ctx, c.wait)
+	defer cancel()
+	if _, err := c.router.Await(waiting, route.Write); err != nil {
 		return nil, err
 	}
 	return c.primary.Acquire(ctx)
-}
-
-func (c *Cluster) await(ctx context.Context, purpose route.Purpose) (*route.Target, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.wait)
-	defer cancel()
-	return c.router.Await(ctx, purpose)
 }

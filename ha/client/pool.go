@@ -46,19 +46,12 @@ func (c *Cluster) newPool(base *pgxpool.Config, purpose route.Purpose) (*pgxpool
 	beforeAcquire := cfg.BeforeAcquire
 	beforeConnect, prepare := cfg.BeforeConnect, cfg.PrepareConn
 	cfg.BeforeConnect = func(ctx context.Context, conn *pgx.ConnConfig) error {
-		target, err := c.await(ctx, purpose)
-		if err != nil {
-			return err
-		}
-		attempts := slices.DeleteFunc(hosts(&conn.Config), func(h *pgconn.FallbackConfig) bool { return address(h) != target.Address })
-		conn.Host, conn.Port, conn.TLSConfig, conn.Fallbacks = attempts[0].Host, attempts[0].Port, attempts[0].TLSConfig, attempts[1:]
 		if beforeConnect != nil {
 			if err := beforeConnect(ctx, conn); err != nil {
 				return err
 			}
 		}
-		(&session{target: target}).attach(&conn.Config)
-		return nil
+		return c.connect(ctx, &conn.Config, purpose)
 	}
 	cfg.PrepareConn = func(ctx context.Context, conn *pgx.Conn) (bool, error) {
 		switch {
@@ -72,16 +65,39 @@ func (c *Cluster) newPool(base *pgxpool.Config, purpose route.Purpose) (*pgxpool
 	return pgxpool.NewWithConfig(context.Background(), cfg)
 }
 
-// attach adds the session's hooks to the configuration of one connection.
-func (s *session) attach(cfg *pgconn.Config) {
+// connect opens the socket for a new connection, and directs cfg at it. The member may change while
+// it waits, which would be too late once pgx has chosen the host's TLS settings.
+func (c *Cluster) connect(ctx context.Context, cfg *pgconn.Config, purpose route.Purpose) error {
+	ctx, cancel := context.WithTimeout(ctx, c.wait)
+	defer cancel()
+	socket, target, err := c.router.Dial(ctx, purpose, route.DialFunc(cfg.DialFunc))
+	if err != nil {
+		return err
+	}
+	attempts := slices.DeleteFunc(hosts(cfg), func(h *pgconn.FallbackConfig) bool { return address(h) != target.Address })
+	if len(attempts) == 0 {
+		return errors.Join(errors.New("client: connect: BeforeConnect must not change the hosts"), socket.Close())
+	}
+	cfg.Host, cfg.Port, cfg.TLSConfig, cfg.Fallbacks = attempts[0].Host, attempts[0].Port, attempts[0].TLSConfig, attempts[1:]
+	cfg.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
+	(&session{target: target}).attach(cfg, socket)
+	return nil
+}
+
+// attach adds the session's hooks to the configuration of one connection, whose first attempt uses socket.
+func (s *session) attach(cfg *pgconn.Config, socket net.Conn) {
 	dial, afterConnect, onNotice := route.DialFunc(cfg.DialFunc), cfg.AfterConnect, cfg.OnNotice
-	cfg.DialFunc = func(ctx context.Context, _, address string) (net.Conn, error) {
+	var used atomic.Bool
+	cfg.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) {
+		if !used.Swap(true) {
+			return socket, nil
+		}
 		// pgx sends a cancel request when it abandons a connection. That would end the commit's wait
 		// for the standbys, and make a transaction visible that a failover can still lose.
 		if s.committing.Load() {
 			return nil, errors.New("client: a commit must not be canceled")
 		}
-		return s.target.Dial(ctx, dial, address)
+		return s.target.Dial(ctx, dial)
 	}
 	cfg.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
 		if conn.CustomData()[sessionKey] = s; afterConnect != nil {

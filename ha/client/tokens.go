@@ -4,9 +4,11 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -28,22 +30,34 @@ const (
 	maxDiscarded  = 1 << 20 // further tokens are left to expire
 )
 
-// newToken returns a unique token that begins with the time.
-func newToken(now time.Time) string {
-	return now.UTC().Format(tokenTime) + "-" + rand.Text()[:tokenRandom]
+// token identifies a transaction.
+type token struct {
+	id string // begins with the time
+	// table is the OID of the table that the transaction wrote to. A name can mean another table in
+	// another session, where the absence of the row would prove nothing.
+	table int64
 }
 
-// checkToken fails if the absence of the token's row would prove nothing.
-func checkToken(token string, now time.Time) error {
-	stamp, random, _ := strings.Cut(token, "-")
-	created, err := time.Parse(tokenTime, stamp)
+func newToken(now time.Time) *token {
+	return &token{id: now.UTC().Format(tokenTime) + "-" + rand.Text()[:tokenRandom]}
+}
+
+// String returns the text that parseToken reads.
+func (t *token) String() string { return fmt.Sprintf("%s.%d", t.id, t.table) }
+
+// parseToken also fails if the token's row may have expired.
+func parseToken(text string, now time.Time) (*token, error) {
+	id, oid, _ := strings.Cut(text, ".")
+	stamp, random, _ := strings.Cut(id, "-")
+	created, timeErr := time.Parse(tokenTime, stamp)
+	table, err := strconv.ParseInt(oid, 10, 64)
 	switch {
-	case err != nil || len(random) != tokenRandom:
-		return fmt.Errorf("%.80q is not a transaction token", token)
+	case timeErr != nil || err != nil || table <= 0 || len(random) != tokenRandom:
+		return nil, fmt.Errorf("%.80q is not a transaction token", text)
 	case now.Sub(created) > resolvableFor:
-		return fmt.Errorf("token %q is more than seven days old, so its row may have been deleted", token)
+		return nil, fmt.Errorf("token %q is more than seven days old, so its row may have been deleted", text)
 	}
-	return nil
+	return &token{id, table}, nil
 }
 
 // tokens is the table of transaction tokens. It deletes those whose outcome has been reported.
@@ -94,17 +108,27 @@ func (t *tokens) create(ctx context.Context, tx pgx.Tx) error {
 }
 
 // insert adds a token. A row that is not applied records that its transaction did not commit.
-func (t *tokens) insert(ctx context.Context, tx pgx.Tx, token string, applied bool) error {
-	if _, err := tx.Exec(ctx, "INSERT INTO "+t.table+" (token, applied) VALUES ($1, $2)", token, applied); err != nil {
-		return fmt.Errorf("client: insert a token into %s: %w", t.table, err)
-	}
-	return nil
+func (t *tokens) insert(ctx context.Context, tx pgx.Tx, of *token, applied bool) error {
+	_, err := t.write(ctx, tx, of, fmt.Sprintf("INSERT INTO %s (token, applied) VALUES ($1, %t)", t.table, applied))
+	return err
 }
 
 // confirm reads a token with a write, so that the commit waits until the standbys have the row.
-func (t *tokens) confirm(ctx context.Context, tx pgx.Tx, token string) (applied bool, err error) {
-	if err = tx.QueryRow(ctx, "UPDATE "+t.table+" SET created = now() WHERE token = $1 RETURNING applied", token).Scan(&applied); err != nil {
-		return false, fmt.Errorf("client: confirm a token in %s: %w", t.table, err)
+func (t *tokens) confirm(ctx context.Context, tx pgx.Tx, of *token) (applied bool, err error) {
+	return t.write(ctx, tx, of, "UPDATE "+t.table+" SET created = now() WHERE token = $1")
+}
+
+// write runs a statement on a token's row. It also enables warnings for the rest of the transaction,
+// because commit depends on them.
+func (t *tokens) write(ctx context.Context, tx pgx.Tx, of *token, statement string) (applied bool, err error) {
+	const returning = ` RETURNING applied, tableoid::bigint,
+		CASE WHEN current_setting('client_min_messages') = 'error' THEN set_config('client_min_messages', 'warning', true) END`
+	var table int64
+	if err := tx.QueryRow(ctx, statement+returning, of.id).Scan(&applied, &table, nil); err != nil {
+		return false, fmt.Errorf("client: write a token to %s: %w", t.table, err)
+	}
+	if of.table = cmp.Or(of.table, table); of.table != table {
+		return false, fmt.Errorf("client: the transaction used the table with OID %d, but %s has OID %d in this session; set Options.Table with its schema", of.table, t.table, table)
 	}
 	return applied, nil
 }

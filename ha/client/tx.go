@@ -62,10 +62,10 @@ func (c *Cluster) InTxOptions(ctx context.Context, opts pgx.TxOptions, fn func(p
 		case hasCode(insertErr, codeReadOnly): // a former primary has restarted as a standby
 			return transient{err}
 		case errors.Is(err, errUnconfirmed):
-			err = c.settle(ctx, token, err)
+			err = c.settle(ctx, token.String(), err)
 		}
 		if err == nil {
-			c.tokens.discard(token)
+			c.tokens.discard(token.id)
 		}
 		return err
 	})
@@ -95,7 +95,8 @@ func (c *Cluster) settle(ctx context.Context, token string, cause error) error {
 // Resolve reports whether the transaction of an [UnknownOutcomeError] has committed. Any process with
 // the same [Options].Table can call it, any number of times, within seven days of the transaction.
 func (c *Cluster) Resolve(ctx context.Context, token string) (committed bool, err error) {
-	if err := checkToken(token, time.Now()); err != nil {
+	parsed, err := parseToken(token, time.Now())
+	if err != nil {
 		return false, fmt.Errorf("client: resolve: %w", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.wait)
@@ -103,10 +104,10 @@ func (c *Cluster) Resolve(ctx context.Context, token string) (committed bool, er
 	opts := pgx.TxOptions{IsoLevel: pgx.ReadCommitted}
 	err = c.retry(ctx, func() error {
 		committed = false
-		err := c.attempt(ctx, opts, func(tx pgx.Tx) error { return c.tokens.insert(ctx, tx, token, false) })
+		err := c.attempt(ctx, opts, func(tx pgx.Tx) error { return c.tokens.insert(ctx, tx, parsed, false) })
 		if hasCode(err, codeUniqueViolation) {
 			err = c.attempt(ctx, opts, func(tx pgx.Tx) (err error) {
-				committed, err = c.tokens.confirm(ctx, tx, token)
+				committed, err = c.tokens.confirm(ctx, tx, parsed)
 				return err
 			})
 		}
@@ -137,7 +138,8 @@ func (c *Cluster) attempt(ctx context.Context, opts pgx.TxOptions, fn func(pgx.T
 	}
 	finish, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.wait)
 	defer cancel()
-	lost := conn.Conn().IsClosed()
+	// pgx also closes the connection when a statement's own context ends.
+	lost := conn.Conn().IsClosed() && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, context.Canceled)
 	if err == nil {
 		err = commit(finish, tx)
 	} else {

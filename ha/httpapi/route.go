@@ -59,7 +59,7 @@ func (h *Handler) routeReport(s *member, l *limits) routing.Report {
 		latest.Term, latest.Holder, latest.Promoted = s.Term, s.Member, false
 	}
 	// Unlike /primary, a new primary need not wait for its predecessor: its higher term decides.
-	promoted := s.State == ha.StatePrimary && s.Writable && latest.Holder == s.Member
+	promoted := s.State == ha.StatePrimary && s.Writable && latest.Holder == s.Member && !latest.Superseded
 	return routing.Report{
 		Cluster: h.own.Cluster(), Member: string(s.Member), SystemID: latest.SystemID,
 		Term: uint64(latest.Term), Holder: string(latest.Holder), Promoted: latest.Promoted,

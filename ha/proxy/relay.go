@@ -41,7 +41,7 @@ func (p *Proxy) hold(ctx context.Context, client net.Conn, purpose route.Purpose
 		case <-ctx.Done():
 		}
 	})
-	server, err = p.router.Dial(ctx, purpose)
+	server, _, err = p.router.Dial(ctx, purpose, new(net.Dialer).DialContext)
 	cancel()
 	_ = client.SetReadDeadline(time.Unix(1, 0)) // if the connection is broken, the read fails anyway
 	reader.Wait()

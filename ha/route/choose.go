@@ -58,24 +58,24 @@ type choice struct {
 }
 
 // choose decides where connections go. It is a pure function.
-func choose(peers []peer, before choice) choice {
-	reports, err := related(peers)
-	if err != nil {
-		return choice{term: before.term, holder: before.holder, problem: err.Error()}
+func choose(peers []peer) choice {
+	if problem := mixed(peers); problem != "" {
+		return choice{holder: none, problem: problem}
 	}
 	c := choice{holder: none}
 	var latest Report
-	for i, r := range reports {
-		if r.Term > c.term || (r.Term == c.term && peers[i].live() && r.Promoted) {
+	for i, p := range peers {
+		r := p.report
+		if r.Term > c.term || (r.Term == c.term && p.live() && r.Promoted) {
 			c.term, latest = r.Term, r
 		}
-		if r.Replica && peers[i].live() {
+		if r.Replica && p.live() {
 			c.standbys = append(c.standbys, i)
 		}
 	}
 	// A DCF group elects its leader without the store, so two members can claim the same term.
-	for i, r := range reports {
-		if r.Primary && r.Term == c.term && (c.holder == none || peers[i].claim > peers[c.holder].claim) {
+	for i, p := range peers {
+		if p.report.Primary && p.report.Term == c.term && (c.holder == none || p.claim > peers[c.holder].claim) {
 			c.holder, c.ready = i, true
 		}
 	}
@@ -85,7 +85,7 @@ func choose(peers []peer, before choice) choice {
 	switch c.holder = indexOf(peers, latest.Holder); {
 	case c.holder == none:
 	case peers[c.holder].live():
-		c.ready = reports[c.holder].Primary
+		c.ready = peers[c.holder].report.Primary
 	default: // a server keeps running while its manager is replaced
 		c.ready = latest.Promoted && peers[c.holder].asked
 	}
@@ -95,25 +95,23 @@ func choose(peers []peer, before choice) choice {
 	return c
 }
 
-// related returns the reports of all peers, with those cleared that are left over from a database
-// that no longer runs. It fails if the reachable members belong to different clusters.
-func related(peers []peer) ([]Report, error) {
-	var first peer
-	if i := slices.IndexFunc(peers, func(p peer) bool { return p.live() && p.report.SystemID != "" }); i != none {
-		first = peers[i]
-	}
+// unrelated reports whether two reports are known to be about different databases.
+func unrelated(a, b Report) bool {
 	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
-	reports := make([]Report, len(peers))
-	for i, p := range peers {
-		switch a, b := first.report, p.report; {
-		case !differ(a.Cluster, b.Cluster) && !differ(a.SystemID, b.SystemID):
-			reports[i] = b
-		case p.live():
-			return nil, fmt.Errorf("%s and %s belong to different clusters (%q with system ID %q, and %q with %q)",
-				first.Address, p.Address, a.Cluster, a.SystemID, b.Cluster, b.SystemID)
+	return differ(a.Cluster, b.Cluster) || differ(a.SystemID, b.SystemID)
+}
+
+// mixed names two members that belong to different clusters, or returns "".
+func mixed(peers []peer) string {
+	for i, a := range peers {
+		for _, b := range peers[i+1:] {
+			if unrelated(a.report, b.report) {
+				return fmt.Sprintf("%s and %s belong to different clusters (%q with system ID %q, and %q with %q)",
+					a.Address, b.Address, a.report.Cluster, a.report.SystemID, b.report.Cluster, b.report.SystemID)
+			}
 		}
 	}
-	return reports, nil
+	return ""
 }
 
 // indexOf finds a member by name. If only one manager has never responded, the name must be its.

@@ -86,7 +86,7 @@ func New(cfg Config) (*Router, error) {
 	for _, m := range members {
 		r.peers = append(r.peers, peer{Member: m})
 	}
-	r.choice = choose(r.peers, choice{})
+	r.choice = choose(r.peers)
 	for i, m := range members {
 		r.workers.Go(func() { r.poll(i, m.Manager) })
 	}
@@ -191,9 +191,15 @@ func (r *Router) update(member int, report Report, err error) {
 		r.claims++
 		p.claim = r.claims
 	}
+	// After a cluster was recreated or restored, the last term of a dead member no longer counts.
+	for i := range r.peers {
+		if other := &r.peers[i]; p.live() && !other.live() && (report.Term < p.report.Term || unrelated(report, other.report)) {
+			other.report = Report{}
+		}
+	}
 	p.report = report
 	before := r.status()
-	r.choice = choose(r.peers, r.choice)
+	r.choice = choose(r.peers)
 	r.retire()
 	close(r.changed)
 	r.changed = make(chan struct{})

@@ -30,17 +30,16 @@ func (t *Target) Current() bool { return t.life.Err() == nil && t.draining.Load(
 // DialFunc opens a connection, like [net.Dialer.DialContext].
 type DialFunc func(ctx context.Context, network, address string) (net.Conn, error)
 
-// Dial connects to the target at address, which is t.Address or an IP address and port that it
-// resolves to. It enables keepalives and, on Linux, TCP_USER_TIMEOUT. If the member loses its role
-// first, the error matches [ErrMoved].
-func (t *Target) Dial(ctx context.Context, dial DialFunc, address string) (net.Conn, error) {
+// Dial makes one attempt to connect to the target. It enables keepalives and, on Linux,
+// TCP_USER_TIMEOUT. If the member loses its role first, the error matches [ErrMoved].
+func (t *Target) Dial(ctx context.Context, dial DialFunc) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, t.timeout)
 	defer cancel()
 	defer context.AfterFunc(t.life, cancel)()
 	if t.life.Err() != nil {
 		cancel() // AfterFunc runs asynchronously
 	}
-	socket, err := dial(ctx, "tcp", address)
+	socket, err := dial(ctx, "tcp", t.Address)
 	switch {
 	case err != nil && t.life.Err() != nil:
 		return nil, fmt.Errorf("connect to %s: %w", t.Address, context.Cause(t.life))
@@ -88,25 +87,24 @@ func (c *conn) CloseWrite() error {
 }
 
 // Dial connects to a member for the given purpose. It waits for one, and retries until ctx ends.
-func (r *Router) Dial(ctx context.Context, purpose Purpose) (net.Conn, error) {
+func (r *Router) Dial(ctx context.Context, purpose Purpose, dial DialFunc) (net.Conn, *Target, error) {
 	const attemptTimeout, longestPause = 2 * time.Second, 200 * time.Millisecond
-	var dialer net.Dialer
 	for pause := 5 * time.Millisecond; ; pause = min(pause+pause/4, longestPause) {
 		t, err := r.Await(ctx, purpose)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		attempt, cancel := context.WithTimeout(ctx, attemptTimeout)
-		c, err := t.Dial(attempt, dialer.DialContext, t.Address)
+		c, err := t.Dial(attempt, dial)
 		cancel()
 		if err == nil {
-			return c, nil
+			return c, t, nil
 		}
 		select {
 		case <-time.After(pause):
 		case <-t.life.Done():
 		case <-ctx.Done():
-			return nil, fmt.Errorf("%w for %ss: %w: %w", ErrUnavailable, purpose, err, ctx.Err())
+			return nil, nil, fmt.Errorf("%w for %ss: %w: %w", ErrUnavailable, purpose, err, ctx.Err())
 		}
 	}
 }

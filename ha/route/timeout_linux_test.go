@@ -16,8 +16,8 @@ func TestSocketTimeouts(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	target := &Target{life: t.Context(), timeout: 10 * time.Second}
-	c, err := target.Dial(t.Context(), new(net.Dialer).DialContext, l.Addr().String())
+	target := &Target{Address: l.Addr().String(), life: t.Context(), timeout: 10 * time.Second}
+	c, err := target.Dial(t.Context(), new(net.Dialer).DialContext)
 	if err != nil {
 		t.Fatal(err)
 	}

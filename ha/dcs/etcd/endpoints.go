@@ -48,7 +48,17 @@ type selection struct {
 	life     context.Context // ends when another selection replaces this one
 	end      context.CancelFunc
 	failed   atomic.Bool   // it was replaced because its requests may never be answered
-	raftTerm atomic.Uint64 // of its latest response
+	raftTerm atomic.Uint64 // of its first response
+	// newLeader is set when a later response has a higher term. etcd neither repeats nor fails a write
+	// that it had forwarded to the old leader.
+	newLeader atomic.Bool
+}
+
+// noteTerm records the Raft term of a response.
+func (s *selection) noteTerm(term uint64) {
+	if !s.raftTerm.CompareAndSwap(0, term) && term > s.raftTerm.Load() {
+		s.newLeader.Store(true)
+	}
 }
 
 func newSelector(conns []grpc.ClientConnInterface, key string) *selector {
@@ -86,16 +96,16 @@ func (s *selector) run(ctx context.Context, endpoints []string) {
 		case <-ctx.Done():
 			return
 		case local := <-recovered:
-			s.use(local)
+			if s.current.Load().index != local {
+				s.use(local)
+			}
 		case current := <-s.suspect:
 			if current.life.Err() != nil {
 				continue
 			}
-			term := current.raftTerm.Load()
 			best, found := s.search(ctx, current.index)
-			// etcd neither repeats nor fails a write that it had forwarded to a lost leader.
-			newLeader := term != 0 && best.raftTerm > term
-			if found && (best.index != current.index || newLeader) {
+			current.noteTerm(best.raftTerm)
+			if found && (best.index != current.index || current.newLeader.Load()) {
 				current.failed.Store(true)
 				s.use(best.index)
 			}
@@ -109,7 +119,8 @@ func (s *selector) watchLocal(ctx context.Context, endpoints []string, recovered
 	for local >= 0 && ctx.Err() == nil {
 		var ready chan<- int
 		if s.current.Load().index != local {
-			if _, ok := s.probe(ctx, local); ok {
+			began := time.Now()
+			if _, ok := s.probe(ctx, local); ok && time.Since(began) < stallAfter {
 				ready = recovered
 			}
 		}

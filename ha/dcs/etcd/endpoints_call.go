@@ -39,7 +39,9 @@ func (s *selector) Invoke(ctx context.Context, method string, args, reply any, o
 			return s.conns[current.index].Invoke(ctx, method, args, reply, opts...)
 		})
 		if r, ok := reply.(interface{ GetHeader() *pb.ResponseHeader }); ok && err == nil {
-			current.raftTerm.Store(r.GetHeader().GetRaftTerm())
+			if current.noteTerm(r.GetHeader().GetRaftTerm()); current.newLeader.Load() {
+				s.report(current)
+			}
 		}
 		if moved := s.moveAfter(ctx, current, err); !moved || !repeat || ctx.Err() != nil {
 			return err

@@ -41,11 +41,12 @@ type bank struct {
 // transfer moves money between two accounts. Some transfers overdraw one, and some have short deadlines.
 func (b *bank) transfer(ctx context.Context) {
 	id, from, to, amount := rand.Int64(), rand.IntN(accounts), rand.IntN(accounts), rand.IntN(100)
-	ctx, cancel := context.WithTimeout(ctx, []time.Duration{rand.N(20 * time.Millisecond), time.Second, time.Minute, time.Minute}[rand.IntN(4)])
+	ctx, cancel := context.WithTimeout(ctx, []time.Duration{rand.N(100 * time.Millisecond), time.Second, time.Minute, time.Minute}[rand.IntN(4)])
 	defer cancel()
 	runs := 0
 	err := b.db.InTx(ctx, func(tx pgx.Tx) error {
 		runs++
+		testbed.Wait(ctx, rand.N(100*time.Millisecond)) // faults should find transactions open
 		batch := &pgx.Batch{}
 		batch.Queue("SELECT 1 FROM accounts WHERE id IN ($1, $2) ORDER BY id FOR UPDATE", from, to)
 		batch.Queue("UPDATE accounts SET balance = balance - $1 WHERE id = $2", amount, from)
@@ -114,7 +115,7 @@ func TestTransfers(t *testing.T) {
 	defer stop()
 	for range 8 {
 		clients.Go(func() {
-			for ; ctx.Err() == nil; testbed.Wait(ctx, rand.N(100*time.Millisecond)) {
+			for ctx.Err() == nil {
 				b.transfer(ctx)
 			}
 		})
