@@ -19,8 +19,8 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// accessRecord, in the run directory, lists the client rules that the engine has written, so that
-// it can remove those that are no longer configured.
+// accessRecord is a file in the run directory. It lists the client rules that the engine has
+// written, so that the engine can remove those that are no longer configured.
 const accessRecord = "access"
 
 // parseAccess parses pg_hba.conf rules, one per string.

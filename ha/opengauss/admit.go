@@ -14,16 +14,15 @@ import (
 
 // admit writes the pg_hba.conf rules for the members of both clusters:
 //
-//   - A trust rule for the operating system user. gs_ctl rewinds over such a
-//     session and cannot supply a password. openGauss applies this rule only to its
-//     own tools connecting from the addresses in its channels, but it recognizes
-//     them by the name that they report. Anyone who controls a member's machine can
-//     therefore act as the initial user of the other members. The rule is limited
-//     to one user, one database and single addresses.
+//   - A trust rule for the operating system user. gs_ctl rewinds over such a session and cannot
+//     supply a password. openGauss applies this rule only to its own tools connecting from the
+//     addresses in its channels, but it recognizes those tools by the name that they report. Anyone
+//     who controls a member's machine can therefore act as the initial user of the other members.
+//     The rule is limited to one user, one database and single addresses.
 //   - A password rule for Config.User, so that the engines can query each other.
 //
-// It removes such pairs of rules for hosts that are no longer admitted. Clients are admitted by
-// Config.Access.
+// admit also removes such pairs of rules for hosts that are no longer admitted. Clients are
+// admitted by Config.Access.
 func (e *Engine) admit(ctx context.Context) error {
 	before, err := e.accessBefore()
 	if err != nil {
@@ -68,9 +67,9 @@ func (e *Engine) rulesFor(host netip.Addr) []conf.HBARule {
 	return []conf.HBARule{rule(e.userName, "trust"), rule(e.user(), "sha256")}
 }
 
-// dismiss removes the rules and channels that an engine wrote for hosts other than keep. It
-// recognizes the rules as a pair, so it also finds those of earlier releases and those that came
-// with a copy.
+// dismiss removes the rules and channels that an engine wrote for hosts that are not listed in
+// keep. It recognizes the rules as a pair, so it also finds rules that an earlier release wrote or
+// that came with a copy of the data.
 func (e *Engine) dismiss(ctx context.Context, h *conf.HBA, keep []netip.Addr) error {
 	rules := h.Rules()
 	has := func(want conf.HBARule) bool {
@@ -88,5 +87,5 @@ func (e *Engine) dismiss(ctx context.Context, h *conf.HBA, keep []netip.Addr) er
 			dismissed = append(dismissed, network.Addr().String())
 		}
 	}
-	return e.closeCrossChannels(ctx, dismissed) // before the rules that identify them are gone
+	return e.closeCrossChannels(ctx, dismissed) // do this first, because the rules identify the channels
 }

@@ -24,14 +24,15 @@ func (e *Engine) IsUnmanaged() bool {
 	if err != nil {
 		return false
 	}
-	// An engine puts the socket into its run directory, which may have been another one.
+	// An engine puts the socket in its run directory. An earlier engine may have used a different run
+	// directory.
 	socketDir := c.Effective()["unix_socket_directory"]
 	claimed, err := engine.Exists(filepath.Join(socketDir, claimName))
 	return err == nil && !claimed && socketDir != e.cfg.RunDir
 }
 
 // AdoptionConflict describes a setting of an unmanaged server that the engine's defaults would
-// replace to the harm of its clients. It returns "" if there is none.
+// replace in a way that harms the server's clients. It returns "" if there is none.
 func (e *Engine) AdoptionConflict() string {
 	c, err := conf.Load(e.path(confFile))
 	if err != nil {

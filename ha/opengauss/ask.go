@@ -36,7 +36,7 @@ func newAsker() *asker {
 // notPrimaryError is the response of a server that is not a primary.
 type notPrimaryError struct{ HAState }
 
-// Error names role and state.
+// Error returns the server's role and state.
 func (e notPrimaryError) Error() string {
 	return fmt.Sprintf("the server is %s, %s", FormatRole(e.Role), e.State)
 }
@@ -45,10 +45,11 @@ func (e notPrimaryError) Error() string {
 // in database postgres, over a session that is kept for ten seconds. A server counts as responding
 // if it rejects the session because of its rules or its connection limit, or if it requests a
 // password and none is configured. A server that is starting, stopping, stepping down or waiting
-// for its role does not.
+// for its role does not count as responding.
 //
-// A server that has rejected the password is not sent it again for ten minutes, because openGauss
-// locks accounts. Its request for a password counts as a response.
+// If a server rejects the password, AskPeer does not send the password to that server for ten
+// minutes, because openGauss locks accounts. During that time, the server's request for a password
+// counts as a response.
 func (e *Engine) AskPeer(ctx context.Context, peer ha.Upstream) error {
 	err := e.askPrimary(ctx, peer)
 	if err == nil || refusesSession(err) {
@@ -57,10 +58,10 @@ func (e *Engine) AskPeer(ctx context.Context, peer ha.Upstream) error {
 	return e.failed("ask", fmt.Errorf("%s at %s: %w", peer.Member, peer.Address, err))
 }
 
-// AskRefusal implements ha.RefusalAsker with the query of [Engine.AskPeer], because a WAL receiver
-// is admitted by its address and has no login to repeat. A standby needs more than a second to
-// start a receiver after its own start or after a disconnection, and meanwhile this shows that the
-// primary is running.
+// AskRefusal implements ha.RefusalAsker. It runs the same query as [Engine.AskPeer], because a WAL
+// receiver is admitted by its address, so there is no receiver login to imitate. After a start or a
+// disconnection, a standby needs more than a second to start a receiver. During that time, the
+// query shows that the primary is running.
 func (e *Engine) AskRefusal(ctx context.Context, peer ha.Upstream) (shared bool, err error) {
 	switch err = e.askPrimary(ctx, peer); {
 	case refusesSession(err):
@@ -136,7 +137,8 @@ type refusals struct {
 	logged map[string]time.Time
 }
 
-// isNews reports whether a rejected login at the address should be logged: once a minute.
+// isNews reports whether a rejected login at the address should be logged. Rejections are logged
+// once a minute.
 func (r *refusals) isNews(address string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -21,7 +21,7 @@ import (
 // server admits new sessions, and that commits still wait for the synchronous set.
 type assumptions struct {
 	written   atomic.Pointer[string] // synchronous_standby_names as last written; initially nil
-	effective atomic.Pointer[string] // written, once the server was seen to use it
+	effective atomic.Pointer[string] // the value of written, once the server is known to use it
 	gap       engine.SyncGap
 	admission engine.Admission
 }
@@ -32,8 +32,8 @@ func (a *assumptions) wrote(names string) {
 	}
 }
 
-// checkAssumptions completes the observation of a server that answers. before is
-// assumptions.written from before the server was asked.
+// checkAssumptions completes the observation of a server that answers. The before argument is the
+// value that assumptions.written had before the server was queried.
 func (e *Engine) checkAssumptions(pid int, before *string, o *ha.Observation) {
 	if e.cfg.DCF {
 		return // the group decides what is acknowledged, and replaces its leader
@@ -71,7 +71,8 @@ func (e *Engine) checkAssumptions(pid int, before *string, o *ha.Observation) {
 }
 
 // nameClash describes two hosts that confirm commits under the name of one member of the
-// set; empty if there are none. One host can have two senders while it reconnects.
+// synchronous set. It returns "" if there is no such clash. One host can have two senders while it
+// reconnects.
 func nameClash(senders []Downstream, set ha.SyncSet) string {
 	hosts := map[ha.MemberID]string{}
 	for _, s := range senders {

@@ -28,7 +28,7 @@ func (m *member) setByHand(t *testing.T, name, value string) {
 	}
 }
 
-// observeUntil returns the first observation that ok accepts.
+// observeUntil returns the first observation for which ok returns true.
 func (m *member) observeUntil(t *testing.T, what string, ok func(ha.Observation) bool) (o ha.Observation) {
 	t.Helper()
 	await(t, what, func() bool {

@@ -19,7 +19,7 @@ type BuildState string
 
 // The states.
 const (
-	BuildFailed    BuildState = "Build failed" // or no build was ever attempted
+	BuildFailed    BuildState = "Build failed" // the last build failed, or none was ever attempted
 	BuildRunning   BuildState = "Building"
 	BuildCompleted BuildState = "Build completed" // the last build succeeded; the state persists
 )

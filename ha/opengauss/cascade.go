@@ -24,7 +24,7 @@ func (e *Engine) roleBehind(ctx context.Context, up ha.Upstream) ha.Role {
 	return e.askRoleBehind(ctx, up, e.lastRoleBehind(up))
 }
 
-// askRoleBehind is roleBehind with the previous role given as last.
+// askRoleBehind is like roleBehind, but the caller supplies the previous role.
 func (e *Engine) askRoleBehind(ctx context.Context, up ha.Upstream, last ha.Role) ha.Role {
 	if up.Address == "" || e.cfg.DCF {
 		return ha.RoleStandby
@@ -53,7 +53,7 @@ func (e *Engine) lastRoleBehind(up ha.Upstream) ha.Role {
 // cascadeMarker exists in the run directory of a cascade standby.
 const cascadeMarker = "cascade"
 
-// rememberRole saves a standby's role for a start at which its upstream is unreachable.
+// rememberRole saves a standby's role, in case the upstream is unreachable at the next start.
 func (e *Engine) rememberRole(role ha.Role) error {
 	if role == ha.RoleCascade {
 		return e.mark(cascadeMarker, "receives from a standby")
@@ -62,10 +62,10 @@ func (e *Engine) rememberRole(role ha.Role) error {
 }
 
 // askWhether reports whether another member is a streaming standby. A standby that is not streaming
-// may be about to be promoted, so a member told to follow it treats it as the future primary. There
-// are two exceptions. A main standby is only waiting for the other cluster's next primary. A
-// standby of another cluster is followed for the WAL that it has, without waiting for a promotion.
-// The query needs a password, as all remote logins do.
+// may be about to be promoted, so its followers treat it as the future primary. There are two
+// exceptions. A main standby is only waiting for the other cluster's next primary. A standby of
+// another cluster is followed for the WAL that it has, without waiting for a promotion. The query
+// needs a password, as all remote logins do.
 func (e *Engine) askWhether(ctx context.Context, up ha.Upstream) (bool, error) {
 	if e.cfg.Password == "" {
 		return false, errNoPassword
@@ -111,9 +111,9 @@ type kindCheck struct {
 }
 
 // isWrongKind reports whether a standby is the wrong kind for its upstream's current role. The
-// upstream then rejects it, which the server reports as "Disconnected" like any other rejection.
-// The upstream is queried in the background, at most once per second. Until it has responded, the
-// result is false.
+// upstream then rejects the standby, which reports this as "Disconnected" like any other rejection.
+// The upstream is queried in the background, at most once per second. Until the upstream has
+// responded, the result is false.
 func (e *Engine) isWrongKind(up ha.Upstream, role ha.Role) bool {
 	const pause = time.Second
 	k := &e.kind

@@ -37,7 +37,7 @@ func channelsInFile(f *conf.File, prefix string) (set channelSet) {
 	return set
 }
 
-// channelsInMap returns false if values does not manage the settings with this prefix.
+// channelsInMap returns false if the values map does not manage the settings with this prefix.
 func channelsInMap(values map[string]string, prefix string) (set channelSet, managed bool) {
 	for i := range set {
 		set[i], managed = values[channelName(prefix, i)]
@@ -79,7 +79,7 @@ func placeChannels(f *conf.File, want map[string]string, d duty) {
 	}
 }
 
-// placeOwn returns the wanted channels, with those that exist left as they are.
+// placeOwn returns the wanted channels. Channels that already exist keep their position and text.
 func placeOwn(old, want channelSet) channelSet {
 	set, added := keepChannels(old, want)
 	for _, value := range added {
@@ -95,8 +95,8 @@ func placeOwn(old, want channelSet) channelSet {
 	return set
 }
 
-// placeCross is placeOwn for cross-cluster channels. One that shares its position with a channel
-// in own is not removed before the next start.
+// placeCross is like placeOwn, but for cross-cluster channels. A cross-cluster channel that has the
+// same position as a channel in the own set is kept until the next start.
 func placeCross(old, want, own channelSet) channelSet {
 	set, added := keepChannels(old, want)
 	for i := len(set) - 1; i >= 0; i-- {
@@ -111,8 +111,8 @@ func placeCross(old, want, own channelSet) channelSet {
 	return set
 }
 
-// keepChannels returns the old channels that are still wanted, in their positions and with their
-// text, and the wanted channels that are new.
+// keepChannels returns two results: the old channels that are still wanted, with position and text
+// unchanged, and the wanted channels that do not exist yet.
 func keepChannels(old, want channelSet) (kept channelSet, added []string) {
 	for _, value := range want {
 		found := value == ""
@@ -128,8 +128,8 @@ func keepChannels(old, want channelSet) (kept channelSet, added []string) {
 	return kept, added
 }
 
-// sameChannel reports whether two values connect the same ports. Heartbeat ports and iscascade
-// are ignored. A channel of gs_sdr, which has iscrossregion, equals none.
+// sameChannel reports whether two values connect the same ports. Heartbeat ports and iscascade are
+// ignored. A channel that gs_sdr wrote, which has iscrossregion, never matches another channel.
 func sameChannel(a, b string) bool {
 	x, xok := replconn.ParseServer(a).Effective()
 	y, yok := replconn.ParseServer(b).Effective()

@@ -267,8 +267,8 @@ func (c *Client) Paxos(ctx context.Context) (Paxos, error) {
 // Position is a server's position in the WAL.
 type Position struct {
 	Term     ha.Term // term of the last record that the server wrote or replayed
-	Received ha.LSN  // flushed by the receiver since it started; 0 if there was no receiver
-	Applied  ha.LSN  // replayed; 0 on a server that was started as a primary
+	Received ha.LSN  // end of the WAL flushed by the receiver since it started; 0 if there was no receiver
+	Applied  ha.LSN  // end of the replayed WAL; 0 on a server that was started as a primary
 }
 
 // Position queries the WAL position.

@@ -64,7 +64,7 @@ func (s ClusterStatus) fields(b *strings.Builder) {
 	}
 }
 
-// widest returns the length of the longest text, or least if that is greater.
+// widest returns the length of the longest text. The least argument is the minimum result.
 func widest[T any](list []T, least int, text func(T) string) int {
 	w := least
 	for _, v := range list {

@@ -29,7 +29,7 @@ const (
 // ClusterStatus is what "cm_ctl query -C" (with -v, -w, -i, -d, -p, -z in any
 // combination) and "gs_om -t status" show.
 type ClusterStatus struct {
-	Name           string // only "gs_om -t status" without --detail
+	Name           string // shown only by "gs_om -t status" without --detail
 	State          ClusterState
 	Redistributing bool
 	Balanced       *bool // every primary is on its original node; nil if not shown

@@ -42,14 +42,15 @@ type Config struct {
 	Listen string
 
 	// Peers are the other members, at most 8. The server needs a channel to a member before it can
-	// send WAL to it. If Follow is given an upstream that is not a peer, it uses a free channel.
+	// send WAL to that member. If Follow is given an upstream that is not a peer, Follow uses a free
+	// channel.
 	Peers []Peer
 
-	// OtherCluster lists the servers (IP:port, at most 8) of another cluster that follows this one
-	// or that this one follows. This member lets them fetch its WAL through its cross-cluster
-	// channels (cross_cluster_replconninfoN), and lets their engines query its role. Both clusters
-	// need the setting, and the same User and Password. Package ha decides which server this member
-	// currently follows, and can revoke the access; see [ha.Admin.RevokeAccess].
+	// OtherCluster lists the servers (IP:port, at most 8) of another cluster that follows this one or
+	// that this one follows. This member lets those servers fetch WAL through cross-cluster channels
+	// (cross_cluster_replconninfoN), and lets their engines query its role. Both clusters need the
+	// setting, and the same User and Password. Package ha decides which server this member currently
+	// follows, and can revoke the access; see [ha.Admin.RevokeAccess].
 	OtherCluster []string
 
 	// Home is the installation directory. Default: the value of $GAUSSHOME.
@@ -63,7 +64,7 @@ type Config struct {
 	// the startup log and the Unix socket. Default DataDir + ".run".
 	RunDir string
 
-	// SavedWAL sets where Rejoin saves the WAL that the upstream lacks, and how much of it.
+	// SavedWAL sets where Rejoin saves the WAL that the upstream lacks and how much WAL is kept.
 	SavedWAL ha.WALSaving
 
 	// User and Password are the account with which the engines connect to each other's servers at
@@ -93,18 +94,17 @@ type Config struct {
 	Access []string
 
 	// Setup returns the scripts that Init runs in a new database before any client can connect, for
-	// example to create roles and databases. If it fails, Init fails and leaves no data. Members
-	// that start at the same time may each call it, but only one of their databases becomes the
-	// cluster's.
+	// example to create roles and databases. If the setup fails, Init fails and leaves no data.
+	// Members that start at the same time may each call Setup, but only one of their databases
+	// becomes the cluster's.
 	Setup func(ctx context.Context) ([]Script, error)
 
 	// InitOptions are additional options for gs_initdb, such as --locale=C.
 	InitOptions []string
 
-	// Release is the release to assume for a server that package release does not know, such as a
-	// vendor's build or a newer release. It has no effect on known releases. Parameters that no
-	// known release has are passed to an unknown server unchecked. Default: an unknown server is
-	// rejected.
+	// Release is the release to assume for a server that is unknown to the release package, such as a
+	// vendor's build or a newer release. It has no effect on known releases. Parameters that no known
+	// release has are passed to an unknown server unchecked. Default: an unknown server is rejected.
 	Release release.Release
 
 	// ReadRecord reads the WAL of a stopped server. Default ReadRecord, which reads pg_xlog. Set
@@ -214,7 +214,7 @@ func (c Config) Validate() error {
 	}
 	c.validatePeers(v)
 	if c.User != "" && !userName.MatchString(c.User) {
-		v.add("User", "%q: want 1 to 63 of a-z, 0-9 and _, a letter first", c.User)
+		v.add("User", "%q: want 1 to 63 characters from a-z, 0-9 and _, starting with a letter", c.User)
 	}
 	if strings.ContainsAny(string(c.Password), "\x00\n\r") {
 		v.add("Password", "contains a newline or NUL byte")

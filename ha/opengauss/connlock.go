@@ -24,9 +24,9 @@ type ConnMode int32
 // The modes, with the server's numbers (knl_instance.h: connection_mode). CM's
 // messages count from 1.
 const (
-	ConnAny       ConnMode = iota // tries all its channels in turn
+	ConnAny       ConnMode = iota // the standby tries all its channels in turn
 	ConnOnly                      // only one upstream; CM calls it lock2
-	ConnForbidden                 // no upstream, so its WAL cannot grow; CM calls it lock1
+	ConnForbidden                 // no upstream, so the standby's WAL cannot grow; CM calls it lock1
 	numConnModes
 )
 
@@ -46,7 +46,7 @@ func (m ConnMode) String() string { return enum.Name(m, connModes[:]) }
 type ConnLock struct {
 	Mode ConnMode
 	Host netip.Addr // the only upstream, as in a channel's "remotehost"; host names cannot be used
-	Port uint16     // its HA port, as in a channel's "remoteport"
+	Port uint16     // the upstream's HA port, as in a channel's "remoteport"
 }
 
 // ConnLockFile is the name of the file in the data directory.
@@ -156,8 +156,8 @@ func readConnLock(row Row) (ConnLockState, error) {
 	return s, nil
 }
 
-// nobody is a lock on an upstream that is in no channel. A standby with this lock disconnects from
-// every real upstream.
+// nobody is a lock that admits only an upstream to which no channel leads. A standby with this lock
+// disconnects from every real upstream.
 var nobody = ConnLock{Mode: ConnOnly, Host: netip.IPv4Unspecified(), Port: 1} // read-only
 
 // isDeaf reports whether a lock prevents a standby from streaming at all.
@@ -202,24 +202,25 @@ func (c *Client) disableConn(ctx context.Context, l ConnLock) error {
 // walreceiver.cpp: WalReceiverMain). A lock granted while a receiver is starting terminates that
 // receiver before it has registered as running, and the server then waits 3 to 5 s before it starts
 // another (walreceiverfuncs.cpp: WalRcvInProgress). So forbid requests the lock as soon as it sees
-// redo become done. If redo was already done, it calls between, which returns at a moment when no
-// receiver is about to start.
+// redo become done. If redo was already done, forbid calls the between function, which returns at a
+// moment when no receiver is about to start.
 //
 // Before redo is done, recovery reads the end of its WAL ten times and sleeps for 100 ms after each
-// read (xlog.cpp: ReadRecord). A signal interrupts such a sleep. wake sends one; if it reports that
-// it cannot, the server is made to reload its configuration instead. Two sleeps are left
-// uninterrupted, because a signal that arrives once redo is done would shorten the 50 ms. Recovery
-// skips the sleeps if it has read nothing new since the last time, and then even the first signal
-// may be too late. After disconnecting from a live upstream, forbid therefore also calls between
-// after a signal. It does not do so if the upstream is dead, because each additional receiver that
-// is rejected immediately can delay a promotion (walreceiverfuncs.cpp: KillWalRcvWriter).
+// read (xlog.cpp: ReadRecord). A signal interrupts such a sleep. The wake function sends such a
+// signal; if wake fails, the server is made to reload its configuration instead. Two sleeps are
+// left uninterrupted, because a signal that arrives once redo is done would shorten the 50 ms.
+// Recovery skips the sleeps if it has read nothing new since the last time, and then even the first
+// signal may be too late. After disconnecting from a live upstream, forbid therefore also calls the
+// between function after a signal. It does not do so if the upstream is dead, because each
+// additional receiver that is rejected immediately can delay a promotion (walreceiverfuncs.cpp:
+// KillWalRcvWriter).
 func (c *Client) forbid(ctx context.Context, between func(context.Context), wake func() bool) error {
 	if c.usesExtremeRTO(ctx) {
 		return c.forbidExtremeRTO(ctx)
 	}
 	const (
 		look      = 2 * time.Millisecond
-		hangAgain = 100 * time.Millisecond // for a receiver that has connected since
+		hangAgain = 100 * time.Millisecond // interval for disconnecting a receiver that has connected in the meantime
 		justNow   = 25 * time.Millisecond  // half of the time to the next receiver
 		wakeAgain = 10 * time.Millisecond
 		mostWakes = 8

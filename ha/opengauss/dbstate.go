@@ -20,8 +20,8 @@ const (
 	StateUnknown       DBState = "Unknown"
 	StateNormal        DBState = "Normal"         // working normally in its role
 	StateNeedRepair    DBState = "Need repair"    // a standby without an upstream; check [Detail] before you rebuild
-	StateStarting      DBState = "Starting"       // or the receiver is not online yet; with DMS, a reform is running
-	StateWaitPromoting DBState = "Wait promoting" // asked the primary to step down
+	StateStarting      DBState = "Starting"       // also reported while the receiver is not online yet or, with DMS, during a reform
+	StateWaitPromoting DBState = "Wait promoting" // the standby has asked the primary to step down
 	StateDemoting      DBState = "Demoting"
 	StatePromoting     DBState = "Promoting"
 	StateBuilding      DBState = "Building" // its data is being copied
@@ -63,7 +63,7 @@ const (
 	RebuildConnect                   // the upstream cannot be reached: wait, do not rebuild
 	RebuildTimeline                  // another timeline
 	RebuildSystemID                  // another database system
-	RebuildVersion                   // another version of the server
+	RebuildVersion                   // the upstream runs a different server version
 	RebuildMode                      // the upstream's role does not allow streaming to this standby
 	RebuildDCFLogLoss                // DCF has lost log entries
 	numRebuilds
@@ -102,7 +102,7 @@ const (
 	DetailNormal       Detail = "Normal"
 	DetailConnecting   Detail = "Connecting..." // no receiver is running
 	DetailDisconnected Detail = "Disconnected"
-	DetailAccessDenied Detail = "Access denied" // gs_ctl could not even try
+	DetailAccessDenied Detail = "Access denied" // gs_ctl could not even attempt to connect
 )
 
 // Rebuild returns the reason that the detail names, or [RebuildNone] for any other text.

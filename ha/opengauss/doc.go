@@ -51,7 +51,7 @@
 //
 // [Engine] implements ha.Engine and its optional interfaces, and provides a write probe
 // ([Engine.WriteProbe]). The server belongs to its data directory, not to the program that started
-// it. A restarted manager finds the server through postmaster.pid, which it trusts only if the
+// it. A restarted manager finds the server through postmaster.pid, and trusts that file only if the
 // process is a gaussdb running in that directory.
 //
 // openGauss does not use timelines. It writes a term into every WAL record, and CM compares (term,
@@ -75,8 +75,8 @@
 // a copy with "-b full". The verdict "System id not matched" prevents the data of another database
 // from being replaced, even by a requested copy. The exception is a database that Init created and
 // that was never written to, as a marker in RunDir records. If no server can start on the data,
-// there is no verdict. A copy must then be requested, and is made only if the data was earlier
-// found to belong to an upstream's database.
+// there is no verdict. A copy must then be requested, and the copy is made only if an earlier check
+// showed that the data is the same database as an upstream's.
 //
 // In postgresql.conf the engine writes port, listen_addresses, unix_socket_directory,
 // application_name, synchronous_standby_names, most_available_sync, synchronous_commit,
@@ -100,10 +100,10 @@
 // other cluster, both limited to database postgres. One is for Config.User. The other trusts the
 // operating system user, because gs_ctl rewinds over a session for which it cannot supply a
 // password. openGauss applies that rule only to its own tools connecting from the addresses in its
-// channels, but it recognizes them by the name that they report. Anyone who controls one member's
-// machine can therefore act as the initial user of the other members. OM's own rules are broader,
-// covering all users and databases. Without the rule, every member with diverged WAL would need a
-// full copy.
+// channels, but it recognizes those tools by the name that they report. Anyone who controls one
+// member's machine can therefore act as the initial user of the other members. OM's own rules are
+// broader, covering all users and databases. Without the rule, every member with diverged WAL would
+// need a full copy.
 //
 // A server that should not be primary is configured with a nonexistent synchronous standby, the
 // guard. A standby that is promoted without the manager's knowledge therefore acknowledges nothing,
@@ -127,14 +127,15 @@
 // A cluster can follow another (ha.Config.Source, ha.Admin.FollowCluster). Its main standby is a
 // standby of the other cluster's primary, the other members are cascade standbys of the main
 // standby, and "gs_ctl query" reports them that way. The server's own role "Main Standby" belongs
-// to gs_sdr's standby clusters and cannot be promoted by a request; see Not promised.
+// to gs_sdr's standby clusters and cannot be promoted by a request; see the section "Not promised".
 //
 // The members of both clusters need Config.OtherCluster, and the same User and Password. The engine
 // writes a channel to each server of the other cluster (cross_cluster_replconninfo1 to 8) and a
-// rule for its engines. It removes both, and that cluster's slots, when a server is no longer listed or
-// its access is revoked (ha.Admin.RevokeAccess). Channels that it did not write stay. A former
-// source is rewound with "-b cross_cluster_incremental" or copied with "-b cross_cluster_full",
-// which preserve its pg_hba.conf. A member without data gets the source's file.
+// rule for that cluster's engines. It removes the channels, the rules and that cluster's slots,
+// when a server is no longer listed or its access is revoked (ha.Admin.RevokeAccess). Channels that
+// the engine did not write are kept. A former source is rewound with "-b cross_cluster_incremental"
+// or copied with "-b cross_cluster_full", which preserve its pg_hba.conf. A member without data
+// gets the source's file.
 //
 // # Shared storage
 //
@@ -154,9 +155,9 @@
 //
 // Observation.Silent is always 0 while WAL is streaming, because no view shows when the upstream
 // last sent a message. The server itself pings a silent upstream after half of
-// wal_receiver_timeout, which is Upstream.Patience, and terminates its receiver after the whole
-// timeout. The engine then queries the upstream once more, for a fifth of that time. An upstream
-// that closed the connection counts as having responded.
+// wal_receiver_timeout, and terminates its receiver after the whole timeout. The timeout is set
+// from Upstream.Patience. The engine then queries the upstream once more, for a fifth of that time.
+// An upstream that closed the connection counts as having responded.
 //
 // For copy_secure_files, gs_ctl accepts a password only as an argument, so that command is
 // rejected. [Native.CopySecureFiles] copies the files without gs_ctl.

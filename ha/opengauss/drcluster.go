@@ -32,8 +32,8 @@ var runModes = [...]string{streamMode, "cluster_run_mode"} // read-only
 const streamMode = "stream_cluster_run_mode"
 
 // refuseStandbyCluster returns ErrStandbyCluster if the member's configuration assigns it to a
-// standby cluster, unless it may be adopted. Channels to the other cluster do not count, because
-// members of the primary cluster have them too.
+// standby cluster, unless the member may be adopted. Channels to the other cluster do not count,
+// because members of the primary cluster have them too.
 func (e *Engine) refuseStandbyCluster(up ha.Upstream) error {
 	c, err := conf.Load(e.path(confFile))
 	switch {
@@ -59,8 +59,8 @@ func standbyMode(c *conf.Config) (name string, s conf.Setting) {
 	return "", s
 }
 
-// ofOtherTool reports whether a running server belongs to such a standby cluster, by its role or
-// its configuration.
+// ofOtherTool reports whether a running server belongs to a disaster recovery standby cluster,
+// judging by its role or its configuration.
 func (e *Engine) ofOtherTool(s HAState) (bool, error) {
 	if s.Role == ha.RoleMainStandby {
 		return true, nil
@@ -77,10 +77,10 @@ func (e *Engine) ofOtherTool(s HAState) (bool, error) {
 // cluster's records allow it.
 func (e *Engine) TakesOver() bool { return true }
 
-// takeIn converts a server that gs_sdr set up into an ordinary standby: it gets this engine's
-// channels and the given upstream, and loses the run mode line. That requires a restart, and
-// nothing is changed before then. The WAL that it has received is kept, because its previous
-// upstream wrote the same WAL.
+// takeIn converts a server that gs_sdr set up into an ordinary standby. The server gets this
+// engine's channels and the given upstream, and loses the run mode line. That requires a restart,
+// and nothing is changed before then. The WAL that the server has received is kept, because the
+// previous upstream wrote the same WAL.
 func (e *Engine) takeIn(ctx context.Context, up ha.Upstream, s HAState) error {
 	if err := e.refuseStandbyCluster(up); err != nil {
 		return err
@@ -101,7 +101,7 @@ func (e *Engine) takeIn(ctx context.Context, up ha.Upstream, s HAState) error {
 
 // isExpected checks that a server of the other cluster admits this member by an address in its
 // channels (hba.cpp: is_node_internal_connection). A gs_sdr main standby is admitted differently,
-// so adopting it could cut it off.
+// so adoption could disconnect it from its upstream.
 func (e *Engine) isExpected(ctx context.Context, up ha.Upstream) error {
 	cfg, err := e.peerConfig(up)
 	if err != nil {

@@ -61,8 +61,8 @@ type Engine struct {
 	files     fileCheck
 	assumed   assumptions
 	stream    *postmaster.Stream
-	syncSure  atomic.Int64  // the server whose commits are known to wait for standbys
-	known     atomic.Int64  // the server whose database was recorded as an upstream's; see knowSystem
+	syncSure  atomic.Int64  // PID of the server whose commits are known to wait for standbys
+	known     atomic.Int64  // PID of the server whose database is recorded as matching an upstream's; see knowSystem
 	patience  time.Duration // see halt
 
 	// background is canceled by Close, which waits for the work that uses it.
@@ -205,7 +205,8 @@ func (e *Engine) do(ctx context.Context, op string, f func(context.Context) erro
 	return e.failed(op, e.ops.Do(ctx, f))
 }
 
-// poll calls done every few milliseconds until it returns true or an error, or ctx is done.
+// poll calls the done function every few milliseconds until it returns true or an error, or ctx is
+// done.
 func poll(ctx context.Context, waiting string, done func() (bool, error)) error {
 	return engine.Poll(ctx, lookEvery, waiting, done)
 }

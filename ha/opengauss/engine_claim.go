@@ -44,9 +44,9 @@ func (e *Engine) SavedRecords(ctx context.Context) (string, error) {
 	return text, e.failed("read saved records", err)
 }
 
-// Notify signals the channel when the server exits or appears, starting from the moment it returns.
-// An exit is detected immediately if the kernel has pidfds (Linux 5.3), and otherwise within 50 ms.
-// A server started by another program is detected within 250 ms. The channel is also signaled when
+// Notify signals the channel when the server exits or appears, at any time after Notify returns. An
+// exit is detected immediately if the kernel has pidfds (Linux 5.3), and otherwise within 50 ms. A
+// server started by another program is detected within 250 ms. The channel is also signaled when
 // the WAL receiver thread exits (ha.Observation.Watched): immediately if the kernel has pidfds for
 // threads (Linux 6.9), and otherwise within 200 ms.
 func (e *Engine) Notify(ctx context.Context) <-chan struct{} {

@@ -83,7 +83,7 @@ func (e *Engine) leader(info dcf.StreamInfo) ha.MemberID {
 	for _, p := range e.cfg.Peers {
 		if p.Host == info.Leader.IP {
 			if found != "" {
-				return "" // several on one machine
+				return "" // several members run on one machine
 			}
 			found = p.Member
 		}
@@ -91,10 +91,11 @@ func (e *Engine) leader(info dcf.StreamInfo) ha.MemberID {
 	return found
 }
 
-// SetRunMode lets this member elect a leader with the given number of votes (minority), or with a
-// majority again (normal, votes 0). It returns when the library has accepted the mode. The database
-// has no safeguard: two members in minority mode are two primaries. The caller must hold the
-// cluster's grant and know that all other members are fenced. See [Tool.SetRunMode].
+// SetRunMode sets how this member elects a leader. In minority mode, the given number of votes is
+// enough. In normal mode, a majority is required and votes must be 0. It returns when the library
+// has accepted the mode. The database has no safeguard: two members in minority mode are two
+// primaries. The caller must hold the cluster's grant and know that all other members are fenced.
+// See [Tool.SetRunMode].
 func (e *Engine) SetRunMode(ctx context.Context, mode ha.RunMode, votes int) error {
 	if !e.cfg.DCF {
 		return e.failed("set run mode", errNoDCF)
@@ -113,7 +114,7 @@ func (e *Engine) SetRunMode(ctx context.Context, mode ha.RunMode, votes int) err
 
 // ChangeGroup requests a change to one node of the group through this member's server. Call it on
 // the leader to add or remove a node, and on the node itself to change its role. It returns when
-// the request has been sent or, for a role, when the group has responded.
+// the request has been sent or, for a role change, when the group has responded.
 func (e *Engine) ChangeGroup(ctx context.Context, change ha.GroupChange) error {
 	if !e.cfg.DCF {
 		return e.failed("change group", errNoDCF)

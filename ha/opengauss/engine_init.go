@@ -31,11 +31,11 @@ const (
 	passName = "pass"
 )
 
-// Init runs gs_initdb as the server's user. The initial user, an administrator, has that user's
-// name, which gs_ctl logs in with. Its password is Config.Password, or else a random one that is
-// saved in RunDir/pass. Init also creates Config.User with the same password and with system
-// administrator rights, which openGauss's views require. An interrupted initialization is started
-// over.
+// Init runs gs_initdb as the server's user. The initial database user is an administrator with the
+// same name as that operating system user, and gs_ctl logs in with this name. The initial user's
+// password is Config.Password, or else a random one that is saved in RunDir/pass. Init also creates
+// Config.User with the same password and with system administrator rights, which openGauss's views
+// require. An interrupted initialization is started over.
 func (e *Engine) Init(ctx context.Context) error {
 	return e.do(ctx, "init", func(ctx context.Context) error { return e.init(ctx) })
 }
@@ -94,7 +94,7 @@ func (e *Engine) fill(ctx context.Context) error {
 			return err
 		}
 	}
-	// It may take minutes on a busy machine, but it writes continuously.
+	// gs_initdb may take minutes on a busy machine, but it writes continuously.
 	made, stop := growth.Watch(ctx, e.cfg.DataDir, initQuiet, nil)
 	err := e.tool.Init(made, InitOptions{
 		Node: nodeName, User: e.userName, Password: password, DCF: e.cfg.DCF, Options: withEncoding(e.cfg.InitOptions), owner: e.owner,
@@ -167,9 +167,9 @@ var passwordText = regexp.MustCompile(`(?i)(password|identified\s+by)(\s+)'(?:[^
 // withoutPasswords masks the passwords in statements that a server echoes.
 func withoutPasswords(text string) string { return passwordText.ReplaceAllString(text, "$1$2'***'") }
 
-// nodeName is pgxc_node_name of a new database, and so of all its copies. The name is part of the
-// directory of each tablespace, and gs_ctl build does not rename that within a cluster: between
-// members with different names, a rewind or copy leaves the tablespaces empty.
+// nodeName is the pgxc_node_name of a new database, and so of all its copies. The name is part of
+// each tablespace's directory name, and gs_ctl build does not rename these directories within a
+// cluster. If members have different node names, a rewind or copy leaves the tablespaces empty.
 const nodeName = "gausskit"
 
 // withEncoding adds UTF8 to the options of gs_initdb, unless they name an encoding or a locale that

@@ -19,9 +19,10 @@ func (c *Client) usesExtremeRTO(ctx context.Context) bool {
 	return workers > 1
 }
 
-// observeExtremeRTO corrects the observation of a standby that seems to be reading its own WAL. With
-// extreme RTO every attempt to reconnect resets the received position, and redo does not count as
-// done (extreme_rto/page_redo.cpp: StartRequestXLogFromStream). The redo statistics keep both facts.
+// observeExtremeRTO corrects the observation of a standby that seems to be reading its own WAL.
+// With extreme RTO every attempt to reconnect resets the received position, and redo does not count
+// as done (extreme_rto/page_redo.cpp: StartRequestXLogFromStream). The redo statistics still show
+// both the position and whether redo is done.
 func (e *Engine) observeExtremeRTO(ctx context.Context, o *ha.Observation) error {
 	redo, err := e.watch.Redo(ctx)
 	if err == nil && !redo.CaughtAt.IsZero() {
@@ -30,10 +31,10 @@ func (e *Engine) observeExtremeRTO(ctx context.Context, o *ha.Observation) error
 	return err
 }
 
-// forbidExtremeRTO is forbid for extreme RTO. In that mode a standby without an upstream keeps
-// starting receivers and does not finish redo by itself. A rejected request for the lock makes it do
-// so, and any other lock cancels that (postmaster.cpp: disable_conn; extreme_rto/page_redo.cpp:
-// XLogReadManagerMain).
+// forbidExtremeRTO is the variant of forbid for extreme RTO. In that mode a standby without an
+// upstream keeps starting receivers and does not finish redo by itself. A rejected request for the
+// lock makes the standby finish redo, and a request for any other lock cancels that effect
+// (postmaster.cpp: disable_conn; extreme_rto/page_redo.cpp: XLogReadManagerMain).
 func (c *Client) forbidExtremeRTO(ctx context.Context) error {
 	const interval = 20 * time.Millisecond
 	for {

@@ -20,8 +20,8 @@ const (
 	misfit
 )
 
-// fits waits, at most for patience, until the server is streaming or reports that it needs a build.
-// It returns the server's own state, whose detail names the reason for a mismatch.
+// fits waits until the server is streaming or reports that it needs a build. The patience argument
+// limits the wait. It returns the server's own state, whose detail names the reason for a mismatch.
 func (e *Engine) fits(ctx context.Context, up ha.Upstream, patience time.Duration) (s HAState, found fitting, err error) {
 	const askTerm, answerLimit = 500 * time.Millisecond, 5 * time.Second
 	began := time.Now()

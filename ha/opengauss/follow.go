@@ -103,15 +103,15 @@ func (e *Engine) turnTo(ctx context.Context, up ha.Upstream, lock ConnLock) erro
 // mustForget describes the in-memory state that keeps a standby from following, or returns "" if
 // there is none. A restart clears that state. There are three cases:
 //
-//   - The server needs a build. While that is set it starts no receiver, even for a
-//     new upstream (walreceiverfuncs.cpp: RequestXLogStreaming), although the result
-//     says nothing about an upstream that it has not tried.
+//   - The server needs a build. In that state it starts no receiver, even for a new upstream
+//     (walreceiverfuncs.cpp: RequestXLogStreaming), although the state says nothing about an
+//     upstream that it has not tried.
 //   - The server remembers the term of a promotion that did not happen, and follows no
 //     upstream with a lower term (libpqwalreceiver.cpp: IdentifyRemoteVersion). The
 //     promotion may also still take place.
-//   - The server has the wrong application name, which a reload does not change
-//     (guc.cpp: set_config_option) and by which the upstream counts it for commits.
-//     This happens if another program started the standby.
+//   - The server has the wrong application name. The upstream identifies synchronous standbys by
+//     that name, and a reload does not change it (guc.cpp: set_config_option). This happens if
+//     another program started the standby.
 func (e *Engine) mustForget(ctx context.Context, s HAState, want ConnLock, up ha.Upstream) string {
 	if name, known := e.calledItself(); known && name != e.applicationName(up) {
 		return "it connects to its upstream under the name " + name

@@ -17,13 +17,14 @@ import (
 // sure.
 type GucResult struct {
 	ExitCode int
-	// Outcome is Done for set and check, Requested for reload ("server signaled"), or one of the
-	// failures of gs_ctl. If a reload reports NotRunning, the file has still been changed.
+	// Outcome is Done for "gs_guc set" and "gs_guc check", Requested for "gs_guc reload" ("server
+	// signaled"), or one of the failures of gs_ctl. If a reload reports NotRunning, the file has
+	// still been changed.
 	Outcome  Outcome
 	Line     string      // the line that determined the outcome
 	Changes  []GucChange // lines of files that were written
 	Values   []GucValue  // what "gs_guc check" found
-	Total    int         // instances, or values for check
+	Total    int         // number of instances or, for "gs_guc check", of values
 	Failed   int         // how many of Total failed
 	Notices  []string    // what cluster_guc.conf says about the parameter, without "NOTICE:"
 	Warnings []string
@@ -42,7 +43,7 @@ type GucValue struct {
 	Node  string
 	Name  string
 	Value string // as written, with quotes; empty when IsSet is false
-	IsSet bool   // false: absent or commented out ("NULL")
+	IsSet bool   // false if the parameter is absent or commented out ("NULL")
 	File  string
 }
 
@@ -135,7 +136,7 @@ func (r *GucResult) line(line string) {
 	}
 }
 
-// totals parses "instances: 1. Failed instances: 0." and the equivalent line of check.
+// totals parses "instances: 1. Failed instances: 0." and the equivalent line of "gs_guc check".
 func (r *GucResult) totals(text string) {
 	total, failed, ok := strings.Cut(text, ". Failed ")
 	if !ok {

@@ -26,8 +26,8 @@ import (
 // They are queried over SQL, because openGauss shows the file itself only to its initial user, who
 // cannot log in remotely.
 
-// inherit creates the configuration of a member that has none, or only what the engine writes. If
-// the upstream does not report its settings, the member is still created.
+// inherit creates the configuration of a member that has none, or whose file contains only what the
+// engine writes. If the upstream does not report its settings, the member is still created.
 func (e *Engine) inherit(ctx context.Context, up ha.Upstream) error {
 	text, err := os.ReadFile(e.path(confFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

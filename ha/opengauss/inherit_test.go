@@ -18,7 +18,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// door proxies connections to a port, after dropping the first cuts connections.
+// door proxies connections to a port. The cuts argument is the number of initial connections to
+// drop.
 func door(t *testing.T, from, to, cuts int) (refused *atomic.Int32) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(from))

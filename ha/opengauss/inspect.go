@@ -13,7 +13,8 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// addInspection adds to an observation what blocks commits or holds WAL back, and missing files.
+// addInspection extends an observation with missing files and with conditions that block commits or
+// prevent WAL removal.
 func (e *Engine) addInspection(pid int, o *ha.Observation) {
 	primary, end := o.Writable, o.LSN
 	run := func(f func(context.Context)) {
@@ -25,8 +26,9 @@ func (e *Engine) addInspection(pid int, o *ha.Observation) {
 	e.observeTablespaces(pid, o)
 }
 
-// inspect reads the settings and the slots of a server whose WAL ends at end. openGauss has
-// no statistics of its archiver, so a failing archive shows only as a queue that stalls.
+// inspect reads the settings and the slots of a server whose WAL ends at the given position.
+// openGauss has no statistics of its archiver, so a failing archive shows only as a queue that
+// stalls.
 func (e *Engine) inspect(ctx context.Context, primary bool, end ha.LSN) (found engine.Inspection, err error) {
 	values, err := e.watch.settings(ctx, "default_transaction_read_only", "archive_mode", "checkpoint_segments")
 	if err != nil {

@@ -54,7 +54,7 @@ func (k *keeper) wanted() string {
 	return k.silence
 }
 
-// begin reports whether got differs from the configured value and it is time to rewrite it.
+// begin reports whether the observed value differs from the configured one and a rewrite is due.
 func (k *keeper) begin(got string) bool {
 	const pause = time.Second
 	k.mu.Lock()

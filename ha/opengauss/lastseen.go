@@ -24,7 +24,7 @@ type lastSeen struct {
 	obs ha.Observation
 	age monotime.Clock
 
-	stopping int // the server that the engine is waiting for to stop
+	stopping int // PID of the server that the engine is stopping
 }
 
 func (l *lastSeen) setStopping(pid int) {

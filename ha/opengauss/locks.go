@@ -13,9 +13,10 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// locksParam is the only parameter that must be at least as high on a standby as when its WAL was
-// written. Otherwise the standby does not start, and a running one exits when it replays a higher
-// value (xlog.cpp: CheckRequiredParameterValues). PostgreSQL has four more such parameters.
+// locksParam is the only parameter that must be at least as high on a standby as on the primary
+// that wrote the WAL. Otherwise the standby does not start, and a running one exits when it replays
+// a higher value (xlog.cpp: CheckRequiredParameterValues). PostgreSQL has four more such
+// parameters.
 const locksParam = "max_locks_per_transaction"
 
 // locks holds the values of locksParam in the server and in the file; 0 means unknown.

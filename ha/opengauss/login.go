@@ -42,7 +42,7 @@ func (e *Engine) user() string {
 }
 
 // isLoopback reports whether openGauss treats a client address as local (hba.cpp: IsLoopBackAddr).
-// It does not for other addresses in 127.0.0.0/8.
+// The rest of 127.0.0.0/8, apart from 127.0.0.1, does not count as local.
 func isLoopback(host string) bool { return host == "127.0.0.1" || host == "::1" }
 
 // ConnString returns a connection string for this member's server as the
@@ -142,9 +142,9 @@ func refusesUser(err error) bool {
 	return hasCode(err, "28000", "28P01") || errors.Is(err, gausspgx.ErrNoPassword) || errors.Is(err, gausspgx.ErrDowngrade)
 }
 
-// peerLogin returns the login configuration for another member. It connects from Config.Host, which
-// that member's rules name. If that is not a local address, as in some containers, the system
-// chooses one.
+// peerLogin returns the login configuration for another member. It connects from Config.Host, the
+// address in that member's pg_hba.conf rules. If that is not a local address, as in some
+// containers, the system chooses one.
 func (e *Engine) peerLogin(p Peer) (*pgconn.Config, error) {
 	cfg, err := e.loginConfig(p.Host, p.Port, e.user())
 	if err != nil {

@@ -40,8 +40,8 @@ type Native struct {
 	owner   atomicfile.Owner
 }
 
-// Owner is the owner of files: a struct with the ints UID and GID, and Set, which must be true. The
-// zero Owner is the user of this process.
+// Owner identifies the owner of files. It is a struct with the int fields UID and GID, which apply
+// only if its Set field is true. The zero Owner is the user of this process.
 type Owner = atomicfile.Owner
 
 // NewNative returns a Native for the server of a data directory. client is used to query the role.
@@ -76,7 +76,7 @@ var requestFiles = [...]string{ // read-only
 	fileAddMember, fileRemoveMember, fileChangeRole, fileSetRunMode,
 }
 
-// clearRequests removes requests that a server exited without reading.
+// clearRequests removes requests that a server had not read when it exited.
 func clearRequests(dataDir string) error {
 	var errs []error
 	for _, name := range requestFiles {
@@ -238,8 +238,8 @@ const (
 	askAgain = time.Second
 )
 
-// await polls the role until it is one of want. again, which may be nil, is called whenever the
-// request must be repeated.
+// await polls the role until it is one of the wanted roles. The again function, which may be nil,
+// is called whenever the request must be repeated.
 func (v *visit) await(ctx context.Context, again func() error, want ...ha.Role) error {
 	return v.until(ctx, askAgain, again, func() (bool, error) {
 		s, err := v.n.client.State(ctx)
@@ -247,8 +247,8 @@ func (v *visit) await(ctx context.Context, again func() error, want ...ha.Role) 
 	})
 }
 
-// until polls done until it returns true, and periodically calls again, which may be nil. It fails
-// if the server exits.
+// until polls the done function until it returns true, and periodically calls the again function,
+// which may be nil. It fails if the server exits.
 func (v *visit) until(ctx context.Context, every time.Duration, again func() error, done func() (bool, error)) error {
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()
@@ -274,8 +274,8 @@ func (v *visit) until(ctx context.Context, every time.Duration, again func() err
 	}
 }
 
-// timedOut returns the error for a request whose outcome is unknown or, if it was unread, that was
-// withdrawn.
+// timedOut returns the error for a request that timed out. An unread request is withdrawn;
+// otherwise the outcome is unknown.
 func (v *visit) timedOut(ctx context.Context, unread bool, waiting string) error {
 	if unread {
 		return uncertain(fmt.Errorf("opengauss: %s: the request was withdrawn because the server did not read it: %w", v.command, context.Cause(ctx)))

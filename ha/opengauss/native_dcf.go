@@ -33,9 +33,9 @@ func wholeSeconds(ctx context.Context) int32 {
 	return int32(min(max((limit+time.Second-1)/time.Second, 1), maxDCFSeconds))
 }
 
-// SetRunMode lets this node elect a leader with fewer votes than a majority (minority, votes above
-// 0), or with a majority again (normal, votes 0). It returns when the library has accepted the
-// mode. There is no safeguard; see [Tool.SetRunMode].
+// SetRunMode sets how this node elects a leader. In minority mode, the given number of votes, which
+// must be above 0, is enough. In normal mode, a majority is required and votes must be 0. It
+// returns when the library has accepted the mode. There is no safeguard; see [Tool.SetRunMode].
 func (n *Native) SetRunMode(ctx context.Context, mode dcf.RunMode, votes int) error {
 	if err := checkRunMode(mode, votes); err != nil {
 		return err
@@ -88,8 +88,8 @@ func (n *Native) ChangeElection(ctx context.Context, group, priority int) error 
 	return n.changeNode(ctx, fmt.Sprintf("-1_%d_%d", group, priority))
 }
 
-// electable rejects a release that is known not to support changing a DCF node's group and
-// priority.
+// electable returns an error if the release is known to lack support for changing a DCF node's
+// group and priority.
 func electable(r release.Release) error {
 	if r == release.Unknown || r.Can(release.DCFElection) {
 		return nil
@@ -190,7 +190,7 @@ func newMemberRequest(m DCFMember) []byte {
 type groupRequest struct {
 	file    string
 	content []byte
-	after   time.Duration // delay after the leader is seen to list the unchanged group
+	after   time.Duration // how long to wait after the leader first reports the group as unchanged
 	// state reports whether the group is as requested, or an error if it cannot be.
 	state func(dcf.StreamInfo) (bool, error)
 }

@@ -67,9 +67,9 @@ const (
 )
 
 // Switchover swaps the roles of a standby and its primary, or of a cascade standby and its standby,
-// and returns when this server has its new role. Both servers must be running. extreme lets the
-// other server step down without a checkpoint. If ctx is done first, the request is withdrawn if
-// the release supports that, but it may still have taken effect.
+// and returns when this server has its new role. Both servers must be running. If extreme is true,
+// the other server steps down without a checkpoint. If ctx is done first, the request is withdrawn
+// if the release supports that, but the request may still have taken effect.
 //
 // The server silently drops the request if no upstream is connected, so Switchover rejects that
 // case.

@@ -32,7 +32,7 @@ func (e *Engine) Observe(ctx context.Context) (ha.Observation, error) {
 	if err != nil {
 		return ha.Observation{}, e.failed("observe", err)
 	}
-	if derr != nil && srv.blind == nil { // responses from memory do not prove that it can write
+	if derr != nil && srv.blind == nil { // responses from memory do not prove that the server can write
 		srv.blind, srv.astray = derr, srv.pid != 0
 	}
 	e.reap()
@@ -255,11 +255,11 @@ func (e *Engine) observeStandby(ctx context.Context, s HAState, p Position, o *h
 	}
 	o.Upstream, o.Address = e.upstreamOf(lock.ConnLock)
 	if o.Address != "" && r == nil && s.State == StateNeedRepair && e.isWrongKind(ha.Upstream{Member: o.Upstream, Address: o.Address}, s.Role) {
-		o.Address = "" // not following until it is told to again
+		o.Address = "" // the standby does not count as following until Follow is called again
 	}
 	if lock.Mode == ConnAny && r != nil {
-		// Another program changed the upstream. The standby has a different name there, and commits
-		// wait by name, so it must be told to follow again.
+		// Another program changed the upstream. The standby has a different name there, and synchronous
+		// standbys are identified by name, so the standby must be told to follow again.
 		o.Address, o.Upstream = r.upstream(), ""
 	}
 	return nil

@@ -102,12 +102,12 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 	return e.pendingRestart(ctx, srv.pid)
 }
 
-// parametersRecord, in the run directory, lists the parameters that the engine has written, so that
-// its successor removes those that are no longer configured.
+// parametersRecord is a file in the run directory. It lists the parameters that the engine has
+// written, so that the next engine can remove those that are no longer configured.
 const parametersRecord = "parameters"
 
-// droppedParameters returns the recorded names that want lacks. The node name is never dropped:
-// tablespaces depend on it.
+// droppedParameters returns the recorded names that are missing from the wanted parameters. The
+// node name is never dropped: tablespaces depend on it.
 func (e *Engine) droppedParameters(want map[string]string) ([]string, error) {
 	text, err := os.ReadFile(e.runPath(parametersRecord))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -127,8 +127,8 @@ func (e *Engine) recordParameters(parameters map[string]string) error {
 	return atomicfile.Write(e.runPath(parametersRecord), []byte(text), 0o600, e.owner)
 }
 
-// writeParameters replaces the old values in the file with next, and returns the names whose values
-// changed. It rejects values that would prevent the server from starting.
+// writeParameters replaces the old values in the file with the new ones, and returns the names
+// whose values changed. It rejects values that would prevent the server from starting.
 func (e *Engine) writeParameters(ctx context.Context, old, next map[string]string) (changed []string, err error) {
 	names := slices.Collect(maps.Keys(next))
 	for name := range old {

@@ -21,8 +21,8 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// A server has three things for another cluster: channels, pg_hba.conf rules and the slot of that
-// cluster's main standby. This file removes them when they are no longer needed.
+// A server keeps three things for another cluster: channels, pg_hba.conf rules and the slot of that
+// cluster's main standby. The code in this file removes them when they are no longer needed.
 
 // revokedMarker, in the run directory, lists the servers of Config.OtherCluster whose access was
 // revoked, so that a start does not depend on the store.
@@ -41,7 +41,7 @@ func (e *Engine) hasOwnCrossChannels() bool {
 }
 
 // admits returns ha.Observation.Admits. Revoked servers are included, because a new relation
-// restores their access.
+// between the clusters restores their access.
 func (e *Engine) admits() string {
 	if e.hasOwnCrossChannels() {
 		return ""
@@ -146,10 +146,11 @@ func (e *Engine) copiesOtherCluster(mode BuildMode) bool {
 	return behindMain || mode == BuildCrossClusterFull || mode == BuildCrossClusterStandbyFull
 }
 
-// takeNodeName gives a member that is about to be copied its upstream's node name. Between
-// different names, a cross-cluster copy fails if there is a relative tablespace, and no rewind is
-// possible with any tablespace. A name in Config.Parameters stays. So does that of a member on the
-// upstream's host, where only the name keeps their tablespaces apart.
+// takeNodeName sets a member's node name to the upstream's before the member is copied. If the
+// names differ, a relative tablespace makes a cross-cluster copy fail, and any tablespace prevents
+// a rewind. The name is left unchanged if Config.Parameters sets it. It is also left unchanged if
+// the member runs on the upstream's host, where only the name keeps the two servers' tablespaces
+// apart.
 func (e *Engine) takeNodeName(ctx context.Context, up ha.Upstream) error {
 	p, err := e.cfg.peerAt(up)
 	if _, configured := e.parameters()[nodeParameter]; err != nil || configured || p.Host == e.cfg.Host {
@@ -157,7 +158,7 @@ func (e *Engine) takeNodeName(ctx context.Context, up ha.Upstream) error {
 	}
 	rows, err := e.queryUpstream(ctx, up, "SHOW "+nodeParameter)
 	if err != nil {
-		return nil // the copy works without it unless there are tablespaces, and is retried
+		return nil // a copy needs the name only if there are tablespaces, and a failed copy is retried
 	}
 	return conf.Edit(ctx, e.path(confFile), func(f *conf.File) error {
 		old, _ := f.Get(nodeParameter)
@@ -182,8 +183,9 @@ func (e *Engine) takeNodeName(ctx context.Context, up ha.Upstream) error {
 	})
 }
 
-// slotCluster returns the cluster in the name of a main standby's slot, followed by a dot, which no
-// member name has. It returns "" for a slot with another kind of name; see knownAs.
+// slotCluster extracts the cluster name from the name of a main standby's slot. The result ends
+// with a dot, which no member name contains. It returns "" for a slot with another kind of name;
+// see knownAs.
 func slotCluster(slot string) string {
 	parts := strings.Split(slot, ".")
 	if len(parts) > 2 && parts[0]+"." == standbyPrefix {
@@ -195,9 +197,9 @@ func slotCluster(slot string) string {
 	return parts[0] + "."
 }
 
-// unusedCrossSlots returns the idle slots of another cluster's main standbys that keep WAL for
-// nothing: on a standby, after the other cluster's access has ended, or after another member has
-// become its main standby.
+// unusedCrossSlots returns the idle slots that belong to another cluster's main standbys and retain
+// WAL needlessly. That is the case if this server is a standby, if the other cluster's access has
+// ended, or if that cluster now has a different main standby.
 func (e *Engine) unusedCrossSlots(ctx context.Context, slots []Slot, spec ha.SlotSpec) ([]Slot, error) {
 	var clusters []string
 	if spec.Partner != "" {
@@ -226,8 +228,8 @@ func (e *Engine) unusedCrossSlots(ctx context.Context, slots []Slot, spec ha.Slo
 	return unused, nil
 }
 
-// streamingClusters returns slotCluster for each server of Config.OtherCluster that streams from
-// this one. A standby cluster need not be recorded as the partner.
+// streamingClusters returns the result of slotCluster for each server of Config.OtherCluster that
+// streams from this one. A standby cluster need not be recorded as the partner.
 func (e *Engine) streamingClusters(ctx context.Context) (clusters []string) {
 	senders, _ := e.client.Senders(ctx) // Observe reports a server that does not answer
 	for _, s := range senders {

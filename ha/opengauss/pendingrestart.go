@@ -148,8 +148,8 @@ func paramOf(row Row) conf.Param {
 	return p
 }
 
-// samePath reports whether two values are equal, ignoring letter case, as enums do, or the server's
-// normalization of paths.
+// samePath reports whether two values are equal apart from letter case, which enums ignore, or
+// apart from the server's normalization of paths.
 func samePath(a, b string) bool {
 	if strings.HasPrefix(a, "/") && strings.HasPrefix(b, "/") {
 		return path.Clean(a) == path.Clean(b)

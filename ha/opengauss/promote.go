@@ -80,7 +80,7 @@ func (e *Engine) promote(ctx context.Context, spec ha.PromoteSpec) error {
 		return errors.Join(err, e.mark(promotionMarker, strconv.FormatUint(uint64(term), 10)))
 	}
 	e.syncSure.Store(0)
-	// The lock does not affect a primary, but would keep it from streaming if it stepped down by
+	// The lock does not affect a primary, but would prevent streaming if the server stepped down by
 	// itself. CM releases it too.
 	if err := e.client.Lock(ctx, ConnLock{}); err != nil {
 		e.log.Info("cannot release the replication connection lock", zap.Error(err))
@@ -138,7 +138,7 @@ func (e *Engine) reconfigure(ctx context.Context, d duty) error {
 	if err != nil {
 		return err
 	}
-	// The server may not have read what an earlier call wrote.
+	// The server may not yet have read the values that an earlier call wrote.
 	for _, name := range []string{"synchronous_standby_names", "wal_receiver_timeout"} {
 		if value, ok := want[name]; ok {
 			changed[name] = value

@@ -141,8 +141,8 @@ type SyncState string
 
 // The synchronization states.
 const (
-	SyncAsync     SyncState = "Async"     // commits do not wait for it
-	SyncSync      SyncState = "Sync"      // commits wait for it
+	SyncAsync     SyncState = "Async"     // commits do not wait for this standby
+	SyncSync      SyncState = "Sync"      // commits wait for this standby
 	SyncQuorum    SyncState = "Quorum"    // commits wait for a quorum of the standbys in this state
 	SyncPotential SyncState = "Potential" // takes over if a Sync standby disconnects
 )

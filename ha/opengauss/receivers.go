@@ -52,9 +52,9 @@ func findThread(pid int, thread string) (tid int, known bool) {
 	return 0, true
 }
 
-// watchStream watches the receiver thread of a streaming server, and records in o that its exit
-// will be reported. It cannot watch for a silent upstream, which no view shows; the server itself
-// terminates the thread in that case.
+// watchStream watches the receiver thread of a streaming server, and records in o that the thread's
+// exit will be reported. It cannot watch for a silent upstream, which no view shows; the server
+// itself terminates the thread in that case.
 func (e *Engine) watchStream(pid int, o *ha.Observation) {
 	tid, heard := e.stream.Watched()
 	if heard && tid == 0 {
@@ -105,8 +105,8 @@ func unmodifiedFor(dir string, limit time.Duration) time.Duration {
 const recoveryThread = "startup"
 
 // wakeRecovery interrupts a sleep of the thread that reads the WAL. It uses the signal with which
-// the server's threads wake each other, which has no other effect without a message
-// (gs_signal.cpp). It returns false if the thread cannot be found.
+// the server's threads wake each other. Without an accompanying message, that signal has no other
+// effect (gs_signal.cpp). It returns false if the thread cannot be found.
 func wakeRecovery(pid int) bool {
 	tid, _ := findThread(pid, recoveryThread)
 	return tid != 0 && postmaster.SignalThread(pid, tid, syscall.SIGUSR2) == nil
@@ -141,9 +141,9 @@ func (e *Engine) hurry(ctx context.Context) {
 	}
 }
 
-// betweenReceivers returns at a moment when no receiver is about to start. That is the case just
-// after one has exited, because the next follows in 50 ms; when one has been running for a while;
-// and when none appears at all.
+// betweenReceivers returns at a moment when no receiver is about to start. There are three such
+// moments: a receiver has just exited (the next one starts 50 ms later), a receiver has been
+// running for a while, or no receiver appears at all.
 func (e *Engine) betweenReceivers(ctx context.Context) {
 	const (
 		look    = time.Millisecond

@@ -17,13 +17,13 @@ type Redo struct {
 	Node        string    // pgxc_node_name
 	Start       ha.LSN    // where replay began at startup
 	StartedAt   time.Time // zero if replay never started
-	Caught      ha.LSN    // the last WAL record that it had at startup; 0 until that is replayed
+	Caught      ha.LSN    // the last WAL record that the server had at startup; 0 until that is replayed
 	CaughtAt    time.Time // when Caught was replayed
 	Oldest      int64     // number of the oldest remaining WAL segment
 	Consistent  ha.LSN    // the data is consistent from here on
 	Read        ha.LSN    // the record that was read last
 	Applied     ha.LSN    // end of the last replayed record; 0 on a server that was started as a primary
-	Received    ha.LSN    // end of the WAL that it has received; 0 on a primary
+	Received    ha.LSN    // end of the WAL that the server has received; 0 on a primary
 	Written     ha.LSN    // end of its own WAL on a primary, 0 on a standby
 	BytesPerSec int64     // replay speed over the most recent WAL
 	Workers     string    // a human-readable table of the parallel replay workers
@@ -107,8 +107,8 @@ type Recovery struct {
 	// Needs is the time to write and replay all WAL that the standby has received, in whole
 	// seconds. It is negative if not yet known.
 	Needs time.Duration
-	// Target is recovery_time_target, or 0. To meet it, the upstream throttles its own writes by
-	// Brake at a time.
+	// Target is recovery_time_target, or 0. To meet the target, the upstream throttles its own writes
+	// with pauses of length Brake.
 	Target, Brake time.Duration
 	Extra         Row
 }

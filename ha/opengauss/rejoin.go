@@ -23,11 +23,11 @@ import (
 // gs_ctl picks its source from the configured channels, so during a build only the upstream's
 // channel is configured.
 //
-// Data from a different database than the upstream's is never replaced (ErrForeignData), unless
-// Init created it and it was never written to. The servers' verdict identifies the database, so the
-// member tries to follow even before a requested copy. Data on which no server can start is
-// overwritten if a copy is requested and the data was earlier found to belong to an upstream's
-// database.
+// Data that belongs to a database other than the upstream's is never replaced (ErrForeignData),
+// unless Init created it and it was never written to. The servers' verdict identifies the database,
+// so the member tries to follow even before a requested copy. If no server can start on the data,
+// it is overwritten provided that a copy is requested and an earlier check showed it to be the same
+// database as an upstream's.
 func (e *Engine) Rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	return e.do(ctx, "rejoin", func(ctx context.Context) error { return e.rejoin(ctx, spec) })
 }
@@ -80,9 +80,9 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 }
 
 // rejoinGroup brings a member of a DCF group back. The library itself updates the WAL and removes
-// entries that no majority had, so without a copy the server is simply started. Before a copy it is
-// not started, because a node with its own log has a vote. The caller must have checked the
-// database's identity (ha never requests a copy over another database's data,
+// entries that no majority had, so without a copy the server is simply started. Before a copy the
+// server is not started, because a node with its own log has a vote. The caller must have checked
+// the database's identity (ha never requests a copy over another database's data,
 // docs/safeguards.md#whose-data-it-is).
 func (e *Engine) rejoinGroup(ctx context.Context, spec ha.RejoinSpec) error {
 	if spec.Copy {
@@ -162,7 +162,7 @@ func (e *Engine) rejoinUnserved(ctx context.Context, spec ha.RejoinSpec) error {
 	return e.copyUnless(ctx, spec, errors.New("it contains a separately initialized database that was never used"))
 }
 
-// copyUnless copies, unless that is forbidden.
+// copyUnless makes a full copy, unless copies are forbidden.
 func (e *Engine) copyUnless(ctx context.Context, spec ha.RejoinSpec, why error) error {
 	if spec.NoCopy {
 		return fmt.Errorf("%w: %w, and a copy is forbidden", ha.ErrNeedsRejoin, why)
@@ -215,8 +215,8 @@ func (e *Engine) tryFollow(ctx context.Context, up ha.Upstream) (HAState, fittin
 }
 
 // followRunning makes a running standby follow the upstream. A server that has another role or does
-// not respond is stopped, which affects its data like a crash. So is a server that needs a build,
-// because that verdict may concern another upstream.
+// not respond is stopped, which affects its data like a crash. A server that needs a build is also
+// stopped, because that verdict may concern another upstream.
 func (e *Engine) followRunning(ctx context.Context, up ha.Upstream) (done bool, err error) {
 	const patience = 2 * time.Second
 	asked, cancel := context.WithTimeout(ctx, patience)

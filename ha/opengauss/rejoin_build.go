@@ -77,8 +77,8 @@ func (e *Engine) build(ctx context.Context, up ha.Upstream, mode BuildMode) erro
 		}
 	}
 	o := BuildOptions{Mode: mode, KeepStopped: true, Discard: true, Progress: e.cfg.Progress}
-	// Without a channel, standby_full looks for a source in the other cluster first, and full leaves
-	// the tablespaces under the upstream's node name.
+	// Without an explicit channel, "-b standby_full" looks for a source in the other cluster first,
+	// and "-b full" leaves the tablespaces under the upstream's node name.
 	if mode == BuildStandbyFull || (mode == BuildFull && e.compareNodeNames(ctx, up) != nil) {
 		if o.From, err = e.channelTo(up); err != nil {
 			return err

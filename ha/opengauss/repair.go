@@ -41,8 +41,8 @@ func (e *Engine) repairPermissions() error {
 	return nil
 }
 
-// damagedOwn reports whether a directory with these entries, which is not a complete
-// database, is what remains of this member's data.
+// damagedOwn reports whether an incomplete data directory with these entries is the remainder of
+// this member's own data.
 func (e *Engine) damagedOwn(names []string) bool {
 	_, followed := e.isMarked(systemMarker)
 	return followed && (slices.Contains(names, "pg_csnlog") || slices.Contains(names, "pg_xlog"))

@@ -67,11 +67,11 @@ const (
 	// Refused means that the tool rejected the command because of the role, the mode or an
 	// argument.
 	Refused
-	// Busy means that another gs_ctl holds the lock. Nothing was done, so retry. For start and
-	// restart the exit code is 0.
+	// Busy means that another gs_ctl holds the lock. Nothing was done, so retry. For "gs_ctl start"
+	// and "gs_ctl restart", the exit code is 0.
 	Busy
-	// TimedOut means that the command timed out, but may still take effect. For switchover and
-	// start the exit code is 0.
+	// TimedOut means that the command timed out, but may still take effect. For "gs_ctl switchover"
+	// and "gs_ctl start", the exit code is 0.
 	TimedOut
 	// Failed means that the tool reported a failure.
 	Failed

@@ -21,9 +21,9 @@ import (
 )
 
 // A primary expects one WAL sender for each channel without iscascade=true, including the
-// cross-cluster channels (walsender.cpp: WalSndAllInProgress). While it has fewer, it retains
-// exactly max_size_for_xlog_prune of WAL, whatever its physical slots need. Otherwise the slots
-// decide, without a limit (xlog.cpp: KeepLogSeg). The engine therefore leaves one channel
+// cross-cluster channels (walsender.cpp: WalSndAllInProgress). While it has fewer senders, it
+// retains exactly max_size_for_xlog_prune of WAL, whatever its physical slots need. Otherwise the
+// slots decide, without a limit (xlog.cpp: KeepLogSeg). The engine therefore leaves one channel
 // unflagged for each standby that should stream from the primary.
 
 const (
@@ -31,8 +31,8 @@ const (
 	segmentSize    = 16 * ha.MiB
 )
 
-// defaultPrune adds a retention limit to want unless one is configured, because the server's
-// default is 2 TiB. The limit overrides wal_keep_segments, so it must not be lower.
+// defaultPrune adds a retention limit to the wanted settings unless one is configured, because the
+// server's default is 2 TiB. The limit overrides wal_keep_segments, so it must not be lower.
 func (e *Engine) defaultPrune(f *conf.File, want map[string]string) {
 	_, inFile := f.Get(pruneParameter)
 	_, wanted := want[pruneParameter]
@@ -45,11 +45,11 @@ func (e *Engine) defaultPrune(f *conf.File, want map[string]string) {
 	want[pruneParameter] = strconv.FormatInt(min(max(least, 2*segments*int64(segmentSize/ha.MiB)), most), 10) + "MB"
 }
 
-// standbyUse is what a primary knows about the standbys that stream from it, or will.
+// standbyUse is what a primary knows about the standbys that stream from it now or are expected to.
 type standbyUse struct {
 	expected []Peer   // members
 	others   int      // physical slots of servers that are not members
-	hosts    []string // of the connected standbys
+	hosts    []string // hosts of the connected standbys
 }
 
 // flagChannels returns the channels whose iscascade flag must change, by setting name.
@@ -72,7 +72,7 @@ func flagChannels(own, cross channelSet, use standbyUse) map[string]string {
 		}
 		c, ok := replconn.ParseServer(own[i]).Effective()
 		if !ok || slices.ContainsFunc(own[i+1:], func(v string) bool { return sameChannel(v, own[i]) }) {
-			continue // empty, or the duplicate of placeOwn
+			continue // the channel is empty, or is the duplicate that placeOwn added
 		}
 		next := channel{c, channelName(ownChannel, i), own[i], false}
 		if slices.ContainsFunc(use.expected, func(p Peer) bool { return p.Host == c.RemoteHost && p.Port+1 == int(c.RemotePort) }) {
@@ -81,7 +81,8 @@ func flagChannels(own, cross channelSet, use standbyUse) map[string]string {
 			rest = append(rest, next)
 		}
 	}
-	// Adding the flag disconnects the channel's standby, so prefer channels that may be in use.
+	// Adding the flag disconnects the channel's standby, so channels that may be in use are the first
+	// to be left unflagged.
 	rank := func(c channel) int {
 		switch {
 		case c.fixed && !c.IsCascade:
@@ -102,8 +103,8 @@ func flagChannels(own, cross channelSet, use standbyUse) map[string]string {
 	return changes
 }
 
-// keepChannelFlags updates iscascade on the channels of a primary. keep are the members that
-// stream from it or will.
+// keepChannelFlags updates iscascade on the channels of a primary. The keep argument lists the
+// members that stream from the primary now or are expected to.
 func (e *Engine) keepChannelFlags(ctx context.Context, keep []ha.MemberID, slots []Slot) error {
 	senders, err := e.client.Senders(ctx)
 	if err != nil {
@@ -163,8 +164,8 @@ func (e *Engine) standbyUse(keep []ha.MemberID, slots []Slot, senders []Downstre
 	return use
 }
 
-// retentionWarning describes WAL beyond normal that a primary retains because it lacks senders,
-// or returns "". end is the end of its WAL.
+// retentionWarning returns a warning if a primary retains more than the normal amount of WAL
+// because it lacks senders, and "" otherwise. The end argument is the end of the primary's WAL.
 func (e *Engine) retentionWarning(ctx context.Context, end ha.LSN, normal ha.Bytes) (string, error) {
 	held := oldestSegment(e.path(walDir), end).Behind(end)
 	if held <= normal {
@@ -202,7 +203,8 @@ func (e *Engine) retentionWarning(ctx context.Context, end ha.LSN, normal ha.Byt
 		held/ha.MiB, limit, len(senders), expected), nil
 }
 
-// oldestSegment returns the start of the oldest WAL segment in dir, or end if none is older.
+// oldestSegment returns the start of the oldest WAL segment in dir, or the end position if no
+// segment is older.
 func oldestSegment(dir string, end ha.LSN) ha.LSN {
 	entries, _ := os.ReadDir(dir) // Observe reports an unreadable data directory
 	for _, entry := range entries {

@@ -27,7 +27,7 @@ func (e *Engine) SavedWAL(context.Context) ([]ha.SavedWAL, error) {
 // haltAndSave stops the server and saves the WAL that the upstream lacks. It returns nil if a
 // build may then replace the data.
 func (e *Engine) haltAndSave(ctx context.Context, spec ha.RejoinSpec) error {
-	// An interrupted build has saved the WAL before it began to change the data.
+	// If a build was interrupted, the WAL was already saved before that build changed the data.
 	if state, err := e.dataState(); err != nil || state != ha.DataPresent || e.unserved(ctx) {
 		return e.halt(ctx)
 	}
@@ -82,8 +82,8 @@ func (e *Engine) forkPoint(ctx context.Context, spec ha.RejoinSpec, o *ha.Observ
 }
 
 // checkReplayable fails if the WAL between a standby's applied and elected positions is damaged.
-// It requires valid records after the damage, so that a WAL format that is not understood
-// cannot prevent a failover.
+// Damage counts only if valid records follow it. Otherwise an unknown WAL format could prevent a
+// failover.
 func checkReplayable(ctx context.Context, path string, applied, elected ha.LSN) error {
 	if applied == 0 || applied >= elected {
 		return nil

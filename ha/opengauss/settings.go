@@ -166,7 +166,7 @@ func (e *Engine) configure(ctx context.Context, d duty) (changed map[string]stri
 	if err != nil {
 		return nil, err
 	}
-	var dropped []string // on a running server SetParameters removes them, and reloads
+	var dropped []string // on a running server, SetParameters removes dropped parameters and reloads
 	if d.starts {
 		if dropped, err = e.droppedParameters(want); err != nil {
 			return nil, err

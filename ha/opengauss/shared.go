@@ -38,7 +38,7 @@ type SharedConfig struct {
 	// DSS runs dsscmd for the member's dssserver; Path and Home are required. dssserver must be in
 	// the same directory as dsscmd.
 	DSS dss.Cmd
-	// Instance is INST_ID of the dssserver and ss_instance_id of the database.
+	// Instance is the INST_ID of the dssserver and the ss_instance_id of the database.
 	Instance int
 	// Unfenced states that the volumes are plain files, which do not track hosts. The engine then
 	// neither registers nor fences hosts. See ha.Config.Fencer.
@@ -221,8 +221,8 @@ func (e *SharedEngine) observeLog(ctx context.Context, o *ha.Observation) error 
 }
 
 // ask queries the database's state, and reports whether the server responded at all. After another
-// member fails, sessions block until the reform has finished. If the query is slow, ask therefore
-// sends the postmaster a request that it can answer by itself.
+// member fails, sessions block until the reform has finished. If the query is slow, this method
+// therefore sends a request that the postmaster can answer by itself.
 func (e *SharedEngine) ask(ctx context.Context) (state HAState, spoke bool, err error) {
 	asked, end := context.WithCancel(ctx)
 	defer end()

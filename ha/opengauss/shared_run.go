@@ -41,8 +41,8 @@ func (e *SharedEngine) start(ctx context.Context, following bool) error {
 	if srv.pid != 0 && storage != 0 {
 		return nil
 	}
-	// One server is useless without the other, and its leftover processes would interfere. The host
-	// may also be registered only while no server of this member is running.
+	// One server is useless without the other, and its leftover processes would interfere. In
+	// addition, the host may be registered only while no server of this member is running.
 	if err := e.stop(ctx, ha.StopKill); err != nil {
 		return err
 	}
@@ -62,9 +62,9 @@ func (e *SharedEngine) start(ctx context.Context, following bool) error {
 	return e.startDatabase(ctx, mode)
 }
 
-// prepare provides what both servers need but do not create. CM's library, which both use, opens
-// its log first of all, and creates only the last directory of its path. Without an agent,
-// dssserver waits forever and gaussdb exits immediately.
+// prepare sets up the prerequisites that the two servers do not create themselves. Both use CM's
+// library, which opens its log before anything else and creates only the last directory in the
+// log's path. Without an agent, dssserver waits forever and gaussdb exits immediately.
 func (e *SharedEngine) prepare() error {
 	if err := e.db.makeDir(e.db.cfg.RunDir); err != nil {
 		return err

@@ -223,7 +223,7 @@ func (w *written) add(h *host, what string) {
 	w.keys = append(w.keys, key)
 }
 
-// during writes rows through a member until do returns.
+// during writes rows through a member until the do function returns.
 func (w *written) during(h *host, do func()) {
 	ctx, stop := context.WithCancel(h.c.t.Context())
 	done := make(chan []string)

@@ -99,9 +99,9 @@ func readAll[T any](ctx context.Context, c *Client, sql string, read func(Row) (
 }
 
 // DropSlot removes a slot, so that the WAL that it retained can be removed. It rejects a slot that
-// is in use; the server itself does that only for logical slots, and drops a standby's slot with a
-// warning (slot.cpp: ReplicationSlotAcquire). A returning standby gets a new slot, but needs a copy
-// if the WAL that it requires is gone.
+// is in use; the server itself makes that check only for logical slots, and drops a standby's slot
+// with a warning (slot.cpp: ReplicationSlotAcquire). A returning standby gets a new slot, but needs
+// a copy if the WAL that it requires is gone.
 func (c *Client) DropSlot(ctx context.Context, name string) error {
 	// The names that the server accepts (slot.cpp: ReplicationSlotValidateName).
 	if name == "" || len(name) > 63 || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789_?.-") != "" {

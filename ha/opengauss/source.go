@@ -43,8 +43,9 @@ func knownAs(m ha.MemberID, up ha.Upstream) string {
 	if up.As == "" {
 		return string(m)
 	}
-	// The server puts the first seven characters, unquoted, into the names of temporary schemas,
-	// and keeps its name when it is promoted (namespace.cpp: InitTempTableNamespace).
+	// The server puts the first seven characters of its application name, unquoted, into the names of
+	// temporary schemas, and keeps its name when it is promoted (namespace.cpp:
+	// InitTempTableNamespace).
 	if name := slotName(up.As, longestSlot); !strings.ContainsAny(name[:min(len(name), len(standbyPrefix)-1)], ".-") {
 		return name
 	}
@@ -60,8 +61,9 @@ func slotName(as string, most int) string {
 	return strings.ReplaceAll(postmaster.StandbyName(as, most), "/", ".")
 }
 
-// applicationName is knownAs, except for a main standby that an earlier release has named without
-// the prefix. Another name would leave its slot at the source behind, where it would keep WAL.
+// applicationName is like knownAs, except that a main standby keeps a name without the prefix if an
+// earlier release assigned one. Renaming the standby would leave its old slot on the source, where
+// the slot would retain WAL.
 func (e *Engine) applicationName(up ha.Upstream) string {
 	if up.As != "" {
 		if name, _ := e.calledItself(); name == slotName(up.As, longestSlot) {
@@ -83,9 +85,10 @@ func (e *Engine) otherCluster() []Peer {
 }
 
 // crossChannels returns the values of cross_cluster_replconninfo1 to 8. gs_ctl uses any of these
-// channels as a build source, so a build from another cluster gets only its upstream, and any other
-// build gets none. Otherwise the admitted servers are used. If none are configured and none is
-// followed, the channels may belong to another tool; see closeCrossChannels.
+// channels as a build source, so a build from another cluster gets only the channel to its
+// upstream, and any other build gets none. Otherwise the admitted servers are used. If no server of
+// another cluster is configured or followed, the channels may belong to another tool; see
+// closeCrossChannels.
 func (e *Engine) crossChannels(d duty) (map[string]string, error) {
 	if !e.knows(crossPrefix+"1") || (len(e.cfg.OtherCluster) == 0 && !isAbroad(d.upstream)) {
 		return nil, nil

@@ -149,8 +149,8 @@ func (s *site) until(what string, is func(ha.ClusterStatus) bool) {
 	s.Fatalf("%s: waited in vain for %s: %+v", s.name, what, last.Source)
 }
 
-// follows waits until the site is a complete standby cluster whose main standby differs from not,
-// and returns the main standby.
+// follows waits until the site is a complete standby cluster whose main standby is not the given
+// member, and returns the main standby.
 func (s *site) follows(not ha.MemberID) (now ha.MemberID) {
 	s.Helper()
 	s.until("a whole standby cluster", func(st ha.ClusterStatus) bool {

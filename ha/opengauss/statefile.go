@@ -45,7 +45,7 @@ type BuildInfo struct {
 	Done      uint64 // kB
 	Total     uint64 // kB, estimated
 	Percent   int32  // -1: failed
-	Remaining int32  // seconds, estimated; -1: unknown
+	Remaining int32  // estimated time in seconds; -1 if unknown
 }
 
 // DBState returns the state as "gs_ctl query" reports it.

@@ -53,8 +53,8 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 		e.client.hangUp()
 		e.watch.hangUp()
 		for _, pid := range srv.others {
-			// Kill processes without a pid file, which are either starting or exiting, instead of
-			// waiting for them.
+			// Processes without a pid file are either starting or exiting. Kill them instead of waiting
+			// for them.
 			if err := postmaster.Signal(pid, syscall.SIGKILL); err != nil {
 				return false, err
 			}

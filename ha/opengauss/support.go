@@ -20,7 +20,7 @@ import (
 // givenParameters reads the values of Config.Parameters as the server does.
 type givenParameters map[string]string
 
-// is reports whether a Boolean parameter is given, and has that value.
+// is reports whether a Boolean parameter is set to the given value.
 func (g givenParameters) is(name string, want bool) bool {
 	v, err := conf.Param{Name: name, Kind: conf.KindBool}.Parse(g[name])
 	return err == nil && v.Bool() == want
@@ -69,7 +69,7 @@ func (c Config) unsupported(name string) string {
 		}
 	case "wal_receiver_buffer_size":
 		if workers, _ := g.number("recovery_parse_workers"); isNumber && workers > 1 && n < leastReceiverBuffer {
-			return "the server does not start with extreme RTO (recovery_parse_workers) and less than 32MB"
+			return "the server does not start with extreme RTO (recovery_parse_workers) if this buffer is smaller than 32MB"
 		}
 	}
 	return ""
@@ -113,10 +113,10 @@ func (c Config) inadvisable(name string) string {
 	case "primary_slotname":
 		return "the manager names each member's slot after the member, and never drops a slot with another name"
 	case "hba_file":
-		return "the manager writes its rules and those of the clients only to pg_hba.conf in the data directory"
+		return "the manager writes its own rules and the client rules only to pg_hba.conf in the data directory"
 	case "recovery_min_apply_delay":
 		if isNumber && n > 0 {
-			return "a member takes part in an election only after it has replayed its WAL, so a failover that needs this member waits that long"
+			return "a member takes part in an election only after it has replayed its WAL, so a failover that needs this member waits for the apply delay"
 		}
 	case "max_wal_senders", "max_replication_slots":
 		// A copy needs two senders, and only one server of another cluster streams.

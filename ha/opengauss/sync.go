@@ -111,8 +111,8 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	return nil
 }
 
-// stepSync sets an intermediate list that is at least as strict as set, and that gives every member
-// a priority that no ANY list would.
+// stepSync sets an intermediate list that is at least as strict as the requested set, and that
+// gives every member a priority that no ANY list would.
 func (e *Engine) stepSync(ctx context.Context, set ha.SyncSet) error {
 	list := append([]string{`"` + guardName + `"`}, engine.QuoteNames(set.Members)...)
 	k := min(set.K, len(list)) // the server rejects a k above the number of names

@@ -86,8 +86,8 @@ func (e *Engine) compareNodeNames(ctx context.Context, up ha.Upstream) error {
 // checkRewindable returns an error if an incremental build could lose the files of tablespaces.
 func (e *Engine) checkRewindable(ctx context.Context, up ha.Upstream) error {
 	if !e.hasTablespaces() {
-		// This member may have dropped one after the fork. If the query fails, the check of the
-		// files covers that case.
+		// This member may have dropped a tablespace after its WAL diverged. If the query fails, the
+		// check for missing files covers that case.
 		const builtIn = 2
 		if rows, _ := e.queryUpstream(ctx, up, "SELECT oid FROM pg_tablespace"); len(rows) <= builtIn {
 			return nil
@@ -106,7 +106,7 @@ const missingMarker = "missing-files"
 // fileCheck schedules the comparison of the catalogs with the files in tablespaces.
 type fileCheck struct {
 	mu      sync.Mutex
-	pid     int // the server that next applies to
+	pid     int // PID of the server to which the next field applies
 	next    time.Time
 	running bool
 }
@@ -148,7 +148,7 @@ func (e *Engine) observeTablespaces(pid int, o *ha.Observation) {
 }
 
 // checkTablespaces updates missingMarker. A file counts as missing only if two passes agree,
-// because a relation can be dropped or rewritten during one.
+// because a relation can be dropped or rewritten during a pass.
 func (e *Engine) checkTablespaces(ctx context.Context, pid int) (complete bool, err error) {
 	const between, maxNamed = 2 * time.Second, 3
 	missing, err := e.missingFiles(ctx)
@@ -239,7 +239,7 @@ func (e *Engine) askDatabase(ctx context.Context, database, sql string) ([][]Row
 type databaseFiles struct {
 	links, node, database string
 
-	listed map[string]map[string]bool // file names by tablespace; nil for an unreadable one
+	listed map[string]map[string]bool // file names by tablespace; nil for an unreadable tablespace
 	err    error
 }
 

@@ -38,8 +38,8 @@ type ToolConfig struct {
 	DataDir string
 	// Run runs the programs. Use Installation.Run, or a function that runs them remotely.
 	Run Runner
-	// Release determines which options are used. Unknown has no capabilities; use ReadRelease to
-	// find the release.
+	// Release determines which options are used. release.Unknown has no capabilities; use ReadRelease
+	// to find the release.
 	Release release.Release
 	// Log is the output file of a server that the tool starts (option -l). Default /dev/null,
 	// because the server has its own log.
@@ -154,7 +154,7 @@ func (t *Tool) do(ctx context.Context, c Command, args ...string) (Result, error
 
 // become runs a command after which the server must have one of the roles, and judges the result by
 // the role. A timeout counts as success if the role was reached, and "completed" counts as
-// uncertain if it was not.
+// uncertain if the role was not reached.
 func (t *Tool) become(ctx context.Context, c Command, want []ha.Role, args ...string) (Result, error) {
 	r, err := t.do(ctx, c, args...)
 	if ctx.Err() != nil || r.ExitCode < 0 || r.Outcome == Refused || r.Outcome == Busy || r.Outcome == NotRunning {

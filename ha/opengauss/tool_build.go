@@ -39,8 +39,8 @@ type BuildOptions struct {
 	VerifyCommit bool
 	// KeepStopped leaves the server stopped afterwards.
 	KeepStopped bool
-	// Discard allows this member's data to be lost even if it is a primary's. gs_ctl refuses to
-	// build over a running primary, but destroys a stopped one.
+	// Discard allows the build to discard this member's data even if the data belongs to a primary.
+	// gs_ctl refuses to build over a running primary, but destroys a stopped one.
 	Discard bool
 	// Progress is called about twice per second with the progress that the tool reports. It must
 	// return quickly.
@@ -179,8 +179,8 @@ func (s ControlState) isStandby() bool {
 	return s == ControlShutDownRecovery || s == ControlArchiveRecovery
 }
 
-// follow reports the progress of a build until stop is called, which waits for
-// the last report.
+// follow reports the progress of a build until the returned stop function is called. That function
+// waits for the last report.
 func (t *Tool) follow(ctx context.Context, report func(BuildProgress)) (stop func()) {
 	if report == nil {
 		return func() {}

@@ -33,15 +33,15 @@ func (t *Tool) modeOption(as ha.Role) ([]string, error) {
 	return []string{"-M", mode}, nil
 }
 
-// Start starts the server in a role and waits at most limit (0: [DefaultLimit]) until it responds.
-// A server that is already running must have that role. With DCF, start every member as a standby;
-// the database elects the primary.
+// Start starts the server in a role and waits until it responds. The limit argument is the timeout;
+// 0 means [DefaultLimit]. A server that is already running must have that role. With DCF, start
+// every member as a standby; the database elects the primary.
 func (t *Tool) Start(ctx context.Context, as ha.Role, limit time.Duration) (Result, error) {
 	return t.start(ctx, CommandStart, as, "-t", seconds(ctx, limit), "-l", t.log)
 }
 
-// Restart stops the server in fast or immediate mode and starts it in a role. limit is as for
-// Start.
+// Restart stops the server in fast or immediate mode and starts it in a role. The limit argument
+// has the same meaning as in Start.
 func (t *Tool) Restart(ctx context.Context, how ha.StopMode, as ha.Role, limit time.Duration) (Result, error) {
 	mode, err := stopOption(how)
 	if err != nil {
@@ -150,7 +150,7 @@ func termOption(term ha.Term) ([]string, error) {
 	return []string{"-T", strconv.FormatUint(uint64(term), 10)}, nil
 }
 
-// maxTerm is the largest term: 32 bits, of which a WAL record keeps 31
+// maxTerm is the largest term. A term has 32 bits, but a WAL record stores only 31
 // (XLOG_MASK_TERM).
 const maxTerm = 1<<31 - 1
 
@@ -161,8 +161,8 @@ func (t *Tool) Failover(ctx context.Context, term ha.Term, limit time.Duration) 
 	return t.promote(ctx, CommandFailover, term, "-t", seconds(ctx, limit))
 }
 
-// Switchover swaps the roles of a standby and its primary, which must both be running. extreme lets
-// the primary step down without a checkpoint.
+// Switchover swaps the roles of a standby and its primary, which must both be running. If extreme
+// is true, the primary steps down without a checkpoint.
 func (t *Tool) Switchover(ctx context.Context, term ha.Term, extreme bool, limit time.Duration) (Result, error) {
 	args := []string{"-t", seconds(ctx, limit)}
 	if extreme {

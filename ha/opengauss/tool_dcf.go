@@ -97,10 +97,11 @@ func (t *Tool) ChangeElection(ctx context.Context, group, priority int, limit ti
 	return t.do(ctx, CommandChangeRole, "-O", "change", "-G", strconv.Itoa(group), "--priority="+strconv.Itoa(priority), "-t", seconds(ctx, limit))
 }
 
-// SetRunMode lets this node elect a leader with fewer votes than a majority (minority, votes above
-// 0), or with a majority again (normal, votes 0). There is no safeguard: two nodes in minority mode
-// are two leaders, and a follower of a healthy group deposes the leader when it is set to minority
-// mode. A node that is set to normal without a majority exits.
+// SetRunMode sets how this node elects a leader. In minority mode, the given number of votes, which
+// must be above 0, is enough. In normal mode, a majority is required and votes must be 0. There is
+// no safeguard: two nodes in minority mode are two leaders, and a follower of a healthy group
+// deposes the leader when it is set to minority mode. A node exits if it is set to normal mode
+// while it has no majority.
 func (t *Tool) SetRunMode(ctx context.Context, mode dcf.RunMode, votes int, limit time.Duration) (Result, error) {
 	if err := checkRunMode(mode, votes); err != nil {
 		return Result{Command: CommandSetRunMode}, err

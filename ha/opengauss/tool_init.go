@@ -61,7 +61,7 @@ func (t *Tool) Init(ctx context.Context, o InitOptions) error {
 	return rerr
 }
 
-// secretFile writes a secret where only owner can read it.
+// secretFile writes a secret to a file that only the given owner can read.
 func secretFile(s Secret, owner atomicfile.Owner) (string, error) {
 	f, err := os.CreateTemp("", "gausskit-*")
 	if err != nil {

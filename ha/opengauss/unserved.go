@@ -75,8 +75,8 @@ func (e *Engine) aboutToLaunch(ctx context.Context, d duty, mode ha.StartMode) e
 	return e.aboutToServe()
 }
 
-// spare restores the marker of new data that tried to follow an upstream with a different database,
-// from which no WAL can have arrived. It also detaches the standby.
+// spare restores unservedMarker after new data has tried to follow an upstream that has a different
+// database. No WAL can have arrived from such an upstream. It also detaches the standby.
 func (e *Engine) spare(ctx context.Context) error {
 	if err := e.follow(ctx, ha.Upstream{}); err != nil {
 		return err

@@ -13,9 +13,9 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// TestMarkerOfNewDataIsNotBelievedAlone verifies that a stale marker does not cause data that has
-// been served to be treated as disposable. The marker can reappear if the machine crashes before
-// its removal is durable, or remain if the server is started manually.
+// TestMarkerOfNewDataIsNotBelievedAlone verifies that a stale marker does not make data disposable
+// once clients have had access to it. The marker can reappear if the machine crashes before its
+// removal is durable, or remain if the server is started manually.
 func TestMarkerOfNewDataIsNotBelievedAlone(t *testing.T) {
 	for name, how := range map[string]ha.StopMode{"stopped in order": ha.StopFast, "killed": ha.StopKill} {
 		t.Run(name, func(t *testing.T) {

@@ -19,7 +19,7 @@ type verdict struct {
 // line determines the command's. Source: pg_ctl.cpp and the messages of a real server.
 //
 // A build ends by starting the server, and a restart begins by stopping it, so "server stopped"
-// applies only to stop.
+// applies only to "gs_ctl stop".
 var verdicts = [...]verdict{
 	{"gs_ctl command is still running", Busy, nil},
 	{"another gs_ctl command is running", Busy, nil},

@@ -72,7 +72,7 @@ func readRecord(dir fs.FS, at ha.LSN, segment uint64) (LogRecord, error) {
 	return LogRecord{End: recordEnd(at, length, segment), Term: ha.Term(term)}, nil
 }
 
-// recordEnd returns the end of the record of length bytes that starts at the given position. It
+// recordEnd returns the end of a record, given its start position and its length in bytes. It
 // accounts for the page headers that the record crosses, and for alignment.
 func recordEnd(at ha.LSN, length uint32, segment uint64) ha.LSN {
 	pos, left := uint64(at), uint64(length)

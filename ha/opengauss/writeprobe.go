@@ -25,16 +25,16 @@ const DefaultSlowWrite = time.Second
 
 // WriteProbeConfig holds the settings of a write probe. The zero value is valid.
 type WriteProbeConfig struct {
-	// Name of the probe, see ha.Probe. Default "write".
+	// Name is the name of the probe; see ha.Probe. Default "write".
 	Name string
 	// Slow is how long a check may take before the server is suspect. Default 1 s.
 	Slow time.Duration
 }
 
 // WriteProbe returns a probe that writes to this member's server as a client would. The ha.Probe
-// has the default intervals, a Limit of 5 s and no Uses, which the caller must set. It detects
-// failures that read-only checks miss: a disk on which WAL cannot be flushed, a full disk, and a
-// server that responds but cannot do any work.
+// has the default intervals and a Limit of 5 s. The caller must set its Uses field. The probe
+// detects failures that read-only checks miss: a disk on which WAL cannot be flushed, a full disk,
+// and a server that responds but cannot do any work.
 //
 // On a primary it calls gs_write_term_log(), as CM does. That function writes and flushes one WAL
 // record with the term (slotfuncs.cpp: write_term_log), and touches no table. The session uses

@@ -90,8 +90,8 @@ type roleCheck struct {
 	busy  bool
 }
 
-// due reports whether the caller must run a check now and then call done. Checks repeat at the
-// interval every or, if every is 0, until one succeeds.
+// due reports whether the caller must run a check now and then call done. The every argument is the
+// interval between checks. If it is 0, checks repeat until one succeeds.
 func (w *roleCheck) due(pid int, every time.Duration) (first, due bool) {
 	w.Lock()
 	defer w.Unlock()
@@ -174,7 +174,7 @@ const memberRoleQuery = `SELECT rolcanlogin AND (rolreplication OR rolsuper) AND
 	FROM pg_authid WHERE rolname = $1`
 
 // createOrRepairRole creates or repairs the replication role. Problems that it cannot repair are
-// logged only if first is set.
+// logged only if the argument named first is true.
 func (e *Engine) createOrRepairRole(ctx context.Context, first bool) error {
 	password, err := e.passFile.Password(true)
 	if err != nil {

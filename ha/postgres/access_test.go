@@ -20,7 +20,8 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// TestClientsCanConnect: the client rules, role and database exist at a cluster's first start.
+// TestClientsCanConnect verifies that the client rules, role and database exist at a cluster's
+// first start.
 func TestClientsCanConnect(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -62,8 +63,8 @@ func TestClientsCanConnect(t *testing.T) {
 	})
 }
 
-// TestAccessChangesUnderWrites: a new client can connect while a session keeps writing, and invalid
-// rules change nothing.
+// TestAccessChangesUnderWrites verifies that a new client can connect while a session keeps
+// writing, and invalid rules change nothing.
 func TestAccessChangesUnderWrites(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -111,7 +112,7 @@ func TestAccessChangesUnderWrites(t *testing.T) {
 	must(t, w.failed)
 }
 
-// TestFailingSetup leaves no data behind.
+// TestFailingSetup verifies that a failed setup leaves no data behind.
 func TestFailingSetup(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -150,7 +151,8 @@ func (m *member) byInitdb(ctx context.Context, t testing.TB, sql string) {
 	run(sql+"\n", "postgres", "--single", "-D", m.cfg.DataDir, "postgres")
 }
 
-// TestAdoptedDatabaseAdmitsMembers: the replication role is missing or lacks privileges.
+// TestAdoptedDatabaseAdmitsMembers covers an adopted database in which the replication role is
+// missing or lacks privileges.
 func TestAdoptedDatabaseAdmitsMembers(t *testing.T) {
 	needPostgres(t)
 	for name, before := range map[string]string{"no role": "SELECT 1", "without rights": "CREATE ROLE gausskit PASSWORD 'p:a\\ss''wo rd'",
@@ -177,8 +179,8 @@ func TestAdoptedDatabaseAdmitsMembers(t *testing.T) {
 	}
 }
 
-// TestReplicationRoleIsLocked: the role is locked or expires while the database runs. Existing
-// streams continue, but no standby can reconnect.
+// TestReplicationRoleIsLocked covers the case in which the role is locked or expires while the
+// database runs. Existing streams continue, but no standby can reconnect.
 func TestReplicationRoleIsLocked(t *testing.T) {
 	ctx, a, b := newPair(t)
 	for _, change := range []string{"VALID UNTIL '2020-01-01'", "NOLOGIN", "CONNECTION LIMIT 0"} {
@@ -204,8 +206,8 @@ func TestReplicationRoleIsLocked(t *testing.T) {
 	a.exec(ctx, t, "CREATE TABLE confirmed (x int)")
 }
 
-// TestRejectedMemberGivesAdvice: the role is missing on a server that another
-// program manages.
+// TestRejectedMemberGivesAdvice covers the case in which the role is missing on a server that
+// another program manages.
 func TestRejectedMemberGivesAdvice(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -248,7 +250,8 @@ func TestPasswordsWithAnyCharacters(t *testing.T) {
 	}
 }
 
-// TestGroupReadsAllFiles: a database created with group access keeps it on all members.
+// TestGroupReadsAllFiles verifies that a database created with group access keeps it on all
+// members.
 func TestGroupReadsAllFiles(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

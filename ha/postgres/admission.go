@@ -18,13 +18,13 @@ import (
 // admissionName is the application name of the sessions that test logins.
 const admissionName = "gausskit:login"
 
-// loginInfo is what only a new session can tell, or what takes locks that an observation
-// must not wait for.
+// loginInfo holds the information that an observation cannot query itself, because the query needs
+// a new session or could wait for locks.
 type loginInfo struct {
 	server    int    // postmaster
 	role      uint32 // OID of the members' role; 0 if it does not exist
 	commit    string // synchronous_commit that a client gets
-	pinned    bool   // replication was synchronous before the login, so commit should wait
+	pinned    bool   // replication was synchronous before the login, so the commit level should wait for standbys
 	source    string // where that value comes from
 	overrides string // roles and databases with a synchronous_commit that does not wait
 }
@@ -89,7 +89,8 @@ func (s *localServer) loginTo(ctx context.Context, database string) (*pgx.Conn, 
 	return connectOnce(ctx, cfg)
 }
 
-// loginInfoOf returns what the last login to this server found; zero before the first.
+// loginInfoOf returns what the last login to this server found, or the zero value before the first
+// login.
 func (e *Engine) loginInfoOf(srv server) loginInfo {
 	if f := e.login.Load(); f != nil && f.server == srv.pid {
 		return *f
@@ -97,8 +98,8 @@ func (e *Engine) loginInfoOf(srv server) loginInfo {
 	return loginInfo{}
 }
 
-// loginHangs reports whether a new session gets no answer at all. Such a postmaster does
-// not pass a reload on, so whoever waits for one would wait forever.
+// loginHangs reports whether a new session gets no answer at all. Such a postmaster does not
+// forward a reload signal to its children, so a wait for a reload would never end.
 func (s *localServer) loginHangs(ctx context.Context) bool {
 	const timeout = 15 * time.Second
 	try, cancel := context.WithTimeout(ctx, timeout)

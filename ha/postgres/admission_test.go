@@ -17,7 +17,8 @@ import (
 
 func shortHangLimit(c *ha.Config) { c.Settings.HangLimit = 3 * time.Second }
 
-// TestHungPostmaster: open sessions and replication continue, but no client can connect.
+// TestHungPostmaster covers a hung postmaster: open sessions and replication continue, but no
+// client can connect.
 func TestHungPostmaster(t *testing.T) {
 	hang := func(t *testing.T, h *host) (replaced func() bool) {
 		pid := h.signalPostmaster(t, syscall.SIGSTOP)
@@ -51,7 +52,8 @@ func TestHungPostmaster(t *testing.T) {
 	})
 }
 
-// TestLoginsThatDoNotCloseTheServer: each condition lasts longer than the timeout for a hung login.
+// TestLoginsThatDoNotCloseTheServer covers login problems that must not mark the server as closed.
+// Each lasts longer than the timeout for a hung login.
 func TestLoginsThatDoNotCloseTheServer(t *testing.T) {
 	for name, trouble := range map[string]func(context.Context, *testing.T, *member){
 		"slow": func(ctx context.Context, t *testing.T, m *member) {
@@ -91,8 +93,8 @@ func TestLoginsThatDoNotCloseTheServer(t *testing.T) {
 	}
 }
 
-// TestStalledStandbysRestartForAnElection: max_connections was raised on the primary only, and the
-// primary is lost before the standbys are restarted.
+// TestStalledStandbysRestartForAnElection covers the case in which max_connections was raised on
+// the primary only, and the primary is lost before the standbys are restarted.
 func TestStalledStandbysRestartForAnElection(t *testing.T) {
 	if release() < 14 {
 		t.Skip("standbys before PostgreSQL 14 shut down instead of pausing")
@@ -111,8 +113,8 @@ func TestStalledStandbysRestartForAnElection(t *testing.T) {
 	must(t, next.Write(c.ctx, "b"))
 }
 
-// TestRejoinOfAHungStandby: its postmaster hangs and its receiver has exited, so the manager
-// rejoins it before it knows the cause.
+// TestRejoinOfAHungStandby covers a standby whose postmaster hangs and whose receiver has exited.
+// The manager starts a rejoin before it knows the cause.
 func TestRejoinOfAHungStandby(t *testing.T) {
 	ctx, primary, standby := newPair(t)
 	pid := standby.signalPostmaster(t, syscall.SIGSTOP)

@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// TestRunningServerIsSetUp: a manually started server is adopted with asynchronous replication, and
-// a member with an empty directory joins it.
+// TestRunningServerIsSetUp verifies that a manually started server is adopted with asynchronous
+// replication, and a member with an empty directory joins it.
 func TestRunningServerIsSetUp(t *testing.T) {
 	needPostgres(t)
 	for _, set := range []string{"", `"pg3.example"`, "*"} {
@@ -54,8 +54,8 @@ func (m *member) runByHand(ctx context.Context, t testing.TB) {
 	})
 }
 
-// TestStreamIsKeptIfAReconnectWouldFail: another manager's standby streams under its own
-// role, and the primary does not admit the members' role yet.
+// TestStreamIsKeptIfAReconnectWouldFail covers the case in which another manager's standby streams
+// under its own role, and the primary does not admit the members' role yet.
 func TestStreamIsKeptIfAReconnectWouldFail(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

@@ -29,8 +29,8 @@ const (
 const archivingMark = "archiving"
 
 // archiveRemaining archives the remaining WAL of a former primary before its data follows another
-// server, is rewound or is replaced. An archive that is unavailable, or takes longer than timeout,
-// does not block the rejoin: the files are set aside and archived later.
+// server, is rewound or is replaced. An archive that is unavailable, or takes longer than the
+// timeout, does not block the rejoin: the files are set aside and archived later.
 func (e *Engine) archiveRemaining(ctx context.Context, timeout time.Duration) error {
 	if state, err := e.dir.State(); err != nil || state != ha.DataPresent {
 		return err

@@ -25,7 +25,7 @@ func newArchive(t testing.TB, base string) archive {
 	t.Helper()
 	a := archive{filepath.Join(base, "archive")}
 	must(t, os.Mkdir(a.dir, 0o777))
-	must(t, os.Chmod(a.dir, 0o777)) // the servers are another user
+	must(t, os.Chmod(a.dir, 0o777)) // the servers run as another user
 	return a
 }
 
@@ -75,12 +75,12 @@ func (m *member) fill(ctx context.Context, t testing.TB, key string, n int) {
 	}
 }
 
-// TestUnarchivedWALOfALostPrimary: the WAL is archived before the data follows another server, is
-// rewound or is replaced, even if the archive returns only later.
+// TestUnarchivedWALOfALostPrimary verifies that the WAL is archived before the data follows another
+// server, is rewound or is replaced, even if the archive returns only later.
 func TestUnarchivedWALOfALostPrimary(t *testing.T) {
 	for _, c := range []struct {
 		name     string
-		diverged bool // it has WAL that its successor lacks
+		diverged bool // the former primary has WAL that its successor lacks
 		fetch    bool // the members have a restore_command
 		copied   bool
 		late     bool // the archive comes back after the rejoin
@@ -127,8 +127,8 @@ func TestUnarchivedWALOfALostPrimary(t *testing.T) {
 	}
 }
 
-// TestWALOfADestroyedPrimaryIsArchived: the machine never returns. Its successor has the WAL and
-// archives what is missing.
+// TestWALOfADestroyedPrimaryIsArchived covers a primary whose machine never returns. The successor
+// has the WAL and archives what is missing.
 func TestWALOfADestroyedPrimaryIsArchived(t *testing.T) {
 	ctx := testContext(t)
 	needPostgres(t)
@@ -153,9 +153,9 @@ func TestWALOfADestroyedPrimaryIsArchived(t *testing.T) {
 	})
 }
 
-// TestPlaceholdersThatWereNeverArchived: older versions of the engine did not archive them. They
-// are archived when the primary's manager is upgraded, and when a standby that received them from
-// such a primary is promoted.
+// TestPlaceholdersThatWereNeverArchived covers placeholder history files that older versions of the
+// engine did not archive. They are archived when the primary's manager is upgraded, and when a
+// standby that received them from such a primary is promoted.
 func TestPlaceholdersThatWereNeverArchived(t *testing.T) {
 	needPostgres(t)
 	for _, fetch := range []bool{true, false} {
@@ -174,7 +174,7 @@ func TestPlaceholdersThatWereNeverArchived(t *testing.T) {
 			must(t, m1.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: m2.Upstream(), Term: 3}))
 			m1.streams(ctx, t)
 
-			// As the older version leaves it.
+			// Recreate the state that the older version leaves behind.
 			must(t, m2.engine.Close())
 			for _, name := range gap {
 				must(t, os.Remove(filepath.Join(a.dir, name)))
@@ -202,8 +202,9 @@ func TestPlaceholdersThatWereNeverArchived(t *testing.T) {
 	}
 }
 
-// TestWALIsArchivedThroughALibrary: the server itself must archive it, before its data follows
-// another server or later as a primary.
+// TestWALIsArchivedThroughALibrary covers an archive library, with which only the server itself can
+// archive the remaining WAL. The server must do so before it follows another server, or later as a
+// primary.
 func TestWALIsArchivedThroughALibrary(t *testing.T) {
 	needPostgres(t)
 	bin, err := postgres.FindBinaries(t.Context())

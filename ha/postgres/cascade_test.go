@@ -36,7 +36,7 @@ func newFamily(t *testing.T, n int) *family {
 	t.Helper()
 	needPostgres(t)
 	store := memory.New()
-	ctx, cancel := context.WithTimeout(context.Background(), 4*limit) // it waits for several leases and timeouts
+	ctx, cancel := context.WithTimeout(context.Background(), 4*limit) // the test waits for several leases and timeouts
 	t.Cleanup(cancel)
 	f := &family{
 		T: t, ctx: ctx, store: store, admin: ha.NewAdmin(store, familyName, "test"),
@@ -92,7 +92,7 @@ func (f *family) kill(name ha.MemberID) {
 	f.Helper()
 	f.abandon(name)
 	if err := f.members[name].Kill(); err != nil {
-		f.Log(err) // a primary's is stopped already
+		f.Log(err) // a primary's server has already stopped
 	}
 }
 
@@ -153,7 +153,7 @@ func (f *family) slot(on, of ha.MemberID) string {
 	return f.members[on].ask(f.ctx, f.T, "SELECT coalesce(max(active::text || ' ' || (restart_lsn IS NOT NULL)::text), 'none') FROM pg_replication_slots WHERE slot_name = '"+name+"'")
 }
 
-// TestCascadeStandby: four real servers, of which one streams from a standby.
+// TestCascadeStandby runs four real servers, of which one streams from a standby.
 func TestCascadeStandby(t *testing.T) {
 	f := newFamily(t, 4)
 	tags := map[ha.MemberID]ha.Tags{"m-1": {}, "m-2": {}, "m-3": {NeverPromote: true}, "m-4": {Cascade: true, Parent: "m-2"}}
@@ -186,17 +186,17 @@ func TestCascadeStandby(t *testing.T) {
 	f.arrives("m-1", "m-4")
 	f.until("the slot is on the new parent", func() bool { return f.slot("m-3", "m-4") == "true true" })
 
-	f.start("m-2", tags["m-2"]) // it comes back, and is preferred
+	f.start("m-2", tags["m-2"]) // m-2 returns and is the preferred upstream
 	f.streams("m-4", "m-2")
 	f.until("the slot on the parent that was left is gone", func() bool { return f.slot("m-3", "m-4") == "none" })
 	f.until("m-2 confirms again", confirms)
 	f.arrives("m-1", "m-4")
 
-	f.kill("m-1") // the primary; the parent is elected
+	f.kill("m-1") // kill the primary; the cascade standby's upstream is elected
 	f.until("m-2 is primary", func() bool { s := f.status(); return s.Writable && s.Primary == "m-2" })
 	f.streams("m-3", "m-2")
 	f.arrives("m-2", "m-4")
-	f.streams("m-4", "m-3") // a standby again, in its time
+	f.streams("m-4", "m-3") // m-4 eventually streams from a standby again
 	f.arrives("m-2", "m-4")
 
 	f.kill("m-3")

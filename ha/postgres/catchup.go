@@ -42,8 +42,8 @@ func (r replay) waitsForPromotion() bool {
 }
 
 // blocked reports whether a session is blocking replay (src/backend/storage/ipc/standby.c).
-// PostgreSQL 12 reports no wait event for a snapshot conflict, so blocked also considers still, the
-// time since replay last advanced.
+// PostgreSQL 12 reports no wait event for a snapshot conflict, so this method also considers its
+// still argument, which is the time since replay last advanced.
 func (r replay) blocked(still time.Duration) bool {
 	const silent = 500 * time.Millisecond
 	return r.Kind == "Lock" || r.Kind == "BufferPin" || slices.Contains([]string{"RecoveryConflictSnapshot", "RecoveryConflictTablespace"}, r.Event) ||
@@ -94,8 +94,8 @@ func (e *Engine) catchUp(ctx context.Context, srv server, restore *restoreMonito
 	})
 }
 
-// blockersQuery finds the sessions that block replay: those holding a lock that it needs, or else
-// those with the oldest snapshot. pg_blocking_pids does not work for the startup process.
+// blockersQuery finds the sessions that block replay: those holding a lock that replay needs, or
+// else those with the oldest snapshot. pg_blocking_pids does not work for the startup process.
 const blockersQuery = `
 WITH blockers AS (SELECT g.pid FROM pg_stat_activity s JOIN pg_locks w ON w.pid = s.pid AND NOT w.granted JOIN pg_locks g ON g.granted AND g.pid <> w.pid
       AND (g.locktype, g.database, g.relation, g.page, g.tuple, g.virtualxid, g.transactionid, g.classid, g.objid, g.objsubid)

@@ -13,7 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// TestFailedStartReportsTheCause: the error has the cause, wherever the server logs it.
+// TestFailedStartReportsTheCause verifies that the error has the cause, wherever the server logs
+// it.
 func TestFailedStartReportsTheCause(t *testing.T) {
 	needPostgres(t)
 	for name, parameters := range map[string]map[string]string{
@@ -45,8 +46,8 @@ func TestFailedStartReportsTheCause(t *testing.T) {
 	}
 }
 
-// TestMissingTablespaceDirectoryIsNamed: CREATE TABLESPACE names a directory that a
-// standby does not have.
+// TestMissingTablespaceDirectoryIsNamed covers the case in which CREATE TABLESPACE names a
+// directory that a standby does not have.
 func TestMissingTablespaceDirectoryIsNamed(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -59,16 +60,16 @@ func TestMissingTablespaceDirectoryIsNamed(t *testing.T) {
 	primary.makeSpace(t, space)
 	primary.exec(ctx, t, "CREATE TABLESPACE s LOCATION '"+space+"'")
 	must(t, primary.engine.Stop(ctx, ha.StopFast))
-	must(t, os.Rename(space, space+".gone")) // the standby's machine has none
+	must(t, os.Rename(space, space+".gone")) // the directory is missing on the standby's machine
 	wal, err := filepath.Glob(filepath.Join(primary.cfg.DataDir, "pg_wal", "0*"))
 	must(t, err)
-	for _, f := range wal { // it has received the WAL but not applied it
+	for _, f := range wal { // the standby has received the WAL but not applied it
 		text, err := os.ReadFile(f)
 		must(t, err)
 		must(t, os.WriteFile(filepath.Join(standby.cfg.DataDir, "pg_wal", filepath.Base(f)), text, 0o666))
 		must(t, os.Chmod(filepath.Join(standby.cfg.DataDir, "pg_wal", filepath.Base(f)), 0o666))
 	}
-	eventually(ctx, t, func() bool { // it may accept connections before it reaches that part of its WAL
+	eventually(ctx, t, func() bool { // the standby may accept connections before it reaches that part of its WAL
 		err = standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby})
 		return err != nil
 	})
@@ -77,7 +78,8 @@ func TestMissingTablespaceDirectoryIsNamed(t *testing.T) {
 	}
 }
 
-// TestDamagedControlFile: the data is not mistaken for another cluster's.
+// TestDamagedControlFile verifies that data with a damaged control file is not mistaken for another
+// cluster's.
 func TestDamagedControlFile(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -92,7 +94,8 @@ func TestDamagedControlFile(t *testing.T) {
 	}
 }
 
-// TestUnreachableUpstream: New reports an inaccessible path, instead of a server two minutes later.
+// TestUnreachableUpstream verifies that New reports an inaccessible path at once. Otherwise the
+// server would report it two minutes later.
 func TestUnreachableUpstream(t *testing.T) {
 	needPostgres(t)
 	if os.Getuid() != 0 {
@@ -128,7 +131,8 @@ func TestUnsoundReleases(t *testing.T) {
 	}
 }
 
-// TestArchiveIsNotPolledContinuously: a waiting standby runs restore_command once per interval.
+// TestArchiveIsNotPolledContinuously verifies that a waiting standby runs restore_command once per
+// interval.
 func TestArchiveIsNotPolledContinuously(t *testing.T) {
 	needPostgres(t)
 	for name, set := range map[string]func(*testing.T, *member){

@@ -80,7 +80,7 @@ func everyday() []string {
 		"TestFailedStartReportsTheCause", "TestMissingTablespaceDirectoryIsNamed", "TestDamagedControlFile", "TestArchiveIsNotPolledContinuously",
 		"TestGroupReadsAllFiles", "TestKeyIsNotGroupReadable",
 		"TestStandbysOfAPrimaryThatCannotBeAskedFallSilent", "TestCopySurvivesAStalledDisk", "TestStopDoesNotWaitForAClientThatHangs",
-		// The first hour.
+		// A new user's first steps.
 		"TestClientsCanConnect", "TestAdoptedDatabaseAdmitsMembers", "TestDirectoryWithOtherFiles", "TestUnreachableUpstream",
 	}
 }

@@ -88,7 +88,7 @@ type Config struct {
 	// the engine falls back to pg_basebackup.
 	FirstCopy func(ctx context.Context, up ha.Upstream) error
 
-	// SavedWAL says where Rejoin saves the WAL that the upstream lacks, and how much of it.
+	// SavedWAL sets where Rejoin saves the WAL that the upstream lacks and how much WAL is kept.
 	SavedWAL ha.WALSaving
 
 	// Logger receives the engine's log. Default: no logging.
@@ -309,7 +309,7 @@ func (p *problems) path(field, path string) {
 // characters, but supporting them in pg_hba.conf is not worth the complexity.
 func (p *problems) role(field, name string) {
 	if !roleName.MatchString(name) {
-		p.add(field, "%q: want 1 to 63 of a-z, 0-9 and _, a letter first", name)
+		p.add(field, "%q: want 1 to 63 characters from a-z, 0-9 and _, starting with a letter", name)
 	}
 }
 

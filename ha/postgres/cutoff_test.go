@@ -26,7 +26,7 @@ type host struct {
 	*member
 	node  *ha.Node
 	store *testkit.Severed
-	way   *way // by which the others come
+	way   *way // the proxy through which the other members connect
 	run   func()
 }
 
@@ -309,7 +309,7 @@ func TestPausedStandbysAreElectedLast(t *testing.T) {
 			hosts, admin := newHosts(ctx, t, func(c *ha.Config) { c.Tags.Priority = int(c.Name[1] - '0') })
 			before, err := admin.Status(ctx)
 			must(t, err)
-			var paused ha.MemberID // the one that would be chosen
+			var paused ha.MemberID // the standby that would otherwise be elected
 			for id := range hosts {
 				if id != before.Primary {
 					paused = max(paused, id)

@@ -38,8 +38,8 @@ func TestStopOnAReadOnlyDisk(t *testing.T) {
 	}
 }
 
-// TestPrimaryOnAHungDiskIsReplaced: its data directory is inaccessible, but its server still
-// responds from memory.
+// TestPrimaryOnAHungDiskIsReplaced covers a primary whose data directory is inaccessible, but whose
+// server still responds from memory.
 func TestPrimaryOnAHungDiskIsReplaced(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -148,7 +148,7 @@ func TestServerWhoseVolumeIsElsewhere(t *testing.T) {
 				mount()
 				defer unmount()
 			}
-			for range 2 { // the second is a new manager
+			for range 2 { // the second iteration uses a new manager
 				if o := m.observe(ctx, t); !o.Running || o.Role != ha.RolePrimary || o.Problem == "" {
 					t.Errorf("observed: %+v", o)
 				}
@@ -166,7 +166,8 @@ func TestServerWhoseVolumeIsElsewhere(t *testing.T) {
 	}
 }
 
-// TestCopyWithoutSpaceForASecondOne: the disk has space for only one copy of the database.
+// TestCopyWithoutSpaceForASecondOne covers the case in which the disk has space for only one copy
+// of the database.
 func TestCopyWithoutSpaceForASecondOne(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -185,7 +186,7 @@ func TestCopyWithoutSpaceForASecondOne(t *testing.T) {
 	b.streams(ctx, t)
 }
 
-// TestUpstreamWithADamagedPage: the page has not been read for a long time, until a copy reads it.
+// TestUpstreamWithADamagedPage covers a damaged page that goes unnoticed until a copy reads it.
 func TestUpstreamWithADamagedPage(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

@@ -55,8 +55,8 @@ func TestServerWhoseDirectoryMoved(t *testing.T) {
 	}
 }
 
-// TestPrimaryWhoseDirectoryMovedIsReplacedOnce: the node releases the grant only after the old
-// server has exited, and the member rejoins with a full copy.
+// TestPrimaryWhoseDirectoryMovedIsReplacedOnce verifies that the node releases the grant only after
+// the old server has exited, and the member rejoins with a full copy.
 func TestPrimaryWhoseDirectoryMovedIsReplacedOnce(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -70,7 +70,7 @@ func TestPrimaryWhoseDirectoryMovedIsReplacedOnce(t *testing.T) {
 	must(t, err)
 	must(t, os.Rename(old.cfg.DataDir, old.cfg.DataDir+".old"))
 	eventually(ctx, t, func() bool {
-		alive := postmaster.Alive(pid) // before the other one is checked
+		alive := postmaster.Alive(pid) // check this before checking the other server
 		writable := heir.observe(ctx, t).Writable
 		if alive && writable && postmaster.Alive(pid) {
 			t.Fatal("two servers accept writes")

@@ -77,18 +77,18 @@
 //
 // A certificate and key (ssl_cert_file, ssl_key_file) in the data directory are preserved when the
 // member's data is rewound or copied. RunDir contains the claim, the note, the password file, the
-// log, the socket, any copy that Rejoin is making and, under unarchived, WAL that has not been
-// archived yet. Passwords never appear on a command line, in the environment, in a log or in a
-// world-readable file.
+// log, the socket, any copy that Rejoin is making and the subdirectory "unarchived" for WAL that
+// has not been archived yet. Passwords never appear on a command line, in the environment, in a log
+// or in a world-readable file.
 //
 // # Adopting an existing server
 //
 // Observe finds a running server's socket through postmaster.pid, so it can observe a server that
-// another manager has set up without changing it (ha's shadow mode). The process must be able to
-// connect over that socket as Config.Superuser; if pg_hba.conf uses peer authentication, run it as
-// the server's user. After a takeover, the first change to the server (SetSync, Follow) writes the
-// files described above. Settings that require a restart take effect at the next one. The other
-// manager's replication slots are kept; drop them manually.
+// another manager has set up, and leave that server unchanged (ha's shadow mode). The process must
+// be able to connect over that socket as Config.Superuser; if pg_hba.conf uses peer authentication,
+// run it as the server's user. After a takeover, the first change to the server (SetSync, Follow)
+// writes the files described above. Settings that require a restart take effect at the next
+// restart. The other manager's replication slots are kept; drop them manually.
 //
 // Members connect as Replication.User. On a primary, Start, Promote and SetSync create that role
 // with this member's password if it is missing, and grant any missing privileges. The engine keeps
@@ -125,9 +125,9 @@
 // in effect.
 //
 // A standby that is disconnected just as it starts to receive a new timeline is left with a partial
-// segment that hides WAL which it has already acknowledged. PostgreSQL panics if such a server is
-// promoted. If it is started manually, it loses that WAL or fails to start. Start and Promote
-// remove the segment first; the older timeline's segment contains all of its data.
+// segment that hides WAL which the standby has already acknowledged. PostgreSQL panics if such a
+// server is promoted. If the server is started manually, it loses that WAL or fails to start. Start
+// and Promote remove the segment first; the older timeline's segment contains all of its data.
 //
 // restart_after_crash stays on. When a backend crashes, the same postmaster recovers in place and
 // in the same role, which is faster than any manager. If the manager's lease expires during that
@@ -136,20 +136,21 @@
 // Replication slots named gausskit_<member> retain the WAL that a standby still needs, up to
 // max_slot_wal_keep_size (8GB unless set in Parameters). A member that falls further behind needs a
 // full copy. A standby keeps the same slots for its cascading standbys. PostgreSQL 12 lacks that
-// setting, so there the primary's engine, while it is running, drops the slots of absent members
-// that retain more than 8GB. A slot whose WAL has been removed is recreated. A member that leaves
-// an upstream drops its slot there, retrying for ten minutes if the upstream is down.
+// setting, so the primary's engine enforces the limit while it is running: it drops an absent
+// member's slot if the slot retains more than 8GB. A slot whose WAL has been removed is recreated.
+// A member that leaves an upstream drops its slot there, retrying for ten minutes if the upstream
+// is down.
 //
 // The engine does not manage fsync or full_page_writes. If they are off, a machine crash can lose
 // acknowledged writes. synchronous_commit is at least on whenever there is a synchronous set.
 //
 // A standby is started with max_connections, max_worker_processes, max_wal_senders,
-// max_prepared_transactions and max_locks_per_transaction at least as high as when its WAL was
-// written, regardless of its configuration files. If the primary raises one of them, a running
-// standby stops replaying WAL until it is restarted, and reports ha.Observation.Unfit and
+// max_prepared_transactions and max_locks_per_transaction at least as high as on the primary that
+// wrote the WAL, regardless of its configuration files. If the primary raises one of them, a
+// running standby stops replaying WAL until it is restarted, and reports ha.Observation.Unfit and
 // NeedsRestart. A standby with recovery_min_apply_delay is also Unfit, so use that setting only on
 // members that must never be promoted. A standby whose replay was paused manually is promoted only
-// if no other has been promoted within 15 s of losing the primary.
+// if no other standby has been promoted within 15 s of losing the primary.
 //
 // # Logical replication
 //
@@ -157,9 +158,9 @@
 // subscribers must be set up again after a failover. From version 17, standbys can synchronize
 // them: turn on sync_replication_slots and hot_standby_feedback in Parameters, and create the slots
 // with failover = true. [Engine.KeepSlots] then drops a former primary's own failover slots so that
-// they are synchronized again, and sets synchronized_standby_slots unless it is in Parameters.
-// Every slot, including those of other programs, retains at most 8GB of WAL. If a subscriber may
-// fall further behind, raise max_slot_wal_keep_size in Parameters.
+// they are synchronized again, and sets synchronized_standby_slots unless that setting is in
+// Parameters. Every slot, including those of other programs, retains at most 8GB of WAL. If a
+// subscriber may fall further behind, raise max_slot_wal_keep_size in Parameters.
 //
 // An upstream disconnects an unresponsive member after 5 s. Subscribers, backups and WAL archivers
 // use the server's own wal_sender_timeout. If the members subscribe to another database, raise
@@ -189,8 +190,8 @@
 // enforces this, and a promotion skips timeline IDs that are already used in the archive.
 //
 // Data that is being restored to a recovery target, or along an older timeline, is rejected with
-// [ErrUnfinishedRestore] until the server has reached the target. As a member it would replay to
-// the end of the newest timeline.
+// [ErrUnfinishedRestore] until the server has reached the target. If the server ran as a member, it
+// would replay to the end of the newest timeline.
 //
 // # Probes
 //

@@ -35,7 +35,7 @@ func TestSyncSetOfASessionIsNotTrusted(t *testing.T) {
 	ctx, m := newPrimary(t)
 	checkpointer := m.background(ctx, t, "checkpointer")
 	must(t, syscall.Kill(checkpointer, syscall.SIGSTOP))
-	t.Cleanup(func() { _ = syscall.Kill(checkpointer, syscall.SIGCONT) }) // it may be gone
+	t.Cleanup(func() { _ = syscall.Kill(checkpointer, syscall.SIGCONT) }) // the process may have exited
 	set := ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}
 
 	// The connection is cut after the request was sent.
@@ -58,7 +58,7 @@ func TestSyncSetOfASessionIsNotTrusted(t *testing.T) {
 		}
 	}
 	shows()
-	must(t, m.Write(ctx, "acknowledged alone")) // which is why it must not be trusted
+	must(t, m.Write(ctx, "acknowledged alone")) // this is why the session's value must not be trusted
 
 	for name, e := range map[string]*postgres.Engine{"the same engine": m.engine, "another manager": m.newEngine()} {
 		calls := map[string]func(context.Context) error{
@@ -87,8 +87,8 @@ func TestSyncSetOfASessionIsNotTrusted(t *testing.T) {
 	}
 }
 
-// TestStandbyIsDetachedManually: only the state machine can make a detached standby stream again.
-// An abandoned follow, a manual start, a reload and a new manager do not.
+// TestStandbyIsDetachedManually verifies that only the state machine can make a detached standby
+// stream again. An abandoned follow, a manual start, a reload and a new manager do not.
 func TestStandbyIsDetachedManually(t *testing.T) {
 	ctx, primary, standby := newPair(t)
 	must(t, primary.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
@@ -179,7 +179,7 @@ func (m *member) byHand(ctx context.Context, t testing.TB, options ...string) {
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
 	t.Cleanup(func() {
-		_ = cmd.Process.Signal(syscall.SIGQUIT) // it may be gone
+		_ = cmd.Process.Signal(syscall.SIGQUIT) // the process may have exited
 		var exit *exec.ExitError
 		if err := <-ended; err != nil && !errors.As(err, &exit) {
 			t.Errorf("by hand: %v", err)

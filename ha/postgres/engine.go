@@ -46,7 +46,7 @@ type Engine struct {
 	// Synchronous replication.
 	syncConfirmed atomic.Int64                 // postmaster whose backends are known to wait for synchronous standbys
 	written       atomic.Pointer[string]       // synchronous_standby_names as last written
-	inForce       atomic.Pointer[appliedNames] // nil while it changes, and on a standby
+	inForce       atomic.Pointer[appliedNames] // the value in effect; nil during a change and on a standby
 	gap           syncGap
 	files         fileKeeper
 

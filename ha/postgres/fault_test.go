@@ -119,8 +119,8 @@ func crashedPair(ctx context.Context, t testing.TB) (old, heir *member) {
 	return old, heir
 }
 
-// TestPromotedServerHasTheSlots: a synchronous standby, which the first write waits for, finds its
-// slot on the new primary.
+// TestPromotedServerHasTheSlots verifies that a synchronous standby, which the first write waits
+// for, finds its slot on the new primary.
 func TestPromotedServerHasTheSlots(t *testing.T) {
 	ctx, a, b := newPair(t)
 	must(t, a.engine.Stop(ctx, ha.StopFast))
@@ -210,7 +210,7 @@ func TestOrphanedProcessesAreKilled(t *testing.T) {
 	}
 	busy()
 	must(t, m.Kill())
-	m.start(ctx, t) // not kept out by the session
+	m.start(ctx, t) // the session does not prevent the start
 	busy()
 	must(t, m.Kill())
 	eventually(ctx, t, func() bool { return !m.observe(ctx, t).Answers })
@@ -375,7 +375,7 @@ func TestRejoinAfterAnAbandonedPromotion(t *testing.T) {
 	for _, name := range []string{"00000002.history", "00000003.history"} { // as its receiver fetches them
 		text, err := os.ReadFile(filepath.Join(b.cfg.DataDir, "pg_wal", name))
 		must(t, err)
-		must(t, os.WriteFile(filepath.Join(c.cfg.DataDir, "pg_wal", name), text, 0o644)) // the server is another user
+		must(t, os.WriteFile(filepath.Join(c.cfg.DataDir, "pg_wal", name), text, 0o644)) // the server runs as another user
 	}
 	eventually(ctx, t, func() bool {
 		text, err := os.ReadFile(c.engine.LogFile())
@@ -401,7 +401,7 @@ func TestSlotsAreCreatedAndDropped(t *testing.T) {
 	base := tempDir(t)
 	a, b, c := newCopy(t, base, "m-1"), newCopy(t, base, "m-2"), newCopy(t, base, "m-3")
 	const slots = "SELECT coalesce(string_agg(slot_name, ',' ORDER BY slot_name), '') FROM pg_replication_slots"
-	// The upstream is down when it is set, so the slot is created later.
+	// The upstream is down when the standby is told to follow it, so the slot is created later.
 	must(t, c.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: a.Upstream()}))
 	a.start(ctx, t)
 	b.follow(ctx, t, a)
@@ -440,7 +440,8 @@ func TestPendingRestartIsReported(t *testing.T) {
 	eventually(ctx, t, func() bool { return m.observe(ctx, t).PendingRestart })
 }
 
-// TestFrozenUpstreamDoesNotBlockOperations: every request to an upstream is limited by its context.
+// TestFrozenUpstreamDoesNotBlockOperations verifies that every request to an upstream is limited by
+// its context.
 func TestFrozenUpstreamDoesNotBlockOperations(t *testing.T) {
 	ctx := testContext(t)
 	old, heir := crashedPair(ctx, t)
@@ -525,8 +526,8 @@ func TestServerExitReportsTheCause(t *testing.T) {
 	}
 }
 
-// TestFastStopOfAFrozenServerIsUncertain: a fast stop gives up when its context expires, and
-// reports an uncertain outcome.
+// TestFastStopOfAFrozenServerIsUncertain verifies that a fast stop gives up when its context
+// expires, and reports an uncertain outcome.
 func TestFastStopOfAFrozenServerIsUncertain(t *testing.T) {
 	ctx, m := newPrimary(t)
 	must(t, m.Freeze())
@@ -540,6 +541,6 @@ func TestFastStopOfAFrozenServerIsUncertain(t *testing.T) {
 	if o := m.observe(glance, t); !o.Running || o.Answers {
 		t.Errorf("observed: %+v", o)
 	}
-	must(t, m.Thaw()) // the signal was waiting
+	must(t, m.Thaw()) // the shutdown signal is still pending
 	eventually(ctx, t, func() bool { return !m.observe(ctx, t).Running })
 }

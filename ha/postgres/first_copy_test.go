@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// TestFirstCopyFromABackup: a member without data is created from a backup, and fetches the newer
-// WAL from its upstream. A backup of another database is discarded.
+// TestFirstCopyFromABackup verifies that a member without data is created from a backup, and
+// fetches the newer WAL from its upstream. A backup of another database is discarded.
 func TestFirstCopyFromABackup(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

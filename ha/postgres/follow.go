@@ -107,7 +107,7 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 	} else {
 		e.slots.maintain(ctx, up)
 		if up.Address != "" {
-			e.procs.wakeReceiver() // its first attempt may have come before the slot
+			e.procs.wakeReceiver() // the receiver's first attempt may have been made before the slot existed
 		}
 	}
 	e.slots.dropOnFormer(old.Upstream, up)
@@ -138,9 +138,9 @@ func (e *Engine) checkReconnect(ctx context.Context, srv server, up ha.Upstream)
 }
 
 // attached waits briefly for the server to stream from an upstream. A newly promoted upstream has
-// already created the slots (see reserve) and is too busy to handle a request from every
-// standby. A WAL receiver reports "streaming" before it has requested its slot; until the upstream
-// responds, all its timestamps equal its start time (WalReceiverMain in walreceiver.c).
+// already created the slots (see reserve) and is too busy to handle a request from every standby. A
+// WAL receiver reports "streaming" before it has requested its slot; until the upstream responds,
+// all the receiver's timestamps equal its start time (WalReceiverMain in walreceiver.c).
 func (e *Engine) attached(ctx context.Context, srv server, up ha.Upstream) bool {
 	host, port, err := splitAddress(up.Address)
 	if err != nil {
@@ -198,7 +198,7 @@ func (e *Engine) repoint(ctx context.Context, srv server, up ha.Upstream, refusi
 // endIdleReceiver terminates an idle WAL receiver. A receiver that has reached the end of its
 // upstream's timeline keeps its connection, and recovery reuses it instead of starting a new one
 // (see the top of src/backend/replication/walreceiver.c). A change to primary_conninfo does not
-// always terminate it, so it would keep receiving from the old upstream.
+// always terminate such a receiver, which would then keep receiving from the old upstream.
 func (e *Engine) endIdleReceiver(ctx context.Context) error {
 	dir, err := os.Stat(e.cfg.DataDir)
 	if err != nil {
@@ -215,8 +215,9 @@ func (e *Engine) endIdleReceiver(ctx context.Context) error {
 }
 
 // detached reloads the server without an upstream and waits until two consecutive checks find no
-// WAL receiver. Recovery may start a receiver with the old settings, and stops it once it has read
-// the change. An idle receiver would never exit, so it is terminated here; see endIdleReceiver.
+// WAL receiver. Recovery may start a receiver with the old settings, and stops that receiver after
+// reading the change. An idle receiver would never exit, so it is terminated here; see
+// endIdleReceiver.
 func (e *Engine) detached(ctx context.Context, srv server, refusing bool) error {
 	if refusing {
 		if err := postmaster.Signal(srv.pid, sigReload); err != nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// TestForkFailureBeforeTheStartupMessage: a server that cannot fork a backend closes the connection
-// before the client has sent anything.
+// TestForkFailureBeforeTheStartupMessage covers the case in which a server that cannot fork a
+// backend closes the connection before the client has sent anything.
 func TestForkFailureBeforeTheStartupMessage(t *testing.T) {
 	l, err := net.Listen("unix", filepath.Join(tempDir(t), "s"))
 	must(t, err)

@@ -216,7 +216,7 @@ func TestMembersCannotFollowThemselves(t *testing.T) {
 	}
 }
 
-// TestCopyNeedsThePassword: a member without a password gives advice.
+// TestCopyNeedsThePassword verifies that a copy without a password fails with advice.
 func TestCopyNeedsThePassword(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -237,7 +237,7 @@ func TestCopyNeedsThePassword(t *testing.T) {
 	if err := m.engine.Rejoin(ctx, spec); err == nil || strings.Contains(err.Error(), "wrong") || !strings.Contains(err.Error(), "password authentication failed") {
 		t.Errorf("with a wrong password: %v", err)
 	}
-	m.cfg.Replication.Password = testPassword // replaces the wrong one in the file
+	m.cfg.Replication.Password = testPassword // replaces the wrong password in the file
 	m.engine = m.newEngine()
 	must(t, m.engine.Rejoin(ctx, spec))
 	m.streams(ctx, t)

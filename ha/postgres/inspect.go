@@ -30,11 +30,11 @@ SELECT current_setting('archive_mode') = 'always' OR (current_setting('archive_m
     - coalesce(current_setting('reserved_connections', true)::int, 0)
 FROM pg_stat_get_activity(NULL)`
 
-// refusalQuery finds out whether a primary rejects writes. The first column says that new
-// sessions are read-only in every database of the applications; "postgres" counts only if
-// there is no other. reset_val is the server's default unless a setting for this session's
-// role or database hides it. The second column says that transaction IDs have run out,
-// which the server declares 3 million before the wraparound (1 million before release 14).
+// refusalQuery finds out whether a primary rejects writes. The first column is true if new sessions
+// are read-only in every application database; "postgres" counts only if there is no other
+// database. reset_val is the server's default unless a setting for this session's role or database
+// hides it. The second column is true if transaction IDs have run out, which the server declares 3
+// million before the wraparound (1 million before release 14).
 const refusalQuery = `SET LOCAL lock_timeout = '50ms';
 WITH s AS (SELECT setdatabase AS db, setrole AS role, split_part(c, '=', 2)::bool AS value
     FROM pg_db_role_setting, unnest(setconfig) c WHERE c LIKE 'default\_transaction\_read\_only=%'),
@@ -52,7 +52,8 @@ func allowWrites(ctx context.Context, conn *pgconn.PgConn) error {
 	return conn.Exec(ctx, "SET default_transaction_read_only = off").Close()
 }
 
-// addInspection adds to an observation what blocks commits or holds WAL back.
+// addInspection extends an observation with the conditions that block commits or prevent WAL
+// removal.
 func (e *Engine) addInspection(srv server, o *ha.Observation) {
 	primary := o.Writable
 	e.inspector.Apply(srv.pid, o, e.tasks.run, func(ctx context.Context) (engine.Inspection, error) {
@@ -70,8 +71,8 @@ func (e *Engine) addInspection(srv server, o *ha.Observation) {
 	})
 }
 
-// confirmReadOnly asks again in a new session: the kept one still has the settings that
-// its role and database had when it began.
+// confirmReadOnly repeats the query in a new session, because the persistent session keeps the role
+// and database settings from the time it was opened.
 func (e *Engine) confirmReadOnly(ctx context.Context, found *engine.Inspection) {
 	var again string
 	err := e.local.withSession(ctx, func(conn *pgx.Conn) (err error) {

@@ -21,8 +21,9 @@ func hasWarning(o ha.Observation, code ha.AlarmCode, part string) bool {
 	return ok && strings.Contains(w.Text, part)
 }
 
-// TestReadOnlyDefaultRefusesWrites: for the server or for all application databases, but
-// not for one of several.
+// TestReadOnlyDefaultRefusesWrites verifies that writes count as rejected if the read-only default
+// applies to the server or to all application databases, but not if it applies to only one of
+// several.
 func TestReadOnlyDefaultRefusesWrites(t *testing.T) {
 	longtest.Skip(t, "each step waits for an inspection")
 	ctx, m := newPrimary(t)
@@ -59,7 +60,8 @@ func TestWaitingCommitIsObserved(t *testing.T) {
 	eventually(ctx, t, func() bool { return m.observe(ctx, t).WaitingCommit == "" })
 }
 
-// TestArchiveAndSlotWarnings: both are raised with their backlog and cleared by the repair.
+// TestArchiveAndSlotWarnings verifies that the archive and slot warnings include their backlog, and
+// are cleared after the repair.
 func TestArchiveAndSlotWarnings(t *testing.T) {
 	longtest.Skip(t, "an archive must fail for 5 seconds")
 	needPostgres(t)

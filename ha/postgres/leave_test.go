@@ -68,7 +68,7 @@ func TestManagerIsReplaced(t *testing.T) {
 			for id, m := range members {
 				must(t, nodes[id].Leave(ctx))
 				must(t, m.engine.Close())
-				// The next program.
+				// Start the replacement manager.
 				m.cfg.Parameters = m.with(map[string]string{"work_mem": "7MB"})
 				m.engine = m.newEngine()
 				run(m)

@@ -19,9 +19,9 @@ import (
 // the primary sends it to the subscribers of failover slots.
 const waitSetting = "synchronized_standby_slots"
 
-// logicalSlots returns the logical slots that subscribers can use on this server when it
-// is the primary. On a standby these are the synchronized ones: any other has missed what
-// its subscriber has read since.
+// logicalSlots returns the logical slots that subscribers can use on this server when it is the
+// primary. On a standby these are the synchronized slots, because any other slot does not reflect
+// the subscriber's later progress.
 func (v *slotView) logicalSlots() string {
 	return strings.Join(v.names(func(s slot) bool { return s.Logical && !s.Invalid && (s.Synced || !v.standby) }), " ")
 }
@@ -30,13 +30,14 @@ func (v *slotView) logicalSlots() string {
 // exits when it finds one (synchronize_one_slot in slotsync.c).
 func (v *slotView) blocks(s slot) bool { return v.standby && v.syncs && s.Failover && !s.Synced }
 
-// blockingSlots returns those that can be dropped now.
+// blockingSlots returns the blocking slots (see blocks) that can be dropped now.
 func (v *slotView) blockingSlots() []string {
 	return v.names(func(s slot) bool { return v.blocks(s) && v.settled() && !s.Active })
 }
 
-// leftoverSlots returns the logical slots of a standby that were not read since the
-// current timeline began at start. Before PostgreSQL 16 a standby's cannot be read at all.
+// leftoverSlots returns a standby's logical slots that have not been read since the current
+// timeline began. The start argument is the position at which it began. Before PostgreSQL 16, a
+// standby's logical slots cannot be read at all.
 func (v *slotView) leftoverSlots(major int, start ha.LSN) []string {
 	const decodesOnStandby = 16
 	return v.names(func(s slot) bool {
@@ -46,9 +47,9 @@ func (v *slotView) leftoverSlots(major int, start ha.LSN) []string {
 	})
 }
 
-// successorSlots chooses the value of waitSetting. Subscribers wait for every listed slot,
-// so it lists only the successors that are streaming. When none is, and commits wait for
-// a standby, subscribers wait too.
+// successorSlots chooses the value of waitSetting. Subscribers wait for every listed slot, so the
+// value lists only the successors that are streaming. If no successor is streaming and commits wait
+// for a standby, subscribers wait too.
 func (v *slotView) successorSlots(successors []ha.MemberID) string {
 	ofSuccessor := func(s slot) bool {
 		return slices.ContainsFunc(successors, func(m ha.MemberID) bool { return slotName(m) == s.Name })
@@ -60,8 +61,8 @@ func (v *slotView) successorSlots(successors []ha.MemberID) string {
 	return strings.Join(names, ",")
 }
 
-// managesWaiting reports whether the engine sets waitSetting: the user has turned slot
-// synchronization on and has not set it.
+// managesWaiting reports whether the engine sets waitSetting. It does so if the user has turned
+// slot synchronization on and has left waitSetting unset.
 func (e *Engine) managesWaiting() bool {
 	on := []string{"on", "true", "yes", "1"}
 	_, given := e.conf.Parameters()[waitSetting]
@@ -96,8 +97,8 @@ func (e *Engine) waitingSlots(d pgconf.RoleSettings) string {
 	return strings.Join(names, ",")
 }
 
-// holdSubscribers keeps the subscribers of failover slots behind the members that could
-// be promoted.
+// holdSubscribers prevents the subscribers of failover slots from getting ahead of the members that
+// could be promoted.
 func (e *Engine) holdSubscribers(ctx context.Context, v *slotView, spec ha.SlotSpec) error {
 	if v.standby || v.sync == pgconf.GuardNames || !v.syncs || !e.managesWaiting() {
 		return nil

@@ -37,9 +37,9 @@ func (m *member) manageWith(ctx context.Context, t testing.TB, store dcs.Store, 
 	})
 }
 
-// TestWritesWaitForAbsentMembers: a cluster that requires more confirmations than it has members
-// elects a primary but acknowledges nothing, even after a while or after a server restart. The
-// waiting write completes when the missing member joins.
+// TestWritesWaitForAbsentMembers verifies that a cluster that requires more confirmations than it
+// has members elects a primary but acknowledges nothing, even after a while or after a server
+// restart. The waiting write completes when the missing member joins.
 func TestWritesWaitForAbsentMembers(t *testing.T) {
 	needPostgres(t)
 	for _, quorum := range []bool{false, true} {
@@ -111,7 +111,7 @@ func TestWritesWaitForAbsentMembers(t *testing.T) {
 }
 
 // TestPrimaryThatRejectsStandbys: the replication password was changed, and the streams break. Any
-// other primary would also reject them, so this one stays until the password is fixed.
+// other primary would also reject the standbys, so this one stays until the password is fixed.
 func TestPrimaryThatRejectsStandbys(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

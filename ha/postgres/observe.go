@@ -23,9 +23,9 @@ import (
 // observeTimeout is the timeout for an observation whose context has no earlier deadline.
 const observeTimeout = 5 * time.Second
 
-// Observe runs one query over a persistent connection. Only if the server is stopped or
-// unresponsive does it read the data directory, running pg_controldata if the control file has
-// changed. A server counts as unresponsive if it does not reply within 5 s or before ctx is done.
+// Observe runs one query over a persistent connection. It reads the data directory only if the
+// server is stopped or unresponsive, and then runs pg_controldata if the control file has changed.
+// A server counts as unresponsive if it does not reply within 5 s or before ctx is done.
 //
 // A primary that rejects the connection (no free connection slot, database postgres dropped,
 // pg_hba.conf broken) counts as responsive. Observe tries other ways to connect and, if all fail,
@@ -188,7 +188,7 @@ FROM (SELECT pg_is_in_recovery() AS standby) r LEFT JOIN pg_stat_wal_receiver w 
     FROM (SELECT *, name IN ('max_connections', 'max_worker_processes', 'max_wal_senders', 'max_prepared_transactions', 'max_locks_per_transaction') AS room
       FROM pg_settings) s) g`
 
-// observationRow is one row of observation.
+// observationRow is one row of the result of observationQuery.
 type observationRow struct {
 	standby           bool
 	systemID          string
@@ -198,7 +198,7 @@ type observationRow struct {
 	streaming         bool
 	recovering        bool // local WAL is still being replayed: nothing was received since the start, and recovery is not waiting
 	asked             time.Time
-	began             time.Duration // asked, on the clock of Engine.replies
+	began             time.Duration // when the query was sent, on the clock of Engine.replies
 	silent            int64         // microseconds
 	upstream, address string
 	wantedTimeout     string // the receiver's timeout for a silent upstream, as set by its manager
@@ -214,7 +214,7 @@ type observationRow struct {
 	loaded            string         // time of the last reload
 	receiverTimeout   time.Duration
 	noFsync           bool
-	inForce           *appliedNames // as of before the query
+	inForce           *appliedNames // the value that was in effect before the query
 	routeErr          error         // why the usual connection failed
 }
 

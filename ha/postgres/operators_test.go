@@ -40,8 +40,8 @@ func (m *member) lock(ctx context.Context, t testing.TB, tables string) *pgx.Con
 	return conn
 }
 
-// TestEnvironmentFaultDoesNotTriggerACopy: a standby fails to start for a reason unrelated to its
-// data.
+// TestEnvironmentFaultDoesNotTriggerACopy covers the case in which a standby fails to start for a
+// reason unrelated to its data.
 func TestEnvironmentFaultDoesNotTriggerACopy(t *testing.T) {
 	ctx, primary, standby := newPair(t)
 	must(t, standby.engine.Stop(ctx, ha.StopKill))
@@ -128,7 +128,7 @@ func TestInvalidConfigurationLine(t *testing.T) {
 	}
 }
 
-// TestAlterSystemOnAStandby: it overrides the engine's files.
+// TestAlterSystemOnAStandby covers ALTER SYSTEM on a standby, which overrides the engine's files.
 func TestAlterSystemOnAStandby(t *testing.T) {
 	ctx, a, b := newPair(t)
 	if release() < 13 {
@@ -163,7 +163,8 @@ func TestAlterSystemOnAPrimary(t *testing.T) {
 	must(t, m.Write(ctx, "a"))
 }
 
-// TestServerThatWaitsForItsLastClient: kill, or a supervisor, sends a SIGTERM.
+// TestServerThatWaitsForItsLastClient covers a server that receives SIGTERM from the kill command
+// or from a supervisor.
 func TestServerThatWaitsForItsLastClient(t *testing.T) {
 	ctx, a, b := newPair(t)
 	for _, m := range []*member{a, b} {
@@ -212,8 +213,8 @@ func TestHealthyServerThatSeemsToHang(t *testing.T) {
 	}
 }
 
-// TestStopDoesNotWaitForTheArchive: the archive hangs, and a planned stop has nothing
-// else to wait for.
+// TestStopDoesNotWaitForTheArchive covers the case in which the archive hangs, and a planned stop
+// has nothing else to wait for.
 func TestStopDoesNotWaitForTheArchive(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -239,7 +240,8 @@ func TestStopDoesNotWaitForTheArchive(t *testing.T) {
 	}
 }
 
-// TestPromotionDoesNotWaitForTheArchive: the object store failed together with the primary.
+// TestPromotionDoesNotWaitForTheArchive covers the case in which the object store failed together
+// with the primary.
 func TestPromotionDoesNotWaitForTheArchive(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -286,8 +288,8 @@ func TestUpstreamWithoutAFreeSlot(t *testing.T) {
 	}
 }
 
-// TestCopyPreservesTheMembersCertificate: a copy keeps the target of the data directory's link, and
-// the member's certificate.
+// TestCopyPreservesTheMembersCertificate verifies that a copy keeps the target of the data
+// directory's link, and the member's certificate.
 func TestCopyPreservesTheMembersCertificate(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -322,7 +324,8 @@ func (m *member) certified(t testing.TB) {
 	}
 }
 
-// TestLogIsRotatedWhileItIsWritten: a server may run for years.
+// TestLogIsRotatedWhileItIsWritten verifies that the log is rotated while the server runs, because
+// a server may run for years.
 func TestLogIsRotatedWhileItIsWritten(t *testing.T) {
 	ctx, m := newPrimary(t)
 	say := func(word string) {
@@ -341,7 +344,8 @@ func TestLogIsRotatedWhileItIsWritten(t *testing.T) {
 	}
 }
 
-// TestCollationVersionMismatch: the operating system of one member was upgraded.
+// TestCollationVersionMismatch covers the case in which the operating system of one member was
+// upgraded.
 func TestCollationVersionMismatch(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -379,8 +383,8 @@ func TestStandbyThatCouldNotReconnect(t *testing.T) {
 	})
 }
 
-// TestMemberFromABackup: an operator has restored a backup as a new member's data. It lacks all
-// WAL, and nothing else is copied.
+// TestMemberFromABackup: an operator has restored a backup as a new member's data. The backup
+// contains no WAL, and nothing else is copied.
 func TestMemberFromABackup(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

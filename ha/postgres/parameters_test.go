@@ -34,7 +34,7 @@ type writer struct {
 	stop   context.CancelFunc
 	done   chan struct{}
 	count  int
-	pause  time.Duration // the longest between two confirmations
+	pause  time.Duration // the longest time between two confirmations
 	failed error
 }
 
@@ -124,7 +124,8 @@ func TestParametersChangeUnderWrites(t *testing.T) {
 	}
 }
 
-// TestParametersPreserveTheRoleSettings: a standby keeps its upstream and its receiver timeout.
+// TestParametersPreserveTheRoleSettings verifies that a standby keeps its upstream and its receiver
+// timeout.
 func TestParametersPreserveTheRoleSettings(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -151,7 +152,7 @@ func TestParametersPreserveTheRoleSettings(t *testing.T) {
 	must(t, primary.Write(ctx, "after it"))
 	standby.has(ctx, t, "after it")
 
-	// A stopped server, and one without data, get them at their start.
+	// A stopped server and a member without data get the parameters at their next start.
 	must(t, standby.engine.Stop(ctx, ha.StopFast))
 	waiting, err := standby.engine.SetParameters(ctx, standby.with(map[string]string{"work_mem": "9MB", "shared_buffers": "17MB"}))
 	if err != nil || waiting != nil {
@@ -280,7 +281,7 @@ func TestCapacityRisesAndFalls(t *testing.T) {
 	}
 }
 
-// hasAll waits until a member has all of some rows.
+// hasAll waits until a member has all the given rows.
 func (m *member) hasAll(ctx context.Context, t testing.TB, keys []string) {
 	t.Helper()
 	eventually(ctx, t, func() bool {

@@ -45,7 +45,7 @@ func hollow(ctx context.Context, t testing.TB) (standby, next *member) {
 		t.Fatalf("the timeline does not begin in a segment that the standby has: %s, %v", segment, err)
 	}
 	for _, name := range []string{segment, "00000002.history"} {
-		aside := filepath.Join(base, name) // the server looks for them, and must not find an incomplete one
+		aside := filepath.Join(base, name) // the server polls for these files, and must not find an incomplete one
 		if out, err := exec.CommandContext(ctx, "cp", "-p", wal(next, name), aside).CombinedOutput(); err != nil {
 			t.Fatalf("cp: %v: %s", err, out)
 		}
@@ -100,8 +100,8 @@ func TestOnlyPartialSegmentsAreRemoved(t *testing.T) {
 	}
 }
 
-// TestPartiallyReceivedTimeline: a standby that was disconnected at the start of a new timeline
-// loses none of its WAL, whatever happens next.
+// TestPartiallyReceivedTimeline verifies that a standby that was disconnected at the start of a new
+// timeline loses none of its WAL, whatever happens next.
 func TestPartiallyReceivedTimeline(t *testing.T) {
 	for name, happens := range map[string]func(ctx context.Context, t *testing.T, standby, next *member){
 		"it is promoted": func(ctx context.Context, t *testing.T, standby, _ *member) {

@@ -23,7 +23,7 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// peerClient connects to the servers of other members as the replication role.
+// peerClient connects to other members' servers, logging in as the replication role.
 type peerClient struct {
 	cfg      *Config
 	passFile *pgconf.PassFile
@@ -85,7 +85,7 @@ func (pc *peerClient) open(ctx context.Context, up ha.Upstream, application stri
 }
 
 // dropNewerSettings removes the settings that some versions lack. Until the engine has selected
-// binaries that match the remote server, that server may be older than they are.
+// binaries that match the remote server, that server may be older than the local binaries.
 func dropNewerSettings(cfg *pgx.ConnConfig) {
 	for _, o := range engineSettings {
 		if o.since > 0 {
@@ -103,8 +103,8 @@ func (pc *peerClient) connect(ctx context.Context, up ha.Upstream) (*pgx.Conn, e
 	})
 }
 
-// replicate opens a replication connection to another member's server. If within is 0, only ctx
-// limits the time.
+// replicate opens a replication connection to another member's server. If the within argument is 0,
+// only ctx limits the time.
 func (pc *peerClient) replicate(ctx context.Context, up ha.Upstream, within time.Duration) (*pgconn.PgConn, error) {
 	cfg, err := pc.config(up, defaultDatabase, applicationName) // physical replication ignores the database
 	if err != nil {
@@ -154,7 +154,8 @@ func (pc *peerClient) conninfo(up ha.Upstream, application string) (string, erro
 }
 
 // toolConninfo returns the connection string that a PostgreSQL tool uses to reach another member's
-// server. It includes the engine's session settings and those in others.
+// server. It includes the engine's session settings and the additional settings in the others
+// argument.
 func (pc *peerClient) toolConninfo(up ha.Upstream, others map[string]string) (string, error) {
 	info, err := pc.conninfo(up, applicationName)
 	if err != nil {
@@ -236,7 +237,8 @@ func (pc *peerClient) readWAL(ctx context.Context, up ha.Upstream) (pgdata.Upstr
 	return log, nil
 }
 
-// tryReadWAL asks the upstream for its timeline, if there is one and it answers soon.
+// tryReadWAL asks the upstream for its timeline, provided that an upstream is set and responds
+// quickly.
 func (pc *peerClient) tryReadWAL(ctx context.Context, up ha.Upstream) (pgdata.UpstreamWAL, bool) {
 	if up.Address == "" {
 		return pgdata.UpstreamWAL{}, false

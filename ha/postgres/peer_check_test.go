@@ -19,7 +19,7 @@ import (
 
 const sessionsOf = "SELECT count(*)::text FROM pg_stat_activity WHERE application_name = '%s'"
 
-// asks bounds one question.
+// asks sends one query with a timeout.
 func asks(t testing.TB, e *postgres.Engine, up ha.Upstream, within time.Duration) error {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), within)
@@ -32,7 +32,7 @@ func asks(t testing.TB, e *postgres.Engine, up ha.Upstream, within time.Duration
 	return err
 }
 
-// TestAskPeer: a server counts as running only if it responds.
+// TestAskPeer verifies that a server counts as running only if it responds.
 func TestAskPeer(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -98,8 +98,9 @@ func TestAskPeerThatDoesNotRespond(t *testing.T) {
 	}
 }
 
-// TestAskRefusal: only a server that rejects its standbys counts as refusing, not one that admits
-// them, hangs, starts, stops or is down. A cause in the replicated data applies to all members.
+// TestAskRefusal verifies that only a server that rejects its standbys counts as refusing, not one
+// that admits them, hangs, starts, stops or is down. A cause in the replicated data applies to all
+// members.
 func TestAskRefusal(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -148,7 +149,7 @@ func TestAskRefusal(t *testing.T) {
 	} {
 		stored := m.ask(ctx, t, "SELECT rolpassword FROM pg_authid WHERE rolname = 'gausskit'")
 		m.exec(ctx, t, "ALTER ROLE gausskit "+change)
-		eventually(ctx, t, func() bool { // the standby has it a moment later
+		eventually(ctx, t, func() bool { // the change reaches the standby a moment later
 			shared, err := refused(limit)
 			if err != nil {
 				t.Fatalf("%s: %v", change, err)

@@ -171,8 +171,8 @@ func receiverIn(dir os.FileInfo) (pid int, idle bool, err error) {
 // removeLockFiles removes the lock files that an exited server left in the data directory and next
 // to the socket. Their PID may now belong to another process or to an unreaped child, which the
 // next server would mistake for a running postmaster. The files of a server that has just been
-// started are kept. So are files on a read-only or unresponsive disk, which does not change the
-// fact that the server has exited.
+// started are kept. Files on a read-only or unresponsive disk also remain, but the server still
+// counts as exited.
 func (ps *processes) removeLockFiles() error {
 	if !postmaster.CanScan {
 		return nil

@@ -83,10 +83,11 @@ func (p *programs) matchData(ctx context.Context, major int) error {
 }
 
 func (p *programs) versionError(what string, major int) error {
-	return fmt.Errorf("%w: %s is of release %d, the programs in %s are of %d", ErrVersion, what, major, p.bin().Dir, p.bin().Major)
+	return fmt.Errorf("%w: %s is of release %d, the programs in %s are of release %d", ErrVersion, what, major, p.bin().Dir, p.bin().Major)
 }
 
-// matchUpstream calls fit before copying an upstream of the given major version. Zero means unknown.
+// matchUpstream calls matchData before copying an upstream of the given major version. Zero means
+// unknown.
 func (p *programs) matchUpstream(ctx context.Context, major int) error {
 	if major == 0 {
 		return nil
@@ -120,7 +121,7 @@ func (p *programs) run(ctx context.Context, name string, stdin []byte, args ...s
 	return string(out.Stdout), err
 }
 
-// output is like tool but returns both standard output and standard error.
+// output is like run but returns both standard output and standard error.
 func (p *programs) output(ctx context.Context, name string, stdin []byte, args ...string) (command.Output, error) {
 	out, err := command.Cmd{
 		Path: filepath.Join(p.bin().Dir, name), Args: args, Env: environment(), Stdin: stdin, User: p.dir.User,

@@ -29,8 +29,9 @@ import (
 // checkpoint runs in the background; until it completes, pg_rewind cannot see this server's new
 // timeline.
 //
-// WAL that was received but not replayed is read from disk before the server is signaled. Unless it
-// is intact up to spec.LSN, apart from one incomplete record, the error is ha.ErrShortPromotion.
+// WAL that was received but not replayed is read from disk before the server is signaled. If that
+// WAL is damaged before spec.LSN, the error is ha.ErrShortPromotion. One incomplete record is
+// tolerated.
 //
 // On a server that is already primary, Promote only sets the synchronous set.
 func (e *Engine) Promote(ctx context.Context, spec ha.PromoteSpec) error {
@@ -169,7 +170,7 @@ func (e *Engine) signalPromotion(ctx context.Context, srv server, timeline uint3
 }
 
 // reload reloads the configuration and waits until all server processes have been signaled. The
-// postmaster forks a new session only after it has done so.
+// postmaster forks a new session only after it has signaled them.
 func (e *Engine) reload(ctx context.Context, srv server, name, want string) error {
 	if err := e.reread(ctx, srv, name, want); err != nil {
 		return err
@@ -186,7 +187,8 @@ func (e *Engine) reread(ctx context.Context, srv server, name, want string) erro
 	return e.awaitSetting(ctx, name, want, func(f func(*pgx.Conn) error) error { return e.local.onSession(ctx, srv, f) })
 }
 
-// awaitSetting waits until a setting has the given value in the sessions that with provides.
+// awaitSetting waits until a setting has the given value. It checks the setting in sessions
+// provided by the function named with.
 func (e *Engine) awaitSetting(ctx context.Context, name, want string, with func(func(*pgx.Conn) error) error) error {
 	// A value that comes from another file overrides the managed one, so waiting longer does not
 	// help.

@@ -15,15 +15,17 @@ import (
 	"github.com/gausskit/gausskit/internal/walfile"
 )
 
-// The received position of a standby does not go back when recovery meets a record that it
-// cannot read (RequestXLogStreaming in walreceiverfuncs.c). Recovery then waits as it does at the
-// end of the WAL, and a promotion would begin the new timeline in front of the damage.
+// The received position of a standby does not go back when recovery meets a record that it cannot
+// read (RequestXLogStreaming in walreceiverfuncs.c). Recovery then waits as it does at the end of
+// the WAL, and a promotion would begin the new timeline just before the damaged record.
 
-// replayEnd is where the replay of a standby is, and where its promotion has to end.
+// replayEnd holds a standby's current replay position and the position that its promotion must
+// reach.
 type replayEnd struct{ applied, required ha.LSN }
 
-// replayable fails unless a standby can apply all complete records before the elected position,
-// and all that it has received. It reads the WAL only if the standby has not applied that much.
+// replayable checks that a standby can apply all complete records before the elected position, and
+// all records that the standby has received. The check reads the WAL only if the standby has not
+// applied that much.
 func (e *Engine) replayable(ctx context.Context, srv server, elected ha.LSN) (replayEnd, error) {
 	var received, applied string
 	err := e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
@@ -52,10 +54,10 @@ func (e *Engine) replayable(ctx context.Context, srv server, elected ha.LSN) (re
 	return replayEnd{from, end}, err
 }
 
-// checkBacklog marks a standby without a stream as unfit if the WAL that it has to apply next is
-// damaged, so that it does not win an election. The others follow a winner before it is promoted,
-// and would overwrite their intact copy of the current segment with the damaged one. An
-// observation must be quick, so damage further ahead is left to the promotion.
+// checkBacklog marks a standby as unfit if it is not streaming and the next WAL to apply is
+// damaged. Such a standby must not win an election: the other standbys follow the winner before it
+// is promoted, and would overwrite their intact copy of the current segment with the damaged one.
+// An observation must be quick, so damage further ahead is left to the promotion.
 func checkBacklog(ctx context.Context, walDir string, o *ha.Observation) {
 	const window = 32 << 20
 	if o.Streaming || o.Recovering || o.Applied >= o.LSN || o.Unfit != "" {
@@ -71,7 +73,7 @@ func checkBacklog(ctx context.Context, walDir string, o *ha.Observation) {
 }
 
 // pending reports whether the promotion itself still has records to apply, as with a delayed
-// replay. Its result is then not known in advance.
+// replay. The promotion's result is then not known in advance.
 func (r replayEnd) pending() bool { return r.applied < r.required }
 
 // verify compares the end of recovery, as a promoted server reports it, with what is required.

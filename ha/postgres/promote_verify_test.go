@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestPromotionIsVerified: the result depends on the WAL between the applied and the elected
-// position.
+// TestPromotionIsVerified verifies that the result depends on the WAL between the applied and the
+// elected position.
 func TestPromotionIsVerified(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

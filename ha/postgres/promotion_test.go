@@ -53,7 +53,7 @@ func TestInterruptedPromotionLeavesStartableData(t *testing.T) {
 	must(t, old.engine.Stop(ctx, ha.StopKill))
 	must(t, heir.engine.Detach(ctx))
 	startup := heir.background(ctx, t, "startup")
-	must(t, syscall.Kill(startup, syscall.SIGSTOP)) // it does not receive the promotion signal
+	must(t, syscall.Kill(startup, syscall.SIGSTOP)) // the startup process does not receive the promotion signal
 	short, cancel := context.WithCancel(ctx)
 	defer cancel()
 	done := make(chan error, 1)
@@ -75,7 +75,8 @@ func TestInterruptedPromotionLeavesStartableData(t *testing.T) {
 	}
 }
 
-// TestReadersDoNotDelayAPromotion: replay would wait for them for max_standby_streaming_delay.
+// TestReadersDoNotDelayAPromotion covers queries on a standby that would block replay for
+// max_standby_streaming_delay.
 func TestReadersDoNotDelayAPromotion(t *testing.T) {
 	for name, c := range map[string]struct{ read, write string }{
 		"lock":     {"BEGIN; SELECT count(*) FROM rows", "TRUNCATE rows"},
@@ -124,8 +125,9 @@ func run(ctx context.Context, conn *pgx.Conn, sql string) error {
 	return nil
 }
 
-// TestCopyHasTheHistoryOfAllTimelines: pg_basebackup copies only the newest, but a standby that was
-// down for longer requests each one since its own from its upstream.
+// TestCopyHasTheHistoryOfAllTimelines verifies that a copy has every history file. pg_basebackup
+// copies only the newest, but a standby that was down for a long time asks its upstream for the
+// history of every later timeline.
 func TestCopyHasTheHistoryOfAllTimelines(t *testing.T) {
 	ctx := testContext(t)
 	old, heir := heirOf(ctx, t, nil)

@@ -34,7 +34,8 @@ func (e *Engine) nameArgs(mode ha.StartMode) []string {
 	return []string{"-c", e.nameOption()}
 }
 
-// namedByArgs reports whether the server that will read a role settings has those arguments.
+// namedByArgs reports whether the server that will read the role settings is started with the
+// arguments from nameArgs.
 func (e *Engine) namedByArgs(d pgconf.RoleSettings) bool {
 	if d.Stopped {
 		return e.nameArgs(ha.StartStandby) != nil

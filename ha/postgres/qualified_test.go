@@ -51,8 +51,8 @@ func TestQualifiedNamesInARollingUpgrade(t *testing.T) {
 	}
 }
 
-// TestClientThatCountsAsAMemberIsReported: with plain names the server also counts other clients.
-// The engine does not, and reports that commits are unconfirmed.
+// TestClientThatCountsAsAMemberIsReported: with plain names the server also counts other clients as
+// synchronous standbys. The engine does not count them, and reports that commits are unconfirmed.
 func TestClientThatCountsAsAMemberIsReported(t *testing.T) {
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)

@@ -168,7 +168,7 @@ func (m *member) file(t testing.TB, name string) string {
 	return string(text)
 }
 
-// signalPostmaster returns the process ID.
+// signalPostmaster signals the postmaster and returns its process ID.
 func (m *member) signalPostmaster(t testing.TB, sig syscall.Signal) int {
 	t.Helper()
 	pid, err := m.pid()
@@ -270,7 +270,8 @@ func TestOverwrittenFilesKeepCommitsWaiting(t *testing.T) {
 	}
 }
 
-// TestAlterSystemIsRevertedAndReported: commits wait again, and the status names the period.
+// TestAlterSystemIsRevertedAndReported verifies that commits wait again after the engine reverts
+// ALTER SYSTEM, and that the status shows the period in which they did not wait.
 func TestAlterSystemIsRevertedAndReported(t *testing.T) {
 	c := newQuorumCluster(t, nil)
 	for _, x := range []struct{ setting, value, reported string }{
@@ -296,7 +297,8 @@ func TestAlterSystemIsRevertedAndReported(t *testing.T) {
 	}
 }
 
-// TestFailoverAfterUnconfirmedCommitsIsNotSafe: sessions of one database do not wait for standbys.
+// TestFailoverAfterUnconfirmedCommitsIsNotSafe covers the case in which sessions of one database do
+// not wait for standbys.
 func TestFailoverAfterUnconfirmedCommitsIsNotSafe(t *testing.T) {
 	c := newQuorumCluster(t, nil)
 	c.primary.exec(c.ctx, t, "ALTER DATABASE postgres SET synchronous_commit = local", "CREATE ROLE loader", "ALTER ROLE loader SET synchronous_commit = 'OFF'")
@@ -316,7 +318,8 @@ func TestFailoverAfterUnconfirmedCommitsIsNotSafe(t *testing.T) {
 	}
 }
 
-// TestWeakCommitParameterIsOverridden: only while replication is synchronous.
+// TestWeakCommitParameterIsOverridden verifies that a weak synchronous_commit is overridden only
+// while replication is synchronous.
 func TestWeakCommitParameterIsOverridden(t *testing.T) {
 	for level, want := range map[string]string{"off": "on", "local": "on", "remote_write": "on", "remote_apply": "remote_apply"} {
 		t.Run(level, func(t *testing.T) {
@@ -335,7 +338,7 @@ func TestWeakCommitParameterIsOverridden(t *testing.T) {
 	}
 }
 
-// keepsPrimary fails if a new term begins within the time.
+// keepsPrimary fails if a new term begins within the given time.
 func (c *quorumCluster) keepsPrimary(d time.Duration) {
 	c.t.Helper()
 	for began := time.Now(); time.Since(began) < d; <-time.After(100 * time.Millisecond) {
@@ -345,7 +348,8 @@ func (c *quorumCluster) keepsPrimary(d time.Duration) {
 	}
 }
 
-// TestFilesAreOverwrittenOnAllMembers: as a configuration tool does it.
+// TestFilesAreOverwrittenOnAllMembers overwrites the configuration files on all members, as a
+// configuration management tool would.
 func TestFilesAreOverwrittenOnAllMembers(t *testing.T) {
 	c := newQuorumCluster(t, nil)
 	for _, file := range []string{"postgresql.conf", "gausskit.conf", "postgresql.auto.conf", "pg_hba.conf"} {
@@ -366,8 +370,8 @@ func TestFilesAreOverwrittenOnAllMembers(t *testing.T) {
 	must(t, c.hosts[c.status().Primary].Write(c.ctx, "after the failover"))
 }
 
-// TestLongReceiverTimeout: with it, the standbys ping an idle primary less often than quorum mode
-// expects.
+// TestLongReceiverTimeout covers a long receiver timeout, with which the standbys ping an idle
+// primary less often than quorum mode expects.
 func TestLongReceiverTimeout(t *testing.T) {
 	c := newQuorumCluster(t, nil)
 	for _, h := range c.standbys {

@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// receive lets pg_receivewal store a member's WAL in dir until end is called.
+// receive lets pg_receivewal store a member's WAL in dir until the returned function is called.
 func (m *member) receive(ctx context.Context, t *testing.T, dir string) (pid int, end func()) {
 	t.Helper()
 	bin, err := postgres.FindBinaries(ctx)

@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestLateReceiverDeposesNoPrimary: the only standby loses its stream from a healthy primary,
-// and its server would wait for a minute before it connects again.
+// TestLateReceiverDeposesNoPrimary covers the case in which the only standby loses its stream from
+// a healthy primary, and its server would wait for a minute before it connects again.
 func TestLateReceiverDeposesNoPrimary(t *testing.T) {
 	f := newFamily(t, 2)
 	a := newArchive(t, tempDir(t))
@@ -36,8 +36,8 @@ func TestLateReceiverDeposesNoPrimary(t *testing.T) {
 	}
 }
 
-// TestRefusedPartialSegmentDoesNotBlockTheArchive: an earlier promotion in the same segment
-// has archived a different file of that name.
+// TestRefusedPartialSegmentDoesNotBlockTheArchive covers the case in which an earlier promotion in
+// the same segment has archived a different file of that name.
 func TestRefusedPartialSegmentDoesNotBlockTheArchive(t *testing.T) {
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)

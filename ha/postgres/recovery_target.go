@@ -16,8 +16,8 @@ import (
 const otherTimeline, newestTimeline = "recovery_target_timeline", "latest"
 
 // targetReached rejects data that is being restored to a past point in time, such as just before a
-// table was dropped, or along an abandoned timeline. As a member, it would replay the newest
-// timeline to the end of the archive.
+// table was dropped, or along an abandoned timeline. If the server ran as a member, it would replay
+// the newest timeline to the end of the archive.
 func (e *Engine) targetReached(ctx context.Context) error {
 	signal, err := e.dir.RestoreSignal()
 	if err != nil || signal == "" {
@@ -29,7 +29,7 @@ func (e *Engine) targetReached(ctx context.Context) error {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 		if value = strings.TrimSpace(value); value != "" && (name != otherTimeline || value != newestTimeline) {
-			return fmt.Errorf("%w: %s has %s = '%s' and %s: start the server by hand with archiving off (pg_ctl start -o '-c archive_mode=off'), or it adds its timeline to the archive of the cluster that was backed up; wait until its recovery has ended (it does with recovery_target_action = promote), stop it, and try again",
+			return fmt.Errorf("%w: %s has %s = '%s' and %s: start the server by hand with archiving off (pg_ctl start -o '-c archive_mode=off'), so that it does not add its timeline to the archive of the cluster that was backed up; wait until its recovery has ended (recovery_target_action = promote ends it), stop it, and try again",
 				ErrUnfinishedRestore, e.cfg.DataDir, name, value, signal)
 		}
 	}

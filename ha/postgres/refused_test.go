@@ -89,9 +89,9 @@ func TestPrimaryThatRejectsItsManagerIsKept(t *testing.T) {
 	}
 }
 
-// TestStandbysOfAPrimaryThatCannotBeAskedFallSilent: an earlier observation does not prove that
-// they still follow it. They may have elected another primary, and this one would report itself as
-// writable forever.
+// TestStandbysOfAPrimaryThatCannotBeAskedFallSilent covers a primary that cannot be queried. An
+// earlier observation does not prove that the standbys still follow it. They may have elected
+// another primary, and the old one would report itself as writable forever.
 func TestStandbysOfAPrimaryThatCannotBeAskedFallSilent(t *testing.T) {
 	ctx, primary, _ := newPair(t)
 	var before ha.Observation

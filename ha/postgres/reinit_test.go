@@ -38,7 +38,7 @@ func spoilControl(dir string) error {
 	return err
 }
 
-// TestReinitReplacesDamagedData: reinit needs nothing from the data that it deletes.
+// TestReinitReplacesDamagedData verifies that reinit needs nothing from the data that it deletes.
 func TestReinitReplacesDamagedData(t *testing.T) {
 	f := newFamily(t, 3)
 	f.startAll()

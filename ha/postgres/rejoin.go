@@ -68,7 +68,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	case e.control.Unserved(ctx):
 		return e.copyAll(ctx, spec, fmt.Errorf("the data directory holds a different, newly created database (%s) that no client has written to", c.SystemID))
 	default:
-		return fmt.Errorf("%w: its system identifier is %s, that of upstream %s is %s", ErrForeignData, c.SystemID, spec.Upstream.Member, log.SystemID)
+		return fmt.Errorf("%w: its system identifier is %s, but upstream %s has %s", ErrForeignData, c.SystemID, spec.Upstream.Member, log.SystemID)
 	}
 	if spec.Copy {
 		return e.copyAll(ctx, spec, errors.New("a copy was requested"))
@@ -171,10 +171,11 @@ func (e *Engine) stopOrDetach(ctx context.Context) error {
 	return e.follow(ctx, ha.Upstream{})
 }
 
-// startBehind makes measured data follow the upstream. A running server is restarted, because it
-// may have learned of a promotion whose WAL never arrived, and would keep targeting that timeline
-// (rescanLatestTimeLine in xlogrecovery.c). The upstream would then reject it forever, even though
-// its WAL is a prefix of the upstream's. The server chooses the timeline again only at startup.
+// startBehind makes the server follow the upstream after measure has found the end of its WAL. A
+// running server is restarted, because it may have learned of a promotion whose WAL never arrived,
+// and would keep targeting that timeline (rescanLatestTimeLine in xlogrecovery.c). The upstream
+// would then reject it forever, even though its WAL is a prefix of the upstream's. The server
+// chooses the timeline again only at startup.
 func (e *Engine) startBehind(ctx context.Context, up ha.Upstream) error {
 	if err := e.stop(ctx, ha.StopFast); err != nil {
 		return err
@@ -190,7 +191,7 @@ func (e *Engine) startBehind(ctx context.Context, up ha.Upstream) error {
 // clients reconnect after a failover, and waiting for a free connection is faster than a full copy.
 var errRewindRejected = errors.New("the upstream has no free connection for pg_rewind")
 
-// rewind runs pg_rewind on measured data and starts the server.
+// rewind runs pg_rewind and starts the server. It is called after measure.
 func (e *Engine) rewind(ctx context.Context, up ha.Upstream, log pgdata.UpstreamWAL) error {
 	database, err := e.peers.awaitRewindable(ctx, up, log.TLI)
 	if err != nil {

@@ -21,8 +21,8 @@ func (m *member) restart(ctx context.Context, t testing.TB) {
 	m.start(ctx, t)
 }
 
-// TestStandbyLimitsAreRaisedForItsWAL: an operator raises max_connections on the primary but not in
-// the standbys' files.
+// TestStandbyLimitsAreRaisedForItsWAL covers the case in which an operator raises max_connections
+// on the primary but not in the standbys' files.
 func TestStandbyLimitsAreRaisedForItsWAL(t *testing.T) {
 	ctx, primary, standby := newPair(t)
 	if o := standby.observe(ctx, t); o.Unfit != "" {
@@ -31,13 +31,13 @@ func TestStandbyLimitsAreRaisedForItsWAL(t *testing.T) {
 	primary.exec(ctx, t, "ALTER SYSTEM SET max_connections = 60", "ALTER SYSTEM SET max_prepared_transactions = 7")
 	primary.restart(ctx, t)
 	must(t, primary.Write(ctx, "more room"))
-	ends := release() < 14 // later ones pause their replay
+	ends := release() < 14 // later versions pause replay instead of exiting
 	eventually(ctx, t, func() bool { o := standby.observe(ctx, t); return o.Unfit != "" || ends && !o.Running })
 	o := standby.observe(ctx, t)
 	if want := "max_connections 20 is below the 60 required to replay its WAL, max_prepared_transactions 0 is below the 7 required to replay its WAL"; !ends && (o.Unfit != want || !o.NeedsRestart || !o.Answers) {
 		t.Errorf("unfit %q, want %q: %+v", o.Unfit, want, o)
 	}
-	// A rejoin raises them, and so does every start.
+	// A rejoin raises the limits, and so does every start.
 	must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream(), NoCopy: true}))
 	standby.has(ctx, t, "more room")
 	if o := standby.observe(ctx, t); o.Unfit != "" || o.NeedsRestart || o.PendingRestart {
@@ -64,7 +64,7 @@ func (m *member) has(ctx context.Context, t testing.TB, key string) {
 	})
 }
 
-// TestBlockedReplay: blocked replay is reported, whatever the cause.
+// TestBlockedReplay verifies that blocked replay is reported, whatever the cause.
 func TestBlockedReplay(t *testing.T) {
 	needPostgres(t)
 	if release() < 13 {
@@ -138,7 +138,8 @@ func TestRejoinWaitsForTheReplay(t *testing.T) {
 	}
 }
 
-// TestRemovedWALCausesACopy: the upstream has removed the WAL that a standby needs next.
+// TestRemovedWALCausesACopy covers the case in which the upstream has removed the WAL that a
+// standby needs next.
 func TestRemovedWALCausesACopy(t *testing.T) {
 	needPostgres(t)
 	if release() < 13 {
@@ -171,8 +172,8 @@ func TestRemovedWALCausesACopy(t *testing.T) {
 	must(t, standby.engine.Rejoin(ctx, spec))
 	standby.has(ctx, t, "after")
 	standby.streams(ctx, t)
-	// Not earlier, because a receiver that requests removed WAL moves its new slot back to that
-	// position.
+	// This must not be done earlier, because a receiver that requests removed WAL moves its new slot
+	// back to that position.
 	if got := primary.ask(ctx, t, lost); got == "lost" {
 		t.Error("a slot without its log is kept")
 	}
@@ -206,8 +207,8 @@ func TestSlotThatWasIdleForTooLong(t *testing.T) {
 	}
 }
 
-// TestRemovedWALAfterARewind: the old primary must be rewound, but its successor has removed the
-// WAL from the point of divergence.
+// TestRemovedWALAfterARewind covers the case in which the old primary must be rewound, but its
+// successor has removed the WAL from the point of divergence.
 func TestRemovedWALAfterARewind(t *testing.T) {
 	needPostgres(t)
 	if release() < 13 {
@@ -234,8 +235,8 @@ func TestRemovedWALAfterARewind(t *testing.T) {
 	old.streams(ctx, t)
 }
 
-// TestCopySurvivesAStalledDisk: the upstream gives the copy's second connection a longer timeout
-// than a standby's.
+// TestCopySurvivesAStalledDisk verifies that the upstream gives the copy's second connection a
+// longer timeout than a standby's.
 func TestCopySurvivesAStalledDisk(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -259,8 +260,8 @@ func TestCopySurvivesAStalledDisk(t *testing.T) {
 	empty.streams(ctx, t)
 }
 
-// TestDataDirectoryIsAMountPoint: an empty lost+found does not prevent a database, and a non-empty
-// one is reported immediately.
+// TestDataDirectoryIsAMountPoint verifies that an empty lost+found does not prevent a database, and
+// a non-empty one is reported immediately.
 func TestDataDirectoryIsAMountPoint(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -287,7 +288,7 @@ func TestDataDirectoryIsAMountPoint(t *testing.T) {
 	}
 }
 
-// TestDirectoryWithOtherFiles: the error names the directory and its content.
+// TestDirectoryWithOtherFiles verifies that the error names the directory and its content.
 func TestDirectoryWithOtherFiles(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -308,7 +309,8 @@ func TestDirectoryWithOtherFiles(t *testing.T) {
 	}
 }
 
-// TestIdleSlotsAreBounded covers servers without a setting for it, such as PostgreSQL 12.
+// TestIdleSlotsAreBounded covers servers without a setting that limits the WAL retained by a slot,
+// such as PostgreSQL 12.
 func TestIdleSlotsAreBounded(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -335,7 +337,8 @@ func TestIdleSlotsAreBounded(t *testing.T) {
 	must(t, standby.engine.BoundSlots(ctx, 1))
 }
 
-// TestStandbyCanCopyLogicalSlots: from PostgreSQL 17, a standby logs in to a database for this.
+// TestStandbyCanCopyLogicalSlots: from PostgreSQL 17, a standby logs in to a database to
+// synchronize logical slots.
 func TestStandbyCanCopyLogicalSlots(t *testing.T) {
 	needPostgres(t)
 	if release() < 14 {

@@ -67,7 +67,7 @@ func (e *Engine) replayed(ctx context.Context) (pgdata.Position, error) {
 			}
 			c, err := e.control.Read(ctx)
 			if err != nil || c.State == pgdata.StateCrashRecovery {
-				return false, err // crash recovery ends with the local WAL and needs no other
+				return false, err // crash recovery ends with the local WAL and needs no further WAL
 			}
 			// The data cannot become consistent without WAL from an upstream, so it has only ever
 			// been a copy and has no WAL of its own.

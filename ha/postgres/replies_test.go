@@ -29,7 +29,7 @@ func TestPrimaryKnowsHowLongStandbysAreSilent(t *testing.T) {
 		}
 		return o.Receivers[0].Silent, true
 	}
-	for range 3 { // it replies again and again
+	for range 3 { // the standby keeps replying
 		eventually(ctx, t, func() bool { s, streams := silent(); return streams && s > 0 && s < 200*time.Millisecond })
 		eventually(ctx, t, func() bool { s, streams := silent(); return streams && s > 300*time.Millisecond })
 	}

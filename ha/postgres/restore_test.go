@@ -151,8 +151,8 @@ func restored(t testing.TB, base string, name ha.MemberID, backup, settings stri
 	return r
 }
 
-// TestRestoreKeepsItsTarget: data that is being restored to the moment before a mistake does not
-// replay that mistake when it is started as a member.
+// TestRestoreKeepsItsTarget verifies that data that is being restored to the moment before a
+// mistake does not replay that mistake when it is started as a member.
 func TestRestoreKeepsItsTarget(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -183,7 +183,8 @@ func TestRestoreKeepsItsTarget(t *testing.T) {
 		}
 		signals(signal, "recovery.signal")
 	}
-	// The same applies to a restore along the backup's timeline after others have left it.
+	// The same applies to a restore along the backup's timeline after the members have moved to a
+	// newer timeline.
 	auto := filepath.Join(r.cfg.DataDir, "postgresql.auto.conf")
 	settings, err := os.ReadFile(auto)
 	must(t, err)

@@ -24,11 +24,11 @@ func (e *Engine) SavedWAL(context.Context) ([]ha.SavedWAL, error) {
 	return sets, e.failed("list saved WAL of", err)
 }
 
-// saveWAL saves what the upstream lacks, and returns nil if the data may then be rewound or
-// replaced. The server must be stopped or detached. measured is zero if the server could not
-// report the end of its WAL; only files are read, so damaged data is no obstacle.
+// saveWAL saves the WAL that the upstream lacks, and returns nil if the data may then be rewound or
+// replaced. The server must be stopped or detached. The measured argument is zero if the server
+// could not report the end of its WAL; only files are read, so damaged data is no obstacle.
 func (e *Engine) saveWAL(ctx context.Context, spec ha.RejoinSpec, measured pgdata.Position) error {
-	// An interrupted rejoin has saved the WAL before it began to change the data.
+	// If a rejoin was interrupted, the WAL was already saved before that rejoin changed the data.
 	if begun, err := engine.Exists(e.dir.RunPath(pgdata.IncompleteMarker)); begun || err != nil || e.control.Unserved(ctx) {
 		return err
 	}
@@ -63,7 +63,8 @@ func divergentTail(path string, measured pgdata.Position, c pgdata.Control, upst
 	return t
 }
 
-// divergence compares two timeline histories. The fork is 0 if they have nothing in common.
+// divergence compares two timeline histories. The fork position is 0 if they have nothing in
+// common.
 func divergence(timeline uint32, history []pgdata.Branch, upstream pgdata.UpstreamWAL) ha.SavedWAL {
 	mine := append(history[:len(history):len(history)], pgdata.Branch{TLI: timeline, End: math.MaxUint64})
 	theirs := append(upstream.History[:len(upstream.History):len(upstream.History)], pgdata.Branch{TLI: upstream.TLI, End: upstream.LSN})

@@ -55,7 +55,8 @@ type refusing struct{ ha.WALReviewer }
 
 func (refusing) Review(context.Context, ha.SavedWAL) error { return ha.ErrDataAtRisk }
 
-// TestRewindSavesWAL: the count agrees with pg_waldump, run on the saved files as documented.
+// TestRewindSavesWAL verifies that the reported count matches the output of pg_waldump, which is
+// run on the saved files as documented.
 func TestRewindSavesWAL(t *testing.T) {
 	ctx := testContext(t)
 	old, next := divergedBy(ctx, t, 25)
@@ -80,7 +81,7 @@ func TestRewindSavesWAL(t *testing.T) {
 
 	eventually(ctx, t, func() bool { return old.observe(ctx, t).Streaming })
 	must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream(), Copy: true, Reviewer: refusing{}}))
-	old.onlySavedWAL(ctx, t) // a standby has nothing of its own
+	old.onlySavedWAL(ctx, t) // a standby has no diverged WAL
 }
 
 // TestCopySavesWALOfDamagedData: whatever is broken, a requested copy succeeds and saves what it can.
@@ -106,8 +107,8 @@ func TestCopySavesWALOfDamagedData(t *testing.T) {
 	}
 }
 
-// TestUnexplainedCommitsWaitForAnOperator: a cluster in synchronous mode was started on stale data,
-// and the member with the newer data joins later.
+// TestUnexplainedCommitsWaitForAnOperator covers the case in which a cluster in synchronous mode
+// was started on stale data, and the member with the newer data joins later.
 func TestUnexplainedCommitsWaitForAnOperator(t *testing.T) {
 	ctx := testContext(t)
 	old, next := divergedBy(ctx, t, 25)
@@ -144,7 +145,8 @@ func TestUnexplainedCommitsWaitForAnOperator(t *testing.T) {
 	}
 }
 
-// TestUnacknowledgedCommitsDoNotWait: the former primary of a safe failover rejoins by itself.
+// TestUnacknowledgedCommitsDoNotWait verifies that the former primary of a safe failover rejoins by
+// itself.
 func TestUnacknowledgedCommitsDoNotWait(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

@@ -124,10 +124,10 @@ func receiverOf(title string) string {
 // clientTimeout is how long a clean shutdown waits for clients.
 const clientTimeout = 2 * time.Second
 
-// terminateClients terminates the senders of clients that have not caught up within clientTimeout. A
-// shutdown waits until every client has confirmed all WAL, which a client that has stopped reading
-// never does. The client's slot keeps its position. After the first signal a sender tries to notify
-// its client; a repeated signal makes it give up.
+// terminateClients terminates the senders of clients that have not caught up within clientTimeout.
+// A shutdown waits until every client has confirmed all WAL, which a client that has stopped
+// reading never does. The client's slot keeps its position. After the first signal a sender tries
+// to notify its client; a repeated signal makes the sender give up.
 func (ps *processes) terminateClients(ctx context.Context, clients []client) {
 	const times, between = 3, 200 * time.Millisecond
 	dir, err := os.Stat(ps.cfg.DataDir)

@@ -45,7 +45,7 @@ func TestStopDoesNotWaitForAClientThatHangs(t *testing.T) {
 	must(t, reader.Process.Signal(syscall.SIGSTOP))
 	conn, err := primary.connect(ctx)
 	must(t, err)
-	// More than the buffers between the sender and its client hold.
+	// Write more data than the buffers between the sender and its client can hold.
 	must(t, run(ctx, conn, "INSERT INTO rows SELECT repeat('x', 1000) || i FROM generate_series(1, 20000) i; INSERT INTO rows VALUES ('last')"))
 	must(t, conn.Close(ctx))
 	must(t, primary.engine.Stop(ctx, ha.StopFast))
@@ -62,8 +62,9 @@ func TestStopDoesNotWaitForAClientThatHangs(t *testing.T) {
 	}
 }
 
-// TestStopDoesNotWaitForAStandbyThatHangs: with the timeout disabled, as subscribers often require,
-// its sender would wait forever. The other standby receives all WAL.
+// TestStopDoesNotWaitForAStandbyThatHangs covers a hung standby. If the sender timeout is disabled,
+// as subscribers often require, the standby's sender would wait forever. The other standby receives
+// all WAL.
 func TestStopDoesNotWaitForAStandbyThatHangs(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

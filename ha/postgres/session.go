@@ -48,7 +48,7 @@ type localServer struct {
 	conn         *pgx.Conn
 	route        usedRoute                     // how conn was opened
 	pid          int                           // process ID of the postmaster that conn belongs to
-	streaming    atomic.Bool                   // what the last observation saw
+	streaming    atomic.Bool                   // whether the last observation found the standby streaming
 	detachedAt   atomic.Pointer[time.Duration] // when the standby stopped streaming, on the clock of Engine.replies
 	seen         atomic.Pointer[lastObservation]
 	loginProblem atomic.Pointer[string] // why a new connection to the upstream fails; see recordLogin
@@ -183,7 +183,7 @@ const (
 	codeCrashShutdown    = "57P02"
 	codeTooMany          = "53300" // too many connections
 	codeNotAuthorized    = "28000" // rejected by pg_hba.conf, or the role may not log in
-	codeWrongPassword    = "28P01" // or an expired password
+	codeWrongPassword    = "28P01" // also returned for an expired password
 	codeNoPrivilege      = "42501" // the role may not replicate
 	codeNoResources      = "53000" // fork failed; the server itself sends no code
 	codeNoDatabase       = "3D000"
@@ -226,8 +226,8 @@ func (s *localServer) queryRole(ctx context.Context) (srv server, standby bool, 
 	return srv, standby, err
 }
 
-// isStandby asks the server whether it is a standby. If the server accepts no connections, refusing is
-// true and the signal file provides the answer.
+// isStandby asks the server whether it is a standby. If the server accepts no connections, the
+// refusing result is true and the signal file provides the answer.
 func (s *localServer) isStandby(ctx context.Context) (standby, refusing bool, err error) {
 	_, standby, err = s.queryRole(ctx)
 	if notAcceptingConnections(err) {

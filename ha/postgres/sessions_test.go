@@ -59,7 +59,7 @@ func TestUserFunctionsAreNotCalled(t *testing.T) {
 	}
 }
 
-// TestUserSettingsDoNotAffectTheEngine: file, role and database settings that would make the
+// TestUserSettingsDoNotAffectTheEngine covers file, role and database settings that would make the
 // engine's statements fail or change their meaning.
 func TestUserSettingsDoNotAffectTheEngine(t *testing.T) {
 	needPostgres(t)
@@ -101,7 +101,8 @@ func TestUserSettingsDoNotAffectTheEngine(t *testing.T) {
 	primary.streams(ctx, t)
 }
 
-// TestFullServerCountsAsResponsive: superuser clients have taken all connection slots.
+// TestFullServerCountsAsResponsive covers the case in which superuser clients have taken all
+// connection slots.
 func TestFullServerCountsAsResponsive(t *testing.T) {
 	ctx, primary, standby := newPair(t)
 	primary.engine = primary.newEngine() // a restarted manager has no session yet
@@ -163,7 +164,8 @@ func TestDatabasePostgresIsDropped(t *testing.T) {
 	}
 }
 
-// TestLibpqEnvironmentIsIgnored: the variables are meant for psql.
+// TestLibpqEnvironmentIsIgnored verifies that the engine ignores libpq environment variables, which
+// are meant for psql.
 func TestLibpqEnvironmentIsIgnored(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

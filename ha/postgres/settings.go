@@ -43,7 +43,7 @@ func (e *Engine) settings(d pgconf.RoleSettings) (map[string]string, error) {
 	if e.conf.Restores() {
 		// Every retry also queries the archive, which has a cost.
 		s["wal_retrieve_retry_interval"] = "5s"
-		if p := d.Upstream.Patience; p > 0 { // a standby without a stream for this long suspects its primary
+		if p := d.Upstream.Patience; p > 0 { // a standby that has not streamed for this long suspects that its primary has failed
 			s["wal_retrieve_retry_interval"] = milliseconds(min(max(p/4, 250*time.Millisecond), 5*time.Second))
 		}
 	}

@@ -27,8 +27,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// byHand is three servers that another program has set up and manages: this test, with PostgreSQL's
-// own tools and its own names.
+// byHand is a set of three servers that the test sets up and manages as another program would, with
+// PostgreSQL's tools and with names of its own choosing.
 type byHand struct {
 	testing.TB
 	bin, base string

@@ -99,7 +99,7 @@ func (m *member) stallReceiver(ctx context.Context, t testing.TB) (end func()) {
 	t.Helper()
 	pid := m.background(ctx, t, "walreceiver")
 	must(t, syscall.Kill(pid, syscall.SIGSTOP))
-	end = sync.OnceFunc(func() { // it may be gone
+	end = sync.OnceFunc(func() { // the process may have exited
 		_ = syscall.Kill(pid, syscall.SIGTERM) // delivered first
 		_ = syscall.Kill(pid, syscall.SIGCONT)
 	})
@@ -215,7 +215,7 @@ func TestSiteTasks(t *testing.T) {
 		t.Errorf("of the WAL up to %v only that up to %v is there, and the RPO was %v", told, has, before.RPO)
 	}
 
-	// It returns, soon stops accepting writes, and then follows.
+	// The first site returns, soon stops accepting writes, and then follows the second.
 	for name := range a.members {
 		a.start(name)
 	}
@@ -234,8 +234,8 @@ func TestSiteTasks(t *testing.T) {
 	})
 }
 
-// TestFencedSiteKeepsItsWrites: after a failover with a fence, the old site keeps the rows that
-// only it has until the operator confirms its return.
+// TestFencedSiteKeepsItsWrites: after a failover with a fence, the old site keeps its unreplicated
+// rows until the operator confirms its return.
 func TestFencedSiteKeepsItsWrites(t *testing.T) {
 	a := newSite(t, "north", 2, nil)
 	a.start("m-1")
@@ -296,7 +296,7 @@ func TestStartReplacesADatabase(t *testing.T) {
 	base := tempDir(t) // removed last
 	a, b := newSite(t, "north", 2, nil), newSite(t, "south", 2, nil)
 	for name := range b.members {
-		b.members[name] = newMember(t, base, name) // another database than the tests' template
+		b.members[name] = newMember(t, base, name) // a database that differs from the tests' template
 	}
 	for _, s := range []*site{a, b} {
 		s.start("m-1")

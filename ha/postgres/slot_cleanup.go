@@ -25,8 +25,8 @@ type slot struct {
 	Logical   bool
 	Active    bool
 	Streaming bool // its standby has caught up
-	Failover  bool // standbys synchronize it; PostgreSQL 17
-	Synced    bool // it is such a copy
+	Failover  bool // standbys synchronize this slot (since PostgreSQL 17)
+	Synced    bool // this slot is a synchronized copy of a failover slot
 	Invalid   bool
 	Confirmed ha.LSN
 }
@@ -34,15 +34,15 @@ type slot struct {
 // slotView is what KeepSlots reads from the server.
 type slotView struct {
 	standby  bool
-	receives bool   // a standby is connected to its upstream
+	receives bool   // the server is a standby that is connected to its upstream
 	syncs    bool   // sync_replication_slots
 	waitsFor string // synchronized_standby_slots
 	sync     string // synchronous_standby_names
 	slots    []slot
 }
 
-// slotQuery reads a slotView. The columns depend on the release, and the function
-// replaces the view pg_replication_slots, which waits for a lock on pg_database.
+// slotQuery reads a slotView. The columns depend on the release. The query calls a function instead
+// of reading the view pg_replication_slots, which waits for a lock on pg_database.
 const slotQuery = `
 SELECT pg_is_in_recovery(), EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming'),
   coalesce(current_setting('sync_replication_slots', true) = 'on', false),
@@ -104,11 +104,11 @@ var memberSlot = regexp.MustCompile(`^` + slotPrefix + `(([a-z0-9]|__|_d)+|[a-z0
 // partnerSlot matches the names that nameAt returns for a server of another cluster.
 var partnerSlot = regexp.MustCompile(`^` + slotPrefix + `_c[0-9a-f]{16}$`) // read-only
 
-// settled is false for a standby without a stream: it may be about to be promoted, and
-// then needs the slots that it has.
+// settled is false for a standby that is not streaming. Such a standby may be about to be promoted,
+// and then needs the slots that it has.
 func (v *slotView) settled() bool { return !v.standby || v.receives }
 
-// unusedSlots returns the idle slots of members other than keep.
+// unusedSlots returns the idle slots of members that are not listed in keep.
 func (v *slotView) unusedSlots(keep []ha.MemberID) []string {
 	return v.names(func(s slot) bool {
 		needed := slices.ContainsFunc(keep, func(m ha.MemberID) bool { return slotName(m) == s.Name })

@@ -47,8 +47,9 @@ func (f *family) hasSlots(on ha.MemberID, where string, names ...string) {
 	})
 }
 
-// TestNoSlotIsLeftBehind: after a removal and after a power loss of the primary. The slots
-// of a member that is down, of other programs and of a partner site stay.
+// TestNoSlotIsLeftBehind verifies that unused slots are dropped after a member is removed and after
+// the primary loses power. Slots are kept if they belong to a member that is down, to another
+// program or to a partner site.
 func TestNoSlotIsLeftBehind(t *testing.T) {
 	f := newFamily(t, 5)
 	f.startAll()
@@ -76,7 +77,7 @@ func TestNoSlotIsLeftBehind(t *testing.T) {
 		next = s.Primary
 		return s.Writable && s.Reign.Promoted && next != "m-1"
 	})
-	// As when it starts before the next primary is promoted.
+	// Imitate a member that starts before the next primary is promoted.
 	must(t, f.members["m-1"].engine.Start(f.ctx, ha.StartSpec{Mode: ha.StartStandby}))
 	f.start("m-1", ha.Tags{})
 	f.streams("m-1", next)
@@ -105,7 +106,8 @@ func (f *family) switchoverRisk(to ha.MemberID) string {
 	return p.Risk
 }
 
-// TestLogicalSlotsThatStayBehind: the plan names them before the switchover, and an alarm after it.
+// TestLogicalSlotsThatStayBehind verifies that logical slots left on the old primary are named in
+// the plan before a switchover, and in an alarm afterwards.
 func TestLogicalSlotsThatStayBehind(t *testing.T) {
 	f := logicalFamily(t)
 	old := f.members["m-1"]

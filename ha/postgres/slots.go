@@ -222,7 +222,7 @@ func (k *slotKeeper) maintain(ctx context.Context, up ha.Upstream) {
 // watch maintains the slot in the background.
 func (k *slotKeeper) watch(up ha.Upstream, missing bool) {
 	const again = time.Second
-	const interval, whileStreaming = 5, 60 // rounds between checks of an existing slot, and of one in use
+	const interval, whileStreaming = 5, 60 // rounds between slot checks: normally, and while streaming
 	limit := time.Second
 	k.stay(up.Address)
 	k.local.loginProblem.Store(nil) // it describes another upstream or an earlier attempt
@@ -269,10 +269,10 @@ func nextTimeout(try context.Context, limit time.Duration) time.Duration {
 	return min(2*limit, most)
 }
 
-// dropOnFormer drops this member's slot on its former upstream, in the background. Most upstreams
-// are left because they are down, so it retries for a while: if the upstream returned, it would
-// retain WAL for a standby that now streams from another server. If it returns later,
-// max_slot_wal_keep_size limits the retained WAL.
+// dropOnFormer drops this member's slot on its former upstream, in the background. A member usually
+// leaves an upstream because that upstream is down, so the drop is retried for a while. Otherwise a
+// returning upstream would retain WAL for a standby that now streams from another server. If the
+// upstream returns after the last retry, max_slot_wal_keep_size limits the retained WAL.
 func (k *slotKeeper) dropOnFormer(old, now ha.Upstream) {
 	if old.Address == "" || now.Address == "" || old.Address == now.Address {
 		return // a detached standby may return
@@ -340,8 +340,8 @@ func (k *slotKeeper) dropReserved(ctx context.Context) {
 // maxSlotWAL is the amount of WAL that a slot may retain for an absent member.
 const maxSlotWAL = 8 << 30
 
-// dropOversized drops the slots of absent members that retain more than most bytes of WAL.
-// PostgreSQL 12 has no setting for this, so its disk would fill up.
+// dropOversized drops an absent member's slot if the slot retains more than the given number of
+// bytes of WAL. PostgreSQL 12 has no setting for this, so its disk would fill up.
 func (k *slotKeeper) dropOversized(ctx context.Context, limit int64) error {
 	dropped, err := k.local.value(ctx, `SELECT coalesce(string_agg(slot_name || left(pg_drop_replication_slot(slot_name)::text, 0), ' '), '') FROM pg_replication_slots
 		WHERE NOT active AND slot_type = 'physical' AND starts_with(slot_name::text, $1)

@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestSlotOverASlowLink: a member that needs more than a second to connect to its upstream still
-// gets a slot.
+// TestSlotOverASlowLink verifies that a member that needs more than a second to connect to its
+// upstream still gets a slot.
 func TestSlotOverASlowLink(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

@@ -125,8 +125,8 @@ func (e *Engine) limitArgs(ctx context.Context, mode ha.StartMode) []string {
 	return options
 }
 
-// retryWithLimits calls start again if the standby exited because its WAL requires higher settings.
-// The control file holds the required values by then.
+// retryWithLimits calls the start function again if the standby exited because its WAL requires
+// higher settings. The control file holds the required values by then.
 func (e *Engine) retryWithLimits(ctx context.Context, start func() error) error {
 	for before := (pgdata.Limits{}); ; {
 		err := start()

@@ -97,7 +97,7 @@ func (s *site) primary() ha.MemberID {
 	return st.Primary
 }
 
-// reaches writes a row here and waits for it on all running members there.
+// reaches writes a row on this site and waits for it on all running members of the other site.
 func (s *site) reaches(there *site) {
 	s.Helper()
 	key := rowKey()

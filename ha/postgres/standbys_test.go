@@ -13,8 +13,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestPrimaryRaisesItsLimits: an operator raises settings on the primary only and restarts it, and
-// then it is lost. Its standbys have raised theirs in the meantime, and one takes over.
+// TestPrimaryRaisesItsLimits: an operator raises settings on the primary only and restarts it. The
+// primary is then lost. The standbys have raised their settings in the meantime, and one takes
+// over.
 func TestPrimaryRaisesItsLimits(t *testing.T) {
 	for _, setting := range []string{"max_connections = 60", "max_locks_per_transaction = 200"} {
 		t.Run(setting, func(t *testing.T) {
@@ -53,8 +54,8 @@ func TestPrimaryRaisesItsLimits(t *testing.T) {
 	}
 }
 
-// TestMemberThatWasDownForTooLong: the upstream has removed the WAL that it needs. Its node makes a
-// full copy automatically.
+// TestMemberThatWasDownForTooLong: the upstream has removed the WAL that a member needs. The
+// member's node makes a full copy automatically.
 func TestMemberThatWasDownForTooLong(t *testing.T) {
 	needPostgres(t)
 	if release() < 13 {

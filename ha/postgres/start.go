@@ -149,7 +149,7 @@ func (e *Engine) mayFollow(ctx context.Context, left ha.Role, up ha.Upstream) er
 	}
 	switch {
 	case log.SystemID != c.SystemID:
-		return fmt.Errorf("%w: its system identifier is %s, that of upstream %s is %s", ErrForeignData, c.SystemID, up.Member, log.SystemID)
+		return fmt.Errorf("%w: its system identifier is %s, but upstream %s has %s", ErrForeignData, c.SystemID, up.Member, log.SystemID)
 	case left == ha.RoleStandby && (mine.TLI == log.TLI || log.Has(mine)):
 		return nil
 	case left != ha.RoleStandby && !clean:
@@ -183,9 +183,9 @@ func (e *Engine) startStandby(ctx context.Context, up ha.Upstream) error {
 	})
 }
 
-// startDetached starts a stopped server as a standby that replays only its local WAL. With access to
-// the archive, it would find newer timelines there and detect that its data does not belong to
-// them. The server is restarted before it follows an upstream.
+// startDetached starts a stopped server as a standby that replays only its local WAL. With access
+// to the archive, the server would find newer timelines there and detect that its data does not
+// belong to them. The server is restarted before it follows an upstream.
 func (e *Engine) startDetached(ctx context.Context) error {
 	if err := e.archiveRemaining(ctx, archiveTimeout); err != nil {
 		return err
@@ -201,8 +201,8 @@ func detachedArgs() []string {
 	return []string{"-c", "recovery_target_timeline=current", "-c", "restore_command="}
 }
 
-// demote starts stopped data as a standby and drops the slots that a former primary held for other
-// members.
+// demote starts a stopped server as a standby and drops the slots that a former primary held for
+// other members.
 func (e *Engine) demote(ctx context.Context, left ha.Role, up ha.Upstream) error {
 	if err := e.startStandby(ctx, up); err != nil {
 		return err
@@ -293,8 +293,8 @@ func (e *Engine) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.Star
 	return nil
 }
 
-// recoveryGrace is how long Start waits for a standby to accept connections before it settles for
-// recovery being in progress.
+// recoveryGrace is how long Start waits for a standby to accept connections. After that time, it is
+// enough that recovery is in progress.
 const recoveryGrace = time.Second
 
 // awaitUp waits until the child's pid file shows that it is ready.
@@ -409,9 +409,9 @@ func (e *Engine) portTaken(ctx context.Context) (bool, error) {
 	return false, nil
 }
 
-// markInUseBeforeStart removes the marker before any start, except for unchanged data that starts
-// as a standby without an upstream. Data that another program has run as a primary must not look
-// unchanged again after recovery.
+// markInUseBeforeStart removes pgdata.UnservedMarker before any start, except for unchanged data
+// that starts as a standby without an upstream. Data that another program has run as a primary must
+// not look unchanged again after recovery.
 func (e *Engine) markInUseBeforeStart(ctx context.Context, d pgconf.RoleSettings, mode ha.StartMode) error {
 	if _, err := os.Lstat(e.dir.RunPath(pgdata.UnservedMarker)); errors.Is(err, fs.ErrNotExist) {
 		return nil

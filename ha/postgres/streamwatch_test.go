@@ -13,7 +13,8 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// TestEndOfTheStreamIsReported: it is reported immediately, and only to listeners.
+// TestEndOfTheStreamIsReported verifies that the end of the stream is reported immediately, and
+// only to listeners.
 func TestEndOfTheStreamIsReported(t *testing.T) {
 	needPostgres(t)
 	if !postmaster.EndsAreTold() {
@@ -51,8 +52,8 @@ func TestEndOfTheStreamIsReported(t *testing.T) {
 	}
 }
 
-// TestSilentStreamIsReported: silence is reported after the standby's timeout, but not while the
-// upstream is merely idle.
+// TestSilentStreamIsReported verifies that silence is reported after the standby's timeout, but not
+// while the upstream is merely idle.
 func TestSilentStreamIsReported(t *testing.T) {
 	needPostgres(t)
 	if !postmaster.EndsAreTold() {
@@ -62,7 +63,7 @@ func TestSilentStreamIsReported(t *testing.T) {
 	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
 	primary.start(ctx, t)
 	standby.follow(ctx, t, primary)
-	const patience = 2 * time.Second // it pings after half of that, and a busy machine responds late
+	const patience = 2 * time.Second // the receiver pings after half of that, and a busy machine responds late
 	up := primary.engine.Upstream()
 	up.Patience = patience
 	must(t, standby.engine.Follow(ctx, up))

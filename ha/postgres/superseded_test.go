@@ -30,8 +30,8 @@ func (s *site) superseded(by *site) {
 }
 
 // TestSupersededCluster: the second site is promoted while the first has no power. The first
-// returns, detects this, and keeps its data until it is told to follow. It is then promoted by
-// force while the second is running, whose primary detects that and stops.
+// returns, detects this, and keeps its data until it is told to follow. The first site is then
+// promoted by force while the second is running. The second site's primary detects that and stops.
 func TestSupersededCluster(t *testing.T) {
 	a := newSite(t, "north", 2, nil)
 	a.start("m-1")
@@ -63,7 +63,7 @@ func TestSupersededCluster(t *testing.T) {
 	a.start("m-1")
 	a.start("m-2")
 	a.superseded(b)
-	a.until("what the first site acknowledged last is there still", func() bool { // its server may just start
+	a.until("what the first site acknowledged last is there still", func() bool { // its server may still be starting
 		has, err := last.Has(a.ctx, kept)
 		return err == nil && has
 	})

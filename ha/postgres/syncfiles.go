@@ -17,15 +17,16 @@ import (
 
 // fileKeeper is the state of keepFiles.
 type fileKeeper struct {
-	busy atomic.Bool // its holder owns the rest
-	// stamp identifies the files, and loaded the server's last reload, at the last check.
+	busy atomic.Bool // the goroutine that sets busy owns the other fields
+	// stamp and loaded record the state at the last check: stamp identifies the files, and loaded is
+	// the time of the server's last reload.
 	stamp, loaded string
 	repaired      bool // since that reload
 }
 
-// keepFiles repairs the configuration files of a primary in the background after they
-// were changed. loaded is the time of the server's last reload; empty if it is unknown.
-// wrong says that the server runs with another setting than it should.
+// keepFiles repairs the configuration files of a primary in the background after they were changed.
+// The loaded argument is the time of the server's last reload, or empty if unknown. If wrong is
+// true, the server is running with an incorrect setting.
 //
 // The server is told to reload only if it may have read the damaged files. Otherwise an
 // edit that the user has not reloaded yet would take effect early.
@@ -73,7 +74,8 @@ func (e *Engine) keepFiles(srv server, loaded string, wrong bool) {
 	})
 }
 
-// repairFiles writes the files again if one of them lacks what the engine put there.
+// repairFiles rewrites the configuration files if one of them no longer contains the engine's
+// settings.
 func (e *Engine) repairFiles(d pgconf.RoleSettings) (repaired bool, err error) {
 	managed, err := e.managedText(d)
 	if err != nil {

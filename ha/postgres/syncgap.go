@@ -23,14 +23,14 @@ type appliedNames struct {
 	value  string
 }
 
-// applied notes that a primary runs with the value that the engine wrote last.
+// applied records that a primary runs with the value that the engine wrote last.
 func (e *Engine) applied(srv server) {
 	if names := e.written.Load(); names != nil {
 		e.inForce.Store(&appliedNames{srv.pid, *names})
 	}
 }
 
-// wrote notes a value that was written to the files and may not be in effect yet.
+// wrote records a value that was written to the files and may not be in effect yet.
 func (e *Engine) wrote(names string) {
 	if was := e.inForce.Load(); was != nil && was.value != names {
 		e.inForce.Store(nil)
@@ -38,15 +38,16 @@ func (e *Engine) wrote(names string) {
 	e.written.Store(&names)
 }
 
-// syncGap is the gap of a primary, and the senders that may cause one.
+// syncGap tracks a primary's gap in synchronous replication, and the WAL senders that may cause a
+// gap.
 type syncGap struct {
 	engine.SyncGap
 	mu       sync.Mutex
 	suspects map[int]time.Time // when each foreign sender was first seen
 }
 
-// persistent returns the senders that were also suspect a while ago. A member's own sender
-// lacks its slot for a moment when it ends.
+// persistent returns the senders that were also suspect a while ago. A member's own sender briefly
+// has no slot while it exits.
 func (g *syncGap) persistent(now time.Time, senders []receiver) []receiver {
 	const brief = 500 * time.Millisecond
 	g.mu.Lock()
@@ -62,9 +63,10 @@ func (g *syncGap) persistent(now time.Time, senders []receiver) []receiver {
 	})
 }
 
-// sortSenders separates the members' senders from those that only have a member's name or
-// slot. slots has the sender that holds each slot, or 0; role is the OID of the members'
-// role, or 0. A member that does not use the name in the set yet is in neither list.
+// sortSenders separates the members' senders from those that merely use a member's name or slot.
+// The slots argument maps each slot to the sender that holds it, or to 0. The role argument is the
+// OID of the replication role, or 0. A member that does not yet use the name listed in the
+// synchronous set is in neither result.
 func sortSenders(all []receiver, set ha.SyncSet, slots map[string]int, role uint32) (members, foreign []receiver) {
 	for _, r := range all {
 		holder, hasSlot := slots[slotName(r.Member)]
@@ -129,8 +131,8 @@ func receiversOf(senders []receiver) (list []ha.Receiver) {
 	return list
 }
 
-// warnOfSettings reports settings that contradict synchronous replication. A standby knows
-// that it is in use only in quorum mode.
+// warnOfSettings reports settings that contradict synchronous replication. A standby can tell that
+// replication is synchronous only in quorum mode.
 func (e *Engine) warnOfSettings(a *observationRow, o *ha.Observation) {
 	if o.Sync.K == 0 && a.wantedTimeout == "" {
 		return
@@ -148,15 +150,15 @@ func (e *Engine) warnOfSettings(a *observationRow, o *ha.Observation) {
 	o.Warnings = o.Warnings.With(ha.AlarmUnsafeSetting, strings.Join(found, "; "))
 }
 
-// slowReceiver reports whether the user has overridden the receiver's timeout that quorum
-// mode wants with a longer one, or with none.
+// slowReceiver reports whether the user has disabled the receiver's timeout, or set it higher than
+// quorum mode requires.
 func (a *observationRow) slowReceiver() (want time.Duration, slow bool) {
 	want, err := time.ParseDuration(a.wantedTimeout)
 	return want, err == nil && (a.receiverTimeout == 0 || a.receiverTimeout > want)
 }
 
-// unprobed is the part of a silence that says nothing against the upstream: a slow receiver
-// asks an idle one for a sign of life only after half of its timeout.
+// unprobed returns how much of a period of silence must not be blamed on the upstream. A receiver
+// with a long timeout pings an idle upstream only after half of that timeout.
 func (a *observationRow) unprobed(silent time.Duration) time.Duration {
 	want, slow := a.slowReceiver()
 	switch {

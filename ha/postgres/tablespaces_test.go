@@ -107,7 +107,8 @@ func fakeRelease(t *testing.T, version string) string {
 	return dir
 }
 
-// TestBinariesMatchTheDataVersion: the data selects the programs if several versions are installed.
+// TestBinariesMatchTheDataVersion verifies that the data selects the programs if several versions
+// are installed.
 func TestBinariesMatchTheDataVersion(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

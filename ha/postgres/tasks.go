@@ -29,7 +29,8 @@ func (t *tasks) run(f func(ctx context.Context)) {
 // pollInterval is the polling interval for changes that have no notification.
 const pollInterval = 5 * time.Millisecond
 
-// poll calls done every few milliseconds until it returns true or an error, or until ctx is done.
+// poll calls the done function every few milliseconds until it returns true or an error, or until
+// ctx is done.
 func poll(ctx context.Context, waiting string, done func() (bool, error)) error {
 	return pollEach(ctx, pollInterval, waiting, done)
 }

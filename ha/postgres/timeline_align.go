@@ -14,12 +14,12 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// A standby follows the highest timeline that has a history file in pg_wal. This file
-// makes that the cluster's timeline.
+// A standby follows the highest timeline that has a history file in pg_wal. The code in this file
+// ensures that this is the cluster's timeline.
 
-// alignTimelines prepares pg_wal for the start of a standby. It removes the history files
-// that would lead the server away from the cluster's timeline. Where the server restores
-// WAL from an archive, it adds the cluster's history file, without which the server would
+// alignTimelines prepares pg_wal for the start of a standby. It removes the history files that
+// would lead the server away from the cluster's timeline. If the server restores WAL from an
+// archive, alignTimelines also adds the cluster's history file. Without that file, the server would
 // replay what a former primary has archived beyond the switch point.
 func (e *Engine) alignTimelines(ctx context.Context, up ha.Upstream) error {
 	if up.Address != "" {
@@ -50,8 +50,8 @@ func (e *Engine) alignTimelines(ctx context.Context, up ha.Upstream) error {
 		if err != nil {
 			return err
 		}
-		// WAL that this member has received may be confirmed, and the store and the
-		// upstream can both be out of date. Such a timeline always stays.
+		// This member may have confirmed the WAL that it has received, and both the store and the
+		// upstream can be out of date. A timeline with such WAL is therefore always kept.
 		ours := tli == cluster && (history == "" || pgdata.SameHistory(history, string(text)))
 		if c.LeadsTo(string(text)) && (ours || len(segments) > 0) {
 			break
@@ -64,14 +64,14 @@ func (e *Engine) alignTimelines(ctx context.Context, up ha.Upstream) error {
 		return nil
 	}
 	if cluster < c.CurrentTimeline() {
-		cluster, history = c.CurrentTimeline(), "" // a restored backup lacks even its own file
+		cluster, history = c.CurrentTimeline(), "" // a restored backup lacks even the history file of its own timeline
 	}
 	return e.archive.AddHistory(ctx, c, cluster, history)
 }
 
 // followsWrongTimeline reports whether a running standby has the history file of a timeline above
-// its new upstream's, and no WAL of that timeline. Once the server has chosen such a timeline it
-// keeps it until it is restarted.
+// its new upstream's, and no WAL of that timeline. Once the server has chosen such a timeline, only
+// a restart changes the choice.
 func (e *Engine) followsWrongTimeline(ctx context.Context, up ha.Upstream) bool {
 	newer, err := e.dir.NewerHistories(0)
 	if err != nil || len(newer) == 0 {

@@ -63,7 +63,8 @@ func (p *archivingPair) fetched(m *member, name string) {
 	must(p, exec.Command("cp", "-p", filepath.Join(p.archive.dir, name), filepath.Join(m.cfg.DataDir, "pg_wal")).Run())
 }
 
-// replicates checks that a new row of from reaches to, and that to has no foreign row.
+// replicates checks that a row written on one member reaches the other, and that the receiving
+// member has no foreign row.
 func (p *archivingPair) replicates(from, to *member) {
 	p.Helper()
 	key := rowKey()
@@ -146,7 +147,7 @@ func TestForeignTimelineAheadOfAStandby(t *testing.T) {
 }
 
 // TestPromotionSkipsForeignTimelines: restored copies have used the next two timeline IDs. The
-// former primary is rewound to the new one.
+// former primary is rewound to the new timeline.
 func TestPromotionSkipsForeignTimelines(t *testing.T) {
 	p := newArchivingPair(t, "")
 	p.restoreElsewhere("r1", "00000002.history")
@@ -173,8 +174,8 @@ func (a archive) plant(t testing.TB, timeline uint32, history string) (name stri
 	return name
 }
 
-// TestStandbyStopsAtTheSwitchPoint: a standby was down during a failover, and the former
-// primary has archived WAL that the new one lacks. The standby must not replay it.
+// TestStandbyStopsAtTheSwitchPoint: a standby was down during a failover, and the former primary
+// has archived WAL that the new primary lacks. The standby must not replay it.
 func TestStandbyStopsAtTheSwitchPoint(t *testing.T) {
 	for _, upstream := range []bool{true, false} {
 		t.Run(fmt.Sprintf("upstream %v", upstream), func(t *testing.T) {
@@ -213,8 +214,8 @@ func (f *family) alarm(code ha.AlarmCode) string {
 	return ""
 }
 
-// TestForeignTimelineIsAnAlarm: the alarm names the file, and the next term is numbered
-// beyond it, so that no later term can choose the same timeline.
+// TestForeignTimelineIsAnAlarm: the alarm names the file, and the next term is numbered above the
+// foreign timeline, so that no later term can choose the same timeline.
 func TestForeignTimelineIsAnAlarm(t *testing.T) {
 	f := newFamily(t, 3)
 	a := newArchive(t, tempDir(t))

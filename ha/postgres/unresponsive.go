@@ -37,7 +37,7 @@ func unresponsive(err error) bool {
 type lastObservation struct {
 	pid   int
 	o     ha.Observation
-	asked time.Duration // by the clock of Engine.replies
+	asked time.Duration // when the query was sent, on the clock of Engine.replies
 }
 
 // reuseLastObservation fills in o for a running server that could not be queried, using its last

@@ -15,8 +15,8 @@ import (
 )
 
 // TestNewDataMarkerIsNotTrustedAlone: the marker may reappear after a machine crash, or remain
-// because the server was started manually. That must not make data disposable that clients may have
-// written to.
+// because the server was started manually. Data that clients may have written to must still not be
+// treated as disposable.
 func TestNewDataMarkerIsNotTrustedAlone(t *testing.T) {
 	needPostgres(t)
 	for name, how := range map[string]ha.StopMode{"stopped in order": ha.StopFast, "killed": ha.StopKill} {
@@ -60,8 +60,8 @@ func TestNewDataMarkerIsNotTrustedAlone(t *testing.T) {
 	}
 }
 
-// TestInterruptedInit: Init and Rejoin treat the remains of a manager that was killed during
-// initialization as no data.
+// TestInterruptedInit covers a manager that was killed during initialization. Init and Rejoin must
+// treat the remaining files as an empty data directory.
 func TestInterruptedInit(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -84,7 +84,7 @@ func TestInterruptedInit(t *testing.T) {
 			})
 			mark, err := os.ReadFile(saved)
 			must(t, err)
-			if o := m.observe(ctx, t); o.Data != ha.DataNone { // a server of initdb's may run
+			if o := m.observe(ctx, t); o.Data != ha.DataNone { // a server that initdb started may still be running
 				t.Errorf("being made: %+v", o)
 			}
 			cancel()

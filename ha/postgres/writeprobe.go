@@ -23,7 +23,7 @@ const DefaultSlowWrite = time.Second
 
 // WriteProbeConfig configures a write probe. The zero value is valid.
 type WriteProbeConfig struct {
-	// Name of the probe, see ha.Probe. Default "write".
+	// Name is the name of the probe; see ha.Probe. Default "write".
 	Name string
 	// Slow is how long a check may take before the server is suspect. Default 1 s.
 	Slow time.Duration

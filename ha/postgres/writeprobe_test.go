@@ -76,8 +76,8 @@ func TestWriteProbe(t *testing.T) {
 	wantVerdict(t, p, limit, ha.ProbeHealthy, "commit")
 }
 
-// TestWriteProbeOfAFrozenServer: the probe reports dead in time, uses one connection however often
-// it runs, and reports healthy as soon as the server resumes.
+// TestWriteProbeOfAFrozenServer verifies that the probe reports dead in time, uses one connection
+// however often it runs, and reports healthy as soon as the server resumes.
 func TestWriteProbeOfAFrozenServer(t *testing.T) {
 	ctx, m := newPrimary(t)
 	p := m.engine.WriteProbe(postgres.WriteProbeConfig{Slow: limit})

@@ -83,7 +83,7 @@ func RuleOf(name string) Rule {
 type Difference struct {
 	Name   string
 	Rule   Rule
-	Values []string // in the member order passed to [Diff]; the default, if known, where it is unset
+	Values []string // one per member, in the order passed to [Diff]; an unset parameter shows its default, if known
 	Detail string
 }
 

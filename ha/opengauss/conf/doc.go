@@ -29,8 +29,8 @@
 //
 // The package does not notify the server. Send SIGHUP after the call returns, when the lock is
 // free, because a server that finds the lock held ignores the signal. Then query the server to
-// confirm the value. On a standby, configuration sync overwrites everything with the primary's
-// file, except the parameters for which [IsMemberOwn] is true.
+// confirm the value. On a standby, configuration sync replaces all settings with the primary's,
+// except the parameters for which [IsMemberOwn] is true.
 //
 // The tables of names and parameters describe the community's single-node builds. Parameters of
 // extensions have a dot in their name and are always accepted.

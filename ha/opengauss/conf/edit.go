@@ -40,8 +40,8 @@ func Open(path string) (*File, error) {
 //
 // Like gs_guc, ALTER SYSTEM and the server, Save locks a file that has the same name plus .lock.
 // That file is left in place. If it were removed, a process waiting on the old file and a process
-// that creates a new one could both hold the lock. It is 1 KiB long, and its content has no
-// meaning.
+// that creates a new one could both hold the lock. The lock file is 1 KiB long, and its content has
+// no meaning.
 func (f *File) Save(ctx context.Context) error {
 	text := f.String()
 	err := replace(ctx, f.name, func(current string) (string, error) {
@@ -57,8 +57,8 @@ func (f *File) Save(ctx context.Context) error {
 }
 
 // Edit reads the file at path, changes it and saves it, all under gs_guc's lock. It fails in the
-// same cases as [File.Save]. If change returns an error, Edit returns it unchanged. Nothing is
-// written in that case, or if change leaves the file as it was.
+// same cases as [File.Save]. If the change function returns an error, Edit returns it unchanged.
+// Nothing is written in that case, or if the function leaves the file as it was.
 func Edit(ctx context.Context, path string, change func(*File) error) error {
 	return replace(ctx, path, func(current string) (string, error) {
 		f := Parse(path, current)
@@ -103,8 +103,8 @@ func (f *File) check() error {
 	return nil
 }
 
-// replace rewrites a file with the result of applying change to its content. It holds the lock from
-// before the first read until the new file is in place.
+// replace rewrites a file with the result of applying the change function to its content. It holds
+// the lock from before the first read until the new file is in place.
 func replace(ctx context.Context, path string, change func(current string) (string, error)) (err error) {
 	defer func() {
 		if err != nil && !strings.HasPrefix(err.Error(), "conf: ") {

@@ -26,7 +26,7 @@ type line struct {
 	text string // including the line ending
 	setting
 	active bool  // the line is a setting or an include
-	err    error // why the server would refuse it
+	err    error // why the server would reject the line
 }
 
 // Setting is one line that sets a parameter, or includes a file.
@@ -178,9 +178,9 @@ func (f *File) Set(name, value string) error {
 	return nil
 }
 
-// Spell rewrites each line that sets a parameter so that configuration sync recognizes it as the
-// member's own: it spells the name exactly as given and follows it with "=". Configuration sync
-// compares names case-sensitively and ignores lines without "=" (find_guc_option in guc.cpp).
+// Spell rewrites each line that sets a parameter so that configuration sync recognizes the line as
+// member-specific. Spell writes the name exactly as given and follows it with "=". Configuration
+// sync compares names case-sensitively and ignores lines without "=" (find_guc_option in guc.cpp).
 // Values and everything else are preserved.
 func (f *File) Spell(name string) {
 	for i := range f.lines {
@@ -231,8 +231,8 @@ func isCommentedOut(text, name string) bool {
 	return err == nil && ok && s.equal >= 0 && strings.EqualFold(s.name.of(rest), name)
 }
 
-// newLine returns the line that sets a value: old with its value replaced, or a new line if old is
-// empty.
+// newLine returns a line that sets a value. It replaces the value in the old line, or builds a new
+// line if there is no old one.
 func newLine(old, name, value, quotedValue, end string) string {
 	if old == "" {
 		if isBare(value) && !needsQuotes(value) {

@@ -34,7 +34,7 @@ type HBARule struct {
 	Type      string     // local, host, hostssl, hostnossl
 	Databases []HBAToken // names, all, sameuser, samerole, samegroup, replication
 	Users     []HBAToken // names, all, +group
-	Address   HBAToken   // none for local: IP/length, IP, host name, .suffix, samehost, samenet, all
+	Address   HBAToken   // IP/length, IP, host name, .suffix, samehost, samenet or all; empty for type local
 	Mask      string     // follows an IP address without a prefix length
 	Method    string     // trust, reject, md5, sha256, sm3, cert, gss ...
 	Options   []HBAToken // name=value
@@ -161,8 +161,8 @@ func (l hbaLine) with(rule HBARule) hbaLine {
 	return hbaLine{text: text, rule: l.rule, active: true}
 }
 
-// Unset comments out the rules that have the type, databases, users and address of rule, regardless
-// of their method, and returns how many there were.
+// Unset comments out the rules that have the same type, databases, users and address as the given
+// rule, regardless of their method, and returns how many there were.
 func (h *HBA) Unset(rule HBARule) int {
 	n := 0
 	for i, l := range h.lines {

@@ -10,9 +10,9 @@ import (
 	"strings"
 )
 
-// SetBefore is like [HBA.Set], but also places the rule above every rule for which before returns
-// true, so that it takes precedence. An existing rule that is too far down is moved. Errors wrap
-// [ErrInvalid].
+// SetBefore is like [HBA.Set], but also places the rule above every rule for which the before
+// function returns true, so that the new rule takes precedence. An existing rule that is too far
+// down is moved. Errors wrap [ErrInvalid].
 func (h *HBA) SetBefore(rule HBARule, before func(HBARule) bool) error {
 	if _, err := h.line(rule); err != nil {
 		return err

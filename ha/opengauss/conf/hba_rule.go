@@ -47,8 +47,8 @@ func hbaTokens(text string) (tokens []HBAToken, spans []span, err error) {
 }
 
 // hbaWord reads one word. Quotes may appear anywhere in it, and a doubled quote is a literal one.
-// The server considers a word quoted if it starts with a quote. It accepts an unterminated quote,
-// for which whole is false here.
+// The server considers a word quoted if it starts with a quote. The server also accepts an
+// unterminated quote; in that case the result named whole is false.
 func hbaWord(text string, i int) (t HBAToken, end int, whole bool) {
 	var b strings.Builder
 	quoted, inside := text[i] == '"', false

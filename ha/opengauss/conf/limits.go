@@ -11,7 +11,7 @@ import (
 	"sync"
 )
 
-// limitsByName holds the lists of limits_table.go by names in lower case.
+// limitsByName holds the lists of limits_table.go, keyed by lower-case name.
 var limitsByName = sync.OnceValue(func() map[string]Param {
 	all := map[string]Param{}
 	for kind, list := range map[Kind]string{KindBool: boolNames, KindText: freeTextNames, KindInt: intLimits, KindReal: realLimits, KindEnum: enumWords} {

@@ -3,14 +3,14 @@
 
 package conf
 
-// The types and limits of the parameters beyond [Params], for [Lint].
+// This file holds the types and limits that [Lint] uses for parameters that are not in [Params].
 //
 // Source: the tables of guc.cpp and guc_*.cpp of releases 2.1.0 to 7.0.0-RC2. Where releases
-// differ, the widest range and all words are listed, so a value that fails here fails on every
-// release. A parameter is left out if its type or unit differs between releases, its limits depend
-// on the build, or its value has a syntax of its own.
+// differ, the widest range and all enum values are listed, so a value that fails here fails on
+// every release. A parameter is left out if its type or unit differs between releases, its limits
+// depend on the build, or its value has a syntax of its own.
 
-// boolNames are on or off.
+// boolNames lists the Boolean parameters.
 const boolNames = "" +
 	"acceleration_with_compute_pool, agg_redistribute_enhancement, allow_concurrent_tuple_update, allow_create_sysobject, allow_system_table_mods, " +
 	"ansi_nulls, array_nulls, audit_enabled, audit_resource_policy, auto_csn_barrier, autoanalyze, autocommit, autovacuum, b_compatibility_user_host_auth, " +
@@ -64,10 +64,11 @@ const boolNames = "" +
 	"transform_null_equals, transform_to_numeric_operators, ts_adaptive_threads, unique_checks, update_process_title, uppercase_attribute_name, " +
 	"use_elastic_search, use_workload_manager, var_eq_const_selectivity, wal_debug, xc_maintenance_mode, xlog_write_flush_split, zero_damaged_pages"
 
-// freeTextNames accept any text.
+// freeTextNames lists the parameters that accept any text.
 const freeTextNames = "available_zone, bonjour_name, event_source, log_line_prefix, pgxc_node_name, syslog_ident"
 
-// intLimits has name:min:max, and :unit where there is one. "max" is the largest int32.
+// intLimits lists the integer parameters as name:min:max, followed by :unit if there is a unit.
+// "max" is the largest int32.
 const intLimits = "" +
 	"acce_min_datasize_per_thread:0:max:kB, advance_xlog_file_num:0:1000000, alarm_report_interval:0:max, asp_flush_rate:1:10, asp_retention_days:1:7, " +
 	"asp_sample_interval:1:10:s, audit_copy_exec:0:1, audit_database_process:0:1, audit_dml_state:0:1, audit_dml_state_select:0:1, " +
@@ -126,14 +127,14 @@ const intLimits = "" +
 	"vacuum_cost_page_dirty:0:10000, vacuum_cost_page_hit:0:10000, vacuum_cost_page_miss:0:10000, vacuum_gtt_defer_check_age:0:1000000, " +
 	"wal_block_size:8192:8192, wdr_snapshot_query_timeout:100:max:s, wdr_snapshot_retention_days:1:8, work_mem:64:max:kB"
 
-// realLimits has name:min:max. "max" is the largest float64.
+// realLimits lists the floating-point parameters as name:min:max. "max" is the largest float64.
 const realLimits = "" +
 	"allocate_mem_cost:0:max, autovacuum_analyze_scale_factor:0:100, autovacuum_vacuum_scale_factor:0:100, bgwriter_lru_multiplier:0:10, bm25_b:0:1, " +
 	"bm25_k1:0:3, bypass_dram:0:1, bypass_nvm:0:1, candidate_buf_percent_target:0.1:0.85, connection_alarm_rate:0:1, cpu_index_tuple_cost:0:max, " +
 	"cpu_operator_cost:0:max, cpu_tuple_cost:0:max, cursor_tuple_fraction:0:1, dirty_page_percent_max:0.1:1, dngather_min_rows:-1:max, geqo_seed:0:1, " +
 	"max_score_ratio:0.5:1.3, random_page_cost:0:max, seed:-1:1, seq_page_cost:0:max, stream_multiple:0:max, table_skewness_warning_threshold:0:1"
 
-// enumWords has name:word|word.
+// enumWords lists the enum parameters as name:word|word.
 const enumWords = "" +
 	"application_type:not_perfect_sharding_type|perfect_sharding_type, auto_explain_level:log|notice, autovacuum_mode:analyze|mix|none|vacuum, " +
 	"backslash_quote:0|1|false|no|off|on|safe_encoding|true|yes, " +

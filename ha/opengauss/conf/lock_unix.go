@@ -22,11 +22,11 @@ import (
 // reports the file as damaged.
 const lockSize = 1024
 
-// lock acquires the lock that gs_guc, ALTER SYSTEM, the server's reload and configuration sync take
-// on a file next to the one being changed. It is an fcntl(2) lock, although their sources call it
-// flock (pgut_flock in flock.cpp). The server never waits for it and gs_guc waits two seconds; lock
-// keeps trying until ctx is done. A newly created lock file is given to owner, because a server
-// that cannot open it ignores every reload.
+// lock locks the lock file next to the file being changed. gs_guc, ALTER SYSTEM, the server's
+// reload and configuration sync take the same lock. It is an fcntl(2) lock, although their sources
+// call it flock (pgut_flock in flock.cpp). The server never waits for it and gs_guc waits two
+// seconds; lock keeps trying until ctx is done. A newly created lock file is assigned to the given
+// owner, because a server that cannot open it ignores every reload.
 func lock(ctx context.Context, path string, owner atomicfile.Owner) (unlock func() error, err error) {
 	f, err := openLock(path, owner)
 	if err != nil {

@@ -74,8 +74,8 @@ type Param struct {
 	Kind     Kind
 	Unit     Unit
 	Default  string  // compiled in
-	Min, Max float64 // for numbers; exact for integers below 2^53
-	Values   string  // for an enum, separated by '|'
+	Min, Max float64 // range of a numeric parameter; exact for integers below 2^53
+	Values   string  // allowed values of an enum, separated by '|'
 	Apply    Apply
 }
 

@@ -68,8 +68,8 @@ const (
 	ReasonQuote                         // a value that gs_guc or ALTER SYSTEM would damage when it edits the file
 	ReasonDebug                         // supported only by servers built with assertions
 	ReasonShadowed                      // a pg_hba.conf rule that an earlier rule shadows
-	ReasonTrust                         // trust for other machines
-	ReasonUnlisted                      // the tables lack the parameter or value, and the server is newer: it may accept it
+	ReasonTrust                         // a pg_hba.conf rule that uses trust for remote addresses
+	ReasonUnlisted                      // the parameter or value is not in the tables, but the server is newer and may accept it
 	numReasons
 )
 

@@ -203,7 +203,7 @@ func unquote(text string) string {
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {
 		case c == '\'':
-			i++ // the second of two
+			i++ // skip the second quote of a doubled quote
 			b.WriteByte('\'')
 		case c == '\\' && i+1 < len(text):
 			i++

@@ -21,7 +21,7 @@ import (
 type Value struct {
 	kind Kind
 	unit Unit
-	n    int64   // for integers, in the unit; 1 for true
+	n    int64   // an integer in the parameter's unit, or 1 for a true Boolean
 	f    float64 // for reals
 	text string  // for texts and enums; enums are in lower case
 }

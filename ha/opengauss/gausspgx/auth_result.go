@@ -79,8 +79,8 @@ func (v *authResultReader) next() {
 
 // refusedSCRAM carries a WrongPasswordError through pgx. After a read error, pgx sends a cancel
 // request over an extra connection, for a session that never began, and then closes the connection
-// in the background. After a timeout it does neither and leaves the closing to the connecting code.
-// This error therefore claims to be a timeout the first time pgx asks, and not for any later
+// in the background. After a timeout pgx does neither and leaves the closing to the connecting
+// code. This error therefore claims to be a timeout the first time pgx asks, and not for any later
 // caller.
 type refusedSCRAM struct {
 	*WrongPasswordError

@@ -35,7 +35,7 @@ const (
 )
 
 // openGauss's minor versions of protocol 3. Up to gaussMinor, a challenge has no iteration count.
-// Below gaussMinor, it has the server's signature instead (PG_PROTOCOL_GAUSS_BASE).
+// Below gaussMinor, a challenge has the server's signature instead (PG_PROTOCOL_GAUSS_BASE).
 const (
 	plainMinor = 0
 	gaussMinor = 50
@@ -55,8 +55,8 @@ type challenge struct {
 }
 
 // parseChallenge decodes the body of an 'R' message sent to a client of protocol 3.minor. The body
-// determines which of its two meanings code 10 has: a SASL request continues with a mechanism name,
-// and a SHA256 request with a number below 256. Lengths must match exactly.
+// determines the meaning of code 10: a SASL request continues with a mechanism name, and a SHA256
+// request with a number below 256. Lengths must match exactly.
 func parseChallenge(body []byte, minor int) (challenge, error) {
 	if len(body) < 4 {
 		return challenge{}, &ChallengeError{Problem: fmt.Sprintf("authentication request of %d bytes, want at least 4", len(body))}
@@ -105,8 +105,8 @@ func lengthError(method Method, got, want int) error {
 	return &ChallengeError{Method: method, Problem: fmt.Sprintf("the authentication request has %d bytes after the code, want %d", got, want)}
 }
 
-// parseSalted parses the stored method, salt and token, and the fields that depend on minor
-// (sendAuthRequest in src/common/backend/libpq/auth.cpp).
+// parseSalted parses the stored method, salt and token, and the fields that depend on the minor
+// protocol version (sendAuthRequest in src/common/backend/libpq/auth.cpp).
 func parseSalted(method Method, stored uint32, rest []byte, minor int) (challenge, error) {
 	if len(rest) < 4 {
 		return challenge{}, lengthError(method, len(rest), 4)

@@ -68,7 +68,7 @@ type hook struct {
 
 	mu struct {
 		sync.Mutex
-		started map[net.Conn]started // between the two calls
+		started map[net.Conn]started // handshake state, kept between AfterNetConnect and BuildFrontend
 	}
 }
 
@@ -135,7 +135,8 @@ func (h *hook) build(r io.Reader, w io.Writer) *pgproto3.Frontend {
 // usable as a map key.
 type comparableConn struct{ net.Conn }
 
-// question is a writer with which Configure detects that a configuration is already configured.
+// question is a special writer that Configure uses to detect that it has already been called for a
+// configuration.
 type question struct{ yes bool }
 
 func (*question) Write([]byte) (int, error) { return 0, errors.ErrUnsupported }

@@ -25,7 +25,7 @@ var (
 // Advice for passwords that are stored or requested in a weak form.
 const (
 	adviceSHA256 = "set password_encryption_type = 2, set the user's password again, and use sha256 in pg_hba.conf"
-	adviceHBA    = "pg_hba.conf says md5 for a user whose password is stored as sha256: write sha256 there and reload"
+	adviceHBA    = "pg_hba.conf says md5 for a user whose password is stored as sha256: use sha256 there and reload"
 )
 
 // WrongPasswordError reports that the server rejected the password. The server does not distinguish

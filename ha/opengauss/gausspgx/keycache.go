@@ -55,7 +55,7 @@ func (c *keyCache) entry(key cacheKey) *cacheEntry {
 		return e
 	}
 	if len(c.mu.entries) >= cachedKeys {
-		clear(c.mu.entries) // filled with salts of nonexistent users or of a fake server
+		clear(c.mu.entries) // the cache is full of salts from nonexistent users or a fake server
 	}
 	if c.mu.entries == nil {
 		c.mu.entries = make(map[cacheKey]*cacheEntry)

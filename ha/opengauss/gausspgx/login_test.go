@@ -106,7 +106,7 @@ func TestFourErrors(t *testing.T) {
 
 		{name: "md5", behaviour: behaviour{method: "md5"}, want: gausspgx.ErrDowngrade, text: "password_encryption_type = 2", silent: true},
 		{name: "clear text", behaviour: behaviour{method: "password"}, want: gausspgx.ErrDowngrade, silent: true},
-		{name: "md5 of sha256", behaviour: behaviour{method: "md5sha256"}, want: gausspgx.ErrDowngrade, text: "write sha256 there and reload", silent: true},
+		{name: "md5 of sha256", behaviour: behaviour{method: "md5sha256"}, want: gausspgx.ErrDowngrade, text: "use sha256 there and reload", silent: true},
 		{name: "trust", behaviour: behaviour{method: "trust"}, opts: allow(gausspgx.MethodSHA256), want: gausspgx.ErrDowngrade, silent: true},
 		{name: "require_auth", behaviour: behaviour{method: "sha256"}, dsn: "require_auth=scram-sha-256", want: gausspgx.ErrDowngrade, text: "allowed: scram-sha-256", silent: true},
 		{name: "gauss_auth", behaviour: behaviour{method: "sm3"}, dsn: "gauss_auth=sha256", want: gausspgx.ErrDowngrade, silent: true},

@@ -29,7 +29,7 @@ const (
 
 // Methods that a server may ask for and that are always refused.
 const (
-	MethodMD5SHA256 Method = "md5-sha256" // md5 in pg_hba.conf, sha256 stored: fails with openGauss's own client, too
+	MethodMD5SHA256 Method = "md5-sha256" // pg_hba.conf says md5 but the password is stored as sha256; openGauss's own client fails too
 	MethodSHA256RFC Method = "sha256-rfc" // the lite edition only
 	MethodIAM       Method = "iam"        // used by a cloud service
 )

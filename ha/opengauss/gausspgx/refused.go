@@ -30,7 +30,7 @@ var rejections = [...]struct{ text, advice string }{ // read-only
 	{"Normal user is not allowed to use HA channel", "this is the port for replication and tools; the client port is one below it"},
 	{"Forbid remote connection with initial user", "the initial user can connect only from the server's machine: create another user (CREATE USER)"},
 	{"Forbid remote connection with trust method", "pg_hba.conf says trust for this address, which openGauss does not allow for clients: use sha256 there and reload"},
-	{"The account has been locked", "after too many wrong passwords (failed_login_attempts): ALTER USER ... ACCOUNT UNLOCK, and find the client that uses the wrong password"},
+	{"The account has been locked", "too many wrong passwords were tried (failed_login_attempts): run ALTER USER ... ACCOUNT UNLOCK, and find the client that uses the wrong password"},
 	{"can not accept connection in pending mode", "the server is waiting to be assigned a role by its cluster manager or gs_ctl notify"},
 	{"can not accept connection in standby mode", "this standby serves no reads: connect to the primary (target_session_attrs=primary)"},
 	{"can not accept connection if hot standby off", "this standby serves no reads because hot_standby is off: connect to the primary (target_session_attrs=primary)"},

@@ -18,7 +18,7 @@ func sm3Sum(data []byte) (digest [keySize]byte) {
 		0xa96f30bc, 0x163138aa, 0xe38dee4d, 0xb0fb0e4e,
 	}
 	const block = 64
-	// 5.2: a one bit, zeros, and the length in bits, to a whole block.
+	// Section 5.2: pad to a whole block with a one bit, zeros, and the length in bits.
 	padded := append([]byte(nil), data...)
 	padded = append(padded, 0x80)
 	for len(padded)%block != block-8 {
@@ -35,7 +35,7 @@ func sm3Sum(data []byte) (digest [keySize]byte) {
 	return digest
 }
 
-// sm3Block is the compression function of 5.3.
+// sm3Block is the compression function of section 5.3.
 func sm3Block(v *[8]uint32, block []byte) {
 	var w [68]uint32
 	for j := range 16 {

@@ -17,10 +17,10 @@ import (
 // Errors for an invalid connection string. None includes any part of the string.
 var (
 	errKeyword = errors.New(`gausspgx: connection string: neither a URL ("postgres://...") nor a list of keyword=value: a keyword is not a valid parameter name`)
-	errEscape  = errors.New("gausspgx: connection string: failed to parse as URL: in the user's name, the password and the database of a URL these characters have to be written as: / %2F, ? %3F, % %25, @ %40, & %26, blank %20")
+	errEscape  = errors.New("gausspgx: connection string: failed to parse as URL: these characters must be percent-encoded in the user name, password and database name: / %2F, ? %3F, % %25, @ %40, & %26, blank %20")
 	errForeign = errors.New("gausspgx: connection string: found a keyword of another driver; use host, port, user, password and dbname, in lower case, and separate the pairs with spaces")
-	errHost    = errors.New("gausspgx: connection string: a host contains @, =, ;, a URL, a space or an invisible character; separate pairs with ordinary spaces, and write '' for an empty value")
-	errInside  = errors.New("gausspgx: connection string: credentials appear in the value of another keyword; use either a URL or space-separated pairs, and write '' for an empty value")
+	errHost    = errors.New("gausspgx: connection string: a host contains @, =, ;, a URL, a space or an invisible character; separate pairs with ordinary spaces, and use '' for an empty value")
+	errInside  = errors.New("gausspgx: connection string: credentials appear in the value of another keyword; use either a URL or space-separated pairs, and use '' for an empty value")
 )
 
 // read-only
@@ -79,7 +79,8 @@ func parseURL(connString string) (string, error) {
 	return "postgres://" + user + hosts + "/" + database + "?" + query, nil
 }
 
-// cutUser splits a URL without its scheme after the @ that ends the user info.
+// cutUser splits a URL after the @ that ends the user info. The scheme must already have been
+// removed.
 func cutUser(rest string) (user, place string) {
 	before, _, _ := strings.Cut(rest, "/")
 	first := strings.IndexByte(before, '@') // even after a question mark, as in libpq

@@ -23,7 +23,7 @@ type Archiver interface {
 	LastFailed(ctx context.Context) (string, error)
 }
 
-// Config holds what an Archive works with. All fields are required.
+// Config holds the dependencies of an Archive. All fields are required.
 type Config struct {
 	Dir      *pgdata.Dir
 	Control  *pgdata.ControlFile

@@ -20,8 +20,8 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// Drain archives the named files in pg_wal until end, moves the rest to the backlog, and marks all
-// of them as archived.
+// Drain archives the named files in pg_wal until the deadline, moves the rest to the backlog, and
+// marks all of them as archived.
 func (ar *Archive) Drain(ctx context.Context, a Settings, names []string, end time.Time) error {
 	works := a.Command != "" && a.Library == ""
 	needed, err := ar.neededFrom(ctx)

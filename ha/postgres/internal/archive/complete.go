@@ -53,7 +53,7 @@ func (ar *Archive) Complete() {
 }
 
 // fill archives the missing files, newest first. If a placeholder were archived before the
-// timelines that follow it, a restore would choose it as its target.
+// timelines that follow it, a restore would choose the placeholder as its target.
 func (ar *Archive) fill(ctx context.Context) (done bool, err error) {
 	all, empty, err := ar.dir.Histories()
 	if err != nil {
@@ -95,9 +95,10 @@ func (ar *Archive) fill(ctx context.Context) (done bool, err error) {
 // reads that file: the first segment of the new timeline has the same WAL.
 const partialSuffix = ".partial"
 
-// skipRefusedPartial gives up on a partial segment that the archive refuses, which would block
-// all later WAL. Two promotions in one segment, of members or restored copies, create different
-// files with the same name. It reports whether one is still waiting for the archiver.
+// skipRefusedPartial skips a partial segment that the archive rejects, because that file would
+// block all later WAL. The rejection occurs when two members or restored copies are promoted within
+// one segment, which creates different files with the same name. The result reports whether a
+// partial segment is still waiting for the archiver.
 func (ar *Archive) skipRefusedPartial(ctx context.Context) (waits bool, err error) {
 	names, err := ar.dir.Unarchived()
 	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasSuffix(name, partialSuffix) })

@@ -48,8 +48,8 @@ func (ar *Archive) fetchHistory(ctx context.Context, tli uint32, timeout time.Du
 // fetchTimeout bounds a request for a history file that a start or a promotion waits for.
 const fetchTimeout = 3 * time.Second
 
-// AddHistory writes the history file of the cluster's timeline, if it is missing and the
-// data can follow it. Without text the file comes from the archive.
+// AddHistory writes the history file of the cluster's timeline, if the file is missing and the data
+// can follow that timeline. If the text argument is empty, the file is fetched from the archive.
 func (ar *Archive) AddHistory(ctx context.Context, c pgdata.Control, tli uint32, text string) error {
 	if old, err := os.ReadFile(ar.dir.HistoryPath(tli)); tli < 2 || (err == nil && !pgdata.IsPlaceholder(string(old))) {
 		return nil
@@ -80,8 +80,8 @@ func (ar *Archive) AddHistory(ctx context.Context, c pgdata.Control, tli uint32,
 // finds every file.
 const maxForeign = 1000
 
-// FreeTimeline returns the first timeline from tli on that has no history file, here or in
-// the archive. Sharing a number with a restored copy would mix the segments of both.
+// FreeTimeline returns the first timeline at or above tli that has no history file, either locally
+// or in the archive. Sharing a number with a restored copy would mix the segments of both.
 func (ar *Archive) FreeTimeline(ctx context.Context, tli uint32) (uint32, error) {
 	for next := tli; next < tli+maxForeign; next++ {
 		taken, err := engine.Exists(ar.dir.HistoryPath(next))
@@ -106,12 +106,12 @@ type foreignWatch struct {
 	sync.Mutex
 	busy     bool
 	checked  time.Time
-	timeline uint32   // the primary's at that time
+	timeline uint32   // the primary's timeline at the time of the check
 	foreign  []uint32 // sorted
 }
 
-// Report adds the foreign timelines in the archive to a primary's observation, and
-// looks for them in the background when that is due.
+// Report adds the foreign timelines in the archive to a primary's observation, and starts a
+// background search for them when one is due.
 func (ar *Archive) Report(o *ha.Observation) {
 	const interval = 15 * time.Second
 	if !o.Writable {
@@ -155,8 +155,8 @@ func foreignWarning(own uint32, foreign []uint32) string {
 		"Set archive_mode = off on the restored copy that wrote it, then switch over or remove that timeline's files from the archive", strings.Join(names, ", "), effect)
 }
 
-// foreignTimelines returns the timelines in the archive, from the primary's own on, that
-// this cluster did not begin.
+// foreignTimelines returns the archived timelines that this cluster did not create. It considers
+// the primary's timeline ID and higher IDs.
 func (ar *Archive) foreignTimelines(ctx context.Context, own uint32) (foreign []uint32, err error) {
 	const timeout = time.Minute
 	for tli := max(own, 2); tli < own+maxForeign; tli++ {

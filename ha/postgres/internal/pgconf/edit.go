@@ -87,7 +87,7 @@ func (cf *Files) EditFiles() error {
 	return nil
 }
 
-// EditFile rewrites a file of the data directory when edit changes its text.
+// EditFile rewrites a file of the data directory if the edit function changes its text.
 func (cf *Files) EditFile(name string, edit func(string) string) error {
 	old, err := cf.dir.ReadFile(cf.dir.Path(name))
 	if err != nil {
@@ -117,7 +117,7 @@ func (cf *Files) identLines() []string {
 	return lines
 }
 
-// Stamp changes when one of the files that the engine edits does.
+// Stamp returns a value that changes whenever one of the files that the engine edits is modified.
 func (cf *Files) Stamp() string {
 	var b strings.Builder
 	for _, name := range []string{MainFile, AutoFile, pgdata.ManagedFile, "pg_hba.conf", "pg_ident.conf"} {
@@ -142,7 +142,7 @@ func CheckRule(rule string) error {
 	case len(fields) == 0 || !slices.Contains(connectionTypes[:], fields[0]):
 		return fmt.Errorf("%q: want a rule of pg_hba.conf that begins with %s", rule, strings.Join(connectionTypes[:], ", "))
 	case len(fields) < least:
-		return fmt.Errorf("%q: want type, database, user, address (not after local) and method", rule)
+		return fmt.Errorf("%q: want type, database, user, address (except for type local) and method", rule)
 	}
 	return nil
 }
@@ -153,8 +153,8 @@ func CheckRule(rule string) error {
 // connectionTypes lists the connection types that can start a pg_hba.conf rule.
 var connectionTypes = [...]string{"local", "host", "hostssl", "hostnossl", "hostgssenc", "hostnogssenc"} // read-only
 
-// Damaged returns the names of the files that lack what the engine put there, given the expected
-// text of the managed file and the value of synchronous_standby_names.
+// Damaged returns the names of the files that no longer contain the engine's settings. It takes the
+// expected text of the managed file and the value of synchronous_standby_names.
 func (cf *Files) Damaged(managed, syncNames string) (files []string) {
 	level := cf.settingIn(SyncCommit, MainFile)
 	for _, ed := range append(cf.fileEdits(),

@@ -18,7 +18,7 @@ func FuzzConf(f *testing.F) {
 		if settings, err := pgconf.Parse(name + " = " + value); err == nil {
 			text, err := pgconf.Format(settings)
 			if err != nil {
-				return // an escape gave a line end
+				return // an escape sequence produced a line break
 			}
 			again, err := pgconf.Parse(text)
 			if err != nil || !reflect.DeepEqual(again, settings) {

@@ -56,12 +56,12 @@ const ReceiverTimeout = "wal_receiver_timeout"
 // The rest derives from Config.
 type RoleSettings struct {
 	Upstream ha.Upstream
-	// Sync is the value of synchronous_standby_names: the guard, unless the
-	// server is primary or about to be.
+	// Sync is the value of synchronous_standby_names. It names the guard unless the server is primary
+	// or is about to be promoted.
 	Sync string
 	// NoDelay disables the replay delay.
 	NoDelay bool
-	// Stopped says that the server reads these settings at its next start.
+	// Stopped is true if the server will read these settings at its next start.
 	Stopped bool
 }
 
@@ -106,7 +106,7 @@ func (cf *Files) ReadReceiverTimeout() (time.Duration, error) {
 	return time.ParseDuration(value)
 }
 
-// ClearAuto removes the engine's managed settings from AutoFile, except those of PinSync.
+// ClearAuto removes the engine's managed settings from AutoFile, except those that PinSync writes.
 func (cf *Files) ClearAuto(d RoleSettings) error {
 	if _, err := os.Stat(cf.dir.Path(AutoFile)); errors.Is(err, fs.ErrNotExist) {
 		return nil

@@ -21,7 +21,8 @@ type PassFile struct {
 	configured func() string // a function, so that printing a PassFile does not reveal the password
 }
 
-// NewPassFile returns the password file at path. If password is empty, the file is its source.
+// NewPassFile returns the password file at path. If password is empty, the password is read from
+// the file.
 func NewPassFile(dir *pgdata.Dir, path, user, password string) *PassFile {
 	return &PassFile{dir: dir, path: path, user: user, configured: func() string { return password }}
 }
@@ -89,7 +90,8 @@ func PassFileEntry(text, user string) (string, bool) {
 	return "", false
 }
 
-// WithPassLine replaces the entry that PassFileEntry finds with line.
+// WithPassLine replaces an entry with the given line. The entry is the one that PassFileEntry would
+// find.
 func WithPassLine(text, user, line string) string {
 	var b strings.Builder
 	for l := range strings.Lines(text) {

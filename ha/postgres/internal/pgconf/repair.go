@@ -19,10 +19,11 @@ import (
 )
 
 // A single misspelled name in postgresql.conf, or an include of a missing file, makes the server
-// ignore all its configuration files (ProcessConfigFileInternal in guc.c). It fails to start, and a
-// running server misses changes to the synchronous set, the upstream and the settings for a
-// promotion. Such a line has never been in effect, so the engine comments it out when it blocks an
-// operation. An invalid value does not affect other settings, and the server reports it.
+// ignore all its configuration files (ProcessConfigFileInternal in guc.c). A stopped server fails
+// to start, and a running server misses changes to the synchronous set, the upstream and the
+// settings for a promotion. Such a line has never been in effect, so the engine comments it out
+// when the line blocks an operation. An invalid value does not affect other settings, and the
+// server reports it.
 
 // BadLine is a configuration line that the server rejects.
 type BadLine struct {

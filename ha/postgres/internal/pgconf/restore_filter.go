@@ -13,18 +13,18 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// The archive has other writers: a restored backup that still has the cluster's
-// archive_command adds a timeline of its own. A standby follows the highest timeline whose
-// history file it can find, and only a restart can change recovery_target_timeline. So a
-// member's server gets no history file from the archive. It gets them from its upstream
-// and from the engine itself, and restores only the segments of those timelines.
+// The archive has other writers: a restored backup that still has the cluster's archive_command
+// adds a timeline of its own. A standby follows the highest timeline whose history file it can
+// find, and only a restart can change recovery_target_timeline. So a member's server gets no
+// history file from the archive. It gets history files from its upstream and from the engine
+// itself, and restores only the segments of those timelines.
 
-// memberMarker says that the data belongs to a member. It is in pg_wal, which base backups
-// leave out, so a restored backup that inherits restore_command does get history files.
+// memberMarker is a file that shows that the data belongs to a member. It is in pg_wal, which base
+// backups leave out, so a restored backup that inherits restore_command does get history files.
 const memberMarker = "pg_wal/gausskit.member"
 
 // historyFilter is put in front of restore_command. The server fetches history files to
-// RECOVERYHISTORY; the engine's own requests pass.
+// RECOVERYHISTORY; the engine's own requests are not filtered.
 const historyFilter = `case "%p" in *RECOVERYHISTORY) test -e ` + memberMarker + ` && test ! -e ` + pgdata.RecoverySignal + ` && exit 1;; esac; `
 
 // RestoreSetting is the setting with the command that fetches WAL from the archive.

@@ -23,10 +23,10 @@ const (
 // synchronous_standby_names, in any letter case. Another standby, pg_receivewal or a
 // subscription may well be called m2, so members call themselves m2@gausskit.
 //
-// A copy of a member's data directory would inherit that name from primary_conninfo.
-// So the engine passes it as cluster_name on the server's command line, which the WAL
-// receiver uses when primary_conninfo has no application_name. The name is written to the
-// file only for a server that was started without it or has the user's own cluster_name.
+// A copy of a member's data directory would inherit that name from primary_conninfo. So the engine
+// passes the name as cluster_name on the server's command line, which the WAL receiver uses when
+// primary_conninfo has no application_name. The name is written to the file only for a server that
+// was started without that argument, or whose cluster_name the user has set.
 
 // Qualifier is the suffix of a qualified name.
 const Qualifier = "@gausskit"

@@ -13,10 +13,10 @@ import (
 	"strings"
 )
 
-// The settings that make commits wait are kept both in gausskit.conf and in
-// postgresql.auto.conf, which the server reads last and needs no include line for. So no
-// single overwritten file switches synchronous replication off. Only an explicit value in
-// postgresql.auto.conf can, until the primary's files are repaired.
+// The settings that make commits wait are kept both in gausskit.conf and in postgresql.auto.conf.
+// The server reads the latter last, and without an include line. Overwriting one file therefore
+// cannot turn synchronous replication off. Only an explicit value in postgresql.auto.conf can do
+// so, and only until the primary's files are repaired.
 
 // The settings that make commits wait.
 const (
@@ -31,14 +31,14 @@ const (
 // synchronous standbys have flushed it.
 func WaitingLevels() []string { return []string{"on", pinnedOn, "yes", "1", "remote_apply"} }
 
-// WeakLevel reports whether a value of synchronous_commit is set and none of those.
+// WeakLevel reports whether a value of synchronous_commit is set and is not in WaitingLevels.
 func WeakLevel(value string) bool {
 	return value != "" && !slices.Contains(WaitingLevels(), strings.ToLower(value))
 }
 
-// withPins returns the text of postgresql.auto.conf for a value of
-// synchronous_standby_names. level is synchronous_commit in the other files; remote_apply
-// from there is not overridden.
+// withPins returns the text of postgresql.auto.conf for a value of synchronous_standby_names. The
+// level argument is the value of synchronous_commit in the other files. If that value is
+// remote_apply, it is not overridden.
 func withPins(text, names, level string) string {
 	found := map[string]string{}
 	for line := range strings.Lines(text) {
@@ -66,7 +66,7 @@ func withPins(text, names, level string) string {
 	return text
 }
 
-// PinSync writes those settings to postgresql.auto.conf.
+// PinSync writes the settings that make commits wait to postgresql.auto.conf.
 func (cf *Files) PinSync(names string) error {
 	old, err := cf.dir.ReadFile(cf.dir.Path(AutoFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -134,9 +134,9 @@ const (
 	walAlign    = 8
 )
 
-// RecordEnd returns the end of the record of length bytes at lsn, which is also the start of the
-// next record. It accounts for alignment and for the headers of the pages that the record crosses,
-// which its length excludes.
+// RecordEnd returns the end of the record that starts at lsn and has the given length in bytes.
+// That position is also the start of the next record. It accounts for alignment and for the headers
+// of the pages that the record crosses, which are not included in the length.
 func (c Control) RecordEnd(lsn ha.LSN, length uint32) ha.LSN {
 	pos, left := uint64(lsn), uint64(length)
 	for {

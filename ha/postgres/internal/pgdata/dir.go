@@ -132,8 +132,9 @@ func (d *Dir) CopyFile(path, dir, name string) error {
 // running them. fsck recreates it when needed.
 const lostFound = engine.LostFound
 
-// MayClear reports whether a directory's lost+found can be removed. It contains files only after
-// file system damage. If it is unreadable, the attempt to remove it reveals whether it is empty.
+// MayClear reports whether a directory's lost+found can be removed. lost+found contains files only
+// after file system damage. If it is unreadable, only the attempt to remove it can show whether it
+// is empty.
 func MayClear(dir string) bool {
 	entries, err := os.ReadDir(filepath.Join(dir, lostFound))
 	return err != nil || len(entries) == 0

@@ -93,9 +93,9 @@ func (l UpstreamWAL) TimelineAt(lsn ha.LSN) uint32 {
 	return l.TLI
 }
 
-// CheckSameTimeline returns an error when the upstream knows another timeline under the number of
-// this member's, as after a promotion on a restored store. Neither streaming nor pg_rewind is safe
-// then: both go by the number.
+// CheckSameTimeline returns an error if this member and the upstream use the same timeline ID for
+// different timelines. That can happen after a promotion that was based on a restored store.
+// Neither streaming nor pg_rewind is safe in that case, because both rely on the ID.
 func (d *Dir) CheckSameTimeline(upstream UpstreamWAL, timeline uint32) error {
 	text, err := os.ReadFile(filepath.Join(d.Path("pg_wal"), walfile.HistoryName(timeline)))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -114,7 +114,7 @@ func (d *Dir) CheckSameTimeline(upstream UpstreamWAL, timeline uint32) error {
 	return nil
 }
 
-// reuses reports whether this WAL has a timeline of that number with another history.
+// reuses reports whether this WAL has a timeline with the given ID but a different history.
 func (l UpstreamWAL) reuses(timeline uint32, history []Branch) bool {
 	i := slices.IndexFunc(l.History, func(b Branch) bool { return b.TLI == timeline })
 	if timeline == l.TLI {

@@ -44,7 +44,8 @@ func TestParsePidFile(t *testing.T) {
 	}
 }
 
-// TestShutServers: a server with such a status accepts no connections, and need not be queried.
+// TestShutServers checks which statuses mean that a server accepts no connections and need not be
+// queried.
 func TestShutServers(t *testing.T) {
 	for status, shut := range map[string]bool{"starting": true, "stopping": true, "ready": false, "standby": false, "": false} {
 		if (pgdata.PidFile{Status: status}).Refuses() != shut {

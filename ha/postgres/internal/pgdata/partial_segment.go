@@ -21,9 +21,9 @@ import (
 
 // A timeline starts in the middle of a segment. A standby that switches to it receives that segment
 // again from its first byte, into a zero-filled file. If the new primary fails before resending the
-// part that the standby already had, the file is partial. The server prefers it to the old
-// timeline's complete segment because its timeline is newer (XLogFileReadAnyTLI in xlogrecovery.c),
-// with these results:
+// part that the standby already had, the file is partial. The server prefers the partial file to
+// the old timeline's complete segment because its timeline is newer (XLogFileReadAnyTLI in
+// xlogrecovery.c), with these results:
 //
 //   - A promotion fails with "PANIC: invalid magic number 0000 in log segment".
 //   - A restarted server stops replay at the hole and loses WAL that it had acknowledged,
@@ -139,8 +139,8 @@ func (c Control) sharedPart(name string, branches []Branch, older []string) (who
 	return "", 0
 }
 
-// isPartial reports whether a segment lacks data that an older timeline's segment has before end. If
-// both contain data and it differs, the engine cannot decide which is correct.
+// isPartial reports whether a segment lacks data that an older timeline's segment has before the
+// end position. If both contain data and it differs, the engine cannot decide which is correct.
 func (c Control) isPartial(path, older string, end ha.LSN, tail TailOnly) (bool, error) {
 	size := ha.LSN(c.SegSize)
 	from, to := end-end%size, end
@@ -175,8 +175,8 @@ func (c Control) isPartial(path, older string, end ha.LSN, tail TailOnly) (bool,
 	return false, nil
 }
 
-// endsEarlier reports whether the WAL page mine ends earlier than the page whole at the same
-// position.
+// endsEarlier reports whether one copy of a WAL page (mine) ends earlier than another copy of the
+// same page (whole).
 func endsEarlier(mine, whole []byte, at ha.LSN) bool {
 	// The header contains the page's address (XLogPageHeaderData in xlog_internal.h). A recycled
 	// file has a different address there.

@@ -51,8 +51,9 @@ func (d *Dir) RepairPermissions(keys ...string) error {
 	return nil
 }
 
-// groupReads reports whether the group's read access to the data has to be kept: the
-// server accepts the directory's mode, or the access extends to what is in it.
+// groupReads reports whether the group's read access to the data has to be kept. That is the case
+// if the server accepts the directory's mode, or if the group can also read the directory's
+// contents.
 func (d *Dir) groupReads() bool {
 	if top, err := os.Stat(d.DataDir); err == nil && top.Mode().Perm()&forbiddenShared == 0 {
 		return true

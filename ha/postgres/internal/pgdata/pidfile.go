@@ -23,7 +23,7 @@ type PidFile struct {
 	Start   int64  // Unix time of its start, in seconds
 	Port    int
 	Socket  string // first directory with a Unix socket
-	Listens bool   // on a TCP address, not only on the socket
+	Listens bool   // the server listens on a TCP address, not only on the Unix socket
 	Status  string // "starting", "stopping", "ready", "standby"
 }
 

@@ -35,7 +35,8 @@ func HistoryName(tli uint32) string { return fmt.Sprintf("%08X.history", tli) }
 // HistoryFile matches the name of a history file and captures its timeline.
 var HistoryFile = regexp.MustCompile(`^([0-9A-F]{8})\.history$`) // read-only
 
-// IsPlaceholder reports whether the text of a history file names no parent with WAL.
+// IsPlaceholder reports whether the text of a history file is a placeholder, that is, whether none
+// of its parent timelines has any WAL.
 func IsPlaceholder(text string) bool {
 	branches, err := ParseHistory(text)
 	return err == nil && (len(branches) == 0 || len(branches) == 1 && branches[0].End <= 1)

@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 )
 
-// TestHistoryOfAnAncestor: a timeline's history starts with that of each ancestor, and says nothing
-// about other timelines.
+// TestHistoryOfAnAncestor verifies that a timeline's history starts with that of each ancestor, and
+// says nothing about other timelines.
 func TestHistoryOfAnAncestor(t *testing.T) {
 	const first, second = "1\t0/3000000\tno recovery target specified\n", "\n4\t0/5000000\tbefore 'x'\n"
 	for tli, want := range map[uint32]string{4: first + "\n", 2: pgdata.Placeholder, 3: pgdata.Placeholder, 5: pgdata.Placeholder} {

@@ -45,8 +45,8 @@ func (d *Dir) Tablespaces() ([]string, error) {
 }
 
 // ReserveTablespaces returns the directories to empty before a copy: the tablespaces of the old
-// data and the wanted ones of the upstream. It returns an error if one of them contains unrelated
-// files. It modifies only tablespaceList.
+// data and those that the upstream's data needs. It returns an error if one of them contains
+// unrelated files. It modifies only tablespaceList.
 func (d *Dir) ReserveTablespaces(wanted []string) ([]string, error) {
 	own, err := d.Tablespaces()
 	if err != nil {

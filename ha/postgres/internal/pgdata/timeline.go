@@ -21,7 +21,7 @@ func (d *Dir) HistoryPath(tli uint32) string {
 	return d.Path(filepath.Join("pg_wal", HistoryName(tli)))
 }
 
-// NewerHistories returns the timelines above own that have a history file other than a
+// NewerHistories returns the timelines above the given one that have a history file other than a
 // placeholder, highest first.
 func (d *Dir) NewerHistories(own uint32) ([]uint32, error) {
 	all, placeholder, err := d.Histories()
@@ -44,9 +44,9 @@ func (d *Dir) SegmentsOf(tli uint32) ([]string, error) {
 	return paths, err
 }
 
-// switchPoint returns where a history leaves the timeline of the data.
+// switchPoint returns the position at which a history branches off from the data's timeline.
 func (c Control) switchPoint(history string) (ha.LSN, bool) {
-	branches, _ := ParseHistory(history) // an unreadable file has none
+	branches, _ := ParseHistory(history) // an unreadable file has no branches
 	for _, b := range branches {
 		if b.TLI == c.CurrentTimeline() {
 			return b.End, true
@@ -61,8 +61,8 @@ func (c Control) LeadsTo(history string) bool {
 	return ok && c.Checkpoint < end && c.MinEnd <= end
 }
 
-// RemoveTimeline removes a history file, and the segments that a failed start has
-// restored for it. A server that needs the file gets it from its upstream again.
+// RemoveTimeline removes a history file, and the segments that a failed start has restored for that
+// timeline. A server that needs the file gets it from its upstream again.
 func (d *Dir) RemoveTimeline(tli uint32, segments []string) error {
 	d.Log.Warn("removing the history file of a timeline that this member must not follow",
 		zap.String("file", HistoryName(tli)), zap.Int("segments", len(segments)))
@@ -77,8 +77,8 @@ func (d *Dir) RemoveTimeline(tli uint32, segments []string) error {
 	return nil
 }
 
-// WrittenBeyond reports whether pg_wal may hold a record of the data's timeline after the
-// point where a history leaves it. Following that history would skip the record silently.
+// WrittenBeyond reports whether pg_wal may hold a record of the data's timeline after the point
+// where the given history branches off. Following that history would skip the record silently.
 func (d *Dir) WrittenBeyond(c Control, history string) bool {
 	end, _ := c.switchPoint(history)
 	f, err := os.Open(d.Path(filepath.Join("pg_wal", c.WALName(c.CurrentTimeline(), end))))
