@@ -10,7 +10,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestStatusOfBlockedWrites: the primary is healthy, but both synchronous standbys are stopped.
+// TestStatusOfBlockedWrites checks the status when the primary is healthy, but both synchronous
+// standbys are stopped.
 func TestStatusOfBlockedWrites(t *testing.T) {
 	longtest.Skip(t, "commits must be blocked for 3 seconds")
 	l := newLab(t, "m1", "m2", "m3")

@@ -22,16 +22,16 @@ func (p *program) runModeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run-mode minority [MEMBER] | normal",
 		Short: "DCF: run on one member after losing the majority, or return to normal",
-		Long: "Recover a DCF group that has lost its majority. With minority, one member accepts writes alone: the named\n" +
+		Long: "Recover a DCF group that has lost its majority. In minority mode, one member accepts writes alone: the named\n" +
 			"one, or by default the one with the most WAL. List the members on lost hosts in --stopped; gausskit cannot\n" +
-			"verify that their servers are stopped. With normal, cancel that request, or wait until the group has a\n" +
-			"majority again.",
+			"verify that their servers are stopped. \"run-mode normal\" cancels a request for minority mode, or waits\n" +
+			"until the group has a majority again.",
 		Example:   "  gausskit run-mode minority m1 --stopped m2,m3\n  gausskit run-mode normal",
-		Args:      count(1, 2, "minority or normal, and for minority a member"),
+		Args:      count(1, 2, "\"minority [MEMBER]\" or \"normal\""),
 		ValidArgs: []string{ha.RunMinority.String(), ha.RunNormal.String()},
 	}
 	cmd.Flags().StringSliceVar(&stopped, "stopped", nil, "`members` whose managers are down and whose servers you know to be stopped")
-	cmd.Flags().BoolVar(&force, "force", false, "allow a member with less WAL than another, or replace the one that runs alone; this loses writes")
+	cmd.Flags().BoolVar(&force, "force", false, "allow a member with less WAL than another, or replace the member that is in minority mode; this loses writes")
 	return p.requestCommand(cmd, 0, func(args []string, reason string) (ha.Order, error) {
 		spec := ha.RunModeSpec{Force: force, Reason: reason, Stopped: membersOf(stopped)}
 		if err := spec.Mode.UnmarshalText([]byte(args[0])); err != nil {
@@ -66,7 +66,7 @@ func (p *program) groupCommand() *cobra.Command {
 	cmd.Flags().StringVar(&member, "member", "", "`name` of the member")
 	cmd.Flags().IntVar(&change.Node, "node", 0, "node `number` in the group, 1 to 255; required for join")
 	cmd.Flags().StringVar(&change.Address, "address", "", "`IP:port` on which the joining node listens for DCF traffic")
-	cmd.Flags().StringVar(&role, "role", "", "new role: passive or logger with join, passive or follower with role")
+	cmd.Flags().StringVar(&role, "role", "", "new role: passive or logger for \"group join\"; passive or follower for \"group role\"")
 	return p.requestCommand(cmd, changeTimeout, func(args []string, reason string) (ha.Order, error) {
 		kinds := map[string]ha.ChangeKind{"join": ha.NodeJoins, "leave": ha.NodeLeaves, "role": ha.NodeRole}
 		change.Kind, change.Member = kinds[args[0]], ha.MemberID(member)
@@ -91,7 +91,7 @@ func (p *program) takeOverCommand() *cobra.Command {
 		Example: "  gausskit take-over patroni",
 		Args:    count(1, 1, "the name of the other manager"),
 	}
-	cmd.Flags().StringSliceVar(&without, "without", nil, "`members` to continue without; you must ensure that their servers accept no writes")
+	cmd.Flags().StringSliceVar(&without, "without", nil, "`members` that the take-over does not wait for; you must ensure that their servers accept no writes")
 	return p.requestCommand(cmd, changeTimeout, func(args []string, reason string) (ha.Order, error) {
 		spec.Manager, spec.Without, spec.Reason = args[0], membersOf(without), reason
 		return spec.Order(), nil
@@ -124,7 +124,7 @@ func (p *program) partnerCommand() *cobra.Command {
 		Use:   "partner CLUSTER ADDRESS... | --none",
 		Short: "Register the standby cluster that can replace this one",
 		Long: "Register the cluster that can replace this one, and the addresses of its servers. If that cluster is promoted\n" +
-			"without this one's consent, this cluster stops accepting writes as soon as it detects the promotion.",
+			"without a hand-over, this cluster stops accepting writes as soon as it detects the promotion.",
 		Example: "  gausskit partner orders-b 10.1.0.1:5432 10.1.0.2:5432",
 		Args:    count(0, 17, "a cluster and the addresses of its servers, or --none"),
 	}

@@ -118,8 +118,8 @@ func (l *lab) program(s screen, typed string, out, errOut io.Writer) *program {
 	}
 }
 
-// TestInvalidArgumentsAreUsageErrors: an invalid command line gets its own exit code, the problem
-// and a pointer to the help.
+// TestInvalidArgumentsAreUsageErrors verifies that an invalid command line exits with the usage
+// code, and prints the problem and a pointer to the help.
 func TestInvalidArgumentsAreUsageErrors(t *testing.T) {
 	l := newLab(t)
 	for args, want := range map[string]string{

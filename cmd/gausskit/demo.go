@@ -229,7 +229,7 @@ func (d *demo) supervise(ctx context.Context, i int) error {
 	for ctx.Err() == nil {
 		cmd := exec.CommandContext(ctx, d.program, "member", "-c", d.path(i, ".yaml"))
 		cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, &syscall.SysProcAttr{Setpgid: true}
-		// The second signal skips the hand-over, for which no member would be left.
+		// The second signal skips the hand-over, because no member would be left to take over.
 		cmd.Cancel = func() error {
 			return errors.Join(cmd.Process.Signal(syscall.SIGTERM), cmd.Process.Signal(os.Interrupt))
 		}
@@ -253,13 +253,13 @@ func (d *demo) logTail(i int) string {
 	return strings.Join(lines[max(0, len(lines)-5):], "\n")
 }
 
-// remove kills what has outlived its manager, and deletes the directory.
+// remove kills the processes that have outlived their manager, and deletes the directory.
 func (d *demo) remove() error {
 	for i := range demoMembers {
 		if pid, _ := embedded.ProcessID(d.path(i, ".store")); pid != 0 {
 			_ = syscall.Kill(pid, syscall.SIGKILL) // it may have exited
 		}
-		text, _ := os.ReadFile(d.path(i, "/postmaster.pid")) // a stopped server has none
+		text, _ := os.ReadFile(d.path(i, "/postmaster.pid")) // a stopped server has no PID file
 		first, _, _ := strings.Cut(string(text), "\n")
 		pid, err := strconv.Atoi(first)
 		// The file may be stale. A server's working directory is its data directory.

@@ -18,7 +18,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// mainVariable makes the test binary act as the command, which the demo starts for its members.
+// mainVariable makes the test binary act as the gausskit command, so that the demo can start its
+// members from that binary.
 const mainVariable = "GAUSSKIT_TEST_MAIN"
 
 // TestDemo runs what the demo suggests, and checks that Ctrl-C leaves nothing behind.

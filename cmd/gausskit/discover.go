@@ -43,7 +43,7 @@ func (p *program) discoverCommand() *cobra.Command {
 		Use:   "discover ADDRESS...",
 		Short: "Show the tree and the problems of any PostgreSQL, openGauss, MySQL or MariaDB cluster",
 		Long: "Find a cluster from the address (host:port) of any member, and show its replication tree and its problems.\n" +
-			"discover changes nothing, and needs no configuration, store or agent. The password comes from\n" +
+			"The command changes nothing, and needs no configuration, store or agent. The password comes from\n" +
 			"--password-file, PGPASSWORD or ~/.pgpass, or for MySQL from MYSQL_PWD or ~/.my.cnf. -o also accepts mermaid\n" +
 			"and svg.",
 		Example: "  gausskit discover db1:5432 -U monitor\n  gausskit discover localhost:5432 --ports 5433-5435   # several servers on one host\n" +
@@ -56,7 +56,7 @@ func (p *program) discoverCommand() *cobra.Command {
 	}
 	cmd.Flags().StringVarP(&flags.user, "user", "U", "", "database user `name` (default: $PGUSER, the user in ~/.my.cnf, or your login)")
 	cmd.Flags().StringVar(&flags.passwordFile, "password-file", "", "`file` that contains only the password")
-	cmd.Flags().StringSliceVar(&flags.networks, "allow", nil, "follow reported addresses only into these `networks`, such as 10.1.0.0/16 (default: private networks)")
+	cmd.Flags().StringSliceVar(&flags.networks, "allow", nil, "connect to discovered servers only in these `networks`, such as 10.1.0.0/16 (default: private networks)")
 	cmd.Flags().StringSliceVar(&flags.ports, "ports", nil, "`ports` to try for PostgreSQL standbys that do not use their upstream's port, such as 5433-5435")
 	cmd.Flags().DurationVar(&flags.timeout, "timeout", 1500*time.Millisecond, "how long to wait for each server")
 	cmd.Flags().BoolVar(&flags.check, "check", false, "exit with code 7 if there is a warning or a critical problem")

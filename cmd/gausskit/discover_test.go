@@ -24,7 +24,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
-// runDiscover runs the command and checks its exit code, and that its output contains want.
+// runDiscover runs the command and checks its exit code and that its output contains the expected
+// text.
 func runDiscover(t *testing.T, code exitCode, want string, args ...string) string {
 	t.Helper()
 	var out strings.Builder

@@ -131,8 +131,8 @@ type settingsEdit struct {
 	next   func(ha.Settings) (ha.Settings, error)
 }
 
-// plan reads the settings before and after planning. That ensures that the plan, which becomes
-// stale if they change, is based on the settings that next saw.
+// plan reads the settings before and after planning, to ensure that the plan is based on the
+// settings that were passed to the next function. A later change makes the plan stale.
 func (e *settingsEdit) plan(ctx context.Context) (ha.Plan, error) {
 	now, err := e.p.settings(ctx, e.store)
 	for err == nil {

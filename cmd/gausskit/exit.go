@@ -101,7 +101,7 @@ func (p *program) printError(cmd *cobra.Command, err error) {
 	}
 }
 
-// storeAdvice says what to check after an error of the store.
+// storeAdvice says what to check after a store error.
 func (p *program) storeAdvice(err error) string {
 	if p.embedded != nil {
 		return "gausskit store status shows the nodes of the embedded store."

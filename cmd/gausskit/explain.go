@@ -28,8 +28,8 @@ func (p *program) explainCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "explain [ALARM]",
 		Short: "Show what to do about an alarm, or about all current alarms",
-		Long: "Show what to do about an alarm code, or about an alarm, a member's problem or a reason copied from\n" +
-			"status or the log. Without an argument, explain the current alarms of the cluster.",
+		Long: "Show what to do about an alarm. Pass its code, or the text of an alarm, problem or reason copied from\n" +
+			"gausskit status or the log. Without an argument, explain the current alarms of the cluster.",
 		Example: "  gausskit explain\n  gausskit explain writes-blocked\n  gausskit explain \"m2: its server is not running\"",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
@@ -53,7 +53,8 @@ func (p *program) explainCommand() *cobra.Command {
 	}
 }
 
-// explanations explains the alarms of a cluster, and a pause that keeps them from clearing.
+// explanations returns advice for a cluster's alarms, and for any pause that keeps the alarms from
+// clearing.
 func explanations(s *ha.ClusterStatus) []alarmExplanation {
 	all, pauseExplained := []alarmExplanation{}, false
 	for _, a := range s.ActiveAlarms() {

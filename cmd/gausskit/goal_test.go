@@ -19,7 +19,7 @@ func TestFailedSwitchoverKeepsTheOldPrimary(t *testing.T) {
 	cancel()
 	for name, node := range l.nodes {
 		if !l.servers.Server(name).Writable() {
-			_ = node.Close(ended) // it reports that it was not waited for
+			_ = node.Close(ended) // Close returns an error, because its context is already done
 		}
 	}
 	l.run("switchover", "--yes").wants(t, exitFailed, "did not take over")

@@ -9,7 +9,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// TestHistoryShowsSavedWAL: also for a term without a primary, as in a standby cluster.
+// TestHistoryShowsSavedWAL verifies that the history lists saved WAL, even for a term without a
+// primary, as in a standby cluster.
 func TestHistoryShowsSavedWAL(t *testing.T) {
 	l := newLab(t, "m1", "m2")
 	record := `[{"id":"a","member":"m2","term":1,"path":"/saved/a","size":"16 MiB","commits":25},

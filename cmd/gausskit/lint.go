@@ -58,7 +58,7 @@ func (p *program) lintCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&version, "release", "", "the `version` of openGauss, such as 6.0.0 (default: the newest known)")
-	cmd.Flags().StringArrayVar(&values, "value", nil, "check this `name=value` of postgresql.conf instead of a file")
+	cmd.Flags().StringArrayVar(&values, "value", nil, "check a postgresql.conf setting, given as `name=value`, instead of a file")
 	cmd.Flags().BoolVar(&strict, "strict", false, "exit with code 7 for warnings, too")
 	return cmd
 }
@@ -125,7 +125,8 @@ type linter struct {
 	unread    []error
 }
 
-// uncheckedNames leaves out the values that the comparison of members parses.
+// uncheckedNames returns the parameters that were not checked. Parameters that are parsed when
+// members are compared count as checked.
 func (l *linter) uncheckedNames() []string {
 	names := slices.DeleteFunc(slices.Clone(l.unchecked), func(name string) bool { return strings.Contains(name, "replconninfo") || name == "dcf_config" })
 	slices.Sort(names)
@@ -140,8 +141,8 @@ func (l *linter) add(fatal bool, text string) {
 	l.found = append(l.found, finding{severity, text})
 }
 
-// separately names members by the part in which their paths differ: m1 and m2 for
-// /data/m1/postgresql.conf and /data/m2/postgresql.conf.
+// separately derives member names from the part of each path that differs from the others: m1 and
+// m2 for /data/m1/postgresql.conf and /data/m2/postgresql.conf.
 func separately(paths []string) []string {
 	if len(paths) < 2 {
 		return paths

@@ -26,7 +26,7 @@ func (p *program) reinitCommand() *cobra.Command {
 		Short: "Discard a standby's data and copy it again",
 		Args:  count(1, 1, "one member"),
 	}
-	cmd.Flags().BoolVar(&force, "force", false, "proceed even if too few other members have its confirmed writes; move data of another database aside")
+	cmd.Flags().BoolVar(&force, "force", false, "proceed even if too few other members have the writes that this one confirmed; if its data belongs to another database, move the data aside")
 	return p.requestCommand(cmd, ha.DefaultReinitOrder, func(args []string, reason string) (ha.Order, error) {
 		m, err := memberOf(args)
 		return ha.Order{Kind: ha.OrderReinit, Member: m, Force: force, Reason: reason}, err
@@ -38,7 +38,7 @@ func (p *program) removeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "remove MEMBER",
 		Short: "Remove a member permanently",
-		Long:  "Remove a member that will not return, and its vote in the embedded store. To remove a whole cluster, use gausskit forget.",
+		Long:  "Remove a member that will not return. It also loses its vote in the embedded store. To remove a whole cluster, use gausskit forget.",
 		Args:  count(1, 1, "one member"),
 	}
 	cmd.Flags().BoolVar(&force, "force", false, "remove even a required synchronous standby or the last primary; its writes may be lost")
@@ -58,7 +58,7 @@ func (p *program) downtimeCommand() *cobra.Command {
 		Example: "  gausskit downtime m2 --reason \"new disk\" --until 2h\n  gausskit downtime m2 --end",
 		Args:    count(1, 1, "one member"),
 	}
-	cmd.Flags().StringVar(&until, "until", "", "`time` at which it ends automatically: "+whenHelp)
+	cmd.Flags().StringVar(&until, "until", "", "end automatically at this `time`: "+whenHelp)
 	cmd.Flags().BoolVar(&end, "end", false, "end the downtime")
 	cmd.Flags().BoolVar(&force, "force", false, "proceed even if commits block without this member, or replace an existing downtime")
 	return p.requestCommand(cmd, readTimeout, func(args []string, reason string) (ha.Order, error) {
@@ -83,8 +83,8 @@ func (p *program) restartCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restart [MEMBER...]",
 		Short: "Restart servers one at a time",
-		Long: "Restart the named members' servers or, with --pending, all that need a restart to apply changed parameters.\n" +
-			"The order keeps limits such as max_connections on each standby at or above the primary's. The primary is\n" +
+		Long: "Restart the servers of the named members. --pending selects all servers whose changed parameters need a restart.\n" +
+			"The order ensures that no standby has lower limits, such as max_connections, than the primary. The primary is\n" +
 			"restarted only with --primary. It restarts in place, and writes are unavailable until it is back.",
 		Example: "  gausskit restart m2\n  gausskit restart --pending --primary",
 		RunE: func(cmd *cobra.Command, args []string) error {

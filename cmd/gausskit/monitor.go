@@ -109,8 +109,8 @@ func (p *program) runMonitor(ctx context.Context, cfg *service.Config) error {
 	return s.Close()
 }
 
-// asksMonitor sets up cmd to run with a client of the monitor. It takes the named arguments, of which
-// the last few may be optional.
+// asksMonitor sets up cmd to run with a client of the monitor. The command takes the named
+// arguments; the last few may be optional.
 func (p *program) asksMonitor(cmd *cobra.Command, least, most int, run func(ctx context.Context, client *monitor.Client, args []string) error) *cobra.Command {
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) < least || len(args) > most {
@@ -173,10 +173,11 @@ func monitorError(err error) error {
 	return err
 }
 
-// monitorDown marks an error whose advice differs from that for a member's store.
+// monitorDown marks a failure to get a response from the monitor. Such an error needs different
+// advice than a failure of a member's store.
 type monitorDown struct{ error }
 
 func (e monitorDown) Unwrap() error { return e.error }
 
-const monitorAdvice = "Check that gausskit monitor is running with this configuration file, and with three instances, that two of them are.\n" +
+const monitorAdvice = "Check that gausskit monitor is running with this configuration file, and that at least two instances are running if there are three.\n" +
 	"gausskit monitor history shows the outcome of an operation. gausskit discover ADDRESS works without the monitor."

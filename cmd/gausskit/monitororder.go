@@ -41,7 +41,7 @@ func (p *program) monitorOperations() []*cobra.Command {
 				return p.operateMonitored(ctx, client, args[0], request, f)
 			})
 		f.add(cmd, 0)
-		cmd.Flags().BoolVar(&request.Force, "force", false, "accept the risks for which the request would be refused")
+		cmd.Flags().BoolVar(&request.Force, "force", false, "accept the risks that would otherwise cause the request to be refused")
 		if o.to != "" {
 			cmd.Flags().StringVar(&request.To, "to", "", "`address` of "+o.to)
 		}
@@ -62,7 +62,7 @@ func (p *program) operateMonitored(ctx context.Context, client *monitor.Client, 
 		p.writeRecoveryPlan(p.out, cluster, &plan)
 	}
 	if plan.Forcible {
-		plan.Refusal += "\n--force --dry-run shows what overruling this would risk"
+		plan.Refusal += "\n--force --dry-run shows the risks of forcing the operation"
 	}
 	if plan.Refusal != "" {
 		return fmt.Errorf("%w: %s", monitor.ErrRefused, plan.Refusal)
@@ -152,7 +152,7 @@ func (p *program) monitorEdits() []*cobra.Command {
 		}
 		return client.BeginDowntime(ctx, args[0], args[1], reason, at)
 	})
-	downtime.Flags().StringVar(&until, "until", "", "`time` at which it ends: "+whenHelp)
+	downtime.Flags().StringVar(&until, "until", "", "`time` at which the downtime ends: "+whenHelp)
 	downtime.Flags().BoolVar(&end, "end", false, "end the downtime")
 	ack := edit("ack CLUSTER", "Acknowledge the past operations, and end their cool-downs", 1, 1, func(ctx context.Context, client *monitor.Client, args []string) error {
 		return client.Acknowledge(ctx, args[0], reason)
@@ -195,8 +195,8 @@ func (p *program) monitorSetCommand(edit func(string, string, int, int, func(con
 		return client.Edit(ctx, args[0], e)
 	})
 	cmd.Example = "  gausskit monitor set orders --recovery on\n  gausskit monitor set orders db3:5432 --promotion never --zone east --tag rack=7"
-	cmd.Flags().String("recovery", "", "automatic recovery: on, off, or default for the configuration file's `value`")
-	cmd.Flags().String("alias", "", "second `name` of the cluster")
+	cmd.Flags().String("recovery", "", "automatic recovery: on, off, or default (use the `value` in the configuration file)")
+	cmd.Flags().String("alias", "", "alternative `name` for the cluster")
 	cmd.Flags().String("zone", "", "the member's `zone`")
 	cmd.Flags().String("promotion", "", "the member's promotion `rule`: prefer, neutral, avoid or never")
 	cmd.Flags().StringArrayVar(&tags, "tag", nil, "a tag of the member, as `NAME=VALUE`; may be repeated")

@@ -46,7 +46,7 @@ func (o *options) add(flags *pflag.FlagSet) {
 	flags.StringVarP(&o.output, "output", "o", outputTable, "output `format`: table or json")
 }
 
-// complete sets the flags that were not given from the environment.
+// complete fills in unset flags from environment variables.
 func (o *options) complete(cmd *cobra.Command, env func(string) string) error {
 	for name, variable := range variables {
 		if flag := cmd.Flag(name); flag != nil && !flag.Changed && env(variable) != "" {
@@ -62,8 +62,8 @@ func (o *options) complete(cmd *cobra.Command, env func(string) string) error {
 }
 
 // find completes the options from the member file, and determines how to connect to the store.
-// Flags override the file. Without --etcd a file is required; with it, a file is read only if one
-// is named.
+// Flags override the file. A file is required unless --etcd is given. With --etcd, a file is read
+// only if the user names one.
 func (p *program) find(cmd *cobra.Command) error {
 	o := &p.options
 	if err := o.complete(cmd, p.env); err != nil {
@@ -129,7 +129,7 @@ func (p *program) connect(ctx context.Context) (store, error) {
 	return store, err
 }
 
-// withStore opens the store for the duration of ask.
+// withStore opens the store, calls the ask function, and closes the store.
 func (p *program) withStore(ctx context.Context, ask func(context.Context, dcs.Store) error) error {
 	store, err := p.connect(ctx)
 	if err != nil {

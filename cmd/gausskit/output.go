@@ -96,7 +96,7 @@ type cell struct {
 	style style
 }
 
-// table has rows of the same length.
+// table is a text table. All rows have the same number of cells.
 type table struct {
 	head  []string
 	spare []string // columns to omit on a narrow terminal, in this order
@@ -105,7 +105,7 @@ type table struct {
 
 func (t *table) add(cells ...cell) { t.rows = append(t.rows, cells) }
 
-// lastColumn is the minimum width of the last column. Below it, spare columns are omitted.
+// lastColumn is the minimum width of the last column. If less room is left, spare columns are omitted.
 const lastColumn = 12
 
 // widths returns the column widths. A width of 0 omits a column that is empty or does not fit.

@@ -82,7 +82,7 @@ func (l *linter) pool() {
 }
 
 // homeOf returns the index of a database's DSS_HOME among the given ones, or -1. A copied DSS_HOME
-// is matched by the end of its path, or else by its instance number. Of several matches, the one
+// is matched by the end of its path, or else by its instance number. If several match, the one
 // nearest to the data directory wins.
 func (l *linter) homeOf(db database) int {
 	socket := socketDir(db.settings)

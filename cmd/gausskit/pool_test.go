@@ -64,7 +64,7 @@ func TestLintOfSharedStorage(t *testing.T) {
 	}
 }
 
-// TestCopiesOfTwoHosts: the files of two machines that have the same paths.
+// TestCopiesOfTwoHosts checks files that were copied from two machines that use the same paths.
 func TestCopiesOfTwoHosts(t *testing.T) {
 	l := newLab(t)
 	_, dirs := pool(t)

@@ -13,7 +13,7 @@ import (
 
 // Commands that change the primary, or control automatic failover.
 
-// changeTimeout is longer than a change of primary takes with any usual settings.
+// changeTimeout is the timeout for a change of primary. It is long enough for all typical settings.
 const changeTimeout = 5 * time.Minute
 
 func (p *program) switchoverCommand() *cobra.Command {
@@ -83,7 +83,7 @@ func (p *program) pauseCommand() *cobra.Command {
 		Example: "  gausskit pause --reason \"new kernel\" --until 2h",
 		Args:    noArguments,
 	}
-	cmd.Flags().StringVar(&until, "until", "", "`time` at which it ends automatically: "+whenHelp)
+	cmd.Flags().StringVar(&until, "until", "", "end automatically at this `time`: "+whenHelp)
 	cmd.Flags().BoolVar(&force, "force", false, "replace an existing pause")
 	return p.requestCommand(cmd, readTimeout, func(_ []string, reason string) (ha.Order, error) {
 		reason, err := p.withReason(reason, "Reason: ")

@@ -32,8 +32,8 @@ func (f *orderFlags) add(cmd *cobra.Command, limit time.Duration) {
 	cmd.Flags().DurationVar(&f.limit, "timeout", limit, "how long to wait for the operation; 0 waits forever")
 }
 
-// requestCommand sets up cmd to plan, confirm and run the operation that order builds from the
-// arguments.
+// requestCommand sets up cmd to plan, confirm and run an operation. The order function builds the
+// operation from the arguments.
 func (p *program) requestCommand(cmd *cobra.Command, limit time.Duration, order func(args []string, reason string) (ha.Order, error)) *cobra.Command {
 	var f orderFlags
 	f.add(cmd, limit)
@@ -255,7 +255,8 @@ func memberOf(args []string) (ha.MemberID, error) {
 	return id, nil
 }
 
-// count validates the number of arguments. what describes the expected ones.
+// count validates the number of arguments. The parameter "what" describes the expected arguments in
+// the error.
 func count(least, most int, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) >= least && len(args) <= most {

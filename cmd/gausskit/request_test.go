@@ -23,7 +23,7 @@ func (l *lab) status() ha.ClusterStatus {
 	return s
 }
 
-// wants fails unless an answer has the code and all texts.
+// wants fails the test unless the result has the given exit code and contains all given texts.
 func (a answer) wants(t *testing.T, code exitCode, texts ...string) {
 	t.Helper()
 	for _, text := range texts {

@@ -31,7 +31,7 @@ type sdrFlags struct {
 // sdrTask is a task, under its gs_sdr name.
 type sdrTask struct {
 	name, short, long string
-	// make builds the task. primary is the local cluster's new role, from -m.
+	// make builds the task. The primary argument gives the local cluster's new role, as set by -m.
 	make func(ctx context.Context, local, other sdr.Site, primary bool) (sdr.Task, error)
 	mode bool // the task requires -m
 }
@@ -46,7 +46,7 @@ var sdrTasks = [...]sdrTask{ // read-only
 			"acknowledged write is lost. -m is this cluster's new role."},
 	{name: "failover", short: "Promote this site without waiting for the other one", make: failoverTask,
 		long: "Promote this standby site. WAL that it has not received is lost; the plan shows how much. The other site is\n" +
-			"first prevented from accepting writes. If it is unreachable, use --lost; should it still accept writes, the\n" +
+			"first prevented from accepting writes. If it is unreachable, use --lost; if it still accepts writes, the\n" +
 			"two databases will diverge."},
 	{name: "stop", short: "Stop replication between the sites; the primary site continues alone", make: stopTask,
 		long: "Revoke the standby site's access and unregister it. That site keeps its data and stays read-only until you run\n" +

@@ -104,7 +104,8 @@ func (l *twoSites) until(text, args string) answer {
 	return a
 }
 
-// TestSDR runs through the lifecycle of a relation, as an operator who knows gs_sdr would.
+// TestSDR runs through the lifecycle of a disaster recovery pair, as an operator who knows gs_sdr
+// would.
 func TestSDR(t *testing.T) {
 	l := newSites(t)
 	a := l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)
@@ -159,7 +160,7 @@ func TestSDR(t *testing.T) {
 }
 
 // TestSDRWithoutTheOtherSite: the risk is shown before anything changes, and the lost site rejoins
-// with the same command that created the relation.
+// with the same command that first paired the sites.
 func TestSDRWithoutTheOtherSite(t *testing.T) {
 	l := newSites(t)
 	l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)

@@ -13,7 +13,8 @@ import (
 )
 
 // openSite opens one site's store. An unavailable store is not an error, because the other site can
-// still be shown and some tasks can run without this one. away is the reason why it is unavailable.
+// still be shown and some tasks can run without this one. The result "away" says why the store is
+// unavailable.
 func (p *program) openSite(ctx context.Context, cfg etcd.Config) (s store, away, err error) {
 	s, err = p.open(ctx, cfg)
 	switch {
@@ -26,7 +27,7 @@ func (p *program) openSite(ctx context.Context, cfg etcd.Config) (s store, away,
 }
 
 // absentStore stands for a store that was unavailable when the command started. Every call returns
-// that error.
+// the error from opening the store.
 type absentStore struct{ why error }
 
 func (s absentStore) Load(context.Context, string) (dcs.Snapshot, error) {

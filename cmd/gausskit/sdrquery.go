@@ -35,8 +35,8 @@ type ddrAnswer struct {
 	Switchover string        `json:"ddr_switchover_stat"`
 }
 
-// querySDR shows both sites. With likeTool it prints only what gs_sdr -t query or gs_ddr would.
-// storage is set for clusters on shared storage.
+// querySDR shows both sites. If likeTool is set, it prints only what gs_sdr -t query or gs_ddr
+// would print. The storage argument is set for clusters on shared storage.
 func (p *program) querySDR(ctx context.Context, local, other sdr.Site, storage gssdr.Storage, likeTool bool) error {
 	ctx, cancel := context.WithTimeout(ctx, sitesTimeout(local))
 	defer cancel()

@@ -27,7 +27,7 @@ type siteFlags struct {
 func (f *siteFlags) add(flags *pflag.FlagSet) {
 	f.toolSites.add(flags)
 	f.memberSites.add(flags)
-	flags.StringVar(&f.name, "partner", "", "`name` of the cluster at the other site(default: the registered partner)")
+	flags.StringVar(&f.name, "partner", "", "`name` of the cluster at the other site (default: the registered partner)")
 	flags.StringVar(&f.token, "token", "", "`token` printed by gausskit sdr on the other site, if that site is not reachable from here; - reads standard input")
 	flags.BoolVar(&f.lost, "lost", false, "proceed without the other site, which is unreachable")
 }

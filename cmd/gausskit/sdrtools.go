@@ -42,10 +42,11 @@ func (f *toolSites) add(flags *pflag.FlagSet) {
 	flags.StringVar(&f.passwordFile, "password-file", "", "with -X: `file` whose first line is the user's password (default: prompt for it)")
 	flags.StringVarP(&f.password, "password", "W", "", "")
 	_ = flags.MarkHidden("password") // it was added above
-	flags.StringVar(&f.disasterType, "disaster_type", "", "with -X, on shared storage: how WAL reaches the other site, "+string(gssdr.Dorado)+" or "+string(gssdr.Stream)+" (default: unchanged, or "+string(gssdr.Dorado)+")")
+	flags.StringVar(&f.disasterType, "disaster_type", "", "with -X and shared storage: how WAL reaches the other site, "+string(gssdr.Dorado)+" or "+string(gssdr.Stream)+" (default: unchanged, or "+string(gssdr.Dorado)+")")
 }
 
-// toolSites returns the sites that the flags select. other is nil if none is named.
+// toolSites returns the sites that the flags select. The second site is nil if the flags do not
+// name one.
 func (p *program) toolSites(ctx context.Context, f *siteFlags) (local, other sdr.Site, err error) {
 	if f.password != "" {
 		return nil, nil, usage(errors.New("-W: a password on the command line is visible to every user of this host; use --password-file, or type it at the prompt"))
@@ -79,8 +80,8 @@ func (p *program) toolSites(ctx context.Context, f *siteFlags) (local, other sdr
 	return local, other, err
 }
 
-// disambiguate checks that two files describe different clusters. A name is unique only within one
-// cluster, so equal names get the address of the cluster's first server appended.
+// disambiguate checks that two files describe different clusters. Two clusters may have the same
+// name; in that case the address of each cluster's first server is appended to its name.
 func disambiguate(a, b *gssdr.Installation) error {
 	for _, s := range a.Servers {
 		same := func(o gssdr.Server) bool {
@@ -129,7 +130,7 @@ func (p *program) systemUser() string {
 }
 
 // findStorage determines how a shared-storage cluster's WAL reaches the other site. As with gs_ddr,
-// only start uses the flag; other tasks ask the cluster.
+// only the start task uses the flag; other tasks ask the cluster.
 func (p *program) findStorage(ctx context.Context, f *siteFlags, x gssdr.Installation) error {
 	given := gssdr.Storage(f.disasterType)
 	switch {

@@ -77,7 +77,8 @@ func TestToolSites(t *testing.T) {
 	}
 }
 
-// TestSitesWithTheSameNames: the names in a file apply only within its cluster.
+// TestSitesWithTheSameNames: the names in an XML file apply only to the cluster that the file
+// describes.
 func TestSitesWithTheSameNames(t *testing.T) {
 	l := newLab(t)
 	north, south := clusterFiles(t)
@@ -98,7 +99,7 @@ func TestSitesWithTheSameNames(t *testing.T) {
 	}
 }
 
-// dualFiles are those files for clusters on shared storage.
+// dualFiles is like clusterFiles, for clusters on shared storage.
 func dualFiles(t *testing.T) (north, south string) {
 	t.Helper()
 	north, south = clusterFiles(t)

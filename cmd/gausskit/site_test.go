@@ -31,7 +31,7 @@ func (l *lab) secondSite(name string, members ...ha.MemberID) *lab {
 		s.nodes[m] = node
 		l.t.Cleanup(func() {
 			ctx, cancel := context.WithCancel(context.Background())
-			cancel() // at once: nobody needs an heir
+			cancel() // immediately, because no switchover is needed
 			_ = node.Close(ctx)
 		})
 	}

@@ -220,7 +220,7 @@ func (p *program) storeRecoverCommand() *cobra.Command {
 	return cmd
 }
 
-// readSnapshot returns nil for no file.
+// readSnapshot reads a snapshot file. It returns nil if no file is named.
 func readSnapshot(path string) ([]byte, error) {
 	if path == "" {
 		return nil, nil
@@ -269,7 +269,7 @@ func recoveryPlan(cluster string, r *control.Report, target *control.Node, snaps
 	plan := storePlan{
 		Title: fmt.Sprintf("recover the store of %s on %s", cluster, target.Name),
 		Steps: []string{fmt.Sprintf("%s becomes the only voter of a new store, created from %s", target.Name, source)},
-		Risk:  "Changes of the store that this data lacks are lost. The databases are not touched.",
+		Risk:  "Any changes to the store that are missing from this data are lost. The databases are not touched.",
 	}
 	var unreachable []string
 	for _, n := range r.Nodes {

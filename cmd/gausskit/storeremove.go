@@ -15,8 +15,9 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 )
 
-// alsoRemovesVote extends the command remove to the embedded store. The vote goes last, so
-// a refused removal changes nothing, and the command can be repeated if only the vote is left.
+// alsoRemovesVote makes "gausskit remove" also remove the member's vote in the embedded store. The
+// vote is removed last, so a refused removal changes nothing, and the command can be repeated if
+// only the vote is left.
 func (p *program) alsoRemovesVote(cmd *cobra.Command) *cobra.Command {
 	removeRecords := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -57,7 +58,8 @@ func (p *program) alsoRemovesVote(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// hasRecords is false for a witness, and for a member that was removed over HTTP.
+// hasRecords reports whether the store has records of a member. It returns false for a witness, and
+// for a member that was removed over HTTP.
 func (p *program) hasRecords(ctx context.Context, name ha.MemberID) (found bool, err error) {
 	err = p.withStore(ctx, func(ctx context.Context, store dcs.Store) error {
 		status, err := p.readStatus(ctx, store)
@@ -67,8 +69,8 @@ func (p *program) hasRecords(ctx context.Context, name ha.MemberID) (found bool,
 	return found, err
 }
 
-// removeNode retries, because the leader may change during the removal. It always does if the
-// leader is the node being removed.
+// removeNode removes a node from the store. It retries, because the leader may change during the
+// removal, and always changes if the leader itself is removed.
 func removeNode(ctx context.Context, client *control.Client, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*readTimeout)
 	defer cancel()

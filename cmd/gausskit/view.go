@@ -46,8 +46,8 @@ func (p *program) writeHeading(w io.Writer, s *ha.ClusterStatus) {
 	fmt.Fprintf(w, "%s: %s%s\n", p.paint(bold, s.Cluster), state, term)
 }
 
-// since returns separator and "since 03:12:05", with the date unless that is today. It
-// returns "" for an alarm without a start time.
+// since returns the separator followed by a text such as "since 03:12:05". The date is included
+// unless it is today's. It returns "" for an alarm without a start time.
 func since(a ha.Alarm, separator string) string {
 	if a.Since.IsZero() {
 		return ""

@@ -98,7 +98,8 @@ func (f *volumeFlags) open(name string) (*volume.Group, string, error) {
 	return nil, rest, usage(fmt.Errorf("%q names no volume group: want one of %s, such as %s/base", name, strings.Join(known, ", "), known[0]))
 }
 
-// with opens a name's group, reports its problems, and runs a function on it.
+// with opens the volume group that a name refers to, reports the group's problems, and runs a
+// function on the group.
 func (f *volumeFlags) with(cmd *cobra.Command, name string, do func(context.Context, *volume.Group, string) error) error {
 	if err := f.p.options.complete(cmd, f.p.env); err != nil {
 		return err

@@ -59,7 +59,7 @@ type event struct {
 	text string
 }
 
-// maxEvents is more than a screen shows.
+// maxEvents is the number of events to keep, which is more than fit on a screen.
 const maxEvents = 200
 
 // watch follows the cluster until the user interrupts it. It watches the store directly, so that it

@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// follow runs watch until its output has a text, and returns all of it.
+// follow runs the watch command until its output contains a text, and returns the whole output.
 func (l *lab) follow(s screen, until string, args ...string) string {
 	l.t.Helper()
 	ctx, cancel := context.WithTimeout(l.t.Context(), time.Minute)
@@ -24,7 +24,7 @@ func (l *lab) follow(s screen, until string, args ...string) string {
 	ended := make(chan int, 1)
 	go func() {
 		code := l.program(s, "", in, io.Discard).run(ctx, append([]string{"watch"}, args...))
-		_ = in.Close() // a pipe's never fails
+		_ = in.Close() // closing a pipe never fails
 		ended <- code
 	}()
 	var all strings.Builder
@@ -70,7 +70,8 @@ func TestWatchPrintsChanges(t *testing.T) {
 	}
 }
 
-// TestWatchMarksStaleData: while the store is unreachable, the output may be outdated.
+// TestWatchMarksStaleData verifies that the output is marked as possibly outdated while the store
+// is unreachable.
 func TestWatchMarksStaleData(t *testing.T) {
 	l := newLab(t)
 	l.records(night())
@@ -89,7 +90,7 @@ func TestWatchMarksStaleData(t *testing.T) {
 	if shown := strings.Join(p.screenLines(&view, 100, 30), "\n"); !strings.Contains(shown, "so this view may be outdated: no leader") || !strings.Contains(shown, "primary m1") {
 		t.Error(shown)
 	}
-	if n := len(view.events); n != 2 { // the alarm, and the store once
+	if n := len(view.events); n != 2 { // one event for the alarm and one for the store
 		t.Errorf("%d events: %v", n, view.events)
 	}
 	if err := p.learn(&view, ha.KeysOf("orders"), dcs.Update{Snapshot: records}); err != nil || view.problem != nil {

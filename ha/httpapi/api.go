@@ -124,7 +124,7 @@ func (h *Handler) status(ctx context.Context, admin *ha.Admin) (Status, error) {
 }
 
 // readProblem returns a node's problem with the store if it affects reads. A full store still
-// serves them, and has an alarm of its own.
+// serves reads, and has an alarm of its own.
 func readProblem(problem string) string {
 	if strings.Contains(problem, dcs.ErrFull.Error()) {
 		return ""

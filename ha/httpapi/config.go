@@ -26,7 +26,7 @@ type Config struct {
 
 	// Clients may use the API under /api/. Health checks need no authentication.
 	Clients []Client
-	// OpenRead allows reading the API without authentication. Operations still require a client.
+	// OpenRead allows reading the API without authentication. Operations still require authentication.
 	OpenRead bool
 	// Hosts are the domain names to accept in the Host header of requests without a token, which
 	// prevents DNS rebinding. IP addresses and names without a dot are always accepted.
@@ -43,8 +43,8 @@ type Config struct {
 	// Sites returns the latest status of the node's cluster and its partner, for example from
 	// [sdr.Monitor.Watch], or false if there is none yet. Leave it nil without a partner.
 	Sites func() (sdr.Status, bool)
-	// Page serves "/" to browsers. Other clients, and browsers if Page is nil, get the /primary
-	// check there.
+	// Page serves "/" to browsers. Other clients get the /primary check at that path, and so do
+	// browsers if Page is nil.
 	Page http.Handler
 	// Logger records each operation: the client, its address, the request and the outcome. Nil
 	// disables logging.
@@ -67,7 +67,7 @@ type Client struct {
 	// requests; see [AskMembers] and ha.Settings.FailSafe. Give its credentials to no other client.
 	Member bool
 	// PledgeKey is the secret that a Member client signs with; see [Members.SignedWith]. The
-	// default is Token. Set it if an older release has sent Token without TLS.
+	// default is Token. Set PledgeKey if an older release has sent Token without TLS.
 	PledgeKey Secret
 }
 

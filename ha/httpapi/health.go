@@ -126,8 +126,8 @@ func parseLag(text string) (ha.Bytes, bool) {
 	return ha.Bytes(lag), true
 }
 
-// canonicalCheck returns a health check with a trailing slash, or for the path "*", as one
-// for the path that is registered. It returns other requests as they are.
+// canonicalCheck rewrites a health check request to use the registered path, if the request's path
+// has a trailing slash or is "*". It returns other requests as they are.
 func canonicalCheck(r *http.Request) *http.Request {
 	path, slash := strings.CutSuffix(r.URL.Path, "/")
 	if path == "*" {
@@ -240,7 +240,7 @@ func evaluateLag(s *member, l *limits) string {
 	return ""
 }
 
-// evaluateReady says why a standby is not one that has caught up.
+// evaluateReady returns the reason why a standby does not count as caught up.
 func evaluateReady(s *member, l *limits) string {
 	switch {
 	case s.hangs:

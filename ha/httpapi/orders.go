@@ -226,8 +226,8 @@ func merge(s ha.Settings, patch map[string]any) (ha.Settings, error) {
 	return next, nil
 }
 
-// mergePatch is the algorithm of RFC 7396 for objects, except that a null stays in the
-// result: the settings read it as left out, and reject it under an unknown name.
+// mergePatch is the algorithm of RFC 7396 for objects, except that a null stays in the result. The
+// settings parser treats a null as an omitted value, but still rejects an unknown name.
 func mergePatch(target, patch map[string]any, depth int) map[string]any {
 	if target == nil {
 		target = map[string]any{}

@@ -73,7 +73,7 @@ func (m *Members) AskPledge(ctx context.Context, q ha.PledgeRequest) (ha.PledgeA
 	return ha.PledgeAnswer{}, fmt.Errorf("the manager at %s does not sign its answers: upgrade it, or use TLS", q.Address)
 }
 
-// verifies reports whether TLS proves who answers at an address.
+// verifies reports whether TLS authenticates the server at an address.
 func (m *Members) verifies(address string) bool {
 	s := m.secure
 	unverified := s != nil && s.InsecureSkipVerify && s.VerifyConnection == nil && s.VerifyPeerCertificate == nil

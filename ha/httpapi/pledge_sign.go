@@ -22,10 +22,10 @@ import (
 //	POST  Authorization: Gausskit-HMAC CHALLENGE NONCE SIGNATURE
 //	      The answer has Gausskit-Signature, which covers the request's signature.
 //
-// The challenge prevents the replay of a request, and the nonce that of an answer. The key
-// combines the members' shared secret with the claim of the asked member: a random
-// identifier of its data directory that the primary knows from the store. The claim is not
-// sent, so captured messages cannot be used to test guesses of the secret.
+// The challenge prevents the replay of a request, and the nonce prevents the replay of a response.
+// The key combines the members' shared secret with the receiving member's claim. The claim is a
+// random identifier of that member's data directory, which the primary knows from the store. The
+// claim is not sent, so captured messages cannot be used to test guesses of the secret.
 const (
 	signedScheme    = "Gausskit-HMAC"
 	signatureHeader = "Gausskit-Signature"

@@ -55,7 +55,7 @@ func (h *Handler) serveRoute(w http.ResponseWriter, r *http.Request) {
 
 func (h *Handler) routeReport(s *member, l *limits) routing.Report {
 	latest := s.Latest
-	if s.Term > latest.Term { // the manager has not read its own election back yet
+	if s.Term > latest.Term { // the manager has not yet read its own new term from the store
 		latest.Term, latest.Holder, latest.Promoted = s.Term, s.Member, false
 	}
 	// Unlike /primary, a new primary need not wait for its predecessor: its higher term decides.

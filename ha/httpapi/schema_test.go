@@ -141,8 +141,8 @@ func (s *schemas) fields(t reflect.Type, properties object) (required []any) {
 
 func (s *schemas) own() string { return "github.com/gausskit/gausskit/ha/httpapi" }
 
-// written derives the schema of a type with a custom marshaler from the encoding of a value whose
-// fields are all set.
+// written returns the schema of a type with a custom marshaler. It derives the schema by encoding a
+// value whose fields are all set.
 func (s *schemas) written(t reflect.Type, properties object) {
 	v := reflect.New(t).Elem()
 	s.fill(v)

@@ -313,8 +313,8 @@ func certificate(t *testing.T, name string, by *tls.Certificate) tls.Certificate
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}
 }
 
-// TestClientCertificate requests a change over TLS, with a client certificate that the
-// configuration names and with others.
+// TestClientCertificate requests a change over TLS, using both a configured client certificate and
+// certificates that are not configured.
 func TestClientCertificate(t *testing.T) {
 	authority := certificate(t, "authority", nil)
 	known := x509.NewCertPool()

@@ -39,7 +39,7 @@ type Summary struct {
 	At       time.Time   `json:"at"` // when this status was read
 	// WritesBlocked says that clients cannot commit, even if Writable is true.
 	WritesBlocked bool `json:"writesBlocked,omitempty"`
-	// Problem is why its records could not be read.
+	// Problem is the reason why the cluster's records could not be read.
 	Problem string `json:"problem,omitempty"`
 }
 

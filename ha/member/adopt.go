@@ -19,8 +19,9 @@ import (
 )
 
 // A node stops a writable server if it cannot query that server or the store, because another
-// member may be promoted in the meantime. That cannot happen to a server that no manager has ever
-// run. So the node starts only once it can adopt such a server, and until then nothing touches it.
+// member may be promoted in the meantime. There is no such risk for a server that no manager has
+// ever run. The node therefore starts only once it can adopt such a server, and the server is left
+// alone until then.
 
 // adoptable is implemented by both engines.
 type adoptable interface{ IsUnmanaged() bool }

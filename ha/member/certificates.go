@@ -87,8 +87,8 @@ func expiryWarnings(found []certificate, now time.Time, notice time.Duration) (e
 	return text("certificate expires soon: ", soon), text("certificate has expired: ", past)
 }
 
-// certificateFiles reads the certificates that the configuration names. A file that cannot
-// be read is left to the component that uses it.
+// certificateFiles reads the certificates that the configuration names. It skips an unreadable
+// file, which is reported by the component that uses the file.
 func (c *Config) certificateFiles() []certificate {
 	var found []certificate
 	add := func(key, path string, authorities bool) {
@@ -150,8 +150,8 @@ func expiry(certs []*x509.Certificate, authorities bool) (time.Time, bool) {
 }
 
 // servedCertificate returns the certificate that the member's database server presents, if
-// any. It differs from the file after a renewal without a reload, and it may be configured
-// outside the member's file.
+// any. This can differ from the certificate file if that file was renewed without a reload. The
+// certificate may also be configured outside the member file.
 func servedCertificate(ctx context.Context, address string) []certificate {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()

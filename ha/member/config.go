@@ -74,7 +74,7 @@ type Config struct {
 	// to another member and stopping the server. When it expires, the server is stopped
 	// immediately. It is unrelated to settings.stopLimit. Default 1 min.
 	StopLimit ha.Duration `json:"stopLimit,omitempty" yaml:"stopLimit,omitempty"`
-	// CertificateWarning is how long before a certificate expires the alarm is raised.
+	// CertificateWarning is how far in advance an alarm warns that a certificate will expire.
 	// Shorten it for short-lived certificates that are renewed automatically. Default 14 days.
 	CertificateWarning ha.Duration `json:"certificateWarning,omitempty" yaml:"certificateWarning,omitempty"`
 
@@ -88,7 +88,8 @@ type Config struct {
 	// Use it for options that have no key in the file, such as the release that a vendor's build is
 	// treated as. It may be nil.
 	OpenGauss func(*opengauss.Config) `json:"-" yaml:"-"`
-	// SharedStorage does the same for the engine of a member on shared storage, after OpenGauss.
+	// SharedStorage modifies the engine's configuration for a member on shared storage. It is called
+	// after the OpenGauss function.
 	SharedStorage func(*opengauss.SharedConfig) `json:"-" yaml:"-"`
 
 	origin *origin     // nil if it was not loaded from a file
@@ -139,19 +140,20 @@ type Store struct {
 // Embedded configures the store that the members run themselves.
 type Embedded struct {
 	// Peers are all members and witnesses, as NAME=HOST or NAME=HOST:PORT. Each uses three
-	// consecutive ports, from 7379 unless PORT is given. Default: this member on 127.0.0.1.
+	// consecutive ports, starting at PORT, or at 7379 if PORT is omitted. Default: this member on
+	// 127.0.0.1.
 	Peers []string `json:"peers,omitempty" yaml:"peers,omitempty"`
-	// Secret is the shared secret from which the store's certificates are derived, unless tls
-	// is set: 16 characters or more. Default: the value of replication.password.
+	// Secret is the shared secret from which the store's certificates are derived, unless tls is set.
+	// It must have at least 16 characters. Default: the value of replication.password.
 	Secret Secret `json:"secret,omitzero" yaml:"secret,omitempty"`
 	// Dir is the directory for this member's copy of the store. It must be outside dataDir.
 	// Default: dataDir with the suffix ".store".
 	Dir string `json:"dir,omitempty" yaml:"dir,omitempty"`
-	// Listen is the IP address to bind, for a host behind NAT. Default: its address in peers, or
-	// all addresses if that is a DNS name.
+	// Listen is the IP address to bind, for a host behind NAT. Default: this member's address in
+	// peers, or all addresses if that is a DNS name.
 	Listen string `json:"listen,omitempty" yaml:"listen,omitempty"`
-	// ElectionTimeout is how long a node waits for the store's leader before it starts an
-	// election: 100ms to 10s, the same on all members. Default 500ms.
+	// ElectionTimeout is how long a node waits for the store's leader before it starts an election. It
+	// must be between 100ms and 10s, and the same on all members. Default 500ms.
 	ElectionTimeout ha.Duration `json:"electionTimeout,omitempty" yaml:"electionTimeout,omitempty"`
 }
 
@@ -246,16 +248,16 @@ type Server struct {
 	// is used. A member with this key does not create a new database; see setup.create. PostgreSQL
 	// only. It times out after 24 h by default.
 	Copy Program `json:"copy,omitzero" yaml:"copy,omitempty"`
-	// SavedWAL configures the copy of the WAL that a member saves before a rewind or a new copy
-	// discards it.
+	// SavedWAL configures how a member saves WAL that a rewind or a new copy of the database would
+	// discard.
 	SavedWAL SavedWAL `json:"savedWal,omitzero" yaml:"savedWal,omitempty"`
 	// KeepStandby leaves a standby's server running when its manager exits. Default false.
 	KeepStandby bool `json:"keepStandby,omitempty" yaml:"keepStandby,omitempty"`
 	// WriteProbe is the action to take when a small test write, made every 5 s, keeps failing. The
-	// probe detects a full or hung disk, which read-only checks miss. With handOver, a primary that
-	// cannot write for 10 s hands over if another member can take its place; with tell, it only
-	// reports the failure. A member that cannot write is not promoted. It does not apply to DCF or
-	// shared storage. Default handOver.
+	// probe detects a full or hung disk, which read-only checks miss. If set to "handOver", a primary
+	// that cannot write for 10 s hands over, provided that another member can take its place. If set
+	// to "tell", the failure is only reported. A member that cannot write is not promoted. The probe
+	// does not apply to DCF or shared storage. Default handOver.
 	WriteProbe WriteProbe `json:"writeProbe,omitzero" yaml:"writeProbe,omitempty"`
 }
 
@@ -276,7 +278,7 @@ type Storage struct {
 type SavedWAL struct {
 	// Dir is the directory for saved WAL, outside dataDir. Default: saved-wal in server.runDir.
 	Dir string `json:"dir,omitempty" yaml:"dir,omitempty"`
-	// MaxSize is the most WAL that is saved before one rewind or copy. Default 1 GiB.
+	// MaxSize is the maximum amount of WAL that is saved before one rewind or copy. Default 1 GiB.
 	MaxSize ha.Bytes `json:"maxSize,omitempty" yaml:"maxSize,omitempty"`
 	// Keep is the number of saved sets to retain. Default 5.
 	Keep int `json:"keep,omitempty" yaml:"keep,omitempty"`
@@ -355,7 +357,7 @@ type Hooks struct {
 
 // Watchdog configures what stops the server if the manager hangs or is killed.
 type Watchdog struct {
-	// Mode is the watchdog policy. With required, the server does not accept writes unless a guard
+	// Mode is the watchdog policy. If set to "required", the server does not accept writes unless a guard
 	// or watchdog is armed. Default automatic.
 	Mode ha.WatchdogMode `json:"mode,omitempty" yaml:"mode,omitempty"`
 	// Device is the host's watchdog device, such as /dev/watchdog, which resets the host. Default:
@@ -381,7 +383,7 @@ type HTTP struct {
 	// authentication.
 	Clients []Client `json:"clients,omitempty" yaml:"clients,omitempty"`
 	// OpenRead allows reading the API and metrics without authentication. Operations still require
-	// a client. Default false.
+	// authentication. Default false.
 	OpenRead bool `json:"openRead,omitempty" yaml:"openRead,omitempty"`
 	// Hosts are the domain names to accept in the Host header of requests without a token. IP
 	// addresses and names without a dot are always accepted.

@@ -40,7 +40,7 @@ func (u *unused) note(key, why string) {
 	u.list = append(u.list, u.c.origin.problem(key, "has no effect %s", why))
 }
 
-// unusedKeys returns the keys that the rest of the configuration leaves without effect.
+// unusedKeys returns the keys that have no effect because of other keys in the configuration.
 func (c *Config) unusedKeys() []*Problem {
 	u := &unused{c: c}
 	u.http()
@@ -66,7 +66,7 @@ func setupKeys() []string {
 	return []string{"setup.initOptions", "setup.roles", "setup.databases", "setup.program"}
 }
 
-// patroniTags maps Patroni's tags to the keys that have their effect here.
+// patroniTags maps Patroni's tags to the equivalent gausskit keys.
 var patroniTags = map[string]string{ // read-only
 	"nofailover": "tags.neverPromote", "nosync": "tags.neverSync", "failover_priority": "tags.priority", "replicatefrom": "tags.parent",
 }

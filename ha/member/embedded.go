@@ -23,7 +23,7 @@ import (
 )
 
 // hasNoStore reports whether the configuration does not mention a store. The member then
-// runs a store of its own on loopback. An empty store section is a mistake instead.
+// runs a store of its own on loopback. A store section that is present but empty is an error.
 func (c *Config) hasNoStore() bool {
 	if c.origin.has("store") {
 		return false
@@ -163,7 +163,7 @@ func (k *checker) embedded(s *Store, key string) {
 	k.add(inside && !k.c.Witness, key+".dir", "must be outside dataDir, which a new copy of the database replaces")
 }
 
-// embeddedWarnings returns what is legal and probably not intended.
+// embeddedWarnings returns warnings about store settings that are valid but probably unintended.
 func (c *Config) embeddedWarnings() []*Problem {
 	var list []*Problem
 	if e := c.Store.Embedded; e != nil && len(e.Peers) == 2 {
@@ -187,7 +187,7 @@ func (c *Config) launchStore(ctx context.Context, log *zap.Logger) (control.Proc
 		// The file may have lost its store section. A store of its own would let this
 		// member become primary beside the real one.
 		return nil, c.origin.problem("store", "missing, and %s already holds a database. If it belongs to a cluster, name that cluster's store; "+
-			"if this is the only member, write store: {embedded: {}}", c.DataDir)
+			"if this is the only member, use store: {embedded: {}}", c.DataDir)
 	}
 	if _, err := c.storeConfig(); err != nil { // reports bad credentials under their key
 		return nil, err
@@ -208,7 +208,7 @@ func isEmpty(dir string) bool {
 // superviseStore tells the store node where the primary is, and raises the store's problems as
 // an alarm.
 func (m *Member) superviseStore() {
-	// A node that joins or restarts is unhealthy for a few seconds, which is no alarm.
+	// A node that joins or restarts is unhealthy for a few seconds, which should not raise an alarm.
 	const grace = 10 * time.Second
 	var since time.Time
 	ticker := time.NewTicker(2 * time.Second)

@@ -105,7 +105,7 @@ func (c *Config) opengauss() opengauss.Config {
 		host, port := splitAddress(p.Address)
 		cfg.Peers = append(cfg.Peers, opengauss.Peer{Member: p.Name, Host: host, Port: port})
 	}
-	const channels = 8 // a server's limit for channels to another cluster
+	const channels = 8 // maximum number of channels from a server to another cluster
 	if cfg.OtherCluster = c.Replication.OtherCluster; len(cfg.OtherCluster) == 0 && c.StandbyOf != nil && len(c.StandbyOf.Addresses) <= channels {
 		cfg.OtherCluster = c.StandbyOf.Addresses
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/internal/configfile"
 )
 
-// maxPEM is far above the size of a system's CA bundle.
+// maxPEM is the size limit for a PEM file. It is far larger than a system's CA bundle.
 const maxPEM = 16 << 20
 
 // readFile reads a file that the configuration names, with a timeout and a size limit.
@@ -37,7 +37,8 @@ func readKeyPair(certPath, keyPath string) (*tls.Certificate, error) {
 }
 
 // renewableKeyPair reads a certificate and its key, and returns a function that reads them
-// again. While they are unusable, as in the middle of a renewal, it returns the last good pair.
+// again. While the files are unusable, as in the middle of a renewal, that function returns the
+// last good pair.
 func renewableKeyPair(certPath, keyPath string) (func() *tls.Certificate, error) {
 	var last atomic.Pointer[tls.Certificate]
 	pair, err := readKeyPair(certPath, keyPath)
@@ -50,7 +51,8 @@ func renewableKeyPair(certPath, keyPath string) (func() *tls.Certificate, error)
 	}, err
 }
 
-// readRegularFile is readFile for a caller that must not drain a pipe: it returns nothing for one.
+// readRegularFile is like readFile, but returns nothing for a pipe, because reading would drain the
+// pipe.
 func readRegularFile(path string, limit int64) ([]byte, error) {
 	if info, err := os.Stat(path); err == nil && info.Mode()&fs.ModeNamedPipe != 0 {
 		return nil, nil

@@ -116,7 +116,7 @@ var (
 
 // NewWatchdog returns the watchdog for a configuration: the guard if [Config].Guard is set, the
 // host's device if one is configured, both, or nil. A platform without guard support is an error
-// only in mode required.
+// only if the watchdog mode is "required".
 func NewWatchdog(c *Config, log *zap.Logger) (Stopper, error) {
 	if c.Watchdog.Mode == ha.WatchdogOff || c.Settings.Arbitration != ha.ArbitrationGrant {
 		return nil, nil

@@ -45,9 +45,10 @@ func (c *Config) gaussWarnings() (list []*Problem) {
 	return list
 }
 
-// Check is [Config.Validate], and also reports what would keep the member from running an
-// openGauss server on this host: unknown parameters and, if there is no database yet, what creating
-// one needs. It changes nothing, and does not require the server's programs or the secrets.
+// Check runs [Config.Validate], and also reports problems that would keep an openGauss server from
+// running on this host. These are unknown parameters and, if there is no database yet, unmet
+// requirements for creating one. Check changes nothing, and does not require the server's programs
+// or the secrets.
 func (c *Config) Check() error {
 	if err := c.Validate(); err != nil || c.Engine != OpenGauss || c.Witness {
 		return err

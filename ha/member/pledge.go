@@ -99,8 +99,9 @@ func (a *asker) AskPledge(ctx context.Context, q ha.PledgeRequest) (ha.PledgeAns
 
 const failSafeInterval = 5 * time.Second
 
-// checkFailSafe raises an alarm while this member is primary and could not get an
-// authenticated answer from another one. Without it that would show only when etcd fails.
+// checkFailSafe raises an alarm while this member is primary and cannot get an authenticated
+// response from another member. Without this check, the problem would go unnoticed until etcd
+// fails.
 func (m *Member) checkFailSafe() {
 	for failed := false; ; {
 		select {
@@ -117,7 +118,8 @@ func (m *Member) checkFailSafe() {
 	}
 }
 
-// askSuccessors sends each running member a request that it must decline: it names no cluster.
+// askSuccessors sends each running member a request that names no cluster, so the member must
+// decline it.
 func (m *Member) askSuccessors() error {
 	s, _ := m.node.Cluster()
 	if s.Reign.FailSafe == nil || s.Primary != m.Config().Name {

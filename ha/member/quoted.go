@@ -15,9 +15,9 @@ var (
 	plainValue = regexp.MustCompile(`^[\w ./,:*@$+-]*$`) // read-only
 )
 
-// keepsSpaces reports whether spaces at the ends of a quoted value belong to it. They do in
-// free text. Around a name, a path or a keyword they would make the value invalid, or name
-// another directory than earlier releases have used.
+// keepsSpaces reports whether a quoted value keeps its leading and trailing spaces. Free text keeps
+// them. Names, paths and keywords are trimmed, because the spaces would make the value invalid or
+// select a different directory than in earlier releases.
 func keepsSpaces(key, trimmed string) bool {
 	name, ok := strings.CutPrefix(key, serverParameter)
 	if !ok {

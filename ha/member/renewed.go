@@ -78,7 +78,7 @@ func (c *Config) fileStates() map[string]fileState {
 	return states
 }
 
-// renew is the part of a reload that concerns the contents of files, not of keys.
+// renew is the part of a reload that handles changed file contents, as opposed to changed keys.
 func (m *Member) renew(ctx context.Context, c *Config, done *Reloaded) []error {
 	reloaded := slices.Contains(done.Changed, "server.parameters")
 	errs := m.renewFiles(c, done)
@@ -98,8 +98,8 @@ func (m *Member) renew(ctx context.Context, c *Config, done *Reloaded) []error {
 	return errs
 }
 
-// renewFiles adds to done the keys whose files have new contents, and returns an error for
-// each file that has become unusable. m.reloads is held.
+// renewFiles finds the keys whose files have new contents, and records them in the reload's result.
+// It returns an error for each file that has become unusable. The caller must hold m.reloads.
 func (m *Member) renewFiles(c *Config, done *Reloaded) []error {
 	var errs []error
 	states := c.fileStates()
@@ -167,7 +167,7 @@ func (c *Config) checkFile(key string) error {
 }
 
 // reloadServer makes PostgreSQL read its certificates again when no parameter has changed.
-// They may be named in files other than the member's, so it is done at every reload.
+// This is done at every reload, because the certificates may be configured outside the member file.
 func (m *Member) reloadServer(ctx context.Context, c *Config, done *Reloaded) error {
 	if c.Engine != PostgreSQL {
 		return nil

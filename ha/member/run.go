@@ -37,7 +37,7 @@ type Member struct {
 	end         context.CancelFunc
 	workers     sync.WaitGroup
 	reloads     sync.Mutex // serializes reloads
-	site        *site      // the HTTP server; only reloads change it and unserve
+	site        *site      // the HTTP server; only a reload changes this field and stopServing
 	stopServing func()     // stops the HTTP server
 	listener    listener
 	asker       *asker               // nil if the member cannot ask the others
@@ -49,14 +49,14 @@ type Member struct {
 type closer interface{ Close() error }
 
 // Start starts a member, and returns before the member has a role. It succeeds even if etcd is
-// unavailable. ctx applies only to the start. It fails for an invalid configuration, with an error
-// that matches [ErrConfig], or for a problem on the host, such as a missing directory.
+// unavailable. ctx applies only to the startup. Start fails for an invalid configuration, with an
+// error that matches [ErrConfig], or for a problem on the host, such as a missing directory.
 //
 // If a server is running that no manager has run before, Start leaves it alone and waits until it
 // can query both that server and etcd. For a standby it also waits for the primary's manager.
 func Start(ctx context.Context, cfg Config) (*Member, error) { return start(ctx, ctx, cfg) }
 
-// start is Start. The wait for an adoption ends when adoptCtx is done.
+// start implements Start. The wait for an adoption ends when adoptCtx is done.
 func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -225,7 +225,7 @@ func (m *Member) clean() error {
 
 // Run runs a member until ctx is done, and then shuts it down gracefully, within [Config].StopLimit
 // plus a few seconds. If the cause of the cancellation is [ha.ErrLeave], Run leaves the server
-// running for the next manager, or hands over if it cannot.
+// running for the next manager, or hands over if that is not possible.
 func Run(ctx context.Context, cfg Config) error {
 	if cfg.Witness {
 		return runWitness(ctx, cfg, "", nil)

@@ -226,8 +226,8 @@ func HTTPConfig(c *Config, node *ha.Node, log *zap.Logger) (httpapi.Config, erro
 	return cfg, errors.Join(errs...)
 }
 
-// tags returns the tags also under their names in lower case, which is how earlier releases
-// read them and how noloadbalance is looked up.
+// tags returns each tag under both its original and its lower-case name. Earlier releases read the
+// names in lower case, and noloadbalance is looked up in lower case.
 func (h *HTTP) tags() map[string]string {
 	all := map[string]string{}
 	for name, value := range h.Tags {

@@ -38,7 +38,7 @@ type Helpers struct {
 	Store control.Launcher // from embedded.Helper
 }
 
-// RunFileWith is [RunFile] for a program that also offers the embedded store.
+// RunFileWith is like [RunFile], for a program that also offers the embedded store.
 func RunFileWith(ctx context.Context, path string, helpers Helpers) error {
 	// By default a Go program exits with status 2 when it crashes. That status means an
 	// invalid configuration, after which systemd does not restart the manager.

@@ -100,8 +100,9 @@ func (*sharedEngine) SetAccess(_ context.Context, rules []string) error {
 	return nil
 }
 
-// serveAgent answers dssserver and gaussdb in place of CM's agent. They need it from before the node
-// starts them until they have stopped. It fails while CM or another manager serves the socket.
+// serveAgent answers dssserver and gaussdb in place of CM's agent. Both need the agent for their
+// whole lifetime, so it must run before the node starts them. serveAgent fails while CM or another
+// manager serves the socket.
 func (m *Member) serveAgent(store dcs.Store) error {
 	e, ok := m.engine.(*sharedEngine)
 	if !ok {

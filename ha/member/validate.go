@@ -27,8 +27,8 @@ import (
 // mistake, joined, or nil.
 func (c *Config) Validate() error { return joined(c.problems()) }
 
-// Warnings returns what is valid but probably not intended: keys without effect, and secrets
-// that are in the file itself or in one that every user of this machine can read.
+// Warnings reports settings that are valid but probably unintended: keys that have no effect, and
+// secrets that are stored in the configuration file itself or in a world-readable file.
 func (c *Config) Warnings() []*Problem {
 	list := c.embeddedWarnings()
 	if !c.Witness {
@@ -157,8 +157,8 @@ func (k *checker) partner() {
 	}
 }
 
-// node runs the validation of package ha. That uses the engine only to see which interfaces it
-// implements.
+// node runs the validation of package ha. That validation needs the engine only to check which
+// interfaces the engine implements.
 func (k *checker) node() {
 	c := k.c
 	cfg := ha.Config{

@@ -31,8 +31,8 @@ func (k *checker) witness() {
 	k.rest()
 }
 
-// runWitness runs a member that consists of a store node, until ctx ends or a signal asks
-// for it. path is the file that SIGHUP reads again.
+// runWitness runs a member that consists only of a store node, until ctx is done or a signal stops
+// the member. path is the file that SIGHUP reads again.
 func runWitness(ctx context.Context, cfg Config, path string, signals <-chan os.Signal) (err error) {
 	if err := cfg.Validate(); err != nil {
 		return err

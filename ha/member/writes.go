@@ -26,15 +26,16 @@ const (
 // announcer publishes whether the member takes writes.
 type announcer func(ctx context.Context, takesWrites bool) error
 
-// announce calls to whenever TakesWrites changes, and every announceInterval while it is true or the
-// last call has failed. It returns when statuses is closed. Losing the role interrupts a call.
+// announce calls the announcer whenever TakesWrites changes. It repeats the call every
+// announceInterval while TakesWrites is true or the last call has failed. It returns when statuses
+// is closed. Losing the role interrupts a call.
 func announce(statuses <-chan ha.LocalStatus, leaving func() bool, to announcer, failed func(error)) {
 	var (
 		known, want, withdrawn, failing bool
 		again                           <-chan time.Time
 	)
-	// A stopped manager that leaves its server running, and a starting one, announce nothing, so that
-	// replacing a manager does not move an address.
+	// A manager announces nothing while it starts, or when it exits and leaves its server running.
+	// This way, replacing a manager does not move an address.
 	note := func(s ha.LocalStatus, open bool) (changed bool) {
 		if !open {
 			statuses = nil

@@ -16,8 +16,9 @@ import (
 )
 
 func TestAnnouncements(t *testing.T) {
-	// Events: s starting, T takes writes, F does not, . a second passes, L Leave is called,
-	// h the next call hangs, e the next call fails. The node stops after the last event.
+	// Each character is an event: 's' = the member is starting, 'T' = it takes writes, 'F' = it does
+	// not, '.' = a second passes, 'L' = Leave is called, 'h' = the next call hangs, 'e' = the next
+	// call fails. The node stops after the last event.
 	for name, c := range map[string]struct{ events, calls string }{
 		"renewed only while primary":     {"sF..TT..F..", "FTTTF"},
 		"withdrawn at shutdown":          {"sT", "TF"},
