@@ -32,9 +32,9 @@ const (
 	requestTimeout = 4500 * time.Millisecond
 
 	// idleTimeout is how long a client may stay silent; it sends a heartbeat every second. CM's
-	// agent waits one second longer. Because this is shorter than the library's own 5 s, it also
-	// closes connections that this process did not read for that long. A response to a request
-	// found there could be mistaken for the response to a later one.
+	// agent waits one second longer. Because this is shorter than the library's own 5 s, the agent
+	// also closes a connection that it has not read for that long. The response to a request still
+	// waiting on such a connection could be mistaken for the response to a later one.
 	idleTimeout = 4 * time.Second
 	// writeTimeout is how long a client may leave a response unread.
 	writeTimeout = time.Second

@@ -49,7 +49,7 @@ func dial(path, resource string, id uint32, every time.Duration) (*client, error
 	return dialWith(path, resource, id, every, func(*client) error { return nil })
 }
 
-// dialWith connects and calls first before anything else is sent on the connection.
+// dialWith connects and calls the given function before anything else is sent on the connection.
 func dialWith(path, resource string, id uint32, every time.Duration, first func(*client) error) (*client, error) {
 	socket, err := net.Dial("unix", path)
 	if err != nil {

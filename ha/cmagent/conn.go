@@ -34,15 +34,15 @@ type conn struct {
 	answered time.Time
 }
 
-// request is a lock request. It was sent after the time since, which bounds how long the client
-// has been waiting.
+// request is a lock request. The client sent it after the time in the since field, which gives an
+// upper bound on how long the client has been waiting.
 type request struct {
 	message lockMessage
 	since   time.Time
 }
 
 // reader reads from a client's connection. Data may have waited in the socket for as long as this
-// process was paused. It is only certain to have arrived after the socket was last empty.
+// process was paused. All that is known is that the data arrived after the socket was last empty.
 type reader struct {
 	raw   syscall.RawConn
 	empty time.Time // when a read last found no data
@@ -140,7 +140,7 @@ func (c *conn) read(ctx context.Context) error {
 	}
 }
 
-// take handles one message, which arrived after the time since.
+// take handles one message. The since argument is the earliest time at which it can have arrived.
 func (c *conn) take(ctx context.Context, k kind, body []byte, since time.Time) error {
 	switch k {
 	case kindInit:
@@ -157,9 +157,9 @@ func (c *conn) take(ctx context.Context, k kind, body []byte, since time.Time) e
 		return err
 	}
 	if _, ok := c.known(); !ok {
-		// The library sends requests that were queued while it was disconnected before it
-		// identifies itself. The caller may no longer be waiting, and a later request would receive
-		// this response. Sending none results in a timeout for both.
+		// After reconnecting, the library sends its queued requests first and only then identifies
+		// itself. The caller of a queued request may no longer be waiting, so a later request would
+		// receive this response. Without a response, both requests time out.
 		c.agent.log.Info("ignoring a lock request that predates this connection", zap.Uint32("operation", uint32(m.op)), zap.String("lock", m.name))
 		return nil
 	}
@@ -190,8 +190,8 @@ func (c *conn) handleInit(m initMessage) error {
 	return c.write(initAck(ok))
 }
 
-// heartbeat responds with the list if the client has an older version, even one from before this
-// agent started. A client is never sent an older list than it has.
+// heartbeat responds with the list if the client's version is older, even if the client got that
+// version before this agent started. A client is never sent a list older than its own.
 func (c *conn) heartbeat(version uint64) error {
 	who, ok := c.known()
 	if ok {
@@ -275,7 +275,8 @@ func (c *conn) write(message []byte) error {
 	return err
 }
 
-// send is write for messages that no caller waits for. The reader closes a failed connection.
+// send is like write, but for messages that no caller waits for. If the write fails, the reader
+// closes the connection.
 func (c *conn) send(message []byte) {
 	if err := c.write(message); err != nil {
 		c.leave()

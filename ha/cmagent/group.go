@@ -38,7 +38,7 @@ type Group struct {
 	resource string
 
 	// open is the base revision of a change that got no response and may still be applied. It is
-	// anyRevision for a possible change by an earlier process.
+	// anyRevision if an earlier process may have left such a change.
 	mu   sync.Mutex
 	open dcs.Revision
 }
@@ -137,8 +137,8 @@ func (g *Group) change(ctx context.Context, f func(*State) error) (State, error)
 }
 
 // found creates an empty record if there is none, as a base for changes. A missing record is not a
-// safe base: it can be missing twice if it is deleted, and two earlier changes would then both
-// succeed with the same version.
+// safe base: after a deletion the record is missing a second time, and two pending changes would
+// then both succeed with the same version.
 func (g *Group) found(ctx context.Context) error {
 	value, err := json.Marshal(State{})
 	if err != nil {
@@ -242,7 +242,7 @@ func (g *Group) Expel(ctx context.Context, id uint32, fence func(context.Context
 	return err
 }
 
-// errRefused carries a code out of change.
+// errRefused passes a result code from the callback of Group.change to the caller.
 type errRefused Code
 
 // Error implements error. The text is never shown.

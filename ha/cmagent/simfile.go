@@ -49,8 +49,8 @@ func (s SimState) Instances() []int {
 // ErrOffline means that the instance is not online.
 var ErrOffline = errors.New("cmagent: instance is not online")
 
-// The keys of the file. VERSION_ONLINE, which only DMS knows, makes DSS silently keep its old
-// values, so it is an error here.
+// The keys of the file. VERSION_ONLINE is rejected: only DMS knows that key, and DSS silently keeps
+// its old values if the file contains it.
 const (
 	keyReformer = "REFORMER_ID"
 	keyOnline   = "BITMAP_ONLINE"

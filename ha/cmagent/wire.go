@@ -99,8 +99,8 @@ func parseInit(body []byte) (initMessage, error) {
 	return initMessage{binary.LittleEndian.Uint32(body), name}, err
 }
 
-// lockMessage is a lock request. The library does not initialize the header fields, or the target
-// except in a transfer.
+// lockMessage is a lock request. The library does not initialize the header fields, and initializes
+// the target only for a transfer.
 type lockMessage struct {
 	op     lockOp
 	target uint32

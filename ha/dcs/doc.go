@@ -9,8 +9,8 @@
 // single programs, and dcs/etcd for real clusters.
 //
 // A Store guarantees that reads and transactions are linearizable, that transactions are atomic,
-// and that a lease, unless it is revoked, never expires before its time to live has passed since
-// the store received the last renewal.
+// and that a lease lasts for at least its time to live unless it is revoked. That time counts from
+// when the store received the last renewal.
 //
 // A Store does not guarantee that an entry disappears immediately when its lease expires (etcd
 // checks twice per second), that a watch delivers every intermediate value, or that a failed

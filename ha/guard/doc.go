@@ -1,10 +1,10 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package guard closes a gap in lease mode without watchdog hardware. A node that is frozen or
-// killed cannot stop its server when its lease expires, so two servers could accept writes for a
-// while. A guard is a small process that runs next to the server. The node feeds it while the node
-// holds its lease. If the guard is not fed in time, it kills the server.
+// Package guard closes a safety gap in lease mode, and needs no watchdog hardware to do so. A node
+// that is frozen or killed cannot stop its server when its lease expires, so two servers could
+// accept writes for a while. A guard is a small process that runs next to the server. The node
+// feeds it while the node holds its lease. If the guard is not fed in time, it kills the server.
 //
 // The guard is a second instance of the program itself, so there is nothing else to install. It
 // needs one line at the beginning of main:

@@ -143,9 +143,9 @@ func (g *Guard) Feed(ctx context.Context) error {
 	return g.set(ctx, opFeed)
 }
 
-// set sends the guard the deadline until which the server may run. The deadline is in machine
-// uptime, which is read before the caller's deadline is checked. A message that is delayed because
-// this process was frozen is therefore harmless.
+// set sends the guard the deadline until which the server may run. The deadline is expressed in
+// machine uptime. set reads the uptime before it checks the caller's deadline. A message that is
+// delayed because this process was frozen is therefore harmless.
 func (g *Guard) set(ctx context.Context, op string) error {
 	now, _ := monotime.Uptime()
 	if end, ok := ctx.Deadline(); ctx.Err() != nil || ok && (time.Now().After(end) || time.Now().Round(0).After(end.Round(0))) {

@@ -44,7 +44,7 @@ type answer struct {
 // does not return: it serves and then exits. Call it at the beginning of main, before opening or
 // starting anything.
 func Helper() Command {
-	// exits: a guard's main is here
+	// exits: this is the main function of a guard
 	if os.Getenv(variable) != "" {
 		if err := serve(); err != nil {
 			fmt.Fprintln(os.Stderr, time.Now().Format(time.RFC3339), err)
@@ -52,7 +52,7 @@ func Helper() Command {
 		}
 		os.Exit(0)
 	}
-	// Not os.Executable: the file may have been replaced by a newer version.
+	// Avoid os.Executable: the file may have been replaced by a newer version.
 	return Command{path: "/proc/self/exe"}
 }
 

@@ -30,7 +30,7 @@ func TestDCS(t *testing.T, open func(testing.TB) dcs.Store) {
 	testDCS(t, open, storeTimeout, "")
 }
 
-// testDCS runs the test named only, or all tests if only is empty.
+// testDCS runs a single test if the only argument names one, and all tests otherwise.
 func testDCS(t *testing.T, open func(testing.TB) dcs.Store, patience time.Duration, only string) {
 	for _, law := range slices.Concat(transactionCases(), concurrencyCases(), leaseCases(), watchCases()) {
 		if only != "" && law.name != only {

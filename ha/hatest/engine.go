@@ -29,7 +29,7 @@ type EngineMember interface {
 	// Twin returns a second engine on the same data, as a second manager on the same machine would
 	// have.
 	Twin() ha.Engine
-	// Upstream returns the value that standbys use to follow the member.
+	// Upstream returns the upstream with which standbys can follow this member.
 	Upstream() ha.Upstream
 
 	// Write stores key durably through the server, and returns nil only when
@@ -51,9 +51,9 @@ type EngineMember interface {
 // SlowWriter is an EngineMember that can run a long-running write. For other members, TestEngine
 // skips the tests of statements that are in progress during a change.
 type SlowWriter interface {
-	// BeginWrite starts a statement that stores key durably and finishes d after writing it. It
-	// returns once the statement is running. wait returns the outcome, which is nil only if the
-	// server has acknowledged the write.
+	// BeginWrite starts a statement that stores key durably and then keeps running for the duration
+	// d. It returns once the statement is running. The wait function returns the outcome, which is
+	// nil only if the server has acknowledged the write.
 	BeginWrite(ctx context.Context, key string, d time.Duration) (wait func() error, err error)
 }
 
@@ -158,7 +158,7 @@ func (l *lab) startPrimary(m EngineMember, sync ha.SyncSet) {
 	l.must("start primary", m.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1, Sync: sync}))
 }
 
-// startStandby starts m as a standby of up and waits until it streams.
+// startStandby starts m as a standby of the given upstream and waits until it streams.
 func (l *lab) startStandby(m, up EngineMember) {
 	l.Helper()
 	l.must("start standby", m.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: up.Upstream(), Term: 1}))
@@ -231,7 +231,7 @@ func (l *lab) diverge() (old, heir EngineMember) {
 	return old, heir
 }
 
-// healed checks that the member that diverge left behind has rejoined.
+// healed checks that the crashed primary from lab.diverge has rejoined.
 func (l *lab) healed(old, heir EngineMember) {
 	l.Helper()
 	l.streams(old)

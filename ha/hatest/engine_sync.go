@@ -55,7 +55,7 @@ func detachSurvivesRestarts(l *lab) {
 		if o := l.observe(standby); o.Upstream != "" || o.Streaming || (!before.Recovering && o.LSN != before.LSN) {
 			l.Errorf("%s: %+v, before it was %+v", c.when, o, before)
 		}
-		// It may have connected briefly before it found that it must not.
+		// The standby may have connected briefly before it found that it was detached.
 		if p := l.observe(primary); slices.ContainsFunc(p.Receivers, func(r ha.Receiver) bool { return r.Streaming }) {
 			l.Errorf("%s: receivers %+v", c.when, p.Receivers)
 		}
@@ -95,9 +95,9 @@ func syncAppliesToRunningStatements(l *lab) {
 	l.must("the write that waited", <-ended)
 }
 
-// writesWaitForMissingMembers checks that writes wait while a set requires more members than it has, whether
-// it came from SetSync, a start or a promotion, and that they are acknowledged once the members
-// connect.
+// writesWaitForMissingMembers checks that writes wait while a set requires more members than it
+// has, and are acknowledged once the members connect. It tests sets from SetSync, from a start and
+// from a promotion.
 func writesWaitForMissingMembers(l *lab) {
 	primary, second := l.pair()
 	third := l.member(2)

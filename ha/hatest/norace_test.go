@@ -5,5 +5,5 @@
 
 package hatest_test
 
-// raceEnabled: the race detector is off.
+// raceEnabled reports whether the race detector is on.
 const raceEnabled = false

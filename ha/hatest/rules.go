@@ -129,7 +129,7 @@ func checkIdentity(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) er
 
 // checkSet checks that a synchronous set is recorded before it takes effect. That includes an
 // asynchronous set, unless replication has always been asynchronous. A quorum term never has an
-// asynchronous set, because its holder must be outvoted.
+// asynchronous set, because only the standbys' votes can depose its holder.
 func checkSet(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	onRecord := slices.ContainsFunc(c.Rules, func(r ha.SyncRule) bool {
 		return r.Primary == in.Self.Name && r.K == a.Sync.K && slices.Equal(r.Members, a.Sync.Members)
@@ -158,9 +158,9 @@ func observationIsCurrent(in *ha.Input, d *ha.Decision) bool {
 	return in.View.ObsKnown && in.View.ObsBegan >= d.Machine.ObsAfter && f[ha.LaneEngine].ID == 0 && f[ha.LaneStop].ID == 0
 }
 
-// needless returns why a member should not be in a synchronous set that has enough other running
-// members: it receives no WAL, lags, or could not be the next primary. It returns "" if there is no
-// such member.
+// needless returns why a member should be left out of a synchronous set when enough other members
+// are running: the member receives no WAL, lags, or could not be the next primary. It returns "" if
+// the set has no such member.
 func needless(c *ha.Cluster, set ha.SyncSet) string {
 	dry, useless, able, why := 0, 0, 0, ""
 	for _, name := range set.Members {
@@ -270,8 +270,9 @@ func checkAttach(d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkAcquire checks that taking the grant from the holder of a quorum term relies on enough
-// promises for every set that may be active, and fails if one of them is withdrawn.
+// checkAcquire checks a transaction that takes the grant from the holder of a quorum term. It must
+// rely on enough promises for every synchronous set that may be active, and must fail if a promise
+// is withdrawn.
 func checkAcquire(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	op, _ := put(a, "/state/reign")
 	next := decode[ha.Reign](op)

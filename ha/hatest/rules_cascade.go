@@ -45,8 +45,9 @@ func checkConfirmers(a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkParent checks that a cascade standby follows only the primary or an untagged member, based
-// on records that show its own tag, and that other members follow the holder.
+// checkParent checks that a cascade standby follows only the primary or an untagged member, and
+// chooses its parent only once the records show its cascade tag. All other members must follow the
+// holder of the grant.
 func checkParent(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	up := c.Member(a.Upstream.Member)
 	if up == nil || (a.Kind == ha.ActStart && a.Mode == ha.StartPrimary) {
@@ -82,7 +83,7 @@ func feeds(c *ha.Cluster, holder, from ha.MemberID, to *ha.Member) bool {
 	return false
 }
 
-// checkCascadeVote checks that a cascade standby that may not be promoted does not vote in an election,
+// checkCascadeVote checks that a non-promotable cascade standby does not vote in an election,
 // unless a rule still relies on it.
 func checkCascadeVote(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	name, t := in.Self.Name, &in.Self.Tags
@@ -106,7 +107,7 @@ func hasNoVote(in *ha.Input, c *ha.Cluster) bool {
 }
 
 // ruled reports whether a member was the last primary, or is the primary of a recorded rule. A
-// member that may not be promoted gets there by force.
+// forced failover can make that true even for a non-promotable member.
 func ruled(c *ha.Cluster, name ha.MemberID) bool {
 	return c.Reign.Holder == name || slices.ContainsFunc(c.Rules, func(r ha.SyncRule) bool { return r.Primary == name })
 }

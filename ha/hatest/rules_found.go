@@ -9,8 +9,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// checkFounding checks that a member that founds a group alone has created the database, that no
-// client can have written to it, and that no other member has it.
+// checkFounding checks a member that founds a group alone. The member must have created the
+// database, no client can have written to that database, and no other member may have a copy.
 func checkFounding(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	op, ok := put(a, "/state/minority")
 	if !ok {

@@ -67,7 +67,8 @@ func checkAsked(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 
 // checkElected checks that a term is recorded by the member that was observed as leader, for a
 // newer term of the group or again for the same one. An older term means that the group's data was
-// restored, and requires a majority's confirmation from after that record was seen.
+// restored, and a majority must then have confirmed the leader since the existing term record was
+// seen.
 func checkElected(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	o := &in.View.Obs
 	op, _ := put(a, "/state/reign")
@@ -108,8 +109,8 @@ func followed(in *ha.Input, c *ha.Cluster) bool {
 	return 2*sum > total
 }
 
-// proven reports whether a member's server is known to be stopped: its own node reports so or, only
-// if that node is gone, an operator has confirmed it.
+// proven reports whether a member's server is known to be stopped: its own node reports the stop,
+// or that node is gone and an operator has confirmed the stop.
 func proven(c *ha.Cluster, m *ha.Member) bool {
 	r := &c.Minority
 	if m.Alive() {
@@ -142,8 +143,8 @@ func checkRunMode(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 	return checkMajority(in, c, 0)
 }
 
-// checkMajority checks that the survivor and the rebuilt members that follow it and have its WAL
-// form a majority.
+// checkMajority checks that the survivor has a majority. It counts the survivor and each rebuilt
+// member that follows the survivor and has its WAL.
 func checkMajority(in *ha.Input, c *ha.Cluster, mark ha.LSN) error {
 	r, o := &c.Minority, &in.View.Obs
 	sum, total := 0, 0
@@ -171,8 +172,8 @@ func checkMajority(in *ha.Input, c *ha.Cluster, mark ha.LSN) error {
 	return nil
 }
 
-// checkRuns checks that no server is started that the record keeps stopped, and that a rejoin under
-// the record is a full copy.
+// checkRuns checks that a server is not started while the minority record keeps it stopped, and
+// that any rejoin under that record is a full copy.
 func checkRuns(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	r, me := &c.Minority, in.Self.Name
 	if c.MinorityRev == 0 || r.Survivor == me || slices.Contains(r.Rebuilt, me) || (r.Founding && r.Step == ha.MinorityHold) {
@@ -250,8 +251,8 @@ func checkAlone(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkRebuiltAreNoMajority checks that the rebuilt members are no majority without the survivor, so that no write
-// is acknowledged without it.
+// checkRebuiltAreNoMajority checks that the rebuilt members do not form a majority without the
+// survivor, so that no write is acknowledged without it.
 func checkRebuiltAreNoMajority(in *ha.Input, c *ha.Cluster, next *ha.Minority) error {
 	if in.View.Obs.Group == nil {
 		return nil

@@ -21,8 +21,8 @@ type Rule struct {
 // meaning.
 func Rules() []Rule { return slices.Clone(rules[:]) }
 
-// RuleOf returns the rule that was violated according to an error from [CheckDecision],
-// [PlayedRule], [Cluster.Broken] or a [Report].
+// RuleOf returns the violated rule that an error refers to. The error may come from
+// [CheckDecision], [PlayedRule], [Cluster.Broken] or a [Report].
 func RuleOf(err error) (Rule, bool) {
 	if err == nil {
 		return Rule{}, false

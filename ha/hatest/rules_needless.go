@@ -27,8 +27,8 @@ func serves(in *ha.Input, d *ha.Decision) bool {
 		o.Running && o.Answers && o.Writable
 }
 
-// knowsOfLease reports whether a node knows that the cluster is in lease mode, from the records or,
-// without them, from its previous run.
+// knowsOfLease reports whether a node knows that the cluster is in lease mode. It knows from the
+// records, or from its previous run if it has no records.
 func knowsOfLease(in *ha.Input) bool {
 	if c := in.View.Cluster; c != nil && c.Reign.Term != 0 {
 		return !c.Reign.Quorum

@@ -75,8 +75,8 @@ func checkNodes(a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkReplaced checks that a member's intact data is replaced by a copy only after its server was
-// stopped and a majority without it has then confirmed that it follows the leader.
+// checkReplaced checks that a member's intact data is replaced by a copy only after two steps: its
+// server was stopped, and then a majority that excludes the member confirmed following the leader.
 func checkReplaced(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	o, me := &in.View.Obs, c.Member(in.Self.Name)
 	forced := me != nil && me.OrderRev != 0 && me.Order.Kind == ha.OrderReinit && me.Order.Force
@@ -105,7 +105,7 @@ func checkReplaced(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkOutside checks that no server runs whose node is not in the group.
+// checkOutside checks that a server runs only if its node is in the group.
 func checkOutside(in *ha.Input, c *ha.Cluster) error {
 	if me := in.Self.Name; slices.Contains(c.Regroup.Outside, me) {
 		return fmt.Errorf("G7: the server of %s is started although its node is not in the group", me)

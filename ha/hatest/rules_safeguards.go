@@ -155,7 +155,8 @@ func checkFence(in *ha.Input, d *ha.Decision) error {
 		}
 		op, _ := put(a, "/state/reign")
 		next := decode[ha.Reign](op)
-		// A term whose holder was never promoted passes on the members to fence.
+		// If a term's holder was never promoted, the next term inherits the list of members to
+		// fence.
 		for _, old := range c.Reign.ToFence {
 			if old != in.Self.Name && !slices.Contains(next.ToFence, old) {
 				return fmt.Errorf("L1: the manager fails to fence %s: %+v", old, next)

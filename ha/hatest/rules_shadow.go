@@ -12,7 +12,7 @@ import (
 
 // checkShadow checks S1 to S3 on one decision.
 func checkShadow(in *ha.Input, d *ha.Decision) error {
-	c, told := in.View.Cluster, false // by the previous run, that it is in control
+	c, told := in.View.Cluster, false // told: the previous run noted that this manager is in control
 	if c == nil {
 		c, told = &ha.Cluster{}, in.Self.Note.TakenOver
 	}

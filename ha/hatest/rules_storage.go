@@ -43,8 +43,8 @@ func checkStorage(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	return nil
 }
 
-// checkKick checks that a host is fenced only after it is marked in the store, which hides the
-// owner of its locks, and that a node never fences its own host.
+// checkKick checks that a host is fenced only after it is marked in the store, and that a node
+// never fences its own host. The mark hides the owner of that host's locks.
 func checkKick(a *ha.Action, c *ha.Cluster) error {
 	x := c.DMS.Instance(uint32(a.Host) + ha.DMSOffset)
 	if x == nil || x.Name != a.To || !x.Fencing {
@@ -82,8 +82,8 @@ func ended(in *ha.Input, k ha.ActionKind) bool {
 	return false
 }
 
-// checkLists checks that a write is conditional on the lists that were read, and that no member
-// that may still act is removed or loses a lock.
+// checkLists checks that a write is conditional on the lists that were read, and that a member
+// keeps its entry and its locks for as long as it may still act.
 func checkLists(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	if rev, ok := cond(a, "/resources/"+ha.ResourceDMS); !ok || rev != c.DMSRev {
 		return fmt.Errorf("M3: the transaction is not conditional on the member list that was read")
@@ -112,9 +112,9 @@ func checkLists(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error
 	return checkOwner(in, a, c, &next)
 }
 
-// checkDropped checks that a member is removed either by its own node after its server was observed
-// stopped, or by another node that has proof that the host was fenced after it was marked, and has
-// not heard from it since.
+// checkDropped checks who removes a member from the list. Its own node may do so after observing
+// that the server has stopped. Another node needs proof that the host was marked and then fenced,
+// and must not have heard from the member since.
 func checkDropped(in *ha.Input, d *ha.Decision, a *ha.Action, x *ha.ResourceInstance) error {
 	if x.Name == in.Self.Name {
 		if !observationIsCurrent(in, d) || in.View.Obs.Running || (!in.Machine.Stopped && !stopped(in)) {

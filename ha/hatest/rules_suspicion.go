@@ -14,11 +14,11 @@ import (
 // checkSuspicion checks V1, V2, N6 and N7 on one decision of a standby, based on the silence that the
 // standby itself has recorded.
 //
-// V1: it suspects a holder with a running node only after SuspectAfter without WAL, or after half
-// of that if the holder's host has since refused a connection.
-// V2: after a further HangLimit without WAL, it reports its suspicion
-// as soon as it can. N6: it waits for a server that is being restarted for as long as that server's
-// node asks, and no longer. N7: a server that has rejected the member is alive.
+// V1: the standby suspects a holder with a running node only after SuspectAfter without WAL, or
+// after half of that if the holder's host has since refused a connection. V2: after a further
+// HangLimit without WAL, it reports its suspicion as soon as it can. N6: it waits for a server that
+// is being restarted for as long as that server's node asks, and no longer. N7: a server that has
+// rejected the member is alive.
 func checkSuspicion(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	m, o, r := &d.Machine, &in.View.Obs, &c.Reign
 	holder := c.Member(r.Holder)
@@ -53,28 +53,28 @@ func checkSuspicion(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 			tells = true
 			told = decode[ha.MemberStatus](op).Suspect == r.Term
 			if told && silent < shortest {
-				return fmt.Errorf("V1: doubts %s after a silence of %v", r.Holder, silent)
+				return fmt.Errorf("V1: the standby suspects %s after a silence of only %v", r.Holder, silent)
 			}
 			if told && refused < shortest {
-				return fmt.Errorf("N7: doubts %s, whose server has turned it away %v before", r.Holder, refused)
+				return fmt.Errorf("N7: the standby suspects %s, whose server rejected it only %v earlier", r.Holder, refused)
 			}
 			if told && silent < least {
-				return fmt.Errorf("N6: doubts %s after a silence of %v, whose server is being brought back: worth waiting for %v", r.Holder, silent, least)
+				return fmt.Errorf("N6: the standby suspects %s after a silence of %v, although that server is restarting and should be given %v", r.Holder, silent, least)
 			}
 		}
 	}
 	judges := o.Data == ha.DataPresent && o.Answers && !o.Writable && !hasNoVote(in, c)
 	free := m.Flights[ha.LaneStore].ID == 0 && m.StoreAt <= in.Now && m.SessionRev != 0 && m.Lease != 0 && m.Loaded
 	if judges && (tells || free) && !told && min(silent, refused) > most {
-		return fmt.Errorf("V2: does not doubt %s after a silence of %v", r.Holder, silent)
+		return fmt.Errorf("V2: the standby does not suspect %s after a silence of %v", r.Holder, silent)
 	}
 	return nil
 }
 
-// refusedFor returns how long before its latest observation a member was last rejected by the
-// holder's server. A rejection counts only while the holder's manager reports a writable server and
-// no probe disagrees. It counts for at most HangLimit after the last WAL, unless the member's own
-// server would reject the others too.
+// refusedFor returns the time from when the holder's server last rejected a member until that
+// member's latest observation. A rejection counts only while the holder's manager reports a
+// writable server and no probe disagrees. It counts for at most HangLimit after the last WAL,
+// unless the member's own server would reject the others too.
 func refusedFor(in *ha.Input, d *ha.Decision, holder *ha.Member, set *ha.Settings) time.Duration {
 	m, r, s := &d.Machine, &in.View.Cluster.Reign, &holder.Status
 	serves := holder.Alive() && s.Instance == r.Instance && s.State == ha.StatePrimary && s.Writable && s.Health.Lost == "" && s.Health.Unfit == ""

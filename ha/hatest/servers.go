@@ -162,7 +162,7 @@ func (s *Servers) streamLocked(v *Server) *Server {
 	return up
 }
 
-// prefixOf reports whether v's WAL is the beginning of up's.
+// prefixOf reports whether v's WAL is a prefix of the upstream's WAL.
 func (v *Server) prefixOf(up *Server) bool {
 	n := len(v.log)
 	return v.timeline <= up.timeline && n <= len(up.log) && (n == 0 || v.log[n-1].id == up.log[n-1].id)

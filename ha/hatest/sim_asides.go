@@ -180,6 +180,6 @@ func (g *generator) lostConfirmedWAL(seed uint64) {
 	}
 }
 
-// founding is about when the first member of an empty cluster creates its database: after
-// ElectionWait.
+// founding is roughly the time at which the first member of an empty cluster creates its database,
+// which is after ElectionWait.
 const founding = faultTime / 40

@@ -29,7 +29,7 @@ func (g *generator) story(seed uint64, theme Theme) bool {
 	return true
 }
 
-// change is about how long it takes from a primary's crash to the next primary.
+// change is the approximate time from a primary's crash to the next primary.
 func (g *generator) change(d *dice) time.Duration {
 	if g.o.Settings.Durability.Quorum {
 		return g.o.Settings.SuspectAfter + d.between(700*time.Millisecond, 1500*time.Millisecond)
@@ -81,8 +81,8 @@ func (g *generator) childLed(d *dice) {
 	g.add(at, "slow-watch all 0s")
 }
 
-// lateSuccessor requests a failover to a member whose node exits, and returns with stale records just as
-// another member answers the request. Failovers need approval in this cluster.
+// lateSuccessor requests a failover to a member whose node exits. That node comes back with stale
+// records just as another member answers the request. Failovers need approval in this cluster.
 func (g *generator) lateSuccessor(d *dice) {
 	heir := d.member(g.o.Members)
 	leads := d.pick(g.others(heir)...)

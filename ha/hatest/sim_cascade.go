@@ -60,8 +60,8 @@ func WithCascades(o Options, theme Theme) Options {
 	return o
 }
 
-// confirmers returns k, or the number of members that can confirm if cascade standbys leave fewer.
-// Otherwise writes would block forever.
+// confirmers returns k, limited to the number of members that can confirm writes; cascade standbys
+// cannot. Without the limit, writes would block forever.
 func (g *generator) confirmers(k int) int {
 	can := g.o.Members - 1
 	for _, t := range g.o.Tags {
@@ -142,7 +142,7 @@ func (j *judge) counts(m *member, sync ha.SyncSet) {
 }
 
 // fed reports whether a member streams from the upstream that it should have in a healthy cluster:
-// the primary or, for a cascade standby, a standby if there is one.
+// normally the primary. A cascade standby should stream from a standby if there is one.
 func (m *member) fed(p *member) bool {
 	up := m.stream.up
 	if !m.stream.connected || up == nil {

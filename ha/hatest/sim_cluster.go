@@ -37,8 +37,8 @@ type Options struct {
 	// Empty starts the cluster without a database, so the first members create one. Otherwise m1
 	// has a database and the others have copies of it.
 	Empty bool
-	// Late is the number of members, counted from the last, that are absent and have no data until
-	// [Cluster.Restart].
+	// Late is the number of members that join late. They are the highest-numbered members, and are
+	// absent and have no data until [Cluster.Restart].
 	Late int
 	// NoClaim models an engine that cannot lock its data directory.
 	NoClaim bool
@@ -51,9 +51,10 @@ type Options struct {
 	// servers can then be writable, as package ha documents. The simulation reports this but does
 	// not treat it as an error.
 	NoWatchdog bool
-	// Device gives each member a watchdog device that its manager arms, feeds and disarms, like the
-	// one in ha.Config, and that resets the machine. It is automatic or, with DeviceRequired,
-	// required. Without Device, a simpler watchdog is modeled; see NoWatchdog.
+	// Device gives each member a watchdog device that resets the machine. The manager arms, feeds
+	// and disarms it like the one in ha.Config. The watchdog mode is "required" if DeviceRequired
+	// is set, and "automatic" otherwise. Without Device, a simpler watchdog is modeled; see
+	// NoWatchdog.
 	Device, DeviceRequired bool
 	// Fencer gives the members a device that powers off another member's machine.
 	Fencer bool
@@ -78,7 +79,7 @@ type Options struct {
 	// Aliases makes the other manager's standbys use names that differ from their member names.
 	Aliases bool
 	// Group makes the database run its own elections; Settings.Arbitration must match. GroupPassive
-	// is the number of members, counted from the last, that have no vote.
+	// is the number of members without a vote; they are the highest-numbered members.
 	Group        bool
 	GroupPassive int
 	// Storage makes all members share one database on shared storage; Settings.Arbitration must
@@ -89,8 +90,8 @@ type Options struct {
 	// cluster is a site with its own storage, and the seed determines which one starts as the
 	// standby cluster.
 	Source bool
-	// Untaken gives the members of such a new standby cluster servers that another tool has already
-	// set up as standbys.
+	// Untaken applies to a new standby cluster (see Source). Its members start with servers that
+	// another tool has already set up as standbys.
 	Untaken bool
 	// Trace records every event. It accounts for most of the time of a run.
 	Trace bool
@@ -137,7 +138,7 @@ type Cluster struct {
 	twin      twin
 	requests  int
 	decisions int64
-	resets    int // by watchdogs
+	resets    int // machine resets caused by watchdogs
 	left      int // managers that exited and left their servers running
 	input     ha.Input
 
@@ -238,7 +239,7 @@ func (c *Cluster) runUntil(end int64, done func() bool) bool {
 	return false
 }
 
-// after schedules do in d nanoseconds.
+// after schedules a function to run in d nanoseconds.
 func (c *Cluster) after(d int64, do func()) {
 	c.agenda.add(event{at: c.now + max(d, 0), do: do})
 }
@@ -337,7 +338,7 @@ type store struct {
 	offset  int64 // total time that it was down
 
 	decoded *ha.Cluster
-	ends    map[dcs.LeaseID]time.Duration // by the store's clock
+	ends    map[dcs.LeaseID]time.Duration // expiry times on the store's clock
 	ttls    map[dcs.LeaseID]time.Duration
 	sweepAt int64
 	dirty   bool

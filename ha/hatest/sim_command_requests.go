@@ -99,7 +99,7 @@ func doTTL(c *Cluster, args []string) error {
 	return nil
 }
 
-// longer returns the limit that applies while either setting may be in effect.
+// longer returns the longer limit, which applies while either setting may be in effect.
 func longer(a, b ha.Settings) ha.Settings {
 	if a.TTL > b.TTL {
 		return a

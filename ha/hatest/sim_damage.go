@@ -14,7 +14,7 @@ import (
 // damage is a place in a standby's WAL that replay cannot pass.
 type damage struct {
 	present  bool
-	readable int  // records before it
+	readable int  // number of records before the damage
 	unseen   bool // the engine notices it only after the server has begun the new timeline
 }
 
@@ -54,9 +54,10 @@ func (db *database) dropUnreadable() {
 	db.log, db.flushed, db.control, db.damage = slices.Clip(db.log[:n]), n, min(db.control, n), damage{}
 }
 
-// restartDamaged is the start of a server with damaged WAL: it forgets how much it had received.
-// If that happens before its manager has reported the damage, nothing can tell that confirmed
-// WAL is missing. No manager could handle that fault, so the simulation repairs the WAL instead.
+// restartDamaged models the start of a server with damaged WAL. The server forgets how much WAL it
+// had received. If that happens before its manager has reported the damage, nothing can tell that
+// confirmed WAL is missing. No manager could handle that fault, so the simulation repairs the WAL
+// instead.
 func (m *member) restartDamaged() {
 	if !m.db.damage.present || m.db.running {
 		return
@@ -67,7 +68,8 @@ func (m *member) restartDamaged() {
 	m.db.damage = damage{}
 }
 
-// promoteDamaged is the first step of a promotion. It returns an error if the promotion is short.
+// promoteDamaged is the first step of a promotion. It returns an error if replay stops before the
+// end of the WAL.
 func (m *member) promoteDamaged(a *ha.Action, timeline uint32) error {
 	db := m.db
 	if !db.damage.present || !db.running || db.hung || db.role != ha.RoleStandby {

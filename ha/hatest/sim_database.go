@@ -35,13 +35,13 @@ type database struct {
 
 	running  bool
 	hung     bool   // running but unresponsive; it acknowledges nothing
-	unfit    string // why a promotion would terminate it; engines restart it with the settings that its WAL needs
+	unfit    string // why a promotion would crash the server; engines restart it with the settings that its WAL needs
 	role     ha.Role
 	clean    bool
 	upstream ha.Upstream
 	sync     ha.SyncSet
 	shown    *ha.SyncSet // the set that sessions show instead; see showSync
-	term     ha.Term     // in which it became writable
+	term     ha.Term     // the term in which the server became writable
 	// alias is the name that a standby gives its upstream, or "" for its member name. alien is true
 	// if another program has configured its upstream.
 	alias  ha.MemberID

@@ -324,7 +324,7 @@ func (m *member) driveStop(a *ha.Action, took int64, how Fate) {
 		m.barrier++
 		m.dirty, m.cleanAt = 0, 0
 		was := m.db.running
-		if a.Stop == ha.StopFast && !(m.full && m.db.role == ha.RolePrimary) { // which crashes during its last checkpoint
+		if a.Stop == ha.StopFast && !(m.full && m.db.role == ha.RolePrimary) { // a primary with a full disk crashes during its last checkpoint
 			m.stopCleanly()
 		} else if m.db.running {
 			m.db.crash()

@@ -45,7 +45,7 @@ func (f Fate) String() string {
 	return "?"
 }
 
-// fateOf is a fate that waits for its action.
+// fateOf is a pending fate, to be applied to a future action.
 type fateOf struct {
 	kind ha.ActionKind // ActNone: any
 	skip int           // number of matching actions to skip
@@ -116,7 +116,7 @@ func (g *guard) renewed(m *member) {
 func (m *member) suspect() {
 	g := &m.guard
 	if m.self.HasWatchdog {
-		g.suspect = m.device.fires == 0 // an automatic one that could not be armed
+		g.suspect = m.device.fires == 0 // an automatic device that could not be armed
 		return
 	}
 	if g.suspect || g.deadline == 0 {
@@ -205,8 +205,8 @@ func (c *Cluster) Leave(name ha.MemberID) {
 	})
 }
 
-// left terminates a manager that may leave, and does not excuse what its server does afterwards. If
-// the manager may not leave, it withdraws the request.
+// left terminates a manager that is allowed to leave. The rules still apply in full to its server.
+// If the manager is not allowed to leave, the request is withdrawn.
 func (m *member) left(d *ha.Decision) bool {
 	switch d.Leaving {
 	case ha.LeaveNow:
@@ -338,9 +338,9 @@ func (c *Cluster) SlowDisk(name ha.MemberID, times int) {
 	}
 }
 
-// Backlog gives a member a WAL backlog that takes the given time to replay. It delays the member's
-// next promotion, streaming after each start as a standby, and accepting connections after a crash
-// as primary. Replay keeps making progress throughout.
+// Backlog gives a member a WAL backlog that takes the given time to replay. The backlog delays the
+// member's next promotion. It also delays streaming whenever the member starts as a standby, and
+// delays connections after it crashes as primary. Replay keeps making progress throughout.
 func (c *Cluster) Backlog(name ha.MemberID, by time.Duration) {
 	if m := c.member(name); m != nil {
 		m.tell("has log to apply for %v", by)
@@ -348,9 +348,9 @@ func (c *Cluster) Backlog(name ha.MemberID, by time.Duration) {
 	}
 }
 
-// Dirty gives a member's server dirty data that takes the given time to flush. It delays the next
-// clean shutdown, during which the server accepts no connections, or an earlier checkpoint. An
-// unclean stop defers the work to the next start.
+// Dirty gives a member's server dirty data that takes the given time to flush. The flush delays the
+// next checkpoint or clean shutdown, whichever comes first. The server accepts no connections
+// during the shutdown. An unclean stop defers the work to the next start.
 func (c *Cluster) Dirty(name ha.MemberID, by time.Duration) {
 	if m := c.member(name); m != nil {
 		m.tell("has pages to write for %v", by)
@@ -358,8 +358,8 @@ func (c *Cluster) Dirty(name ha.MemberID, by time.Duration) {
 	}
 }
 
-// SetUnfit sets the reason that a member's server reports, while it is a standby, for being unfit
-// to become primary; "" clears it. A promotion would crash the server.
+// SetUnfit makes a member's standby server report that it cannot become primary, for the given
+// reason. A promotion would then crash the server. An empty reason clears the condition.
 func (c *Cluster) SetUnfit(name ha.MemberID, why string) {
 	m := c.member(name)
 	if m == nil || m.db.unfit == why {

@@ -294,7 +294,8 @@ func (j *judge) looking() bool { return j.c.opt.Shadow && j.term == 0 }
 func (j *judge) touched(m *member, a *ha.Action) {
 	switch {
 	case j.looking() && a.Kind == ha.ActStop && m.machine.Taking != 0:
-		// R1: it has requested the first term, has no response, and its lease may have expired.
+		// R1: the node has requested the first term, has no response, and its lease may have
+		// expired.
 	case j.looking():
 		j.fail("S1: %s issues %q while another manager is in charge", m.name, a.Kind)
 	case m.machine.Adopted != 0 && m.writable() && (a.Kind == ha.ActStart || a.Kind == ha.ActPromote || a.Kind == ha.ActRejoin || a.Kind == ha.ActFollow || a.Kind == ha.ActDetach):

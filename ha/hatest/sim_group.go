@@ -21,16 +21,16 @@ import (
 // knows.
 type group struct {
 	term   int64
-	voted  int // 1 + the member that it voted for in that term
+	voted  int // 1 + the index of the member that this node voted for in that term
 	commit int // records that it knows to be committed, and has applied
-	// rosters list the group's nodes; see roleOf. starved is 1 + the member from which this node
-	// accepts no WAL while it has at most lacks records.
+	// rosters list the group's nodes; see roleOf. The starved field is 1 + the index of a member.
+	// This node accepts no WAL from that member until its own record count exceeds the lacks field.
 	rosters []roster
 	starved int
 	lacks   int
 
 	role     ha.GroupRole
-	leader   int // 1 + the leader
+	leader   int // 1 + the index of the leader
 	heard    int64
 	minority bool
 	votes    int

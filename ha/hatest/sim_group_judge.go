@@ -62,7 +62,8 @@ func (j *judge) groupCheck() {
 }
 
 // runMode is called when a node's run mode changes. Only the recorded survivor may enter minority
-// mode. If a replacement has been named but not started yet, that is still the previous survivor.
+// mode. If a replacement has been named but not started yet, the previous survivor is still the one
+// that may do so.
 func (j *judge) runMode(m *member, a *ha.Action) {
 	if a.RunMode != ha.RunMinority || j.groups.wrong {
 		return

@@ -18,7 +18,7 @@ import (
 // roster gives each member's role in the group, starting at a record. GroupUnknown means not a
 // member.
 type roster struct {
-	from  int // records
+	from  int // log position, in records, at which the roster takes effect
 	roles [maxMembers]ha.GroupRole
 }
 
@@ -156,9 +156,9 @@ func (c *Cluster) Starve(name ha.MemberID) {
 	}
 }
 
-// keepsLog reports whether a member has WAL, or will get the leader's when its server runs, and
-// keeps its vote: its data is not about to be copied, it was not stopped to leave the group, and it
-// is not becoming passive.
+// keepsLog reports whether a member can be counted on for both WAL and a vote. It must have WAL, or
+// get the leader's once its server runs. It must not be about to be rebuilt, be stopped to leave
+// the group, or be becoming passive.
 func (c *Cluster) keepsLog(o *member, r *ha.Cluster) bool {
 	copied := r.MinorityRev != 0 && o.name != r.Minority.Survivor && !slices.Contains(r.Minority.Rebuilt, o.name)
 	x := r.Member(o.name)

@@ -22,14 +22,14 @@ type judge struct {
 	duties [32]uint64 // for each state, one bit per kind of action
 
 	holder   string   // current holder of the leader lock in the store
-	grant    ha.Grant // the latest that was ever assigned
+	grant    ha.Grant // the most recently assigned grant
 	grantRev int64    // its revision
 	lease    int64    // the lease that it is bound to
-	term     ha.Term  // the latest that was ever assigned
+	term     ha.Term  // the most recently assigned term
 	excused  [maxMembers]excuse
 	byForce  ha.Term       // the latest term in which a forced failover made a server writable
-	given    circumstances // in which the latest term was assigned
-	asked    circumstances // of the last transaction that tried to take the grant
+	given    circumstances // the circumstances in which the latest term was assigned
+	asked    circumstances // the circumstances of the last attempt to take the grant
 
 	// Quorum mode: the latest term in which a server became writable, and its member.
 	quorum  bool // the cluster is, or was, in quorum mode
@@ -267,8 +267,8 @@ func (j *judge) mayDouble(m *member) bool {
 	return (e.double && j.c.now < e.until) || j.unguarded(m)
 }
 
-// unguarded reports whether nothing can stop the server, or its manager has returned so recently
-// that it may not have done so. A watchdog closes this gap.
+// unguarded reports whether nothing can stop the server, or its manager has only just returned and
+// may not have stopped it yet. A watchdog closes this gap.
 func (j *judge) unguarded(m *member) bool {
 	if (!j.c.opt.NoWatchdog && !m.self.HasWatchdog) || !m.guard.suspect {
 		return false

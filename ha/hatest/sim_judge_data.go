@@ -11,8 +11,8 @@ import (
 
 // The judge's checks that confirmed data is not lost.
 
-// durable checks that a new primary has every row that standbys confirmed, and all other rows
-// except those that the lag limit allows it to lose.
+// durable checks that a new primary has every row that standbys confirmed, and has lost no more of
+// the other rows than the lag limit allows.
 func (j *judge) durable(m *member) {
 	c := j.c
 	lost, promised := c.writer.missing(m.db)

@@ -13,8 +13,8 @@ import (
 )
 
 // TestStandbyThatLags checks that a lagging standby leaves the synchronous set, so that the other
-// one can take over alone if it dies together with the primary. It returns to the set later, and
-// stays in it while it is needed.
+// standby can take over alone if the lagging one dies together with the primary. The lagging
+// standby returns to the set later, and is not removed while it is needed.
 func TestStandbyThatLags(t *testing.T) {
 	for seed := range uint64(6) {
 		set := ha.Settings{MaxLag: 64 * ha.KiB, Durability: ha.Durability{K: 1, Quorum: true}}

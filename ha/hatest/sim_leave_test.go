@@ -85,8 +85,9 @@ func TestManagerLeavesItsPrimary(t *testing.T) {
 	}
 }
 
-// TestNoManagerReturns checks that the watchdog stops the server of a manager that has left before
-// another member is elected. In quorum mode it stays primary as long as it runs.
+// TestNoManagerReturns covers a manager that leaves and never returns. The watchdog must stop its
+// server before another member is elected. In quorum mode the server stays primary as long as it
+// runs.
 func TestNoManagerReturns(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		o := hatest.Options{}

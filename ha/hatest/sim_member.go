@@ -27,9 +27,9 @@ type member struct {
 	aside      *database // its own database, while another one is in its place
 	up         bool      // the machine has power
 	stream     stream
-	ended      endedStream   // the last one
+	ended      endedStream   // the stream that ended last
 	slowNet    time.Duration // WAL arrives this late
-	slowIO     int64         // engine actions take this many times as long; 0 is 1
+	slowIO     int64         // slowdown factor for engine actions; 0 means 1
 	dirty      int64         // time that the next checkpoint or clean shutdown takes to write
 	cleanAt    int64         // when the requested checkpoint finishes
 	ending     int           // 1 + barrier during a shutdown checkpoint, which finishes at endsAt
@@ -43,8 +43,8 @@ type member struct {
 	booting    int64         // until then a server that starts as primary reads its own WAL and rejects connections
 	booted     int           // 1 + barrier at that start
 	copying    bool          // a rejoin has begun to replace the data
-	parted     int64         // last sign of life of the upstream when a watched stream ended
-	flicker    int64         // until then a receiver that its upstream will reject appears to be streaming
+	parted     int64         // when the upstream was last known alive, recorded when a watched stream ends
+	flicker    int64         // until this time the receiver appears to stream, although its upstream will reject it
 	inStep     bool          // every observation then sees it as streaming
 	withoutWAL time.Duration // how long a cascade standby has received no WAL although it could
 
@@ -93,7 +93,7 @@ type member struct {
 	device        device
 	recent        [64]int64 // when the last decisions were made
 
-	pledges  pledges           // that it is requesting
+	pledges  pledges           // the pledges that the manager is requesting
 	question *ha.PledgeRequest // the request that this decision answers
 	said     *ha.PledgeAnswer  // the answer of the last decision
 	made     uint64
@@ -108,8 +108,8 @@ type flight struct {
 	hangs     bool // it ignores its timeout
 }
 
-// ends applies, to an action without a timeout of its own, the limit after which the engine aborts
-// it if it hangs. A rejoin has no such limit; see drive.
+// ends applies the engine's hang limit to an action that has no timeout of its own. A rejoin has no
+// such limit; see member.drive.
 func (m *member) ends(a *ha.Action) *ha.Action {
 	limit := m.c.opt.Settings.WithDefaults().PromoteLimit
 	if (a.Kind != ha.ActInit && a.Kind != ha.ActPromote) || a.Limit <= limit {
@@ -189,7 +189,7 @@ func (m *member) boot() {
 	})
 }
 
-// later schedules do within this run of the manager.
+// later schedules a function within this run of the manager.
 func (m *member) later(d int64, do func()) {
 	m.c.agenda.add(event{at: m.c.now + max(d, 0), m: m, run: m.run, do: do})
 }

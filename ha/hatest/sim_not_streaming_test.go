@@ -12,8 +12,9 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestStandbyThatReceivesNoWAL checks that such a standby leaves the synchronous set, so that the
-// other one can take over alone if the primary dies too, and that it returns to the set.
+// TestStandbyThatReceivesNoWAL checks that a standby that receives no WAL leaves the synchronous
+// set, so that the other one can take over alone if the primary dies too, and that it returns to
+// the set.
 func TestStandbyThatReceivesNoWAL(t *testing.T) {
 	for name, harm := range map[string]struct {
 		do, undo func(*hatest.Cluster, ha.MemberID)

@@ -18,7 +18,7 @@ import (
 // epoch is the wall clock's time when a simulation begins.
 const epoch = 1_800_000_000_000_000_000
 
-// wall returns the true time of day, and in returns the time after d.
+// wall returns the true time of day. The method named "in" returns that time plus d.
 func (c *Cluster) wall() int64                       { return epoch + c.now }
 func (c *Cluster) clockIn(d time.Duration) time.Time { return time.Unix(0, c.wall()+int64(d)).UTC() }
 

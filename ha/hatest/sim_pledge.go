@@ -148,13 +148,14 @@ func (j *judge) runsOnPledges(m *member) bool {
 	return true
 }
 
-// unlisted reports whether the grant was forced on a member that the last primary had not named.
-// That primary may keep running, as the plan warns.
+// unlisted reports whether a forced failover gave the grant to a member that the last primary had
+// not listed as a successor. That primary may keep running, as the plan warns.
 func (c *circumstances) unlisted(r *ha.Cluster) bool {
 	return c.force && c.list != nil && !slices.ContainsFunc(c.list.Successors, func(s ha.Successor) bool { return s.Member == r.Grant.Holder && s.Claim == r.Grant.Claim })
 }
 
-// strays reports whether a server is such an earlier primary.
+// strays reports whether a server is an earlier primary that may still be running after a forced
+// failover to an unlisted member.
 func (j *judge) strays(m *member) bool { return m.db.term < j.stray }
 
 // failSafeOptions configures a cluster whose primary continues without the store.

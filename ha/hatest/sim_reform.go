@@ -154,8 +154,8 @@ func (m *member) masterGone() bool {
 	return !runs || !m.c.reaches(m.i, o.i) || !m.c.reaches(o.i, m.i)
 }
 
-// startTime returns how long the servers take to start. In every third seed that is longer than the
-// hang limit of a server that has responded before.
+// startTime returns how long the servers take to start. In every third seed the start takes longer
+// than the hang limit, which applies once a server has responded.
 func (m *member) startTime() int64 {
 	if m.c.set.HangLimit == 0 || mix(m.c.opt.Seed^0x57a7)%3 != 0 {
 		return 0

@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// TestPrimaryThatRejectsStandbys checks that such a primary stays while the problem may be fixed in
-// place or would be the same on any other member. After HangLimit another member is tried, whose
-// access rules may be better.
+// TestPrimaryThatRejectsStandbys checks that a primary that rejects its standbys keeps its role as
+// long as the problem may be fixed in place or would be the same on any other member. After
+// HangLimit another member is tried, whose access rules may be better.
 func TestPrimaryThatRejectsStandbys(t *testing.T) {
 	set := asking(false).WithDefaults()
 	for _, x := range []struct {
@@ -43,8 +43,8 @@ func TestPrimaryThatRejectsStandbys(t *testing.T) {
 	}
 }
 
-// TestServerThatRejectedStandbys checks that such a server is replaced as quickly as any other when
-// its machine is lost.
+// TestServerThatRejectedStandbys checks that a server that has rejected its standbys is replaced as
+// quickly as any other when its machine is lost.
 func TestServerThatRejectedStandbys(t *testing.T) {
 	set := asking(false)
 	bound := set.Bound().NodeCrash

@@ -118,7 +118,7 @@ func moreBrokenSeeds() []brokenSeed {
 	}
 }
 
-// TestSeedsThatBrokeARule runs them again.
+// TestSeedsThatBrokeARule reruns the seeds that once violated a rule.
 func TestSeedsThatBrokeARule(t *testing.T) {
 	for _, test := range append(brokenSeeds(), moreBrokenSeeds()...) {
 		o := hatest.RandomOptions(test.seed, 0)
@@ -200,8 +200,8 @@ func TestAbandonedWALIsNotCountedAsLag(t *testing.T) {
 }
 
 // TestElectionWithoutCandidateWaitsQuietly covers servers that all delay their replay, so none can
-// replace a primary whose machine crashed and that returns as such a server too. The members keep
-// to one election, and finish it when one of them is eligible.
+// replace a primary whose machine has crashed. The old primary also returns with delayed replay.
+// The members keep to one election, and finish it when one of them is eligible.
 func TestElectionWithoutCandidateWaitsQuietly(t *testing.T) {
 	const script = `cluster members=3 sync=1 quorum
 settle 20s
@@ -231,8 +231,8 @@ run 40s
 }
 
 // TestNewRunUsesInitialSettings covers a primary's manager that restarts without the store after
-// the timeouts were shortened. It reports that it takes writes according to its configured
-// settings, and its successor waits for as long.
+// the timeouts were shortened. The manager keeps reporting that it takes writes for as long as its
+// configured settings allow, and its successor must wait just as long.
 func TestNewRunUsesInitialSettings(t *testing.T) {
 	for _, seed := range []string{"2", "7", "10", "11"} {
 		story, err := hatest.Play("cluster members=3 sync=1 quorum ttl=9s seed=" + seed + `

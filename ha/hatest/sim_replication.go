@@ -44,7 +44,7 @@ func (m *member) reconnect() {
 
 func (m *member) disconnect() {
 	if m.stream.connected && m.watches() {
-		m.parted = m.c.now // until now it was not silent for long, or the silence was reported
+		m.parted = m.c.now // any silence so far was short or has been reported
 		if p := m.db.upstream.Patience; p > 0 && m.silent() >= p {
 			m.parted = m.stream.heard
 		}
@@ -91,7 +91,7 @@ func (m *member) serverGone() {
 func (m *member) watches() bool { return mix(m.c.opt.Seed^uint64(m.i))%2 == 0 }
 
 // alarm returns the length of silence after which the member's engine signals. Half of the engines
-// that watch do so.
+// that watch their stream send this signal.
 func (m *member) alarm() time.Duration {
 	if !m.watches() || mix(m.c.opt.Seed^uint64(m.i))%4 != 0 {
 		return 0
@@ -160,7 +160,8 @@ func (m *member) connect() {
 		return
 	}
 	if c.now >= m.reading && !up.refuses && db.systemID == up.db.systemID && m.meets(up) && !up.copying && !db.beginsOf(up.db) {
-		// For a third of the time on average, and not in step with its node's observations.
+		// The receiver appears to stream for a third of the time on average, independently of its
+		// node's observations.
 		m.flicker = c.now + int64(mix(c.opt.Seed^uint64(c.now))%uint64(reconnectAfter*2/3))
 		if m.inStep {
 			m.flicker = c.now + int64(reconnectAfter) + int64(time.Millisecond)

@@ -186,9 +186,9 @@ func TestOneMemberTakesWrites(t *testing.T) {
 func TestPrimaryThatRestartsIsWaitedFor(t *testing.T) {
 	for _, x := range []struct {
 		how   string
-		reads time.Duration // its own WAL after the crash
+		reads time.Duration // time that the server takes to read its own WAL after the crash
 		stays bool
-		most  time.Duration // that writes are blocked
+		most  time.Duration // maximum time for which writes are blocked
 	}{
 		{"kill-server PRIMARY", 0, true, time.Second},
 		{"kill-server PRIMARY", 900 * time.Millisecond, true, 2 * time.Second},
@@ -214,8 +214,8 @@ func TestPrimaryThatRestartsIsWaitedFor(t *testing.T) {
 }
 
 // TestRequestedRestartWaitsForTheCheckpoint checks that a requested restart does not interrupt a
-// server with much to write, so it needs no recovery. The primary writes most of it while writes
-// continue, and stays primary.
+// server with much to write, so that no crash recovery is needed. The primary flushes most of that
+// data while writes continue, and stays primary.
 func TestRequestedRestartWaitsForTheCheckpoint(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		for _, who := range []string{"primary", "standby"} {

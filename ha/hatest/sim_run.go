@@ -30,7 +30,7 @@ type Report struct {
 	Acked, Lost int // rows written by the client
 	Resets      int // machines that a watchdog reset
 	Left        int // managers that exited and left their servers running
-	Doubles     int // events at which two servers were writable, where the documentation says they may
+	Doubles     int // events at which two servers were writable in a situation that the documentation allows
 }
 
 // String returns the full report: the options, the schedule, the trace and, last, the violated rule

@@ -10,9 +10,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// safeguardActions are the kinds of actions that fate does not draw, because they occur only with a
-// watchdog, a fencing device, pings of the primary, or shadow mode. Together the two lists cover
-// all kinds.
+// safeguardActions are the kinds of actions that the fate method never selects, because they occur
+// only with a watchdog, a fencing device, pings of the primary, or shadow mode. Together the two
+// lists cover all kinds.
 func safeguardActions(o *Options) []ha.ActionKind {
 	var kinds []ha.ActionKind
 	if o.Device || o.DeviceRequired {

@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestSchedulesDrawEveryKind checks that some random schedule makes each kind of action fail, and
-// device actions in the ways that only devices can.
+// TestSchedulesDrawEveryKind checks that each kind of action fails in some random schedule. Device
+// actions must also fail in the ways that are specific to devices.
 func TestSchedulesDrawEveryKind(t *testing.T) {
 	drawn := map[string]bool{}
 	for seed := range uint64(1500) {

@@ -80,7 +80,7 @@ func RandomOptions(seed uint64, members int) Options {
 	o.Base = ha.LSN(0x10000000) - ha.LSN(d.below(int(3*ha.MiB)))
 	if d.oneIn(3) {
 		o.Tags = map[ha.MemberID]ha.Tags{}
-		apart := d.below(12) // one of five members at most, so that two can confirm
+		apart := d.below(12) // at most one of five members, so that two can confirm
 		for i := range o.Members {
 			t := ha.Tags{Priority: d.below(3)}
 			switch {
@@ -148,17 +148,17 @@ const (
 	ThemeOps                  // pauses, downtimes, schedules, approvals and limits while members crash
 	ThemeCascade              // parents of cascade standbys crash, lag, are cut off, promoted or rebuilt
 	numThemes
-	// ThemeShadow: nodes observe next to another manager and then take over.
+	// ThemeShadow has the nodes observe alongside another manager and then take over.
 	ThemeShadow = numThemes
-	// ThemeDCF: the database runs its own elections; leaders and majorities are lost, and operators
-	// request minority and normal mode.
+	// ThemeDCF lets the database run its own elections. Leaders and majorities are lost, and
+	// operators request minority and normal mode.
 	ThemeDCF = numThemes + 1
-	// ThemeStorage: all members use shared storage; hosts freeze, are isolated and are fenced while
-	// their servers are changing state.
+	// ThemeStorage puts all members on shared storage. Hosts freeze, are isolated and are fenced
+	// while their servers are changing state.
 	ThemeStorage = numThemes + 2
-	// ThemeSource: two clusters with the same database follow each other.
+	// ThemeSource runs two clusters with the same database, either of which may follow the other.
 	ThemeSource = numThemes + 3
-	// ThemeFailSafe: the store is unreachable for longer than the lease TTL, and the primary
+	// ThemeFailSafe makes the store unreachable for longer than the lease TTL. The primary
 	// continues on acknowledgements from the other members (ha.Settings.FailSafe).
 	ThemeFailSafe = numThemes + 4
 )

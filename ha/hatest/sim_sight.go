@@ -123,8 +123,8 @@ func (c *Cluster) membersAt(addresses []string) (found []*member) {
 }
 
 // askMembers queries the servers of other members in parallel. As in the engines, the responses are
-// returned together, and a silent server is waited for during three quarters of the timeout. It
-// draws no random numbers, so it does not change other events of a seed.
+// returned together, and the wait for a silent server lasts three quarters of the timeout. It draws
+// no random numbers, so it does not change other events of a seed.
 func (m *member) askMembers(a *ha.Action) {
 	const way = int64(2 * time.Millisecond)
 	c := m.c

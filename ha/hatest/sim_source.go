@@ -22,7 +22,7 @@ type other struct {
 	stopped bool // it was shut down cleanly, and has accepted no writes since
 	unled   bool // the members' cluster was forced to follow it while the grant was free
 	split   bool // an operator has accepted that both clusters may accept writes
-	end     int  // number of records that it had then
+	end     int  // number of records that it had at its clean shutdown
 	last    record
 }
 
@@ -103,7 +103,7 @@ func (o *other) upstreamOf(s *member) string {
 	return ""
 }
 
-// primary returns its writable server, or nil.
+// primary returns the other cluster's writable server, or nil.
 func (o *other) primary() *member {
 	if o.c != nil && !o.follows && o.servers[o.lead].writable() {
 		return o.servers[o.lead]
@@ -111,7 +111,7 @@ func (o *other) primary() *member {
 	return nil
 }
 
-// tick writes a row, and replicates WAL between its servers.
+// tick writes a row, and replicates WAL between the other cluster's servers.
 func (o *other) tick() {
 	o.c.after(int64(otherEvery), o.tick)
 	lead := o.servers[o.lead]
@@ -140,8 +140,8 @@ func (o *other) tick() {
 
 func (m *member) isAbroad() bool { return m != nil && m.i > maxMembers-3 }
 
-// fetch gives its main standby the WAL of the members' cluster, from the writable server or else
-// from any that has more.
+// fetch copies WAL from the members' cluster to the other cluster's main standby. It reads from the
+// writable server, or else from any server that has more WAL.
 func (o *other) fetch(lead *member) {
 	for _, m := range o.c.members {
 		if !m.up || !m.db.running || m.db.hung || m.copying || m.db.systemID != lead.db.systemID || !o.c.reaches(m.i, lead.i) {
@@ -168,7 +168,7 @@ func (o *other) copy(to, from *member) {
 // newCluster is the number of timelines that a promoted cluster skips.
 const newCluster = 16
 
-// promote promotes one of its servers, advancing the timeline by the given number.
+// promote promotes one of the other cluster's servers, advancing the timeline by the given number.
 func (o *other) promote(i int, on uint32) {
 	c := o.c
 	s := o.servers[i]
@@ -182,8 +182,8 @@ func (o *other) promote(i int, on uint32) {
 		return
 	}
 	o.lead, o.follows = i, false
-	// Promoting it before the end that the members' cluster has reported loses the rows that it
-	// lacks. All other rows must survive.
+	// If the server is promoted before it reaches the WAL end that the members' cluster reported,
+	// the rows that it lacks are lost. All other rows must survive.
 	if s.db.end() < c.Records().Following.End {
 		if lost, _ := c.writer.missing(s.db); lost > 0 {
 			s.tell("of the other cluster: lacks %d acknowledged rows", lost)
@@ -211,8 +211,8 @@ func (o *other) stop() {
 	p.tell("of the other cluster: stopped in order at %s, and follows now", p.db.end())
 }
 
-// hasLogTo reports whether it has the WAL of the members' cluster up to that end. WAL of the same
-// length may have diverged earlier.
+// hasLogTo reports whether the other cluster has the members' WAL up to the given end. WAL of the
+// same length may have diverged earlier.
 func (o *other) hasLogTo(end ha.LSN) bool {
 	log := o.servers[o.lead].db.log
 	last := slices.IndexFunc(log, func(r record) bool { return r.end == end })
@@ -232,8 +232,8 @@ func (o *other) givenUpBy(kind ha.RequestKind) bool {
 	return r.RequestRev != 0 && r.Request.Kind == kind
 }
 
-// yield ends the other cluster's writes when it detects that the members' cluster was promoted to
-// replace it, as its nodes would. Its operator then makes it follow.
+// yield stops writes on the other cluster once the members' cluster is seen to have been promoted
+// in its place, as real nodes would. The other cluster's operator then makes it a standby cluster.
 func (o *other) yield() {
 	p := o.primary()
 	if p == nil {

@@ -82,8 +82,9 @@ func (c *Cluster) resolveSplit(bound time.Duration) bool {
 			c.Order(ha.Order{Kind: ha.OrderPartner, Source: o.named()})
 		}
 		if !c.runUntil(c.now+int64(bound), func() bool { return c.Records().FollowingRev != 0 || o.primary() == nil }) {
-			// If the members have since elected more primaries than a promoted cluster skips
-			// timelines, it is unknown which promotion came later. An alarm reports that.
+			// A promoted cluster skips a fixed number of timelines. If the members have since held
+			// more elections than that, it is unknown which promotion came later. An alarm reports
+			// this case.
 			p := ha.StatusOf("", c.Records()).Partner
 			if p == nil || !p.Status.Writable || p.Newer {
 				c.judge.fail("F6: both clusters accept writes, and see each other: %s", c.unsettled())
@@ -110,7 +111,7 @@ func (c *Cluster) resolveSplit(bound time.Duration) bool {
 	return true
 }
 
-// allFit reports whether no member reports a reason why it could not become primary.
+// allFit reports whether every member considers itself able to become primary.
 func (c *Cluster) allFit() bool {
 	return !slices.ContainsFunc(c.Records().Members, func(m ha.Member) bool { return m.Alive() && m.Status.Unfit != "" })
 }

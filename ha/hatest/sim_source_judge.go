@@ -11,7 +11,7 @@ import (
 
 // The rules for a cluster that follows another, checked independently of its members' decisions.
 
-// sourceCheck is called after every event: F1.
+// sourceCheck checks rule F1 after every event.
 func (j *judge) sourceCheck() {
 	if j.c.twin.c != nil {
 		j.twinCheck()
@@ -29,7 +29,7 @@ func (j *judge) sourceCheck() {
 			m.blindAt = j.c.now
 		}
 		if j.unseen && j.byQuorum() && m == j.top && j.c.now-m.blindAt < int64(2*time.Second) {
-			continue // the plan states this risk: its manager stops it once it can know, and until then it can acknowledge nothing
+			continue // the plan states this risk; the server cannot acknowledge writes, and its manager will stop it
 		}
 		if j.byQuorum() && r.Following.Rival.Address != "" {
 			continue // its standbys have detached, or it has stopped; see acknowledges
@@ -47,7 +47,7 @@ func (m *member) readsStore() bool {
 	return m.alive && !m.frozen && !m.c.store.down && m.c.reaches(m.i, atStore) && m.c.reaches(atStore, m.i)
 }
 
-// sourceStored is called when the records have changed: F2.
+// sourceStored checks rule F2 when the records have changed.
 func (j *judge) sourceStored(r *ha.Cluster) {
 	if j.c.twin.c != nil {
 		j.twinStored(r)

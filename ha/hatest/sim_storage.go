@@ -45,7 +45,7 @@ type sharer struct {
 
 	since   int64 // when the database was started
 	reform  int64 // when the last reform with it began
-	hung    int64 // since when it has hung; 0 once it has responded again
+	hung    int64 // when the server began to hang; 0 once it has responded again
 	joined  bool  // it has completed a reform with the other members
 	answers int64 // when the database starts responding after that
 }
@@ -69,8 +69,8 @@ func (c *Cluster) watchStorage() {
 	}
 }
 
-// once runs do as soon as the host and its servers are running, unless the servers were restarted.
-// They then act on what they knew before they froze.
+// once runs a function as soon as the host and its servers are running, unless the servers were
+// restarted. They then act on what they knew before they froze.
 func (m *member) once(served int, do func()) {
 	switch {
 	case !m.up || !m.db.running || m.db.served != served:

@@ -60,8 +60,8 @@ func (j *judge) ruled(m *member) {
 	}
 }
 
-// silenced checks that a server that waits for a reform is not stopped for being silent, or for not
-// being primary, before the promotion timeout.
+// silenced checks that a server waiting for a reform is given the full promotion timeout. Until
+// then, being silent or not being primary is no reason to stop it.
 func (j *judge) silenced(m *member, in *ha.Input, d *ha.Decision) {
 	o, s := &in.View.Obs, &m.sharer
 	if d.Trigger != ha.TriggerOutside || d.From == ha.StateStarting || d.From == ha.StateJoining || !m.serves() || (s.joined && j.c.now >= s.answers) || !o.Running || o.Storage.Fenced {

@@ -15,7 +15,7 @@ import (
 )
 
 // lostStoreScript lets members become stale at different times, cuts the power, loses the store
-// in the way of command, and starts the members in any order.
+// with the given command, and starts the members in any order.
 func lostStoreScript(r *rand.Rand, members int, command string) []string {
 	pick := func(words ...string) string { return words[r.IntN(len(words))] }
 	some := func(most time.Duration) string { return "run " + time.Duration(r.Int64N(int64(most))).String() }

@@ -76,10 +76,11 @@ type lostStoreJudge struct {
 	recovery dcs.Revision // revision of the newest refill
 	snapshot bool         // the records are those of a backup, and no member has refilled them
 	backedUp dcs.Revision // when that backup was taken
-	// unchecked became primary on such records and could not recognize them. That loses nothing
-	// until it acknowledges a write or another member rejoins it.
+	// unchecked is a member that became primary on restored records and could not tell that they
+	// were restored. Nothing is lost until it acknowledges a write or another member rejoins it.
 	unchecked *member
-	// successors are the members whose pledges the last primary needs, which an empty store lacks.
+	// successors are the members whose pledges the last primary needs. An empty store no longer has
+	// this list.
 	successors *ha.FailSafe
 
 	// The newest term before the loss, its holder, and the revision of the grant right afterwards.
@@ -97,7 +98,8 @@ func (j *judge) newest() (ha.Term, ha.MemberID) {
 	return j.term, j.grant.Holder
 }
 
-// refilled is called when the store has changed. A refill deletes the grant under its holder.
+// refilled is called when the store has changed. A refill deletes the grant while its holder is
+// still running.
 func (j *judge) refilled(r *ha.Cluster) {
 	if r.RecoveryRev == j.lost.recovery {
 		return
@@ -109,7 +111,7 @@ func (j *judge) refilled(r *ha.Cluster) {
 }
 
 // postpones reports whether a new primary's rows are checked later: the store is a snapshot, and
-// the member has saved no newer records by which it could know.
+// the member has saved no newer records that would reveal the restore.
 func (j *judge) postpones(m *member) bool {
 	unaware := m.self.CanSave && (m.self.Saved == nil || m.self.Saved.Revision <= j.lost.backedUp)
 	if j.lost.unchecked = nil; j.lost.snapshot && unaware {
@@ -146,8 +148,8 @@ func (m *member) startNewRun() bool {
 	return true
 }
 
-// save writes records to the member's disk. That takes until a later decision, so a crash can
-// lose them.
+// save writes records to the member's disk. The write completes only at a later decision, so a
+// crash can lose them.
 func (m *member) save(d *ha.Decision) {
 	if m.c.now >= m.savedAt || d.To == ha.StateStopped {
 		m.saved = m.saving

@@ -185,7 +185,7 @@ func TestPlayedRule(t *testing.T) {
 	}
 }
 
-// TestCustomHookAndPolicy checks that a cluster calls both.
+// TestCustomHookAndPolicy checks that a cluster calls a custom hook and a custom policy.
 func TestCustomHookAndPolicy(t *testing.T) {
 	var asked []ha.HookPhase
 	old := func(_ ha.MemberID, phase ha.HookPhase, _ ha.MemberID) error {

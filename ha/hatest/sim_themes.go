@@ -11,7 +11,7 @@ import (
 // Themes are fault sequences that independent random faults produce too rarely. Their timing is
 // still random.
 
-// takeover is about how long it takes from a primary's crash to the next primary.
+// takeover is the approximate time from a primary's crash to the next primary.
 func (g *generator) takeover() time.Duration {
 	return g.o.Settings.TTL + g.between(100*time.Millisecond, 1500*time.Millisecond)
 }

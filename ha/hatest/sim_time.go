@@ -17,9 +17,9 @@ type event struct {
 	m   *member // nil if the event does not depend on a manager
 	run int
 	do  func()
-	// strict events are never delayed. A watchdog's timeout is one, unless the device is broken.
+	// strict marks an event that is never delayed, such as the timeout of a working watchdog.
 	strict bool
-	// own events are the manager's own timers. If one is late, the manager was not running.
+	// own marks the manager's own timers. If one is late, the manager was not running.
 	own bool
 }
 

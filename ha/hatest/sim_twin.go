@@ -22,7 +22,7 @@ type twin struct {
 	writes bool // its cluster accepts writes
 	array  bool
 	near   bool // the members' site may write to the log that an array copies
-	far    bool // the other one may
+	far    bool // the other site may write to that log
 	cut    bool
 	down   bool
 	idle   bool
@@ -43,7 +43,7 @@ func (t *twin) init(c *Cluster) {
 }
 
 // source returns the source that the nodes of a new cluster are configured to follow. Their storage
-// has a copy of it.
+// has a copy of the source's data.
 func (t *twin) source() *ha.Source {
 	if t.c == nil || !t.writes || t.c.Records().Reign.Term != 0 {
 		return nil
@@ -109,7 +109,7 @@ func (t *twin) takes(m *member, row int32) bool {
 
 func (t *twin) end() ha.LSN { return t.c.opt.Base + ha.LSN(len(t.log))*0x100 }
 
-// peers returns its servers as a member sees them.
+// peers returns the other site's servers as a member sees them.
 func (t *twin) peers() []ha.Peer {
 	if t.cut || t.down {
 		return nil
@@ -254,7 +254,7 @@ func (j *judge) twinCheck() {
 	}
 }
 
-// twinStored is called when the records have changed: F2.
+// twinStored checks rule F2 when the records have changed.
 func (j *judge) twinStored(r *ha.Cluster) {
 	was := j.following
 	if j.following = r; was == nil || (was.FollowingRev == 0) == (r.FollowingRev == 0) {

@@ -49,8 +49,8 @@ type crowding struct {
 	at     int64
 }
 
-// shutOut returns what the engine assumes about a primary that rejects it, or nil if it can
-// connect.
+// shutOut returns what the engine assumes about a primary that rejects its connections. It returns
+// nil if the engine can connect.
 func (m *member) shutOut() *ha.Observation {
 	if m.crowded == nil || m.crowded.served != m.db.served || !m.writable() {
 		return nil

@@ -91,7 +91,7 @@ func TestWatchdogStopsUnmanagedServers(t *testing.T) {
 }
 
 // TestWatchdogInQuorumMode checks that in automatic mode a primary with a frozen manager keeps
-// running, because its standbys decide. In required mode it does not.
+// running, because its standbys decide. In required mode the primary is stopped.
 func TestWatchdogInQuorumMode(t *testing.T) {
 	for _, required := range []bool{false, true} {
 		o := hatest.Options{DeviceRequired: required}

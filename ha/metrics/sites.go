@@ -11,8 +11,8 @@ import (
 )
 
 // NewSites returns the collector for two disaster recovery sites; see package sdr. A scrape never
-// waits for a site. latest returns the most recent status, for example from [sdr.Monitor.Watch], or
-// false if there is none yet.
+// waits for a site. The latest function must return the most recent status, for example from
+// [sdr.Monitor.Watch], or false if there is none yet.
 func NewSites(latest func() (sdr.Status, bool)) prometheus.Collector {
 	c := &siteCollector{latest: latest, all: siteFamilies()}
 	for i := range c.all {

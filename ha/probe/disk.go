@@ -28,16 +28,17 @@ const (
 type DiskConfig struct {
 	// Name of the probe, see ha.Probe. Default "disk".
 	Name string
-	// Dir is the absolute path of a directory on the disk that belongs to the program. It must not
-	// be the data directory, whose files belong to the server. It is created with mode 0700 if it
-	// is missing and its parent exists. The probe repeatedly rewrites one file of 8 KiB in it.
+	// Dir is the absolute path of a directory on the disk to check. The directory must belong to
+	// this program. It must not be the data directory, whose files belong to the server. It is
+	// created with mode 0700 if it is missing and its parent exists. The probe repeatedly rewrites
+	// one file of 8 KiB in it.
 	Dir string
-	// Slow is the duration of a write and fsync at which the disk is suspect, and Dead is the
-	// duration at which it is dead. Defaults 500 ms and 5 s.
+	// Slow and Dead are thresholds for the duration of one write and fsync. The disk is suspect
+	// when the duration reaches Slow, and dead when it reaches Dead. Defaults 500 ms and 5 s.
 	Slow, Dead time.Duration
-	// SuspectFree and DeadFree are the percentages of free space below which the disk is suspect
-	// and dead. Defaults 10 and 1; a negative value disables the check. Only space available to
-	// unprivileged programs counts.
+	// SuspectFree and DeadFree are the percentages of free space below which the disk is suspect or
+	// dead, respectively. Defaults 10 and 1; a negative value disables the check. Only space
+	// available to unprivileged programs counts.
 	SuspectFree, DeadFree float64
 }
 
@@ -45,8 +46,8 @@ type DiskConfig struct {
 var ErrDisk = errors.New("probe: invalid disk probe")
 
 // Disk returns a probe of the disk that holds cfg.Dir. The disk is dead if a write fails or takes
-// too long, or if it is almost full. The probe has the defaults of ha.Probe, a Limit of twice
-// cfg.Dead, and no Uses, which the caller must set. Errors wrap [ErrDisk] and name the invalid
+// too long, or if it is almost full. The probe has the defaults of ha.Probe, except that its Limit
+// is twice cfg.Dead. The caller must set its Uses field. Errors wrap [ErrDisk] and name the invalid
 // field.
 func Disk(cfg DiskConfig) (ha.Probe, error) {
 	cfg.Name = cmp.Or(cfg.Name, "disk")

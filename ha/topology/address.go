@@ -48,8 +48,9 @@ func isLocal(host string) bool {
 	return host == "localhost" || (err == nil && (ip.IsLoopback() || ip.IsUnspecified()))
 }
 
-// reportedAddress returns the canonical form of an address that the server at reporter gave, or ""
-// if it is invalid. A loopback address refers to the reporter's host, not to the collector's.
+// reportedAddress returns the canonical form of an address that a server reported, or "" if it is
+// invalid. reporter is that server's own address. A loopback address refers to the reporter's host,
+// not to the collector's.
 func reportedAddress(address, reporter string) string {
 	address, err := ParseAddress(address, 0)
 	if err != nil {

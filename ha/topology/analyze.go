@@ -41,7 +41,7 @@ type rule struct {
 	severity  Severity
 	condition string
 	advice    string
-	names     string // of Orchestrator and Ham4DB, separated by spaces
+	names     string // the codes that Orchestrator and Ham4DB use, separated by spaces
 	check     func(*node) finding
 }
 
@@ -61,7 +61,8 @@ func (f finding) with(related ...*node) finding {
 	return f
 }
 
-// named selects the name for the first case that is true, or the one after the last case.
+// named selects the name that corresponds to the first true case. If no case is true, it selects
+// the name after that of the last case.
 func (f finding) named(cases ...bool) finding {
 	if f.name = slices.Index(cases, true); f.name < 0 {
 		f.name = len(cases)

@@ -20,7 +20,7 @@ const searchInterval = 30 * time.Second
 // collection turns the probes of one discovery or refresh into a snapshot. It does no I/O.
 type collection struct {
 	previous  Snapshot
-	old       map[string]*Member // members of previous, by address
+	old       map[string]*Member // members of the previous snapshot, by address
 	ports     []uint16
 	now       time.Time
 	searching bool // this collection repeats the searches that found nothing
@@ -207,7 +207,8 @@ func (c *collection) whyUnidentified(d Downstream, old *Member) string {
 	return ""
 }
 
-// answered returns one member for each server that answered, under however many addresses.
+// answered returns one member for each server that answered, even if it answered at several
+// addresses.
 func (c *collection) answered() []*Member {
 	followed := map[string]bool{}
 	var downstreams []Downstream
@@ -284,7 +285,7 @@ func (c *collection) remembered(owner map[string]*Member) []*Member {
 	return members
 }
 
-// keepAliases restores the known addresses of a member that reach no other server.
+// keepAliases restores a member's known addresses, except those that now reach another server.
 func (c *collection) keepAliases(m *Member, owner map[string]*Member) {
 	old := c.old[m.Address]
 	if old == nil {

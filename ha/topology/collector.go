@@ -27,13 +27,15 @@ const (
 type Collector struct {
 	Drivers []Driver
 	// Networks limits where the collector connects, and thus where credentials are sent, when it
-	// follows an address that a server reported. The addresses given to Discover are always allowed.
-	// Empty means their hosts, loopback, and the private networks of RFC 1918 and RFC 4193.
+	// follows an address that a server reported. The addresses given to Discover are always
+	// allowed. An empty list allows the hosts of those addresses, loopback, and the private
+	// networks of RFC 1918 and RFC 4193.
 	Networks []netip.Prefix
-	// Ports are tried on the host of a replica whose upstream does not know its port.
+	// Ports lists the ports to try on a replica's host when the upstream does not know the
+	// replica's port.
 	Ports    []uint16
 	Timeout  time.Duration // for one probe; 0 means DefaultTimeout
-	Parallel int           // concurrent probes of all calls together; 0 means DefaultParallel
+	Parallel int           // limit on concurrent probes across all calls; 0 means DefaultParallel
 
 	once  sync.Once
 	slots chan struct{}
@@ -225,7 +227,7 @@ func (r result) ofCluster(kind Kind, systemID string) result {
 // updated returns the state of a member after a probe.
 func updated(old Member, r result) Member {
 	if r.err != nil {
-		// A member that was merely denied or interrupted has not been down for that long.
+		// Time during which probes were merely denied or interrupted does not count as time down.
 		wasDown := old.Down()
 		old.Failure, old.Error = FailureOf(r.err), r.err.Error()
 		if old.FailedSince.IsZero() || old.Down() != wasDown {

@@ -56,7 +56,7 @@ func (c *Collector) detect(ctx context.Context, address string) (Member, error) 
 		}
 		drivers = append(drivers, listener)
 	}
-	var denied error // by openGauss's driver; PostgreSQL's may have another login
+	var denied error // the login error from openGauss's driver; PostgreSQL's may have other credentials
 	for _, d := range drivers {
 		if d == listener && denied != nil {
 			break
@@ -83,8 +83,9 @@ func (c *Collector) detect(ctx context.Context, address string) (Member, error) 
 	return Member{}, cmp.Or(denied, error(&ProbeError{Foreign, errNoDatabase}))
 }
 
-// awaitGreeting fails unless the server sends MySQL's greeting, if the context comes from detect. If the
-// server speaks first, it records whether that was such a greeting.
+// awaitGreeting applies only to a context that comes from detect. It then fails unless the server
+// sends MySQL's greeting. If the server speaks first, awaitGreeting records whether the message was
+// such a greeting.
 func awaitGreeting(ctx context.Context, conn net.Conn) (net.Conn, error) {
 	greeted, ok := ctx.Value(greetingKey{}).(*atomic.Value)
 	if !ok {

@@ -129,16 +129,16 @@ func normalize(ranges []gtidRange) GTIDSet {
 // Empty reports whether the set has no transactions.
 func (s GTIDSet) Empty() bool { return len(s.ranges) == 0 }
 
-// Union returns the transactions that are in s or in other.
+// Union returns the transactions that are in either set.
 func (s GTIDSet) Union(other GTIDSet) GTIDSet {
 	return normalize(slices.Concat(s.ranges, other.ranges))
 }
 
-// Contains reports whether s has every transaction of other.
+// Contains reports whether s has every transaction in the other set.
 func (s GTIDSet) Contains(other GTIDSet) bool { return other.Subtract(s).Empty() }
 
-// Subtract returns the transactions of s that are not in other. For MariaDB it returns the GTIDs of s
-// that other has not reached.
+// Subtract returns the transactions of s that are not in the other set. For MariaDB it returns the
+// GTIDs of s that the other set has not reached.
 func (s GTIDSet) Subtract(other GTIDSet) GTIDSet {
 	var rest []gtidRange
 	cuts := other.ranges
@@ -211,8 +211,9 @@ func (s GTIDSet) WrittenBy(server string) bool {
 	})
 }
 
-// Lacks returns the number of transactions of other that are not in s. For MariaDB, whose servers
-// share the sequence numbers of a domain, it is the difference of those numbers and a lower bound.
+// Lacks returns how many transactions in the other set are missing from s. MariaDB servers share
+// the sequence numbers of a domain, so for MariaDB the result is the difference between those
+// numbers, which is a lower bound.
 func (s GTIDSet) Lacks(other GTIDSet) uint64 {
 	var count uint64
 	counted := map[string]bool{}

@@ -57,7 +57,7 @@ func TestMariaDBHistoriesAreComparedByServer(t *testing.T) {
 	for _, c := range []struct {
 		name, a, b string
 		want       topology.Order
-		lacks      uint64 // of b in a
+		lacks      uint64 // number of transactions in set b that set a lacks
 	}{
 		{"behind", "0-1-40", "0-1-43", topology.Behind, 3},
 		{"behind across a failover", "0-1-40", "0-1-42,0-3-50", topology.Behind, 10},

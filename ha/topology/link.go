@@ -79,7 +79,8 @@ func only(members []*Member, match func(*Member) bool) (found *Member) {
 	return found
 }
 
-// mayBe reports whether nothing that both sides know contradicts that d is m.
+// mayBe reports whether the downstream d could be the member m: they must agree on every value that
+// is known for both.
 func (d Downstream) mayBe(m *Member) bool {
 	if d.ID != "" {
 		return d.ID == m.ID

@@ -57,25 +57,26 @@ const (
 )
 
 // Member is one server as a probe saw it. After a failed probe, Failure and Error are set and all
-// other fields keep the values of the last successful probe, at Seen. Its slices and maps are shared
-// between snapshots and must not be modified.
+// other fields keep the values of the last successful probe, whose time is in Seen. Its slices and
+// maps are shared between snapshots and must not be modified.
 type Member struct {
 	// Set by the collector.
 
 	Address string        `json:"address"`           // host:port; the member's key in a snapshot
 	Aliases []string      `json:"aliases,omitempty"` // other addresses of the same server
-	Parent  string        `json:"parent,omitempty"`  // Address of the member that it follows, or last followed
+	Parent  string        `json:"parent,omitempty"`  // address of the member that this one follows or last followed
 	Seen    time.Time     `json:"seen,omitzero"`     // start of the last successful probe
 	Took    time.Duration `json:"took_ns,omitempty"` // duration of that probe
 	Failure Failure       `json:"failure,omitempty"`
 	Error   string        `json:"error,omitempty"`
-	// FailedSince is the start of the first of the consecutive failed probes. It restarts when
+	// FailedSince is the time at which the current series of failed probes began. It is reset when
 	// the result of [Member.Down] changes.
 	FailedSince time.Time `json:"failed_since,omitzero"`
 
 	// Set by the driver.
 
-	// ID is equal for two addresses only if they reach the same server. It may change at a restart.
+	// ID identifies the server: two addresses have the same ID only if they reach the same server.
+	// It may change at a restart.
 	ID string `json:"id,omitempty"`
 	// SystemID is shared by all physical copies of a database. MySQL and MariaDB have none.
 	SystemID string `json:"system_id,omitempty"`
@@ -94,7 +95,7 @@ type Member struct {
 
 	Received Position `json:"received,omitzero"` // everything that the server has, applied or not
 	Applied  Position `json:"applied,omitzero"`  // on a primary, equal to Received
-	Purged   Position `json:"purged,omitzero"`   // the part of the log that it can no longer send
+	Purged   Position `json:"purged,omitzero"`   // the part of the log that the server can no longer send
 
 	Upstream    *Upstream    `json:"upstream,omitempty"` // nil on a primary
 	Downstreams []Downstream `json:"downstreams,omitempty"`
@@ -106,11 +107,12 @@ type Member struct {
 	Slots   []Slot   `json:"slots,omitempty"`
 	Archive *Archive `json:"archive,omitempty"` // nil if archiving is off
 
-	// NeedsRebuild is the server's reason why it cannot follow any upstream without a new copy.
+	// NeedsRebuild is the reason, as reported by the server, why it needs a new copy of the data
+	// before it can follow any upstream.
 	NeedsRebuild string `json:"needs_rebuild,omitempty"`
 	// Settings are the parameters that should be equal on all members of a cluster.
 	Settings map[string]string `json:"settings,omitempty"`
-	// MissingRights lists the statements that grant what the probe was not allowed to read.
+	// MissingRights lists the statements that would grant the privileges that the probe lacked.
 	MissingRights []string `json:"missing_rights,omitempty"`
 }
 
@@ -156,8 +158,9 @@ type Upstream struct {
 	Lag          time.Duration `json:"lag_ns,omitempty"`   // age of the oldest change that is not applied
 	// Heartbeat is the longest interval between two messages from a healthy upstream; 0 if unknown.
 	Heartbeat time.Duration `json:"heartbeat_ns,omitempty"`
-	// Silence is the time since the last message. A driver that cannot read it sets Heartbeats, and
-	// the collector measures how long that count and Member.Received have not changed.
+	// Silence is the time since the last message. A driver that cannot read that time sets
+	// Heartbeats instead. The collector then measures how long Heartbeats and Member.Received have
+	// stayed the same.
 	Silence    time.Duration `json:"silence_ns,omitempty"`
 	Heartbeats uint64        `json:"heartbeats,omitempty"`
 }
@@ -180,7 +183,8 @@ type Downstream struct {
 	Slot        string   `json:"slot,omitempty"`
 	// Lag is the replica's lag as the server measures it. The collector copies it to [Upstream].Lag.
 	Lag time.Duration `json:"lag_ns,omitempty"`
-	// Error is set by the collector if Member is empty: why the likeliest address did not lead to it.
+	// Error explains why the replica was not found at its most likely address. The collector sets
+	// it if Member is empty.
 	Error     string `json:"error,omitempty"`
 	OtherSite bool   `json:"other_site,omitempty"` // the replica is the main standby of another site
 }
@@ -199,13 +203,15 @@ type Sync struct {
 	LongestWait time.Duration `json:"longest_wait_ns,omitempty"`
 	// FellBack reports that commits currently return without the required acknowledgements.
 	FellBack bool `json:"fell_back,omitempty"`
-	// Unacknowledged counts the commits that returned without them since the server started.
+	// Unacknowledged counts the commits that returned without the required acknowledgements since
+	// the server started.
 	Unacknowledged uint64 `json:"unacknowledged,omitempty"`
-	// Gaps lists the settings that allow a commit to return before Required replicas have it.
+	// Gaps lists the settings that allow a commit to return before the required number of replicas
+	// have it.
 	Gaps []string `json:"gaps,omitempty"`
 }
 
-// Strict reports whether every acknowledged commit is on at least Required replicas.
+// Strict reports whether every acknowledged commit is on at least the required number of replicas.
 func (s Sync) Strict() bool { return s.Required > 0 && !s.FellBack && len(s.Gaps) == 0 }
 
 // Admits reports whether the acknowledgements of a direct replica can count. If the replica's name

@@ -129,7 +129,7 @@ type Distance struct {
 	Transactions uint64 `json:"transactions,omitempty"`
 }
 
-// Lacks returns how much of q is missing from p. It is zero if either position is unknown.
+// Lacks returns how much of q is missing from p. It returns zero if either position is unknown.
 func (p Position) Lacks(q Position) Distance {
 	switch {
 	case p.GTIDs != nil && q.GTIDs != nil:

@@ -31,19 +31,19 @@ type Code string
 
 // Problems of a primary.
 const (
-	DeadPrimary                Code = "dead-primary" // down, and all replicas are up and have lost it
+	DeadPrimary                Code = "dead-primary" // the primary is down; all replicas are up and have lost contact with it
 	DeadPrimaryAndSomeReplicas Code = "dead-primary-and-some-replicas"
 	DeadPrimaryAndReplicas     Code = "dead-primary-and-replicas"
 	DeadPrimaryWithoutReplicas Code = "dead-primary-without-replicas"
-	UnreachablePrimary         Code = "unreachable-primary" // down, but the replicas do not confirm it
+	UnreachablePrimary         Code = "unreachable-primary" // the primary appears down, but the replicas do not confirm that
 	DeadFormerPrimary          Code = "dead-former-primary" // down, and another primary has replaced it
 	UnavailablePrimary         Code = "unavailable-primary"
 	NoReplicas                 Code = "no-replicas"
 	SyncNotStrict              Code = "sync-not-strict"
 	NoPrimary                  Code = "no-primary"
 	ReadOnlyPrimary            Code = "read-only-primary"
-	MultiplePrimaries          Code = "multiple-primaries" // reported on each writable primary but the one that most replicas follow
-	StrayPrimary               Code = "stray-primary"      // read-only, follows no member, and another primary exists
+	MultiplePrimaries          Code = "multiple-primaries" // reported on each writable primary except the one that most replicas follow
+	StrayPrimary               Code = "stray-primary"      // the server is read-only and follows no member, and another primary exists
 	NoReplicaReplicating       Code = "no-replica-replicating"
 	CommitsBlocked             Code = "commits-blocked"
 	SyncFellBack               Code = "sync-fell-back"
@@ -51,7 +51,7 @@ const (
 
 // Problems of a replica. An intermediate is a replica that has replicas.
 const (
-	DeadIntermediate        Code = "dead-intermediate" // down, and the replicas that are up have lost it
+	DeadIntermediate        Code = "dead-intermediate" // an intermediate is down, and its running replicas have lost contact with it
 	UnreachableIntermediate Code = "unreachable-intermediate"
 	BrokenCascade           Code = "broken-cascade" // an intermediate is up, and none of its replicas receives from it
 	DeadReplica             Code = "dead-replica"

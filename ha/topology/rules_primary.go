@@ -13,10 +13,10 @@ const blockedAfter = 2 * time.Second
 
 func primaryRules() []rule {
 	return []rule{
-		{DeadPrimary, Critical, "The primary is down, and all of its replicas are up and have lost it.",
+		{DeadPrimary, Critical, "The primary is down, and all of its replicas are up and have lost contact with it.",
 			"Start the primary, or fence it and fail over.",
 			"DeadCoMaster DeadMaster", deadPrimary},
-		{DeadPrimaryAndSomeReplicas, Critical, "The primary is down, some replicas cannot be probed, and the others have lost it.",
+		{DeadPrimaryAndSomeReplicas, Critical, "The primary is down, some replicas cannot be probed, and the others have lost contact with it.",
 			"Check the network first. A failover can lose writes that only the missing replicas have.",
 			"DeadCoMasterAndSomeReplicas DeadMasterAndSomeReplicas", deadPrimaryAndSomeReplicas},
 		{DeadPrimaryAndReplicas, Critical, "The primary is down, and none of its replicas can be probed.",
@@ -38,7 +38,7 @@ func primaryRules() []rule {
 			"Unless a switchover is in progress or the server was fenced, turn read-only mode off.",
 			"NoWriteableMasterStructureWarning", readOnlyPrimary},
 		{MultiplePrimaries, Critical, "A second primary accepts writes.",
-			"Stop the writes to one of them now. Save the transactions that only it has, then rejoin it as a replica.",
+			"Stop the writes to one of them now. Save the transactions that exist only on that server, then rejoin it as a replica.",
 			"DuplicatePrimary", multiplePrimaries},
 		{CommitsBlocked, Critical, "Fewer synchronous replicas are connected than a commit needs, or a commit has waited for 2 s.",
 			"Bring the synchronous replicas back. Lowering the required number releases commits that no replica has.",
@@ -154,7 +154,7 @@ func noPrimary(n *node) finding {
 	if slices.ContainsFunc(t.nodes, mayHaveOne) {
 		return finding{}
 	}
-	return found("No primary is among the %s.", count(len(t.nodes), "known member"))
+	return found("There is no primary among the %s.", count(len(t.nodes), "known member"))
 }
 
 func readOnlyPrimary(n *node) finding {

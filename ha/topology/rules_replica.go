@@ -10,11 +10,11 @@ import (
 
 func replicaRules() []rule {
 	return []rule{
-		{DeadIntermediate, Warning, "A replica with replicas is down, and those that are up have lost it.",
+		{DeadIntermediate, Warning, "An intermediate replica is down, and its running replicas have lost contact with it.",
 			"Start it, or move its replicas to another parent.",
 			"DeadIntermediateMasterWithSingleReplicaFailingToConnect DeadIntermediateMasterWithSingleReplica " +
 				"DeadIntermediateMaster DeadIntermediateMasterAndSomeReplicas", deadIntermediate},
-		{UnreachableIntermediate, Warning, "A replica with replicas does not answer, but they do not confirm that it is down.",
+		{UnreachableIntermediate, Warning, "An intermediate replica does not answer, but its own replicas do not confirm that it is down.",
 			"Check its load, and the network between it and this host.",
 			"UnreachableIntermediateMasterWithLaggingReplicas UnreachableIntermediateMaster", unreachableIntermediate},
 		{BrokenCascade, Warning, "A replica is up, but none of its own replicas receives from it.",
@@ -24,12 +24,12 @@ func replicaRules() []rule {
 			"Start it, or remove it from the cluster.",
 			"DeadIntermediateMasterAndReplicas DownInstance DeadStandby DeadCascadeStandby", deadReplica},
 		{DivergedHistory, Warning, "A server has WAL that is not part of the primary's history.",
-			"Save the transactions that only it has, then rejoin it with a rewind or rebuild it.",
+			"Save the transactions that exist only on this server, then rejoin it with a rewind or rebuild it.",
 			"", divergedHistory},
 		{ErrantTransactions, Warning, "A server has transactions that the primary does not have.",
 			"Inspect them in its binary log, then rebuild it. Promoting it would spread them.",
 			"ErrantGTIDStructureWarning", errantTransactions},
-		{LogPurged, Warning, "The parent has removed log that a disconnected replica still needs.",
+		{LogPurged, Warning, "The parent has removed log records that a disconnected replica still needs.",
 			"Restore the log from an archive, follow a member that still has it, or rebuild the replica.",
 			"", logPurged},
 		{NeedsRebuild, Warning, "The server reports that it cannot follow without a new copy.",
@@ -102,8 +102,9 @@ func (n *node) streamsTo(child *node) bool {
 	return false
 }
 
-// comparedWithMain returns where a member is relative to the primary. The collector reads the top of
-// a chain last, so only a position from another chain, or from a ring, can be ahead by timing.
+// comparedWithMain returns where a member is relative to the primary. The collector reads the top
+// of a chain last, so only a position from another chain, or from a ring, can appear ahead merely
+// because it was read later.
 func (n *node) comparedWithMain(p Position) Order {
 	main := n.tree.main
 	if main == nil || n == main || !n.Up() || !main.Up() {

@@ -51,7 +51,7 @@ func serverRules() []rule {
 		{ConfigurationDrift, Notice, "A replica's settings differ from the primary's.",
 			"Use the same values on all members, so that a failover does not change them.",
 			"", configurationDrift},
-		{MixedVersions, Notice, "A replica runs another major version than its parent.",
+		{MixedVersions, Notice, "A replica runs a different major version from its parent.",
 			"Finish the upgrade. An older server may be unable to follow a newer one after a failover.",
 			"MultipleMajorVersionsLoggingReplicasStructureWarning", mixedVersions},
 	}

@@ -28,8 +28,8 @@ type node struct {
 
 	// Counts of the children.
 	up, receiving, replicating int
-	witnesses                  int // are trying to receive, and get nothing
-	unknown                    int // are up, but their link cannot be read
+	witnesses                  int // children that are trying to receive but get nothing
+	unknown                    int // children that are up, but whose link cannot be read
 }
 
 func newTree(s Snapshot, limits Thresholds) *tree {
@@ -116,7 +116,7 @@ func (t *tree) findPrimaries() {
 			}
 		}
 	}
-	var newest uint64 // of the primaries that cannot be probed and still have replicas
+	var newest uint64 // highest generation among the primaries that cannot be probed and still have replicas
 	for _, n := range t.primaries {
 		n.primary = true
 		if !n.Up() && n.up > 0 {

@@ -73,7 +73,7 @@ func (l *LSN) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Behind returns how many bytes l is behind other, and 0 when it is not.
+// Behind returns how many bytes l is behind the other position, or 0 if l is not behind.
 func (l LSN) Behind(other LSN) Bytes {
 	if l >= other {
 		return 0

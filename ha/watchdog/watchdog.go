@@ -67,7 +67,7 @@ func New(cfg Config) (*Device, error) {
 		return nil, fmt.Errorf("watchdog: use %s: %w", path, ErrUnsupported)
 	}
 	if !filepath.IsAbs(path) {
-		return nil, fmt.Errorf("watchdog: use %q: want an absolute path such as %s", path, DefaultPath)
+		return nil, fmt.Errorf("watchdog: invalid path %q: want an absolute path such as %s", path, DefaultPath)
 	}
 	name := filepath.Base(path)
 	if name == "watchdog" {
@@ -76,10 +76,11 @@ func New(cfg Config) (*Device, error) {
 	return &Device{path: path, sys: filepath.Join("/sys/class/watchdog", name), open: openDevice}, nil
 }
 
-// Arm opens the device, sets its timeout to within rounded down to whole seconds, feeds it, and
-// returns the timeout. It returns [ErrTooShort] if the device's minimum timeout exceeds within. It
-// returns the system's error if the device cannot be opened, usually because another process has it
-// open (EBUSY). After an error the device is disarmed.
+// Arm opens the device, sets its timeout, feeds it, and returns the timeout. The timeout is the
+// given duration, rounded down to whole seconds. Arm returns [ErrTooShort] if the device's minimum
+// timeout is longer than that duration. It returns the system's error if the device cannot be
+// opened, usually because another process has it open (EBUSY). After an error the device is
+// disarmed.
 func (d *Device) Arm(ctx context.Context, within time.Duration) (time.Duration, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

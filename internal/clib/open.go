@@ -43,13 +43,13 @@ func Open(name string) (*Library, error) {
 
 // Provide makes the functions of a system library visible to libraries that are opened later. Some
 // use libm without linking it, because their usual host program does. The library stays open.
-// Provide returns false if it does not exist; Open then reports any missing function.
+// Provide returns false if the library does not exist; Open then reports any missing function.
 func Provide(name string) bool {
 	return name != "" && !strings.ContainsRune(name, 0) && provide(name)
 }
 
-// Find returns the name that Open passes to the linker. That is name itself if it is a path, or if
-// GAUSSHOME/lib, with GAUSSHOME from getenv, has no such file.
+// Find returns the name that Open passes to the linker. The name is returned unchanged if it is a
+// path, or if GAUSSHOME/lib has no such file. GAUSSHOME is read with getenv.
 func Find(name string, getenv func(string) string) string {
 	if strings.ContainsRune(name, '/') {
 		return name

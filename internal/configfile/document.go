@@ -23,7 +23,7 @@ const (
 	Missing = "missing"
 )
 
-// Format describes the parts of a file that its struct does not.
+// Format describes the aspects of a file's format that its Go struct cannot express.
 type Format struct {
 	MaxNodes  int            // limit on the values in a file, after its aliases are expanded
 	JSON      []reflect.Type // types that are read through their own JSON form
@@ -31,7 +31,8 @@ type Format struct {
 	LowerCase []reflect.Type // string types that are converted to lower case
 	// KeepsCase reports whether the names in the mapping at key are case-sensitive. It may be nil.
 	KeepsCase func(key string) bool
-	// KeepsSpaces reports whether spaces at the ends of a quoted value belong to it. It may be nil.
+	// KeepsSpaces reports whether leading and trailing spaces are part of a quoted value. The
+	// function may be nil.
 	KeepsSpaces func(key, trimmed string) bool
 }
 
@@ -127,8 +128,9 @@ func shorten(text string, limit int) string {
 	return strings.ToValidUTF8(text[:limit/2]+"..."+text[len(text)-limit/2:], "")
 }
 
-// Parse fills the struct that into points to. It returns a Problem if the text cannot be parsed at
-// all. [Document.Problems] has the mistakes in single keys. name appears in problems.
+// Parse reads the text into the given struct pointer. It returns a Problem if the text cannot be
+// parsed at all. Mistakes in individual keys are reported by [Document.Problems]. The name argument
+// is the file name that problems show.
 func (f *Format) Parse(name string, text []byte, into any) (*Document, *Problem) {
 	fail := func(err error) (*Document, *Problem) {
 		var p *Problem

@@ -51,7 +51,8 @@ func (r *reader) visit(n *yaml.Node) *yaml.Node {
 	return n
 }
 
-// isSmall reports whether a tree has no more nodes than are left, and counts them.
+// isSmall reports whether a tree fits the remaining node budget, and deducts its nodes from that
+// budget.
 func (r *reader) isSmall(n *yaml.Node, left *int) bool {
 	if *left--; *left < 0 {
 		return false
@@ -158,8 +159,8 @@ func (r *reader) pairs(n *yaml.Node, key string, take func(name, value *yaml.Nod
 	r.merge(n, key, nil, map[string]bool{}, take)
 }
 
-// merge implements pairs for a mapping that is merged into those in outer. taken has the keys that
-// take precedence.
+// merge does the work of reader.pairs for a merged mapping. The outer argument lists the mappings
+// that it is merged into, and the taken argument has the keys that take precedence.
 func (r *reader) merge(n *yaml.Node, key string, outer []*yaml.Node, taken map[string]bool, take func(name, value *yaml.Node)) {
 	switch {
 	case n == nil:

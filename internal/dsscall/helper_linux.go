@@ -214,7 +214,7 @@ func (h *Helper) release() {
 	_ = syscall.Munmap(h.memory) // cannot fail for a mapping from Mmap
 }
 
-// acquire takes a channel from free, and waits for one until deadline.
+// acquire takes a channel from the free stack, waiting until the deadline if necessary.
 func (h *Helper) acquire(ctx context.Context, free *stack, deadline time.Time) (*channel, error) {
 	select {
 	case <-h.lost:
@@ -259,8 +259,8 @@ func (h *Helper) deadline(ctx context.Context) time.Time {
 // Call executes c on one of the helper's threads.
 func (h *Helper) Call(ctx context.Context, c Call) (Result, error) { return h.call(ctx, h.free, c) }
 
-// call executes c on a channel from free. It returns the channel when the call completes, or leaves
-// that to drain.
+// call executes c on a channel from the free stack. It returns the channel when the call completes,
+// or leaves that to drain.
 func (h *Helper) call(ctx context.Context, free *stack, c Call) (Result, error) {
 	deadline := h.deadline(ctx)
 	ch, err := h.acquire(ctx, free, deadline)

@@ -32,7 +32,7 @@ type mailbox struct {
 	in, out box
 	wakeup  io.ReadWriter // a byte written here wakes a sleeping reader
 	awake   *spinners
-	taken   uint32 // number of the last message from in
+	taken   uint32 // number of the last message taken from the incoming box
 	called  bool   // a wake-up was requested and has not arrived yet
 	skip    int    // number of waits that skip spinning
 	misses  int    // backoff for skip after unsuccessful spins
@@ -97,9 +97,9 @@ func (m *mailbox) watch() bool {
 	return false
 }
 
-// sleep blocks on the bell until a message arrives. It can be called again after the bell's
-// deadline interrupts it, because each request produces exactly one wake-up. A wake-up can arrive
-// late, for a message that has already been seen.
+// sleep blocks on the wake-up socket until a message arrives. It can be called again after the
+// socket's deadline interrupts it, because each request produces exactly one wake-up. A wake-up can
+// arrive late, for a message that has already been seen.
 func (m *mailbox) sleep() error {
 	asleep := m.in.word(boxAsleep)
 	for {

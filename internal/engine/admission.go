@@ -18,12 +18,12 @@ import (
 
 const (
 	admissionInterval = 3 * time.Second // from the end of one login to the next
-	secondLoginDelay  = time.Second     // how long the first login fails before the second starts
-	admissionTimeout  = 4 * time.Second // how long the first fails before the server counts as closed
+	secondLoginDelay  = time.Second     // how long the first login must keep failing before the second starts
+	admissionTimeout  = 4 * time.Second // how long the first login must keep failing before the server counts as closed
 )
 
-// Admission checks that a server admits new sessions. The engines observe over a session
-// that stays open, and that keeps answering when the postmaster hangs.
+// Admission checks that a server admits new sessions. The engines observe over a session that stays
+// open. Such a session keeps answering even when the postmaster hangs.
 //
 // A login has no timeout and is not repeated while it is pending. So a slow server passes
 // as soon as one login completes, and a hung one is not flooded. The zero value is ready
@@ -45,10 +45,10 @@ func (l *login) failsFor(now time.Time, d time.Duration) bool {
 	return !l.failing.IsZero() && now.Sub(l.failing) >= d
 }
 
-// Check starts the logins that are due, through run, and returns why the server with this
-// process ID admits no session; nil if it does. It never blocks. try logs in once. It is
-// called with second set only while the first login fails, and should then use another
-// database if there is one.
+// Check returns why the server with this process ID admits no sessions, or nil if it admits them.
+// It never blocks: logins that are due are started through the run function. The try function logs
+// in once. Its "second" parameter is true only while the first login is failing, and it should then
+// use another database if there is one.
 func (a *Admission) Check(now time.Time, server int, run func(func(context.Context)), try func(ctx context.Context, second bool) error) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -86,12 +86,12 @@ func (a *Admission) Check(now time.Time, server int, run func(func(context.Conte
 	return cmp.Or(first.err, errors.New("a login gets no answer"))
 }
 
-// ErrUnreachable is for the try function of [Admission.Check]: the server takes
-// connections at none of its addresses.
+// ErrUnreachable means that the server accepts connections at none of its addresses. The try
+// function of [Admission.Check] returns it.
 var ErrUnreachable = errors.New("cannot connect to the server")
 
-// rejectsAllLogins reports whether a failed login shows that no client could log in. A full
-// server, a refused role and an error in the manager's own process do not.
+// rejectsAllLogins reports whether a failed login shows that no client could log in. A full server,
+// a refused role and an error in the manager's own process do not show that.
 func rejectsAllLogins(err error) bool {
 	const tooManyClients = "53300"
 	var answer *pgconn.PgError
@@ -106,7 +106,7 @@ func rejectsAllLogins(err error) bool {
 	return false
 }
 
-// MarkClosed enters an error of [Admission.Check] into an observation.
+// MarkClosed records an error from [Admission.Check] in an observation.
 func MarkClosed(o *ha.Observation, why error) {
 	if why == nil {
 		return

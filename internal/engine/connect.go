@@ -13,7 +13,7 @@ import (
 
 // ParseConfig parses a keyword/value connection string and ignores the environment. Variables set
 // for psql are not meant for the engine, and a wrong one would make the server appear unresponsive.
-// verifies indicates that the sslmode requires a certificate authority.
+// The verifies argument indicates that the sslmode requires a certificate authority.
 func ParseConfig(conninfo string, verifies bool) (*pgx.ConnConfig, error) {
 	known := "connect_timeout=0 target_session_attrs=any require_auth='' channel_binding=prefer " +
 		"min_protocol_version='' max_protocol_version='' sslnegotiation=postgres sslcertmode=allow "

@@ -108,7 +108,7 @@ func OpenLog(path string, owner atomicfile.Owner) (*os.File, int64, error) {
 	return f, info.Size(), nil
 }
 
-// ReadLog returns up to 64 KiB of a log, starting at offset begin.
+// ReadLog returns up to 64 KiB of a log, starting at the given offset.
 func ReadLog(path string, begin int64) (string, error) {
 	f, err := os.Open(path)
 	if err != nil {

@@ -22,8 +22,9 @@ const (
 	// inspectValid is how long a result is reported when later inspections fail.
 	inspectValid = time.Minute
 
-	// How long one WAL file may stay first in the archive's queue: when the server reports
-	// failures, which it first retries within a second, and when it reports none.
+	// How long one WAL file may stay at the head of the archive queue. The first limit applies if
+	// the server reports failures; its first retry comes within a second. The second limit applies
+	// if it reports none.
 	archiveFailsAfter  = 5 * time.Second
 	archiveStallsAfter = 2 * time.Minute
 
@@ -42,7 +43,7 @@ type Inspection struct {
 	Slots     []SlotUse
 	NormalWAL ha.Bytes // how much WAL the server keeps without slots
 
-	Warnings ha.Warnings // that only one engine has
+	Warnings ha.Warnings // warnings that are specific to one engine
 }
 
 // SlotUse is how much WAL a replication slot holds.
@@ -66,14 +67,15 @@ type Inspector struct {
 	firstSince time.Time
 }
 
-// inspected identifies a server in a role. A result does not outlive either.
+// inspected identifies a server in a role. A result is discarded when the server or its role
+// changes.
 type inspected struct {
 	pid     int
 	primary bool
 }
 
-// Apply adds the latest result to an observation of the server with the process ID pid.
-// If an inspection is due, it passes one to run, which must execute it in the background.
+// Apply adds the latest result to an observation of the server with the process ID pid. If an
+// inspection is due, Apply passes it to the run function, which must execute it in the background.
 func (in *Inspector) Apply(pid int, o *ha.Observation, run func(func(context.Context)), inspect func(context.Context) (Inspection, error)) {
 	in.mu.Lock()
 	defer in.mu.Unlock()

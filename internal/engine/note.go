@@ -20,11 +20,12 @@ const NoteName = "note"
 // RecordsName is the file in a run directory that holds the text of an ha.RecordSaver.
 const RecordsName = "records.json"
 
-// Note stores such a text in a file.
+// Note stores the text of an ha.NoteKeeper or ha.RecordSaver in a file.
 type Note struct{ writing sync.Mutex }
 
-// Keep replaces the file at path, or removes it if text is empty. The write runs through start, so
-// an unresponsive disk does not block the caller. A later write cannot overtake a pending one.
+// Keep replaces the file at path, or removes it if text is empty. The write runs through the start
+// function, so an unresponsive disk does not block the caller. A later write cannot overtake a
+// pending one.
 func (n *Note) Keep(ctx context.Context, start func(func()), path, text string, owner atomicfile.Owner) error {
 	if err := ctx.Err(); err != nil {
 		return err

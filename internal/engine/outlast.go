@@ -5,9 +5,9 @@ package engine
 
 import "context"
 
-// Outlast runs question in the background through start and returns its result, or the error of ctx
-// if that is done first. In that case the query keeps running, and the next user of the session
-// must wait for it.
+// Outlast runs a query in the background, through the start function, and returns its result. If
+// ctx is done first, Outlast returns the context's error. In that case the query keeps running, and
+// the next user of the session must wait for it.
 //
 // Canceling the query would close the session. On a busy machine, opening a new session takes
 // longer than answering a query, so every later query would time out too until the load drops.

@@ -10,9 +10,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Aged returns a copy of receivers, observed some time ago, with that time added to their silence.
-// Treated as current, stale receivers would vouch forever for a primary that has been outvoted
-// (W3).
+// Aged returns a copy of receivers that were observed some time ago, and adds the elapsed time to
+// the silence of each. If stale receivers were treated as current, they would vouch forever for a
+// primary that has been outvoted (W3).
 func Aged(receivers []ha.Receiver, by time.Duration) []ha.Receiver {
 	aged := slices.Clone(receivers)
 	for i := range aged {

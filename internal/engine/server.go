@@ -32,8 +32,8 @@ type Seen struct {
 }
 
 // Lost adds previously seen servers to the processes found in the data directory dir, which is nil
-// if it does not exist. It returns the server's process ID (0 if none) and any other processes.
-// astray means that the server's directory is no longer the data directory.
+// if it does not exist. It returns the server's process ID (0 if none) and any other processes. The
+// astray result means that the server's directory is no longer the data directory.
 func (s *Seen) Lost(dir os.FileInfo, pid int, others []int, programs ...string) (_ int, astray bool, _ []int, err error) {
 	s.recall()
 	if pid != 0 && dir != nil {

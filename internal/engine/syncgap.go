@@ -47,8 +47,9 @@ func (g *SyncGap) Suspect(cause string) {
 	g.reported = cause
 }
 
-// Observe advances the gap by one observation of the primary with this process ID, and
-// enters the result there. cause says why commits do not wait now; empty if they do.
+// Observe updates the gap from one observation of the primary with this process ID, and records the
+// result in that observation. The cause argument says why commits currently do not wait for
+// standbys, and is empty if they do wait.
 func (g *SyncGap) Observe(now time.Time, server int, cause string, o *ha.Observation, log *zap.Logger) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

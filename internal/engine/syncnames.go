@@ -38,8 +38,8 @@ type SyncGrammar struct {
 }
 
 // Parse parses every form of the value: a bare list (meaning FIRST 1), k (list), FIRST k (list) and
-// ANY k (list). It passes the names to add in order and returns the number of required
-// acknowledgements, which is 0 for an empty value. "*" is an error.
+// ANY k (list). It passes each name in order to the add function, and returns the number of
+// required acknowledgements, which is 0 for an empty value. "*" is an error.
 func (g SyncGrammar) Parse(value string, add func(name string) error) (k int, err error) {
 	tokens, err := g.tokens(value)
 	if err != nil || len(tokens) == 0 {

@@ -35,7 +35,7 @@ func Take(n int, beside ...int) ([]int, error) {
 		}
 		ports = append(ports, port)
 	}
-	return nil, fmt.Errorf("freeport: no %d free ports: %w", n, last)
+	return nil, fmt.Errorf("freeport: cannot reserve %d free ports: %w", n, last)
 }
 
 // take reserves a port and the ports at the given offsets: all of them, or none.

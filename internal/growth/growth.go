@@ -62,9 +62,9 @@ func measureAll(dirs []string) Size {
 }
 
 // Watch returns a context that is also canceled, with a cause that wraps [ErrStalled], when nothing
-// under dir has changed for the duration quiet. report, if not nil, is called after each scan that
-// finds a change. The caller must call stop when the program has exited; report is not called after
-// that.
+// under dir has changed for the given quiet period. The report function, if not nil, is called
+// after each scan that finds a change. The caller must call stop when the program has exited;
+// report is not called after that.
 func Watch(ctx context.Context, dir string, quiet time.Duration, report func(Size)) (watched context.Context, stop func()) {
 	return WatchAll(ctx, []string{dir}, quiet, report)
 }

@@ -84,7 +84,8 @@ func WriteError(w http.ResponseWriter, code Code, body any) {
 }
 
 // NoRoute returns the error for a request that only the pattern "/" of mux matches. If other
-// methods are allowed for the path, it sets the Allow header. Advice is for an unknown path.
+// methods are allowed for the path, it sets the Allow header. The advice argument is the suggested
+// action for an unknown path.
 func NoRoute(w http.ResponseWriter, r *http.Request, mux *http.ServeMux, advice string) *Error {
 	for _, method := range []string{http.MethodGet, http.MethodPost, http.MethodPatch, http.MethodPut, http.MethodDelete} {
 		other := r.Clone(r.Context())

@@ -17,7 +17,7 @@ import (
 
 // Gate authenticates and authorizes requests, and limits each client. It is safe for concurrent use.
 type Gate struct {
-	// Busy limits ordinary requests, and Streams those that wait for an event.
+	// Busy limits ordinary requests, and Streams limits those that wait for an event.
 	Busy, Streams Seats
 
 	access         Access
@@ -52,8 +52,8 @@ func (c *Client) caller(bearer bool) Caller {
 	return Caller{Name: c.Name, MayChange: !c.ReadOnly && !c.Member, Member: c.Member, bearer: bearer}
 }
 
-// Admit authorizes a request, or returns the reason for rejecting it. Changes says that the request
-// has side effects. Rejected changes and invalid tokens are logged.
+// Admit authorizes a request, or returns the reason for rejecting it. The changes argument says
+// that the request has side effects. Rejected changes and invalid tokens are logged.
 func (g *Gate) Admit(r *http.Request, changes bool) (Caller, error) {
 	c, err := g.allow(r, changes)
 	if err != nil && (changes || r.Header.Get("Authorization") != "") && g.MayLogDenial() {

@@ -28,8 +28,8 @@ const (
 
 const bodyAdvice = "compare the body with the documentation of this path"
 
-// CheckQuery rejects a query that has anything but the allowed parameters, once each. A
-// request that changes something must not run with part of it ignored.
+// CheckQuery rejects a query that has an unknown or repeated parameter. A request that changes
+// something must not run with part of it ignored.
 func CheckQuery(r *http.Request, allowed ...string) error {
 	advice := "remove the query: this request has no parameters"
 	if len(allowed) > 0 {

@@ -177,7 +177,7 @@ func (t *Tree) remove(key string, at dcs.Revision) {
 	t.changed(key)
 }
 
-// unbind detaches an entry that is about to be removed from its lease.
+// unbind detaches an entry from its lease before the entry is removed.
 func (t *Tree) unbind(e *dcs.Entry) {
 	if l := t.leases[e.Lease]; l != nil {
 		l.detach(e.Key)

@@ -50,7 +50,8 @@ func (l *Last) Saw(pid int, dir os.FileInfo) {
 
 // Blind finds the server of a data directory that is inaccessible because its disk no longer
 // responds. It identifies the server by its process; otherwise the server could never be confirmed
-// as stopped. If no server has been seen there before, Blind returns the error why.
+// as stopped. If no server has been seen there before, Blind returns the error that was passed to
+// it.
 func (l *Last) Blind(why error, programs ...string) (pid int, others []int, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

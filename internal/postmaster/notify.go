@@ -18,9 +18,9 @@ type Watcher struct {
 }
 
 // Notify returns a channel that is signaled whenever the server exits or appears after Notify
-// returns. The channel is closed when ctx or until is done. An exit is detected immediately if the
-// kernel has pidfds (Linux 5.3) and within 50 ms otherwise. A server started by another program is
-// detected within 250 ms.
+// returns. The channel is closed when either context is done. An exit is detected immediately if
+// the kernel has pidfds (Linux 5.3) and within 50 ms otherwise. A server started by another program
+// is detected within 250 ms.
 func (w Watcher) Notify(ctx, until context.Context) <-chan struct{} {
 	poke := make(chan struct{}, 1)
 	running := w.PID() // read before Notify returns, so that no later exit is missed
@@ -57,7 +57,8 @@ func (w Watcher) forward(ctx context.Context, changed func()) {
 	}
 }
 
-// watch calls changed when the process known exits, and whenever another server appears or exits.
+// watch calls the changed function when the known process exits, and whenever another server
+// appears or exits.
 func (w Watcher) watch(ctx context.Context, known int, changed func()) {
 	const appears = 250 * time.Millisecond
 	tick := time.NewTicker(appears)

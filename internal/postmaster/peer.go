@@ -28,9 +28,9 @@ func NewPeerSession[C comparable](hangUp func(C)) *PeerSession[C] {
 	return &PeerSession[C]{closeConn: hangUp, sem: make(chan struct{}, 1)}
 }
 
-// Ask queries a peer over the existing session, or over a new one from connect. ask returns either
-// a problem with the response or the error that prevented a response. The latter closes the
-// session, and the query is retried if the session had been reused.
+// Ask queries a peer over the existing session, or over a new one from connect. The ask function
+// returns either a problem with the response or an error that prevented a response. Such an error
+// closes the session, and the query is retried if the session had been reused.
 func (p *PeerSession[C]) Ask(ctx context.Context, peer string, connect func(context.Context) (C, error), ask func(context.Context, C) (wrong, err error)) error {
 	select {
 	case p.sem <- struct{}{}:

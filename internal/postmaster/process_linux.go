@@ -133,7 +133,7 @@ func bootID() string {
 	return strings.TrimSpace(string(text))
 }
 
-// uptime returns the current time in the unit that born uses.
+// uptime returns the current time in the unit that startTime uses.
 func uptime() uint64 {
 	const tick = time.Second / 100 // USER_HZ
 	up, _ := monotime.Uptime()

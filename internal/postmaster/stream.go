@@ -37,8 +37,8 @@ type Receiver struct {
 	// Silence returns how long the receiver has received nothing, and false if it is not known to
 	// be streaming. It is nil if that cannot be determined, in which case silence is not reported.
 	Silence func() (time.Duration, bool)
-	// Before replaces Silence once the receiver has exited, and returns how long it had received
-	// nothing by then. It must return quickly.
+	// Before is called instead of Silence once the receiver has exited. It returns how long the
+	// receiver had received nothing when it exited. The function must return quickly.
 	Before func() time.Duration
 }
 
@@ -70,9 +70,10 @@ func (s *Stream) Watched() (id int, heard bool) {
 	return s.mu.id, s.mu.listeners > 0
 }
 
-// Watch watches a receiver that last received data at sign. watched reports whether its exit will
-// be notified, even if it has already happened. alarmed reports whether a silence of alarm will be
-// notified, which is not the case if the receiver has already been silent that long.
+// Watch starts watching a receiver. The sign argument is the time at which it last received data.
+// The watched result reports whether its exit will be notified, even if it has already exited. The
+// alarmed result reports whether a silence that lasts for the alarm duration will be notified; it
+// is false if the receiver has already been silent that long.
 //
 // If sign is derived from a query result, it must be measured from before the query. Otherwise a
 // receiver that timed out would look as if its upstream had disconnected.

@@ -53,9 +53,9 @@ func unseen(pid int, dir os.FileInfo, programs []string) Place {
 	return place
 }
 
-// asUser calls f with this thread's file system user and group, which also govern access to /proc,
-// set to uid and gid. It does nothing unless this process is root. Switching back cannot fail,
-// because it restores the process's real IDs.
+// asUser sets this thread's file system user and group to uid and gid, and calls f. Those IDs also
+// govern access to /proc. asUser does nothing unless this process is root. Switching back cannot
+// fail, because it restores the process's real IDs.
 func asUser(uid, gid int, f func()) {
 	if os.Geteuid() != 0 || os.Getuid() != 0 {
 		return

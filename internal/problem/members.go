@@ -10,7 +10,7 @@ import (
 	"strconv"
 )
 
-// Most returns the index of the member that equals the most others, preferring the first in a tie,
+// Most returns the index of the member with the most common value, preferring the first in a tie,
 // or -1 if no member equals itself. Callers treat the value that most members of a cluster have as
 // the correct one.
 func Most[M any](members []M, same func(a, b M) bool) int {
@@ -85,8 +85,8 @@ func OfEach[M any, P comparable](members []M, check func(M) []P, shared func(P) 
 	return found
 }
 
-// Own returns a copy of the shared settings for each member, after own has added that member's
-// settings to it.
+// Own returns a copy of the shared settings for each member, after the given function has added
+// that member's settings to it.
 func Own[M any, S ~map[string]string](members []M, shared S, own func(M, S)) []S {
 	all := make([]S, len(members))
 	for i, m := range members {
@@ -97,8 +97,9 @@ func Own[M any, S ~map[string]string](members []M, shared S, own func(M, S)) []S
 	return all
 }
 
-// Compare compares the list with against the reference list. It calls both for items in both lists,
-// other for items missing from with, and right for items that are only in with.
+// Compare compares a list, the "with" argument, against the reference list. It calls the "both"
+// function for items in both lists, "other" for items only in the reference list, and "right" for
+// items only in the compared list.
 func Compare[T any](list, with []T, same func(a, b T) bool, both func(want, got T), other, right func(T)) {
 	for _, want := range list {
 		if i := slices.IndexFunc(with, func(got T) bool { return same(want, got) }); i >= 0 {

@@ -32,7 +32,7 @@ func Place(node string, offset int, unit string, index int, key, text string) []
 // Short is the maximum length of a value quoted in a log line.
 const Short = 64
 
-// If returns text if said is true, and "" otherwise.
+// If returns the text when the condition is true, and "" otherwise.
 func If(said bool, text string) string {
 	if said {
 		return text
@@ -40,7 +40,7 @@ func If(said bool, text string) string {
 	return ""
 }
 
-// Quote quotes s, truncated to most bytes.
+// Quote quotes s, truncated to the given number of bytes.
 func Quote(s string, most int) string {
 	if len(s) > most {
 		return fmt.Sprintf("%q...", s[:most])
@@ -48,7 +48,7 @@ func Quote(s string, most int) string {
 	return fmt.Sprintf("%q", s)
 }
 
-// Join returns the error text for a list of problems that matches invalid.
+// Join returns the error text for a list of problems that matches the given sentinel error.
 func Join[P error](invalid error, all []P) string {
 	if len(all) == 0 {
 		name, _, _ := strings.Cut(invalid.Error(), ":")

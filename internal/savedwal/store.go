@@ -61,8 +61,8 @@ func Validate(cfg ha.WALSaving, dataDir string, report func(field, format string
 	}
 }
 
-// Preserve saves a tail, logs the result and submits it to the reviewer, which may be nil. The
-// data may be rewound or replaced if it returns nil.
+// Preserve saves a tail, logs the result and submits it to the reviewer, which may be nil. If
+// Preserve returns nil, the data may be rewound or replaced.
 func (s Store) Preserve(ctx context.Context, t Tail, reviewer ha.WALReviewer) error {
 	saved, segments, found, err := t.examine(ctx)
 	if err != nil || !found {

@@ -17,12 +17,12 @@ import (
 // Tail is the part of a member's WAL that its upstream lacks.
 type Tail struct {
 	Dir *walfile.Dir // nil if it could not be listed
-	Log *walfile.Log // WAL of the member's timeline; nil with Dir
+	Log *walfile.Log // WAL of the member's timeline; nil if Dir is nil
 	// Known has the timelines and the fork, as far as the engine knows them.
 	Known ha.SavedWAL
 	// Reported is the end of the WAL according to the server, or 0.
 	Reported ha.LSN
-	// Extra are further files of Dir to save if they exist, such as timeline histories.
+	// Extra lists additional files in Dir to save if they exist, such as timeline histories.
 	Extra []string
 }
 

@@ -36,9 +36,9 @@ type Segment struct {
 	Timeline uint32
 	Size     int64
 	Modified time.Time
-	// Start is the position of its first byte, 0 when the segment size is unknown.
+	// Start is the position of the segment's first byte, 0 when the segment size is unknown.
 	Start wal.LSN
-	// Valid reports whether it holds WAL for that position. Recycled files do not.
+	// Valid reports whether the file holds WAL for that position. Recycled files do not.
 	Valid bool
 }
 
@@ -169,8 +169,8 @@ type Log struct {
 	Segments []Segment
 }
 
-// Log selects the segments of a timeline with the given history. Where a timeline begins
-// inside a segment, its file also holds the part before.
+// Log selects the segments of a timeline with the given history. Where a timeline begins inside a
+// segment, its file also holds the earlier part of that segment.
 func (d *Dir) Log(timeline uint32, history []Branch) *Log {
 	l := &Log{dir: d}
 	used := 0

@@ -133,7 +133,8 @@ func remaining(page []byte) uint32 {
 
 func alignUp(at, to wal.LSN) wal.LSN { return (at + to - 1) / to * to }
 
-// read reads the record that begins at a position. Bytes from limit on count as not written.
+// read reads the record that begins at a position. Bytes at or after the limit count as not
+// written.
 func (r *reader) read(at, limit wal.LSN) (record, status) {
 	size := r.log.dir.format.headerSize()
 	at = max(alignUp(at, alignment), r.payloadOf(r.pageOf(alignUp(at, alignment))))

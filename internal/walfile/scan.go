@@ -16,7 +16,7 @@ type Summary struct {
 	Commits     int     // commit records, including those of prepared transactions
 	FirstCommit wal.LSN // end of the first commit record
 	// Gap is the first position at which the WAL is missing or damaged although valid records
-	// follow, and 0 when there is none. With a gap Commits is a lower bound.
+	// follow, and 0 when there is none. If there is a gap, Commits is a lower bound.
 	Gap wal.LSN
 }
 
@@ -85,9 +85,10 @@ func (r *reader) firstRecord(ctx context.Context, page wal.LSN) wal.LSN {
 	return 0
 }
 
-// Reach follows the records from the end of one, as recovery does, up to a position. It returns
-// the end of the last complete record, and whether the WAL is intact: nothing lies between that
-// end and the position but the beginning of one more record. It fails only when ctx ends.
+// Reach reads records in sequence, as recovery does, from the end of a record up to a target
+// position. It returns the end of the last complete record, and whether the WAL is intact. Intact
+// means that at most one incomplete record lies between that end and the target. Reach fails only
+// when ctx ends.
 func (l *Log) Reach(ctx context.Context, from, to wal.LSN) (end wal.LSN, intact bool, err error) {
 	if from >= to || len(l.Segments) == 0 {
 		return from, from >= to, nil

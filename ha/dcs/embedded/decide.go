@@ -63,7 +63,8 @@ func wasRestored(self control.Node, nodes []control.Node) bool {
 	return slices.ContainsFunc(nodes, func(n control.Node) bool { return n.Name != self.Name && slices.ContainsFunc(n.Members, later) })
 }
 
-// stepWithoutData creates a store only on proof that no peer has one.
+// stepWithoutData chooses the next step for a node without data. It creates a store only if every
+// peer is known to have none.
 func stepWithoutData(self control.Node, r *control.Report) (step, string) {
 	if newest := r.Newest(); newest != nil {
 		for _, n := range r.Nodes {
@@ -101,9 +102,9 @@ func samePeers(a, b []control.Peer) bool {
 	return slices.Equal(slices.SortedFunc(slices.Values(a), byName), slices.SortedFunc(slices.Values(b), byName))
 }
 
-// mayStop reports whether a node can stop without taking the majority from nodes that
-// still need it. A node that restarts comes back at once, so it does not wait in a store
-// that can never spare a voter.
+// mayStop reports whether a node can stop without taking the majority from nodes that still need
+// it. If the store is too small ever to spare a voter, a restarting node does not wait, because it
+// comes back at once.
 func mayStop(self control.Node, restart bool, r *control.Report) bool {
 	if self.Role == control.RoleWaiting || self.Role == control.RoleLearner {
 		return true
@@ -154,7 +155,8 @@ func successor(self string, r *control.Report) *control.Node {
 	return best
 }
 
-// promotable returns a learner that has caught up and has room to vote, or nil.
+// promotable returns a learner that has caught up, if the store has room for another voter.
+// Otherwise it returns nil.
 func promotable(r *control.Report) *control.Member {
 	if r.Voters >= control.MaxVoters {
 		return nil
@@ -174,8 +176,8 @@ func promotable(r *control.Report) *control.Member {
 // minReclaim is the least number of free bytes that is worth a defragmentation.
 const minReclaim = 16 << 20
 
-// fragmented returns a node to defragment, or nil. A node does not answer meanwhile, so
-// all voters must be healthy.
+// fragmented returns a node to defragment, or nil. A node does not answer while it is being
+// defragmented, so all voters must be healthy.
 func fragmented(r *control.Report) *control.Node {
 	if r.Healthy < r.Voters {
 		return nil

@@ -46,8 +46,8 @@ type identity struct {
 	Epoch      int64            `json:"epoch,omitempty"`
 	Generation uint64           `json:"generation,omitempty"`
 	Members    []control.Member `json:"members,omitempty"`
-	// Tentative is set until a new node has been healthy once. No other node has relied
-	// on it by then, so its data can be discarded.
+	// Tentative is set until a new node has been healthy once. Until then no other node has relied
+	// on it, so its data can be discarded.
 	Tentative bool `json:"tentative,omitempty"`
 	// Failures counts the starts since the node last ran stably or stopped on request.
 	Failures int `json:"failures,omitempty"`
@@ -121,8 +121,9 @@ func (d directory) acquire(fingerprint string) (*os.File, error) {
 	return f, nil
 }
 
-// holder returns the process that has locked the directory, or 0, and its fingerprint. The
-// holder itself must not call it: closing the file would release the lock.
+// holder returns the ID and fingerprint of the process that has locked the directory. The ID is 0
+// if there is none. That process must not call holder, because closing the file would release its
+// lock.
 func (d directory) holder() (pid int, fingerprint string, err error) {
 	f, err := os.Open(d.lock())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -148,8 +149,8 @@ func ProcessID(dir string) (int, error) {
 	return pid, err
 }
 
-// writeCredentials stores credentials that were checked, because etcd reads its files for
-// each connection and fails on whatever it finds there.
+// writeCredentials stores validated credentials. etcd reads the files for each connection, so
+// invalid content would make connections fail.
 func (d directory) writeCredentials(creds control.Credentials) (control.Certificates, error) {
 	files := control.Certificates{CA: d.path("ca.pem"), Cert: d.path("cert.pem"), Key: d.path("key.pem")}
 	for path, text := range map[string][]byte{files.CA: creds.CA, files.Cert: creds.Cert, files.Key: creds.Key} {

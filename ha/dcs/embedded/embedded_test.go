@@ -139,7 +139,7 @@ func (c *cluster) healthy(members int) *control.Report {
 	})
 }
 
-// open returns a store that prefers the node named local.
+// open returns a store that prefers the given local node.
 func (c *cluster) open(t testing.TB, local, prefix string) *etcd.Store {
 	cfg := c.configs[0]
 	cfg.Name = local
@@ -180,7 +180,7 @@ func (c *cluster) putIn(store dcs.Store, key string) (revision dcs.Revision) {
 
 func (c *cluster) put(key string) dcs.Revision { return c.putIn(c.open(c, "", ""), key) }
 
-// wantKeys checks the keys that the node named local serves, and returns the revision.
+// wantKeys checks the keys that the given local node serves, and returns the revision.
 func (c *cluster) wantKeys(local string, want ...string) dcs.Revision {
 	c.Helper()
 	var snapshot dcs.Snapshot
@@ -251,7 +251,7 @@ func TestEveryPortNeedsACertificateOfTheStore(t *testing.T) {
 	}
 	client, err := control.NewClient(stranger)
 	must(t, err)
-	if status := client.Status(t.Context(), p); !strings.Contains(status.Problem, "another secret") {
+	if status := client.Status(t.Context(), p); !strings.Contains(status.Problem, "different secret") {
 		t.Errorf("with a wrong secret: %+v", status)
 	}
 }

@@ -33,7 +33,7 @@ func (n *node) setStopping(stopping bool) {
 	n.stopping = stopping
 }
 
-// leaveOnRequest ends the node once it was asked to and the majority can spare it.
+// leaveOnRequest stops the node once a stop has been requested and the majority can spare the node.
 func (n *node) leaveOnRequest(ctx context.Context) {
 	for ; ctx.Err() == nil; pause(ctx, retryInterval/2+rand.N(retryInterval)) {
 		n.mu.Lock()

@@ -128,8 +128,8 @@ func (n *node) updateAddress(ctx context.Context, s *etcdserver.EtcdServer) erro
 	return err
 }
 
-// lead does the leader's share. Only the leader requests defragmentations, and it waits for
-// each, so they never overlap.
+// lead does the maintenance that is reserved for the leader. Only the leader requests
+// defragmentations, and it waits for each, so they never overlap.
 func (n *node) lead(ctx context.Context, s *etcdserver.EtcdServer, r *control.Report) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -152,7 +152,7 @@ func (n *node) lead(ctx context.Context, s *etcdserver.EtcdServer, r *control.Re
 	return n.reclaimSpace(ctx, s, r)
 }
 
-// reclaimSpace lifts etcd's alarm of a full store once all nodes are well below the quota.
+// reclaimSpace clears etcd's out-of-space alarm once all nodes are well below the quota.
 func (n *node) reclaimSpace(ctx context.Context, s *etcdserver.EtcdServer, r *control.Report) error {
 	alarms := s.Alarms()
 	i := slices.IndexFunc(alarms, func(a *pb.AlarmMember) bool { return a.GetAlarm() == pb.AlarmType_NOSPACE })

@@ -118,7 +118,7 @@ func (n *node) run(ctx context.Context) error {
 		n.log.Info("stopping")
 		n.setStopping(true)
 		_ = n.save(func(id *identity) { id.Failures = 0 }) // best effort: the directory may be gone
-		// Not e.Close, which waits seconds for the clients' watches to end.
+		// Avoid e.Close, which waits several seconds for the clients' watches to end.
 		s.Stop()
 	}
 	return err

@@ -22,7 +22,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 )
 
-// variable in the environment makes this program a store node. It holds a [launch] as JSON.
+// variable is the environment variable that makes this program a store node. It holds a [launch] as
+// JSON.
 const variable = "GAUSSKIT_STORE_NODE"
 
 // failurePrefix begins the last line of a node that exits with an error.
@@ -31,7 +32,8 @@ const failurePrefix = "store node failed: "
 // walSegment is the size of etcd's log files. Its default would reserve 128 MB at once.
 const walSegment = 8 << 20
 
-// The signals of a node. Unlike the control port, they work after the credentials changed.
+// The signals that a node accepts. Unlike the control port, they work after the credentials
+// changed.
 const (
 	signalStopNow = syscall.SIGTERM
 	signalLeave   = syscall.SIGUSR1 // stop when the majority can spare this node
@@ -56,7 +58,7 @@ func Helper() Command {
 	// exits: this is the main function of a node
 	text := os.Getenv(variable)
 	if text == "" {
-		// Not os.Executable: an upgrade may have replaced the file.
+		// Avoid os.Executable: an upgrade may have replaced the file.
 		return Command{path: "/proc/self/exe"}
 	}
 	if err := runProcess(text); err != nil {
@@ -137,8 +139,8 @@ func newLogger() *zap.Logger {
 	return zap.New(relevant{zapcore.NewSamplerWithOptions(core, time.Minute, 5, 0)})
 }
 
-// relevant drops etcd's advice about password tokens, which the store does not use, and
-// about large HTTP loads beside watches, which it does not have.
+// relevant drops etcd's advice that does not apply to this store: on password tokens, and on heavy
+// HTTP traffic alongside watches.
 type relevant struct{ zapcore.Core }
 
 // Check is described at zapcore.Core.

@@ -122,9 +122,10 @@ func (n *node) admit(ctx context.Context, s *etcdserver.EtcdServer, body []byte)
 	}
 	// A node that this one cannot reach would never catch up, and must not evict a member.
 	if joiner := n.client.Status(ctx, peer); joiner.Role != control.RoleWaiting {
-		return rejection{fmt.Errorf("no node waits at %s: %s %s", peer.ControlAddress(), joiner.Role, joiner.Problem)}
+		return rejection{fmt.Errorf("no node is waiting to join at %s: %s %s", peer.ControlAddress(), joiner.Role, joiner.Problem)}
 	}
-	// A starting etcd fails if the membership differs from the one in its reply.
+	// A joining etcd fails to start if the membership has changed since its join request was
+	// answered.
 	for n.admitted.Name != peer.Name && time.Since(n.admittedAt) < healthyFor && n.client.Status(ctx, n.admitted).Role == control.RoleWaiting {
 		pause(ctx, retryInterval/5)
 	}
@@ -147,7 +148,7 @@ func (n *node) admit(ctx context.Context, s *etcdserver.EtcdServer, body []byte)
 	return err
 }
 
-// dismiss removes the member of a name, if there is one.
+// dismiss removes the member with the given name, if there is one.
 func (n *node) dismiss(ctx context.Context, s *etcdserver.EtcdServer, body []byte) error {
 	var name string
 	if err := json.Unmarshal(body, &name); err != nil {
@@ -161,8 +162,9 @@ func (n *node) dismiss(ctx context.Context, s *etcdserver.EtcdServer, body []byt
 	return nil
 }
 
-// remove removes a member whose node has stopped, or only runs on for the majority's sake.
-// Any other would rejoin at once, and two hosts with one name would evict each other forever.
+// remove removes a member whose node has stopped, or is still running only to preserve the
+// majority. Any other node would rejoin at once, and two hosts with one name would evict each other
+// forever.
 func (n *node) remove(ctx context.Context, s *etcdserver.EtcdServer, m control.Member) error {
 	if st := n.client.Status(ctx, m.Peer); st.ID == m.ID && st.Role != control.RoleWaiting && !st.Leaving {
 		return rejection{fmt.Errorf("%s is running at %s: stop that member first", m.Name, m.ClientAddress())}

@@ -133,7 +133,8 @@ func (n *node) recoverStore(ctx context.Context, data []byte) error {
 	if err != nil {
 		return fmt.Errorf("cannot restore the snapshot: %w", err)
 	}
-	// The clock orders this recovery after earlier ones that only unreachable nodes know.
+	// Using the clock orders this recovery after earlier ones, even those that only unreachable
+	// nodes know about.
 	epoch := time.Now().Unix()
 	for _, other := range report.Nodes {
 		epoch = max(epoch, other.Epoch+1)

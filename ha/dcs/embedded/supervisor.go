@@ -48,8 +48,9 @@ type supervisor struct {
 	creds  control.Credentials
 	client *control.Client
 	log    *zap.Logger
-	// access and settings are hashes. A node with other access cannot be reached and is
-	// replaced at once; one with other settings, when the majority can spare it.
+	// access and settings are hashes. A node whose access hash differs cannot be reached, and is
+	// replaced at once. A node whose settings hash differs is replaced when the majority can spare
+	// it.
 	access, settings string
 
 	stop    context.CancelFunc
@@ -71,11 +72,12 @@ type supervisor struct {
 	primarySince time.Time // zero on other hosts
 }
 
-// Launch starts the node of cfg.Name, or takes over the one that runs in cfg.Dir. A running
-// node with another configuration or program is restarted when the majority can spare it.
+// Launch starts the node of cfg.Name, or takes over the one that runs in cfg.Dir. A running node
+// with a different configuration or program is restarted when the majority can spare it.
 //
-// A node without data that cannot start, for example because a port is in use, is an error.
-// A node with data is retried in the background, so that its manager can look after the database.
+// If a node without data cannot start, for example because a port is in use, Launch returns an
+// error. If the node has data, the start is retried in the background, so that the manager can
+// still look after the database.
 func (c Command) Launch(ctx context.Context, cfg control.Config, log *zap.Logger) (control.Process, error) {
 	s, err := c.newSupervisor(cfg, cmp.Or(log, zap.NewNop()))
 	if err != nil {
@@ -392,7 +394,7 @@ func (s *supervisor) Stop(ctx context.Context) error {
 		if ctx.Err() == nil {
 			continue
 		}
-		if asked == 0 { // it has not got as far as its lock
+		if asked == 0 { // the process has not locked the directory yet
 			return syscall.Kill(s.child, syscall.SIGKILL)
 		}
 		s.log.Warn("the store node keeps running, because the majority depends on it; it exits when another voter is back or all members have stopped", zap.Int("pid", asked))

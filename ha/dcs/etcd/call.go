@@ -30,8 +30,8 @@ const (
 	regardless repeatable = true
 )
 
-// do runs one request, and retries it as long as that is safe and may help. attempt records in the
-// verdict whether it may have been executed.
+// do runs one request, and retries it as long as that is safe and may help. The attempt function
+// records in the verdict whether the request may have been executed.
 func (s *Store) do(ctx context.Context, op string, again repeatable, attempt func(ctx context.Context, v *callError) error) error {
 	if err := ctx.Err(); err != nil {
 		return &dcs.UnavailableError{Op: op, Cause: err}
@@ -71,7 +71,7 @@ func (s *Store) join(ctx context.Context) (context.Context, func()) {
 	}
 }
 
-// unary is do for a request with a single response.
+// unary is like do, for a request with a single response.
 //
 // The client library retries requests by itself, up to a hundred times. unary stops that by
 // canceling the request's context in two cases: when a server reports a cancellation or timeout

@@ -79,8 +79,9 @@ type Config struct {
 	// is added if it is missing, so that "/c1" and "/c10" do not overlap. If it is empty, keys are
 	// used unchanged.
 	Prefix string
-	// Scope is the part of the keys below Prefix that [Open] checks access to, such as
-	// "orders/" for a user that may use only that cluster. Empty checks below Prefix itself.
+	// Scope is the key prefix, relative to Prefix, for which [Open] checks access. For example, use
+	// "orders/" for a user that may access only that cluster. If Scope is empty, Open checks access
+	// directly below Prefix.
 	Scope string
 	// Logger receives the client library's messages, and a warning if a server is too old. Each
 	// message is logged at most once per minute, and those caused by a clean shutdown are dropped.

@@ -85,8 +85,8 @@ func (c Config) connect() (*Store, error) {
 	return s, nil
 }
 
-// latest returns a function that yields the last value that reload returned without an error, or
-// else first. reload may be nil.
+// latest returns a function that yields the most recent successful result of reload. Until there is
+// one, it yields the argument named first. reload may be nil.
 func latest[T any](first T, reload func() (T, error)) func() T {
 	var mu sync.Mutex
 	return func() T {

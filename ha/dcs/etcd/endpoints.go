@@ -23,7 +23,7 @@ import (
 const (
 	// stallAfter is how long a request may be unanswered before all endpoints are probed.
 	stallAfter = 100 * time.Millisecond
-	// headStart is how much later than another endpoint the current one may respond to a probe.
+	// headStart is how much faster another endpoint must answer a probe to replace the current one.
 	headStart = 100 * time.Millisecond
 	// writeGrace is how long a write may continue on an abandoned endpoint, which may only be slow.
 	writeGrace   = 200 * time.Millisecond
@@ -113,7 +113,8 @@ func (s *selector) run(ctx context.Context, endpoints []string) {
 	}
 }
 
-// watchLocal sends the index of the endpoint on this host whenever that works but is not in use.
+// watchLocal sends the index of the endpoint on this host whenever that endpoint works but is not
+// in use.
 func (s *selector) watchLocal(ctx context.Context, endpoints []string, recovered chan<- int) {
 	local := slices.IndexFunc(endpoints, func(endpoint string) bool { return isLocal(ctx, endpoint) })
 	for local >= 0 && ctx.Err() == nil {

@@ -124,7 +124,7 @@ type selectedStream struct {
 	grpc.ClientStream
 	selector *selector
 	current  *selection
-	ctx      context.Context // the caller's
+	ctx      context.Context // the caller's context
 	stalled  *time.Timer
 }
 

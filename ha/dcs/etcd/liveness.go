@@ -17,7 +17,7 @@ const (
 	livenessTimeout = 2 * time.Second // timeout for the response
 )
 
-// livenessCheck calls dead if the peer does not respond. It needs no goroutine.
+// livenessCheck calls its dead callback if the peer does not respond. It needs no goroutine.
 type livenessCheck struct {
 	dead func()
 
@@ -30,7 +30,7 @@ type livenessCheck struct {
 	}
 }
 
-// newLivenessCheck returns a check that waits up to patience for the first response.
+// newLivenessCheck returns a check. The patience argument is the timeout for the first response.
 func newLivenessCheck(patience time.Duration, dead func()) *livenessCheck {
 	p := &livenessCheck{dead: dead}
 	p.mu.Lock()
@@ -50,7 +50,7 @@ func (p *livenessCheck) beat(ask func()) {
 	p.mu.timer.Reset(livenessIdle)
 }
 
-// stop stops the pulse and reports whether it had called dead.
+// stop ends the check and reports whether the dead callback was called.
 func (p *livenessCheck) stop() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

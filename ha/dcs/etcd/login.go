@@ -25,7 +25,8 @@ import (
 const (
 	loginTimeout    = 30 * time.Second
 	maxLoginBackoff = 10 * time.Second
-	// reconnectBackoff follows a login that did not reach a server, and so cost nothing.
+	// reconnectBackoff is the delay after a login that reached no server, and so put no load on
+	// etcd.
 	reconnectBackoff = 100 * time.Millisecond
 	// suspectAfter is how long requests may time out before the token is replaced. A restored etcd
 	// does not reject a token that is newer than its own state; it blocks the request instead.
@@ -207,7 +208,7 @@ func (l *loginConn) login() {
 	}
 }
 
-// wait returns when no login is running. l.life has ended.
+// wait returns when no login is running. It is called after l.life is done.
 func (l *loginConn) wait() {
 	l.mu.Lock()
 	running := l.running != nil // no login starts after this point

@@ -27,7 +27,7 @@ import (
 
 const (
 	spaceTTL     = 2 * time.Second  // how long a result is reused
-	sizeTTL      = 30 * time.Second // how long the size of one etcd member counts
+	sizeTTL      = 30 * time.Second // how long the size reported by an etcd member stays valid
 	quotaTTL     = time.Minute      // the quota changes only when etcd restarts
 	quotaTimeout = time.Second
 )

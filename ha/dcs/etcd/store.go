@@ -111,7 +111,7 @@ func (s *Store) rangeOf(prefix string) *pb.RangeRequest {
 	return &pb.RangeRequest{Key: key, RangeEnd: end}
 }
 
-// span returns the first key of a range and the first key after it, in etcd's notation, where a
+// span returns the first key of a range and the first key after the range. In etcd's notation, a
 // single zero byte means the smallest key or no upper bound.
 func (s *Store) span(prefix string) (key, end []byte) {
 	whole := s.prefix + prefix
@@ -211,7 +211,7 @@ func conflict(conds []dcs.Cond, resp *pb.TxnResponse) error {
 	return fmt.Errorf("dcs: commit: %w", dcs.ErrConflict)
 }
 
-// names lists the keys of puts with a lease, for an error.
+// names lists the keys that are put with a lease, for use in an error message.
 func names(ops []dcs.Op) string {
 	var keys []string
 	for _, op := range ops {

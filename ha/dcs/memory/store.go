@@ -120,9 +120,9 @@ func (s *Store) do(ctx context.Context, op string, f func(*kvtree.Tree, time.Dur
 	return err
 }
 
-// armLocked schedules expire for the next lease expiry. It leaves a timer that will fire too early
-// because the lease was renewed: renewals are frequent, and one needless check per time to live is
-// cheap.
+// armLocked schedules expire for the next lease expiry. It does not reset the timer after a
+// renewal, even though the timer then fires too early: renewals are frequent, and one needless
+// check per time to live is cheap.
 func (s *Store) armLocked(now time.Duration) {
 	at, ok := s.mu.tree.NextExpiry()
 	if !ok || s.mu.armed && s.mu.at <= at {

@@ -33,8 +33,9 @@ func memoryStats() (stats runtime.MemStats) {
 	return stats
 }
 
-// BenchmarkThousandClusters runs a monitor of 1,000 clusters of three on one core. An operation is
-// one poll of all of them. The servers are in memory; BenchmarkProbe has the cost of real ones.
+// BenchmarkThousandClusters runs a monitor of 1,000 clusters of three members on one core. An
+// operation is one poll of all of them. The servers are in memory; BenchmarkProbe has the cost of
+// real ones.
 func BenchmarkThousandClusters(b *testing.B) {
 	const clusters = 1000
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))

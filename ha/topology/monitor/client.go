@@ -15,19 +15,21 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/recovery"
 )
 
-// Client sends an operator's requests to the active instance, through the store if that is another
-// process. A cluster is identified by its name, its alias or a member's address. Without an active
-// instance, methods return [ErrNotActive]. A Client is safe for concurrent use.
+// Client sends an operator's requests to the active instance. If that instance is another process,
+// the requests go through the store. A cluster is identified by its name, its alias or a member's
+// address. Without an active instance, methods return [ErrNotActive]. A Client is safe for
+// concurrent use.
 type Client struct {
 	store dcs.Store
 	actor string
 	local *Monitor // may be nil
 }
 
-// NewClient returns a client of the monitors that use store. actor is recorded with its requests.
+// NewClient returns a client for the monitors that use the given store. Its requests are recorded
+// under the given actor name.
 func NewClient(store dcs.Store, actor string) *Client { return &Client{store: store, actor: actor} }
 
-// As returns a client whose requests are recorded under the name actor.
+// As returns a client whose requests are recorded under the given actor name.
 func (m *Monitor) As(actor string) *Client {
 	return &Client{store: m.cfg.Store, actor: actor, local: m}
 }
@@ -42,7 +44,8 @@ const (
 	AsConfigured Switch = "default"
 )
 
-// Edit changes the fields that are set. An empty text restores the configured value.
+// Edit describes a change to the settings. Only the fields that are set are changed, and an empty
+// string restores the configured value.
 type Edit struct {
 	Alias    *string `json:"alias,omitempty"`
 	Recovery Switch  `json:"recovery,omitempty"` // automatic recovery
@@ -71,8 +74,9 @@ func (c *Client) Show(ctx context.Context, cluster string) (Cluster, error) {
 	return *r.Cluster, err
 }
 
-// Discover adds the cluster of an address (host:port) and returns its name. If name is empty, the
-// cluster is named after its primary. A cluster that is already known keeps its name.
+// Discover adds the cluster that has a server at the given address (host:port), and returns the
+// cluster's name. If name is empty, the cluster is named after its primary. A cluster that is
+// already known keeps its name.
 func (c *Client) Discover(ctx context.Context, address, name string) (string, error) {
 	r, err := c.call(ctx, command{Kind: "discover", Member: address, Cluster: name})
 	return r.Text, err
@@ -89,14 +93,15 @@ func (c *Client) Plan(ctx context.Context, cluster string, request recovery.Requ
 	return r.Plan, err
 }
 
-// Start plans a request again and starts it, and returns the operation's ID. If state is not empty,
-// it must be the State of the new plan, or the error is [ErrStale].
+// Start plans a request again, starts it, and returns the operation's ID. If state is not empty, it
+// must be the State of the new plan, or the error is [ErrStale].
 func (c *Client) Start(ctx context.Context, cluster string, request recovery.Request, state string) (string, error) {
 	r, err := c.call(ctx, command{Kind: "start", Cluster: cluster, Request: request, State: state})
 	return r.Text, err
 }
 
-// Cancel interrupts the running operation, unless that changes the primary.
+// Cancel interrupts the running operation. An operation that changes the primary cannot be
+// interrupted.
 func (c *Client) Cancel(ctx context.Context, cluster string) error {
 	return c.send(ctx, command{Kind: "cancel", Cluster: cluster})
 }
@@ -106,8 +111,8 @@ func (c *Client) Edit(ctx context.Context, cluster string, e Edit) error {
 	return c.send(ctx, command{Kind: "edit", Cluster: cluster, Member: e.Member, Edit: e})
 }
 
-// BeginDowntime suspends automatic recovery for a member, or for the cluster if member is empty. It
-// needs a reason. With a zero until, the downtime lasts until it is ended.
+// BeginDowntime suspends automatic recovery for a member, or for the cluster if member is empty. A
+// reason is required. If the end time is zero, the downtime lasts until it is ended explicitly.
 func (c *Client) BeginDowntime(ctx context.Context, cluster, member, reason string, until time.Time) error {
 	return c.send(ctx, command{Kind: "begin-downtime", Cluster: cluster, Member: member, Reason: reason, Until: until})
 }
@@ -123,7 +128,7 @@ func (c *Client) Acknowledge(ctx context.Context, cluster, reason string) error 
 }
 
 // Audit reads up to limit entries of the audit log from the store, newest first. An empty cluster
-// means all, and a limit of 0 means none.
+// name selects all clusters, and a limit of 0 means no limit.
 func (c *Client) Audit(ctx context.Context, cluster string, limit int) ([]Event, error) {
 	return newest(ctx, c, keyAudit, cluster, limit, func(e Event) time.Time { return e.At })
 }
@@ -187,8 +192,9 @@ func (c *Client) Operation(ctx context.Context, id string) (recovery.Record, err
 	return recovery.Record{}, fmt.Errorf("operation %.120q: %w", id, ErrNotFound)
 }
 
-// Await returns the record of an operation when it has ended, with any outcome. If report is not
-// nil, it receives each entry of the operation's log. The operation continues if ctx is done first.
+// Await waits for an operation to end and returns its record, whatever the outcome. If report is
+// not nil, it receives each entry of the operation's log. The operation continues if ctx is done
+// first.
 func (c *Client) Await(ctx context.Context, id string, report func(recovery.Entry)) (recovery.Record, error) {
 	const pause = 100 * time.Millisecond
 	for reported := 0; ; {

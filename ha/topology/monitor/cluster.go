@@ -23,7 +23,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/recovery"
 )
 
-// cluster is one monitored cluster. One goroutine polls it, and one at most operates on it.
+// cluster is one monitored cluster. One goroutine polls it, and at most one operates on it.
 type cluster struct {
 	m         *Monitor
 	name      string
@@ -55,7 +55,7 @@ type cluster struct {
 	blocked    string
 	failures   map[string]int // consecutive failed attempts, by cool-down key
 	running    *recovery.Record
-	cancel     context.CancelCauseFunc // of the operation that runs in this process, or nil
+	cancel     context.CancelCauseFunc // cancels the operation that runs in this process; nil if there is none
 }
 
 func (m *Monitor) newCluster(s ClusterSettings) *cluster {
@@ -182,7 +182,7 @@ func (c *cluster) watchReplicas(ctx context.Context) {
 	}
 }
 
-// poll probes the cluster, and starts what the result calls for.
+// poll probes the cluster, and starts any operation that is needed.
 func (c *cluster) poll(ctx context.Context, answeringOnly bool) {
 	c.mu.Lock()
 	c.polls++
@@ -232,7 +232,7 @@ func (c *cluster) probeAnswering(ctx context.Context, s topology.Snapshot) topol
 	return s
 }
 
-// accept takes over the result of a poll, and reports whether decisions may rest on it.
+// accept stores the result of a poll, and reports whether decisions may be based on it.
 func (c *cluster) accept(t *term, edits, number int, now topology.Snapshot, err error) bool {
 	problems := topology.Analyze(now, topology.Thresholds{})
 	other, shared := c.m.claim(c, now)
@@ -294,7 +294,7 @@ func (c *cluster) report(t *term) {
 	}
 	before, problems := c.reported, c.problems
 	if c.running != nil && c.running.Plan.Request.Operation != recovery.Verify {
-		// What an operation does to its own members is no news.
+		// Problems that an operation causes on its own members are not reported.
 		involved := func(p topology.Problem) bool {
 			return slices.ContainsFunc(c.running.Plan.Steps, func(s recovery.Step) bool { return s.Member == p.Member || s.Parent == p.Member })
 		}

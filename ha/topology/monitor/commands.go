@@ -106,7 +106,7 @@ func (m *Monitor) execute(ctx context.Context, t *term, cmd command) (r result, 
 	return r, err
 }
 
-// discover adds the cluster of an address, and returns its name.
+// discover adds the cluster that has a server at the given address, and returns the cluster's name.
 func (m *Monitor) discover(ctx context.Context, t *term, cmd command) (string, error) {
 	address, err := topology.ParseAddress(cmd.Member, 0)
 	if err != nil {
@@ -261,7 +261,7 @@ func (c *cluster) apply(cmd *command) error {
 		c.audit(cmd.Actor, cmd.Kind, cmd.Member, "ended the downtime of %s", subject)
 	case "cancel":
 		if c.cancel == nil || c.running.Plan.Request.Operation.ChangesPrimary() {
-			return fmt.Errorf("%w: no operation is running that can be cancelled; a change of primary cannot", ErrRefused)
+			return fmt.Errorf("%w: no operation is running that can be cancelled; a change of primary cannot be cancelled", ErrRefused)
 		}
 		c.cancel(fmt.Errorf("%w by %s", recovery.ErrCancelled, cmd.Actor))
 	default:

@@ -30,12 +30,13 @@ type Config struct {
 	Store dcs.Store
 	// Drivers are the supported databases. At least one is required.
 	Drivers []topology.Driver
-	// ClusterDrivers replaces Drivers for some clusters, by name, for example to use another login.
+	// ClusterDrivers overrides Drivers for individual clusters, for example to use a different
+	// login. It is keyed by cluster name.
 	ClusterDrivers map[string][]topology.Driver
-	// Admins directs the clusters that gausskit members run, by name. Without an entry such a
-	// cluster is only shown.
+	// Admins holds the clients that control clusters run by gausskit members, keyed by cluster
+	// name. If such a cluster has no entry, the monitor only displays it.
 	Admins map[string]*ha.Admin
-	Name   string      // of this instance; default "monitor"
+	Name   string      // name of this instance; default "monitor"
 	URL    string      // where this instance serves HTTP; optional
 	Logger *zap.Logger // may be nil
 }
@@ -78,13 +79,14 @@ type ClusterSettings struct {
 	Hooks *recovery.Hooks `json:"hooks,omitempty"`
 }
 
-// MemberSettings describes the members that it selects by Address or Match.
+// MemberSettings holds the settings for the members selected by Address or Match.
 type MemberSettings struct {
 	// Address selects the member at host:port, or all members on a host.
 	Address string `json:"address,omitempty"`
 	// Match selects the members whose host:port contains a match of this regular expression.
 	Match string `json:"match,omitempty"`
-	// Zone is the members' data center or availability zone. It may refer to a group of match as $1.
+	// Zone is the members' data center or availability zone. Use $1 to insert a capture group from
+	// the match expression.
 	Zone string `json:"zone,omitempty"`
 	// Promotion is prefer, neutral, avoid or never. Default neutral.
 	Promotion recovery.Promotion `json:"promotion,omitempty"`
@@ -104,10 +106,11 @@ type Poll struct {
 	Timeout time.Duration `json:"timeout,omitempty"`
 	// Parallel is the maximum number of concurrent probes. Default 512.
 	Parallel int `json:"parallel,omitempty"`
-	// Networks are the CIDR blocks in which addresses that a server reports are followed. Default:
-	// the hosts of the seeds, loopback and the private networks.
+	// Networks are the CIDR blocks that the monitor may connect to when a server reports an
+	// address. Default: the hosts of the seeds, loopback and the private networks.
 	Networks []netip.Prefix `json:"networks,omitempty"`
-	// Ports are tried on the host of a replica whose upstream does not know its port.
+	// Ports are the ports to try on a replica's host when the upstream does not know the replica's
+	// port.
 	Ports []int `json:"ports,omitempty"`
 }
 
@@ -120,8 +123,8 @@ type Recovery struct {
 	Interval time.Duration `json:"interval,omitempty"`
 	// Delay is how long a primary must be down before an automatic failover. Default 0.
 	Delay time.Duration `json:"delay,omitempty"`
-	// ReconnectTimeout is how long replicas have to reconnect to an unreachable primary before it
-	// counts as dead. Default 500ms.
+	// ReconnectTimeout is the time allowed for replicas to reconnect to an unreachable primary
+	// before that primary counts as dead. Default 500ms.
 	ReconnectTimeout time.Duration `json:"reconnectTimeout,omitempty"`
 	// StepTimeout ends a step that makes no progress. Default 15s.
 	StepTimeout time.Duration `json:"stepTimeout,omitempty"`
@@ -139,13 +142,14 @@ type Recovery struct {
 	CoolDown CoolDown `json:"coolDown,omitzero"`
 }
 
-// CoolDown has one time for each kind of problem. An acknowledgement ends them early.
+// CoolDown holds one cool-down period for each kind of problem. An operator's acknowledgement ends
+// the periods early.
 type CoolDown struct {
-	// Failover applies to a cluster. Default 5m.
+	// Failover is the cool-down after a failover, for the whole cluster. Default 5m.
 	Failover time.Duration `json:"failover,omitempty"`
-	// Repair applies to the replicas of one upstream. Default 10s.
+	// Repair is the cool-down after a repair, for the replicas of one upstream. Default 10s.
 	Repair time.Duration `json:"repair,omitempty"`
-	// Rejoin applies to one member. Default 1m.
+	// Rejoin is the cool-down after a rejoin, for one member. Default 1m.
 	Rejoin time.Duration `json:"rejoin,omitempty"`
 }
 

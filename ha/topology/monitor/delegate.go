@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/recovery"
 )
 
-// This file passes requests for a cluster of gausskit members to its managers.
+// This file forwards requests to a cluster's own managers if gausskit members run that cluster.
 
 // planDelegated returns the managers' plan for a request, in both forms.
 func (c *cluster) planDelegated(ctx context.Context, admin *ha.Admin, r recovery.Request) (recovery.Plan, ha.Plan, error) {

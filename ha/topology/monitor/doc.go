@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package monitor polls many clusters, analyzes them, and recovers those for which that is enabled.
-// Package service runs it from a configuration file.
+// Package monitor polls many clusters, analyzes them, and recovers those that have automatic
+// recovery enabled. Package service runs it from a configuration file.
 //
 //	m, err := monitor.New(monitor.Config{Store: store, Drivers: drivers, Settings: monitor.Settings{
 //		Clusters: []monitor.ClusterSettings{{Name: "orders", Seeds: []string{"db1:5432"}, Recover: true}},

@@ -16,7 +16,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// The keys in the store. A cluster's name is followed by a slash, so that it is no prefix of another.
+// The keys in the store. A cluster's name is followed by a slash, so that it is never a prefix of
+// another name.
 const (
 	keyActive   = "active"
 	keyClusters = "clusters/"
@@ -32,7 +33,7 @@ type term struct {
 	end      context.CancelCauseFunc
 	store    dcs.Store
 	lease    dcs.LeaseID
-	renewed  time.Time // before the last successful request for the lease
+	renewed  time.Time // time just before the last successful lease request
 	revision dcs.Revision
 
 	mu     sync.Mutex
@@ -148,7 +149,7 @@ func (m *Monitor) tryLease(life context.Context) (*term, Instance, error) {
 	if t.lease, err = store.Grant(ctx, m.cfg.Lease); err != nil {
 		return nil, Instance{}, err
 	}
-	value, _ := json.Marshal(self) // strings cannot fail
+	value, _ := json.Marshal(self) // encoding strings cannot fail
 	t.revision, err = store.Commit(ctx, dcs.Txn{If: []dcs.Cond{{Key: keyActive}}, Then: []dcs.Op{{Key: keyActive, Value: value, Lease: t.lease}}})
 	if errors.Is(err, dcs.ErrConflict) {
 		return nil, Instance{}, nil

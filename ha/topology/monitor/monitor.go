@@ -28,8 +28,8 @@ type Monitor struct {
 
 	pollers sync.WaitGroup
 
-	mu       sync.Mutex      // never taken before a cluster's
-	life     context.Context // of Run; nil before it and after it
+	mu       sync.Mutex      // never lock a cluster's mutex while holding this one
+	life     context.Context // the context of Run; nil unless Run is in progress
 	clusters map[string]*cluster
 	owners   map[string]*cluster // by member address
 	term     *term               // nil unless this instance is active
@@ -111,7 +111,7 @@ func (m *Monitor) startPolling(c *cluster) {
 	}
 }
 
-// ensure returns the cluster of a name, which it adds with the given record if there is none.
+// ensure returns the named cluster. If there is none, it adds one with the given record.
 func (m *Monitor) ensure(rec record) (c *cluster, added bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -136,8 +136,8 @@ func (m *Monitor) remove(c *cluster) {
 	}
 }
 
-// claim registers c as the owner of the members that are up. It returns another cluster that
-// already owns one of them, and that member. Two names for the same servers would mean two
+// claim registers c as the owner of the members that are up. If another cluster already owns one of
+// them, claim returns that cluster and the member. Two names for the same servers would mean two
 // independent recoveries.
 func (m *Monitor) claim(c *cluster, s topology.Snapshot) (other *cluster, address string) {
 	m.mu.Lock()

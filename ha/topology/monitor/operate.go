@@ -41,7 +41,7 @@ func (c *cluster) recover(t *term) {
 		plan := input.Plan(need.Request)
 		why := plan.Refusal
 		if until := c.coolsUntil(plan.Request); why == "" && until.After(now) {
-			why = "it is in a cool-down until " + until.Format(time.TimeOnly) + "; an acknowledgement ends that"
+			why = "it is in a cool-down until " + until.Format(time.TimeOnly) + "; an acknowledgement ends the cool-down"
 		}
 		switch {
 		case why != "" && operation != recovery.Verify:
@@ -98,7 +98,7 @@ func preempts(urgent, running recovery.Request) bool {
 		return true
 	case recovery.Fence:
 		return urgent.Member != running.Member
-	case recovery.Verify: // a mere suspicion is not worth losing a copy
+	case recovery.Verify: // a mere suspicion does not justify aborting a copy
 		return running.Operation != recovery.Rebuild
 	}
 	return false

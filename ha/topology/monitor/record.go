@@ -27,8 +27,8 @@ const (
 // emptied store is refilled.
 type record struct {
 	Name string `json:"name"`
-	// Version rises with each write. It is the time if possible, so that it orders the records
-	// from before and after a loss of the store.
+	// Version rises with each write. It is a timestamp where possible, so that it orders the
+	// records from before and after a loss of the store.
 	Version    int64 `json:"version"`
 	Configured bool  `json:"configured,omitempty"` // the cluster comes from the configuration file
 	Forgotten  bool  `json:"forgotten,omitempty"`
@@ -65,7 +65,8 @@ func (c *cluster) audit(actor, kind, member, format string, args ...any) Event {
 	return e
 }
 
-// queue adds an entry of a ring of keys to the next save. The caller holds c.mu.
+// queue adds an entry to the next save. The entries are stored in a ring of keys. The caller holds
+// c.mu.
 func (c *cluster) queue(prefix string, slot uint64, entry any) {
 	const most = 64 // a transaction is limited, and the store may be down for long
 	value, err := json.Marshal(entry)
@@ -202,7 +203,8 @@ func sameAddresses(a, b topology.Snapshot) bool {
 	})
 }
 
-// sameTree reports whether two snapshots agree in what is worth remembering across a restart.
+// sameTree reports whether two snapshots agree on everything that must be remembered across a
+// restart.
 func sameTree(a, b topology.Snapshot) bool {
 	return slices.EqualFunc(a.Members, b.Members, func(x, y topology.Member) bool {
 		samePlace := x.Address == y.Address && x.Parent == y.Parent && x.Role == y.Role

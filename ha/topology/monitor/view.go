@@ -58,7 +58,7 @@ type Summary struct {
 	Recovery bool              `json:"recovery"` // automatic recovery is enabled
 	// Error says why the cluster cannot be monitored, such as a wrong password.
 	Error string `json:"error,omitempty"`
-	// Blocked says why an automatic operation that is needed does not run.
+	// Blocked explains why a needed automatic operation is not running.
 	Blocked string `json:"blocked,omitempty"`
 }
 
@@ -68,7 +68,7 @@ type Downtime struct {
 	Actor  string    `json:"actor"`
 	Reason string    `json:"reason"`
 	Since  time.Time `json:"since"`
-	Until  time.Time `json:"until,omitzero"` // zero: until it is ended
+	Until  time.Time `json:"until,omitzero"` // zero means that the downtime must be ended explicitly
 }
 
 // Event is an entry of the audit log.
@@ -149,7 +149,7 @@ func (m *Monitor) Clusters() []Cluster {
 	return all
 }
 
-// Cluster returns the cluster with a name, an alias or a member's address. It does not block.
+// Cluster returns the cluster with the given name, alias or member address. It does not block.
 func (m *Monitor) Cluster(name string) (Cluster, error) {
 	c, err := m.find(name)
 	if err != nil {

@@ -16,7 +16,8 @@ import (
 // OperationRequest is the request body that starts an operation.
 type OperationRequest struct {
 	recovery.Request
-	// State is from an earlier plan of the same request. If it is set, only that plan is run.
+	// State is the State value from an earlier plan for the same request. If it is set, the
+	// operation runs only if the plan is unchanged.
 	State string `json:"state,omitempty"`
 }
 
@@ -77,7 +78,7 @@ func (h *Handler) getCluster(r *request) (any, error) {
 	return h.detail(c), err
 }
 
-// change runs a change, and returns the active instance's view of the cluster, which includes it.
+// change applies a change, and returns the active instance's updated view of the cluster.
 func (h *Handler) change(r *request, do func(ctx context.Context, cluster string) error) (any, error) {
 	name := r.cluster()
 	if c, err := h.monitor.Cluster(name); err == nil {

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package monitorapi serves a [monitor.Monitor] over HTTP: the page at /, the JSON API under
-// /api/v1/, Prometheus metrics at /metrics, and under /api/ the paths that scripts for Orchestrator
-// and Ham4DB use.
+// /api/v1/, Prometheus metrics at /metrics, and the paths for Orchestrator and Ham4DB scripts under
+// /api/.
 //
 //	api, err := monitorapi.New(monitorapi.Config{Monitor: m, Clients: clients})
 //	if err != nil {

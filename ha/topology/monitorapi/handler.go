@@ -27,7 +27,8 @@ import (
 type Config struct {
 	// Monitor is the instance to serve. Required.
 	Monitor *monitor.Monitor
-	// Clients may use the API. A token is also accepted as the password of basic authentication.
+	// Clients lists who may use the API. A token is also accepted as the password of basic
+	// authentication.
 	Clients []httpapi.Client
 	// OpenRead allows reading without authentication. Changes still require a client.
 	OpenRead bool
@@ -72,7 +73,7 @@ type request struct {
 type route struct {
 	pattern string
 	serve   func(*request) (any, error)
-	changes bool     // needs a client that is not read-only, and rejects other parameters than params
+	changes bool     // the route rejects read-only clients, and any parameter that is not in params
 	params  []string // query parameters
 }
 

@@ -195,7 +195,7 @@ func (h *Handler) findCluster(hint string) (monitor.Cluster, error) {
 	return found[0], nil
 }
 
-// scope returns the cluster that the path refers to, or all clusters if it has none.
+// scope returns the cluster that the path refers to, or all clusters if the path names none.
 func (h *Handler) scope(r *request) (subject, []monitor.Cluster, error) {
 	if r.cluster()+r.PathValue("host") == "" {
 		return subject{Cluster: &monitor.Cluster{}}, h.monitor.Clusters(), nil

@@ -103,8 +103,8 @@ func (h *Handler) legacyCandidate(r *request) (any, error) {
 	return nil, httpkit.Errorf(httpkit.CodeInvalid, "use prefer, neutral, prefer_not or must_not", "invalid promotion rule %.60q", r.PathValue("rule"))
 }
 
-// legacyTag returns a function that sets or removes a tag. An empty value would remove it, so a tag
-// without a value gets "true".
+// legacyTag returns a function that sets or removes a tag. An empty value would remove the tag, so
+// a tag without a value gets "true".
 func (h *Handler) legacyTag(set bool) func(*request) (any, error) {
 	return func(r *request) (any, error) {
 		s, err := h.subject(r)
@@ -138,7 +138,8 @@ func (h *Handler) legacyAcknowledge(r *request) (any, error) {
 	return succeeded(clusterName(s.Cluster), "Acknowledged the recoveries of %s", s.Name), err
 }
 
-// run starts an operation and waits for it. Only a rebuild may still be running without an error.
+// run starts an operation and waits for it. It is an error if the operation is still running
+// afterwards, unless it is a rebuild.
 func (r *request) run(cluster string, request recovery.Request) (recovery.Record, error) {
 	id, err := r.client.Start(r.Context(), cluster, request, "")
 	if err != nil {
@@ -147,7 +148,7 @@ func (r *request) run(cluster string, request recovery.Request) (recovery.Record
 	record, err := r.await(id, maxWait)
 	if record.Outcome == recovery.Done {
 		// Planning polls the cluster, so the script's next request sees the new tree.
-		_, _ = r.client.Plan(r.Context(), cluster, request) // otherwise the next poll does
+		_, _ = r.client.Plan(r.Context(), cluster, request) // if this fails, the next poll updates the tree
 	}
 	see := "see /api/audit-recovery-steps/" + id
 	switch {
@@ -260,7 +261,8 @@ func (h *Handler) nodeAction(operation recovery.Operation) func(*request) (any, 
 	}
 }
 
-// nodeRequest translates an action. A role must be the one that the member will have.
+// nodeRequest translates an action. If the action names a role, it must be the one that the member
+// will have.
 func nodeRequest(s subject, operation recovery.Operation, role string) (recovery.Request, error) {
 	m := s.member
 	if operation.ChangesPrimary() {

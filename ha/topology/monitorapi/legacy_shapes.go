@@ -267,7 +267,7 @@ type analysis struct {
 
 const noProblem = "NoProblem"
 
-// analysisOf returns the worst of a member's problems that have a legacy name, and its warnings.
+// analysisOf returns a member's worst problem that has a legacy name, and the member's warnings.
 func analysisOf(c *monitor.Cluster, m *topology.Member) analysis {
 	in := instanceOf(c, m)
 	a := analysis{

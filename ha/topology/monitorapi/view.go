@@ -16,7 +16,7 @@ import (
 // Status is the response of /api/v1/monitor.
 type Status struct {
 	monitor.Status
-	// Problem says why no operation can run now. It is empty if they can.
+	// Problem says why no operation can run now. It is empty if operations can run.
 	Problem string `json:"problem,omitempty"`
 }
 
@@ -31,9 +31,9 @@ type Summary struct {
 	monitor.Summary
 	Addresses []string           `json:"addresses"`
 	Problems  []topology.Code    `json:"problems"`       // worst first, each once
-	Tags      []string           `json:"tags,omitempty"` // of all members, as name=value
+	Tags      []string           `json:"tags,omitempty"` // the tags of all members, as name=value
 	Running   recovery.Operation `json:"running,omitempty"`
-	Downtime  bool               `json:"downtime,omitempty"` // of the whole cluster
+	Downtime  bool               `json:"downtime,omitempty"` // the whole cluster is in downtime
 }
 
 // Cluster is the response of /api/v1/clusters/{cluster}.
@@ -43,9 +43,9 @@ type Cluster struct {
 	Replication map[string]Replication `json:"replication"` // by address, for the members that are up
 }
 
-// Replication is what the whole tree says about one member.
+// Replication is a member's replication state, as derived from the whole tree.
 type Replication struct {
-	Replicating bool `json:"replicating"` // it receives and applies
+	Replicating bool `json:"replicating"` // the member receives and applies changes
 	Synchronous bool `json:"synchronous"` // its acknowledgements count for commits
 	// Lag is how much of the primary's log the member has not applied. It is nil if that is unknown.
 	Lag *topology.Distance `json:"lag,omitempty"`

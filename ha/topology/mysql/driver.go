@@ -28,8 +28,8 @@ type Config struct {
 	// OptionFiles replaces the default files: /etc/my.cnf, /etc/mysql/my.cnf and ~/.my.cnf. They are
 	// read for each new connection, and also provide the TLS options.
 	OptionFiles []string
-	// Hosts runs the two commands on a member's host, with its address in GAUSSKIT_MEMBER. BinDir is
-	// not used.
+	// Hosts runs StartCommand and RebuildCommand on a member's host, with the member's address in
+	// GAUSSKIT_MEMBER. BinDir is not used.
 	Hosts topology.Hosts
 	// StartCommand starts the server on its host, for example {"sudo", "systemctl", "start", "mysql"}.
 	// Without it, Start is unsupported.

@@ -59,14 +59,15 @@ func (d *Driver) slowFacts(ctx context.Context, s *session, r *reading) (slowFac
 	return f, nil
 }
 
-// checkProcess fails without the PROCESS privilege. The process list itself is only incomplete then.
+// checkProcess fails without the PROCESS privilege. Reading the process list would not fail, but
+// would return an incomplete list.
 func checkProcess(ctx context.Context, s *session) error {
 	_, err := s.query(ctx, "SHOW ENGINE MyISAM STATUS")
 	return err
 }
 
-// readStartup finds out whether the server starts writable. After SET GLOBAL a server no longer
-// tells, so the previous answer stays.
+// readStartup finds out whether the server starts writable. After SET GLOBAL the server no longer
+// reveals this, so the previous answer is kept.
 func (f *slowFacts) readStartup(ctx context.Context, s *session) error {
 	if !s.mariaDB && !s.mysqlSince(80000) {
 		return nil
@@ -87,8 +88,8 @@ func (f *slowFacts) readStartup(ctx context.Context, s *session) error {
 	return nil
 }
 
-// readPurged finds the start of MariaDB's oldest binary log, for which it has no variable. If that
-// fails, the previous value stays.
+// readPurged finds the start of MariaDB's oldest binary log, which no server variable reports. If
+// that fails, the previous value stays.
 func (d *Driver) readPurged(ctx context.Context, address string, r *reading, f *slowFacts) {
 	ctx, cancel := context.WithTimeout(ctx, binlogTimeout)
 	defer cancel()

@@ -103,8 +103,8 @@ func (o *operation) secureLogin(ctx context.Context, source *operation) error {
 	return o.onChannel(ctx, "CHANGE REPLICATION SOURCE TO %s", option)
 }
 
-// securityOption returns the option that protects the replication password: TLS if the driver has
-// it with the source, or else the source's public key where the release needs one.
+// securityOption returns the option that protects the replication password: TLS if the driver's own
+// connection to the source uses it, or else the source's public key where the release needs one.
 func (o *operation) securityOption(ctx context.Context, source *operation) (string, error) {
 	status, err := source.pairs(ctx, "SHOW SESSION STATUS LIKE 'Ssl_cipher'")
 	switch {
@@ -124,7 +124,8 @@ func (o *operation) streamsFrom(source *operation) bool {
 	return sameSource && c["replica_io_running"] == "Yes" && c["source_log_file"] != ""
 }
 
-// awaitSource waits until source has received all that o has, and checks that it can send the rest.
+// awaitSource waits until the source has received everything that this server has, and checks that
+// the source can send the rest.
 func (o *operation) awaitSource(ctx context.Context, source *operation) error {
 	has := o.received
 	if has.IsZero() {

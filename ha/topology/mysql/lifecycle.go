@@ -25,8 +25,8 @@ func (d *Driver) Start(ctx context.Context, m topology.Member) error {
 	return describe("start", m, d.start(ctx, m, time.Time{}))
 }
 
-// start waits for a server that did not start at the time old. It runs the start command, if there is
-// one, when the server is not listening.
+// start waits for a server whose start time differs from the old argument. It runs the start
+// command, if there is one, when the server is not listening.
 func (d *Driver) start(ctx context.Context, m topology.Member, old time.Time) error {
 	launch := d.Supports(topology.OpStart, m)
 	var last error
@@ -166,7 +166,8 @@ func (d *Driver) Rebuild(ctx context.Context, m, parent topology.Member) error {
 	if err := d.start(ctx, m, started); err != nil {
 		return describe("rebuild", m, err)
 	}
-	// The copy has the donor's channel, if any. Without it, Follow sets the member up like a former primary.
+	// The copy has the donor's channel, if any. Once that channel is removed, Follow sets the
+	// member up like a former primary.
 	err = d.operate(ctx, "rebuild", m, func(o *operation) error {
 		status, err := o.row(ctx, "SELECT state, error_message FROM performance_schema.clone_status")
 		if err != nil {

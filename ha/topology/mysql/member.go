@@ -112,8 +112,8 @@ func threadError(c row, thread string) string {
 	return "error " + c["last_"+thread+"_errno"] + ": " + c["last_"+thread+"_error"]
 }
 
-// connectionErrors are those of a receiver that retries: a thread with one of them was stopped by an
-// operator, or has run out of attempts.
+// connectionErrors are the errors after which a receiver retries. If a stopped thread shows one, an
+// operator stopped it or it ran out of attempts.
 var connectionErrors = []uint64{2002, 2003, 2013}
 
 func (r *reading) upstream() *topology.Upstream {

@@ -14,8 +14,9 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 )
 
-// Promote applies the relay log, removes the channel, and sets up semi-synchronous replication as the
-// former primary had it. The server stays read-only. On a primary it only does the latter.
+// Promote applies the relay log, removes the channel, and sets up semi-synchronous replication as
+// the former primary had it. The server stays read-only. If the server is already a primary,
+// Promote only sets up semi-synchronous replication.
 func (d *Driver) Promote(ctx context.Context, m topology.Member, p topology.Promotion) error {
 	return d.operate(ctx, "promote", m, func(o *operation) error {
 		if _, loaded := o.variables[sourceEnabled]; p.Sync.Required > 0 && !loaded {
@@ -95,7 +96,7 @@ func (d *Driver) SetReadOnly(ctx context.Context, m topology.Member, readOnly bo
 		case readOnly:
 			err := o.exec(ctx, "SET GLOBAL "+o.readOnly()+" = ON")
 			if code(err) == codeLockWaitTimeout {
-				return fmt.Errorf("a long write or a commit without acknowledgement is in the way: %w", err)
+				return fmt.Errorf("blocked by a long write or by a commit that is waiting for an acknowledgement: %w", err)
 			}
 			return err
 		case o.channel() != nil:
@@ -169,7 +170,7 @@ func (o *operation) fence(ctx context.Context) error {
 	return o.refresh(ctx)
 }
 
-// clearWay ends what blocks the locker, once its lock is pending.
+// clearWay removes whatever blocks the locking session, once that session's lock is pending.
 func (o *operation) clearWay(ctx context.Context, locker string) error {
 	threads, err := o.clients(ctx)
 	if err != nil {
@@ -202,8 +203,8 @@ func (o *operation) clients(ctx context.Context) ([]row, error) {
 		"AND user NOT IN ('system user', 'event_scheduler') AND command <> 'Daemon' AND command NOT LIKE 'Binlog Dump%'")
 }
 
-// disconnect kills sessions. One commit waits on behalf of its whole group, and on MariaDB killing it
-// releases the group, so it comes last.
+// disconnect kills sessions. One commit waits on behalf of its whole group, and on MariaDB killing
+// its session releases the group, so that session is killed last.
 func (o *operation) disconnect(ctx context.Context, threads []row, except string) error {
 	for _, waiting := range []bool{false, true} {
 		for _, t := range threads {

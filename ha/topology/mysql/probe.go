@@ -203,7 +203,7 @@ func (r *reading) readMySQL(ctx context.Context, s *session) (err error) {
 
 const selectPrivilege = "SELECT ON performance_schema.*"
 
-// readHeartbeats adds to the first channel the two columns that MariaDB has by itself.
+// readHeartbeats adds two heartbeat columns to the first channel. MariaDB already reports them.
 func (r *reading) readHeartbeats(ctx context.Context, s *session) error {
 	if r.mariaDB || len(r.channels) == 0 {
 		return nil

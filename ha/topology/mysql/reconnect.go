@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// connectPatience is how long a source has to accept a receiver. It is the smallest
+	// connectPatience is the time allowed for a source to accept a receiver. It is the smallest
 	// replica_net_timeout.
 	connectPatience = time.Second
 	// reconnectTimeout bounds Reconnect, which does not stop halfway when its caller gives up.
@@ -61,7 +61,8 @@ func (r release) netTimeout() string {
 
 func (o *operation) connected() bool { return o.channel()["replica_io_running"] == "Yes" }
 
-// restartReceiver returns when the receiver has connected or failed, or after patience.
+// restartReceiver returns when the receiver has connected or failed, or when the given time has
+// passed.
 func (o *operation) restartReceiver(ctx context.Context, patience time.Duration) error {
 	if err := o.stopReceiver(ctx); err != nil {
 		return err

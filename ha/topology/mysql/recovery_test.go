@@ -89,8 +89,8 @@ func TestRandomFaults(t *testing.T) {
 	})
 }
 
-// TestMonitorKeepsPrimaryThatOnlyItCannotReach lets the monitor make the replicas reconnect, which
-// they can.
+// TestMonitorKeepsPrimaryThatOnlyItCannotReach checks that the primary keeps its role if the
+// replicas succeed in reconnecting when the monitor tells them to.
 func TestMonitorKeepsPrimaryThatOnlyItCannotReach(t *testing.T) {
 	longtest.Skip(t, "runs four servers of each flavor")
 	mysqltest.Each(t, func(t *testing.T, f mysqltest.Flavor) {

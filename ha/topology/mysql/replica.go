@@ -67,9 +67,9 @@ func (o *operation) stopReceiver(ctx context.Context) error {
 	return nil
 }
 
-// hastenStop saves two seconds on MariaDB. A semi-sync receiver that ends connects to its source once
-// more, and if the source is silent, only the next signal from STOP SLAVE interrupts that. After a KILL,
-// the first one does.
+// hastenStop saves two seconds on MariaDB. A semi-sync receiver that ends connects to its source
+// once more, and if the source is silent, only the next signal from STOP SLAVE interrupts that.
+// After a KILL, the first signal is enough.
 func (o *operation) hastenStop(ctx context.Context) error {
 	if !o.mariaDB || !o.variables.on(replicaEnabled) || !o.connected() {
 		return nil

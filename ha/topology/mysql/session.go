@@ -143,8 +143,8 @@ func classify(err error) error {
 }
 
 func (s *session) begin(ctx context.Context) error {
-	// quote depends on the SQL mode. The lock timeout keeps a blocked SET read_only, which in turn
-	// blocks all writers, from outliving its caller.
+	// The quote function depends on the SQL mode. The lock timeout keeps a blocked SET read_only,
+	// which in turn blocks all writers, from outliving its caller.
 	if err := s.exec(ctx, "SET SESSION sql_mode = '', autocommit = 1, lock_wait_timeout = 5"); err != nil {
 		return err
 	}
@@ -253,8 +253,8 @@ func pairs(rows []row) row {
 	return all
 }
 
-// spelling prefixes the keys under which pairs keeps the server's own names of the semi-sync
-// variables. They depend on the loaded plugin, not on the release.
+// spelling is a key prefix. Under these keys, session.pairs stores the server's own names for the
+// semi-sync variables. Those names depend on the loaded plugin, not on the release.
 const spelling = "name of "
 
 // exec runs statements that contain no secret.

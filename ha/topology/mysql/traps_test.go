@@ -43,7 +43,7 @@ func TestWaitingCommitsAreNeverAcknowledged(t *testing.T) {
 			results := b.blockedInserts(0, c.user, 100*(round+1), writers)
 			b.expect("commits-blocked@0 no-replica-replicating@0 replica-not-receiving@1")
 			if round == 0 {
-				wantError(b.t, b.driver.SetReadOnly(b.ctx, b.member(0), true), "commit without acknowledgement")
+				wantError(b.t, b.driver.SetReadOnly(b.ctx, b.member(0), true), "commit that is waiting for an acknowledgement")
 			}
 			start := time.Now()
 			must(b.t, c.end(b.ctx, b.member(0)))

@@ -99,8 +99,8 @@ func (d *Driver) settle(ctx context.Context, m, parent topology.Member) error {
 	return err
 }
 
-// Rejoin implements [topology.Lifecycle]. It starts the member as a standby. If that has diverged, its WAL
-// is copied to DATADIR.gausskit-wal-TIME before an incremental build.
+// Rejoin implements [topology.Lifecycle]. It starts the member as a standby. If the member has
+// diverged, its WAL is copied to DATADIR.gausskit-wal-TIME before an incremental build.
 func (d *Driver) Rejoin(ctx context.Context, m, parent topology.Member) error {
 	return pgsql.Failed(d.rejoin(ctx, m, parent), "rejoin", m)
 }

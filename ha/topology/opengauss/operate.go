@@ -15,7 +15,8 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/internal/pgsql"
 )
 
-// The modes of disable_conn. A lock on nowhere, which is in no channel, ends a live connection.
+// The modes of disable_conn. Locking the standby to the "nowhere" address, which matches no
+// channel, ends a live connection.
 const (
 	lockNone = "polling_connection"
 	lockOne  = "specify_connection"
@@ -35,7 +36,8 @@ type session struct {
 	now   topology.Member
 }
 
-// on calls do with a new session. It refuses a server of another cluster, or of an unsupported kind.
+// on calls a function with a new session. It refuses a server of another cluster, or of an
+// unsupported kind.
 func (d *Driver) on(ctx context.Context, m topology.Member, do func(*session) error) error {
 	conn, err := d.pool.Connect(ctx, m.Address)
 	if err != nil {
@@ -118,7 +120,8 @@ func (d *Driver) WaitApplied(ctx context.Context, m topology.Member, p topology.
 	err := d.on(ctx, m, func(s *session) error {
 		return pgsql.Poll(ctx, "replay to reach "+p.String(), func() (bool, error) {
 			err := s.refresh(ctx)
-			// The last record may be incomplete. A prohibition shows that all others are replayed.
+			// The last record may be incomplete. If connections are prohibited, all other records
+			// have been replayed.
 			finished := s.state.lock["disconn_mode"] == lockAll && s.now.Received.Contains(p)
 			return finished || s.now.Applied.Contains(p), err
 		})

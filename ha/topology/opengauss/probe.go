@@ -72,7 +72,8 @@ func (d *Driver) Probe(ctx context.Context, address string) (m topology.Member, 
 	return m, err
 }
 
-// optional runs a query that depends on the release or on rights. An error of the server is no rows.
+// optional runs a query that depends on the release or on rights. A server error is treated as an
+// empty result.
 func optional(ctx context.Context, conn *pgsql.Conn, query string) (pgsql.Rows, error) {
 	results, err := conn.Query(ctx, query)
 	if pg, ok := errors.AsType[*pgconn.PgError](err); ok && pg.Severity != "FATAL" {

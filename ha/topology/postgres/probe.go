@@ -127,7 +127,7 @@ func readHistory(ctx context.Context, conn *pgsql.Conn, s state) ([]topology.For
 	return parseHistory(row["text"]), err
 }
 
-// parseHistory reads a timeline history file. An invalid file is an unknown history.
+// parseHistory reads a timeline history file. An invalid file yields an unknown history.
 func parseHistory(text string) []topology.Fork {
 	var forks []topology.Fork
 	for line := range strings.Lines(text) {
@@ -204,7 +204,8 @@ func (s state) member(history []topology.Fork) topology.Member {
 	return m
 }
 
-// manager also recognizes a manager that is not running by the files that it writes.
+// manager identifies the cluster's manager. It recognizes even a stopped manager, by that manager's
+// files.
 func (s state) manager() topology.Manager {
 	for _, setting := range s.files {
 		switch file := setting["sourcefile"]; {

@@ -14,8 +14,8 @@
 //
 // Unless a request is forced or the [Policy] allows it:
 //
-//   - A replica is promoted only after the old primary was fenced, or after so many synchronous
-//     replicas were detached that it can acknowledge no commit.
+//   - A replica is promoted only after the old primary was fenced, or after enough synchronous
+//     replicas were detached that the old primary cannot acknowledge commits.
 //   - The new primary has everything that the detached replicas had received. Their positions are
 //     read after they were detached.
 //   - [Plan].NoLoss is set only if the new primary provably has every acknowledged commit.
@@ -23,7 +23,6 @@
 //
 // # Assumptions
 //
-// The primary's synchronous settings did not change after its last successful probe, and no
-// session bypasses them. A server that has never been seen and that the settings do not name
-// acknowledges nothing.
+// The primary's synchronous settings did not change after its last successful probe, and no session
+// bypasses them. Only servers that have been seen, or that the settings name, acknowledge commits.
 package recovery

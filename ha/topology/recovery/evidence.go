@@ -12,30 +12,32 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 )
 
-// maxUnobserved is how long a primary may have run after its last successful probe before the
-// settings seen then prove nothing.
+// maxUnobserved is how long a primary may run after its last successful probe. Beyond that, the
+// settings seen by the probe are no longer trusted.
 const maxUnobserved = time.Minute
 
-// Evidence is what consecutive polls have shown about a primary and its replicas. A proof that
-// nothing is lost rests on it. It is valid only while polling continues, so it must not be restored
-// from a store, except as part of a [Job].
+// Evidence is what consecutive polls have shown about a primary and its replicas. It is the basis
+// for proving that no commit is lost. The evidence is valid only while polling continues, so it
+// must not be restored from a store, except as part of a [Job].
 type Evidence struct {
 	Primary string        `json:"primary,omitempty"`
 	Seen    time.Time     `json:"seen,omitzero"`  // the last poll that reached Primary
-	Alive   time.Time     `json:"alive,omitzero"` // the last poll with any sign of its life
-	Sync    topology.Sync `json:"sync,omitzero"`  // as of Seen
-	// Floor is a position that a successor must have. It covers all that a replica was seen to have,
-	// and all that was written before the current synchronous rule and replicas took effect.
+	Alive   time.Time     `json:"alive,omitzero"` // the last poll with any sign that the primary was alive
+	Sync    topology.Sync `json:"sync,omitzero"`  // the primary's synchronous settings at the time in Seen
+	// Floor is a position that a successor must have. It covers everything that was seen on any
+	// replica, and everything written before the current synchronous rule and replicas took effect.
 	Floor topology.Position `json:"floor,omitzero"`
-	// Serving is Primary as it was last seen accepting writes.
+	// Serving is the primary's state when it was last seen accepting writes.
 	Serving *topology.Member `json:"serving,omitempty"`
 	// Restarted are the replicas that have restarted since Seen.
 	Restarted []string `json:"restarted,omitempty"`
-	// Foreign has the replicas with changes that Primary lacks, with the GTIDs of those, if any.
+	// Foreign lists the replicas that have changes that the primary lacks. Each entry holds the
+	// GTIDs of those changes, if any.
 	Foreign map[string]topology.GTIDSet `json:"foreign,omitempty"`
 }
 
-// Observe returns the evidence about primary after a poll. before is the previous poll.
+// Observe returns the evidence about primary after a poll. The before argument is the result of the
+// previous poll.
 func (e Evidence) Observe(primary string, before, now topology.Snapshot) Evidence {
 	if e.Primary != primary {
 		e = Evidence{Primary: primary, Alive: now.Taken}
@@ -144,8 +146,9 @@ func (c *Cluster) unproven() string {
 	return ""
 }
 
-// acknowledgers returns everything that may acknowledge the commits of old, except the members
-// for which excluded is true: known replicas, unidentified connections and unmatched names.
+// acknowledgers returns everything that may acknowledge the old primary's commits: known replicas,
+// unidentified connections and unmatched names. It omits the members for which the excluded
+// function returns true.
 func (c *Cluster) acknowledgers(old *topology.Member, excluded func(*topology.Member) bool) []string {
 	rule := c.Evidence.Sync
 	var found, unidentified []string

@@ -42,7 +42,7 @@ type Hooks struct {
 	// BeforeSwitchover runs before a switchover. A nonzero exit status cancels the switchover.
 	BeforeSwitchover []Hook `json:"beforeSwitchover,omitempty"`
 	// Fence must cut the old primary off from all clients, for example by powering off its host.
-	// Exit status 0 says that it has.
+	// Exit status 0 confirms that the old primary is fenced.
 	Fence []Hook `json:"fence,omitempty"`
 	// AfterFailover runs when the new primary of a failover accepts writes.
 	AfterFailover []Hook `json:"afterFailover,omitempty"`
@@ -50,7 +50,7 @@ type Hooks struct {
 	AfterSwitchover []Hook `json:"afterSwitchover,omitempty"`
 	// AfterRepair runs after replicas were reattached.
 	AfterRepair []Hook `json:"afterRepair,omitempty"`
-	// AfterRecovery runs after afterFailover and after afterRepair.
+	// AfterRecovery runs once the afterFailover or afterRepair hooks have run.
 	AfterRecovery []Hook `json:"afterRecovery,omitempty"`
 	// AfterFailure runs after a failover or a switchover has failed.
 	AfterFailure []Hook `json:"afterFailure,omitempty"`
@@ -89,8 +89,8 @@ func (h *Hooks) ByMoment() map[Moment][]Hook {
 	return all
 }
 
-// Run runs the programs of a moment with variables that describe a job. A failure skips the remaining
-// programs only at a moment that can cancel the operation.
+// Run runs the programs of a moment with variables that describe a job. A failure skips the
+// remaining programs only if the hooks of that moment can cancel the operation.
 func (h *Hooks) Run(ctx context.Context, moment Moment, j *Job) error {
 	var errs []error
 	for _, hook := range h.ByMoment()[moment] {
@@ -128,7 +128,7 @@ func (h Hook) run(ctx context.Context, env []string) error {
 	return fmt.Errorf("%s: %w", h.Run[0], err)
 }
 
-// unsafeInName matches what a host name or a cluster name has no use for. A server chooses the
+// unsafeInName matches the characters that no host name or cluster name needs. A server chooses the
 // addresses that it reports, and scripts often expand variables without quotes.
 var unsafeInName = regexp.MustCompile(`[^\pL\pN_.:,@%/\[\]-]`) // read-only
 

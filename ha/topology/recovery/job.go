@@ -29,7 +29,7 @@ type Record struct {
 	Actor     string        `json:"actor"`
 	Automatic bool          `json:"automatic,omitempty"`
 	Cause     topology.Code `json:"cause,omitempty"`
-	Plan      Plan          `json:"plan"` // after the election, with its result
+	Plan      Plan          `json:"plan"` // updated with the result of the election, once that has run
 	Started   time.Time     `json:"started"`
 	Ended     time.Time     `json:"ended,omitzero"`
 	Outcome   Outcome       `json:"outcome"`
@@ -47,9 +47,9 @@ type Entry struct {
 // Job is an operation with everything that is needed to resume it. It can be stored as JSON.
 type Job struct {
 	Record
-	Alias   string           `json:"alias,omitempty"`  // of the cluster, for hooks
+	Alias   string           `json:"alias,omitempty"`  // the cluster's alias, passed to hooks
 	Problem topology.Problem `json:"problem,omitzero"` // for hooks
-	Before  Cluster          `json:"before"`           // what the plan was made from
+	Before  Cluster          `json:"before"`           // the cluster's state when the plan was made
 	State   State            `json:"state"`            // the cluster's state, as the job changes it
 	Cursor  Cursor           `json:"cursor"`
 }

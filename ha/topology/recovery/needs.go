@@ -17,8 +17,8 @@ const quietBeforeVerify = 500 * time.Millisecond
 type Need struct {
 	Request Request
 	Cause   topology.Code
-	// Always reports that it completes an earlier operation, and so applies even if automatic
-	// recovery is off.
+	// Always reports that this operation completes an earlier operation, and so applies even if
+	// automatic recovery is off.
 	Always bool
 }
 

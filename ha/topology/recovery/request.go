@@ -18,13 +18,13 @@ type Operation string
 
 // The operations.
 const (
-	Failover   Operation = "failover"   // replace a dead primary, with To if it is set
-	Switchover Operation = "switchover" // replace a running primary, with To if it is set
-	Move       Operation = "move"       // make Member follow To
+	Failover   Operation = "failover"   // replace a dead primary; Request.To may name the successor
+	Switchover Operation = "switchover" // replace a running primary; Request.To may name the successor
+	Move       Operation = "move"       // make Request.Member follow Request.To
 	Repair     Operation = "repair"     // reattach the replicas that have lost their upstream
 	Fence      Operation = "fence"      // stop Member, a second primary, from acknowledging commits
-	Rejoin     Operation = "rejoin"     // make Member a replica of To or the primary, without a copy
-	Rebuild    Operation = "rebuild"    // replace Member's data with a copy of To or the primary
+	Rejoin     Operation = "rejoin"     // make Member a replica of Request.To or the primary, without a copy
+	Rebuild    Operation = "rebuild"    // replace Member's data with a copy of Request.To or the primary
 	Start      Operation = "start"      // start Member's server
 	Stop       Operation = "stop"       // stop Member's server
 	Verify     Operation = "verify"     // make the replicas of an unreachable primary reconnect
@@ -55,12 +55,12 @@ const (
 	ActReadOnly   Action = "read-only"
 	ActWritable   Action = "writable"
 	ActFence      Action = "fence"
-	ActFenceHost  Action = "fence-host" // by hook, or by stopping the server
+	ActFenceHost  Action = "fence-host" // fence with a hook, or by stopping the server
 	ActDetach     Action = "detach"
-	ActElect      Action = "elect" // replaces all later steps
+	ActElect      Action = "elect" // choose the new primary; the result replaces all later steps
 	ActPromote    Action = "promote"
 	ActRestore    Action = "restore"    // restore the synchronous settings of a restarted primary
-	ActSwitchover Action = "switchover" // the database's own
+	ActSwitchover Action = "switchover" // run the database's own switchover
 	ActFollow     Action = "follow"
 	ActRejoin     Action = "rejoin"
 	ActRebuild    Action = "rebuild"
@@ -75,7 +75,7 @@ type Step struct {
 	Member   string            `json:"member,omitempty"`
 	Parent   string            `json:"parent,omitempty"`
 	Position topology.Position `json:"position,omitzero"`
-	Moment   Moment            `json:"moment,omitempty"` // of a hook
+	Moment   Moment            `json:"moment,omitempty"` // which hooks to run, for a hook step
 	Text     string            `json:"text"`
 	Optional bool              `json:"optional,omitempty"` // its failure does not stop the plan
 	Together bool              `json:"together,omitempty"` // it runs concurrently with the previous step
@@ -98,7 +98,7 @@ type Plan struct {
 	// NoLoss reports that every acknowledged commit is proven to survive.
 	NoLoss bool     `json:"no_loss"`
 	Risks  []string `json:"risks,omitempty"`
-	// Refusal is the reason why the request cannot run now. It is empty if it can.
+	// Refusal is the reason why the request cannot run now. It is empty if the request can run.
 	Refusal string `json:"refusal,omitempty"`
 	// Forcible reports that Force would overrule the refusal.
 	Forcible bool `json:"forcible,omitempty"`

@@ -17,7 +17,8 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// ErrCancelled, as the cause of a context's cancellation, makes [Runner.Run] end the job for good.
+// ErrCancelled makes [Runner.Run] end the job permanently, if it is the cause of the context's
+// cancellation.
 var ErrCancelled = errors.New("cancelled")
 
 // Runner executes jobs. All fields are required, except where noted.
@@ -33,9 +34,9 @@ type Runner struct {
 	// Delegate performs an [ActDelegate] step. It may be nil.
 	Delegate func(ctx context.Context, r Request) error
 	Hooks    Hooks
-	// ReconnectTimeout is how long a replica has to reconnect to a primary that is alive.
+	// ReconnectTimeout is the time allowed for a replica to reconnect to a primary that is alive.
 	ReconnectTimeout time.Duration
-	// StepTimeout ends a step whose member makes no progress for so long. Copies have no timeout.
+	// StepTimeout ends a step whose member makes no progress for this long. Copies have no timeout.
 	StepTimeout time.Duration
 }
 
@@ -224,8 +225,8 @@ func (x *execution) Load(context.Context) (plan.Progress, error) {
 	return p, nil
 }
 
-// Save implements [plan.Store]. It stores a step's intent before the step runs. Its completion is
-// stored with the next intent, because every step can be repeated.
+// Save implements [plan.Store]. It stores a step's intent before the step runs. The step's
+// completion is stored with the next intent, because every step can be repeated.
 func (x *execution) Save(_ context.Context, p plan.Progress) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -17,11 +17,12 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/monitorapi"
 )
 
-// DefaultHTTP is the default of http.listen. It differs from a member's, so that both can run on one host.
+// DefaultHTTP is the default of http.listen. It differs from a member's default, so that a monitor
+// and a member can run on one host.
 const DefaultHTTP = ":8010"
 
-// Listen opens the address of the http section. The function that it returns serves the monitor's
-// page, API and metrics until its context is done, and must be called.
+// Listen opens the address of the http section. The caller must call the returned function, which
+// serves the monitor's page, API and metrics until its context is done.
 func (c *Config) Listen(ctx context.Context, m *monitor.Monitor, log *zap.Logger) (serve func(context.Context) error, err error) {
 	if c.HTTP.Listen == "off" {
 		return func(context.Context) error { return nil }, nil

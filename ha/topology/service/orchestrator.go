@@ -279,7 +279,7 @@ func (f *legacyFile) convertRecovery(s *monitor.Settings) {
 		}
 	}
 	if len(r.Clusters) > 0 && !r.AllowUnfenced {
-		f.note(filters, "an asynchronous master is replaced only if it can be fenced; Gausskit.recovery.allowUnfenced lifts this")
+		f.note(filters, "an asynchronous master is replaced only if it can be fenced; Gausskit.recovery.allowUnfenced lifts this restriction")
 	}
 	r.SameZone = get[bool](f, "PreventCrossDataCenterMasterFailover") || r.SameZone
 	const minutesPerYear = 525_600

@@ -46,7 +46,8 @@ var (
 	wordStart   = regexp.MustCompile(`([a-z])([A-Z])`)        // read-only
 )
 
-// expansionOf returns the shell expansion for the name of a placeholder, or "" if it is none.
+// expansionOf returns the shell expansion for the name of a placeholder, or "" if the name is not a
+// placeholder.
 func expansionOf(name string) string {
 	const names = "failureType instanceType isMaster isCoMaster failureDescription command failedHost failedPort failureCluster " +
 		"failureClusterAlias failureClusterDomain countReplicas isDowntimed autoMasterRecovery autoIntermediateMasterRecovery orchestratorHost " +

@@ -192,7 +192,7 @@ func (s *Service) drivers(c *Config, cluster Cluster, clusterKey string) ([]topo
 		return topology.Credentials{User: user, Password: password}
 	}
 	access := func(key string, d Database) (topology.Credentials, topology.Hosts) {
-		if !cluster.Password.IsZero() || cluster.User != "" { // the common password is another user's
+		if !cluster.Password.IsZero() || cluster.User != "" { // the common password belongs to a different user
 			key, d.Password = clusterKey, cluster.Password
 		}
 		hosts := topology.Hosts{BinDir: cmp.Or(cluster.Programs, d.Programs), Env: d.Env}

@@ -40,8 +40,8 @@ type Library struct {
 	calls sync.Pool // of *C.struct_gk_dcf_call
 }
 
-// Open opens the library and registers its callbacks. With withLog, its log lines become events and
-// it writes no log files.
+// Open opens the library and registers its callbacks. If withLog is true, the library's log lines
+// become events and it writes no log files.
 func Open(name string, withLog bool) (*Library, error) {
 	lib, err := clib.Open(name)
 	if err != nil {

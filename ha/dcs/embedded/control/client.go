@@ -41,7 +41,7 @@ const (
 	maxReply      = 1 << 20
 )
 
-// ErrRefused is matched by the error of a request that a node rejected. Nothing was changed.
+// ErrRefused means that a node rejected the request. Nothing was changed.
 var ErrRefused = errors.New("refused")
 
 // Client talks to the control ports of a store's nodes. It is safe for concurrent use.
@@ -51,7 +51,7 @@ type Client struct {
 	http *http.Client
 
 	mu    sync.Mutex
-	local Node // the last status of this host's node that had data
+	local Node // the last status in which this host's node reported having data
 }
 
 // NewClient reads or derives the credentials. It does not connect.
@@ -103,13 +103,14 @@ func explain(err error) string {
 	case errors.Is(err, context.DeadlineExceeded):
 		return NoAnswer
 	case strings.Contains(text, "unknown authority"), strings.Contains(text, "unknown certificate authority"):
-		return "certificate rejected: the node has another secret, certificate authority or cluster name"
+		return "certificate rejected: the node has a different secret, certificate authority or cluster name"
 	default:
 		return text
 	}
 }
 
-// Inspect asks the configured peers, the given ones, and all members that these name.
+// Inspect requests the status of the configured peers, the given peers, and every member that any
+// of them lists.
 func (c *Client) Inspect(ctx context.Context, more ...Peer) Report {
 	var nodes []Node
 	for next := slices.Concat(c.cfg.Peers, more); len(next) > 0 && len(nodes) < 2*MaxPeers; {
@@ -184,9 +185,10 @@ func VerifySnapshot(snapshot []byte) error {
 	return nil
 }
 
-// Recover makes a node the only voter of a new store, which holds the snapshot or, if that
-// is nil, the node's own data. The node restarts, and the others join it. It refuses while
-// it can see a leader. Voters that are only cut off from it carry on as a second store.
+// Recover makes a node the only voter of a new store. The new store holds the snapshot, or the
+// node's own data if the snapshot is nil. The node restarts, and the others join it. The node
+// refuses the request while it can see a leader. Voters that are still running but cut off from the
+// node continue as a second store.
 func (c *Client) Recover(ctx context.Context, node Peer, snapshot []byte) error {
 	return c.call(ctx, http.MethodPost, node, PathRecover, snapshot, nil)
 }

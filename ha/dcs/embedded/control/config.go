@@ -110,10 +110,10 @@ func (p Peer) isLoopback() bool {
 
 // Certificates names PEM files that secure the store instead of a shared secret.
 type Certificates struct {
-	CA         string // every certificate that it signed has full access to the store
+	CA         string // every certificate signed by this authority has full access to the store
 	Cert       string // valid for the node's host, as both server and client
 	Key        string
-	ServerName string // expected in the nodes' certificates instead of their hosts; optional
+	ServerName string // optional; the name to expect in each node's certificate instead of its host
 }
 
 // Config describes an embedded store, and the node of this host if there is one.
@@ -129,12 +129,13 @@ type Config struct {
 	// Certificates are used instead of Secret.
 	Certificates Certificates
 
-	// Name is this host's entry in Peers. A client prefers that node; a node requires it.
+	// Name is this host's entry in Peers. It is required to run a node. A client prefers to connect
+	// to the named node.
 	Name string
 	// Dir is the node's directory, an absolute path. Only a node needs it.
 	Dir string
-	// Listen is the IP address that the node binds. Empty means its host in Peers if that
-	// is an IP address, and all addresses otherwise.
+	// Listen is the IP address that the node binds. If Listen is empty, the node binds its host in
+	// Peers, or all addresses if that host is a DNS name.
 	Listen string
 	// ElectionTimeout is how long a node waits for the store's leader before it starts an
 	// election. Zero means DefaultElectionTimeout.
@@ -202,8 +203,8 @@ type Launcher interface {
 type Process interface {
 	// Status returns what the node reported last.
 	Status() Node
-	// SetPrimary says whether this host runs the primary. The store's leader moves to
-	// another host then, so that losing the primary needs no election in the store.
+	// SetPrimary says whether this host runs the primary. If it does, the store's leadership moves
+	// to another host, so that losing the primary needs no election in the store.
 	SetPrimary(bool)
 	// Stop stops the node. A node that the majority depends on keeps running, and exits
 	// by itself once another voter is back or all nodes have been asked to stop. Stop

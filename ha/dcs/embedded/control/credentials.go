@@ -53,8 +53,8 @@ func (c *Config) Credentials() (Credentials, error) {
 	return derive(seed, c.Cluster, self)
 }
 
-// derive creates the authority of a seed and a certificate for a node, or for a client if
-// self is the zero value.
+// derive creates a certificate authority from a seed, and issues a certificate for the node self.
+// If self is the zero value, it issues a client certificate.
 func derive(seed []byte, cluster string, self Peer) (Credentials, error) {
 	template := func(name string) *x509.Certificate {
 		serial := sha256.Sum256([]byte(name + " " + self.Host))
@@ -123,9 +123,9 @@ func readPEM(path string) ([]byte, error) {
 	return []byte(text), nil
 }
 
-// TLS returns a configuration for both ends of a connection. Each end requires a
-// certificate of the store's authority from the other. Certificate files are read again
-// for each connection, so a renewed certificate needs no restart.
+// TLS returns a configuration for both ends of a connection. Each end requires the other to present
+// a certificate signed by the store's authority. Certificate files are read again for each
+// connection, so a renewed certificate needs no restart.
 func (c *Config) TLS() (*tls.Config, error) {
 	creds, err := c.Credentials()
 	if err != nil {

@@ -25,7 +25,7 @@ const (
 	stallAfter = 300 * time.Millisecond
 	// checkTimeout is how long a check may take before another node is preferred.
 	checkTimeout = 700 * time.Millisecond
-	// headStart is how long the other nodes' answers wait for that of this host's node.
+	// headStart is how long to wait for this host's node to answer before choosing another node.
 	headStart = 300 * time.Millisecond
 )
 
@@ -40,7 +40,7 @@ func (c *Client) StoreConfig() etcd.Config {
 	return etcd.Config{Endpoints: []string{first.ClientAddress()}, Dialer: c.dial}
 }
 
-// dial does the TLS handshake itself, because only it knows which host to verify.
+// The dial method does the TLS handshake itself, because gRPC does not know which host to verify.
 func (c *Client) dial(ctx context.Context, _ string) (net.Conn, error) {
 	node, err := c.choose(ctx)
 	if err != nil {

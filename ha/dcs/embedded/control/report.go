@@ -40,7 +40,7 @@ type Node struct {
 	Healthy bool `json:"healthy"`
 	// Problem says why the node is not healthy.
 	Problem string `json:"problem,omitempty"`
-	// Warnings are the [Report].Problems as this node last saw them.
+	// Warnings holds [Report].Problems from this node's most recent check of the store.
 	Warnings []string `json:"warnings,omitempty"`
 
 	HasData bool   `json:"hasData"`
@@ -49,8 +49,9 @@ type Node struct {
 	// Epoch is 0 until the store is recovered, and rises with each recovery. Nodes of an
 	// earlier epoch discard their data and join the later one.
 	Epoch int64 `json:"epoch,omitempty"`
-	// Generation is a counter in the node's directory that rises while the node runs. A
-	// lower value than the other nodes have seen reveals a restored directory.
+	// Generation is a counter in the node's directory that rises while the node runs. If it is
+	// lower than a value that the other nodes have seen, the directory was restored from an older
+	// copy.
 	Generation uint64   `json:"generation,omitempty"`
 	Members    []Member `json:"members,omitempty"`
 
@@ -78,7 +79,7 @@ type Report struct {
 	Problems []string `json:"problems,omitempty"`
 }
 
-// Node returns the node of a name, or nil.
+// Node returns the node with the given name, or nil.
 func (r *Report) Node(name string) *Node {
 	if i := slices.IndexFunc(r.Nodes, func(n Node) bool { return n.Name == name }); i >= 0 {
 		return &r.Nodes[i]
@@ -86,7 +87,7 @@ func (r *Report) Node(name string) *Node {
 	return nil
 }
 
-// Member returns the member of a name, or nil.
+// Member returns the member with the given name, or nil.
 func (r *Report) Member(name string) *Member {
 	if i := slices.IndexFunc(r.Members, func(m Member) bool { return m.Name == name }); i >= 0 {
 		return &r.Members[i]
@@ -94,8 +95,9 @@ func (r *Report) Member(name string) *Member {
 	return nil
 }
 
-// Newest returns the node whose view of the store counts: within the latest epoch the
-// leader, or else the node with the highest revision. It is nil if no node has data.
+// Newest returns the node with the most current view of the store. Among the nodes of the latest
+// epoch, that is the leader or, without a leader, the node with the highest revision. Newest
+// returns nil if no node has data.
 func (r *Report) Newest() *Node {
 	var best *Node
 	for i := range r.Nodes {

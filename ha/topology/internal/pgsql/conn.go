@@ -120,7 +120,7 @@ func (c *Conn) Exec(ctx context.Context, statements ...string) error {
 	return nil
 }
 
-// Await repeats a query until its column ok is true.
+// Await repeats a query until its "ok" column is true.
 func (c *Conn) Await(ctx context.Context, what, statement string) error {
 	return Poll(ctx, what, func() (bool, error) {
 		row, err := c.Row(ctx, statement)
@@ -149,7 +149,8 @@ func Identifier(name string) string { return `"` + strings.ReplaceAll(name, `"`,
 // List quotes space-separated words for IN.
 func List(words string) string { return "('" + strings.Join(strings.Fields(words), "','") + "')" }
 
-// Poll calls done until it returns true or an error. what completes "timed out waiting for".
+// Poll calls done until it returns true or an error. The what argument is appended to "timed out
+// waiting for" in the error.
 func Poll(ctx context.Context, what string, done func() (bool, error)) error {
 	for pause := 5 * time.Millisecond; ; pause = min(2*pause, 100*time.Millisecond) {
 		if ok, err := done(); ctx.Err() == nil && (ok || err != nil) {

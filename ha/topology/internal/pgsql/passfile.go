@@ -18,7 +18,7 @@ func passwordFile() string {
 	if path := os.Getenv("PGPASSFILE"); path != "" {
 		return path
 	}
-	home, _ := os.UserHomeDir() // without one, the relative path is used
+	home, _ := os.UserHomeDir() // without a home directory, the relative path is used
 	return filepath.Join(home, ".pgpass")
 }
 
