@@ -18,8 +18,9 @@ const MinVoters = 3
 // streams that the server does not use. The library starts despite most of these (measured: two
 // leaders, no leader, one port for two nodes) but then misbehaves.
 //
-// Check does not validate the range of each value; [Config.Validate] does both. To get an error,
-// call [Problems.Err] on the result, because an empty list stored in an error variable is not nil.
+// Check does not validate the range of each value; [Config.Validate] checks the ranges as well as
+// the conflicts. To get an error, call [Problems.Err] on the result, because an empty list stored
+// in an error variable is not nil.
 func (c Config) Check() Problems {
 	k := checker{config: c}
 	if len(c.Nodes) == 0 {

@@ -51,8 +51,8 @@ func (c Config) Clone() Config {
 	return c
 }
 
-// String returns the configuration as JSON. A parsed configuration keeps its formatting, and any
-// other is in canonical form.
+// String returns the configuration as JSON. A parsed configuration keeps its formatting, and a
+// configuration built in code is written in canonical form.
 func (c Config) String() string {
 	var b strings.Builder
 	b.WriteString(c.opening())

@@ -19,9 +19,10 @@ const (
 // confLine is the setting's line in postgresql.conf without its value.
 const confLine = "dcf_config = ''"
 
-// Lint reports what [Parse] rejects and how the library treats it, where the library reads an
-// accepted text differently, and what would go wrong when the value is stored in configuration
-// files. A canonical configuration of up to ten nodes with short addresses has no findings.
+// Lint reports three kinds of findings: text that [Parse] rejects, along with how the library
+// treats that text; valid text that the library reads differently; and problems that would occur
+// when the value is stored in configuration files. A canonical configuration of up to ten nodes
+// with short addresses has no findings.
 //
 // If there are no findings, [Parse] and [ParseServer] accept the text and agree on every node. Use
 // [Config.Check] for the rules that span nodes.
@@ -64,7 +65,7 @@ func explain(problems Problems, reading Reading) Problems {
 	return found
 }
 
-// reads describes how the library stores the value that a problem concerns.
+// reads describes how the library stores the offending value of a problem.
 func reads(n ServerNode, p Problem) string {
 	at, _ := knownKey(p.Key)
 	if at < 0 {

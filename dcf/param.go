@@ -76,7 +76,7 @@ type Apply uint8
 const (
 	ApplyReload     Apply = iota // at the next reload (SIGHUP)
 	ApplyRestart                 // at the next server restart
-	ApplyFirstStart              // never, once dcf_data_path holds metadata: change the running group instead
+	ApplyFirstStart              // only at the first start; afterwards, change the running group instead
 )
 
 var applyNames = [...]string{"reload", "restart", "first-start"}

@@ -188,7 +188,7 @@ func knownKey(key string) (at int, exact bool) {
 func (p *parser) number(m member, lo, hi int, outside Reason) int {
 	raw := p.sc.s[m.valueAt:m.valEnd]
 	if m.kind != kindNumber {
-		p.add(ReasonWrongType, m.key, raw, m.valueAt, "want a number, it is "+m.kind.String())
+		p.add(ReasonWrongType, m.key, raw, m.valueAt, "want a number, got "+m.kind.String())
 		return 0
 	}
 	if strings.ContainsAny(raw, ".eE") {
@@ -207,7 +207,7 @@ func (p *parser) number(m member, lo, hi int, outside Reason) int {
 func (p *parser) word(m member) (string, bool) {
 	raw := p.sc.s[m.valueAt:m.valEnd]
 	if m.kind != kindText {
-		p.add(ReasonWrongType, m.key, raw, m.valueAt, "want text, it is "+m.kind.String())
+		p.add(ReasonWrongType, m.key, raw, m.valueAt, "want text, got "+m.kind.String())
 		return "", false
 	}
 	return unquote(raw), true

@@ -304,7 +304,7 @@ func TestParseReportsAllProblems(t *testing.T) {
 	text := `[{"stream_id":0,"node_id":"1","ip":"db1","port":70000,"role":"BOSS","Group":1},7,{"node_id":2.5,"ip":"10.0.0.2","ip":"x"}]`
 	_, err := dcf.Parse(text)
 	want := `dcf: invalid value: offset 14: element 0: stream_id: "0": stream is not between 1 and 63 (stream-range); ` +
-		`offset 26: element 0: node_id: "\"1\"": wrong JSON type: want a number, it is text (wrong-type); ` +
+		`offset 26: element 0: node_id: "\"1\"": wrong JSON type: want a number, got text (wrong-type); ` +
 		`offset 35: element 0: ip: "db1": not a numeric IPv4 or IPv6 address; host names are not supported (bad-ip); ` +
 		`offset 48: element 0: port: "70000": port is not between 1 and 65535 (port-range); ` +
 		`offset 61: element 0: role: "BOSS": role must be LEADER, FOLLOWER, LOGGER or PASSIVE (bad-role); ` +

@@ -43,7 +43,7 @@ type nodeConfig struct {
 type rebuilder struct {
 	nodes   []NodeSettings
 	configs []nodeConfig
-	chosen  int // index of the opinion whose list is used; -1 if none
+	chosen  int // index of the server whose list is used; -1 if none
 	found   Problems
 }
 

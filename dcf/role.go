@@ -14,8 +14,8 @@ import (
 // dcf_interface.h).
 type Role uint8
 
-// The roles. LEADER, FOLLOWER, LOGGER and PASSIVE can be configured. The last two are transient
-// election states that appear only in reports.
+// The roles. LEADER, FOLLOWER, LOGGER and PASSIVE can be configured. RolePreCandidate and
+// RoleCandidate are transient election states that appear only in reports.
 const (
 	RoleUnknown      Role = iota // not known
 	RoleLeader                   // accepts writes; in a configuration, the preferred leader
@@ -61,7 +61,7 @@ func (r Role) IsElectable() bool { return r.IsVoter() && r != RoleLogger }
 // role.
 func (r Role) MarshalText() ([]byte, error) {
 	if int(r) >= len(roleNames) {
-		return nil, fmt.Errorf("dcf: write role: %s is not a role", r)
+		return nil, fmt.Errorf("dcf: marshal role: %s is not a role", r)
 	}
 	return []byte(r.String()), nil
 }

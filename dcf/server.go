@@ -26,7 +26,7 @@ func (o Outcome) MarshalText() ([]byte, error) { return []byte(o.String()), nil 
 // ServerNode is a node as the library stores it (dcf_node_t in md_defs.h), with almost no
 // validation. It is comparable.
 type ServerNode struct {
-	Stream   uint32 // 0..63; stream 0 is accepted and means no stream elsewhere
+	Stream   uint32 // 0..63; 0 is accepted here, although elsewhere it means "no stream"
 	ID       uint32 // 0..255; dcf_start fails on node 0
 	IP       string // any text of up to 63 bytes; a non-numeric address fails later with error 202
 	Port     uint32 // as given; see Listens

@@ -152,7 +152,7 @@ func TestLint(t *testing.T) {
 		{one("port", "70000"), dcf.ReasonPortRange, "the library listens on port 4464"},
 		{one("port", "0"), dcf.ReasonPortRange, "the library uses port 0 and hangs"},
 		{one("port", "65536"), dcf.ReasonPortRange, "the library uses port 0 and hangs"},
-		{one("port", `"5"`), dcf.ReasonWrongType, "want a number, it is text; the library refuses it"},
+		{one("port", `"5"`), dcf.ReasonWrongType, "want a number, got text; the library refuses it"},
 		{one("ip", `"db1"`), dcf.ReasonBadIP, "the library stores it and fails when it connects (error 202)"},
 		{one("stream_id", "0"), dcf.ReasonStreamRange, "the library uses stream 0"},
 		{one("node_id", "0"), dcf.ReasonNodeIDRange, "the library uses node 0"},

@@ -35,7 +35,7 @@ type StreamInfo struct {
 	Last              uint64
 	ClusterMinApplied *uint64    // known only to the leader
 	Leader            *Leader    // nil if no leader is known
-	Nodes             []NodeInfo // includes failed nodes, which only Match reveals
+	Nodes             []NodeInfo // includes failed nodes; only the Match field shows that a node has failed
 	Extra             map[string]json.RawMessage
 }
 
@@ -87,7 +87,7 @@ type wireInfo struct {
 }
 
 var (
-	// requiredInfo lists the members without which a report cannot be used for decisions.
+	// requiredInfo lists the JSON members that a report must have to be usable for decisions.
 	requiredInfo = [...]string{"local_node_id", "role", "term", "work_mode", "nodes"}
 
 	// knownInfo lists all members of wireInfo.

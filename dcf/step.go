@@ -32,7 +32,7 @@ func (k StepKind) MarshalText() ([]byte, error) { return []byte(k.String()), nil
 // Step is one membership change in a running group. It is comparable.
 type Step struct {
 	Kind     StepKind
-	Node     Node // the node after the step; for StepRemove, before it
+	Node     Node // the node after the step, or the removed node for StepRemove
 	Role     bool // StepChange alters the role
 	Group    bool // StepChange alters the group
 	Priority bool // StepChange alters the priority
@@ -187,8 +187,8 @@ func (p *stepPlanner) add(n Node) {
 	p.alter(joined, n)
 }
 
-// change alters a node whose address is unchanged. gains selects the pass: false for the nodes that
-// lose their vote, true for all others.
+// change alters a node whose address is unchanged. It runs in two passes: if gains is false, it
+// handles only nodes that lose their vote, and if gains is true, it handles all other nodes.
 func (p *stepPlanner) change(n Node, gains bool) {
 	i := p.from.index(ServerStream, n.ID)
 	if i < 0 {
@@ -199,10 +199,10 @@ func (p *stepPlanner) change(n Node, gains bool) {
 		return
 	}
 	if old.Weight != n.Weight {
-		p.reject(ReasonNotOnline, n, keyWeight, fmt.Sprintf("it is %d, and a weight cannot change", old.Weight))
+		p.reject(ReasonNotOnline, n, keyWeight, fmt.Sprintf("the current weight is %d, and a weight cannot change", old.Weight))
 	}
 	if (old.Role == RoleLogger) != (n.Role == RoleLogger) {
-		p.reject(ReasonNotOnline, n, keyRole, fmt.Sprintf("it is %s, and only FOLLOWER and PASSIVE can change", old.Role))
+		p.reject(ReasonNotOnline, n, keyRole, fmt.Sprintf("the current role is %s, and a role can change only between FOLLOWER and PASSIVE", old.Role))
 		return
 	}
 	if old.Addr == n.Addr {

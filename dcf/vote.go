@@ -73,8 +73,9 @@ func (v Votes) CanCommit(groups Groups, ids ...int) bool {
 }
 
 // MaxFailures returns how many arbitrary nodes may fail while the rest can still elect a leader. It
-// is 1 for three voters of equal weight and 2 for five. A heavy vote, or loggers in place of
-// followers, reduces it. It is -1 if even all nodes together cannot elect a leader.
+// is 1 for three voters of equal weight and 2 for five. The result is lower if one node has a large
+// weight, or if loggers take the place of followers. It is -1 if even all nodes together cannot
+// elect a leader.
 func (v Votes) MaxFailures() int {
 	weights := make([]int, 0, len(v.Voters))
 	electable := 0
@@ -87,8 +88,8 @@ func (v Votes) MaxFailures() int {
 	if v.Total < v.Quorum || electable == 0 {
 		return -1
 	}
-	// In the worst case for the quorum, the heaviest nodes fail. In the worst case for the
-	// candidates, only electable nodes fail.
+	// The quorum is lost soonest if the nodes with the largest weights fail. The candidates run out
+	// soonest if only electable nodes fail.
 	slices.Sort(weights)
 	slices.Reverse(weights)
 	failures, left := 0, v.Total
@@ -172,7 +173,7 @@ func (v Votes) CanSplit(votes int) bool {
 	return false
 }
 
-// CanBecomePassive returns an error unless a node may change from FOLLOWER to PASSIVE in a running
+// CanBecomePassive returns an error if a node cannot change from FOLLOWER to PASSIVE in a running
 // group. The library requires the total weight of the voters to exceed three
 // (leader_change_member_nowait in dcf_interface.c).
 func (v Votes) CanBecomePassive(id int) error {

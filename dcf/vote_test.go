@@ -112,8 +112,8 @@ func TestVotesByBruteForce(t *testing.T) {
 			}
 		}
 
-		// MaxFailures: the group survives the loss of any set of that many voters, but not of every
-		// larger set.
+		// MaxFailures: the group survives the loss of any set of that many voters, and at least one
+		// larger set makes it fail.
 		survives := func(failures int) bool {
 			for _, gone := range sets {
 				if len(gone) != failures {

@@ -26,8 +26,9 @@ func (r Release) maxInstances() int {
 // and so on in order, clashing or unreachable addresses, and more instances than the server
 // supports. The server starts despite all of these but then misbehaves.
 //
-// Check does not validate the range of each value; [URL.Validate] does both. To get an error, call
-// [Problems.Err] on the result, because an empty list stored in an error variable is not nil.
+// Check does not validate the range of each value; [URL.Validate] checks the ranges as well as the
+// conflicts. To get an error, call [Problems.Err] on the result, because an empty list stored in an
+// error variable is not nil.
 func (u URL) Check(r Release) Problems {
 	k := checker{url: u}
 	if len(u.Instances) == 0 {

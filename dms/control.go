@@ -31,8 +31,8 @@ const (
 var ErrChecksum = errors.New("dms: checksum mismatch in the reform page")
 
 // Control is the reform page, which records the stable members of the cluster and which of them is
-// primary. The primary writes it at the end of each reform and reads it at the start. It is
-// comparable.
+// primary. The primary reads the page at the start of each reform and writes it at the end. Control
+// is comparable.
 type Control struct {
 	Version  uint32       // page layout: 1, or 0 for the unnumbered layout of 3.1.1 and 5.0.0
 	Stable   InstanceSet  // the members after the last reform

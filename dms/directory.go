@@ -32,7 +32,7 @@ func (k ResourceKind) MarshalText() ([]byte, error) {
 // Resource is an entry of the directory (DRC) in which DMS tracks the holders of each page and
 // lock. An instance ID of -1 means none.
 type Resource struct {
-	ID           string // page: relation, fork and block; lock: its numbers
+	ID           string // relation, fork and block of a page, or the numbers that identify a lock
 	Master       int    // instance that keeps the entry
 	Copies       InstanceSet
 	Owner        int
@@ -49,7 +49,7 @@ type Resource struct {
 	Recycling    bool
 	Converting   int      // instance whose request is being served
 	Current      LockMode // the mode that the converting instance holds
-	Requested    LockMode // the mode that it requests
+	Requested    LockMode // the mode that the converting instance requests
 }
 
 // ResourceQuery returns the query for all directory entries of one kind. With a large buffer pool,

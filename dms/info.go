@@ -23,8 +23,8 @@ type Fact struct{ Name, Value string }
 // The fields after Progress are meaningful only if HasReform is true.
 type Info struct {
 	Instance  int
-	Role      Role     // RolePartner for every instance but the reformer, including non-members
-	Current   bool     // describes the current reform; if false, the last completed one
+	Role      Role     // RoleReformer on the reformer; RolePartner on all others, even non-members
+	Current   bool     // true for the current reform; false for the last completed one
 	InProcess bool     // a reform is in progress; set only if Current
 	Progress  Progress // the progress of the reform
 
@@ -271,7 +271,7 @@ func (i Info) MarshalJSON() ([]byte, error) {
 		name, err1 := json.Marshal(f.Name)
 		value, err2 := json.Marshal(f.Value)
 		if err := errors.Join(err1, err2); err != nil {
-			return nil, fmt.Errorf("dms: write reform info: %w", err)
+			return nil, fmt.Errorf("dms: marshal reform info: %w", err)
 		}
 		b = append(append(append(b, name...), ':'), value...)
 	}

@@ -19,9 +19,10 @@ const (
 // confLine is the setting's line in postgresql.conf without its value.
 const confLine = ParamURL + " = ''"
 
-// Lint reports what [Parse] rejects in an interconnect URL and how the server of a release treats
-// it, where the server reads an accepted text differently, and what would go wrong in gs_initdb and
-// configuration files. A canonical URL with IDs below 10 has no findings.
+// Lint reports three kinds of findings for an interconnect URL: text that [Parse] rejects, along
+// with how the server of the given release treats that text; valid text that the server reads
+// differently; and problems that would occur in gs_initdb and configuration files. A canonical URL
+// with IDs below 10 has no findings.
 //
 // If there are no findings, Parse and [ParseServer] accept the text and agree on every instance.
 // Use [URL.Check] for the rules that span entries.

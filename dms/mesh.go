@@ -57,8 +57,9 @@ func isMembers(name string) bool {
 }
 
 // Settings returns the settings of every member for a release, in member order: the shared-storage
-// switches, the URL, the instance ID, the socket, and the shared parameters. If there is any
-// problem other than advice, it returns only an error of type [Problems] that lists them all.
+// switches, the URL, the instance ID, the socket, and the shared parameters. If any problem is more
+// serious than advice, Settings returns no settings and an error of type [Problems] that lists the
+// problems.
 func (m Mesh) Settings(r Release) ([]NodeSettings, error) {
 	text := m.URL().String()
 	found := m.check()

@@ -116,7 +116,7 @@ type Param struct {
 	Kept     bool      // configuration sync keeps each node's value instead of copying the primary's
 	Build    Build     // which builds support it
 	Since    Release   // first release to which this description applies
-	Until    Release   // last release to which it applies; Newest when it still does
+	Until    Release   // last release to which this description applies, or Newest if it is current
 }
 
 // isOf reports whether the description applies to the release.

@@ -77,7 +77,7 @@ func (q Query[T]) Rows(rows [][]string) ([]T, error) {
 }
 
 // ask builds the query for a function call. It selects the columns by position, because their names
-// changed between releases. times names the columns of type timestamp with time zone.
+// changed between releases. The times argument names the columns of type timestamp with time zone.
 func ask[T any](call string, columns []column[T], times ...string) Query[T] {
 	var list, names strings.Builder
 	for i, c := range columns {

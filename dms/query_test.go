@@ -18,7 +18,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden files")
 
-// asked is a query without its row type.
+// asked represents a query without its row type.
 type asked struct {
 	sql  string
 	args []any

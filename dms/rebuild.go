@@ -14,7 +14,7 @@ import (
 // Rebuild is the inverse of [Mesh.Settings]. It reconstructs the cluster from the settings of all
 // servers, and lists the problems in each server's settings for a release and the conflicts between
 // them: the same ID on two servers, a server missing from another's URL, URLs that disagree about
-// an instance, and differing parameters that must or should be equal. If there is nothing but
+// an instance, and differing parameters that must or should be equal. If all problems are only
 // advice, the settings describe one cluster.
 //
 // If the URLs differ, Rebuild uses the most common one, or the earliest in a tie. A listed instance
@@ -45,7 +45,7 @@ type nodeConfig struct {
 type rebuilder struct {
 	release Release
 	configs []nodeConfig
-	chosen  int // index of the opinion whose URL is used; -1 if none
+	chosen  int // index of the server whose URL is used; -1 if none
 	found   Problems
 }
 
@@ -115,7 +115,7 @@ func (b *rebuilder) urls() {
 	}
 }
 
-// unseen finds listed instances whose ID no server has.
+// unseen finds listed instances whose ID does not belong to any server.
 func (b *rebuilder) unseen() {
 	if b.chosen < 0 {
 		return

@@ -18,7 +18,7 @@ type Release uint8
 
 // The releases, in the order in which parameters were added and removed.
 const (
-	Newest  Release = iota // the last one below
+	Newest  Release = iota // the newest of the releases listed below
 	V311                   // 3.1.1, the first with shared storage
 	V500                   // 5.0.0
 	V501                   // 5.0.1
@@ -65,7 +65,7 @@ func (r Release) String() string { return enum.Name(r, releaseNames[:]) }
 // MarshalText implements [encoding.TextMarshaler] with the version.
 func (r Release) MarshalText() ([]byte, error) {
 	if r >= numReleases {
-		return nil, fmt.Errorf("dms: write release: %s is not a release", r)
+		return nil, fmt.Errorf("dms: marshal release: %s is not a release", r)
 	}
 	return []byte(r.String()), nil
 }

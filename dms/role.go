@@ -77,7 +77,7 @@ type MemberStatus uint8
 const (
 	MemberUnknown MemberStatus = iota // unknown; blocks any reform from starting
 	MemberOnline                      // running
-	MemberOffline                     // not running; blocks any reform from starting until it leaves the membership
+	MemberOffline                     // not running; no reform starts until the instance leaves the membership
 )
 
 var memberStatusWords = words{ // read-only

@@ -103,8 +103,8 @@ func partOf(key string) string {
 	return key
 }
 
-// checkEntry is check_every_interconnect_url. The key is empty when the entry
-// is accepted.
+// checkEntry mirrors the server's check_every_interconnect_url. The key is empty when the entry is
+// accepted.
 func checkEntry(text string) (key string, at int) {
 	parts, ok := names(text, ':')
 	if !ok || len(parts) != 3 {
@@ -121,7 +121,7 @@ func checkEntry(text string) (key string, at int) {
 	return "", 0
 }
 
-// areDigits is check_str_is_digit: true for "".
+// areDigits mirrors the server's check_str_is_digit, which also accepts the empty string.
 func areDigits(s string) bool { return strings.Trim(s, "0123456789") == "" }
 
 func isDotted(ip string) bool {
@@ -150,7 +150,8 @@ func scanEntry(text string) (i ServerInstance, key string, at int) {
 	return ServerInstance{IP: parts[1].text, Port: uint16(port)}, "", 0
 }
 
-// strtoint32 is pg_strtoint32 (numutils.cpp): blanks, a sign, digits, blanks.
+// strtoint32 mirrors pg_strtoint32 (numutils.cpp), which accepts a sign and digits with optional
+// surrounding blanks.
 func strtoint32(s string) (int32, bool) {
 	i := skipSpace(s, 0)
 	negative := i < len(s) && s[i] == '-'

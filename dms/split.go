@@ -16,8 +16,8 @@ func isSpace(c byte) bool { return c == ' ' || c >= '\t' && c <= '\r' }
 // ends at white space and is converted to lower case. Names are truncated to 63 bytes. A blank text
 // has no names. ok is false if the server rejects the text.
 //
-// Each name's at is its offset in the text. Positions computed from it are slightly off after a
-// doubled quote.
+// The at field holds each name's offset in the text. Positions computed from that offset are
+// slightly off after a doubled quote.
 func names(text string, separator byte) (list []name, ok bool) {
 	i := skipSpace(text, 0)
 	if i == len(text) {

@@ -14,10 +14,10 @@ import (
 type NodeReform struct {
 	Instance     int
 	Own          bool       // the primary's own row, the only one that has times and a type
-	Type         ReformType // also ReformUnknown for types that the server has no text for
+	Type         ReformType // ReformUnknown if the server has no name for the type
 	Start, End   time.Time
 	Success      bool      // the outcome of the reform as a whole
-	RedoStart    time.Time // set only after a failover, like the next three
+	RedoStart    time.Time // this field and the next three are set only after a failover
 	RedoEnd      time.Time
 	HashmapBuilt time.Time // when on-demand recovery finished building its page map
 	XLogBytes    int64     // amount of WAL replayed; -1 if unknown
@@ -153,7 +153,7 @@ func PageHolderQuery(relation string, fork int, block uint32, r Release) (Query[
 type OnDemand struct {
 	Redo          string // redo LSN of the primary's last checkpoint, "X/Y"
 	Replayed      string // LSN up to which the realtime build has read, "X/Y"
-	HashmapUsed   uint64 // blocks of the map of pages
+	HashmapUsed   uint64 // blocks in use in the page map
 	HashmapTotal  uint64
 	TrxnQueue     uint64 // blocks in the queue of transactions
 	SegmentQueue  uint64 // blocks in the queue of segments
@@ -193,9 +193,9 @@ func OnDemandQuery(r Release) (Query[OnDemand], error) {
 
 // TxnCache counts an instance's transaction status lookups by source. It is comparable.
 type TxnCache struct {
-	VarCacheGets  uint64  // from the most recently requested transaction
-	HashCacheGets uint64  // from the cache (ss_txnstatus_cache_size)
-	NetworkGets   uint64  // from another instance
+	VarCacheGets  uint64  // lookups answered from the most recently requested transaction
+	HashCacheGets uint64  // lookups answered from the cache (ss_txnstatus_cache_size)
+	NetworkGets   uint64  // lookups answered by another instance
 	HashCacheTime float64 // average, microseconds
 	NetworkTime   float64 // average, microseconds
 	HitRate       float64 // 0 to 1
@@ -235,7 +235,7 @@ func StorageIOQuery(seconds int, r Release) (Query[StorageIO], error) {
 	case !r.since(V510):
 		return Query[StorageIO]{}, unsupported("dss_io_stat", r, V510)
 	case seconds < 1 || seconds > most:
-		return Query[StorageIO]{}, fmt.Errorf("%w: measure for %d seconds: want 1 to %d", ErrInvalid, seconds, most)
+		return Query[StorageIO]{}, fmt.Errorf("%w: the measurement duration is %d seconds: want 1 to %d", ErrInvalid, seconds, most)
 	}
 	return ask(fmt.Sprintf("dss_io_stat(%d)", seconds), []column[StorageIO]{
 		uintColumn("read_kilobyte_per_sec", func(s *StorageIO) *uint64 { return &s.ReadKB }),

@@ -26,7 +26,7 @@ func (w words) has(i int) bool { return i >= 0 && i < len(w) && len(w[i]) > 0 }
 // marshal returns the name of value i, or an error if it is invalid.
 func (w words) marshal(kind string, i int) ([]byte, error) {
 	if !w.has(i) {
-		return nil, fmt.Errorf("dms: write %s: invalid value %d", kind, i)
+		return nil, fmt.Errorf("dms: marshal %s: invalid value %d", kind, i)
 	}
 	return []byte(w[i][0]), nil
 }

@@ -27,8 +27,9 @@ func (c Cmd) Switch(ctx context.Context) (Status, error) {
 	return s, err
 }
 
-// SetGrabLock sets whether the server may acquire the master lock. A master that may not releases
-// the lock. The command fails without a cluster manager. It requires 6.0.0 or later.
+// SetGrabLock sets whether the server may acquire the master lock. If the server is the master and
+// loses this permission, it releases the lock. The command fails without a cluster manager. It
+// requires 6.0.0 or later.
 func (c Cmd) SetGrabLock(ctx context.Context, may bool) error {
 	verb := "dis_grab_lock"
 	if may {

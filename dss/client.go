@@ -28,10 +28,10 @@ type Client struct {
 	pinned *connection // set in a client that Pin created
 }
 
-// shared is the state that a client shares with the clients that Pin derives from it.
+// shared is the state common to a client and all pinned clients derived from it.
 type shared struct {
 	cfg   ClientConfig
-	start func(context.Context) (dsscall.Caller, string, error) // nil in process, where there is only one connection
+	start func(context.Context) (dsscall.Caller, string, error) // nil for an in-process client, which has only one connection
 	log   *logReader
 
 	current  atomic.Pointer[connection]
@@ -46,8 +46,8 @@ type shared struct {
 	}
 }
 
-// connection is one process running the library, from its start until it or its server exits. A
-// handle is valid only within one connection.
+// connection is one process running the library. The connection lasts until that process or the DSS
+// server exits. A handle is valid only within one connection.
 type connection struct {
 	dsscall.Caller
 	number  uint64
@@ -228,7 +228,7 @@ func (c *Client) currentConnection(ctx context.Context) (*connection, error) {
 // retire ends a connection whose server is gone.
 func (s *shared) retire(l *connection) {
 	if s.start == nil {
-		return // in process, there is no other connection
+		return // an in-process client has no other connection
 	}
 	l.retired.Store(true)
 	if h, ok := l.Caller.(interface{ Kill() }); ok {

@@ -73,8 +73,8 @@ type ClientConfig struct {
 	// Server is the server's address: "UDS:" followed by the path of its socket. Either Server or
 	// Home is required.
 	Server string
-	// Home is the DSS_HOME of the instance. If Server is empty, it is derived from LSNR_PATH in
-	// dss_inst.ini. If VolumeGroups is empty, it is read from dss_vg_conf.ini.
+	// Home is the DSS_HOME of the instance. An empty Server is derived from LSNR_PATH in the
+	// instance's dss_inst.ini, and an empty VolumeGroups is read from its dss_vg_conf.ini.
 	Home string
 	// VolumeGroups are the names, without "+", that [Client.FS] shows in its root. The library
 	// cannot list them.
@@ -82,7 +82,7 @@ type ClientConfig struct {
 	// Library is the path of libdssapi.so, or a file name to search for in GAUSSHOME/lib and then
 	// in the linker's search path. Empty means libdssapi.so.
 	Library string
-	// Helper is required for [Open], which starts it.
+	// Helper is the command that [Open] runs to start the helper process. It is required for Open.
 	Helper HelperCommand
 	// Threads is the maximum number of concurrent calls, from 1 to 256. Each thread has a
 	// connection to the server and two descriptors per volume. 0 means 4.
@@ -101,8 +101,9 @@ type ClientConfig struct {
 	// LogLevel selects what the library logs, as the bits of _LOG_LEVEL. 0 means 7: errors,
 	// warnings and information in the run log.
 	LogLevel uint32
-	// Log receives the library's log lines, including its final message before it terminates its
-	// process. It is called from a single goroutine. Lines are dropped if it is too slow.
+	// Log receives the library's log lines, including the last message before the library
+	// terminates the process. Log is called from a single goroutine. Lines are dropped if the
+	// callback is too slow.
 	Log func(LogLine)
 }
 

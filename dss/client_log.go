@@ -12,7 +12,7 @@ import (
 )
 
 // logReader receives the library's log lines from a socket, whether the library runs in this
-// process or in a helper. It keeps the library's end open for future helpers.
+// process or in a helper. The library's end of the socket stays open for future helpers.
 type logReader struct {
 	ours, theirs *os.File
 	done         chan struct{}

@@ -21,11 +21,11 @@ func (c *Client) Mkdir(ctx context.Context, path string) error {
 // Mkfile creates an empty file. Writes through this package leave no gaps that expose old volume
 // content; see [File.WriteAt].
 //
-// If zeroed is set, the server tracks which 8 KiB pages were written, so that unwritten pages read
-// as zeros even for programs that leave gaps, such as a database. This slows down other clients:
-// the first write to such a file, and one in every few hundred writes that extend it, locks the
-// whole volume group for seconds. Servers before 6.0.0 do not track pages. [Client.Create] creates
-// files without tracking.
+// If the zeroed argument is true, the server tracks which 8 KiB pages were written, so that
+// unwritten pages read as zeros even for programs that leave gaps, such as a database. Tracking
+// slows down other clients, because some writes lock the whole volume group for seconds: the first
+// write to such a file, and one in every few hundred writes that extend it. Servers before 6.0.0 do
+// not track pages. [Client.Create] creates files without tracking.
 func (c *Client) Mkfile(ctx context.Context, path string, zeroed bool) error {
 	var flags int32
 	if zeroed {

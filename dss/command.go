@@ -45,7 +45,8 @@ type Cmd struct {
 	Path string // absolute path of dsscmd
 	Home string // DSS_HOME of the instance, absolute
 	// Release determines which commands and parameters dsscmd supports. Unsupported ones are
-	// rejected with an error that matches errors.ErrUnsupported. Unknown disables the check.
+	// rejected with an error that matches errors.ErrUnsupported. If the release is unknown, this
+	// check is skipped.
 	Release release.Release
 	// Socket is the path of the server's socket. If it is empty, dsscmd derives it from LSNR_PATH
 	// in dss_inst.ini.
@@ -129,7 +130,7 @@ func (c Cmd) Validate() error {
 			bad("Env["+itoa(i)+"]", "want name=value") // the value may be a secret
 		}
 		if slices.Contains([]string{"DSS_HOME", "PATH", "LD_LIBRARY_PATH"}, name) {
-			bad("Env["+itoa(i)+"]", name+" has a field of its own")
+			bad("Env["+itoa(i)+"]", name+" must be set through its own field of Cmd")
 		}
 	}
 	if c.Timeout < 0 {
@@ -157,8 +158,8 @@ const (
 	mutating effect = true
 )
 
-// run runs one command and returns its output if the exit status is in results. An empty results
-// means status 0.
+// run runs one command and returns its output if the exit status is in results. If results is
+// empty, only status 0 is accepted.
 func (c Cmd) run(ctx context.Context, does effect, results []int, verb string, args ...string) (string, error) {
 	if err := c.Validate(); err != nil {
 		return "", err

@@ -49,9 +49,9 @@ type Error struct {
 	Path string // its object; may be empty
 	Code Code   // 0 if DSS returned none, as for a closed handle
 	Text string
-	// Earlier holds the errors that DSS reported before this one, oldest first. They are its causes
-	// if Code only indicates a failed request (2403, 2418). Otherwise they may be left over from
-	// earlier calls.
+	// Earlier holds the errors that DSS reported before this one, oldest first. They are the causes
+	// of this error if Code only indicates a failed request (2403, 2418). Otherwise they may be
+	// left over from earlier calls.
 	Earlier []Cause
 	// Remote is the master's error, if the request was forwarded to the master (2417).
 	Remote *Error
@@ -59,9 +59,9 @@ type Error struct {
 
 // NewError builds an error from the result of dss_get_error or dsscmd. code is the number of the
 // first error, and text is its message followed by one line of the form "ERR-02403, text" for each
-// later error. The last error is the newest and provides Code and Text. If the connection was lost,
-// that error is used instead, because the library then continues without a response and reports
-// spurious errors.
+// later error. The last error is the newest and provides Code and Text. If one of the errors
+// reports a lost connection, that error is used instead, because the library then continues without
+// a response and reports spurious errors.
 func NewError(op, path string, code Code, text string) *Error {
 	chain := []Cause{{Code: code}}
 	for line := range strings.SplitSeq(text, "\n") {
@@ -96,8 +96,8 @@ func NewError(op, path string, code Code, text string) *Error {
 	return e
 }
 
-// isLost reports whether an error means that the connection is gone: either it is closed, or a new
-// request does not fit in the buffer after one that got no response.
+// isLost reports whether an error means that the connection is gone: either the connection is
+// closed, or an earlier request got no response and the new request does not fit in the buffer.
 func isLost(code Code) bool { return code == CodeConnectionClosed || code == codePacketSend }
 
 // chainedError reads "ERR-02403, text".
@@ -183,7 +183,7 @@ func (e *Error) Unwrap() error {
 	return e.Remote
 }
 
-// Is reports whether the error, or a cause of it, means target.
+// Is reports whether the error or one of its causes matches target.
 func (e *Error) Is(target error) bool {
 	if meaning(e.Code, e.Text, target) {
 		return true

@@ -25,8 +25,8 @@ LSNR_PATH=/opt/dss/dss0
 		fmt.Println(p)
 	}
 	// Output:
-	// dss_inst.ini:2: DSS_NODES_LIST: offset 18: spaces are not allowed in the list: write "1:127.0.0.1:18102" (blank)
-	// dss_inst.ini:3: DISK_LOCK_FILE_PATH: has a different name in this release: write _DISK_LOCK_FILE_PATH (renamed-key)
+	// dss_inst.ini:2: DSS_NODES_LIST: offset 18: spaces are not allowed in the list: use "1:127.0.0.1:18102" (blank)
+	// dss_inst.ini:3: DISK_LOCK_FILE_PATH: has a different name in this release: use _DISK_LOCK_FILE_PATH (renamed-key)
 }
 
 func ExampleInst_Set() {

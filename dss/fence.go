@@ -41,7 +41,8 @@ type Fenced struct {
 }
 
 // FenceError reports that an instance could not be proven to be fenced, with the observations of
-// the last uninterrupted attempt. The instance may still be fenced, on all volumes or on some.
+// the last uninterrupted attempt. Fencing may nevertheless have taken effect on some or all
+// volumes.
 type FenceError struct {
 	Victim   int
 	Attempts int
@@ -83,8 +84,8 @@ func (e *FenceError) Unwrap() []error {
 // Fence retries until one attempt verifies all of this, ctx is done, or a permanent error occurs,
 // so ctx should have a deadline. The error is a [*FenceError].
 //
-// The result holds only at that moment. Running reghl on the victim's host undoes it, and
-// dss_contrl.sh does so when it starts a server. Prevent the victim from rejoining until it has
+// The result holds only at that moment. Running reghl on the victim's host removes the fence, and
+// dss_contrl.sh runs reghl when it starts a server. Prevent the victim from rejoining until it has
 // been cleaned. Volumes that are plain files have no reservations and cannot be fenced.
 func (c Cmd) Fence(ctx context.Context, victim int, opts FenceOptions) (Fenced, error) {
 	f := fencing{cmd: c, opts: opts, start: time.Now(), err: FenceError{Victim: victim}}
@@ -209,7 +210,8 @@ func (f *fencing) permanent() error {
 	return nil
 }
 
-// unproven returns why a result of inq_reg is not proof of fencing, or "" if it is.
+// unproven returns the reason why a result of inq_reg does not prove fencing. It returns "" if the
+// result is sufficient proof.
 func unproven(reg Registration, victim, self int) string {
 	switch {
 	case reg.State != RegNone:
@@ -225,7 +227,8 @@ func unproven(reg Registration, victim, self int) string {
 }
 
 // unfenced describes the volumes to which the victim could still write, or returns "" if there are
-// none. self must be registered on every volume, because it cannot verify a volume otherwise.
+// none. The local instance (self) must be registered on every volume, because it can verify only
+// the volumes on which it is registered.
 func unfenced(volumes []Reservation, victim, self int) string {
 	if len(volumes) == 0 {
 		return "no volume is visible"

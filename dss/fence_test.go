@@ -27,7 +27,8 @@ const (
 	clean      = table + "echo '/dev/a 5 0 0'\necho '/dev/b 5 2 0,2'\n" + end
 )
 
-// after returns a shell snippet that runs first on the first n calls and then on later calls.
+// after returns a shell snippet that runs one snippet on the first n calls and the other snippet on
+// all later calls.
 func after(n int, first, then string) string {
 	return "count=$(cat \"$DSS_HOME/count$verb\" 2>/dev/null || echo 0)\n" +
 		"mkdir -p \"$(dirname \"$DSS_HOME/count$verb\")\"\necho $((count + 1)) > \"$DSS_HOME/count$verb\"\n" +

@@ -145,8 +145,8 @@ func (f *File) first(ctx context.Context) error {
 	return nil
 }
 
-// openIn opens a handle in the given connection. The caller must hold the lock of open or have exclusive
-// access to the file.
+// openIn opens a handle in the given connection. The caller must hold the lock in the open field or
+// have exclusive access to the file.
 func (f *File) openIn(ctx context.Context, l *connection, path string) (err error, again bool) {
 	r, err := l.Call(ctx, dsscall.Call{Op: dsscall.OpOpen, A: path, Flags: int32(f.o.access)})
 	if err != nil || r.Failed {

@@ -57,7 +57,7 @@ func (f *File) putShared(ctx context.Context, p []byte, offset int64) (done bool
 	return r.N > 0, err
 }
 
-// putExclusive is put for a caller that has exclusive access.
+// putExclusive is like put, for a caller that has exclusive access.
 func (f *File) putExclusive(ctx context.Context, p []byte, offset int64) error {
 	const op = "write"
 	return f.extend(ctx, op, offset, func() error {
@@ -66,9 +66,9 @@ func (f *File) putExclusive(ctx context.Context, p []byte, offset int64) error {
 	})
 }
 
-// extend fills the file with zeros up to a length, unless gaps are raw, and then calls rest. After
-// a definite failure it restores the old length, which frees the allocated space. The caller must
-// have exclusive access.
+// extend fills the file with zeros up to a length, unless gaps are raw, and then calls the function
+// rest. After a definite failure it restores the old length, which frees the allocated space. The
+// caller must have exclusive access.
 func (f *File) extend(ctx context.Context, op string, to int64, rest func() error) error {
 	before, err := f.length(ctx, op)
 	if errors.Is(err, errors.ErrUnsupported) { // the library's structure layout is unknown
@@ -112,8 +112,8 @@ func (f *File) fill(ctx context.Context, op string, end, to int64) (int64, error
 		}
 		end += n
 		if length, err := f.length(ctx, op); err != nil || length != end {
-			// Another program has extended the file. Its data must not be overwritten, and its
-			// position is unknown.
+			// Another program has extended the file. Its data must not be overwritten, and the
+			// position of that data is unknown.
 			return end, err
 		}
 	}

@@ -20,13 +20,14 @@ type fileLocks struct {
 }
 
 // creation identifies a file regardless of the links that point to it, by its creation time in
-// seconds and its name in its directory. Two files with the same birth share their turns.
+// seconds and its name in its directory. Two files with the same creation time and name share their
+// locks.
 type creation struct {
 	second int64
 	name   string
 }
 
-// locksOf returns the turns for a file that is being opened. The caller must hold mu.
+// locksOf relocks the turns for a file that is being opened. The caller must hold mu.
 func (s *shared) locksOf(info FileInfo) *fileLocks {
 	key := creation{info.created.Unix(), info.name}
 	t := s.mu.locks[key]
@@ -38,7 +39,7 @@ func (s *shared) locksOf(info FileInfo) *fileLocks {
 	return t
 }
 
-// releaseLocks releases the turns of a file that is being closed. The caller must hold mu.
+// releaseLocks releases the locks of a file that is being closed. The caller must hold mu.
 func (s *shared) releaseLocks(t *fileLocks) {
 	if t.users--; t.users > 0 {
 		return
@@ -50,8 +51,8 @@ func (s *shared) releaseLocks(t *fileLocks) {
 	}
 }
 
-// renameLocks makes a file that is opened by its new name share the turns of those already open.
-// The caller must hold mu.
+// renameLocks registers a renamed file's locks under the new name, so that handles opened before
+// and after the rename share them. The caller must hold mu.
 func (s *shared) renameLocks(from, to string) {
 	for _, t := range slices.Collect(maps.Values(s.mu.locks)) {
 		last := t.creations[len(t.creations)-1]

@@ -38,8 +38,9 @@ func ParseInst(name, text string) *Inst {
 	return &Inst{document: parseDocument(name, text, '=')}
 }
 
-// OpenInst reads the file at path and the files that it includes (IFILE, one level deep). The error
-// concerns only path. [Inst.Lint] reports problems with included files.
+// OpenInst reads the file at path and the files that it includes (IFILE, one level deep). It
+// returns an error only if the main file cannot be read. [Inst.Lint] reports problems with included
+// files.
 func OpenInst(path string) (*Inst, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -274,7 +275,7 @@ func (c *Inst) Rename(name, to string) int {
 	return n
 }
 
-// unknownDetail lists the releases that support a parameter that r does not.
+// unknownDetail describes a parameter that release r lacks by listing the releases that have it.
 func unknownDetail(name string, r release.Release) string {
 	if in := ParamReleases(name); in != 0 {
 		return fmt.Sprintf("release %s does not have this parameter; it exists in %s", r, in)

@@ -81,7 +81,7 @@ func (l *instLinter) include(c *Inst, i int, main bool) {
 	p.Key, p.Text = nameInclude, c.valueOf(i)
 	switch inc := c.included[i]; {
 	case !main:
-		p.Detail = "an included file may not include again"
+		p.Detail = "an included file must not include another file"
 	case c.failed[i] != nil:
 		p.Detail = includeDetail(c.failed[i])
 	case inc == nil:
@@ -103,7 +103,7 @@ func (l *instLinter) setting(s Setting) {
 	p, ok := ParamByName(s.Name, l.target.Release)
 	if !ok {
 		if name, ok := renamed(s.Name, l.target.Release); ok {
-			add(ReasonRenamedKey, "", "write "+name)
+			add(ReasonRenamedKey, "", "use "+name)
 			return
 		}
 		// The value is omitted because an unknown parameter may be a secret.

@@ -41,8 +41,8 @@ func ParseNodes(text string) (Nodes, error) {
 	return nodes, nil
 }
 
-// LintNodes reports what [ParseNodes] rejects, and also IDs with gaps or out of order, which it
-// accepts but which are likely to cause trouble.
+// LintNodes reports what [ParseNodes] rejects. It also reports IDs that have gaps or are out of
+// order. ParseNodes accepts such IDs, but they are likely to cause trouble.
 func LintNodes(text string) Problems {
 	_, found := parseNodes(text)
 	return found
@@ -82,7 +82,7 @@ func (p *nodeParser) entry(text string, offset int) {
 	if i := strings.IndexFunc(text, func(r rune) bool { return r <= ' ' }); i >= 0 {
 		detail := ""
 		if text = strings.Join(strings.Fields(text), ""); text != "" {
-			detail = "write " + strconv.Quote(text)
+			detail = "use " + strconv.Quote(text)
 		}
 		p.add(ReasonBlank, "", offset+i, detail)
 		return

@@ -99,15 +99,15 @@ type Param struct {
 	Apply    Apply  // when a change takes effect
 	Rule     Rule   // the constraint across the instances of a cluster
 	Secret   bool   // the value must not appear in messages
-	Debug    bool   // supported only by debug builds; a release build does not start with it
+	Debug    bool   // supported only by debug builds; a release build fails to start if it is set
 }
 
 // entry is a row of the table. It holds the newest form of a parameter and the differences in older
 // releases.
 type entry struct {
 	Param
-	in     release.Set // releases that know it
-	setcfg release.Set // releases whose setcfg changes it
+	in     release.Set // releases that support the parameter
+	setcfg release.Set // releases in which setcfg can change the parameter
 	older  [2]variant
 }
 

@@ -38,7 +38,7 @@ const (
 	ReasonBadCharacter // a control character
 	ReasonNotNumber    // not decimal digits
 	ReasonRange        // a number outside the parameter's range
-	ReasonBadSize      // not a number with or without K, M, G, T, P, E
+	ReasonBadSize      // not a number with an optional suffix K, M, G, T, P or E
 	ReasonBadBool      // not TRUE or FALSE
 	ReasonBadValue     // not one of the parameter's allowed values
 	ReasonLetterCase   // an allowed value in the wrong case
@@ -161,7 +161,7 @@ var reasons = [numReasons]struct {
 	ReasonDuplicatePath: {"duplicate-path", "duplicate volume", false},
 	ReasonTooManyVGs:    {"too-many-vgs", "at most 65 volume groups", false},
 	ReasonNoVGs:         {"no-vgs", "no volume group", false},
-	ReasonXlogVG:        {"xlog-vg", "XLOG_VG_ID counts from 0 and names no volume group", false},
+	ReasonXlogVG:        {"xlog-vg", "XLOG_VG_ID does not match any volume group (groups are numbered from 0)", false},
 	ReasonNoSettings:    {"no-settings", "nothing to compare", false},
 	ReasonSameID:        {"same-id", "another instance has the same INST_ID", false},
 	ReasonNodeUnseen:    {"node-unseen", "instance is listed, but its files were not provided", true},

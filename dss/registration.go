@@ -16,9 +16,9 @@ type RegState uint8
 
 // The states, with the numbers of "dsscmd inq_reg".
 const (
-	RegNone   RegState = iota // on no entry volume
-	RegPartly                 // on some volumes, or on all but with no reservation held
-	RegFull                   // on all volumes
+	RegNone   RegState = iota // not registered on any entry volume
+	RegPartly                 // registered on only some volumes, or on all while no reservation is held
+	RegFull                   // registered on all volumes
 	numRegStates
 )
 

@@ -165,7 +165,7 @@ type CoreCtrl struct {
 	FSAux       FreeList // blocks that record which parts of a file have been written
 	AUVersion   uint64
 	AUFreeRoot  uint64 // the file that holds free allocation units (recycle area)
-	AUCount     uint64 // how many it holds
+	AUCount     uint64 // number of allocation units in the recycle area
 	AUFreeVol   uint64
 	AUFree      FreeList
 	Volumes     []VolumeAttr

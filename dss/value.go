@@ -180,7 +180,7 @@ func (p Param) mode(text string, bad func(Reason, string)) int64 {
 
 // size parses a number of bytes as cm_text2size of CBB does. A letter suffix is a power of 1024,
 // and a fraction is allowed. The suffix B is not allowed even though CBB's code lists it, because
-// it stays part of the number and makes it invalid. A single character is read as 0.
+// CBB does not strip it and then fails to parse the number. A single character is read as 0.
 func (p Param) size(text string, bad func(Reason, string)) int64 {
 	number, shift := text, 0
 	if text != "" {
@@ -212,7 +212,7 @@ func (p Param) enum(text string, bad func(Reason, string)) string {
 		case text == word, p.AnyCase && upper(text) == upper(word):
 			return word
 		case upper(text) == upper(word):
-			bad(ReasonLetterCase, "write "+word)
+			bad(ReasonLetterCase, "use "+word)
 			return word
 		}
 	}
@@ -220,8 +220,8 @@ func (p Param) enum(text string, bad func(Reason, string)) string {
 	return text
 }
 
-// path rejects the paths that the server would, as far as the text alone shows
-// (dss_verify_lsnr_path, dss_verify_lock_file_path).
+// path rejects the paths that the server would reject, as far as that can be determined from the
+// text (dss_verify_lsnr_path, dss_verify_lock_file_path).
 func (p Param) path(text string, bad func(Reason, string)) {
 	special, limit := "|;&$><`!", maxLockPath
 	switch p.Name {
@@ -245,7 +245,7 @@ func (p Param) path(text string, bad func(Reason, string)) {
 		bad(ReasonBadPath, "none of "+special+" is allowed")
 	case special != "" && len(text) > 1 && text[0] == text[len(text)-1] && strings.ContainsRune("'\"`", rune(text[0])):
 		// The server strips quotes when it checks the directory, but not when it uses the value.
-		bad(ReasonBadPath, "write it without quotes")
+		bad(ReasonBadPath, "remove the quotes")
 	case text[0] != '/':
 		bad(ReasonRelativePath, "")
 	}
@@ -276,8 +276,8 @@ func SocketPath(dir string) string { return dir + "/" + SocketName }
 // server, or prevent the server from restarting with the value that setcfg wrote to the file. For
 // DSS_NODES_LIST, see also [Nodes.CheckChange].
 //
-// CLUSTER_RUN_MODE shows why the second check matters: setcfg accepts it in any case and writes it
-// unchanged, but the next start accepts only lower case.
+// CLUSTER_RUN_MODE shows why the second check matters: setcfg accepts the value in any letter case
+// and writes it unchanged, but the next start accepts only lower case.
 func (p Param) CheckSetcfg(text string) error {
 	_, found := p.parse(text)
 	found = found.Fatal()

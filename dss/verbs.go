@@ -12,7 +12,7 @@ import (
 )
 
 // verbs lists the dsscmd verbs that were added after the first DSS release. The others exist in all
-// releases, except "switch", which no described release has and which is simply attempted.
+// releases. The exception is "switch": no known release has it, so it is attempted without a check.
 var verbs = map[string]release.Capability{
 	"getstatus":          release.DSSStatus,
 	"clean_vglock":       release.DSSStatus,

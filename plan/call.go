@@ -21,7 +21,8 @@ type Call struct {
 	// What describes the operation in one line. It represents Do when plans are compared, so it
 	// must mention everything that Do depends on.
 	What string
-	// Do performs the operation. It may call say, from its own goroutine, to report progress.
+	// Do performs the operation. To report progress, it may call the say function from the
+	// goroutine in which Do runs.
 	Do      func(ctx context.Context, say func(Advance)) error
 	Timeout time.Duration // 0: only the context's deadline applies
 }
@@ -48,14 +49,14 @@ func (h Holds) String() string { return h.What }
 
 func (c Call) check() error {
 	if !isLine(c.What) || c.Do == nil {
-		return errors.New("call: Do and a one-line What are required")
+		return errors.New("call: the fields Do and What are required, and What must be a single line")
 	}
 	return nil
 }
 
 func (h Holds) check() error {
 	if !isLine(h.What) || h.Ask == nil {
-		return errors.New("holds: Ask and a one-line What are required")
+		return errors.New("holds: the fields Ask and What are required, and What must be a single line")
 	}
 	return nil
 }

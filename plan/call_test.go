@@ -43,7 +43,7 @@ func TestCallsRunInTheProgram(t *testing.T) {
 			heard = append(heard, e)
 		}
 	}}
-	for range 2 { // the second finds it done
+	for range 2 { // the second run finds the step done
 		if err := r.Run(t.Context()); err != nil || !on || calls != 1 {
 			t.Fatalf("run: %v, on: %v, calls: %d", err, on, calls)
 		}

@@ -34,7 +34,7 @@ func (c Consent) String() string { return "ask: " + c.Question }
 
 func (c Consent) check() error {
 	if !isLine(c.Question) || c.Facts == nil {
-		return errors.New("consent: Facts and a one-line Question are required")
+		return errors.New("consent: the fields Facts and Question are required, and Question must be a single line")
 	}
 	return nil
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// TestConsentShowsTheFacts: the question includes the current facts without changing the plan, and
-// a finished plan is recorded as such.
+// TestConsentShowsTheFacts verifies that the question includes the current facts without changing
+// the plan, and a finished plan is recorded as such.
 func TestConsentShowsTheFacts(t *testing.T) {
 	lost := "1 MB would be lost"
 	p := plan.Plan{Name: "give up", Steps: []plan.Step{
@@ -53,7 +53,8 @@ func TestConsentShowsTheFacts(t *testing.T) {
 	}
 }
 
-// TestNoWayBack: a step that can no longer be undone keeps its state, and the plan can be resumed.
+// TestNoWayBack verifies that a step that can no longer be undone keeps its state, and the plan can
+// be resumed.
 func TestNoWayBack(t *testing.T) {
 	done, calls := false, 0
 	set := func(context.Context, func(plan.Advance)) error { done, calls = true, calls+1; return nil }

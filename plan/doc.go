@@ -25,8 +25,8 @@
 // The hard case in resuming is a step that was started but whose outcome is unknown. Run first
 // evaluates the step's After checks, waiting up to Check.Within. If they pass, the step is done.
 // Otherwise [Step.Again] decides whether to repeat the step (always safe for [Dir], [File] and
-// [Edit]), to undo it first, or to ask the operator. Therefore After must not pass until the step
-// has done its work, and Before must still pass when the step is repeated.
+// [Edit]), to undo it first, or to ask the operator. The After checks must therefore not pass until
+// the step has done its work, and the Before checks must still pass when the step is repeated.
 //
 // Progress is saved with [Plan.Fingerprint], which covers the printed plan. To reword a description
 // without invalidating saved progress, add a [Rewording] to the step.

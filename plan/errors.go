@@ -12,8 +12,8 @@ import (
 
 // Errors that callers can test for with errors.Is.
 var (
-	// ErrOutcome means that a step was started, its outcome is unknown, and it requires an operator
-	// to check ([AgainAsk]). See [Runner.Settle].
+	// ErrOutcome means that a step was started and its outcome is unknown, so an operator must
+	// check the result ([AgainAsk]). See [Runner.Settle].
 	ErrOutcome = errors.New("plan: the outcome of the step is unknown")
 	// ErrBefore means that a precondition of a step failed. The step did nothing.
 	ErrBefore = errors.New("plan: precondition failed")

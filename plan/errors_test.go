@@ -19,8 +19,8 @@ func (p printer) Run(context.Context, string, plan.Command) (plan.Result, error)
 	return plan.Result{Exit: 1, Stdout: []byte(p.out), Stderr: []byte(p.err)}, nil
 }
 
-// TestFailureNamesTheReason: programs that create a database end their output with cleanup
-// messages.
+// TestFailureNamesTheReason verifies that an error shows the cause of a failure, even though
+// programs that create a database end their output with cleanup messages.
 func TestFailureNamesTheReason(t *testing.T) {
 	for want, program := range map[string]printer{
 		"no such option -x": {err: "usage: make\n\nno such option -x\n"},

@@ -83,13 +83,15 @@ func lookPath(name string, env []string) (string, error) {
 type SSH struct {
 	Path    string   // absolute path of ssh; empty: /usr/bin/ssh
 	Options []string // for example "-p", "2222"
-	// Extend names variables with lists of directories, such as PATH. The value that the remote
-	// user's shell has for one is appended to the command's, instead of being replaced.
+	// Extend names environment variables that hold lists of directories, such as PATH. For each of
+	// them, the value from the remote user's shell is appended to the command's value. Other
+	// variables of the command replace the remote values.
 	Extend []string
 }
 
 // sshTimeouts time out an unresponsive machine after 10 s when connecting, and after 15 s once
-// connected. They follow [SSH.Options], because ssh uses the first value of an option.
+// connected. They come after [SSH.Options] on the command line, because ssh uses the first value of
+// an option.
 const sshTimeouts = "-o ConnectTimeout=10 -o ServerAliveInterval=5 -o ServerAliveCountMax=3"
 
 // remote returns the command line for the remote shell.

@@ -80,8 +80,8 @@ func TestStepsRunTogether(t *testing.T) {
 	}
 }
 
-// TestFailureAmongConcurrentSteps: running steps finish, no new step starts, every failure is
-// reported, and the next run does the rest.
+// TestFailureAmongConcurrentSteps verifies that running steps finish, no new step starts, every
+// failure is reported, and the next run does the rest.
 func TestFailureAmongConcurrentSteps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, store := &hall{bad: "n"}, new(plan.MemoryStore)

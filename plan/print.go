@@ -28,7 +28,7 @@ func (p Plan) print(released bool) string {
 	for _, n := range p.Notes {
 		fmt.Fprintf(&b, "note: %s\n", w.of(n))
 	}
-	shown := map[string]int{} // environment to the first step that prints it
+	shown := map[string]int{} // maps each environment to the first step that prints it
 	for i, s := range p.Steps {
 		w := choose(s.Reworded)
 		fmt.Fprintf(&b, "\n%d. %s", i+1, s.Name)

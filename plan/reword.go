@@ -13,8 +13,9 @@ import (
 // progress.
 //
 // Both fields hold a phrase that may occur anywhere in a description. In a phrase, %s stands for
-// text that both wordings share, such as the name of a cluster, and both need the same number of
-// them. Rewordings apply in order, each to its first occurrence.
+// text that both wordings share, such as the name of a cluster, and both phrases must have the same
+// number of placeholders. Rewordings are applied in order, and each replaces the first occurrence
+// of its phrase.
 //
 // The descriptions are the name and notes of a plan, and a step's Why, its questions and the What
 // of its checks, [Call] operations and [Holds] conditions. Step names, commands and files are not
@@ -52,8 +53,8 @@ func (r Rewording) revert(description string) string {
 	return b.String() + rest
 }
 
-// wording selects the wording of descriptions: the current one if it is empty, otherwise the
-// released one.
+// wording selects how descriptions are printed. An empty value selects the current wording, and any
+// other value selects the released wording.
 type wording []Rewording
 
 func (w wording) of(description string) string {

@@ -282,7 +282,7 @@ func (r *Runner) isDone(ctx context.Context, s Step, wait bool) (bool, error) {
 			return false, context.Cause(ctx)
 		}
 		if err != nil || !ok {
-			return false, nil // a program that is not installed yet proves nothing
+			return false, nil // the check's program may not be installed yet, so the step is not known to be done
 		}
 	}
 	return len(s.After) > 0, nil
@@ -308,7 +308,7 @@ func (r *Runner) undoStep(ctx context.Context, s Step, p *ledger) error {
 }
 
 // Undo undoes the steps that were completed or started, in reverse order, and stops at the first
-// failure. It leaves steps that have no Undo, and steps that a run found already done without
+// failure. It skips steps that have no Undo, and steps that a run found already done without
 // starting them. Afterwards no progress is recorded, so the plan is no longer in progress.
 func (r *Runner) Undo(ctx context.Context) (err error) {
 	p, unlock, err := r.open(ctx)

@@ -101,7 +101,7 @@ func TestUndoRunsInReverseOrder(t *testing.T) {
 	}
 }
 
-// TestUndoKeepsPreexistingState: the plan does not undo what existed before it ran.
+// TestUndoKeepsPreexistingState verifies that the plan does not undo what existed before it ran.
 func TestUndoKeepsPreexistingState(t *testing.T) {
 	dir := t.TempDir()
 	p := sample(t, dir)

@@ -20,7 +20,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite golden files")
 
-// golden compares with a file of testdata.
+// golden compares the result with a file in testdata.
 func golden(t *testing.T, name, got string) {
 	t.Helper()
 	testkit.Golden(t, *update, filepath.Join("testdata", name), got)
@@ -65,7 +65,7 @@ func script(t *testing.T, p plan.Plan, shell string) func(env ...string) (string
 	}
 }
 
-// shells are those of this machine.
+// shells lists the shells installed on this machine.
 func shells(t *testing.T) []string {
 	var found []string
 	for _, name := range []string{"dash", "bash", "sh"} {
@@ -115,7 +115,7 @@ func TestScriptResumes(t *testing.T) {
 			p.Steps[4].After[0].Within = time.Second
 			run := script(t, p, "sh")
 			file := filepath.Join(dir, "bin", broken)
-			// It does a part of its work and fails.
+			// This program does part of its work and then fails.
 			half := "#!/bin/sh\n[ " + broken + " != make-db ] || mkdir \"$1\"\nexit 1\n"
 			if err := os.WriteFile(file, []byte(half), 0o700); err != nil {
 				t.Fatal(err)

@@ -20,7 +20,8 @@ type Plan struct {
 	Name  string   // one line that describes the result
 	Notes []string // what the operator should know beforehand, one line each
 	Steps []Step
-	// Reworded lists changes to the wording of Name and Notes that keep the fingerprint.
+	// Reworded lists the phrases in Name and Notes that were reworded, so that the plan's
+	// fingerprint stays the same.
 	Reworded []Rewording
 }
 
@@ -31,17 +32,19 @@ type Step struct {
 	Why    string   // one-line explanation; may be empty
 	Env    []string // the environment of its programs, as NAME=value; no secrets
 	Before []Check  // preconditions; if one fails, the step does nothing
-	Do     []Op     // run in order; an Ask or a Consent comes first, and at most one Run has a secret
-	After  []Check  // postconditions that prove the step is done; empty: Do must succeed
+	Do     []Op     // operations, in order; an Ask or Consent must be first, and only one Run may use a secret
+	After  []Check  // postconditions; if there are none, the step is done when Do succeeds
 	Undo   []Op     // operations that undo the step; empty: nothing to undo
-	Again  Again    // what to do if the step was started and After fails
+	Again  Again    // how to resume a step that was started but whose postconditions fail
 	// Together means that the step does not depend on the previous one, so both may run
-	// concurrently, along with all steps chained in this way. See [Runner].Parallel.
+	// concurrently. A sequence of such steps forms one concurrent group. See [Runner].Parallel.
 	Together bool
-	// Awaits means that Do itself waits for any work that an interrupted run started. A run that
-	// finds the step begun evaluates After once and then repeats Do, instead of waiting for After.
+	// Awaits means that the operations in Do wait for any work that an interrupted run started.
+	// When such a step is resumed, the runner does not wait for the postconditions. It evaluates
+	// them once and, if they fail, repeats the operations.
 	Awaits bool
-	// Reworded lists changes to the wording of the step's descriptions that keep the fingerprint.
+	// Reworded lists the phrases in the step's descriptions that were reworded, so that the plan's
+	// fingerprint stays the same.
 	Reworded []Rewording
 }
 
@@ -95,7 +98,7 @@ type Edit struct {
 // Run runs a program and waits for it to exit.
 type Run struct {
 	Args []string // the program, absolute or found in the PATH of [Step.Env], and its arguments
-	Exit []int    // accepted exit statuses; empty: 0
+	Exit []int    // accepted exit statuses; if empty, only 0 is accepted
 	// Secret is the name of a secret to pass to the program, or empty.
 	Secret string
 	// SecretOption is an option that takes a file name, such as "--pwfile=". The secret is written
@@ -166,7 +169,7 @@ type Missing struct{ Path string }
 // and standard error.
 type Prints struct {
 	Args  []string
-	Exit  []int    // accepted exit statuses; empty: 0; AnyExit: all
+	Exit  []int    // accepted exit statuses, or AnyExit; if empty, only 0 is accepted
 	Has   []string // strings that the output must contain
 	Lacks []string // strings that the output must not contain
 }
@@ -295,7 +298,7 @@ func (s Step) check() []error {
 	checks("After", s.After)
 	ops("Undo", s.Undo)
 	if s.Again == AgainUndo && len(s.Undo) == 0 {
-		add("Again", errors.New("is undo, but Undo is empty"))
+		add("Again", errors.New("is set to AgainUndo, but Undo is empty"))
 	}
 	if s.Again > AgainAsk {
 		add("Again", fmt.Errorf("unknown value %d", uint8(s.Again)))
@@ -312,7 +315,7 @@ func (f File) check() error {
 }
 func (e Edit) check() error {
 	if e.Change == nil || strings.TrimSpace(e.Shell) == "" || !isLine(e.What) {
-		return fmt.Errorf("edit of %s: What, Change and Shell are required", e.Path)
+		return fmt.Errorf("edit of %s: the fields What, Change and Shell are required", e.Path)
 	}
 	return absolute(e.Path)
 }

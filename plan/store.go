@@ -30,7 +30,7 @@ const (
 // Record is the saved state of one step.
 type Record struct {
 	State State     `json:"state"`
-	At    time.Time `json:"at"`              // by the clock of the machine that ran it
+	At    time.Time `json:"at"`              // when the state was recorded, by the runner's clock
 	Found bool      `json:"found,omitempty"` // the step was already done before any run started it
 }
 
@@ -72,8 +72,8 @@ func (f FileStore) Lock(ctx context.Context) (func() error, error) {
 	if err != nil {
 		return nil, fmt.Errorf("plan: lock progress: %w", err)
 	}
-	// A child that this process is forking holds the lock of an earlier run until it calls exec, so
-	// wait briefly.
+	// A newly forked child of this process can still hold the lock of an earlier run. The child
+	// releases the lock when it calls exec, so wait briefly.
 	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
 	defer cancel()
 	if err := filelock.Wait(ctx, lock); err != nil {

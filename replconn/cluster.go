@@ -39,7 +39,8 @@ func (r *rebuilding) clusters() {
 	}
 }
 
-// sideOf infers the cluster of member j from its links with member i, which is in cluster s.
+// sideOf infers the cluster of member j from the links between j and i, given that member i is in
+// cluster s.
 func (r *rebuilding) sideOf(i, j, s int) (side int, linked bool) {
 	l, ok := r.links[[2]int{i, j}]
 	if !ok {
@@ -124,8 +125,8 @@ func (r *rebuilding) flags(l link, to int) {
 	}
 }
 
-// firstTo reports whether no earlier member has a replconninfo (not cross-cluster) link to the
-// peer.
+// firstTo reports whether this member is the first one with a replconninfo link to the peer.
+// Cross-cluster links are ignored.
 func (r *rebuilding) firstTo(l link, to int) bool {
 	for i := range l.from {
 		if first, ok := r.links[[2]int{i, to}]; ok && !first.slot.IsCrossCluster() {

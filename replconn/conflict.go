@@ -68,7 +68,7 @@ type Conflict struct {
 	Member    string
 	Slot      Slot   // the member's setting
 	Peer      string // the other member
-	OtherSlot Slot   // the other setting: the member's for ConflictDuplicate, otherwise the peer's
+	OtherSlot Slot   // the peer's setting or, for ConflictDuplicate, the member's second setting
 	Key       string // the key whose values disagree
 	Got, Want string
 	Err       error // the cause, for ConflictInvalid
@@ -106,7 +106,7 @@ func (c Conflict) Error() string {
 // Unwrap returns the cause of ConflictInvalid.
 func (c Conflict) Unwrap() error { return c.Err }
 
-// MeshError holds all conflicts of a [Mesh] that cannot be written as values.
+// MeshError holds all conflicts that prevent generating settings from a [Mesh].
 type MeshError struct {
 	Conflicts []Conflict // never empty
 }

@@ -54,7 +54,7 @@ type Member struct {
 	// Endpoint is where the member listens. [DeriveEndpoint] computes it from the SQL client port.
 	Endpoint Endpoint
 	// CrossHost is the address that the other cluster uses (dataIp in gs_sdr), if it differs from
-	// that of Endpoint. The ports are the same.
+	// the host in Endpoint. The ports are the same.
 	CrossHost Host
 	// Cascade marks the member as a cascade standby. It is not written in streaming disaster
 	// recovery, where iscascade has a different meaning.

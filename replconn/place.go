@@ -41,8 +41,8 @@ func (r *rebuilding) place() {
 }
 
 // sought returns the only unclaimed endpoint that other members point to and that could belong to
-// member i. crossing selects links from the other cluster instead of links within the cluster.
-// alone indicates that all other members have an endpoint.
+// member i. If crossing is true, it considers links from the other cluster instead of links within
+// the cluster. The alone argument indicates that all other members have an endpoint.
 func (r *rebuilding) sought(i int, crossing, alone bool) (at Endpoint, ok bool) {
 	for _, l := range r.all {
 		there := l.channel.Remote

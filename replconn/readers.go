@@ -143,8 +143,8 @@ var sdrPattern = sync.OnceValue(func() *regexp.Regexp {
 // SDRMatch holds the fields that gs_sdr extracts from a value, in their original spelling.
 type SDRMatch struct {
 	Local, Remote SDREndpoint
-	// Rest is the text after the eight fields. gs_sdr discards it, and writes either its own two
-	// flags or nothing in its place.
+	// Rest is the text after the eight fields. gs_sdr either removes this text or replaces it with
+	// the two flags that gs_sdr sets.
 	Rest string
 }
 

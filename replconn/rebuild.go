@@ -154,8 +154,8 @@ func (r *rebuilding) localSide(i int) {
 	}
 }
 
-// differ adds a conflict for each field in which two endpoints differ. bare indicates that got has
-// only a host and a port.
+// differ adds a conflict for each field in which two endpoints differ. If bare is true, the
+// endpoint got has only a host and a port.
 func (r *rebuilding) differ(l link, kind ConflictKind, peer int, got, want Endpoint, bare bool) {
 	host, keys := KeyLocalHost, [...]string{KeyLocalPort, KeyLocalHeartbeatPort, KeyLocalService}
 	if kind == ConflictRemote {
@@ -204,8 +204,8 @@ func (r *rebuilding) resolve(l link) {
 	r.links[[2]int{l.from, to}] = l
 }
 
-// listener returns the member that listens at the link's remote endpoint, or -1. It prefers another
-// member to the link's own.
+// listener returns the member that listens at the link's remote endpoint, or -1. The member that
+// owns the link is returned only if no other member matches.
 func (r *rebuilding) listener(l link) int {
 	found := -1
 	at := l.channel.Remote

@@ -63,15 +63,15 @@ type SlotChange struct {
 type Effect struct {
 	Changes []SlotChange // the settings whose text changed, in slot order
 	// Unpredictable indicates that an old or new text raises an error or overruns a buffer in the
-	// server ([OutcomeRaised], [OutcomeOverrun]). The other fields then hold only if that turns out
-	// to be harmless.
+	// server ([OutcomeRaised], [OutcomeOverrun]). The other fields are then accurate only if the
+	// error or overrun turns out to be harmless.
 	Unpredictable bool
 	// Deferred indicates that the server stays in normal mode, in which it leaves all connections
 	// and listeners unchanged.
 	Deferred bool
 	// SendersEnded lists the channels whose WAL senders are terminated. Their standbys reconnect. A
 	// change of cross_cluster_replconninfo<n> terminates the senders of replconninfo<n> instead of
-	// its own, because the server compares only the numbers.
+	// the senders of the changed setting, because the server compares only the numbers.
 	SendersEnded []Slot
 	// Kept lists the settings that had a channel and whose senders keep running, even if the
 	// channel was removed.

@@ -275,8 +275,9 @@ func (s *scanner) flag(f *bool, key string) {
 	}
 }
 
-// serverChannel runs one iteration of the loop in the server's ParseReplConnInfo, for the channel
-// with index number out of total. The channel has already passed check.
+// serverChannel runs one iteration of the loop in the server's ParseReplConnInfo, for a channel
+// that the check method has accepted. The arguments number and total are the channel's index and
+// the channel count.
 func (s *scanner) serverChannel(c *ServerChannel, number, total int, lite bool) Outcome {
 	text, length, ok := s.hostText(KeyLocalHost, s.find(KeyLocalHost), KeyLocalPort)
 	if !ok {

@@ -79,8 +79,8 @@ func (v Value) Validate() error {
 	return nil
 }
 
-// AppendText implements [encoding.TextAppender]: the canonical form, or the
-// error of [Value.Validate] and nothing appended.
+// AppendText implements [encoding.TextAppender]. It appends the canonical form. For an invalid
+// value, it appends nothing and returns the error from [Value.Validate].
 func (v Value) AppendText(b []byte) ([]byte, error) {
 	if err := v.Validate(); err != nil {
 		return b, err

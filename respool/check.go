@@ -131,7 +131,7 @@ func (k *checker) groups() {
 		field := fmt.Sprintf("Groups[%d]", i)
 		k.path(field+".Volume", g.Volume)
 		if g.Size < 0 || g.Size > 0 && c.storage() != StorageDisk {
-			k.bad(field+".Size", "%d: want 0, or more with %s", g.Size, StorageDisk)
+			k.bad(field+".Size", "%d: must not be negative, and can be positive only with storage mode %s", g.Size, StorageDisk)
 		}
 		if g.Unit != 0 && (g.Unit < 2048 || g.Unit > 65536) {
 			k.bad(field+".Unit", "%d KiB: want 2048 to 65536", g.Unit)

@@ -31,9 +31,9 @@ type Dual struct {
 	Mode    DisasterMode `json:"mode"`
 	Primary Cluster      `json:"primary"`
 	Standby Cluster      `json:"standby"`
-	// Shared is the WAL file that both clusters share. It is used in dorado mode by releases
-	// without the parameter ss_dss_xlog_vg_name (up to 6.0.0-RC1), which have no separate volume
-	// group for WAL. Later releases keep a record in that group instead.
+	// Shared is the WAL file that both clusters share. It is used in dorado mode up to release
+	// 6.0.0-RC1. Those releases have no separate volume group for WAL (ss_dss_xlog_vg_name). Later
+	// releases keep a record in that group instead.
 	Shared *SharedLog `json:"shared,omitempty"`
 }
 
@@ -172,7 +172,7 @@ func (d Dual) Check() error {
 	}
 	r := d.Primary.Release
 	if d.Standby.Release != r {
-		bad("Standby.Release", "%s: want that of the primary cluster, %s", d.Standby.Release, r)
+		bad("Standby.Release", "%s: must match the primary cluster, which has %s", d.Standby.Release, r)
 	}
 	known := func(name string) bool { return conf.Known(name).Has(r) }
 	oldStyle := !hasLogGroup(r)
@@ -197,7 +197,7 @@ func (d Dual) Check() error {
 		}
 	}
 	if kind := d.Primary.Manager.Kind; d.managed() && d.Standby.Manager.Kind != kind {
-		bad("Standby.Manager.Kind", "%q: want that of the primary cluster, %q", d.Standby.Manager.Kind, kind)
+		bad("Standby.Manager.Kind", "%q: must match the primary cluster, which has %q", d.Standby.Manager.Kind, kind)
 	}
 	for _, c := range []Cluster{d.Primary, d.Standby} {
 		if len(c.Members) > replconn.SlotsPerKind {

@@ -15,9 +15,9 @@ import (
 )
 
 // Plan returns the steps that create and connect both clusters. Each cluster is created separately,
-// the primary cluster is started, the first member of the standby cluster is built from it, and the
-// standby cluster is started. The error is that of [Dual.Check], or matches [ErrInvalid] for
-// releases before 5.0.1, whose gs_ctl cannot build onto shared storage.
+// the primary cluster is started, the first member of the standby cluster is built from the primary
+// cluster, and the standby cluster is started. The error is that of [Dual.Check], or matches
+// [ErrInvalid] for releases before 5.0.1, whose gs_ctl cannot build onto shared storage.
 //
 // The standby cluster is first created as a complete cluster, and the build then replaces its data.
 // Without the build, an independently created cluster reports invalid values when started as a

@@ -94,7 +94,7 @@ func ExampleLint() {
 	fmt.Print(repaired.Sites[0].Nodes[0].Postgres.Text)
 	// Output:
 	// /srv/dss0/cfg/dss_inst.ini:4: DISK_LOCK_FILE_PATH
-	//   has a different name in this release: write _DISK_LOCK_FILE_PATH
+	//   has a different name in this release: use _DISK_LOCK_FILE_PATH
 	//   use the new name
 	// /srv/dn0/postgresql.conf:2: ss_enable_reform
 	//   release 7.0.0-RC2 does not know it; debug builds of 3.1.1 to 6.0.0-RC1 do: the server does not start

@@ -18,10 +18,10 @@ import (
 // corrected input and the findings that were resolved. Lint the result to see what remains. The
 // argument is not modified.
 //
-// Mend renames parameters, removes those that the release does not know and moves their meaning to
-// the current equivalent, moves pg_hba.conf lines out of postgresql.conf, and corrects node lists.
-// It makes ss_instance_id, ss_dss_conn_path and XLOG_VG_ID consistent with the other files, sets
-// the switches that shared storage requires, and removes rejected options from commands.
+// Mend renames parameters, replaces parameters that the release does not know with their current
+// equivalent or removes them, moves pg_hba.conf lines out of postgresql.conf, and corrects node
+// lists. It makes ss_instance_id, ss_dss_conn_path and XLOG_VG_ID consistent with the other files,
+// sets the switches that shared storage requires, and removes rejected options from commands.
 func Mend(in Input) (Input, []Finding) {
 	before := Lint(in)
 	out := in
@@ -67,8 +67,8 @@ func fixNode(n *Node, r release.Release, site Site) {
 	n.Init = fixInit(n.Init)
 }
 
-// fixPostgres fixes postgresql.conf, and moves misplaced content from it to pg_hba.conf and the
-// run mode.
+// fixPostgres fixes postgresql.conf. Content that does not belong there is moved to pg_hba.conf or
+// to the node's run mode.
 func fixPostgres(n *Node, r release.Release, inst *dss.Inst) {
 	var rules []conf.HBARule
 	var kept strings.Builder
@@ -116,7 +116,7 @@ func joined(err error) []error {
 	return []error{err}
 }
 
-// fixDual moves the meaning of cluster_run_mode to the release's equivalent.
+// fixDual replaces cluster_run_mode with the equivalent setting of the release.
 func fixDual(n *Node, f *conf.File, r release.Release) {
 	s, ok := f.Get("cluster_run_mode")
 	if !ok || conf.Known("cluster_run_mode").Has(r) {
@@ -283,7 +283,7 @@ func fixWords(words []string, r release.Release, site *Site, started map[string]
 	case words[0] == "gs_ctl" && slices.Contains(words, "build"):
 		drop("-g", true)
 		for _, o := range []string{"--vgname", "--socketpath", "--enable-dss"} {
-			drop(o, false) // they come from postgresql.conf
+			drop(o, false) // these values come from postgresql.conf
 		}
 	case words[0] == "gs_ctl" && slices.Contains(words, "start"):
 		words = fixStart(words, r, site, started)

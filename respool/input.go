@@ -75,7 +75,7 @@ type Facts struct {
 	Volumes   map[string]Volume // by path, as in dss_vg_conf.ini
 	User      string            // the operating system user that runs the servers
 	Network   []string          // directories that are on network file systems
-	Libraries []string          // files that the loader finds: libclient.so
+	Libraries []string          // libraries that the dynamic loader finds, such as libclient.so
 	DSSTest   *bool             // "DSSTEST ON" in dsscmd -v
 	DMSTest   *bool             // libdms.so reads the simulation's file
 	APIs      []API

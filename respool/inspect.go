@@ -25,10 +25,10 @@ import (
 // [plan.SSH], or [plan.Local] for this machine.
 //
 // Look changes nothing on the machines and contacts no server. Pass both clusters of a [Dual] in
-// one call, because clocks are comparable only within a call. Fields that Look cannot determine are
-// left as provided: Facts.DMSTest, Facts.APIs, Node.Init, and DoubleMode and Commands of [Site]. If
-// they are not provided, Node.RunMode is taken from the database's last start and Site.Test from
-// "dsscmd -v".
+// one call, because clocks are comparable only within a call. Look cannot determine Facts.DMSTest,
+// Facts.APIs, Node.Init, [Site].DoubleMode or [Site].Commands, and leaves them as provided. If
+// Node.RunMode is not provided, it is taken from the database's last start. If Site.Test is not
+// provided, it is taken from "dsscmd -v".
 //
 // The error lists what could not be inspected on each node, and the result holds everything else.
 // The argument is not modified.

@@ -173,8 +173,8 @@ func readClock(text string) (time.Time, error) {
 	return time.Unix(seconds, int64(nanos)), nil
 }
 
-// clock adjusts the machine's clock reading, taken between the local times sent and answered, back
-// to the time began.
+// clock computes what the machine's clock showed when the inspection began. The clock was read at
+// some point between sending the request and receiving the answer.
 func (f *Facts) clock(began, sent, answered time.Time) {
 	if f.Clock.IsZero() {
 		return

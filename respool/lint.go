@@ -72,7 +72,7 @@ func (f Finding) String() string {
 	return b.String()
 }
 
-// Unjudged is a rule that could not be checked, or only in part.
+// Unjudged is a rule that could not be checked, or could be checked only in part.
 type Unjudged struct {
 	Rule  Rule
 	Needs string // the missing input

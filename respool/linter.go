@@ -120,7 +120,7 @@ func (l *linter) all() []*nodeView {
 	return all
 }
 
-// needs records an input without which the current rule cannot be fully checked.
+// needs records that the current rule cannot be fully checked because an input is missing.
 func (l *linter) needs(what string) { l.missing[l.rule] = append(l.missing[l.rule], what) }
 
 // at is the location of a finding.
@@ -236,7 +236,8 @@ func (l *linter) hosts() [][]*nodeView {
 	return groups
 }
 
-// with returns the nodes for which has is true, and records what as a missing input for the others.
+// with returns the nodes that satisfy the predicate. For the other nodes, it records that the named
+// input is missing.
 func (l *linter) with(nodes []*nodeView, what string, has func(*nodeView) bool) []*nodeView {
 	var some []*nodeView
 	for _, n := range nodes {

@@ -92,7 +92,7 @@ func (c command) check(started map[string]int) {
 		dir, _ := c.flag("-D")
 		c.start(dir, started)
 		if mode, ok := c.flag("-z"); ok && mode != runPrimary && mode != runStandby && mode != "cluster_normal" {
-			c.bad("-z "+mode+" is fatal", "write cluster_primary or cluster_standby")
+			c.bad("-z "+mode+" is fatal", "use cluster_primary or cluster_standby")
 		}
 	case "pg_controldata":
 		if _, ok := c.flag("-I"); ok && c.l.in.Release.Can(release.RunModeFlag) {
@@ -104,7 +104,7 @@ func (c command) check(started map[string]int) {
 		}
 	default:
 		if like := alike(name); like != "" {
-			c.bad("is not an openGauss program", "write "+like)
+			c.bad("is not an openGauss program", "use "+like)
 		}
 	}
 }
@@ -117,7 +117,7 @@ func (c command) gsCtl(verb string, started map[string]int) {
 			c.start(dir, started)
 		}
 		if n := c.dual(dir); n != nil && verb == "start" {
-			c.bad("starts "+n.Name+" without -z: the server treats its cluster as standalone", "write gaussdb -D "+dir+" -z "+c.l.wantedPart(n))
+			c.bad("starts "+n.Name+" without -z: the server treats its cluster as standalone", "use gaussdb -D "+dir+" -z "+c.l.wantedPart(n))
 		} else if mode, ok := c.flag("-M"); ok && c.l.in.Release.Can(release.RunModeFlag) {
 			c.warn("-M "+mode+" is not needed: the role comes from the reform", "remove it")
 		}
@@ -170,7 +170,7 @@ func (c command) start(dir string, started map[string]int) {
 		reason := "starts " + dir + " a second time"
 		for _, n := range c.site.nodes {
 			if _, ok := started[n.DataDir]; n.DataDir != "" && !ok {
-				c.bad(reason+" and never starts "+n.DataDir, "write -D "+n.DataDir)
+				c.bad(reason+" and never starts "+n.DataDir, "use -D "+n.DataDir)
 				return
 			}
 		}
@@ -180,7 +180,7 @@ func (c command) start(dir string, started map[string]int) {
 	started[dir] = c.where.line
 }
 
-// alike returns the program of which name is a misspelling, or "".
+// alike returns the program that a misspelled name probably refers to, or "".
 func alike(name string) string {
 	if slices.Contains(programs, name) {
 		return ""

@@ -27,7 +27,7 @@ func (l *linter) cross() {
 			v, err := replconn.Parse(value)
 			switch {
 			case err != nil:
-				l.bad(n, n.guc(name), strings.TrimPrefix(err.Error(), "replconn: "), "write localhost=... localport=... remotehost=... remoteport=...")
+				l.bad(n, n.guc(name), strings.TrimPrefix(err.Error(), "replconn: "), "use localhost=... localport=... remotehost=... remoteport=...")
 			case len(v.Channels) != 1:
 				l.bad(n, n.guc(name), fmt.Sprintf("has %d channels, but the server uses only the first", len(v.Channels)), "use one parameter per channel")
 			default:
@@ -90,10 +90,10 @@ func (l *linter) localEnd(k link) {
 	n, local := k.from, k.channel.Local
 	where := n.guc(k.name)
 	if len(l.addresses(n)) > 0 && !l.hostIs(n, local) {
-		l.bad(n, where, "localhost="+local.Host.String()+" is not this node", fmt.Sprintf("write localhost=%s", l.addresses(n)[0]))
+		l.bad(n, where, "localhost="+local.Host.String()+" is not this node", fmt.Sprintf("use localhost=%s", l.addresses(n)[0]))
 	}
 	if n.port("port") > 0 && !portIs(n, local) {
-		l.bad(n, where, fmt.Sprintf("localport=%d, but the node's port is %d", local.Port, n.port("port")), fmt.Sprintf("write localport=%d", n.port("port")))
+		l.bad(n, where, fmt.Sprintf("localport=%d, but the node's port is %d", local.Port, n.port("port")), fmt.Sprintf("use localport=%d", n.port("port")))
 	}
 }
 
@@ -125,7 +125,7 @@ func (l *linter) remoteEnd(k link, links []link) {
 	}
 	if addr, ok := k.channel.Local.Host.Addr(); ok && !admits(peer.hba, addr) {
 		l.bad(peer, at{file: peer.HBA.Path}, fmt.Sprintf("does not allow connections from %s, which is %s of the other cluster", addr, n.Name),
-			fmt.Sprintf("add: host all all %s sha256, and trust for the servers' user", netip.PrefixFrom(addr, addr.BitLen())))
+			fmt.Sprintf("add: host all all %s sha256, and a trust rule for the servers' user", netip.PrefixFrom(addr, addr.BitLen())))
 	}
 }
 

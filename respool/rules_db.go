@@ -140,7 +140,7 @@ func (l *linter) initdb() {
 			continue
 		}
 		if i.program != "" && !strings.HasSuffix("/"+i.program, "/gs_initdb") {
-			l.bad(n, where, quoteShort(i.program)+" is not an openGauss program", "write gs_initdb")
+			l.bad(n, where, quoteShort(i.program)+" is not an openGauss program", "use gs_initdb")
 		}
 		for _, w := range i.stray {
 			l.bad(n, where, shownWord(w), "remove it")
@@ -166,7 +166,7 @@ func (l *linter) initOptions(n *nodeView, where at) {
 	case name == "":
 		l.bad(n, where, "--nodename is missing", "give the node a name")
 	case strings.ToLower(name) != name:
-		l.bad(n, where, "--nodename="+name+" is not in lower case", "write "+strings.ToLower(name))
+		l.bad(n, where, "--nodename="+name+" is not in lower case", "use "+strings.ToLower(name))
 	}
 	for _, o := range []struct{ name, flag string }{{"dms_url", "--dms_url"}, {"instance-id", "-I"}, {"vgname", "--vgname"}, {"socketpath", "--socketpath"}} {
 		if v, ok := i.option(o.name); !ok || v == "" {
@@ -176,7 +176,7 @@ func (l *linter) initOptions(n *nodeView, where at) {
 	if vg, ok := i.option("vgname"); ok {
 		for part := range strings.SplitSeq(vg, ",") {
 			if !strings.HasPrefix(part, "+") || strings.Contains(part, "/") {
-				l.bad(n, where, "--vgname="+vg+": want '+' before each name, and no '/'", "write +data or +data,+log")
+				l.bad(n, where, "--vgname="+vg+": want '+' before each name, and no '/'", "use +data or +data,+log")
 				break
 			}
 		}
@@ -202,7 +202,7 @@ func (l *linter) initPassword(n *nodeView, where at) {
 	}
 	user, _ := n.init.option("username")
 	if reason := weakPassword(password, user); reason != "" {
-		l.bad(n, where, "-w: the password "+reason+": gs_initdb refuses it", "choose one of 8 to 32 characters of three kinds, and pass it with --pwfile")
+		l.bad(n, where, "-w: the password "+reason+": gs_initdb refuses it", "choose a password with 8 to 32 characters and at least three kinds of character, and pass it with --pwfile")
 		return
 	}
 	l.warn(n, where, "-w: all users of the machine can read the password", "pass it with --pwfile")

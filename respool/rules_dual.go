@@ -33,7 +33,7 @@ func (l *linter) disaster(n *nodeView) (mode string, where at) {
 	return "single", n.guc("cluster_run_mode")
 }
 
-// slots calls each for the node's channels to the other cluster, in numeric order.
+// slots calls a function for each of the node's channels to the other cluster, in numeric order.
 func (n *nodeView) slots(each func(name, value string)) {
 	for i := 1; i <= 8; i++ {
 		name := "cross_cluster_replconninfo" + strconv.Itoa(i)
@@ -96,7 +96,8 @@ func (l *linter) modes() {
 	l.sameMode()
 }
 
-// waits warns if commits wait for the other cluster, which is how gs_initdb configures it.
+// waits warns if commits wait for the other cluster, as they do with the settings that gs_initdb
+// writes.
 func (l *linter) waits(n *nodeView) {
 	const name = "synchronous_standby_names"
 	if names := strings.TrimSpace(n.settings.Text(name, l.dms)); names != "" {
@@ -115,7 +116,7 @@ func (l *linter) startMode(n *nodeView) {
 			l.bad(n, at{key: "-z"}, "gaussdb is started without -z: the server treats its cluster as standalone", "start it with -z cluster_primary or cluster_standby")
 		case runPrimary, runStandby:
 		default:
-			l.bad(n, at{key: "-z"}, quoteShort(n.RunMode)+" is fatal", "write cluster_primary or cluster_standby")
+			l.bad(n, at{key: "-z"}, quoteShort(n.RunMode)+" is fatal", "use cluster_primary or cluster_standby")
 		}
 	}
 	part := l.part(n)
@@ -167,7 +168,7 @@ func (l *linter) doubleMode(s *siteView, part string) {
 	}
 	names := []string{"", runPrimary, runStandby}
 	if m := *s.DoubleMode; m < 0 || m > 2 {
-		l.add(SeverityError, s, nil, at{key: "ss_double_cluster_mode"}, fmt.Sprintf("is %d", m), "write 0, 1 or 2")
+		l.add(SeverityError, s, nil, at{key: "ss_double_cluster_mode"}, fmt.Sprintf("is %d", m), "use 0, 1 or 2")
 	} else if part != names[m] {
 		l.add(SeverityError, s, nil, at{key: "ss_double_cluster_mode"}, fmt.Sprintf("is %d, but the databases run as %s", m, quoteShort(part)),
 			fmt.Sprintf("set it to %d on agent and server", max(0, slices.Index(names, part))))
@@ -238,10 +239,10 @@ func (l *linter) sharedLog() {
 		p, _ := conf.ParamByName("xlog_file_size")
 		value, set := n.value("xlog_file_size")
 		if !set {
-			continue // the default is a multiple
+			continue // the default is a multiple of the segment size
 		}
 		if v, err := p.Parse(value); err == nil && v.Int()%segment != 0 {
-			l.bad(n, n.guc("xlog_file_size"), value+" is not a multiple of 1 GiB, the size of a segment with DSS", fmt.Sprintf("write %d", (v.Int()/segment+1)*segment))
+			l.bad(n, n.guc("xlog_file_size"), value+" is not a multiple of 1 GiB, the size of a segment with DSS", fmt.Sprintf("use %d", (v.Int()/segment+1)*segment))
 		}
 	}
 }

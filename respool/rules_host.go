@@ -64,7 +64,8 @@ func (l *linter) ports() {
 	}
 }
 
-// label returns the name of n for a message about from, adding the cluster if the two differ.
+// label returns the name of node n for use in a message about another node. It adds the cluster's
+// name if the two nodes are in different clusters.
 func (n *nodeView) label(from *nodeView) string {
 	if n.site != from.site {
 		return n.Name + " of cluster " + n.site.Name

@@ -61,7 +61,7 @@ func (l *linter) url() {
 			continue
 		}
 		if !self.Addr.Addr().IsLoopback() && !slices.Contains(n.Facts.Addresses, self.Addr.Addr()) {
-			l.bad(n, n.guc(dms.ParamURL), fmt.Sprintf("entry %d has %s, which is not an address of this machine", id, self.Addr.Addr()), "write an address of the machine")
+			l.bad(n, n.guc(dms.ParamURL), fmt.Sprintf("entry %d has %s, which is not an address of this machine", id, self.Addr.Addr()), "use an address of the machine")
 		}
 	}
 }
@@ -160,7 +160,7 @@ func (l *linter) groupNames() {
 				continue // already reported by package dms
 			}
 			if _, ok := n.vgs.Get(value); !ok {
-				l.bad(n, n.guc(name), quoteShort(value)+" is not a group in "+n.VGs.Path, "write one of these: "+groupList(n.vgs))
+				l.bad(n, n.guc(name), quoteShort(value)+" is not a group in "+n.VGs.Path, "use one of these: "+groupList(n.vgs))
 			}
 		}
 	}

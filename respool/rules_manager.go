@@ -126,7 +126,7 @@ func (l *linter) simulationFile(n *nodeView) {
 	where := at{file: n.Simulation.Path, key: "REFORMER_ID"}
 	switch {
 	case !ok || !ok2:
-		l.bad(n, where, "REFORMER_ID and BITMAP_ONLINE are both required", "write both")
+		l.bad(n, where, "REFORMER_ID and BITMAP_ONLINE are both required", "set both")
 	case reformer >= dms.MaxInstances || online>>reformer&1 == 0:
 		l.bad(n, where, fmt.Sprintf("is %d, which is not in BITMAP_ONLINE, %d (%s)", reformer, online, dms.InstanceSet(online)), "choose an online instance as the reformer")
 	case len(n.url.Instances) > 0 && dms.InstanceSet(online)&^n.url.Set() != 0:

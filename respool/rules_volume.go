@@ -15,7 +15,7 @@ import (
 // groupAt returns the location of a volume group's line.
 func (n *nodeView) groupAt(g dss.VG) at { return at{n.VGs.Path, g.Line, g.Name} }
 
-// seen calls each for the node's groups whose volumes were inspected.
+// seen calls a function for each of the node's groups whose volume was inspected.
 func (l *linter) seen(n *nodeView, each func(dss.VG, Volume)) {
 	if n.vgs == nil {
 		l.needs("dss_vg_conf.ini")
@@ -56,7 +56,7 @@ func (l *linter) volumes() {
 				l.bad(n, n.groupAt(g), g.Path+" belongs to "+v.Owner+", but the servers run as "+n.Facts.User, "chown it")
 			}
 			if v.Group != "" && v.Group != g.Name {
-				l.bad(n, n.groupAt(g), g.Path+" is a volume of group "+v.Group, "use another volume, or that name")
+				l.bad(n, n.groupAt(g), g.Path+" is a volume of group "+v.Group, "use another volume, or use the name of that group")
 			}
 			if v.Identity == "" {
 				l.needs("Volume.Identity")

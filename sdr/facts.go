@@ -38,7 +38,8 @@ func ready(ctx context.Context, s Site, p Part) error {
 	return nil
 }
 
-// withPreflight extends a check with the preflight checks of two sites for their parts.
+// withPreflight extends a check so that it also runs each site's preflight checks for that site's
+// part of the task.
 func withPreflight(c plan.Check, a Site, pa Part, b Site, pb Part) plan.Check {
 	look := c.Look.(plan.Holds)
 	c.Look = plan.Holds{What: look.What, Ask: func(ctx context.Context) (string, error) {
@@ -65,8 +66,8 @@ func canOffer(primary, standby Site) plan.Check {
 	return c
 }
 
-// rejects names a reachable server of this site that would not let a server of the other site
-// replicate from it, or returns "".
+// rejects names a reachable server of this site that would refuse replication connections from a
+// server of the other site. It returns "" if there is no such server.
 func (s *State) rejects(other *State) string {
 	for _, m := range s.Members {
 		admitted := strings.Fields(m.Admits)

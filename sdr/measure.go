@@ -43,9 +43,9 @@ func (t *track) add(at time.Time, end wal.LSN) {
 	}
 }
 
-// safe returns the last time at which the WAL was observed not to extend beyond at. A site with all
-// WAL up to at has every commit acknowledged before that time. It returns zero if there is no such
-// observation.
+// safe returns the time of the last observation in which the WAL ended at or before the given
+// position. A site that has all WAL up to that position has every commit acknowledged before that
+// time. safe returns zero if there is no such observation.
 func (t track) safe(at wal.LSN) time.Time {
 	for _, p := range slices.Backward(t) {
 		if p.end <= at {
@@ -55,8 +55,8 @@ func (t track) safe(at wal.LSN) time.Time {
 	return time.Time{}
 }
 
-// since returns an upper bound on how long the WAL has extended beyond at: the time since it was
-// last observed not to.
+// since returns an upper bound on how long ago the WAL grew past the given position. The bound is
+// the time since the last observation in which the WAL ended at or before that position.
 func (t track) since(now time.Time, at wal.LSN) time.Duration {
 	i := slices.IndexFunc(t, func(p point) bool { return p.end > at })
 	if i < 0 {

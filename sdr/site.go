@@ -20,14 +20,13 @@ type Site interface {
 	// Look returns the site's state without changing anything. If the site is unreachable, the
 	// error matches [ErrUnseen], and nothing can be assumed about what the site is doing.
 	Look(ctx context.Context) (State, error)
-	// Steps returns the site's steps for one part of a task with other as its partner. Building the
-	// steps changes nothing. When they run, they get facts about the other site, such as the end of
-	// its WAL, from its Look method. Their names must be unique among the site's steps for one
-	// task.
+	// Steps returns the site's steps for one part of a task with the given partner site. Building
+	// the steps changes nothing. At run time, the steps call the partner's Look method for facts
+	// such as the end of its WAL. Step names must be unique among the site's steps for one task.
 	Steps(p Part, other Site) ([]plan.Step, error)
-	// Refuse makes a standby durably reject the pending switchover: it will not become the primary
-	// through [PartTake] at the position that the other site yielded, so the other site can resume
-	// writes. The error matches [ErrTaken] if it is too late.
+	// Refuse makes a standby durably reject the pending switchover. Afterwards, [PartTake] will not
+	// promote the standby at the WAL position where the other site stepped down, so the other site
+	// can safely resume writes. The error matches [ErrTaken] if it is too late.
 	Refuse(ctx context.Context, yielded State) error
 	// Progress returns a store for the progress of tasks, or nil if the site has none. Every later
 	// run for this site, by any program, must find the progress there, and the store's lock keeps
@@ -40,16 +39,17 @@ type Site interface {
 type Preflight interface {
 	// Ready returns an error if the site could not complete the part now. It changes nothing.
 	Ready(ctx context.Context, p Part) error
-	// FenceAdvice says what restarts the servers of a site of this kind that a failover could not
-	// fence, and how to prevent that. It is empty if nothing does.
+	// FenceAdvice returns advice for the operator about servers that a failover could not fence:
+	// which software would restart them on this kind of site, and how to prevent the restart. The
+	// result is empty if nothing would restart them.
 	FenceAdvice() string
 }
 
 var (
 	// ErrUnseen means that the site is unreachable and its state is unknown.
 	ErrUnseen = errors.New("sdr: the site is unreachable")
-	// ErrTaken means that the site is already the primary, or cannot be prevented from becoming it.
-	// The task can only be resumed; reversing it takes another switchover.
+	// ErrTaken means that the site is already the primary, or cannot be prevented from becoming the
+	// primary. The task can only be resumed; reversing it takes another switchover.
 	ErrTaken = errors.New("sdr: the site has taken over")
 )
 
@@ -61,7 +61,7 @@ const (
 	PartOffer    Part = "offer"    // primary: allow the other site to copy this one and stream from it
 	PartJoin     Part = "join"     // become a copy of the other site, replacing the local data
 	PartYield    Part = "yield"    // primary: durably stop accepting writes, and report where the WAL ends
-	PartTake     Part = "take"     // standby: become the primary with all WAL of the site that yielded, unless refused
+	PartTake     Part = "take"     // standby: take over with all WAL of the old primary, unless Refuse was called
 	PartFollow   Part = "follow"   // after PartYield: stream from the new primary site
 	PartFence    Part = "fence"    // stop all reachable servers from accepting writes
 	PartSeize    Part = "seize"    // standby: become the primary without the other site's cooperation
@@ -86,7 +86,7 @@ const (
 // State is the observed state of a site.
 type State struct {
 	Cluster string    `json:"cluster"`
-	At      time.Time `json:"at"` // by the observer's clock
+	At      time.Time `json:"at"` // time of the observation, by the observer's clock
 	Role    Role      `json:"role"`
 	// Writable reports whether a server of the site accepts writes.
 	Writable bool `json:"writable"`
@@ -95,18 +95,18 @@ type State struct {
 	Members []Member `json:"members,omitempty"`
 	// Known lists the addresses of the partner's servers, if the site has recorded them.
 	Known []string `json:"known,omitempty"`
-	// End is the end of the site's WAL: the position flushed by the primary, the position received
-	// and flushed by the main standby, or, for RoleYielded, a position that covers every
-	// acknowledged commit.
+	// End is the end of the site's WAL. On a primary site, it is the primary's flush position. On a
+	// standby site, it is the position that the main standby has received and flushed. For
+	// RoleYielded, it is a position that covers every acknowledged commit.
 	End wal.LSN `json:"end"`
 	// Applied is the position up to which a standby has replayed the WAL.
 	Applied  wal.LSN `json:"applied,omitempty"`
 	Timeline uint32  `json:"timeline,omitempty"` // timeline of the WAL; openGauss has terms instead
 	Term     uint64  `json:"term,omitempty"`
-	// Age is the maximum age of End at the time At.
+	// Age is an upper bound on how old the position in End was when the site was observed.
 	Age time.Duration `json:"age,omitempty"`
-	// Safe is the time up to which a standby has every commit that the other site acknowledged, as
-	// far as the standby alone can determine. Zero if unknown.
+	// Safe is set for a standby site, which has every commit that the other site acknowledged
+	// before this time. It is based only on what the standby knows, and is zero if unknown.
 	Safe time.Time `json:"safe,omitzero"`
 	// Lag is how far a standby is behind the position that the primary reported, and LagTime is how
 	// long it has been behind.
@@ -115,8 +115,8 @@ type State struct {
 	// Refused is the WAL end position of the last switchover that this standby rejected. See
 	// [Site].
 	Refused wal.LSN `json:"refused,omitempty"`
-	// Unfit explains why no server of a standby site could become the primary now. It is empty if
-	// one could, or if that is unknown.
+	// Unfit explains why no server of a standby site could become the primary now. It is empty if a
+	// server could be promoted, or if that is unknown.
 	Unfit string `json:"unfit,omitempty"`
 	// Seized reports whether the site became the primary without the other site's cooperation.
 	Seized bool `json:"seized,omitempty"`
@@ -131,8 +131,8 @@ type Member struct {
 	Role    string `json:"role"`              // in the database's own terms
 	State   string `json:"state,omitempty"`   // the state, as the database names it
 	Seen    bool   `json:"seen"`
-	Main    bool   `json:"main,omitempty"` // the one that streams from the other site
+	Main    bool   `json:"main,omitempty"` // true for the main standby, which streams from the other site
 	// Admits lists the hosts that may replicate from the server, separated by spaces. It is empty
-	// if that is unknown, or if the task itself admits the other site.
+	// if the hosts are unknown, or if the task itself grants access to the other site.
 	Admits string `json:"admits,omitempty"`
 }

@@ -23,14 +23,14 @@ type Status struct {
 	Standby string `json:"standby,omitempty"`
 	// Task is the task that is running or was interrupted. See [Unfinished].
 	Task *TaskStatus `json:"task,omitempty"`
-	// RPO is what a failover would lose now: the WAL that the primary site has reported and the
-	// standby site has not received, and the maximum age of the oldest write that may be missing.
-	// RTO is the WAL that the standby site has received but must still replay before it can accept
-	// writes.
+	// RPO is what a failover would lose now. It gives the amount of WAL that the primary site has
+	// reported but the standby site has not received. It also gives an upper bound on the age of
+	// the oldest write that may be missing. RTO is the WAL that the standby site has received but
+	// must still replay before it can accept writes.
 	RPO Measure `json:"rpo"`
 	RTO Measure `json:"rto"`
-	// Safe is At minus the time of RPO. Whatever happens later, a failover to the standby site
-	// loses no commit that was acknowledged before Safe. Zero if unknown.
+	// Safe is the snapshot time (At) minus RPO.Time. Every commit acknowledged before this time
+	// survives a failover to the standby site, whatever happens later. Safe is zero if unknown.
 	Safe time.Time `json:"safe,omitzero"`
 	// Targets are the targets of the [Monitor].
 	Targets Targets `json:"targets,omitzero"`
@@ -53,12 +53,12 @@ type TaskStatus struct {
 	At   time.Time `json:"at,omitzero"`    // time of the last change
 }
 
-// Measure is a distance in WAL.
+// Measure is the lag between two WAL positions, in bytes and in time.
 type Measure struct {
 	Known bool      `json:"known"`
 	Bytes wal.Bytes `json:"bytes"`
-	// Time is the maximum age of the newest WAL that has covered the distance. In JSON it is in
-	// nanoseconds.
+	// Time is an upper bound on the lag in time, that is, on the age of the newest WAL that the
+	// lagging side has reached. In JSON it is in nanoseconds.
 	Time time.Duration `json:"time"`
 	// Least means that the values are lower bounds, because the primary site has been unreachable
 	// for a while, or because this is the first observation and there is no history.
@@ -85,7 +85,7 @@ type Targets struct {
 }
 
 // Monitor measures the replication between two sites. Times are derived from earlier observations,
-// so the first observation has none. It is safe for concurrent use.
+// so the first observation reports no times. A Monitor is safe for concurrent use.
 type Monitor struct {
 	A, B    Site
 	Targets Targets

@@ -39,8 +39,8 @@ func pair() (n, s *told) {
 		&told{State: sdr.State{Cluster: "south", Partner: "north", Role: sdr.RoleStandby, End: 1000, Applied: 1000}}
 }
 
-// TestMeasures: a standby's lag in time is accurate to the polling interval, and a missed target
-// raises an alarm.
+// TestMeasures verifies that a standby's lag in time is accurate to the polling interval, and a
+// missed target raises an alarm.
 func TestMeasures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, s := pair()
@@ -78,9 +78,9 @@ func TestMeasures(t *testing.T) {
 	})
 }
 
-// TestWhatAFailoverLoses: clients write continuously, the sites report late, and the standby falls
-// behind and catches up. Whenever the primary site is lost, the other site has all writes from
-// before the status's Safe, however old that status is.
+// TestWhatAFailoverLoses verifies that the standby site has all writes acknowledged before
+// Status.Safe, no matter when the primary site is lost or how old the status is. Clients write
+// continuously, the sites report late, and the standby falls behind and catches up.
 func TestWhatAFailoverLoses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for seed := range uint64(10) {
@@ -126,7 +126,7 @@ func TestWhatAFailoverLoses(t *testing.T) {
 	})
 }
 
-// TestLongTracks: a large lag is measured correctly, with bounded memory.
+// TestLongTracks verifies that a large lag is measured correctly, with bounded memory.
 func TestLongTracks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, s := pair()
@@ -173,7 +173,8 @@ func TestContradictions(t *testing.T) {
 	}
 }
 
-// TestWatchEnds: Watch stops with its context, and delivers the first status immediately.
+// TestWatchEnds verifies that Watch stops with its context, and delivers the first status
+// immediately.
 func TestWatchEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, s := pair()

@@ -45,7 +45,7 @@ func Switchover(from, to Site) (Task, error) {
 	b.check("ready", canSwitch(from, to))
 	refuse := rejection(from, to)
 	yield := b.part(from, to, PartYield)
-	if len(yield) > 0 { // only after the last step is there anything to take over
+	if len(yield) > 0 { // the other site can take over only after the last of these steps
 		last := &yield[len(yield)-1]
 		last.Undo = append([]plan.Op{refuse}, last.Undo...)
 	}
@@ -62,9 +62,10 @@ func Switchover(from, to Site) (Task, error) {
 }
 
 // Failover promotes the standby site without the primary site's cooperation. WAL that the standby
-// site has not received is lost, which the operator must confirm. The site from is fenced first. If
-// it is unreachable, pass [Lost] instead; should it still accept writes, the two databases diverge.
-// [Return] brings the old site back. A task in progress is abandoned.
+// site has not received is lost, which the operator must confirm. The old primary site (from) is
+// fenced first. If that site is unreachable, pass [Lost] in its place. If a lost site still accepts
+// writes, the two databases diverge. [Return] brings the old site back. A task in progress is
+// abandoned.
 func Failover(to, from Site) (Task, error) {
 	b := newBuilder("failover from "+from.Name()+" to "+to.Name(), to, from)
 	lost, risk := isLost(from), fmt.Sprintf("Transactions that %s has not received from %s will be lost", to.Name(), from.Name())
@@ -191,7 +192,7 @@ func (b *builder) check(name string, checks ...plan.Check) {
 	b.plan.Steps = append(b.plan.Steps, plan.Step{Name: name, Before: checks, Reworded: reworded()})
 }
 
-// consent adds a confirmation step that shows the facts current at that moment.
+// consent adds a confirmation step that gathers and shows the current facts when it runs.
 func (b *builder) consent(question string, facts func(context.Context) (string, error)) {
 	b.plan.Steps = append(b.plan.Steps, plan.Step{Name: "consent", Do: []plan.Op{plan.Consent{Question: question, Facts: facts}}, Reworded: reworded()})
 }

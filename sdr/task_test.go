@@ -24,8 +24,8 @@ type job struct {
 	begin func(testing.TB) *world
 	make  func(p *process) (sdr.Task, error)
 	end   string // the sites' state after a successful run
-	// undone lists the states besides the initial one that an undo may reach, because replaced data
-	// cannot be restored. A finished task is not undone.
+	// undone lists the states, other than the initial state, in which an undo may end. They exist
+	// because replaced data cannot be restored. A finished task is not undone.
 	undone string
 }
 
@@ -37,7 +37,7 @@ func jobs() []job {
 	}
 	returned := func(t testing.TB) *world {
 		w := related(t)
-		w.risk = true // it was confirmed by the failover
+		w.risk = true // the operator accepted the risk during the failover
 		s := w.clusters["south"]
 		s.role, s.open, s.seized = sdr.RolePrimary, true, true
 		return w
@@ -159,7 +159,7 @@ func TestUndoOfTasks(t *testing.T) {
 	}
 }
 
-// TestNothingIsLostBySwitchover: every acknowledged row exists afterwards.
+// TestNothingIsLostBySwitchover verifies that every acknowledged row exists afterwards.
 func TestNothingIsLostBySwitchover(t *testing.T) {
 	w := related(t)
 	j := jobs()[1]
@@ -176,7 +176,7 @@ func TestNothingIsLostBySwitchover(t *testing.T) {
 	}
 }
 
-// TestStandbySiteCannotTakeOver: the primary site is not stopped needlessly.
+// TestStandbySiteCannotTakeOver verifies that the primary site is not stopped needlessly.
 func TestStandbySiteCannotTakeOver(t *testing.T) {
 	for name, make := range map[string]func(n, s sdr.Site) (sdr.Task, error){
 		"switchover": func(n, s sdr.Site) (sdr.Task, error) { return sdr.Switchover(n, s) },
@@ -192,8 +192,9 @@ func TestStandbySiteCannotTakeOver(t *testing.T) {
 	}
 }
 
-// TestASiteIsLostInATask: the other site continues if that is safe and waits otherwise, and a
-// failover is possible at any point. The roles are consistent when the lost site returns.
+// TestASiteIsLostInATask loses one site during a task. The other site continues if that is safe and
+// waits otherwise, and a failover is possible at any point. The roles are consistent when the lost
+// site returns.
 func TestASiteIsLostInATask(t *testing.T) {
 	j := jobs()[1]
 	finished := 0
@@ -231,8 +232,8 @@ func TestASiteIsLostInATask(t *testing.T) {
 	}
 }
 
-// TestOneTaskAtATime: two programs cannot work on the same sites, and a new task cannot start while
-// another is unfinished.
+// TestOneTaskAtATime verifies that two programs cannot work on the same sites, and a new task
+// cannot start while another is unfinished.
 func TestOneTaskAtATime(t *testing.T) {
 	w := related(t)
 	j := jobs()[1]
@@ -305,7 +306,8 @@ func (a admitting) Look(ctx context.Context) (sdr.State, error) {
 	return st, err
 }
 
-// TestSiteThatIsNotAdmitted: the task is refused before it asks or changes anything.
+// TestSiteThatIsNotAdmitted verifies that a task is rejected, before any question or change, if one
+// site does not allow replication connections from the other.
 func TestSiteThatIsNotAdmitted(t *testing.T) {
 	for name, tt := range map[string]struct {
 		world        *world

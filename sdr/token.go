@@ -74,8 +74,8 @@ func (s State) Addresses() []string {
 	return out
 }
 
-// Unknown returns the addresses of the other site's servers that this site has not recorded. It
-// returns nil if this site has recorded no addresses for that site.
+// Unknown returns those server addresses of the other site that are missing from this site's
+// record. It returns nil if this site has recorded no addresses for that site.
 func (s State) Unknown(other State) []string {
 	if len(s.Known) == 0 || s.Partner != other.Cluster {
 		return nil

@@ -20,9 +20,9 @@ import (
 const window = 64 // number of entries in flight
 
 // BenchmarkWrites measures commits on the leader of a three-node group whose followers run in
-// separate processes. It compares a loop in C, 64 goroutines that call Write, and Submit with
-// Events.Entry, which is equivalent to the C loop. One operation is one write. Compare writes/s,
-// because ns/op for C includes the startup of the group.
+// separate processes. It compares three writers: a loop in C; 64 goroutines that call Write; and
+// Submit with Events.Entry, which is equivalent to the C loop. One operation is one write. Compare
+// writes/s, because ns/op for C includes the startup of the group.
 func BenchmarkWrites(b *testing.B) {
 	for _, size := range []int{16, 1024, 16384} {
 		b.Run(fmt.Sprintf("%d/C", size), func(b *testing.B) { benchC(b, size) })

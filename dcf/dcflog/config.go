@@ -62,8 +62,8 @@ type Config struct {
 	TLS *TLS
 
 	// Applied is the index of the last entry that the program has already applied, for each stream.
-	// Events.Entry receives only later entries. Without it, the library starts at the first entry
-	// that it has.
+	// Events.Entry receives only later entries. If Applied is not set, the library starts at the
+	// first entry that it has.
 	Applied map[int]uint64
 	// Events holds the callbacks.
 	Events Events
@@ -245,8 +245,8 @@ func checkSettings(s dcf.Settings) error {
 	return errors.Join(errs...)
 }
 
-// param is a parameter for dcf_set_param. name is its name in postgresql.conf, or the library's
-// name if it has no other.
+// param is a parameter for dcf_set_param. The name field holds the name used in postgresql.conf, or
+// the library's name for a parameter that postgresql.conf does not have.
 type param struct {
 	name, library, value string
 	given                bool // set by the user, so it is an error if the library rejects it

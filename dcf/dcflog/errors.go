@@ -33,8 +33,8 @@ var (
 )
 
 // Error describes a failed library call. The library often gives no reason, in which case Err is
-// inferred from the node's role. A call to a function that an old library lacks does not return an
-// Error, but an error that matches [errors.ErrUnsupported].
+// inferred from the node's role. If an old library lacks the function that was called, the error is
+// not of this type and instead matches [errors.ErrUnsupported].
 type Error struct {
 	Op     string // "write"
 	Stream int    // 0 if the error concerns the whole node

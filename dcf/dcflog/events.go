@@ -29,8 +29,8 @@ type Events struct {
 	Exception func(stream int, what Exception)
 	// Message receives what another node has sent with [Log.Send] or [Log.Broadcast].
 	Message func(stream, from int, text []byte)
-	// Log receives the lines that the library would otherwise write to files under LogDir. If it is
-	// set, no files are written. Lines are dropped if it is too slow.
+	// Log receives the lines that the library would otherwise write to files under LogDir. If Log
+	// is set, no files are written. Lines are dropped if the callback is too slow.
 	Log func(LogLine)
 	// Stalled is called when an entry cannot be reread from the log. Entries are reread if more
 	// than 64 MiB were already waiting for Entry. The read is retried every second, and no entry is
@@ -96,8 +96,8 @@ const (
 // String returns "error", "warning" or "info".
 func (l LogLevel) String() string { return enum.Name(l, []string{"error", "warning", "info"}) }
 
-// takeEntries receives committed entries from the library and completes the pending writes that
-// they decide. It never waits for the program.
+// takeEntries receives committed entries from the library and completes the pending writes whose
+// outcome those entries determine. It never waits for the program.
 func (n *Node) takeEntries() {
 	defer n.queue.close()
 	for {

@@ -97,8 +97,8 @@ func (l *Log) awaitConnections(ctx context.Context, step dcf.Step) error {
 	return l.sleep(ctx, "change group", connectDelay, nil)
 }
 
-// hasBadValue reports whether err has problems other than those that arise because a single node is
-// not a valid group.
+// hasBadValue reports whether err contains a problem with a value. It ignores the problems that
+// arise only because a single node is not a valid group.
 func hasBadValue(err error) bool {
 	var all dcf.Problems
 	if !errors.As(err, &all) {
@@ -207,10 +207,10 @@ func (l *Log) SetRunMode(mode dcf.RunMode, votes int) error {
 	return err
 }
 
-// SetPriority changes this node's priority until it is closed. Among nodes with the same log, the
-// one with the highest priority is elected. It requires "dcf_enable_auto_election_priority", which
-// is on by default. The library ignores a change within a second of the previous one, so
-// SetPriority retries until it takes effect.
+// SetPriority changes this node's priority until the node is closed. Among nodes with the same log,
+// the one with the highest priority is elected. SetPriority requires
+// "dcf_enable_auto_election_priority", which is on by default. The library ignores a change within
+// a second of the previous one, so SetPriority retries until the change takes effect.
 func (l *Log) SetPriority(ctx context.Context, priority uint64) error {
 	if l.node.cfg.Settings["dcf_enable_auto_election_priority"] == "0" {
 		return fmt.Errorf("dcflog: set priority: stream %d: dcf_enable_auto_election_priority is 0", l.stream)

@@ -36,7 +36,7 @@ const rejections = 3
 // on, no election can lose it. Only the leader can write ([ErrNotLeader]). On a new leader, Write
 // first waits until the existing entries are applied.
 //
-// [ErrLost] means that another leader's entry has replaced the entry. [ErrUncertain], combined with
+// [ErrLost] means that the entry was overwritten by another leader. [ErrUncertain], combined with
 // the context's error, means that the outcome is unknown and the entry may still be committed. The
 // library cannot withdraw an entry, and a leader without a majority keeps accepting entries for a
 // few seconds, so the context should have a deadline.
@@ -151,10 +151,10 @@ func (l *Log) Read(index uint64) ([]byte, error) {
 	return append(make([]byte, 0, len(r.Data)), r.Data...), nil
 }
 
-// Truncate discards this node's entries before first. Other nodes keep theirs. A node that still
-// needs a discarded entry, and finds no other leader that has it, cannot continue
-// ([ExceptionMissingLog]), so check ClusterMinApplied in the leader's [Log.Info] first. Entries
-// that Events.Entry has not yet received are never discarded.
+// Truncate discards this node's entries whose index is lower than first. Other nodes keep theirs. A
+// node that still needs a discarded entry cannot continue unless another leader has that entry
+// ([ExceptionMissingLog]). Before truncating, check ClusterMinApplied in the leader's [Log.Info].
+// Entries that Events.Entry has not yet received are never discarded.
 func (l *Log) Truncate(first uint64) error {
 	if applied := l.applied.now(); first > applied+1 {
 		return fmt.Errorf("dcflog: truncate: stream %d: entry %d is not applied yet; the last applied entry is %d", l.stream, first-1, applied)

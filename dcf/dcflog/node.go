@@ -163,9 +163,9 @@ func (n *Node) call(op string, stream int, leaderOnly bool, c libdcf.Call) (libd
 	return r, nil
 }
 
-// ask is call for requests that the library sends to the leader. The library abandons a request
-// after 3 s and may mistake a late response for that of another request, because it has only 256
-// request numbers (universal_write_ack_proc in dcf_interface.c).
+// ask wraps the call method for requests that the library sends to the leader. The library abandons
+// a request after 3 s and may mistake a late response for that of another request, because it has
+// only 256 request numbers (universal_write_ack_proc in dcf_interface.c).
 func (n *Node) ask(op string, stream int, c libdcf.Call) (libdcf.Result, error) {
 	r, err := n.call(op, stream, false, c)
 	if r.Ret == timedOut {
@@ -176,8 +176,8 @@ func (n *Node) ask(op string, stream int, c libdcf.Call) (libdcf.Result, error) 
 
 const timedOut = 1
 
-// text is call for functions that fill a buffer with text. The library reports a buffer that is too
-// small like any other query error.
+// text wraps the call method for functions that fill a buffer with text. If the buffer is too
+// small, the library returns the same error as for any other failed query.
 func (n *Node) text(op string, stream int, c libdcf.Op) (string, error) {
 	pooled := n.buffers.Get().(*[]byte)
 	defer n.buffers.Put(pooled)

@@ -3,8 +3,8 @@
 
 // Package dmsapi loads libdms, the shared-memory engine of openGauss, and exposes the functions
 // that are useful outside a database: the library's version and its memory estimate. It is a
-// separate package because it uses cgo. Package dms, which covers the formats, reform information
-// and error numbers, does not.
+// separate package because it uses cgo. Package dms covers the formats, reform information and
+// error numbers without using cgo.
 //
 //	lib, err := dmsapi.Open("") // libdms.so of GAUSSHOME/lib
 //	fmt.Println(lib.Version())
@@ -12,8 +12,8 @@
 //
 // A server exits at startup unless [Library.Version] equals the version it was built with ("dms
 // library version is not matched"), so check the version before replacing a library.
-// [Library.Memory] is the memory needed in addition to the server's own buffers, and exceeds them
-// if they are small.
+// [Library.Memory] is the memory needed in addition to the server's own buffers. If those buffers
+// are small, the library needs more memory than they do.
 //
 // # What is not here
 //

@@ -31,8 +31,8 @@ type Sizing struct {
 }
 
 // SizingOf derives the sizing from a node's settings, using the release's defaults for unset
-// parameters. buffers is Buffers of [Sizing]. It is passed separately because it does not come from
-// shared-storage parameters.
+// parameters. The buffers argument sets the Buffers field of [Sizing]. It is passed separately
+// because it does not come from shared-storage parameters.
 func SizingOf(s dms.Settings, r dms.Release, buffers int64) (Sizing, error) {
 	channels, err1 := s.Int("ss_interconnect_channel_count", r)
 	workers, err2 := s.Int("ss_work_thread_count", r)

@@ -33,7 +33,7 @@ type Checked struct {
 // If a server modifies the group during the check, reads from different moments can look like
 // damage. In that case Check reopens the group and checks again, up to six times within a few
 // seconds, and reports only the faults found in every pass. A change that the last server left
-// unfinished looks the same and takes as long.
+// unfinished also looks like a concurrent change, and causes the same repeated passes.
 //
 // Check returns early with the context's error when ctx is done. Regardless of the counts stored on
 // the volumes, each pass reads a block only a few times, and memory use grows only with the number
@@ -189,7 +189,7 @@ func (c *checker) mirrors() {
 		structure string
 		off       int64
 		size      int
-		version   int // 0: upgrades do not write the copy
+		version   int // 0 if upgrades do not update the backup copy
 	}{
 		{"volume header", offHeader, sizeUnit, 0},
 		{"core control", offCore, sizeCore, coreVersion},
@@ -349,8 +349,8 @@ func (c *checker) listError(err error, id ID, at Place, seen, count uint64) erro
 	return err
 }
 
-// listEnd checks that a list ends where its count says. A list whose root was initially zeroed ends
-// with 0, which is never a valid entry.
+// listEnd checks that a list ends after the recorded number of entries. A list whose root was
+// initially zeroed ends with 0, which is never a valid entry.
 func (c *checker) listEnd(list freeList, id ID, at Place) {
 	if id != NoID && id != 0 && !c.finished() {
 		c.fault("", &CorruptError{at, fmt.Sprintf("is %v after %d entries, want none", id, list.count)})

@@ -48,7 +48,7 @@ func parseCore(d *device, b []byte, off int64) (*core, error) {
 		return nil, d.corrupt(off, "core control", field, format, args...)
 	}
 	if c.auSize < minAU || c.auSize > maxAU || c.auSize%1024 != 0 {
-		return bad("au_size", "is %d, want 2 MiB to 64 MiB in KiB", c.auSize)
+		return bad("au_size", "is %d, want a whole number of KiB from 2 MiB to 64 MiB", c.auSize)
 	}
 	if c.count == 0 || c.count > maxVolumes {
 		return bad("volume_count", "is %d, want 1 to %d", c.count, maxVolumes)

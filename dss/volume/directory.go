@@ -40,8 +40,8 @@ func (g *Group) Entries(dir *Node) iter.Seq2[*Node, error] {
 	}
 }
 
-// deleted yields the entries of the recycle area, and then those of all other
-// directories that were deleted and not moved there yet.
+// deleted yields the entries of the recycle area, and then the deleted entries in other directories
+// that have not yet been moved to the recycle area.
 func (g *Group) deleted(recycle *Node) iter.Seq2[*Node, error] {
 	return func(yield func(*Node, error) bool) {
 		for n, err := range g.Entries(recycle) {
@@ -94,8 +94,8 @@ func (w *walk) forward() (end ID, more bool) {
 	return id, false
 }
 
-// backward follows the list from its last entry to where forward stopped. The error in the list has
-// already been reported.
+// backward follows the list from its last entry to the point where the forward pass stopped. The
+// error in the list has already been reported.
 func (w *walk) backward(broken ID) {
 	at := w.dir.fieldPlace("items.last")
 	for id := w.dir.Last; w.left > 0 && id != broken && id != NoID; w.left-- {
@@ -127,8 +127,9 @@ func (w *walk) step(id ID, at Place) (*Node, error) {
 	return n, nil
 }
 
-// claim records the directory that lists a node without a parent field, and reports whether it is
-// the same directory as before. Without this check the tree could contain loops.
+// claim handles a node that has no parent field. It records which directory lists the node, and
+// reports whether that is the same directory as before. Without this check the tree could contain
+// loops.
 func (g *Group) claim(id, parent ID) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -55,8 +55,8 @@ func (g *Group) FS() *FS { return &FS{g: g, root: g.root.dir, cache: map[ID]*lis
 // server exits before that, they stay until the next one starts.
 //
 // Deleted files may share a name, so each is named name#fid. The part that truncation removed from
-// a file (its name ends in _sz, its size and the time) can be read as far as it is allocated. If it
-// has more than 2041 allocation units, they may be out of order.
+// a file has a name that ends in _sz, the size and the time. That part can be read up to its
+// allocated size. If it has more than 2041 allocation units, they may be out of order.
 func (g *Group) RecycleFS() (*FS, error) {
 	n, err := g.Recycle()
 	if err != nil {

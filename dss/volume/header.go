@@ -9,7 +9,7 @@ import "time"
 type header struct {
 	entry    bool // the volume with the group's metadata
 	id       int
-	path     string // the entry volume's own path; on an ordinary volume that volume's path
+	path     string // the path of this volume, whether or not it is the entry volume
 	group    string
 	software uint32
 	proto    uint32

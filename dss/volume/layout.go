@@ -18,7 +18,7 @@ const (
 	offGlobal  = 1<<20 - 512
 	offBackup  = 1 << 20 // a copy of the first MiB; DSS_CTRL_BAK_ADDR
 
-	sizeUnit    = 512 // DSS_DISK_UNIT_SIZE, and the header and redo control
+	sizeUnit    = 512 // DSS_DISK_UNIT_SIZE; also the size of the header and of the redo control
 	sizeCore    = 16 << 10
 	sizeVolumes = 256 << 10
 	sizeHead    = 4 << 20 // DSS_VOLUME_HEAD_SIZE: no allocation unit in use starts below this offset

@@ -41,7 +41,7 @@ type NodeFlags uint32
 const (
 	FlagSystem       NodeFlags = 1 << iota // .recycle
 	FlagDeleted                            // deleted while open, or waiting to be cleaned
-	FlagNormal                             // all others
+	FlagNormal                             // any other node
 	FlagInvalidSpace                       // a server must reread the file's blocks
 	FlagTracked      NodeFlags = 1 << 31   // unwritten ranges read as zeros (INNER_INITED)
 )
@@ -51,7 +51,7 @@ const (
 type Node struct {
 	ID        ID
 	Parent    ID // [NoID] in groups that predate this field
-	Next      ID // in the same directory
+	Next      ID // the next entry in the same directory
 	Prev      ID
 	Type      NodeType
 	Flags     NodeFlags

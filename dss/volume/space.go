@@ -22,7 +22,8 @@ func (s *spaceBlock) slotPlace(i int) Place {
 }
 
 // readSpace reads a block that belongs to node n and is at position index in its parent block
-// (dss_check_fs_block_affiliation in src/common/dss_file.c). at is where id was read.
+// (dss_check_fs_block_affiliation in src/common/dss_file.c). The at argument is the location from
+// which id was read.
 func (g *Group) readSpace(id ID, n *Node, index int, at Place) (*spaceBlock, error) {
 	const structure = "file space block"
 	d, off, err := g.locate(id, sizeSpace, structure, at)
@@ -106,8 +107,8 @@ func auxPage(auSize int64, bitmap uint32) int64 {
 	return 0
 }
 
-// written returns the length of the run at off in the unit that is either all written or all
-// unwritten, and which of the two it is.
+// written returns the length of the range, starting at off in the unit, whose pages are either all
+// written or all unwritten. It also reports whether they are written.
 func (a *auxBlock) written(off, end int64) (int64, bool) {
 	if a.whole {
 		return end - off, true
@@ -136,7 +137,7 @@ type mapping struct {
 	n      *Node
 	entry  *spaceBlock
 	second *spaceBlock
-	index  int // position of second in entry
+	index  int // position of the second-level block in the entry block
 	aux    *auxBlock
 	auxAt  int64 // index of the file's unit that aux describes
 

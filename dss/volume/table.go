@@ -47,8 +47,8 @@ func checkBlock(d *device, b []byte, off int64, structure string, kind uint32, i
 }
 
 // locate returns the volume and offset of a block of the given size. It checks that the whole block
-// lies in a usable allocation unit and within the volume. at is where the ID was read, for use in
-// errors.
+// lies in a usable allocation unit and within the volume. The at argument is the location from
+// which the ID was read, for use in errors.
 func (g *Group) locate(id ID, size int64, structure string, at Place) (*device, int64, error) {
 	bad := func(reason string) (*device, int64, error) {
 		return nil, 0, &CorruptError{at, "is " + id.String() + ": " + reason}
@@ -78,7 +78,7 @@ func (g *Group) locate(id ID, size int64, structure string, at Place) (*device, 
 	return d, off, nil
 }
 
-// node reads the node id. at is where the id was read.
+// node reads the node id. The at argument is the location from which id was read.
 func (g *Group) node(id ID, at Place) (*Node, error) {
 	b := make([]byte, sizeTable)
 	place, err := g.readTable(b, id, at)

@@ -22,20 +22,20 @@ import (
 type Config struct {
 	User string // login name on the machines
 	// KnownHosts lists files in ssh's known_hosts format. At least one is required, and they are
-	// read once. As with ssh, malformed lines are ignored, and so is the case of host names.
+	// read once. As with ssh, malformed lines are ignored, and host names are case-insensitive.
 	KnownHosts []string
 	// Keys lists private key files without a passphrase. Use an agent for keys that have one.
 	Keys []string
 	// Agent is the socket of an ssh-agent, usually the value of SSH_AUTH_SOCK. At least one of Keys
 	// and Agent is required.
 	Agent string
-	Port  uint16 // 0: 22
+	Port  uint16 // SSH port; 0 means 22
 	// Dial opens the connections. If nil, a net.Dialer is used.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
-	// Timeout limits connecting and logging in; 0: 10 s.
+	// Timeout limits the time to connect and log in. 0 means 10 s.
 	Timeout time.Duration
 	// KeepAlive is the interval between keep-alive requests. The connection is closed if a request
-	// is still unanswered when the next is due; 0: 15 s.
+	// is still unanswered when the next is due. 0 means 15 s.
 	KeepAlive time.Duration
 }
 

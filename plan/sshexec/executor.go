@@ -105,7 +105,8 @@ func (e *Executor) run(ctx context.Context, s *ssh.Session, c plan.Command) (pla
 	case err := <-ended:
 		return outcome(plan.Result{Stdout: stdout.Bytes(), Stderr: stderr.Bytes()}, err)
 	case <-ctx.Done():
-		// On a hung connection neither request arrives; the keep-alive then closes it.
+		// On a hung connection, neither request reaches the server. The keep-alive check then
+		// closes the connection.
 		e.start(func() { _ = errors.Join(s.Signal(ssh.SIGKILL), s.Close()) })
 		return plan.Result{}, context.Cause(ctx)
 	}
@@ -200,8 +201,9 @@ func isRejection(err error) bool {
 	return errors.As(err, &refused)
 }
 
-// awaitSession opens a session. When the server declines, as sshd does beyond MaxSessions, it tries
-// again while other programs run, and for the login timeout after the last one has ended.
+// awaitSession opens a session. The server may decline, as sshd does when MaxSessions is reached.
+// awaitSession then retries as long as other programs are running. After the last of them has
+// exited, it keeps retrying until the login timeout expires.
 func (m *machine) awaitSession(ctx context.Context, client *ssh.Client) (*ssh.Session, error) {
 	const pause = 50 * time.Millisecond
 	tick := time.NewTicker(pause)
@@ -243,8 +245,9 @@ func (m *machine) drop(client *ssh.Client) {
 	}
 }
 
-// keepAlive sends keep-alive requests until the connection closes, and closes it if one goes
-// unanswered. Otherwise callers would wait forever for the programs on that connection.
+// keepAlive sends keep-alive requests until the connection closes, and closes the connection if a
+// request goes unanswered. Otherwise callers would wait forever for the programs on that
+// connection.
 func (m *machine) keepAlive(client *ssh.Client) {
 	gone := make(chan struct{})
 	go func() { // exits when the connection closes, at the latest when this function returns

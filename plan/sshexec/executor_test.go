@@ -89,7 +89,8 @@ func TestPlan(t *testing.T) {
 	}
 }
 
-// TestManyConcurrentCommands: a machine runs only a few programs per connection.
+// TestManyConcurrentCommands runs many commands on a machine that allows only a few programs per
+// connection.
 func TestManyConcurrentCommands(t *testing.T) {
 	s, c := start(t)
 	e := open(t, c)
@@ -135,7 +136,8 @@ func TestBrokenConnection(t *testing.T) {
 	}
 }
 
-// TestSilentMachine: an unresponsive connection is dropped, although nothing closes it.
+// TestSilentMachine verifies that the executor drops a connection that stays open but stops
+// responding.
 func TestSilentMachine(t *testing.T) {
 	s, c := start(t)
 	c.KeepAlive = 50 * time.Millisecond
@@ -162,7 +164,7 @@ func TestCancelStopsTheProgram(t *testing.T) {
 	}
 }
 
-// TestWrongMachine: an unknown host receives nothing, whatever keys it presents.
+// TestWrongMachine verifies that an unknown host receives nothing, whatever keys it presents.
 func TestWrongMachine(t *testing.T) {
 	s, c := start(t)
 	other, _ := start(t)

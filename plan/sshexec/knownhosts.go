@@ -16,9 +16,9 @@ import (
 )
 
 // knownHosts reads known_hosts files as ssh does. Package knownhosts rejects a whole file for one
-// malformed line, compares names with their case, and does not say which keys are authorities. It
-// takes only file names, so a file that needs changes is passed to it as a temporary copy with
-// the same line numbers.
+// malformed line, compares names case-sensitively, and does not say which keys are authorities. It
+// takes only file names, so a file that needs changes is passed to it as a temporary copy with the
+// same line numbers.
 type knownHosts struct {
 	check       ssh.HostKeyCallback
 	original    map[string]string // maps the file name passed to check to the user's file
@@ -135,7 +135,7 @@ func (k knownHosts) algorithms(address string) []string {
 	var plain, certificates []string
 	for _, known := range unlike.Want {
 		switch kind := known.Key.Type(); {
-		case k.authorities[hostsLine{known.Filename, known.Line}]: // it can sign keys of any type
+		case k.authorities[hostsLine{known.Filename, known.Line}]: // an authority can sign keys of any type
 			certificates = []string{
 				ssh.CertAlgoED25519v01, ssh.CertAlgoECDSA256v01, ssh.CertAlgoECDSA384v01, ssh.CertAlgoECDSA521v01,
 				ssh.CertAlgoRSASHA512v01, ssh.CertAlgoRSASHA256v01,

@@ -18,7 +18,8 @@ import (
 	"github.com/gausskit/gausskit/plan/sshexec"
 )
 
-// TestKnownHostsAsSSHReadsThem logs in to "Node1", which is dialed at the test's server.
+// TestKnownHostsAsSSHReadsThem logs in to "Node1". The dialer connects that name to the test's
+// server.
 func TestKnownHostsAsSSHReadsThem(t *testing.T) {
 	s, c := start(t)
 	c.Dial = func(ctx context.Context, network, _ string) (net.Conn, error) {
@@ -54,7 +55,8 @@ func TestKnownHostsAsSSHReadsThem(t *testing.T) {
 	}
 }
 
-// TestLowMaxSessions: a program that the server declines waits, and does not break the running one.
+// TestLowMaxSessions verifies that a program waits if the server declines its session, and that the
+// program already running is not affected.
 func TestLowMaxSessions(t *testing.T) {
 	s, c := start(t)
 	s.maxSessions.Store(1)

@@ -31,9 +31,9 @@ type server struct {
 	logins  atomic.Int32
 	deaf    atomic.Bool // ignores keepalive requests
 
-	authority   ssh.PublicKey // that has signed its certificate
+	authority   ssh.PublicKey // the authority that signed the server's certificate
 	maxSessions atomic.Int32  // 0: any number
-	refusals    chan struct{} // gets an element, if it has room, for each session beyond that
+	refusals    chan struct{} // signaled, without blocking, for each session over maxSessions
 
 	mu       sync.Mutex
 	conns    []net.Conn
@@ -62,8 +62,8 @@ func newKey(t *testing.T, dir string) (ssh.Signer, string) {
 	return signer, file
 }
 
-// start starts a server that accepts one key, and stops it when the test ends. config connects to
-// it.
+// start starts a server that accepts one key, and stops it when the test ends. The returned
+// configuration connects to that server.
 func start(t *testing.T) (*server, sshexec.Config) {
 	t.Helper()
 	dir := t.TempDir()
@@ -210,7 +210,7 @@ func finish(channel ssh.Channel, process *exec.Cmd) {
 			Lang   string
 		}{Signal: "KILL"}))
 	default:
-		_ = err // the status says it
+		_ = err // the exit status reports the failure
 		_, _ = channel.SendRequest("exit-status", false, ssh.Marshal(struct{ Status uint32 }{uint32(status.ExitStatus())}))
 	}
 	_ = channel.Close()

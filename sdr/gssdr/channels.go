@@ -43,10 +43,11 @@ func (c Cluster) endpoint(t Tool, ip netip.Addr) replconn.Endpoint {
 	return e
 }
 
-// Connect returns the settings that a server of the local cluster needs for the relation. self is
-// one of the server's addresses, and now holds its current settings. Channels inside the cluster
-// are marked as such and otherwise preserved, including fields unknown to this package. Channels to
-// the other cluster follow them and replace those of any earlier relation.
+// Connect returns the settings that a server of the local cluster needs for the relation. The
+// argument self is one of the server's addresses, and the argument now holds the server's current
+// settings. Channels inside the cluster are marked as such and otherwise preserved, including
+// fields unknown to this package. Channels to the other cluster follow them and replace those of
+// any earlier relation.
 func (r Relation) Connect(t Tool, self netip.Addr, now replconn.Settings) (replconn.Settings, error) {
 	if err := r.Check(); err != nil {
 		return now, err
@@ -170,7 +171,7 @@ func channels(t Tool, now replconn.Settings) (inside, across []entry, err error)
 	return inside, across, errors.Join(errs...)
 }
 
-// cleared returns now without the settings that the tool writes.
+// cleared returns the given settings without those that the tool writes.
 func cleared(t Tool, now replconn.Settings) replconn.Settings {
 	for slot := range replconn.Slots() {
 		if slot.IsCrossCluster() == (t == DDR) {

@@ -127,7 +127,7 @@ func (r *reading) xmlCluster(d device, mapName, portName string) rawCluster {
 		field := mapName + ", pair " + strconv.Itoa(len(c.nodes)+1)
 		ip, dataIP, ok := strings.Cut(pair, ",")
 		if !ok || strings.ContainsAny(dataIP, ",") {
-			r.add(value{field, pair, pairs.at}, "not a pair of addresses", "write (10.1.0.1,10.9.0.1),(10.1.0.2,10.9.0.2)")
+			r.add(value{field, pair, pairs.at}, "not a pair of addresses", "use (10.1.0.1,10.9.0.1),(10.1.0.2,10.9.0.2)")
 			continue
 		}
 		c.nodes = append(c.nodes, rawNode{value{field, strings.TrimSpace(ip), pairs.at}, value{field, strings.TrimSpace(dataIP), pairs.at}, value{}})

@@ -37,7 +37,8 @@ func TestSteps(t *testing.T) {
 	}
 }
 
-// TestStepNumbersIncrease: a task can be resumed only if each step has its own number.
+// TestStepNumbersIncrease verifies that each step has its own number, which is required for
+// resuming a task.
 func TestStepNumbersIncrease(t *testing.T) {
 	files := map[string]bool{}
 	for _, tool := range []gssdr.Tool{gssdr.SDR, gssdr.DDR} {
@@ -159,8 +160,8 @@ func TestLock(t *testing.T) {
 	}
 }
 
-// TestFirstValueWins: a second start sees the values from the first, and must not record them as
-// the original values.
+// TestFirstValueWins verifies that a second start task does not record the values set by the first
+// one as the original values.
 func TestFirstValueWins(t *testing.T) {
 	const run = "cd7eef1a2c1f11ee92b208002716c96f"
 	id, _ := gssdr.ParseTraceID(run)

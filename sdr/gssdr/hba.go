@@ -44,8 +44,8 @@ func (r Relation) Admit(h *conf.HBA, user string) error { return r.lead(h, user,
 
 // Bar locks the other cluster out when the relation ends. It turns the rules of [Relation.Admit]
 // into reject rules, and removes the rules that gs_sdr wrote for the other cluster's servers. The
-// reject rules also apply to every other cluster until one is admitted. osUser is the system user
-// that runs the local servers. Existing connections stay open.
+// reject rules also apply to every other cluster until a cluster is admitted again. osUser is the
+// system user that runs the local servers. Existing connections stay open.
 func (r Relation) Bar(h *conf.HBA, user, osUser string) error {
 	for _, rule := range r.toolRules(osUser) {
 		h.Remove(rule)
@@ -64,9 +64,9 @@ func (r Relation) Withdraw(h *conf.HBA, user string) {
 }
 
 // RewindRules returns the additional rules that the other cluster's servers need for an incremental
-// build, but not for a full one. In that build gs_ctl connects without a password as osUser, the
-// system user that runs the servers. Root on any of those machines can do the same, so remove the
-// rules after the build.
+// build. A full build does not need them. In an incremental build, gs_ctl connects without a
+// password as osUser, the system user that runs the servers. Root on any of those machines can do
+// the same, so remove the rules after the build.
 func (r Relation) RewindRules(osUser string) []conf.HBARule {
 	all := make([]conf.HBARule, len(r.Remote.Nodes))
 	for i, n := range r.Remote.Nodes {

@@ -21,7 +21,7 @@ type Installation struct {
 	Log     string // gaussdbLogPath, the parent of $GAUSSLOG
 	HasCM   bool   // the cluster is managed by CM
 	Port    uint16 // port for SQL clients
-	DSSHome string // dss_home if enable_dss turns on shared storage; otherwise empty
+	DSSHome string // dss_home if shared storage (enable_dss) is on; otherwise empty
 	Servers []Server
 }
 
@@ -30,12 +30,12 @@ type Server struct {
 	Name   string     // "dn_6001"
 	Host   string     // the machine's name, which is valid only within the cluster
 	IP     netip.Addr // backIp1
-	DataIP netip.Addr // address for the other cluster, if localStreamIpmap1 maps IP to one; otherwise IP
+	DataIP netip.Addr // address that the other cluster uses, from localStreamIpmap1; defaults to IP
 	Dir    string     // its data directory
 
 	SSHIP   netip.Addr // address for SSH: sshIp1, or else IP
 	SSHPort uint16     // sshPort; 0 if the file has none
-	Cascade bool       // cascadeRole: in a primary cluster it follows a standby
+	Cascade bool       // cascadeRole; in a primary cluster, the server follows a standby
 }
 
 // Defaults of OM.
@@ -44,8 +44,8 @@ const (
 	defaultLog   = "/var/log/gaussdb"
 )
 
-// Env returns, as NAME=value, the variables that openGauss's tools need from the profile that OM
-// writes for the cluster's system user.
+// Env returns the environment variables that openGauss's tools need, as NAME=value. They match the
+// shell profile that OM writes for the cluster's system user.
 func (x Installation) Env(user string) []string {
 	env := []string{
 		"GAUSSHOME=" + x.App,
@@ -117,7 +117,7 @@ func ParseInstallation(name string, text []byte) (Installation, error) {
 		x.Servers = append(x.Servers, s)
 	}
 	if len(words)%2 == 0 {
-		in.add(data, "a directory is missing", "write the first node's directory, and then each other node and its directory")
+		in.add(data, "a directory is missing", "list the first node's directory, and then each other node and its directory")
 	}
 	if in.found != nil {
 		return Installation{}, in.err()
@@ -125,7 +125,8 @@ func ParseInstallation(name string, text []byte) (Installation, error) {
 	return x, nil
 }
 
-// hasCMServers reports whether the DEVICE describes CM. It need not be the one with dataNode1.
+// hasCMServers reports whether the DEVICE describes CM. CM may be described by a different DEVICE
+// than the one that has dataNode1.
 func hasCMServers(d device) bool { return d.has("cmsNum") && tidy(d.get("cmsNum").text) != "0" }
 
 // machine reads the settings from a server's own DEVICE.
@@ -137,7 +138,7 @@ func (r *reading) machine(s *Server, d device) {
 	if port := d.get("sshPort"); port.text != "" {
 		n, err := strconv.ParseUint(tidy(port.text), 10, 16)
 		if err != nil || n == 0 {
-			r.add(port, "not a valid port", "write a number from 1 to 65535")
+			r.add(port, "not a valid port", "use a number from 1 to 65535")
 		}
 		s.SSHPort = uint16(n)
 	}

@@ -43,7 +43,8 @@ func TestInstallation(t *testing.T) {
 	}
 }
 
-// TestInstallationAsOMReadsIt: defaults, and PARAMs of other DEVICEs than the primary's.
+// TestInstallationAsOMReadsIt verifies that defaults are applied, and that PARAMs are read from all
+// DEVICE elements, not only from the primary's.
 func TestInstallationAsOMReadsIt(t *testing.T) {
 	text := strings.NewReplacer(
 		`name="tmpMppdbPath" value="/opt/omm/tmp"`, `name="gaussdbToolPath" value="/opt/omm/om/"`,

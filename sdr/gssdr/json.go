@@ -33,7 +33,7 @@ type jsonNode struct {
 	at   int
 	text string // text of a scalar; empty for null
 	keys []string
-	list []jsonNode // the values of keys, or the elements
+	list []jsonNode // the values of an object, or the elements of an array
 }
 
 func (n jsonNode) value(field string) value { return value{field, n.text, n.at} }
@@ -51,7 +51,7 @@ func (n jsonNode) get(key string) (found jsonNode) {
 // near suggests an existing key that may be a misspelling of the missing one.
 func (n jsonNode) near(key string) string {
 	if k := spell.Nearest(key, n.keys); k != "" {
-		return "write " + key + " for " + k
+		return "use " + key + " instead of " + k
 	}
 	return ""
 }

@@ -18,8 +18,8 @@ type TraceID [16]byte
 // uuidEpoch is the UUID epoch, in units of 100 ns before 1970.
 const uuidEpoch = 0x01b21dd213814000
 
-// NewTraceID returns the ID of a run that starts at now on the machine with the hardware address
-// node. clock distinguishes simultaneous runs and should be random.
+// NewTraceID returns the ID of a new run, given its start time (now) and the machine's hardware
+// address (node). The clock argument distinguishes simultaneous runs and should be random.
 func NewTraceID(now time.Time, node [6]byte, clock uint16) (id TraceID) {
 	t := uint64(now.UnixNano()/100) + uuidEpoch
 	binary.BigEndian.PutUint32(id[0:], uint32(t))
@@ -94,13 +94,14 @@ func ParseLock(name string) (l Lock, ok bool) {
 	return Lock{}, false
 }
 
-// LockSettles is the grace period in which a new lock's run may not yet appear in the process list.
+// LockSettles is the grace period after a lock is created. During this period, the process that
+// owns the lock may not appear in the process list yet.
 const LockSettles = time.Minute
 
 // IsStale reports whether the run that created the lock exited without removing it, for example
-// because it was killed. running states whether a process of the tool is running on the machine
-// that has the file. Do not call IsStale if that machine cannot be inspected. why is a
-// human-readable explanation.
+// because it was killed. The running argument specifies whether a process of the tool is running on
+// the machine that has the file. Do not call IsStale if that machine cannot be inspected. The
+// result why is a human-readable explanation.
 func (l Lock) IsStale(now time.Time, running bool) (stale bool, why string) {
 	at, known := l.Run.Time()
 	age := now.Sub(at).Round(time.Second)

@@ -29,14 +29,14 @@ func (s Seconds) Duration() (time.Duration, bool) {
 	return time.Duration(n) * time.Second, true
 }
 
-// Answer is the result of a tool's query task. RPO and RTO are reported by the primary cluster of
-// gs_sdr: how many seconds of writes a failover would lose, and how long the standby would need to
-// replay the WAL that it has.
+// Answer is the result of a tool's query task. With gs_sdr, the primary cluster reports RPO and
+// RTO. RPO is how many seconds of writes a failover would lose. RTO is how long the standby would
+// need to replay the WAL that it has received.
 type Answer struct {
 	Tool       Tool
 	Status     Status
-	Failover   Percent // while the status is promote
-	Switchover Percent // while the status is switchover
+	Failover   Percent // progress; set while the status is "promote"
+	Switchover Percent // progress; set while the status is "switchover"
 	RPO, RTO   Seconds
 	// Storage applies to gs_ddr, which prints it outside the answer line. Empty means [Dorado].
 	Storage Storage
@@ -152,7 +152,7 @@ const (
 
 // Seen is the state that a query observes on a cluster.
 type Seen struct {
-	Word       Status // in the file [Names].Status
+	Word       Status // the status recorded in the file [Names].Status
 	Failover   Percent
 	Switchover Percent
 	Healthy    bool // CM reports the cluster as Normal or Degraded

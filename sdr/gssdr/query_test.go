@@ -62,7 +62,7 @@ result:
 	}
 }
 
-// TestSeen: the tool's output for a cluster whose status file is outdated.
+// TestSeen checks the tool's output for a cluster whose status file is outdated.
 func TestSeen(t *testing.T) {
 	for _, tt := range []struct {
 		seen gssdr.Seen

@@ -78,7 +78,7 @@ func ParseJSON(name string, text []byte) (Relation, error) {
 		return Relation{}, in.err()
 	}
 	if root.kind != jsonObject {
-		in.add(root.value(""), "not a JSON object", `write {"`+keyRemote+`": {...}, "`+keyLocal+`": {...}}`)
+		in.add(root.value(""), "not a JSON object", `use {"`+keyRemote+`": {...}, "`+keyLocal+`": {...}}`)
 		return Relation{}, in.err()
 	}
 	local, okLocal := in.rawCluster(root, keyLocal)
@@ -120,7 +120,7 @@ func (r *reading) rawCluster(root jsonNode, key string) (c rawCluster, ok bool) 
 	for i, n := range nodes {
 		at := field + "[" + strconv.Itoa(i) + "]"
 		if n.kind != jsonObject {
-			r.add(n.value(at), "not a node", `write {"`+keyIP+`": "10.0.0.1", "`+keyDataIP+`": "10.0.0.1"}`)
+			r.add(n.value(at), "not a node", `use {"`+keyIP+`": "10.0.0.1", "`+keyDataIP+`": "10.0.0.1"}`)
 			continue
 		}
 		ip, _ := r.member(n, at, keyIP, jsonScalar)

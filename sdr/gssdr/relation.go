@@ -79,10 +79,10 @@ func addressText(a netip.Addr) string {
 func (r *reading) relation(local, remote rawCluster) Relation {
 	rel := Relation{r.cluster(local), r.cluster(remote)}
 	if n := len(rel.Local.Nodes) + len(rel.Remote.Nodes); n > maxNodes {
-		r.add(remote.value, "the two clusters have "+strconv.Itoa(n)+" servers, and a server can name "+
+		r.add(remote.value, "the two clusters have "+strconv.Itoa(n)+" servers, but a server can have channels to only "+
 			strconv.Itoa(replconn.SlotsPerKind)+" others", "omit some servers of the other cluster; its main standby connects to one of those that are listed")
 	}
-	const ports = 5 // above the first
+	const ports = 5 // number of ports that a server uses above its SQL port
 	if p, q := int(rel.Local.Port), int(rel.Remote.Port); p == 0 || q == 0 || p > q+ports || q > p+ports {
 		return rel
 	}
@@ -123,7 +123,7 @@ func (r *reading) port(v value) uint16 {
 	if err == nil && n > 0 && n <= MaxPort {
 		return uint16(n)
 	}
-	fix := "write the port for SQL clients, 1 to " + strconv.Itoa(MaxPort)
+	fix := "use the port for SQL clients, 1 to " + strconv.Itoa(MaxPort)
 	switch {
 	case text == "":
 		r.add(v, "the port is missing", fix)
@@ -144,13 +144,13 @@ func (r *reading) address(v value, seen map[netip.Addr]bool) netip.Addr {
 	case text == "":
 		r.add(v, "the address is missing", "")
 	case err != nil && strings.Contains(text, "/"):
-		r.add(v, "this is a network address", "write the server's address without the prefix length")
+		r.add(v, "this is a network address", "use the server's address without the prefix length")
 	case err != nil && strings.Count(text, ":") == 1:
 		r.add(v, "not an IP address", "omit the port")
 	case err != nil:
 		r.add(v, "not an IP address", "host names cannot be used here")
 	case a.Zone() != "" || a.IsUnspecified() || a.IsMulticast():
-		r.add(v, "other machines cannot reach a server at this address", "write the server's own address")
+		r.add(v, "other machines cannot reach a server at this address", "use the server's own address")
 	case seen[a]:
 		r.add(v, "another node of the cluster has this address", "each server needs its own machine")
 	default:

@@ -61,7 +61,8 @@ func TestXML(t *testing.T) {
 	}
 }
 
-// TestFilesSavedByEditors: files give the same result regardless of how they were saved or pasted.
+// TestFilesSavedByEditors verifies that files give the same result regardless of how they were
+// saved or pasted.
 func TestFilesSavedByEditors(t *testing.T) {
 	utf16File := func(s string) string {
 		b := []byte("\xff\xfe")
@@ -103,7 +104,7 @@ func TestFilesSavedByEditors(t *testing.T) {
 	}
 }
 
-// TestAllAtOnce: one run reports every problem of a file.
+// TestAllAtOnce verifies that one run reports every problem of a file.
 func TestAllAtOnce(t *testing.T) {
 	for name, tt := range map[string]struct {
 		parse func(string, []byte) (gssdr.Relation, error)
@@ -113,31 +114,31 @@ func TestAllAtOnce(t *testing.T) {
 		"JSON": {gssdr.ParseJSON, `{"localClusterConf": {"port": "2600O", "shards": [[{"ip": "10.0.0.300", "dataIp": "10.0.0.1"},
  {"ip": "10.0.0.2", "dataip": "10.0.0.1"}]]},
  "remoteClusterConf": {"port": 65533, "shards": [[{"ip": "10.1.0.1/24", "dataIp": "db1"}, {"ip": "10.1.0.2:26000"}]]}}`, []string{
-			`j:1:31: localClusterConf.port: "2600O": not a valid port: write the port for SQL clients, 1 to 65530`,
+			`j:1:31: localClusterConf.port: "2600O": not a valid port: use the port for SQL clients, 1 to 65530`,
 			`j:1:59: localClusterConf.shards[0][0].ip: "10.0.0.300": not an IP address: host names cannot be used here`,
 			`j:2:31: localClusterConf.shards[0][1].dataIp: "10.0.0.1": another node of the cluster has this address: each server needs its own machine`,
-			`j:3:32: remoteClusterConf.port: "65533": a server cannot use this port together with the five above it: write the port for SQL clients, 1 to 65530`,
-			`j:3:58: remoteClusterConf.shards[0][0].ip: "10.1.0.1/24": this is a network address: write the server's address without the prefix length`,
+			`j:3:32: remoteClusterConf.port: "65533": a server cannot use this port together with the five above it: use the port for SQL clients, 1 to 65530`,
+			`j:3:58: remoteClusterConf.shards[0][0].ip: "10.1.0.1/24": this is a network address: use the server's address without the prefix length`,
 			`j:3:83: remoteClusterConf.shards[0][0].dataIp: "db1": not an IP address: host names cannot be used here`,
 			`j:3:98: remoteClusterConf.shards[0][1].ip: "10.1.0.2:26000": not an IP address: omit the port`,
 			`j:3:91: remoteClusterConf.shards[0][1].dataIp: the address is missing`,
 		}},
 		"missing cluster": {gssdr.ParseJSON, `{"localClusterConf": {"port": 1, "shards": []}, "remoteClustrConf": {}}`, []string{
-			`j:1:1: remoteClusterConf: missing: write remoteClusterConf for remoteClustrConf`,
+			`j:1:1: remoteClusterConf: missing: use remoteClusterConf instead of remoteClustrConf`,
 		}},
 		"no JSON": {gssdr.ParseJSON, "{\"localClusterConf\": {\"port\": 1,\n  \"shards\" []}}", []string{
 			`j:2:12: invalid JSON: invalid character '[' after object key: the mistake may be before this position`,
 		}},
 		"too many": {gssdr.ParseJSON, relation(4, 6).Record(), []string{
-			`j:1:23: remoteClusterConf: the two clusters have 10 servers, and a server can name 8 others: omit some servers of the other cluster; its main standby connects to one of those that are listed`,
+			`j:1:23: remoteClusterConf: the two clusters have 10 servers, but a server can have channels to only 8 others: omit some servers of the other cluster; its main standby connects to one of those that are listed`,
 		}},
 		"both the same": {gssdr.ParseJSON, gssdr.Relation{Local: pair().Local, Remote: pair().Local}.Record(), []string{
 			`j:1:85: remoteClusterConf.shards[0][0].dataIp: "192.168.56.20": the local cluster has this address, with ports that overlap: use the addresses of the other cluster`,
 			`j:1:137: remoteClusterConf.shards[0][1].dataIp: "192.168.56.30": the local cluster has this address, with ports that overlap: use the addresses of the other cluster`,
 		}},
 		"XML": {gssdr.ParseXML, "<ROOT>\n<DEVICE>\n <PARAM name='localStreamIpmap1' value='(10.0.0.1,10.0.0.1),(10.0.0.2)'/>\n</DEVICE></ROOT>", []string{
-			`j:3:2: localStreamIpmap1, pair 2: "10.0.0.2": not a pair of addresses: write (10.1.0.1,10.9.0.1),(10.1.0.2,10.9.0.2)`,
-			`j:2:1: remotedataPortBase: the port is missing: write the port for SQL clients, 1 to 65530`,
+			`j:3:2: localStreamIpmap1, pair 2: "10.0.0.2": not a pair of addresses: use (10.1.0.1,10.9.0.1),(10.1.0.2,10.9.0.2)`,
+			`j:2:1: remotedataPortBase: the port is missing: use the port for SQL clients, 1 to 65530`,
 			`j:2:1: remoteStreamIpmap1: the cluster has no nodes: list the addresses of its servers`,
 		}},
 		"XML of one cluster": {gssdr.ParseXML, "<ROOT><DEVICE><PARAM name='dataNode1' value='/d'/></DEVICE></ROOT>", []string{
@@ -177,7 +178,8 @@ func relation(local, remote int) gssdr.Relation {
 	return gssdr.Relation{Local: gssdr.Cluster{Port: 26000, Nodes: nodes(local, "10.0.0.1")}, Remote: gssdr.Cluster{Port: 26000, Nodes: nodes(remote, "10.1.0.1")}}
 }
 
-// TestRelationsRoundTrip: every valid relation can be read back from each of its formats.
+// TestRelationsRoundTrip verifies that every valid relation can be read back from each of its
+// formats.
 func TestRelationsRoundTrip(t *testing.T) {
 	make6 := func(b [16]byte) netip.Addr { b[0], b[1] = 0xfd, b[1]&0x0f; return netip.AddrFrom16(b) }
 	make4 := func(b [16]byte) netip.Addr { return netip.AddrFrom4([4]byte{10, b[1], b[2], b[3]}) }
@@ -228,7 +230,8 @@ func TestRelationsRoundTrip(t *testing.T) {
 	}
 }
 
-// TestLargeFilesAreHandledQuickly: below the size limit, no work is quadratic.
+// TestLargeFilesAreHandledQuickly verifies that parsing does not take quadratic time for files
+// within the size limit.
 func TestLargeFilesAreHandledQuickly(t *testing.T) {
 	bad := `{"ip": "x", "dataIp": "y"},`
 	text := `{"remoteClusterConf": {"port": 1, "shards": [[` + strings.TrimSuffix(strings.Repeat(bad, (gssdr.MaxInput-300)/len(bad)), ",") + `]]}, "localClusterConf": {"port": 1, "shards": []}}`

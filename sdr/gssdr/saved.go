@@ -10,8 +10,7 @@ import (
 	"strings"
 )
 
-// Setting is the value that a parameter of the database servers had before a run changed
-// it.
+// Setting is the original value of a database parameter, saved before a tool changed it.
 type Setting struct {
 	Name, Value string
 	Run         TraceID
@@ -59,8 +58,8 @@ func (s Saved) With(x Setting) Saved {
 	return append(slices.Clip(s), x)
 }
 
-// String returns the file's text with only the first line of each parameter, because gs_sdr
-// restores an arbitrary one of several.
+// String returns the file's text with only the first line of each parameter, because gs_sdr picks
+// an arbitrary line if a parameter has several.
 func (s Saved) String() string {
 	var b strings.Builder
 	seen := map[string]bool{}
@@ -73,7 +72,7 @@ func (s Saved) String() string {
 	return b.String()
 }
 
-// Kept is the wal_keep_segments that a server had before a start raised it.
+// Kept is a server's original wal_keep_segments, saved before the start task raised it.
 type Kept struct {
 	Instance int // for example 6001
 	Segments int

@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// TestConnectMakesTheMesh: a cluster installed by the tools gets the settings of the two-cluster
-// mesh, for each server and each tool, and they can be removed again.
+// TestConnectMakesTheMesh verifies that a cluster installed by the tools gets the settings of the
+// two-cluster mesh, for each server and each tool, and they can be removed again.
 func TestConnectMakesTheMesh(t *testing.T) {
 	for _, tool := range []gssdr.Tool{gssdr.SDR, gssdr.DDR} {
 		for local := 1; local <= 4; local++ {
@@ -36,7 +36,7 @@ func TestConnectMakesTheMesh(t *testing.T) {
 			}
 			for i, n := range r.Local.Nodes {
 				now := before[i].Settings
-				for range 2 { // done again, it changes nothing
+				for range 2 { // the second call must change nothing
 					if now, err = r.Connect(tool, n.DataIP, now); err != nil || now != want[i].Settings {
 						t.Fatalf("%s, server %d of %d: %v\n%v, want\n%v", tool, i, local, err, now.Map(), want[i].Settings.Map())
 					}
@@ -137,7 +137,7 @@ func TestHBA(t *testing.T) {
 		t.Errorf("given up:\n%s", h)
 	}
 
-	// gs_guc has sorted the file, and gs_sdr has added its own.
+	// gs_guc has sorted the file, and gs_sdr has added its own rules.
 	theirs := "host all omm 192.168.56.50/32 trust\nhost replication omm 192.168.56.50/32 trust\nhost all all 192.168.56.50/32 sha256\nhost replication all 192.168.0.0/16 sha256\n"
 	h = conf.ParseHBA("pg_hba.conf", first+trust+another+theirs+b+a)
 	if _, guarded := gssdr.Decides(h); guarded {

@@ -16,7 +16,7 @@ import (
 // the cluster's actual state, because the file does not change when a machine fails.
 type Status string
 
-// The statuses. A failure status replaces the status listed before it.
+// The statuses. Each failure status is listed after the status that it replaces.
 const (
 	StatusNormal       Status = "normal"        // no relation
 	StatusFullBackup   Status = "full_backup"   // primary: waits for the other cluster's copy

@@ -26,7 +26,7 @@ func (t Tool) String() string {
 // directory ($PGHOST), and all other files are in Dir. Dir has mode 0755, and the files have mode
 // 0600.
 type Names struct {
-	Dir          string // openGauss's tools assume that there is a relation if it exists
+	Dir          string // if this directory exists, openGauss's tools assume that there is a relation
 	LockPrefix   string // followed by a [TraceID]
 	Record       string // [Relation.Record], on all nodes
 	Status       string // [Status], on all nodes

@@ -31,8 +31,8 @@ func (away) Watch(ctx context.Context, _ string) <-chan dcs.Update {
 	return out
 }
 
-// TestNoRequestToAnUnreachableStore: a task that resumes while a site's store is unreachable
-// reports that instead of waiting.
+// TestNoRequestToAnUnreachableStore resumes a task while a site's store is unreachable. The task
+// must return an error instead of waiting.
 func TestNoRequestToAnUnreachableStore(t *testing.T) {
 	longtest.Skip(t, "it waits for a store that is away")
 	there := sdr.Token{State: sdr.State{Cluster: "south", Members: []sdr.Member{{Name: "s1", Address: "s1:5432"}}}}

@@ -26,7 +26,7 @@ func Example() {
 		}
 	}()
 	site := func(cluster string, members ...ha.MemberID) *hasite.Site {
-		store := memory.New() // etcd, outside of an example
+		store := memory.New() // a real program would use etcd
 		for _, name := range members {
 			server := servers.Server(name)
 			node, err := ha.Start(ctx, ha.Config{Cluster: cluster, Name: name, Address: server.Address(), Engine: server, Store: store})
@@ -47,7 +47,7 @@ func Example() {
 		log.Fatal(err)
 	}
 	r := task.Runner()
-	r.Confirm = func(_ context.Context, question string) (bool, error) { return true, nil } // ask a person
+	r.Confirm = func(_ context.Context, question string) (bool, error) { return true, nil } // a real program would ask the operator
 	fmt.Println("start:", r.Run(ctx))
 
 	if task, err = sdr.Switchover(north, south); err != nil {

@@ -12,15 +12,15 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// A fence stops writes but must not allow data to be replaced. A cluster that has a source rewinds
-// itself to that source, so a fenced cluster gets none. Only a return sets one, after the operator
-// has confirmed it.
+// Fencing must stop writes without allowing data to be replaced. A cluster that has a replication
+// source rewinds itself to match that source, so a fenced cluster is left without a source. Only
+// the return task sets a source, after the operator has confirmed the task.
 
 // fenceReason is stored with the request. It distinguishes a fenced cluster from one that has
 // left its relation.
 const fenceReason = "fenced for a failover of sites"
 
-// fenceTries is how often the primary may change while the site is being fenced.
+// fenceTries is how many times the primary may change while the site is being fenced.
 const fenceTries = 5
 
 func (w work) fence(ctx context.Context, _ func(plan.Advance)) error {
@@ -38,7 +38,8 @@ func (w work) fence(ctx context.Context, _ func(plan.Advance)) error {
 			_, err := w.admin.FollowCluster(ctx, spec)
 			return err
 		})
-		// A site that is half lost may be electing another primary, which must stop as well.
+		// A site that has lost some of its members may be electing another primary, which must be
+		// stopped as well.
 		changed := errors.Is(err, ha.ErrFailed) || errors.Is(err, ha.ErrPlanStale)
 		if !changed || try == fenceTries {
 			return err
@@ -46,12 +47,12 @@ func (w work) fence(ctx context.Context, _ func(plan.Advance)) error {
 	}
 }
 
-// canHold reports whether the cluster can be a standby without a source. One on shared storage
-// cannot, and does not need to: its managers never rewind or copy the storage.
+// canHold reports whether the cluster can be a standby without a source. A cluster on shared
+// storage cannot, but it is safe anyway, because its managers never rewind or copy the storage.
 func canHold(st *ha.ClusterStatus) bool { return st.Settings.Arbitration != ha.ArbitrationStorage }
 
-// isFenced reports whether the cluster elects no primary, and promoting the other site does not
-// change its data.
+// isFenced reports whether the cluster is fenced: it will not elect a primary, and its data will
+// not change when the other site is promoted.
 func (w work) isFenced(ctx context.Context, st *ha.ClusterStatus) bool {
 	switch {
 	case st.Source == nil:
@@ -63,12 +64,12 @@ func (w work) isFenced(ctx context.Context, st *ha.ClusterStatus) bool {
 	case !canHold(st):
 		return true
 	}
-	// If the other site is the primary already, this one is its ordinary standby.
+	// If the other site is already the primary, this site is an ordinary standby of that site.
 	there, err := w.other.Look(ctx)
 	return err == nil && there.Writable
 }
 
-// fenced verifies fence.
+// fenced is the postcondition of the fence step.
 func (w work) fenced() plan.Check {
 	return plan.Check{What: "no server accepts writes", Within: settleTime, Look: plan.Holds{What: "status of " + w.cluster, Ask: func(ctx context.Context) (string, error) {
 		st, err := w.status(ctx)

@@ -26,8 +26,9 @@ func (l *lab) await(c *cluster, holds func(ha.ClusterStatus) bool) {
 	}
 }
 
-// TestFenceSetsNoSource: a cluster with a source rewinds itself to it, so the old site gets one
-// only from a return that the operator has confirmed.
+// TestFenceSetsNoSource verifies that the old site gets a replication source only after the
+// operator has confirmed the return task. A cluster that has a source rewinds itself to match that
+// source.
 func TestFenceSetsNoSource(t *testing.T) {
 	for name, before := range map[string]func(*lab){
 		"a running site": func(*lab) {},
@@ -62,8 +63,9 @@ func TestFenceSetsNoSource(t *testing.T) {
 	}
 }
 
-// TestLossOfADeadSite: the question uses the position that the dead primary stored last, and the
-// rows beyond the standby site's position survive the failover on the old site.
+// TestLossOfADeadSite verifies that the confirmation question uses the last position that the dead
+// primary stored. Rows that the standby site never received must still exist on the old site after
+// the failover.
 func TestLossOfADeadSite(t *testing.T) {
 	longtest.Skip(t, "it waits for sessions to expire")
 	t.Parallel()
@@ -115,7 +117,8 @@ func TestLossOfADeadSite(t *testing.T) {
 	}
 }
 
-// TestResumeDoesNotWait: the store shows that no request is in progress, and writes are blocked.
+// TestResumeDoesNotWait verifies that a resumed task continues immediately if the store shows no
+// request in progress. Waiting would keep writes blocked.
 func TestResumeDoesNotWait(t *testing.T) {
 	longtest.Skip(t, "two clusters change places")
 	t.Parallel()
@@ -151,7 +154,8 @@ func TestResumeDoesNotWait(t *testing.T) {
 	l.wants("south", "north")
 }
 
-// TestUnresponsiveSource: the refusal must not claim that the source has no primary.
+// TestUnresponsiveSource verifies that the error for an unresponsive source does not claim that the
+// source has no primary.
 func TestUnresponsiveSource(t *testing.T) {
 	longtest.Skip(t, "the primary waits for the source")
 	t.Parallel()
@@ -167,8 +171,9 @@ func TestUnresponsiveSource(t *testing.T) {
 	}
 }
 
-// TestYieldedSiteKeepsItsWrites: north has stopped for a switchover, but south is promoted without
-// north's last row and without a fence. North keeps the row until the operator confirms the return.
+// TestYieldedSiteKeepsItsWrites covers the case in which site north has stopped for a switchover,
+// but south is promoted without north's last row and without a fence. North keeps the row until the
+// operator confirms the return.
 func TestYieldedSiteKeepsItsWrites(t *testing.T) {
 	longtest.Skip(t, "it waits for sessions to expire")
 	t.Parallel()

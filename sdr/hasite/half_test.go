@@ -62,8 +62,8 @@ func (l *lab) returns(old, now *cluster) {
 	l.wants(now.Name(), old.Name())
 }
 
-// TestFailoverOfHalfASite: the reachable part of the old site is fenced. The rest is named before
-// anything changes, and is rejected when it returns.
+// TestFailoverOfHalfASite verifies that the reachable members of the old site are fenced. The
+// unreachable members must be named before anything changes, and must be rejected when they return.
 func TestFailoverOfHalfASite(t *testing.T) {
 	t.Run("the primary's machine is lost", func(t *testing.T) {
 		t.Parallel()
@@ -106,7 +106,7 @@ func TestFailoverOfHalfASite(t *testing.T) {
 		l, primary := related(t)
 		l.abandon(l.north, primary)
 		if err := l.servers.Server(primary).Twin().Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
-			t.Fatal(err) // manually, or by a unit that was not disabled
+			t.Fatal(err) // the server is started manually, or by a service unit that was not disabled
 		}
 		task, err := sdr.Failover(l.south, l.north)
 		if err != nil {

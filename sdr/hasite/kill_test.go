@@ -96,19 +96,19 @@ func (l *lab) tryOne(at int, task sdr.Task, err error) bool {
 		}
 	}
 	err = r.Run(ctx)
-	if err != nil && !errors.Is(err, errKilled) && !errors.Is(err, plan.ErrBusy) && ctx.Err() == nil { // busy: its lock ran out
+	if err != nil && !errors.Is(err, errKilled) && !errors.Is(err, plan.ErrBusy) && ctx.Err() == nil { // ErrBusy means that the program's lock expired
 		l.Fatalf("%s, killed at %d: %v", task.Plan.Name, at, err)
 	}
 	return err != nil
 }
 
-// TestKilledOverClusters: each task is killed at each crash point, and another program resumes or
-// undoes it while clients write. Both sites never accept writes at once, and a switchover loses
-// nothing.
+// TestKilledOverClusters kills each task at each crash point while clients write. Another program
+// then resumes or undoes the task. The two sites must never accept writes at the same time, and a
+// switchover must lose nothing.
 func TestKilledOverClusters(t *testing.T) {
 	step, most := 1, 100
 	if testing.Short() {
-		step, most = 9, 12 // two moments
+		step, most = 9, 12 // test only two crash points
 	} else {
 		longtest.Skip(t, "each moment of each task")
 	}

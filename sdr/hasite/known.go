@@ -17,9 +17,9 @@ import (
 // A cluster finds its partner at the recorded addresses. A relation can last for years, during
 // which the partner's members are added, removed and moved.
 
-// Learn records the addresses of the other site's servers at this site if they have changed, and
-// reports whether it did. It never changes a relation: each site must already have the other
-// recorded, and both must have the same database.
+// Learn updates this site's record of the other site's server addresses, and reports whether the
+// record changed. It never changes a relation: each site must already have the other recorded, and
+// both must have the same database.
 func (s *Site) Learn(ctx context.Context, other *Site) (bool, error) {
 	st, err := s.status(ctx)
 	if err != nil {
@@ -50,8 +50,8 @@ func known(st *ha.ClusterStatus) *ha.Source {
 	return nil
 }
 
-// hasAddresses reports whether all running members have published their addresses. Members that
-// have just started have not.
+// hasAddresses reports whether all running members have published their addresses. A member that
+// has just started has not published its address yet.
 func hasAddresses(st *sdr.State) bool {
 	return len(st.Addresses()) > 0 && !slices.ContainsFunc(st.Members, func(m sdr.Member) bool { return m.Seen && m.Address == "" })
 }
@@ -61,7 +61,7 @@ func same(a, b []string) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(one string) bool { return !slices.Contains(b, one) })
 }
 
-// learnTries is how often the cluster may change while the addresses are being recorded.
+// learnTries is how many times the cluster may change while the addresses are being recorded.
 const learnTries = 20
 
 // learn records the addresses of src, if it is this cluster's partner.

@@ -71,8 +71,8 @@ func (l *lab) learns(want bool) {
 	}
 }
 
-// TestServersAreReplaced: all servers have changed since the relation began, and the sites still
-// find each other.
+// TestServersAreReplaced verifies that the sites still find each other after all of their original
+// servers have been replaced.
 func TestServersAreReplaced(t *testing.T) {
 	t.Run("by their members", func(t *testing.T) {
 		t.Parallel()

@@ -31,7 +31,8 @@ type progress struct {
 const (
 	// lockTTL is how soon another program can resume a task after this one was killed.
 	lockTTL = 10 * time.Second
-	// lockTimeout is slightly longer, so that an immediate resume succeeds on the first call.
+	// lockTimeout is slightly longer than lockTTL, so that a task can be resumed on the first
+	// attempt immediately after its process was killed.
 	lockTimeout = lockTTL + 3*time.Second
 	saveTimeout = 15 * time.Second
 )
@@ -92,7 +93,7 @@ func (p *progress) acquire(ctx context.Context, txn dcs.Txn) (dcs.Revision, erro
 		}
 		if e, held := u.Snapshot.Get(txn.If[0].Key); held {
 			// The holder is this same run, so it is certainly alive. A PID could not prove that,
-			// because in a container the next run has the same one.
+			// because in a container the next run has the same PID.
 			if other := new(holder); json.Unmarshal(e.Value, other) == nil && other.Run == p.run {
 				return 0, busy(e.Value)
 			}

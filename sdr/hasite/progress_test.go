@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/sdr/hasite"
 )
 
-// TestLockOfAnEarlierRun: a program that was killed in a container has the same host and PID as the
-// next run, which must still wait for the lock's lease.
+// TestLockOfAnEarlierRun verifies that a run waits for the lease of a killed run to expire, even if
+// both runs have the same host and PID, as they do in a container.
 func TestLockOfAnEarlierRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := memory.New()

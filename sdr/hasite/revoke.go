@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// revoking returns an action that revokes the other site's access and then runs next, which
-// removes the recorded addresses.
+// revoking returns an action that revokes the other site's access and then calls the function next,
+// which removes the recorded addresses.
 func (w work) revoking(next func(context.Context, func(plan.Advance)) error) func(context.Context, func(plan.Advance)) error {
 	return func(ctx context.Context, say func(plan.Advance)) error {
 		st, err := w.Look(ctx)
@@ -28,7 +28,8 @@ func (w work) revoking(next func(context.Context, func(plan.Advance)) error) fun
 	}
 }
 
-// revoked verifies revoking. It returns what is missing.
+// revoked checks that the other site's access has been revoked, and describes anything that remains
+// to be done.
 func (w work) revoked(ctx context.Context, st sdr.State) string {
 	status, err := w.status(ctx)
 	switch {
@@ -40,8 +41,8 @@ func (w work) revoked(ctx context.Context, st sdr.State) string {
 	return ""
 }
 
-// otherServers returns the addresses of the other site's servers, as recorded here and, if that
-// site is reachable, as it reports them.
+// otherServers returns the addresses of the other site's servers. The result combines the addresses
+// recorded at this site with those that the other site reports, if it is reachable.
 func (w work) otherServers(ctx context.Context, here sdr.State) []string {
 	addresses := slices.Clone(here.Known)
 	if there, err := w.other.Look(ctx); err == nil {

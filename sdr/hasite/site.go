@@ -125,8 +125,8 @@ func stateOf(st *ha.ClusterStatus, now time.Time) sdr.State {
 	return out
 }
 
-// lastReported returns the furthest WAL position on the newest timeline that a member has stored.
-// A member's status outlives its manager.
+// lastReported returns the highest WAL position on the newest timeline, according to the members'
+// stored statuses. A status remains in the store after the member's manager has exited.
 func lastReported(st *ha.ClusterStatus) (end wal.LSN, timeline uint32) {
 	for _, m := range st.Members {
 		if s := m.Status; s.Timeline > timeline || (s.Timeline == timeline && s.LSN > end) {
@@ -142,7 +142,7 @@ func unfit(st *ha.ClusterStatus) string {
 	for _, m := range st.Members {
 		switch {
 		case !m.Alive:
-		case m.Status.Unfit == "", m.Status.Untaken: // an untaken server is set up for its new role first
+		case m.Status.Unfit == "", m.Status.Untaken: // a server configured by another tool is first set up for its new role
 			return ""
 		default:
 			why = append(why, fmt.Sprintf("%s: %s", m.Name, m.Status.Unfit))
@@ -151,10 +151,10 @@ func unfit(st *ha.ClusterStatus) string {
 	return strings.Join(why, "; ")
 }
 
-// safe returns the time up to which a standby cluster has every commit that its source
-// acknowledged, based only on the main standby's report. The main standby polls the source once per
-// heartbeat, a poll can take [ha.Settings].StoreLimit plus a second, and the report can be another
-// heartbeat old.
+// safe returns a time such that the standby cluster has every commit that its source acknowledged
+// before that time. It uses only the main standby's report. The main standby polls the source once
+// per heartbeat, a poll can take [ha.Settings].StoreLimit plus a second, and the report can be
+// another heartbeat old.
 func safe(st *ha.ClusterStatus, now time.Time) time.Time {
 	f, set := st.Source, &st.Settings
 	told, look := set.Heartbeat+set.StoreLimit, set.Heartbeat+set.StoreLimit+time.Second

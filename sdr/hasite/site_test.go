@@ -263,7 +263,8 @@ func TestLife(t *testing.T) {
 	}
 }
 
-// TestStartReplacesData: a standalone cluster becomes a copy of another once the operator confirms.
+// TestStartReplacesData verifies that a standalone cluster becomes a copy of another once the
+// operator confirms.
 func TestStartReplacesData(t *testing.T) {
 	l := &lab{TB: t, servers: hatest.NewServers()}
 	l.north, l.south = l.start("north", nil), l.start("south", nil)
@@ -292,7 +293,7 @@ func TestStartReplacesData(t *testing.T) {
 	l.has(l.south, w.end())
 }
 
-// TestForget: a task's records in the store are removed with the cluster.
+// TestForget verifies that a task's records in the store are removed with the cluster.
 func TestForget(t *testing.T) {
 	l := newLab(t)
 	l.run(sdr.Start(l.north, l.south))

@@ -70,8 +70,9 @@ func (s *Site) Steps(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
 	return nil, nil // the task made no temporary changes
 }
 
-// postcondition returns a check on the site's state that gives the managers time to report. Each
-// function in also is a further condition, and returns what is missing.
+// postcondition returns a check on the site's state. The check waits for the managers to report.
+// Any additional functions are further conditions, each of which returns a description of what is
+// missing.
 func (w work) postcondition(what string, holds func(sdr.State) bool, also ...func(context.Context, sdr.State) string) plan.Check {
 	return plan.Check{What: what, Within: settleTime, Look: plan.Holds{What: "status of " + w.cluster, Ask: func(ctx context.Context) (string, error) {
 		st, err := w.Look(ctx)
@@ -133,8 +134,8 @@ func (w work) follows() plan.Check {
 	}}}
 }
 
-// countStreaming counts the running members that stream the other cluster's WAL. why describes what
-// is missing, or is empty.
+// countStreaming counts the running members that stream the other cluster's WAL. The result why
+// describes what is missing, or is empty.
 func countStreaming(st *ha.ClusterStatus, source string) (have, of int, why string) {
 	var timeline uint32 // of the main standby
 	for _, m := range st.Members {
@@ -165,7 +166,7 @@ func countStreaming(st *ha.ClusterStatus, source string) (have, of int, why stri
 }
 
 // source describes the other cluster with the current addresses of its servers. It waits for
-// managers that have just started to publish theirs.
+// managers that have just started to publish their addresses.
 func (w work) source(ctx context.Context) (ha.Source, error) {
 	late := time.NewTimer(settleTime)
 	defer late.Stop()
@@ -186,7 +187,7 @@ func (w work) source(ctx context.Context) (ha.Source, error) {
 		case <-late.C:
 			again.Stop()
 			if len(src.Addresses) > 0 {
-				return src, nil // the standbys there point to the remaining servers
+				return src, nil // the other site's standbys lead to its remaining servers
 			}
 			return ha.Source{}, fmt.Errorf("hasite: %s does not report the addresses of its servers", w.other.Name())
 		case <-again.C:
@@ -194,10 +195,11 @@ func (w work) source(ctx context.Context) (ha.Source, error) {
 	}
 }
 
-// submit submits a request unless its goal is already met. If an earlier run submitted it, submit
-// waits for it to finish. If the cluster meanwhile discovers that its partner was promoted, it may
-// reject a request meant for a primary cluster, and the request is submitted once more. An
-// unreachable store fails immediately, because the operator may have to proceed without the site.
+// submit submits a request unless its goal is already met. If an earlier run has already submitted
+// the request, submit waits for that request to finish. If the cluster meanwhile discovers that its
+// partner was promoted, it may reject a request meant for a primary cluster, and the request is
+// submitted once more. If the store is unreachable, submit fails immediately, because the operator
+// may have to proceed without the site.
 func (w work) submit(ctx context.Context, done func(*ha.ClusterStatus) bool, give func() error) error {
 	if _, err := w.status(ctx); err != nil {
 		return err
@@ -224,8 +226,9 @@ func (w work) submit(ctx context.Context, done func(*ha.ClusterStatus) bool, giv
 	return fmt.Errorf("hasite: %s: %w", w.cluster, context.Cause(ctx))
 }
 
-// awaitLeader waits until the cluster has a leader that can carry out a request. There is briefly
-// none after the leader has failed. If none appears, the request itself reports that.
+// awaitLeader waits until the cluster has a leader that can carry out a request. After a leader
+// fails, the cluster is briefly without one. If no new leader appears, the request itself reports
+// the problem.
 func (w work) awaitLeader(ctx context.Context) {
 	late, cancel := context.WithTimeout(ctx, settleTime)
 	defer cancel()
@@ -236,7 +239,7 @@ func (w work) awaitLeader(ctx context.Context) {
 	}
 }
 
-// promote requests the promotion of the cluster, unless done already reports true.
+// promote requests the promotion of the cluster, unless the function done already returns true.
 func (w work) promote(ctx context.Context, done func(*ha.ClusterStatus) bool, give func() error) error {
 	if _, err := w.status(ctx); err != nil {
 		return err
@@ -294,8 +297,8 @@ func (w work) follow(ctx context.Context, say func(plan.Advance)) error {
 	return w.awaitStreaming(ctx, say)
 }
 
-// awaitStreaming waits until all running members are streaming, however long their copies take, and
-// reports how many are.
+// awaitStreaming waits until all running members are streaming, no matter how long they take to
+// copy the data. It reports the number of streaming members as progress.
 func (w work) awaitStreaming(ctx context.Context, say func(plan.Advance)) error {
 	if _, err := w.status(ctx); err != nil {
 		return err
@@ -344,8 +347,9 @@ func (w work) resumeWrites(ctx context.Context, _ func(plan.Advance)) error {
 	})
 }
 
-// isPromoted waits for the end of a request that an earlier run may have made, and reports whether
-// the cluster has been promoted. Its primary may not have reported that it accepts writes yet.
+// isPromoted reports whether the cluster has been promoted. It first waits for any request from an
+// earlier run to finish. A true result does not mean that the primary has already reported itself
+// as writable.
 func (w work) isPromoted(ctx context.Context) (promoted bool, err error) {
 	err = w.submit(ctx, func(st *ha.ClusterStatus) bool {
 		promoted = st.Source == nil && st.Reign.Cause == causePromoted
@@ -365,7 +369,7 @@ func (w work) take(ctx context.Context, _ func(plan.Advance)) error {
 	if st.Role != sdr.RoleYielded || st.End == 0 {
 		return fmt.Errorf("hasite: %s has not stepped down: its role is %q", w.other.Name(), st.Role)
 	}
-	w.learn(ctx) // record it as the partner of this primary cluster
+	w.learn(ctx) // record the other site as the partner of this primary cluster
 	return w.promote(ctx, func(st *ha.ClusterStatus) bool { return st.Source == nil && st.Writable }, func() error {
 		_, err := w.admin.PromoteCluster(ctx, ha.PromoteClusterSpec{SourceStopped: true, UpTo: st.End, Reason: "switchover of sites"})
 		return err
@@ -385,9 +389,9 @@ func (w work) seize(ctx context.Context, _ func(plan.Advance)) error {
 		if !errors.Is(err, ha.ErrRefused) {
 			return err
 		}
-		// The operator has confirmed that WAL may be lost, but was warned of two diverging
-		// databases only for a site declared lost. A fenced site can still have a server that no
-		// manager stops.
+		// The operator has accepted that WAL may be lost. However, the warning about diverging
+		// databases is shown only if the other site was declared lost. Even a fenced site can have
+		// a server that keeps running because no manager stops it.
 		if _, lerr := w.other.Look(ctx); lerr == nil && errors.Is(err, ha.ErrOtherWrites) {
 			return fmt.Errorf("hasite: a server of %s was not fenced; stop it manually and resume, or fail over without that site: %w", w.other.Name(), err)
 		}

@@ -19,7 +19,8 @@ import (
 // process that started it. The next run waits for it.
 
 const (
-	// $1 is the job's file, followed by the command. The exit status is recorded atomically.
+	// $1 is the job's file, and the remaining arguments are the command. The exit status is
+	// recorded atomically.
 	startJob = `job=$1; shift; mkdir -p -- "$(dirname -- "$job")"; rm -f -- "$job.exit"
 setsid sh -c 'job=$1; shift; s=0; "$@" >"$job.log" 2>&1 </dev/null || s=$?; echo $s >"$job.new"; mv -f -- "$job.new" "$job.exit"' sh "$job" "$@" >/dev/null 2>&1 </dev/null &
 echo $! >"$job.pid"`
@@ -69,7 +70,7 @@ func (s *Site) build(ctx context.Context, n *Node, report func(plan.Advance), ar
 	case state == "":
 		return fmt.Errorf("%s: %s: %w", n.Name, path.Base(args[0]), errJobKilled)
 	case state != "0":
-		code, _ := strconv.Atoi(state) // 0 if it is not a number; the output line decides
+		code, _ := strconv.Atoi(state) // 0 if the state is not a number; the output line then determines the result
 		return fmt.Errorf("%s: %w", n.Name, &plan.ExitError{Program: path.Base(args[0]), Exit: code, Line: last})
 	}
 	return nil

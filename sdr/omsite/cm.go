@@ -57,11 +57,13 @@ func (s *Site) hasStopFiles(ctx context.Context) (bool, error) {
 	return err == nil && !lacks.Load(), err
 }
 
-// stopCM stops CM and its servers; up is the result of isManaged. It is not enough that no
-// cm_server responds: without a majority none does, yet the agents continue to start servers.
+// stopCM stops CM and its servers; up is the result of isManaged. CM may be running even if no
+// cm_server responds: without a majority, the cm_servers are silent, but the agents continue to
+// start servers.
 func (s *Site) stopCM(ctx context.Context, how string, up bool) error {
 	if !up {
-		// Do not stop CM twice: it would wait for servers that gs_ctl has started since.
+		// Do not stop CM twice. The second stop would wait for servers that gs_ctl has started in
+		// the meantime.
 		if stopped, err := s.hasStopFiles(ctx); err != nil || stopped {
 			return err
 		}
@@ -88,8 +90,8 @@ func (s *Site) stopCM(ctx context.Context, how string, up bool) error {
 // findCM queries CM, if it is installed.
 const findCM = `command -v cm_ctl >/dev/null || exit 9; exec cm_ctl query`
 
-// cmIsConfigured is a precondition for stopping and starting servers. If CM runs the cluster
-// unexpectedly, it restarts the servers that gs_ctl stops.
+// cmIsConfigured is a precondition for stopping and starting servers. If CM manages the cluster
+// although the configuration says otherwise, CM restarts the servers that gs_ctl stops.
 func (s *Site) cmIsConfigured() plan.Check {
 	return s.condition("the configuration correctly states whether CM manages "+s.c.Name, func(ctx context.Context) (string, error) {
 		r, err := s.shell(ctx, s.nodes()[0], nil, findCM)

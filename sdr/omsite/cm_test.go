@@ -34,8 +34,8 @@ func onManaged(t *testing.T, test func(*testing.T, *fake)) {
 	}
 }
 
-// TestFailingCMQuery: a failed "cm_ctl query" never makes CM count as stopped. The task reports
-// cm_ctl's error or retries, and has the same result.
+// TestFailingCMQuery verifies that a failed "cm_ctl query" never makes CM count as stopped. The
+// task reports cm_ctl's error or retries, and has the same result.
 func TestFailingCMQuery(t *testing.T) {
 	t.Parallel()
 	onManaged(t, func(t *testing.T, begin *fake) {
@@ -69,8 +69,8 @@ func TestFailingCMQuery(t *testing.T) {
 	})
 }
 
-// TestCMWithoutAMajority: cm_ctl finds no cm_server, as in a cluster that is stopped. But the
-// agents run and start servers, so a failover stops them.
+// TestCMWithoutAMajority verifies that a failover stops CM's agents even if cm_ctl finds no
+// cm_server. The cluster then looks stopped, but the agents still start servers.
 func TestCMWithoutAMajority(t *testing.T) {
 	t.Parallel()
 	onManaged(t, func(t *testing.T, w *fake) {
@@ -82,8 +82,8 @@ func TestCMWithoutAMajority(t *testing.T) {
 	})
 }
 
-// TestFailoverOfCMWithADeadMachine: the rest of the old primary site is fenced, whichever machine
-// is lost.
+// TestFailoverOfCMWithADeadMachine verifies that the rest of the old primary site is fenced,
+// whichever machine is lost.
 func TestFailoverOfCMWithADeadMachine(t *testing.T) {
 	t.Parallel()
 	onManaged(t, func(t *testing.T, begin *fake) {
@@ -105,8 +105,8 @@ func TestFailoverOfCMWithADeadMachine(t *testing.T) {
 	})
 }
 
-// TestKilledBetweenTwoFiles: if a step writes two files, the second is written even after a crash
-// between them.
+// TestKilledBetweenTwoFiles verifies that if a step writes two files, the second is written even
+// after a crash between them.
 func TestKilledBetweenTwoFiles(t *testing.T) {
 	t.Parallel()
 	for _, x := range []struct {
@@ -151,7 +151,8 @@ func TestKilledBetweenTwoFiles(t *testing.T) {
 	}
 }
 
-// TestCMThatCannotBeStopped: no server is promoted while CM could restart the old primary.
+// TestCMThatCannotBeStopped verifies that no server is promoted while CM could restart the old
+// primary.
 func TestCMThatCannotBeStopped(t *testing.T) {
 	t.Parallel()
 	for _, headless := range []bool{false, true} {

@@ -50,7 +50,7 @@ func (s *Site) acquire(ctx context.Context) (leave func(), err error) {
 	}
 }
 
-// runWithin is run with a timeout.
+// runWithin is like run, but takes a timeout.
 func (s *Site) runWithin(ctx context.Context, timeout time.Duration, n *Node, args ...string) (plan.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -78,7 +78,7 @@ func (s *Site) runAny(ctx context.Context, timeout time.Duration, args ...string
 		}
 		errs = append(errs, err)
 		if errors.Is(err, context.DeadlineExceeded) && !s.isUnreachable(ctx, n) {
-			break // the program hangs, and would on the next node, too
+			break // the program hung, and would also hang on the next node
 		}
 	}
 	return nil, plan.Result{}, errors.Join(errs...)
@@ -88,8 +88,8 @@ func exitError(n *Node, program string, r plan.Result) error {
 	return fmt.Errorf("%s: %w", n.Name, &plan.ExitError{Program: path.Base(program), Exit: r.Exit, Line: lastLine(string(r.Stderr), string(r.Stdout))})
 }
 
-// lastLine returns the last informative line of the first text that has one. It skips the
-// boilerplate that gs_guc prints on every run or every failure.
+// lastLine returns the last informative line of output, searching the given texts in order. It
+// skips the boilerplate that gs_guc prints on every run or every failure.
 func lastLine(texts ...string) string {
 	for _, t := range texts {
 		for _, line := range slices.Backward(strings.Split(t, "\n")) {
@@ -110,13 +110,14 @@ func boilerplate() []string {
 }
 
 // sqlArgs returns the gsql command line. gsql connects as the cluster's user over the Unix socket
-// and reads statements from standard input, where other users cannot see them. It rejects "-f -".
+// and reads statements from standard input, where other users cannot see them. The option "-f -" is
+// not used, because gsql rejects it.
 func (s *Site) sqlArgs(n *Node) []string {
 	return []string{"gsql", "-p", strconv.Itoa(s.c.Port), "-d", "postgres", "-X", "-q", "-t", "-A"}
 }
 
-// sql runs statements on a server and returns the rows that start with mark, without the mark. gsql
-// also prints other lines, and continues after an error.
+// sql runs statements on a server and returns the rows whose first column is the constant mark,
+// with that column removed. gsql also prints other lines, and continues after an error.
 func (s *Site) sql(ctx context.Context, n *Node, statements string) (rows [][]string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
@@ -183,7 +184,7 @@ func (s *Site) isDown(ctx context.Context, n *Node) (bool, error) {
 	return false, fmt.Errorf("%s: gs_ctl status: %s", n.Name, lastLine(text))
 }
 
-// until polls a condition until it holds. why describes what is still missing.
+// until polls a condition until it holds. The condition's result describes what is still missing.
 func (s *Site) until(ctx context.Context, holds func(context.Context) (why string, err error)) error {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout())
 	defer cancel()

@@ -24,7 +24,7 @@ import (
 type Config struct {
 	Name  string // must differ from the other site's name
 	Nodes []Node // all database servers of the cluster
-	Port  int    // SQL port, the same on all nodes; tools and replication use the next one
+	Port  int    // SQL port, the same on all nodes; tools and replication use Port+1
 	// Exec runs programs on the nodes, as the system user that owns the cluster.
 	Exec plan.Executor
 	// Parallel is the maximum number of programs that Exec runs concurrently, on different nodes; 0
@@ -36,17 +36,17 @@ type Config struct {
 	Env []string
 	// Login returns the database account that a main standby uses to connect to the other cluster.
 	// The account must already exist, have the REPLICATION attribute, and be the same for both
-	// sites. Login is called only when a step of a start needs it.
+	// sites. Login is called only when a step of the start task needs the account.
 	Login func(context.Context) (gssdr.Login, error)
 	// HasCM states that CM and OM manage the cluster (cm_ctl, gs_om).
 	HasCM bool
-	// Storage states that the cluster's servers share one storage, and how the WAL reaches the
-	// other site, which must be of the same kind. Such a cluster needs DSS_HOME in Env, and no
-	// Login. If Storage is empty, each server has its own data and the sites use streaming
+	// Storage is set if the cluster's servers use shared storage, and specifies how the WAL reaches
+	// the other site. Both sites must be of the same kind. Such a cluster needs DSS_HOME in Env,
+	// and no Login. If Storage is empty, each server has its own data and the sites use streaming
 	// replication.
 	Storage gssdr.Storage
 	// Partner is the name of the other site in a relation created by gs_sdr, which stores no names.
-	// If it is empty, such relations are not detected.
+	// If Partner is empty, such relations are not detected.
 	Partner string
 	// Patience is the timeout for servers to reach a requested state; 0 is [DefaultPatience].
 	// Copying data has no timeout.
@@ -55,7 +55,8 @@ type Config struct {
 	Poll time.Duration
 }
 
-// DefaultPatience is longer than a large server needs for crash recovery.
+// DefaultPatience is the default for Config.Patience. It is long enough for the crash recovery of a
+// large server.
 const DefaultPatience = 20 * time.Minute
 
 // Node is a database server.
@@ -63,7 +64,7 @@ type Node struct {
 	Name    string   // pgxc_node_name: "dn_6001"
 	Host    string   // the machine name for Exec; empty: the executor's own machine
 	Address string   // IP address used by the other cluster's servers
-	IP      string   // address used within its own cluster; empty: Address
+	IP      string   // address used within the node's own cluster; defaults to Address
 	Dir     string   // its data directory
 	Env     []string // overrides Config.Env on this node
 	Cascade bool     // in a primary cluster, follows a standby instead of the primary
@@ -139,8 +140,8 @@ func New(c Config) (*Site, error) {
 	return s, nil
 }
 
-// FindStorage reads the value for [Config.Storage] from the server configuration on the nodes of a
-// cluster on shared storage. It is empty if none is set.
+// FindStorage determines [Config.Storage] for a cluster on shared storage by reading the server
+// configuration on its nodes. The result is empty if the configuration does not specify a value.
 func FindStorage(ctx context.Context, c Config) (gssdr.Storage, error) {
 	c.Storage = gssdr.Dorado // any value will do
 	s, err := New(c)

@@ -107,7 +107,8 @@ func (w *fake) wantRefusal(do task, want string) {
 
 func failoverLost(_, south *Site) (sdr.Task, error) { return sdr.Failover(south, sdr.Lost("north")) }
 
-// TestFenceStopsAServerThatRefusesLogins: it still commits for the clients that it has.
+// TestFenceStopsAServerThatRefusesLogins verifies that a server is stopped even if it refuses
+// logins, because it still commits for its existing clients.
 func TestFenceStopsAServerThatRefusesLogins(t *testing.T) {
 	onKinds(t, siteKinds, func(t *testing.T, w *fake) {
 		w.before = func(h *fakeHost, args []string) (plan.Result, bool) {
@@ -118,7 +119,8 @@ func TestFenceStopsAServerThatRefusesLogins(t *testing.T) {
 	})
 }
 
-// TestFailoverWithSilentMachines: one on either site or on both, within a minute of timeouts.
+// TestFailoverWithSilentMachines fails over with an unresponsive machine at one site or at both.
+// The timeouts must not add up to more than a minute.
 func TestFailoverWithSilentMachines(t *testing.T) {
 	onKinds(t, siteKinds, func(t *testing.T, begin *fake) {
 		for _, dead := range [][]string{{"n1"}, {"s1"}, {"s3"}, {"n1", "s1"}, {"n2", "s2"}} {
@@ -135,7 +137,8 @@ func TestFailoverWithSilentMachines(t *testing.T) {
 	})
 }
 
-// TestTasksThatCannotFinishAreRefused: the old primary keeps running.
+// TestTasksThatCannotFinishAreRefused verifies that a task that could not finish is rejected while
+// the old primary is still running.
 func TestTasksThatCannotFinishAreRefused(t *testing.T) {
 	onKinds(t, siteKinds, func(t *testing.T, begin *fake) {
 		w := begin.copy(t)
@@ -165,7 +168,8 @@ func TestTasksThatCannotFinishAreRefused(t *testing.T) {
 	})
 }
 
-// TestFailoverToCMWithoutAMajority: CM could not start the site again.
+// TestFailoverToCMWithoutAMajority verifies that a failover is rejected if CM at the standby site
+// has no majority, because CM could not start that site again.
 func TestFailoverToCMWithoutAMajority(t *testing.T) {
 	t.Parallel()
 	onManaged(t, func(t *testing.T, w *fake) {
@@ -175,7 +179,8 @@ func TestFailoverToCMWithoutAMajority(t *testing.T) {
 	})
 }
 
-// TestMachineLostAfterTheQuestion: the operator has not accepted that its server may keep running.
+// TestMachineLostAfterTheQuestion loses a machine after the operator has confirmed a failover. The
+// operator has not accepted the risk that the server on that machine keeps running.
 func TestMachineLostAfterTheQuestion(t *testing.T) {
 	onKinds(t, siteKinds, func(t *testing.T, w *fake) {
 		r := w.runner(failover)
@@ -192,7 +197,7 @@ func TestMachineLostAfterTheQuestion(t *testing.T) {
 	})
 }
 
-// TestQuestionWarnsOfCM: CM starts an unfenced site by itself.
+// TestQuestionWarnsOfCM checks for the warning that CM restarts an unfenced site automatically.
 func TestQuestionWarnsOfCM(t *testing.T) {
 	t.Parallel()
 	onManaged(t, func(t *testing.T, w *fake) {
@@ -204,7 +209,8 @@ func TestQuestionWarnsOfCM(t *testing.T) {
 	})
 }
 
-// TestNodeThatCMDoesNotList: its run mode is unknown, so the other site is not promoted.
+// TestNodeThatCMDoesNotList verifies that the other site is not promoted if CM does not list a
+// node, because the run mode of that node is unknown.
 func TestNodeThatCMDoesNotList(t *testing.T) {
 	onKinds(t, []siteKind{{gssdr.Stream, true}}, func(t *testing.T, w *fake) {
 		w.before = func(h *fakeHost, args []string) (plan.Result, bool) {
@@ -216,7 +222,8 @@ func TestNodeThatCMDoesNotList(t *testing.T) {
 	})
 }
 
-// TestCascadeStandbyKeepsItsRole: through a switchover in each direction.
+// TestCascadeStandbyKeepsItsRole verifies that a cascade standby has the same role after a
+// switchover in each direction.
 func TestCascadeStandbyKeepsItsRole(t *testing.T) {
 	t.Parallel()
 	for _, k := range siteKinds[:2] {
@@ -235,7 +242,8 @@ func TestCascadeStandbyKeepsItsRole(t *testing.T) {
 	}
 }
 
-// TestSlowPromotion: gs_ctl gets the site's timeout, and the server's role decides.
+// TestSlowPromotion verifies that gs_ctl runs with the site's timeout, and that the server's role
+// determines whether the promotion succeeded.
 func TestSlowPromotion(t *testing.T) {
 	onKinds(t, siteKinds[:2], func(t *testing.T, w *fake) {
 		w.before = func(h *fakeHost, args []string) (plan.Result, bool) {
@@ -255,7 +263,8 @@ func TestSlowPromotion(t *testing.T) {
 	})
 }
 
-// TestCMRefusesToStart: the command is repeated, and its reason is reported.
+// TestCMRefusesToStart verifies that a failed "cm_ctl start" is retried and that the reason for the
+// failure is reported.
 func TestCMRefusesToStart(t *testing.T) {
 	t.Parallel()
 	onManaged(t, func(t *testing.T, begin *fake) {
@@ -276,8 +285,8 @@ func TestCMRefusesToStart(t *testing.T) {
 	})
 }
 
-// TestFilesAreInPlaceBeforeTheStart: servers read the run mode, and CM its maintenance file, only
-// at startup.
+// TestFilesAreInPlaceBeforeTheStart verifies that the run mode and the maintenance file are written
+// before the servers and CM start, because both are read only at startup.
 func TestFilesAreInPlaceBeforeTheStart(t *testing.T) {
 	onKinds(t, siteKinds[:2], func(t *testing.T, w *fake) {
 		const forCM = "/app/bin/" + maintenanceFile
@@ -298,8 +307,9 @@ func TestFilesAreInPlaceBeforeTheStart(t *testing.T) {
 	})
 }
 
-// TestReleasedTasksCanBeResumed: progress is stored with the fingerprint of the plan's text. A change
-// of that text strands the tasks that an earlier release has begun.
+// TestReleasedTasksCanBeResumed verifies that the plans' fingerprints have not changed. Progress is
+// stored with the fingerprint, so a change would make it impossible to resume tasks that an earlier
+// release has started.
 func TestReleasedTasksCanBeResumed(t *testing.T) {
 	var got []string
 	for _, k := range siteKinds {

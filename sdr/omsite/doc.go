@@ -23,11 +23,11 @@
 // # Passwords
 //
 // The password for the other cluster does not appear in arguments or the environment. This package
-// encrypts it and passes it to the database on a program's standard input. A main standby is built
-// without it, because the primary treats a connection from an address in its own channels as coming
-// from its own cluster. There is one exception. If the other site is reachable only by its own
-// program, the keys must be fetched by gs_ctl, which takes the password as an argument and erases
-// it immediately. The plan notes this in that step.
+// encrypts it and passes it to the database on a program's standard input. Building a main standby
+// needs no password, because the primary treats every address in its channels as part of its own
+// cluster. There is one exception. If the other site is operated by a separate program and this
+// program cannot reach it, the keys must be fetched by gs_ctl, which takes the password as an
+// argument and erases it immediately. The description of that step mentions the exception.
 //
 // # Clusters managed by CM
 //

@@ -28,7 +28,7 @@ type fake struct {
 	hosts map[string]*fakeHost
 	now   int           // seconds
 	poll  time.Duration // the polling interval
-	count int           // commands
+	count int           // number of commands run
 	// stop kills the calling process before or after a given command.
 	stop   func(count int, args []string) (before, after bool)
 	cancel func(error)
@@ -40,13 +40,13 @@ type fake struct {
 	cm      map[string]*fakeCM // by site; nil without CM
 	gone    string             // a machine that does not answer
 	clients bool               // a client writes wherever it can before each command
-	acked   []string           // what it was told is there
-	single  bool               // no two servers may accept writes
+	acked   []string           // the writes that were acknowledged to the client
+	single  bool               // at most one server may accept writes
 
-	// before runs before each command, and can answer in its place.
+	// before is a hook that runs before each command and can supply the command's result.
 	before func(h *fakeHost, args []string) (plan.Result, bool)
 	silent map[string]bool // machines that drop packets: ssh gives up after TCP's timeout
-	waited time.Duration   // for those
+	waited time.Duration   // total time spent waiting for silent machines
 
 	mu sync.Mutex // the lock of a long task is renewed concurrently with its commands
 }

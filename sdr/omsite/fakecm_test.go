@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// fakeCM runs a site's servers as CM is documented to: in the mode that it read when it started.
-// Its exit status is always 0.
+// fakeCM simulates the documented behavior of CM: it runs a site's servers in the mode that was
+// configured when CM started. Its exit status is always 0.
 type fakeCM struct {
 	runs                 bool
 	headless             bool // its agents run, and no cm_server has a majority
@@ -32,7 +32,7 @@ func (m *fakeCM) turn(w *fake, site string, on bool) {
 	}
 }
 
-// mayStop fails the test for a stop that CM would undo.
+// mayStop fails the test if a server is stopped while CM would restart it.
 func (h *fakeHost) mayStop(w *fake) {
 	if cm := w.cm[h.site]; cm != nil && cm.runs {
 		w.t.Errorf("gs_ctl stops %s, which CM starts again", h.node.Name)

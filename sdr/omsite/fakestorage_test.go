@@ -24,7 +24,7 @@ import (
 // an array may replicate the WAL to the other site.
 type fakeArray struct {
 	storage gssdr.Storage
-	copies  bool   // it does so
+	copies  bool   // the array replicates the WAL
 	from    string // the site whose WAL volume is writable
 	hasty   int    // how many times CM stops a primary too late, after another server has started to take over
 }
@@ -33,9 +33,9 @@ type fakeArray struct {
 type fakeDSS struct {
 	serves  bool
 	alone   bool   // dssserver is in maintenance mode
-	mode    string // with which the database was started
+	mode    string // the run mode with which the database was started
 	mute    bool   // the WAL ends at a segment boundary, so a streaming main standby rejects logins
-	control string // state in the control file, the same for all of a site
+	control string // state in the control file, which all servers of a site share
 }
 
 const dualInst = "/dss/cfg/dss_inst.ini"
@@ -128,8 +128,8 @@ func (w *fake) replicateDual() {
 	}
 }
 
-// hears reports whether a server accepts connections from an address, which takes any rule for it
-// other than reject.
+// hears reports whether a server accepts connections from an address. Any rule for that address is
+// sufficient, except a reject rule.
 func (h *fakeHost) hears(from *fakeHost) bool {
 	return slices.ContainsFunc(conf.ParseHBA(hbaFile, h.files["/data/"+hbaFile]).Rules(), func(r conf.HBARule) bool {
 		return r.Method != "reject" && r.Address.Text == from.node.Address+"/32"
@@ -173,7 +173,7 @@ func (w *fake) confirm(_ context.Context, question string) (bool, error) {
 	return true, nil
 }
 
-// doDual is do for programs that differ on shared storage.
+// doDual is the variant of the do method for programs that behave differently on shared storage.
 func (h *fakeHost) doDual(w *fake, c plan.Command) (plan.Result, bool) {
 	switch path.Base(c.Args[0]) {
 	case "gsql":
@@ -279,7 +279,7 @@ func (h *fakeHost) dualCtl(w *fake, args []string) plan.Result {
 			h.wal = append(h.wal, "promoted")
 			w.begins(h)
 		}
-		return plan.Result{Exit: 1, Stdout: []byte("failover timeout after 60 seconds.\n")} // whatever happens
+		return plan.Result{Exit: 1, Stdout: []byte("failover timeout after 60 seconds.\n")} // reported regardless of the outcome
 	case "querybuild":
 	case "build":
 		for _, other := range w.at(h.site) {
@@ -306,7 +306,7 @@ func (h *fakeHost) dualCtl(w *fake, args []string) plan.Result {
 	return plan.Result{}
 }
 
-// dual is ctl for a cluster on shared storage.
+// dual is the variant of ctl for a cluster on shared storage.
 func (m *fakeCM) dual(w *fake, site string, args []string) plan.Result {
 	at := map[string]*string{"--agent": &m.agent, "--server": &m.server}
 	switch args[0] {
@@ -376,7 +376,7 @@ func (h *fakeHost) dualSQL(w *fake, text string) (r plan.Result) {
 				row("receiver", stateNormal, rolePrimary, h.upstream.end().String(), h.end().String())
 			}
 		case has("query_node_reform_info"):
-			row(fmt.Sprint(w.count)) // it is quick
+			row(fmt.Sprint(w.count)) // a reform finishes immediately
 		case has("pg_control_system"):
 			row("system", h.system)
 		case has("'current'"):
@@ -454,8 +454,8 @@ func TestDualClustersSwapRoles(t *testing.T) {
 	}
 }
 
-// TestDualWithoutTheEndOfTheWAL: a site that has not applied the last record is not promoted, and
-// the old primary is restored.
+// TestDualWithoutTheEndOfTheWAL verifies that a site that has not applied the last record is not
+// promoted, and the old primary is restored.
 func TestDualWithoutTheEndOfTheWAL(t *testing.T) {
 	t.Parallel()
 	w := newDual(t, gssdr.Stream, false)
@@ -489,8 +489,8 @@ func TestDualWithoutTheEndOfTheWAL(t *testing.T) {
 	}
 }
 
-// TestDualStopsCleanly: a cluster that did not shut down cleanly is started and stopped again. If
-// that also fails, the old primary is restored.
+// TestDualStopsCleanly verifies that a cluster that did not shut down cleanly is started and
+// stopped again. If that also fails, the old primary is restored.
 func TestDualStopsCleanly(t *testing.T) {
 	t.Parallel()
 	begin := newDual(t, gssdr.Dorado, true)
@@ -516,7 +516,7 @@ func TestDualStopsCleanly(t *testing.T) {
 	}
 }
 
-// TestDualFailoverWithADeadMachine: the rest of the old primary site is fenced.
+// TestDualFailoverWithADeadMachine verifies that the rest of the old primary site is fenced.
 func TestDualFailoverWithADeadMachine(t *testing.T) {
 	t.Parallel()
 	w := newDual(t, gssdr.Dorado, true)

@@ -213,7 +213,7 @@ func TestKilled(t *testing.T) {
 		name  string
 		from  *fake
 		do    task
-		every int // one command of so many
+		every int // test only every nth command
 		loss  int // rows that may be missing: those written while the old primary is being stopped
 	}
 	all := []killed{
@@ -346,7 +346,7 @@ func TestTakenBack(t *testing.T) {
 					}
 					r := w.runner(x.do)
 					if err := r.Run(t.Context()); err == nil {
-						through++ // it was asked again
+						through++ // the failed command was retried
 						continue
 					}
 					n, _ := w.sites()
@@ -388,7 +388,7 @@ func TestTakenBack(t *testing.T) {
 	}
 }
 
-// TestClusterOfCM: a missing HasCM setting is reported before any server is stopped.
+// TestClusterOfCM verifies that a missing HasCM setting is reported before any server is stopped.
 func TestClusterOfCM(t *testing.T) {
 	t.Parallel()
 	w := newFake(t)
@@ -406,8 +406,8 @@ func TestClusterOfCM(t *testing.T) {
 	}
 }
 
-// TestRelationOfGsSdr: a relation that exists only in gs_sdr's files is detected, continued and
-// ended, and the remaining files match those that the tool would leave.
+// TestRelationOfGsSdr verifies that a relation that exists only in gs_sdr's files is detected,
+// continued and ended, and the remaining files match those that the tool would leave.
 func TestRelationOfGsSdr(t *testing.T) {
 	t.Parallel()
 	w := newFake(t)
@@ -446,7 +446,7 @@ func TestRelationOfGsSdr(t *testing.T) {
 	}
 }
 
-// TestReturnCopiesWhatDiffers: the old primary site rejoins without a full copy.
+// TestReturnCopiesWhatDiffers verifies that the old primary site rejoins without a full copy.
 func TestReturnCopiesWhatDiffers(t *testing.T) {
 	t.Parallel()
 	w := newFake(t)
@@ -455,7 +455,7 @@ func TestReturnCopiesWhatDiffers(t *testing.T) {
 	w.run(failover)
 	w.run(func(n, s *Site) (sdr.Task, error) { return sdr.Return(s, n) })
 	for name, h := range w.hosts {
-		if want := map[string]int{"south": 1}[h.site]; h.copies != want { // those of the start
+		if want := map[string]int{"south": 1}[h.site]; h.copies != want { // the full copies made by the start task
 			t.Errorf("%s was copied %d times, want %d", name, h.copies, want)
 		}
 		if strings.Contains(strings.Join(strings.Fields(h.files["/data/"+hbaFile]), " "), "all omm 10.0.0") {

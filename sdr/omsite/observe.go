@@ -20,7 +20,7 @@ import (
 const (
 	rolePrimary = "Primary"
 	roleNormal  = "Normal"  // a primary without channels
-	roleUnknown = "Unknown" // the same on shared storage, in a cluster that is set up for a second site
+	roleUnknown = "Unknown" // like roleNormal, but in a shared-storage cluster that is set up for a second site
 	roleStandby = "Standby"
 	roleMain    = "Main Standby"
 	roleCascade = "Cascade Standby"

@@ -70,8 +70,9 @@ func (s *Site) readyToFence(ctx context.Context) error {
 	return s.hasTools(ctx)
 }
 
-// lostSinceReady fails once for each machine that became unreachable after the operator confirmed
-// the failover, because the question did not warn that its server may continue to accept writes.
+// lostSinceReady returns an error, once per machine, if a machine became unreachable after the
+// operator confirmed the failover. The operator was not warned that the server on that machine may
+// continue to accept writes.
 func (s *Site) lostSinceReady(ctx context.Context) error {
 	var errs []error
 	for _, n := range s.probeAll(ctx) {

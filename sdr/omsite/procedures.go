@@ -12,12 +12,13 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// procedures is what differs between the two kinds of cluster: [streaming] and [sharedStorage].
-// Both build on a [Site], which runs programs, queries servers and keeps the relation record.
+// procedures holds the operations that differ between the two kinds of cluster: [streaming] and
+// [sharedStorage]. Both build on a [Site], which runs programs, queries servers and keeps the
+// relation record.
 type procedures interface {
 	// tool returns the openGauss tool for this kind of cluster.
 	tool() gssdr.Tool
-	// validate returns an error if the configuration does not allow a part.
+	// validate returns an error if the configuration does not allow the given part of a task.
 	validate(p sdr.Part) error
 	// mayTakeOver returns an error if a failover could not promote a server now.
 	mayTakeOver(ctx context.Context) error

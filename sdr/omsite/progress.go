@@ -21,15 +21,16 @@ import (
 )
 
 // Progress implements [sdr.Site]. The progress is stored on the nodes, and gs_sdr and gs_ddr
-// respect its lock. The lock of a killed process is recognized as stale immediately on its own
-// machine, and elsewhere after half a minute without renewal.
+// respect its lock. If a process is killed, other processes on the same machine recognize its lock
+// as stale immediately. On other machines, the lock becomes stale after half a minute without
+// renewal.
 func (s *Site) Progress() plan.Store { return &progress{s: s} }
 
 // Lock timing.
 const (
 	renewEvery     = 5 * time.Second
 	staleAfter     = 30 // seconds, for this package's locks
-	toolStaleAfter = 60 // seconds, for the tool's locks; until then its process may not be visible
+	toolStaleAfter = 60 // seconds, for the tool's locks; the owner of a newer lock may not be visible yet
 )
 
 // lockPrefix returns the lock prefix of openGauss's tool, which refuses to start if any node has
@@ -80,14 +81,15 @@ func (h holder) hasExited(me holder) bool {
 	return h.Machine != "" && h.Machine == me.Machine && startTime(h.PID) != h.Began
 }
 
-// listLocks prints age, name and content of each lock in $1 whose name begins with $2, and
-// whether the tool gs_$3 runs.
+// listLocks prints the age, name and content of each lock file in directory $1 whose name begins
+// with $2. It also prints whether the tool gs_$3 is running.
 const listLocks = `now=$(date +%s)
 for f in "$1"/"$2"*; do [ -e "$f" ] || continue
 echo "$((now - $(stat -c %Y -- "$f"))) ${f##*/} $(tr -d '\n' <"$f")"; done
 ps -u "$(id -u)" -o args= 2>/dev/null | grep -q "[g]s_$3" && echo running || true`
 
-// touchFile does not create the file, because a removed lock was removed on purpose.
+// touchFile updates a lock file's modification time. It does not recreate a missing file, because
+// the lock was removed on purpose.
 const touchFile = `touch -c -- "$1"`
 
 // Lock implements [plan.Store].
@@ -112,7 +114,7 @@ func (p *progress) Lock(ctx context.Context) (func() error, error) {
 				continue
 			}
 			left = true
-			if !p.s.isUnreachable(ctx, n) { // otherwise its lock is stale by the time it returns
+			if !p.s.isUnreachable(ctx, n) { // the lock on an unreachable node will be stale by the time the node returns
 				errs = append(errs, err)
 			}
 		}

@@ -14,27 +14,28 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// A dead machine behind a router is silent, and a task runs hundreds of programs on each machine.
-// So a machine is probed with a short timeout before its first program and after each failure,
-// and the result of a failed probe is reused for a multiple of the time that it took. A program
-// that hangs, such as gsql on an overloaded server, does not make its machine unreachable.
+// Connections to a dead machine behind a router hang instead of failing, and a task runs hundreds
+// of programs on each machine. Each machine is therefore probed with a short timeout before its
+// first program and after each failure. A failed probe is cached for a multiple of the probe's
+// duration. A program that hangs, such as gsql on an overloaded server, does not make its machine
+// unreachable.
 const (
 	probeTimeout = 10 * time.Second
 	shortReuse   = 3  // 30 s for a silent machine
-	longReuse    = 60 // 10 min, during a task, for work that can do without the machine
+	longReuse    = 60 // 10 min; used during a task for work that does not need the machine
 )
 
-// errUnreachable is matched by the error of a program whose machine failed the probe.
+// errUnreachable means that a program could not run because its machine failed the probe.
 var errUnreachable = errors.New("the machine is unreachable")
 
-// machines is what all views of a Site know about its machines.
+// machines holds the reachability of a Site's machines. It is shared by all views of the Site.
 type machines struct {
 	of    map[*Node]*machine
 	tasks atomic.Int32 // number of tasks that hold the site's lock
 }
 
 type machine struct {
-	probing chan struct{} // full during a probe
+	probing chan struct{} // holds one element while a probe is running
 	// announced is set if the machine was reachable when the operator was told which machines
 	// cannot be fenced.
 	announced atomic.Bool
@@ -70,7 +71,8 @@ func (m *machine) get() probe {
 	return m.last
 }
 
-// invalidate makes the next program probe a machine that counts as reachable.
+// invalidate discards a successful probe result, so that the machine is probed again before the
+// next program runs.
 func (m *machine) invalidate() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -79,10 +81,10 @@ func (m *machine) invalidate() {
 	}
 }
 
-// view says how the steps of one part treat unreachable machines.
+// view specifies how the steps in one part of a task treat unreachable machines.
 type view struct {
-	partial bool // skip them: a failover works with the remaining machines
-	eager   bool // probe them again soon: the steps need them, or must stop them if they return
+	partial bool // skip unreachable machines; a failover works with the remaining ones
+	eager   bool // probe unreachable machines again soon, to use or stop them if they return
 }
 
 // with returns the same site under another view.
@@ -139,10 +141,10 @@ func (s *Site) skips(ctx context.Context, n *Node) bool {
 	return s.view.partial && s.isUnreachable(ctx, n)
 }
 
-// probeAll returns all nodes for a loop over them. It probes them at the same time first, so that
-// their timeouts do not add up.
+// probeAll probes all nodes concurrently and returns them. A caller that loops over the result then
+// does not wait for one timeout after another.
 func (s *Site) probeAll(ctx context.Context) []*Node {
-	s.each(func(_ int, n *Node) { _ = s.reach(ctx, n) }) // the loop gets the error
+	s.each(func(_ int, n *Node) { _ = s.reach(ctx, n) }) // the caller's loop gets the cached error
 	return s.nodes()
 }
 

@@ -61,7 +61,7 @@ type oldLogin struct {
 // errTooFewNodes means that fewer than half of the nodes respond.
 var errTooFewNodes = errors.New("fewer than half of the nodes respond")
 
-// enough returns an error unless at least half of the nodes responded.
+// enough returns an error if fewer than half of the nodes responded.
 func (s *Site) enough(answered int, errs []error) error {
 	if answered > 0 && 2*answered >= len(s.c.Nodes) {
 		return nil
@@ -108,7 +108,7 @@ func (s *Site) updateRecord(ctx context.Context, change func(*record) error) err
 	if err := change(&r); err != nil {
 		return err
 	}
-	if err := s.writeToolFiles(ctx, old, r); err != nil { // first, because a recorded change is not repeated
+	if err := s.writeToolFiles(ctx, old, r); err != nil { // write these files first, because a change is not repeated once it is recorded
 		return err
 	}
 	r.Saved++

@@ -39,7 +39,7 @@ func (s *Site) recordRelation(other sdr.Site, role sdr.Role) plan.Step {
 				return err
 			}
 			user := ""
-			if s.c.Login != nil { // shared storage needs none
+			if s.c.Login != nil { // shared storage needs no login
 				l, err := s.loginFor(ctx)
 				if err != nil {
 					return err
@@ -62,7 +62,8 @@ func (s *Site) recordRelation(other sdr.Site, role sdr.Role) plan.Step {
 				return "", err
 			}
 			all, port, err := find(ctx)
-			// State read from gs_sdr's files, which are written first, does not count as a record.
+			// gs_sdr's files are written before the record, so a relation found only in those files
+			// does not count as recorded.
 			if r.Saved == 0 || err == nil && !sameRelation(r, other.Name(), role, all, port) {
 				return "the relation is not recorded", nil
 			}
@@ -94,9 +95,9 @@ func (s *Site) isForgotten(ctx context.Context) (string, error) {
 	return "", err
 }
 
-// leaveManaged is leave for a cluster managed by CM. CM would promote a server if the cluster were
-// configured as an ordinary one, so it remains configured as the standby of a site that no longer
-// admits it.
+// leaveManaged is the variant of leave for a cluster managed by CM. The cluster remains configured
+// as a standby, although the other site no longer accepts its connections. If it were configured as
+// an ordinary cluster, CM would promote a server.
 func (s *Site) leaveManaged() []plan.Step {
 	return []plan.Step{{Name: "leave", Do: []plan.Op{do("remove the relation from "+relationFile+" on all nodes", s.forget)}, After: []plan.Check{
 		check("no relation is recorded", s.isForgotten),
@@ -131,7 +132,8 @@ func (s *Site) yieldedEnd(ctx context.Context, other sdr.Site) (end wal.LSN, why
 	return st.End, "", nil
 }
 
-// mainStreams returns a reason unless a main standby is streaming from a primary.
+// mainStreams checks that a main standby is streaming from a primary, and returns the reason if the
+// check fails.
 func (s *Site) mainStreams(ctx context.Context) (string, error) {
 	why := s.c.Name + " has no main standby"
 	for _, v := range s.servers(ctx) {

@@ -22,7 +22,7 @@ const (
 // roles are the start modes of a cluster's leading server and of the others.
 type roles struct{ one, others string }
 
-// roleOf returns the role that a server started in mode reports.
+// roleOf returns the role that a server reports after it is started in the given mode.
 func roleOf(mode string) string {
 	return map[string]string{modePrimary: rolePrimary, modeStandby: roleStandby, modeMain: roleMain, modeCascade: roleCascade}[mode]
 }
@@ -63,7 +63,8 @@ func (s *Site) recordLeader(ctx context.Context) error {
 	return s.updateRecord(ctx, func(r *record) error { r.Main = name; return nil })
 }
 
-// areAll returns a reason unless all servers have the expected roles.
+// areAll checks that all servers have the expected roles, and returns the reason if the check
+// fails.
 func (s *Site) areAll(ctx context.Context, as roles) (string, error) {
 	var wrong []string
 	ones := 0
@@ -73,7 +74,7 @@ func (s *Site) areAll(ctx context.Context, as roles) (string, error) {
 		case v.err != nil:
 			return "", v.err
 		case v.is(roleCascade) && (v.node.Cascade || s.c.HasCM): // CM can move the role to another node
-		case v.role == roleCascade && v.node.Cascade && s.skipsAnyNode(ctx): // its standby may be the missing one
+		case v.role == roleCascade && v.node.Cascade && s.skipsAnyNode(ctx): // its upstream standby may be the skipped node
 		case v.is(roleOf(as.one)), as.one == modePrimary && v.role == roleNormal:
 			ones++
 		case !v.is(roleOf(as.others)):

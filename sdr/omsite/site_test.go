@@ -28,7 +28,7 @@ type writer struct {
 
 	mu      sync.Mutex
 	last    time.Time     // time of the last write
-	longest time.Duration // without one
+	longest time.Duration // longest time without a write
 }
 
 // gap returns the longest time without a write since the last call.
@@ -85,7 +85,7 @@ func (x *writer) end(ask server) (acked, missing int) {
 	return len(x.acked), missing
 }
 
-// servers are those of both sites.
+// servers returns the servers of both sites.
 func (w *world) servers() (all []server) {
 	for _, c := range []*regions.Cluster{w.p, w.s} {
 		for _, m := range c.Members {

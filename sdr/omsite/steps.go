@@ -41,8 +41,9 @@ func viewFor(p sdr.Part) view {
 	return view{partial: p == sdr.PartFence || p == sdr.PartSeize, eager: p != sdr.PartSeize}
 }
 
-// orPartial makes the steps of PartSettle skip unreachable machines when they end a failover.
-// Other tasks end with the same steps, so the stored relation decides when they run.
+// orPartial makes the steps of PartSettle skip unreachable machines at the end of a failover. Other
+// tasks end with the same steps, so the steps read the stored relation at run time to tell the
+// cases apart.
 func (s *Site) orPartial(steps []plan.Step, other sdr.Site) []plan.Step {
 	partial, _ := s.with(viewFor(sdr.PartSeize)).part(sdr.PartSettle, other) // it cannot fail
 	isFailover := func(ctx context.Context) bool {
@@ -70,11 +71,11 @@ func (s *Site) orPartial(steps []plan.Step, other sdr.Site) []plan.Step {
 	return steps
 }
 
-// graceDivisor sets the share of the timeout (1/100) for which a postcondition may fail briefly, as
-// when replication reconnects.
+// graceDivisor determines how long a postcondition may fail temporarily, for example while
+// replication reconnects. The grace period is 1/100 of the timeout.
 const graceDivisor = 100
 
-// do returns an operation of a step. what is the equivalent manual command.
+// do returns an operation of a step. The what argument is the equivalent manual command.
 func do(what string, f func(context.Context) error) plan.Op {
 	return plan.Call{What: what, Do: func(ctx context.Context, _ func(plan.Advance)) error { return f(ctx) }}
 }
@@ -128,13 +129,13 @@ func (s *Site) onEach(ctx context.Context, f func(context.Context, *Node) error)
 	return errors.Join(errs...)
 }
 
-// onReachable is onEach without the unreachable nodes, under any view.
+// onReachable is like onEach, but always skips unreachable nodes, regardless of the view.
 func (s *Site) onReachable(ctx context.Context, f func(context.Context, *Node) error) error {
 	return s.with(view{partial: true, eager: s.view.eager}).onEach(ctx, f)
 }
 
-// forEach returns the operations that run f on the nodes. words describes the command for each
-// node.
+// forEach returns the operations that run f on the nodes. The describe function returns the command
+// for each node.
 func (s *Site) forEach(describe func(*Node) string, f func(context.Context, *Node) error) []plan.Op {
 	var ops []plan.Op
 	for _, n := range s.nodes() {

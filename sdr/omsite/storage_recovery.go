@@ -11,8 +11,9 @@ import (
 )
 
 // If the copied WAL ends at a segment boundary, as it does after a backup, a main standby treats
-// the WAL that it then receives as part of crash recovery. It replays all of it and rejects logins
-// until the stream breaks. After a restart, the partly filled segment shows it where the WAL ends.
+// the WAL that it then receives as part of crash recovery. The standby replays all of that WAL and
+// rejects logins until the stream breaks. After a restart, the partly filled segment tells the
+// standby where the WAL ends.
 
 // maxSilentPolls is the number of polls for which a main standby may stream without responding.
 const maxSilentPolls = 60

@@ -25,7 +25,7 @@ func (m runMode) double() string {
 	return map[runMode]string{runAlone: "0", runPrimary: "1", runStandby: "2"}[m]
 }
 
-// storage returns the value for dssserver.
+// storage returns the run mode as dssserver spells it.
 func (m runMode) storage() string {
 	if m == runStandby {
 		return string(runStandby)
@@ -96,11 +96,13 @@ func (s sharedStorage) stop(ctx context.Context, how string) error {
 	return s.stopServer(ctx, last, how)
 }
 
-// lastReform queries when the servers last agreed on their membership.
+// lastReform is the query for the time of the last successful reform, in which the servers agreed
+// on their membership.
 const lastReform = "select 'gk', max(reform_end_time) from query_node_reform_info() where is_reform_success;"
 
-// awaitReform waits until a server knows that it is alone, because a server stopped during a reform
-// exits uncleanly. If the reform does not happen, the server is stopped anyway after a while.
+// awaitReform waits until a server knows that it is the only remaining member, because a server
+// stopped during a reform exits uncleanly. If the reform does not happen, the server is stopped
+// anyway after a while.
 func (s sharedStorage) awaitReform(ctx context.Context, n *Node, before string) {
 	const polls = 20
 	tick := time.NewTicker(s.poll())
@@ -211,7 +213,7 @@ func (s sharedStorage) setStorageMode(ctx context.Context, n *Node, m runMode) e
 	})
 }
 
-// hasMode verifies setMode.
+// hasMode checks that setMode has taken effect.
 func (s sharedStorage) hasMode(m runMode) plan.Check {
 	return check("the run mode for the next start is "+string(m), func(ctx context.Context) (string, error) {
 		if r, err := s.load(ctx); err != nil || r.Mode != string(m) {
@@ -230,8 +232,9 @@ func (s sharedStorage) isMode(ctx context.Context, m runMode) (string, error) {
 			if err != nil {
 				return "", err
 			}
-			// cm_ctl neither sets nor lists anything on a node that its pssh does not reach. OM
-			// installs an agent and a cm_server on every node.
+			// cm_ctl skips any node that pssh cannot reach, both when setting and when listing
+			// parameters. OM installs an agent and a cm_server on every node, so every node must be
+			// listed.
 			values := listed(text, doubleMode)
 			if want := len(s.present(ctx)); len(values) < want {
 				return fmt.Sprintf("cm_ctl list --param %s shows %s for %d of %d nodes", kind, doubleMode, len(values), want), nil
@@ -265,7 +268,7 @@ func (s sharedStorage) isMode(ctx context.Context, m runMode) (string, error) {
 // start starts all servers that are not running.
 func (s sharedStorage) start(ctx context.Context, m runMode) error {
 	if s.c.HasCM {
-		if err := s.sequentially(ctx, s.endMaintenance); err != nil { // CM starts its own dssserver, and would mistake a running one for it
+		if err := s.sequentially(ctx, s.endMaintenance); err != nil { // CM would mistake a running dssserver for the one that CM starts
 			return err
 		}
 		return s.startCM(ctx)
@@ -290,13 +293,13 @@ func (s sharedStorage) runDetached(ctx context.Context, n *Node, log string, arg
 	return err
 }
 
-// stopTries is how often a cluster is restarted to get a clean shutdown. CM kills a primary that
-// has not exited after a minute, and it stops all servers at the same time, so another server can
-// start to take over.
+// stopTries is how many times a cluster is restarted to get a clean shutdown. A shutdown by CM can
+// be unclean for two reasons: CM kills a primary that has not exited after a minute, and CM stops
+// all servers at the same time, so another server can start to take over.
 const stopTries = 3
 
-// cleanWALEnd is walEnd for a primary cluster. It starts and stops the cluster again as long as the
-// shutdown was not clean.
+// cleanWALEnd is like walEnd, for a primary cluster. If the shutdown was not clean, it starts and
+// stops the cluster and tries again.
 func (s sharedStorage) cleanWALEnd(ctx context.Context) (end wal.LSN, err error) {
 	for try := 1; ; try++ {
 		if end, err = s.walEnd(ctx); !errors.Is(err, errUncleanShutdown) || try == stopTries {

@@ -46,8 +46,8 @@ var (
 	storageStandby = roles{modeMain, modeStandby}    // read-only
 )
 
-// settingsFor returns the parameters that a server needs in addition to its channels. The name
-// distinguishes the slots of main standbys from other slots.
+// settingsFor returns the parameters that a server needs in addition to its channels. The
+// application name distinguishes the slots of main standbys from other slots.
 func (s sharedStorage) settingsFor(n *Node, role sdr.Role) map[string]*string {
 	kind, storage, off := slotPrimary, string(s.c.Storage), "off"
 	if role == sdr.RoleStandby {
@@ -56,8 +56,8 @@ func (s sharedStorage) settingsFor(n *Node, role sdr.Role) map[string]*string {
 	name := kind + strings.TrimPrefix(n.Name, "dn_")
 	all := map[string]*string{"ss_disaster_mode": &storage, "application_name": &name, "ha_module_debug": &off}
 	if s.c.Storage == gssdr.Stream {
-		// Otherwise commits would wait for the other site, even before it has its copy or after it
-		// is lost.
+		// Otherwise commits would wait for the other site, even before that site has copied the
+		// data or after that site is lost.
 		all[syncNames] = new(string)
 	}
 	return all
@@ -162,7 +162,7 @@ func (s sharedStorage) withdrawMain(ctx context.Context, n *Node) error {
 	})
 }
 
-// admitsMain returns a reason if withdrawMain has not been done yet.
+// admitsMain checks that withdrawMain has taken effect, and returns the reason if the check fails.
 func (s sharedStorage) admitsMain(ctx context.Context, n *Node) (string, error) {
 	if r, err := s.load(ctx); err != nil || len(r.Peers) == 0 {
 		return "", err
@@ -329,7 +329,7 @@ func (s sharedStorage) runsWith(ctx context.Context, storage string) (string, er
 	})
 }
 
-// join makes this cluster a copy of the other. It must be a complete cluster already, and its
+// join makes this cluster a copy of the other. This cluster must already be fully set up, and its
 // data is replaced.
 func (s sharedStorage) join(other sdr.Site) []plan.Step {
 	steps := []plan.Step{

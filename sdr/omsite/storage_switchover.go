@@ -25,11 +25,12 @@ import (
 // on shared storage.
 const storageSendersQuery = "select 'gk', peer_role, peer_state, sender_flush_location, receiver_flush_location, pid from pg_stat_get_wal_senders();"
 
-// maxLag is the maximum lag of a main standby when the primary is stopped. It catches up while
-// the clients are disconnected.
+// maxLag is the maximum lag of a main standby when the primary is stopped. The main standby catches
+// up while the clients are disconnected.
 const maxLag = wal.Bytes(16 << 20)
 
-// isFollowed returns a reason unless a main standby has nearly all of this site's WAL.
+// isFollowed checks that a main standby has nearly all of this site's WAL, and returns the reason
+// if the check fails.
 func (s sharedStorage) isFollowed(ctx context.Context) (string, error) {
 	n, err := s.primary(ctx)
 	if err != nil {
@@ -130,8 +131,9 @@ func (s sharedStorage) take(other sdr.Site) []plan.Step {
 	return append(steps, s.promote(other)...)
 }
 
-// hasApplied returns a reason if this site lacks WAL of the site that stepped down, or must not
-// take over. main is the server that has the WAL.
+// hasApplied checks that this site has replayed all WAL from the site that stepped down and is
+// allowed to take over. It returns the reason if the check fails. The result main is the server
+// that has the WAL.
 func (s sharedStorage) hasApplied(ctx context.Context, other sdr.Site) (main, why string, err error) {
 	end, why, err := s.yieldedEnd(ctx, other)
 	if err != nil || why != "" {
@@ -179,7 +181,7 @@ func (s sharedStorage) promote(other sdr.Site) []plan.Step {
 		},
 		{Name: "standbys", Do: []plan.Op{do(s.startCommands(runPrimary), func(ctx context.Context) error { return s.start(ctx, runPrimary) })},
 			After: []plan.Check{check("the others are its standbys", func(ctx context.Context) (string, error) { return s.areAll(ctx, storagePrimary) })}},
-		s.admitMain(other), // a start does this too, but not in every earlier release
+		s.admitMain(other), // the start task also does this, except in some earlier releases
 	}
 }
 
@@ -297,8 +299,8 @@ func (s sharedStorage) dissolve() []plan.Step {
 	}
 }
 
-// leave stops following. The servers keep running as a main standby without a primary, and its
-// standbys.
+// leave stops replication from the other site. The servers keep running: one as a main standby
+// without a primary, and the others as its standbys.
 func (s sharedStorage) leave() []plan.Step {
 	steps := s.leaveManaged()
 	steps[0].Do = append(s.forEach(func(n *Node) string { return "remove the rules for the other site from " + path.Join(n.Dir, hbaFile) }, s.withdrawMain), steps[0].Do...)

@@ -39,7 +39,7 @@ type storageSite struct {
 	cm    *realCM
 }
 
-// storageNode is one of its hosts.
+// storageNode is one host of a storageSite.
 type storageNode struct {
 	respool.Member
 	enter string // the prefix of a command line on that host

@@ -29,7 +29,7 @@ import (
 // database with gs_ctl, and then dssserver with SIGKILL.
 type realCM struct {
 	there
-	// listsOnly replaces CM where it does not run the servers, and only provides the instance list.
+	// listsOnly is a stand-in for CM that provides the instance list but does not run the servers.
 	listsOnly atomic.Bool
 
 	t     *testing.T
@@ -39,10 +39,10 @@ type realCM struct {
 
 	mu      sync.Mutex        // one command at a time
 	written map[string]string // ss_double_cluster_mode in the files of --agent and --server
-	mode    string            // what the agents have read
+	mode    string            // the run mode that the agents have read
 	agents  []*cmagent.Agent
 	end     []func() // functions that stop the agents; nil while CM is not running
-	watches func()   // ends the watch of the servers
+	watches func()   // stops monitoring the servers
 }
 
 func newRealCM(s *storageSite) *realCM {
@@ -90,7 +90,7 @@ func (cm *realCM) Run(ctx context.Context, host string, c plan.Command) (plan.Re
 		return plan.Result{Exit: notThere}, nil
 	case asks:
 		return out(cm.ctl(ctx, "query")), nil
-	case c.Args[len(c.Args)-1] == "pssh": // the stand-in needs none
+	case c.Args[len(c.Args)-1] == "pssh": // the stand-in does not need pssh
 		return plan.Result{}, nil
 	case c.Args[0] == "cm_ctl":
 		return out(cm.ctl(ctx, c.Args[1:]...)), nil
@@ -239,7 +239,7 @@ func (cm *realCM) look(ctx context.Context, i int) {
 		return
 	}
 	for _, c := range cm.agents[i].Clients() {
-		if c.Resource == cmagent.ResourceDMS { // no reform begins before
+		if c.Resource == cmagent.ResourceDMS { // no reform begins before this point
 			cm.must(cm.dms.Admit(ctx, cmagent.Instance{Node: uint32(i) + 1, CMInstance: 6001 + uint32(i), ID: member, Status: cmagent.StatusOnline}))
 		}
 	}
@@ -256,7 +256,7 @@ func (cm *realCM) free(ctx context.Context, n storageNode, args ...string) {
 	if err != nil || r.Exit != 0 {
 		cm.t.Errorf("%v: %v %s", args, err, r.Stderr)
 	}
-	soon(time.Second, func() bool { return len(cm.pids(n.id, args[0])) > 0 }) // the shell has ended before
+	soon(time.Second, func() bool { return len(cm.pids(n.id, args[0])) > 0 }) // the shell exits before the program appears
 }
 
 // soon waits for a condition, and reports whether it was met.

@@ -65,7 +65,8 @@ func (s streaming) halt(ctx context.Context, next roles) error {
 	return err
 }
 
-// checkAgents returns the failure of gs_guc if CM lists an agent with another agent_backup_open.
+// checkAgents returns the error from gs_guc if CM lists an agent whose agent_backup_open has the
+// wrong value.
 func (s streaming) checkAgents(ctx context.Context, next roles, failure error) error {
 	text, err := s.cm(ctx, "list", "--param", "--agent")
 	if slices.ContainsFunc(listed(text, "agent_backup_open"), func(v string) bool { return v != backupMode(next) }) {
@@ -117,8 +118,8 @@ func (s streaming) startsAs(as roles) []plan.Check {
 	return []plan.Check{check("CM has backup_open="+backupMode(as), func(ctx context.Context) (string, error) { return s.hasBackupMode(ctx, as) })}
 }
 
-// startsAsOnReachable verifies the halt of a fence. If a node is unreachable, it can only verify
-// that CM is stopped on the others.
+// startsAsOnReachable is the postcondition for stopping a site that is being fenced. If a node is
+// unreachable, it can only verify that CM is stopped on the others.
 func (s streaming) startsAsOnReachable(as roles) []plan.Check {
 	if !s.c.HasCM {
 		return nil
@@ -160,7 +161,7 @@ func (s streaming) startManaged(ctx context.Context, as roles) error {
 	}
 }
 
-// handOverToCM returns the step that hands the servers that gs_ctl started over to CM.
+// handOverToCM returns the step in which CM takes control of the servers that gs_ctl started.
 func (s streaming) handOverToCM() plan.Step {
 	return plan.Step{Name: "cluster manager", Do: []plan.Op{do("cm_ctl start", func(ctx context.Context) error { return s.startManaged(ctx, asStandby) })},
 		After: []plan.Check{

@@ -92,8 +92,8 @@ func (s streaming) allDownOrStandby(ctx context.Context) (string, error) {
 	return "", nil
 }
 
-// startWithOwnData restarts the site as the ordinary cluster that it was, if it still has its own
-// data.
+// startWithOwnData restarts the site as a standalone cluster again, provided that its data has not
+// been replaced.
 func (s streaming) startWithOwnData(ctx context.Context) error {
 	r, err := s.load(ctx)
 	if err != nil {
@@ -118,7 +118,7 @@ func (s streaming) savedRules(n *Node) string { return path.Join(s.files(n), hba
 func (s streaming) replace(ctx context.Context, n *Node, report func(plan.Advance), args ...string) error {
 	if _, ok, err := s.read(ctx, n, s.savedRules(n)); err != nil {
 		return err
-	} else if !ok { // otherwise a build was interrupted, and the current file may be from any server
+	} else if !ok { // if a saved file exists, a build was interrupted and may have replaced the current one
 		text, _, err := s.read(ctx, n, path.Join(n.Dir, hbaFile))
 		if err != nil {
 			return err

@@ -55,7 +55,7 @@ func (s streaming) shareKeys(ctx context.Context, k gssdr.Keys) error {
 	return s.onEach(ctx, func(ctx context.Context, n *Node) error { return s.putKeys(ctx, n, s.bin(n), k) })
 }
 
-// sameKeys names the nodes whose keys are missing or differ from those of the site of.
+// sameKeys names the nodes whose keys are missing or differ from the keys of the given site.
 func (s streaming) sameKeys(ctx context.Context, of streaming) (string, error) {
 	want, err := of.keys(ctx)
 	if errors.Is(err, errNoKeys) {

@@ -98,8 +98,8 @@ func (s streaming) offerKeys(ctx context.Context, n *Node) error {
 	return s.putKeys(ctx, n, path.Join(n.Dir, secureDir), k)
 }
 
-// removeOfferedKeys removes the keys from all data directories, including those that a full build
-// copied them to.
+// removeOfferedKeys removes the keys from all data directories, including the copies that a full
+// build made.
 func (s streaming) removeOfferedKeys(ctx context.Context) error {
 	return s.onEach(ctx, func(ctx context.Context, n *Node) error { return s.remove(ctx, n, path.Join(n.Dir, secureDir)) })
 }

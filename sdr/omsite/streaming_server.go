@@ -39,8 +39,8 @@ func (s streaming) start(ctx context.Context, n *Node, mode string) error {
 	return err
 }
 
-// ctlWithTimeout runs a command of gs_ctl that waits for recovery. Without -t it gives up after 60
-// s.
+// ctlWithTimeout runs a command of gs_ctl that waits for recovery. Without the option -t, gs_ctl
+// gives up after 60 s.
 func (s streaming) ctlWithTimeout(ctx context.Context, n *Node, args ...string) (plan.Result, error) {
 	seconds := strconv.Itoa(max(1, int(s.timeout().Seconds())))
 	return s.runWithin(ctx, s.timeout()+queryTimeout, n, slices.Concat([]string{"gs_ctl"}, args, []string{"-t", seconds})...)
@@ -104,11 +104,11 @@ func (s streaming) stopAll(next roles) []plan.Op {
 	return s.forEach(func(n *Node) string { return plan.Quote("gs_ctl", "stop", "-D", n.Dir, "-m", "immediate") }, s.stopNow)
 }
 
-// maintenanceFile makes a server that starts with it read-only, unless a client explicitly requests
-// writes. The spelling is openGauss's.
+// maintenanceFile is a marker file. If it exists at startup, the server is read-only unless a
+// client explicitly requests writes. The file name is spelled as in openGauss.
 const maintenanceFile = "cluster_maintance"
 
-// maintenanceFiles returns the file's paths on a node. CM reads the one in $GAUSSHOME/bin, and then
+// maintenanceFiles returns the file's paths on a node. If the file exists in $GAUSSHOME/bin, CM
 // starts no build and promotes only the last primary.
 func (s streaming) maintenanceFiles(n *Node) []string {
 	files := []string{path.Join(n.Dir, maintenanceFile)}

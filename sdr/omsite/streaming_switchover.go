@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// yield stops writes on the primary site, so that its WAL contains no commit that the other site
-// lacks.
+// yield stops writes on the primary site, so that the other site has every commit in this site's
+// WAL.
 func (s streaming) yield(other sdr.Site) []plan.Step {
 	return []plan.Step{
 		{Name: "ready", Before: []plan.Check{s.cmIsConfigured(), s.condition("the main standby of "+other.Name()+" streams", s.isFollowed)}},
@@ -70,7 +70,8 @@ func (s streaming) yield(other sdr.Site) []plan.Step {
 	}
 }
 
-// isFollowed returns a reason unless a main standby is streaming from the primary.
+// isFollowed checks that a main standby is streaming from the primary, and returns the reason if
+// the check fails.
 func (s streaming) isFollowed(ctx context.Context) (string, error) {
 	n, err := s.primary(ctx)
 	if err != nil {
@@ -88,8 +89,8 @@ func (s streaming) isFollowed(ctx context.Context) (string, error) {
 // sendersQuery includes the application name, which is the only way to recognize the main standby.
 const sendersQuery = "select 'gk', application_name, receiver_flush_location, receiver_replay_location, pid from pg_stat_replication;"
 
-// isReadOnly returns a reason if clients can write by default. It tests with a statement that
-// changes nothing.
+// isReadOnly checks that clients cannot write by default, and returns the reason if the check
+// fails. It tests with a statement that changes nothing.
 func (s streaming) isReadOnly(ctx context.Context) (string, error) {
 	n, err := s.primary(ctx)
 	if err != nil {
@@ -145,9 +146,9 @@ func (s streaming) putBarrier(ctx context.Context) error {
 	return s.updateRecord(ctx, func(r *record) error { r.End, r.Term = end, max(r.Term, v.term); return nil })
 }
 
-// barrierReplicated returns a reason unless the main standby is known to have all WAL up to the
-// barrier. It also triggers the servers' own handshake on that, which a gs_sdr on the other site
-// waits for.
+// barrierReplicated checks that the main standby has all WAL up to the barrier, and returns the
+// reason if that cannot be confirmed. It also triggers the handshake in which the servers confirm
+// the barrier, because a gs_sdr process on the other site waits for that handshake.
 func (s streaming) barrierReplicated(ctx context.Context) (string, error) {
 	r, err := s.load(ctx)
 	if err != nil {
@@ -220,8 +221,9 @@ func (s streaming) take(other sdr.Site) []plan.Step {
 	return append([]plan.Step{accept}, s.promote()...)
 }
 
-// hasAllWAL returns a reason if this site lacks WAL of the site that stepped down, or must not take
-// over. main is the server that has the WAL.
+// hasAllWAL checks that this site has all WAL from the site that stepped down and is allowed to
+// take over. It returns the reason if the check fails. The result main is the server that has the
+// WAL.
 func (s streaming) hasAllWAL(ctx context.Context, other sdr.Site) (main, why string, err error) {
 	end, why, err := s.yieldedEnd(ctx, other)
 	if err != nil || why != "" {
@@ -335,8 +337,9 @@ func (s streaming) promoteFirst(ctx context.Context) error {
 	return s.notifyPrimary(ctx, n, term)
 }
 
-// notifyPrimary promotes a pending server. It becomes the primary only at the end of its WAL, so
-// its role decides, not the exit status of gs_ctl.
+// notifyPrimary promotes a pending server. The server becomes the primary only after it has
+// replayed all its WAL, so success is determined from the server's role and not from the exit
+// status of gs_ctl.
 func (s streaming) notifyPrimary(ctx context.Context, n *Node, term uint64) error {
 	output, v := "", server{role: rolePending}
 	err := s.until(ctx, func(ctx context.Context) (string, error) {

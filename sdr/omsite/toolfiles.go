@@ -16,7 +16,7 @@ import (
 // A CM cluster may be in a relation that gs_sdr or gs_ddr created, or may later be operated with
 // that tool again. This package therefore maintains the tool's files in the tool's format, and
 // relies on them when it has no record of its own. gs_sdr assumes that a relation exists as long as
-// its directory does.
+// the gs_sdr directory exists.
 
 func (s *Site) toolDir(n *Node) string {
 	return path.Join(s.runDir(n), s.procedures().tool().Names().Dir)
@@ -107,8 +107,8 @@ func (s *Site) adopt(ctx context.Context) (r record, err error) {
 	return r, nil
 }
 
-// removeToolSteps removes the files of an unfinished task of the tool, which would otherwise reject
-// all other tasks.
+// removeToolSteps removes the step files that the tool left behind for an unfinished task. While
+// those files exist, the tool rejects all other tasks.
 func (s *Site) removeToolSteps(ctx context.Context) error {
 	if !s.c.HasCM {
 		return nil

@@ -84,7 +84,7 @@ func newWorld(t *testing.T) *world {
 	t.Helper()
 	hosts := []regions.Host{{Address: "127.0.0.11"}, {Address: "127.0.0.12"}, {Address: "127.0.0.13"}, {Address: "127.0.0.14"}}
 	if isReal {
-		// They see all local connections as coming from 127.0.0.1, and trust them.
+		// The servers see all local connections as coming from 127.0.0.1, and trust them.
 		lan := hostlab.New(t, len(hosts))
 		if lan == nil {
 			return nil
@@ -124,8 +124,8 @@ func (w *world) run(task sdr.Task, err error) {
 	w.ask(func(string) {}, task, err)
 }
 
-// apart starts the relation with a separate program for each site, neither of which reaches the
-// other. The main standby then fetches the keys with gs_ctl.
+// apart starts the relation with a separate program for each site. Each program can reach only its
+// own site. The main standby then fetches the keys with gs_ctl.
 func (w *world) apart() {
 	w.t.Helper()
 	token := func(s sdr.Site) sdr.Token {
