@@ -14,7 +14,7 @@ const (
 	ActRenew                  // renew the session's lease
 	ActRevoke                 // revoke the session's lease
 	ActLoad                   // read the cluster's records, linearizably
-	ActConfirm                // the same, as the last check of the grant before a promotion (R3)
+	ActConfirm                // reread the records as the last check of the grant before a promotion (R3)
 	ActOpenSession            // bind this member's name to the lease
 	ActIdentify               // claim the right to create the cluster's database, or record its identity
 	ActAcquire                // acquire the leader lock for the next term, if it is free or this member held it before a restart
@@ -39,8 +39,8 @@ const (
 	ActDue                    // turn a scheduled switchover that is due into a request
 	ActFence                  // fence the old primary with the user's Fencer
 	ActArm                    // arm the watchdog
-	ActFeed                   // feed it
-	ActDisarm                 // disarm it
+	ActFeed                   // feed the watchdog
+	ActDisarm                 // disarm the watchdog
 	ActAsk                    // ping the primary's server
 	ActShadow                 // record what this manager would do
 	ActMinority               // record the progress of the recovery from a lost majority
@@ -48,7 +48,7 @@ const (
 	ActResources              // record the members of the shared storage and the owner of the primary lock
 	ActKick                   // revoke another host's write access to the storage
 	ActNodes                  // record a change of the group's nodes
-	ActRegroup                // request that change from the group
+	ActRegroup                // ask the group to change its nodes
 	ActSeek                   // query the servers of the cluster that this one follows
 	ActPledge                 // ask the other members not to become primary for a while
 	ActCheck                  // check whether the server would start again
@@ -75,9 +75,9 @@ func (k *ActionKind) UnmarshalText(text []byte) error { return unmarshalName(k, 
 // Lane is one of a manager's workers. Each executes one action at a time.
 type Lane uint8
 
-// The lanes. Renewals have their own so that no other request can delay them. A stop must get past
-// a busy engine, and the watchdog must be fed while anything else hangs. Requests to the primary's
-// server and to other managers are separate because they may hang themselves.
+// The lanes. Renewals have their own lane so that no other request can delay them. A stop must get
+// past a busy engine, and the watchdog must be fed while anything else hangs. Requests to the
+// primary's server and to other managers are separate because they may hang themselves.
 const (
 	LaneRenew Lane = iota
 	LaneStore

@@ -57,7 +57,8 @@ type RefusedError struct {
 	Verdicts []Verdict // one verdict for each member that was considered
 	// Obstacles lists everything that blocks a take-over.
 	Obstacles []Obstacle
-	// OtherWrites is Answer.OtherWrites, for ErrOtherWrites.
+	// OtherWrites is copied from Answer.OtherWrites. If it is true, the error matches
+	// ErrOtherWrites.
 	OtherWrites bool
 }
 
@@ -99,7 +100,7 @@ type ClusterStatus struct {
 	// See [Durability].Degrade.
 	Degraded *Degradation `json:"degraded,omitempty"`
 	Pause    *Pause       `json:"pause,omitempty"`
-	Request  *Request     `json:"request,omitempty"` // in progress
+	Request  *Request     `json:"request,omitempty"` // the request in progress, if any
 	// Scheduled is the scheduled switchover, if any.
 	Scheduled *Request `json:"scheduled,omitempty"`
 	// Failovers lists recent failovers, oldest first. See Settings.FailoverLimit.
@@ -113,9 +114,9 @@ type ClusterStatus struct {
 	SystemID string `json:"systemId,omitempty"`
 	// Missing is set when no running member has that database.
 	Missing *MissingData `json:"missing,omitempty"`
-	// Shadow is what managers in shadow mode have observed, now or before a take-over, or nil if
-	// there were none. Use it instead of Primary and Writable during shadow mode, because those
-	// fields reflect only the cluster's own records.
+	// Shadow is what managers in shadow mode have observed. It remains after a take-over, and is nil
+	// if no manager has run in shadow mode. Use Shadow instead of Primary and Writable during shadow
+	// mode, because those fields reflect only the cluster's own records.
 	Shadow *ShadowReport `json:"shadow,omitempty"`
 	// Group is the state of the DCF group. It is nil except with ArbitrationDCF.
 	Group *GroupReport `json:"group,omitempty"`
@@ -127,15 +128,15 @@ type ClusterStatus struct {
 	// ([Node.Cluster]); it is not in the store.
 	ByPledges bool `json:"byPledges,omitempty"`
 	// NotFailSafe explains why the primary could not keep running on pledges, although the settings
-	// enable it.
+	// enable fail-safe mode.
 	NotFailSafe string `json:"notFailSafe,omitempty"`
 	// Partner is the cluster that could replace this one. It is nil if none is recorded, and in a
 	// standby cluster.
 	Partner *PartnerReport `json:"partner,omitempty"`
 	// Revoked lists the servers of a former partner; see [Admin.RevokeAccess].
 	Revoked []string `json:"revoked,omitempty"`
-	// Warnings come from the reader of the records and not from a member, for example
-	// that the store is full. They are listed among the alarms.
+	// Warnings are raised by the program that reads the records, not by a member. An example is the
+	// warning that the store is full. They are listed among the alarms.
 	Warnings Warnings `json:"warnings,omitzero"`
 }
 
@@ -143,18 +144,18 @@ type ClusterStatus struct {
 type Degradation struct {
 	K     int       `json:"k"`     // standbys that confirm a write; 0 is asynchronous
 	Want  int       `json:"want"`  // number that the settings require
-	Since time.Time `json:"since"` // by the primary's clock
+	Since time.Time `json:"since"` // when the degradation began, by the primary's clock
 }
 
 // MemberReport is one member in a [ClusterStatus].
 type MemberReport struct {
 	Name  MemberID `json:"name"`
 	Alive bool     `json:"alive"` // its manager is running
-	// Status is the status that its manager reports. If the manager is not running, the state is
-	// stopped and only the member's description and last WAL position remain; the current state of
-	// its server is unknown.
+	// Status is the status that the member's manager reports. If the manager is not running, the
+	// state is stopped and only the member's description and last WAL position remain; the current
+	// state of its server is unknown.
 	Status MemberStatus `json:"status"`
-	Lag    Bytes        `json:"lag"` // behind the primary's last reported position
+	Lag    Bytes        `json:"lag"` // distance behind the primary's last reported position
 	// LagTime is Status.LagTime.
 	LagTime Duration `json:"lagTime,omitempty"`
 	// Guard is the state of the watchdog that stops the member's server if its manager cannot (see
@@ -162,13 +163,13 @@ type MemberReport struct {
 	// member has no watchdog.
 	Guard GuardState `json:"guard,omitempty"`
 	// Role is unknown if the manager is not running. Otherwise it is Status.Role, except that a
-	// standby whose upstream is another standby is reported as a cascade standby, which the server
-	// itself cannot determine.
+	// standby whose upstream is another standby is reported as a cascade standby. The server itself
+	// cannot make that distinction.
 	Role Role `json:"role"`
 	// Against is the reason why the member could not replace the primary now. It is 0 if there is
 	// none, and in modes where the database elects its primary.
 	Against Reason       `json:"against,omitempty"`
-	Order   *MemberOrder `json:"order,omitempty"` // in progress
+	Order   *MemberOrder `json:"order,omitempty"` // the request in progress for this member, if any
 	// Downtime is set while the member is under maintenance.
 	Downtime *Downtime `json:"downtime,omitempty"`
 	// Former marks a member that was primary in an earlier term and is not a standby yet.
@@ -178,8 +179,9 @@ type MemberReport struct {
 	// not expired: the member was replaced as primary, its standbys have lost contact with
 	// it, or it has stopped renewing its lease.
 	Stale bool `json:"stale,omitempty"`
-	// SilentSince is the last renewal of a lease that is overdue, by the reader's clock.
-	// Admin.Status and Admin.Watch set it if the store is a dcs.LeaseAger.
+	// SilentSince is set if the manager is late in renewing its lease. It is the time of the last
+	// renewal, by the reader's clock. Admin.Status and Admin.Watch set it if the store is a
+	// dcs.LeaseAger.
 	SilentSince time.Time `json:"silentSince,omitzero"`
 }
 

@@ -75,12 +75,13 @@ func (a *Admin) Remove(ctx context.Context, m MemberID, force bool) error {
 // RunModeSpec selects whether a DCF group runs on its majority or on a single survivor.
 type RunModeSpec struct {
 	Mode RunMode
-	// Survivor is, for RunMinority, the member that will run alone. If it is empty, the running
-	// member with the most WAL is chosen.
+	// Survivor is the member that will run alone. It applies only to RunMinority. If it is empty,
+	// the running member with the most WAL is chosen.
 	Survivor MemberID
 	// Stopped lists members without a running manager whose servers you know to be stopped. The
-	// managers cannot verify this. If such a server is running and clients can reach it, two
-	// servers acknowledge writes. Use any name for a node of the group that is not a member.
+	// managers cannot verify this. If such a server is running and clients can reach it, two servers
+	// acknowledge writes. A node of the group that is not a cluster member can be listed under any
+	// name.
 	Stopped []MemberID
 	// Force accepts a survivor that has less WAL than another running member, is in downtime, is
 	// tagged never to be promoted, or replaces another member that runs alone. WAL that only the
@@ -130,12 +131,12 @@ func (a *Admin) awaitNormal(ctx context.Context, id string) (Answer, error) {
 
 // GroupReport is the state of a DCF group, in a [ClusterStatus].
 type GroupReport struct {
-	Leader   MemberID `json:"leader,omitempty"` // as reported by that member
+	Leader   MemberID `json:"leader,omitempty"` // the member that reports itself as the leader
 	Term     Term     `json:"term"`             // latest election term of the group that any member knows
 	Majority bool     `json:"majority"`         // a running member is in contact with a leader that has enough votes
 	Mode     RunMode  `json:"mode"`             // the leader's run mode
 	// Minority is the recovery from a lost majority, or nil if none is in progress. At MinorityDone
-	// it only keeps the members stopped that still need a copy.
+	// its only effect is that members which still need a copy stay stopped.
 	Minority *Minority `json:"minority,omitempty"`
 	// Change is the membership change in progress, and the servers that are kept stopped because
 	// their nodes are not in the group. It is nil if there are neither.

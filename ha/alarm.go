@@ -26,7 +26,7 @@ var severityNames = [...]string{"", "info", "warning", "critical"} // read-only
 // String returns the severity in lower case.
 func (s Severity) String() string { return nameOf(s, severityNames[:]) }
 
-// MarshalText returns the form of String.
+// MarshalText returns the same text as String.
 func (s Severity) MarshalText() ([]byte, error) { return marshalName(s, severityNames[:]) }
 
 // UnmarshalText parses the text that String returns.
@@ -182,11 +182,12 @@ func (m *MemberReport) alarms(l *alarmList, s *ClusterStatus) {
 	}
 }
 
-// maxProblemText bounds a member's problem in an alarm, in bytes. Its status has all of it.
+// maxProblemText is the maximum length, in bytes, of a member's problem text in an alarm. The
+// member's status has the full text.
 const maxProblemText = 700
 
-// secondWriter reports whether the member's server accepts writes beside the primary,
-// and its manager is not stopping it.
+// secondWriter reports whether the member's server accepts writes in addition to the primary, and
+// its manager is not stopping it.
 func (m *MemberReport) secondWriter(s *ClusterStatus) bool {
 	idle := m.Status.State == StateStandby || m.Status.State == StateElecting || m.Status.State == StateRebuilding
 	return idle && m.Status.Writable && s.Writable && m.Name != s.Primary
@@ -203,7 +204,7 @@ func (s *ClusterStatus) candidateAlarm(l *alarmList) {
 		return // the standbys are judged by their stream from a working primary
 	}
 	var why []string
-	waiting := true // for copies only, which have their own alarm
+	waiting := true // true if the members only await copies, which have their own alarm
 	for i := range s.Members {
 		m := &s.Members[i]
 		switch {

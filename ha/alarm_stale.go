@@ -12,10 +12,10 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// A member's last report stays in the store until its lease expires, even if its host is
-// gone. This file finds the reports that are out of date before that.
+// A member's last report stays in the store until its lease expires, even if its host is gone. This
+// file detects outdated reports before the lease expires.
 
-// qualified returns the report corrected for what the other records prove.
+// qualified returns the member's report, corrected where other records prove it wrong.
 func (r MemberReport) qualified(c *Cluster, session Session) MemberReport {
 	s := &r.Status
 	earlierRun := s.Instance != "" && s.Instance != session.Instance
@@ -49,8 +49,8 @@ func (a *Admin) detectsSilence(set Settings) bool {
 	return ok && set.Heartbeat+renewalSlack+time.Second < set.TTL
 }
 
-// silentMembers returns when each manager with an overdue lease renewal was last heard.
-// A lease that cannot be checked counts as renewed.
+// silentMembers finds the managers that are late in renewing their leases, and returns the time of
+// each one's last renewal. A lease that cannot be checked counts as renewed.
 func (a *Admin) silentMembers(ctx context.Context, c *Cluster) map[MemberID]time.Time {
 	set := c.Settings.WithDefaults()
 	ager, ok := a.store.(dcs.LeaseAger)

@@ -198,8 +198,8 @@ func TestFailedWriteProbeBlocksWrites(t *testing.T) {
 	})
 }
 
-// TestDeadPrimaryWithLiveLease checks that Status and Watch report it long before a 30-second lease
-// expires.
+// TestDeadPrimaryWithLiveLease checks that Status and Watch report a dead primary long before a
+// 30-second lease expires.
 func TestDeadPrimaryWithLiveLease(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3, withSettings(ha.Careful(), ha.Durability{K: 1}))
@@ -386,7 +386,8 @@ func TestFirstStartRaisesOnlyInformation(t *testing.T) {
 	})
 }
 
-// incompleteEngine reports a missing file while the primary is being copied, as PostgreSQL's does.
+// incompleteEngine reports a missing file while the primary is being copied, as the PostgreSQL
+// engine does.
 type incompleteEngine struct {
 	*engine
 	copying *atomic.Bool

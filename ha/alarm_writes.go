@@ -54,7 +54,7 @@ func (m *CommitMemory) since() Instant {
 	return oldest
 }
 
-// track starts or stops the time of a condition.
+// track starts the timer of a condition when the condition holds, and clears it otherwise.
 func track(since *Instant, holds bool, now Instant) {
 	switch {
 	case !holds:
@@ -81,9 +81,9 @@ func (d *decider) checkWrites() {
 	d.warnSince(AlarmNoPrimary, noPrimary, m.since())
 }
 
-// primaryLostAt estimates when a primary was lost whose loss is seen now. A lease that has
-// expired was due for renewal long ago. The time carries over to a new primary, so that the
-// alarm has no gap if that one cannot commit either.
+// primaryLostAt estimates when the primary was lost, given that the loss was detected just now. If
+// the lease has expired, its renewal was due long ago. The time carries over to the next primary, so
+// that the alarm has no gap if that primary cannot commit either.
 func (d *decider) primaryLostAt() Instant {
 	if r := &d.c.Reign; d.c.GrantRev == 0 && r.Promoted && !r.Released && !r.Quorum {
 		return max(d.now.Add(d.set.Heartbeat-d.set.TTL), 1)
@@ -140,8 +140,8 @@ func (d *decider) checkCommits() string {
 	return fmt.Sprintf("%s on %s: %s", writesBlocked, d.in.Self.Name, d.blockedCause())
 }
 
-// observeInterval shortens a primary's interval between observations as far as the
-// detection of blocked commits needs it.
+// observeInterval shortens the interval between observations of a primary, so that blocked commits
+// are detected in time.
 func (d *decider) observeInterval(every time.Duration) time.Duration {
 	switch {
 	case d.m.State != StatePrimary || !d.in.Self.Monitors:
@@ -167,7 +167,7 @@ func streams(o *Observation, name MemberID) bool {
 	return slices.ContainsFunc(o.Receivers, func(r Receiver) bool { return r.Member == name && r.Streaming })
 }
 
-// blockedCause says why this primary cannot commit, and the ways out.
+// blockedCause says why this primary cannot commit, and how to fix the problem.
 func (d *decider) blockedCause() string {
 	v := &d.in.View
 	o := &v.Obs

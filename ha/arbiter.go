@@ -5,7 +5,7 @@ package ha
 
 // arbiter is the part of a decision that depends on how the writable member is chosen. The rest is
 // the frame, which all modes share: the session, the observation, the watchdog, the status and
-// operator requests. The frame is decider, which each arbiter embeds.
+// operator requests. The decider type implements the frame, and each arbiter embeds it.
 type arbiter interface {
 	// learn updates the memory that only this arbiter needs.
 	learn()
@@ -14,7 +14,7 @@ type arbiter interface {
 	// enter initializes a state and clears the memory of the previous one. It runs after the
 	// frame's part, while Machine.State is still the old state.
 	enter(s State, why Trigger)
-	// duty starts the next missing step of the current state.
+	// duty starts the next outstanding step of the current state.
 	duty()
 	// absorb records the outcome of an engine action.
 	absorb(o *Outcome)

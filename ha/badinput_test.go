@@ -16,7 +16,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// TestSecondManagerOnTheSameData checks that such a manager fails to start.
+// TestSecondManagerOnTheSameData checks that a second manager on the same data directory fails to
+// start.
 func TestSecondManagerOnTheSameData(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.healthy(3)
@@ -242,8 +243,8 @@ func TestForeignData(t *testing.T) {
 }
 
 // TestSurplusFounder checks that a member discards the unused database that it created if the
-// cluster has chosen another one, even after it started that database as a standby, or after a
-// manager restart.
+// cluster has chosen another one. This also applies after the member has started that database as a
+// standby, and after a manager restart.
 func TestSurplusFounder(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.healthy(3)
@@ -343,7 +344,7 @@ func TestLostStoreResponses(t *testing.T) {
 }
 
 // TestStoreLost checks that the primary stops before its lease can expire, that no other member is
-// promoted, and that the cluster recovers with the store.
+// promoted, and that the cluster recovers when the store does.
 func TestStoreLost(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
@@ -427,7 +428,7 @@ func TestServerMadeWritableByHand(t *testing.T) {
 		if err := l.servers.Server(other).Promote(l.Context(), ha.PromoteSpec{}); err != nil {
 			l.Fatal(err)
 		}
-		<-time.After(3 * time.Second) // a heartbeat until it is seen
+		<-time.After(3 * time.Second) // the manager notices within a heartbeat
 		if l.settled(3) != primary {
 			l.Error("another primary")
 		}

@@ -35,8 +35,8 @@ func TestCandidatesBesideCM(t *testing.T) {
 			c: records(3, of("m2", func(s *ha.MemberStatus) { s.Tags.Cascade = true; s.LSN = 0x9000 }))},
 		{name: "the former primary goes first among equals for CM, healthier servers for us", cm: "m1", chosen: "m2",
 			c: records(3, back, reign(func(r *ha.Reign) { r.Lost = true }))},
-		// With one confirmation out of four, it may have come from either of the two members that
-		// did not report. CM counts half of those that report.
+		// Only one of four standbys must confirm a write, so the confirmation may have come from
+		// either of the two members that did not report. CM counts half of those that report.
 		{name: "half of them is not enough", cm: "m2", hold: ha.HoldSeen,
 			c: records(5, of("m4", deaf), of("m5", deaf), member("m4", dead), member("m5", dead), rule("m1", 1, "m2", "m3", "m4", "m5"))},
 	} {

@@ -32,7 +32,8 @@ func TestRestartOrder(t *testing.T) {
 		return ha.Capacity{Connections: connections, Workers: 8, Senders: 10, Locks: locks}
 	}
 	is := func(c ha.Capacity) ha.MemberStatus { return ha.MemberStatus{Capacity: c} }
-	// to is a member whose limits a restart would change. kept is one whose WAL prevents that.
+	// The helper "to" builds a member whose limits a restart would change. The helper "kept" builds
+	// one whose WAL prevents that change.
 	to := func(c, next ha.Capacity) ha.MemberStatus {
 		return ha.MemberStatus{Capacity: c, Configured: next, PendingRestart: true}
 	}

@@ -34,8 +34,8 @@ func (c *Cluster) countsOn(name MemberID) bool {
 func (m *Member) cascades(c *Cluster) bool { return m.Status.Tags.Cascade && !c.countsOn(m.Name) }
 
 // staysOut reports whether a member stays out of elections: it reports no final position, is not
-// waited for, and keeps streaming from its parent. That applies to a cascade standby, unless its
-// promotion was requested, or it is promotable and no other member is eligible.
+// waited for, and keeps streaming from its parent. A cascade standby normally stays out. It takes
+// part if its promotion was requested, or if it is promotable and no other member is eligible.
 func staysOut(c *Cluster, name MemberID, t *Tags) bool {
 	q, r := &c.Request, &c.Reign
 	switch {
@@ -74,10 +74,10 @@ type ParentReason uint8
 const (
 	ParentNone      ParentReason = iota // nothing was chosen yet
 	ParentKept                          // the current parent is acceptable
-	ParentPreferred                     // its tag names it
+	ParentPreferred                     // the cascade standby's tag names this parent
 	ParentBest                          // the best eligible standby
 	ParentPrimary                       // no standby is fit
-	ParentHeir                          // it is the target of a switchover, so it streams from the primary
+	ParentHeir                          // the cascade standby is the target of a switchover, so it streams from the primary
 	ParentNobody                        // no standby is fit, and Settings.CascadeWaits is set
 )
 
@@ -153,8 +153,8 @@ type ParentInput struct {
 	Streams  bool     // WAL arrives from Current
 	// Shunned is a member that appears fit but has sent no WAL.
 	Shunned MemberID
-	// Patient keeps a current parent whose fault may clear. Settled prefers a better parent over an
-	// acceptable current one.
+	// If Patient is true, the current parent is kept while it has a fault that may clear. If Settled
+	// is true, a better parent replaces the current one even if that is acceptable.
 	Patient, Settled bool
 }
 
@@ -164,7 +164,7 @@ type ParentChoice struct {
 	Reason ParentReason    `json:"reason"`
 	Former MemberID        `json:"former,omitempty"` // the previous parent
 	Fault  ParentFault     `json:"fault"`            // the previous parent's fault
-	Others []ParentVerdict `json:"others,omitempty"` // one for each member, in a decision that changes the parent
+	Others []ParentVerdict `json:"others,omitempty"` // a verdict on each member; set when the parent changes
 
 	// Better is the member to switch to once it has been fit for long enough: the one named in the
 	// tag, or a standby instead of the primary.
@@ -388,7 +388,7 @@ func (t *Tags) validate(name MemberID) []error {
 			bad(true, "Parent: %w", err)
 		}
 	}
-	bad(t.Promotable && !t.Cascade, "Promotable: needs Tags.Cascade; other members may be promoted unless NeverPromote")
+	bad(t.Promotable && !t.Cascade, "Promotable: needs Tags.Cascade; other members may be promoted unless they are tagged NeverPromote")
 	bad(t.Promotable && t.NeverPromote, "Promotable: contradicts NeverPromote")
 	bad(t.Preferred && t.Cascade, "Preferred: a cascade standby is promoted only when no other member can be")
 	return errs

@@ -7,14 +7,14 @@ import "time"
 
 // CascadeMemory is what a cascade standby's manager remembers about its parent.
 type CascadeMemory struct {
-	Parent MemberID     `json:"parent,omitempty"` // chosen
+	Parent MemberID     `json:"parent,omitempty"` // the chosen parent
 	Why    ParentReason `json:"why,omitempty"`
-	Wall   int64        `json:"wall,omitempty"` // when, by View.Wall
+	Wall   int64        `json:"wall,omitempty"` // when the parent was chosen, by View.Wall
 
-	FaultSince  Instant  `json:"faultSince,omitempty"`  // since when the parent has had a fault
+	FaultSince  Instant  `json:"faultSince,omitempty"`  // when the parent's fault began
 	Better      MemberID `json:"better,omitempty"`      // a better parent
-	BetterSince Instant  `json:"betterSince,omitempty"` // since when
-	Unfed       Instant  `json:"unfed,omitempty"`       // since when no WAL has arrived although there is a primary
+	BetterSince Instant  `json:"betterSince,omitempty"` // when Better became the better parent
+	Unfed       Instant  `json:"unfed,omitempty"`       // start of the period in which a primary exists but no WAL arrives
 	Shunned     MemberID `json:"shunned,omitempty"`     // a parent that sent no WAL
 	ShunUntil   Instant  `json:"shunUntil,omitempty"`
 }
@@ -92,8 +92,8 @@ func (d grantArbiter) weighParent(in *ParentInput, choice *ParentChoice) {
 		}
 	}
 	if in.Streams && d.toPrimary(in) {
-		// No standby may be fit because the primary is gone. A new primary will then be elected,
-		// and the parent will most likely stream from it.
+		// If no standby is fit, the reason may be that the primary is gone. A new primary will then
+		// be elected, and the parent will most likely stream from it.
 		timeout += d.set.TTL + StoreSlack
 	}
 	in.Patient = !since(&m.FaultSince, choice.Fault != ParentFit && choice.Fault != ParentIsPrimary, timeout) && in.Current != m.Shunned

@@ -159,8 +159,8 @@ func TestCascadeStandbyConfirmsNothing(t *testing.T) {
 	if got := ha.WantedSync(c, "m1", 1).String(); got != "ANY 1 (m2,m3)" {
 		t.Errorf("set %s", got)
 	}
-	// With fewer than K left, the set has every member that may count, which still excludes this
-	// one.
+	// With fewer than K standbys left, the set has every member that may count, which still excludes
+	// the cascade standby.
 	if got := ha.WantedSync(led(3, cascade("m3", "m2", ha.Tags{})), "m1", 2).String(); got != "ANY 2 (m2)" {
 		t.Errorf("set %s", got)
 	}
@@ -174,7 +174,7 @@ func TestRequestsToCascadeStandbys(t *testing.T) {
 		name  string
 		tags  ha.Tags
 		order ha.Order
-		want  string // refused, or the risk
+		want  string // the expected refusal or risk
 	}{
 		{"switchover", ha.Tags{}, order(ha.OrderSwitchover, "m4", false), "m4: cascade standby, not tagged promotable"},
 		{"switchover with force", ha.Tags{}, order(ha.OrderSwitchover, "m4", true), "m4: cascade standby, not tagged promotable"},

@@ -29,9 +29,9 @@ type lab struct {
 	servers *hatest.Servers
 	admin   *ha.Admin
 	nodes   map[ha.MemberID]*ha.Node
-	lines   map[ha.MemberID]*line   // to the store, by member
+	lines   map[ha.MemberID]*line   // each member's connection to the store
 	engines map[ha.MemberID]*engine // by member
-	all     []*ha.Node              // also those that were replaced
+	all     []*ha.Node              // all nodes, including those that were replaced
 }
 
 // inLab runs a test in a synctest bubble.
@@ -356,8 +356,8 @@ func (s *line) Watch(ctx context.Context, prefix string) <-chan dcs.Update {
 	return out
 }
 
-// engine is a simulated server that allows fault injection: each call first calls before, if that
-// is set.
+// engine is a simulated server that allows fault injection: each call first runs the "before"
+// callback, if that is set.
 type engine struct {
 	*hatest.Server
 	mu struct {

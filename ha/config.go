@@ -20,8 +20,8 @@ import (
 	"go.uber.org/zap"
 )
 
-// Config configures one [Node], the manager of a member. Cluster, Name, Engine and Store
-// are required, and Address when there is more than one member.
+// Config configures one [Node], the manager of a member. Cluster, Name, Engine and Store are
+// required. Address is also required when there is more than one member.
 type Config struct {
 	// Cluster is the cluster's name in the store. It follows the same rules as a [MemberID].
 	Cluster string
@@ -70,8 +70,9 @@ type Config struct {
 	Probes []Probe
 
 	// Pledges requests pledges from the other managers while the store is unreachable.
-	// ManagerAddress is this manager's address, in the format that their Pledges expects.
-	// Settings.FailSafe requires both on all members; see also [Node.Pledge].
+	// ManagerAddress is this manager's address, in the format that the other managers' Pledges
+	// implementation expects. Settings.FailSafe requires both fields on all members; see also
+	// [Node.Pledge].
 	Pledges        PledgeAsker
 	ManagerAddress string
 
@@ -239,8 +240,9 @@ type HookInfo struct {
 	To      MemberID // switchover: the member that will be primary
 }
 
-// Parts of a manager's configuration can have no effect in the cluster that it joins. This is not
-// an error: the store takes precedence, and the manager must still start. They are reported once.
+// Parts of a manager's configuration may be ignored in the cluster that it joins. This is not an
+// error: the store takes precedence, and the manager must still start. The ignored parts are
+// reported once.
 
 // ignoredSettings lists the configured settings that differ from the cluster's, with both values.
 // Settings that the configuration leaves unset are skipped.
@@ -268,8 +270,8 @@ func settingsByName(s Settings) map[string]json.RawMessage {
 	return out
 }
 
-// ignored lists the other parts of a configuration that have no effect in a cluster,
-// and the cluster's settings that have none on this member.
+// ignored lists the other parts of a configuration that have no effect in the cluster. It also lists
+// the cluster settings that have no effect on this member.
 func (c *Config) ignored(records *Cluster) []string {
 	var out []string
 	add := func(is bool, text string) {

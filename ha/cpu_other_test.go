@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// cpuTime cannot be read here; the benchmark is skipped.
+// cpuTime is not available on this platform, so the benchmark is skipped.
 func cpuTime(tb testing.TB) time.Duration {
 	tb.Helper()
 	tb.Skip("the processor time of a process cannot be read on this system")

@@ -165,8 +165,8 @@ func (d *decider) grantMine() bool {
 	return d.c.GrantRev > d.m.GaveRev && d.c.Grant.Holder == d.in.Self.Name && d.c.Grant.Instance == d.in.Self.Instance
 }
 
-// leader returns the holder of the grant, if that is another member. A holder in quorum mode
-// remains the leader after its lease has expired, and so does one that has this member's pledge.
+// leader returns the holder of the grant, if that is another member. The holder remains the leader
+// after its lease has expired if it runs in quorum mode or has this member's pledge.
 func (d *decider) leader() *Member {
 	if r := &d.c.Reign; d.c.GrantRev == 0 && d.holderOutlastsLease() && r.Holder != d.in.Self.Name {
 		return d.c.Member(r.Holder)
@@ -202,7 +202,7 @@ func (d *decider) enter(s State, why Trigger) {
 		m.Shadow = nil
 	}
 	switch s {
-	case StateDemoting: // the pledges received count until the server is stopped
+	case StateDemoting: // received pledges stay valid until the server is stopped
 	case StatePrimary: // no member relies on its earlier pledges
 		m.Pledge = PledgeMemory{}
 	default:

@@ -50,8 +50,8 @@ func TestStandbyThatOnlySeemsToStream(t *testing.T) {
 	}
 }
 
-// TestCascadeStandbyThatOnlySeemsToStream checks that such a cascade standby tries another parent,
-// and is rejoined if none works (C6).
+// TestCascadeStandbyThatOnlySeemsToStream checks that a cascade standby that is connected but
+// receives no WAL tries another parent, and is rejoined if none works (C6).
 func TestCascadeStandbyThatOnlySeemsToStream(t *testing.T) {
 	for _, x := range []struct {
 		grows bool

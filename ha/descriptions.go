@@ -8,7 +8,7 @@ import "cmp"
 // The String texts of these types are also their stored form, so they never change. Messages for
 // people use the texts in this file, and fall back to String.
 
-// Description returns the reason for people. Unlike String, which is also the stored
+// Description returns the reason in human-readable form. Unlike String, which is also the stored
 // form, its wording may change between releases.
 func (r Reason) Description() string { return cmp.Or(reasonDescriptions[r], r.String()) }
 

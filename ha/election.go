@@ -93,7 +93,7 @@ func (e elector) elect(me MemberID) *Election {
 	}
 	if len(able) == 0 && !e.again && e.free >= e.reserveFor() {
 		// An operator may have forced the promotion of a never-promote member, and the others may
-		// lack what it wrote. Its return does not count as a promotion.
+		// lack what it wrote. That member's return as primary does not count as a promotion.
 		e.again = true
 		return e.elect(me)
 	}
@@ -141,8 +141,8 @@ func (e elector) lossInput(chosen MemberID) LossInput {
 	case r.Term == 0:
 		in.OldExact = true
 	case !r.Promoted && !e.lastHasAll():
-		// The last writer was an earlier holder, or this one just before it could record its
-		// promotion. No member's end position bounds those writes.
+		// The last writes came from an earlier holder, or from this holder before it could record
+		// its promotion. No member's end position bounds those writes.
 		in.Old = MemberEnd{Timeline: r.Timeline, LSN: r.Last}
 	case r.Released && r.Exact:
 		in.Old, in.OldExact = MemberEnd{Member: r.Holder, Timeline: r.Timeline, LSN: r.End}, true
@@ -171,9 +171,9 @@ func (p position) compare(o position) int {
 
 func (m *Member) position() position { return position{m.Status.Timeline, m.Status.LSN} }
 
-// top returns the furthest final position of all members. Cascade standbys are ignored:
-// acknowledged writes are on the members that the rules name, and a cascade standby may have
-// received more than those from a parent that has died.
+// top returns the furthest final position of all members. Cascade standbys are ignored: acknowledged
+// writes are on the members that the rules name, and a cascade standby may have received additional
+// WAL from a parent that has died.
 func (e elector) top() position {
 	var top position
 	for i := range e.c.Members {
@@ -271,9 +271,10 @@ func (e elector) reserveFor() time.Duration { return 4 * e.set.StoreLimit }
 // hold decides whether the best candidate may proceed, and whose turn it is.
 func (e elector) hold(out *Election, able []Candidate, me MemberID) {
 	r := &e.c.Reign
-	// targetEligible is true if the designated successor is eligible. If it has all WAL up to an exact end,
-	// no member can be better, and there is no need to wait for the others. The end of a holder
-	// that was never promoted is not exact if the previous primary may have written more.
+	// targetEligible is true if the designated successor is eligible. If it has all WAL up to an
+	// exact end, no member can be better, and there is no need to wait for the others. If the holder
+	// was never promoted and the primary before it may have written more, the holder's end position
+	// is not exact.
 	targetEligible := e.to == "" && slices.ContainsFunc(able, func(c Candidate) bool { return c.Member == r.To })
 	hadAllWAL := r.Promoted || r.Main || r.Loss.Kind == LossSafe
 	exact := r.Released && r.Exact && hadAllWAL
@@ -358,13 +359,13 @@ func (e elector) unsettled() bool {
 }
 
 // lastHasAll reports whether the last holder has reported its position and has all acknowledged
-// writes by itself: those of its own term and, because it was elected, all earlier ones, except
-// those that a forced failover gave up when it made this member primary.
+// writes by itself. It has the writes of its own term and, because it was elected, all earlier ones.
+// The exception is writes that were given up when a forced failover made this member primary.
 //
 // If its promotion is not recorded, it may have been primary briefly or not at all. Its election
-// must then have been judged lossless, and no reporting member may be ahead of it. An earlier
-// forced holder whose promotion was also unrecorded would be ahead, on a newer timeline that lacks
-// the writes given up.
+// must then have been judged lossless, and no reporting member may be ahead of it. A member would be
+// ahead if it had been promoted earlier by force, also without a record: it would be on a newer
+// timeline that lacks the writes that were given up.
 func (e elector) lastHasAll() bool {
 	r := &e.c.Reign
 	last := e.c.Member(r.Holder)
@@ -382,8 +383,8 @@ func (e elector) allSeen() bool {
 	})
 }
 
-// lastKnown returns the former primary's furthest known position, from its last status, which
-// outlives it, and from its release of the grant.
+// lastKnown returns the former primary's furthest known position. The position comes from that
+// member's last status, which stays in the store, and from its release of the grant.
 func lastKnown(c *Cluster) LSN {
 	r := &c.Reign
 	last := max(r.Last, r.Start)

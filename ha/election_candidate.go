@@ -15,10 +15,10 @@ type Candidate struct {
 	Tags     Tags
 	Timeline uint32
 	LSN      LSN
-	SameZone bool // as the former primary
+	SameZone bool // it is in the same zone as the former primary
 	Failed   bool // its last promotion failed
 	Lost     bool // it was primary, and its server crashed or hung
-	// Preferred is true for a member with that tag, if Settings.FailBack honours it.
+	// Preferred is true if the member has the Preferred tag and Settings.FailBack honours that tag.
 	Preferred bool
 	// Cooling is true during the cool-down after repeated failures as primary or a failed
 	// promotion. Such a member is ranked last, regardless of the policy.
@@ -34,10 +34,9 @@ type Candidate struct {
 // replication it may trade data against preference, within the lag limit.
 type Policy func(a, b Candidate) int
 
-// DefaultPolicy prefers members whose promotion has not just failed, then the
-// higher timeline, the higher LSN, members whose server was not just lost,
-// healthy probes, preferred members, the higher priority, the former
-// primary's zone, and the smaller name.
+// DefaultPolicy ranks candidates by these criteria, in order: no recently failed promotion, higher
+// timeline, higher LSN, no recent loss of the server, healthy probes, the Preferred tag, higher
+// priority, the same zone as the former primary, and the name that sorts first.
 func DefaultPolicy(a, b Candidate) int {
 	return cmp.Or(
 		cmpBool(a.Failed, b.Failed),

@@ -47,7 +47,7 @@ var neededFor = [numPurposes]needs{ // read-only
 type fitness struct {
 	purpose purpose
 	force   bool // a forced request overrides tags, downtime, probes and the server's report
-	named   bool // the request names this member, as a non-promotable cascade standby requires
+	named   bool // the request names this member; required for a non-promotable cascade standby
 	last    bool // it is the last primary and no other is eligible; its return is not a promotion
 }
 
@@ -155,9 +155,9 @@ func (m *Member) why(r Reason) string {
 // P1: a member does not take the grant if its own probe or server vetoes, or another member's probe
 // objects, except in a forced failover, which states the risk.
 //
-// P2: a primary releases the grant because of a probe only while another member could take it, so a
-// fault common to all members, or a faulty probe, does not stop writes. It does not take the grant
-// back until the probe has recovered.
+// P2: a primary releases the grant because of a probe only while another member could take over. A
+// fault common to all members, or a faulty probe, therefore does not stop writes. The member does
+// not take the grant back until the probe has recovered.
 
 // unfit reports whether the primary has lost a prerequisite for staying primary.
 func (d grantArbiter) unfit() bool {
@@ -221,7 +221,7 @@ const (
 	ReasonForeign                        // its data belongs to another database
 	ReasonNeverPromote                   // it is tagged never to be promoted
 	ReasonLag                            // further behind than allowed
-	ReasonBehindSeen                     // another member has acknowledged WAL that it lacks
+	ReasonBehindSeen                     // it lacks acknowledged WAL that another member has
 	ReasonReserved                       // the grant is reserved for another member
 	ReasonIsPrimary                      // the member already holds the leader lock
 	ReasonNotStreaming                   // does not receive the primary's WAL
@@ -276,7 +276,7 @@ type Verdict struct {
 	Reason   Reason   `json:"reason"`
 	Timeline uint32   `json:"timeline"`
 	LSN      LSN      `json:"lsn"`
-	Behind   Bytes    `json:"behind"` // behind the last known position of the primary
+	Behind   Bytes    `json:"behind"` // distance behind the primary's last known position
 	// Why gives details from the member, or the reason for its downtime.
 	Why string `json:"why,omitempty"`
 }

@@ -5,12 +5,13 @@ package ha
 
 import "slices"
 
-// ledUnrecorded reports whether a member was primary last although no term says so: its manager
-// died before it recorded the promotion, and the holders after it were never promoted. It may
-// then be the only member with the newest WAL, so nobody else can be elected.
+// ledUnrecorded reports whether a member was the most recent primary although no term records that:
+// its manager died before it recorded the promotion, and the holders after it were never promoted.
+// It may then be the only member with the newest WAL, so nobody else can be elected.
 //
-// A promotion stores its synchronous rule first. So a timeline that no term knows was begun by
-// the primary of a rule, and it is this member if all the others are on earlier timelines.
+// A promotion stores its synchronous rule first. A timeline that is recorded in no term was
+// therefore created by a member that some rule names as primary. That must be this member if all the
+// others are on earlier timelines.
 func (c *Cluster) ledUnrecorded(name MemberID) bool {
 	m, r := c.Member(name), &c.Reign
 	if m == nil || r.Promoted || m.Status.Timeline <= r.Timeline {

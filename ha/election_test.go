@@ -71,8 +71,8 @@ func back(c *ha.Cluster) {
 	m.Status.Final, m.Status.Role, m.Status.State = 8, ha.RoleStandby, ha.StateElecting
 }
 
-// cutShort makes the last holder one that had all WAL when it was elected, and whose promotion is
-// not recorded.
+// cutShort changes the records so that the last holder had all WAL when it was elected, but its
+// promotion is not recorded.
 func cutShort(c *ha.Cluster) {
 	c.Reign.Promoted, c.Reign.Loss = false, ha.Loss{Kind: ha.LossSafe}
 }
@@ -313,7 +313,7 @@ func randomRecords(r *rand.Rand) *ha.Cluster {
 		s := &m.Status
 		s.LSN, s.Timeline = ha.LSN(0x4000+0x100*r.IntN(5)), uint32(3+r.IntN(2))
 		s.Tags.Priority, s.Tags.NeverPromote = r.IntN(3), r.IntN(8) == 0
-		s.Final = ha.Term(7 + r.IntN(4)/3) // mostly not
+		s.Final = ha.Term(7 + r.IntN(4)/3) // usually not final for this election
 		if r.IntN(3) > 0 {
 			s.Final = 8
 		}

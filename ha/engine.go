@@ -59,10 +59,10 @@ type Engine interface {
 	Detach(ctx context.Context) error
 
 	// Rejoin turns this member's data into a standby of upstream, whatever its previous role, and
-	// starts the server. In order of preference it follows, rewinds, or copies upstream's data. An
-	// empty data directory is filled with a copy, and Unserved data of a different database is
-	// replaced by one, unless spec.NoCopy forbids it. Any other data of a different database is
-	// rejected and left untouched, regardless of spec. After an interrupted Rejoin, Observe reports
+	// starts the server. In order of preference it follows, rewinds, or copies upstream's data.
+	// Unless spec.NoCopy is set, Rejoin also copies into an empty data directory, and over a
+	// different database that is marked Unserved. Any other data of a different database is rejected
+	// and left untouched, regardless of spec. After an interrupted Rejoin, Observe reports
 	// DataBroken until a Rejoin succeeds.
 	Rejoin(ctx context.Context, spec RejoinSpec) error
 }
@@ -106,12 +106,12 @@ type (
 		AskPeer(ctx context.Context, peer Upstream) error
 	}
 
-	// RefusalAsker checks whether another member's server rejects this one, by logging in as the
-	// WAL receiver does. It returns nil only if that server rejected the login because of the role,
-	// the password or its access rules, which shows that it is neither starting nor stopping.
-	// Otherwise it returns an error, even if the login succeeded. Shared is true if the cause is in
+	// RefusalAsker checks whether another member's server rejects this one, by logging in as the WAL
+	// receiver does. It returns nil only if that server rejected the login because of the role, the
+	// password or its access rules, which shows that it is neither starting nor stopping. Otherwise
+	// it returns an error, even if the login succeeded. The shared result is true if the cause is in
 	// the replicated data, so that this member's own server would also reject the login. A standby
-	// in quorum mode calls it when its stream has ended, because a rejection proves that the
+	// in quorum mode runs this check when its stream has ended, because a rejection proves that the
 	// primary is running.
 	RefusalAsker interface {
 		AskRefusal(ctx context.Context, peer Upstream) (shared bool, err error)
@@ -141,10 +141,10 @@ type (
 		TakesOver() bool
 	}
 
-	// NameQualifier is an engine whose standbys can use qualified names: names that no
-	// other replication client has by accident, so that none counts as a synchronous
-	// standby. A standby uses one only if its own engine and the primary's both support
-	// it; see Upstream.Qualified and SyncSet.Qualified. The answer must not change.
+	// NameQualifier is an engine whose standbys can use qualified names. No other replication client
+	// has such a name by accident, so no other client is counted as a synchronous standby. A standby
+	// uses a qualified name only if its own engine and the primary's both support it; see
+	// Upstream.Qualified and SyncSet.Qualified. The answer must not change.
 	NameQualifier interface {
 		QualifiesNames() bool
 	}
@@ -209,7 +209,7 @@ type Observation struct {
 	Data     DataState `json:"data"`
 	Running  bool      `json:"running"`            // a server process exists, whether or not it responds
 	Answers  bool      `json:"answers"`            // the server responded to a query
-	Role     Role      `json:"role"`               // running: its role; stopped: the role its data was left in
+	Role     Role      `json:"role"`               // the server's role or, if it is stopped, the role in which its data was left
 	Writable bool      `json:"writable"`           // the server could acknowledge a commit
 	Clean    bool      `json:"clean"`              // shut down cleanly; LSN is the exact end of its WAL
 	SystemID string    `json:"systemId,omitempty"` // identifies the database; the same on all members
@@ -229,9 +229,9 @@ type Observation struct {
 	Applied LSN `json:"applied"`
 	// TimelineStart is where a primary's timeline begins, or 0 if unknown.
 	TimelineStart LSN `json:"timelineStart,omitempty"`
-	// Recovering is true until a started server has read its own WAL to the end. LSN is then below
-	// what the server has, and may have confirmed. A primary does not respond during crash
-	// recovery.
+	// Recovering is true until a started server has read its own WAL to the end. Until then, LSN is
+	// lower than the position that the server really has and may already have confirmed. A primary
+	// does not respond during crash recovery.
 	Recovering bool `json:"recovering,omitempty"`
 	// Unfit explains why the running server could not become primary now, for example because
 	// replay is paused or max_connections is lower than its WAL requires. It is empty if no
@@ -240,22 +240,22 @@ type Observation struct {
 	// NeedsRestart is true if a standby receives WAL but cannot apply it until it is restarted,
 	// which Rejoin does.
 	NeedsRestart bool `json:"needsRestart,omitempty"`
-	// Closed says that the server answers on open sessions but has admitted no new one for
-	// several seconds, for another reason than too many clients. After Settings.HangLimit
+	// Closed is true if the server responds on open sessions but has accepted no new session for
+	// several seconds. Rejections because of too many clients do not count. After Settings.HangLimit
 	// the manager treats it as hung.
 	Closed bool `json:"closed,omitempty"`
 	// NeedsSetUp says that the engine has not configured this running primary yet, or
 	// cannot read its synchronous set. The manager then calls SetSync, even with K of 0.
 	NeedsSetUp bool `json:"needsSetUp,omitempty"`
-	// Unconfirmed says that the primary may have acknowledged commits that Sync has not
-	// confirmed. While it is set the manager obeys its lease, and a failover is not
-	// recorded as safe. Warnings has the reason.
+	// Unconfirmed is true if the primary may have acknowledged commits without confirmation from the
+	// standbys in Sync. While it is set the manager obeys its lease, and a failover is not recorded
+	// as safe. Warnings has the reason.
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
 	// Qualified says that a standby uses its qualified name; see [NameQualifier].
 	Qualified bool `json:"qualified,omitempty"`
-	// Patience is the Upstream.Patience that a standby works with, or the engine's default;
-	// 0 when the engine cannot tell. If it is longer than Settings.SuspectAfter, Silent does
-	// not count against the upstream, and the manager calls Follow again.
+	// Patience is the Upstream.Patience value in effect on a standby, which may be the engine's
+	// default. It is 0 if unknown. If it exceeds Settings.SuspectAfter, the manager does not use
+	// Silent to suspect the upstream, and calls Follow again.
 	Patience time.Duration `json:"patience,omitempty"`
 
 	Upstream  MemberID `json:"upstream,omitempty"` // configured upstream
@@ -268,7 +268,7 @@ type Observation struct {
 	// Watched is true if the engine signals ([Notifier]) as soon as the stream ends, so the manager
 	// need not poll for that.
 	Watched bool `json:"watched,omitempty"`
-	// Alarm is the length of silence on a watched stream after which the engine also signals. It is
+	// Alarm is how long a watched stream must be silent before the engine signals the manager. It is
 	// 0 if the manager has to poll, or if the stream has already been silent that long. It is 1 ns
 	// if Silent is always 0 while streaming, so that polling is useless.
 	Alarm     time.Duration `json:"alarm,omitempty"`
@@ -293,8 +293,9 @@ type Observation struct {
 	// Admits lists the hosts that are configured to replicate from this server, separated by
 	// spaces. It is empty if the engine keeps no such list.
 	Admits string `json:"admits,omitempty"`
-	// ForeignTimeline is the highest timeline in the WAL archive that a server outside the
-	// cluster has begun, if it is not below this server's; otherwise 0.
+	// ForeignTimeline is the highest timeline in the WAL archive that was created by a server
+	// outside the cluster. It is 0 if there is none, or if that timeline is lower than this
+	// server's.
 	ForeignTimeline uint32 `json:"foreignTimeline,omitempty"`
 
 	Problem string `json:"problem,omitempty"` // what could not be determined, and why
@@ -304,8 +305,9 @@ type Observation struct {
 	// WritesRefused says why a primary that is Writable rejects its clients' writes, for
 	// example because sessions start read-only. It only raises [AlarmWritesBlocked].
 	WritesRefused string `json:"writesRefused,omitempty"`
-	// WaitingCommit identifies the commit that has waited longest for synchronous standbys.
-	// Only its equality between observations matters. Empty for none or unknown.
+	// WaitingCommit identifies the commit that has waited longest for synchronous standbys. The
+	// manager only checks whether the value changes between observations. It is empty if no commit
+	// is known to be waiting.
 	WaitingCommit string `json:"waitingCommit,omitempty"`
 	// Repeated says that the server refused the query, so that LSN and Receivers are those
 	// of an earlier observation.
@@ -346,7 +348,7 @@ type Receiver struct {
 type SyncSet struct {
 	K       int        `json:"k"`
 	Members []MemberID `json:"members,omitempty"`
-	// Qualified are the Members that count only under their qualified names, sorted; see
+	// Qualified is the sorted list of the Members that count only under their qualified names; see
 	// [NameQualifier]. The others count only under their plain names.
 	Qualified []MemberID `json:"qualified,omitempty"`
 }
@@ -422,8 +424,8 @@ type StartSpec struct {
 	Upstream Upstream  `json:"upstream"` // for a standby; the zero value waits for a Follow
 	Term     Term      `json:"term"`     // for a primary: the term it is started in
 	Sync     SyncSet   `json:"sync"`     // for a primary: in effect before the first write
-	// Timeline is, for a standby, the timeline of the cluster's last primary according to
-	// the store, or 0 if that is unknown. The upstream's own timeline takes precedence.
+	// Timeline applies only to a standby. It is the timeline of the cluster's last primary according
+	// to the store, or 0 if that is unknown. The upstream's own timeline takes precedence.
 	Timeline uint32 `json:"timeline,omitempty"`
 }
 
@@ -455,8 +457,9 @@ func (m *StopMode) UnmarshalText(text []byte) error { return unmarshalName(m, st
 // PromoteSpec holds the parameters of Engine.Promote.
 type PromoteSpec struct {
 	Term Term `json:"term"` // stored by engines that support it
-	// Timeline is the number to use for the new timeline, if it is higher than all that this member
-	// knows. No other promotion in the cluster uses it. With 0 the engine chooses.
+	// Timeline is the number to use for the new timeline, provided that it is higher than every
+	// timeline that this member knows. No other promotion in the cluster uses it. With 0 the engine
+	// chooses.
 	Timeline uint32  `json:"timeline,omitempty"`
 	Sync     SyncSet `json:"sync"` // in effect before the first write
 	// LSN is the position with which the member won the election. It may lie inside a record

@@ -9,8 +9,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Elect runs one member's election, with the grant free since free. A nil policy means the default.
-// q applies if it is a failover.
+// Elect runs one member's election. The free argument is the time at which the grant became free. A
+// nil policy means the default. q applies if it is a failover.
 func Elect(c *Cluster, set Settings, policy Policy, free time.Duration, q Request, me MemberID) *Election {
 	e := elector{c: c, set: set.WithDefaults(), policy: policy, free: free, freeFrom: Instant(time.Hour)}
 	if policy == nil {

@@ -45,10 +45,11 @@ const DefaultFailBackAfter = 10 * time.Minute
 // FailBack controls whether and when a preferred member (Tags.Preferred) becomes primary again. The
 // zero value means never.
 //
-// In mode preferred, a primary that is not itself preferred requests a switchover with the cause
-// "fail-back". The target is a preferred member that has been able to take over without loss for
-// After, continuously and by the primary's clock, and the time of day must be within the window. No
-// request is made during a pause or another request. After a rejected attempt, After starts again.
+// With FailBackPreferred, a primary that is not itself preferred requests a switchover with the
+// cause "fail-back". The target must be a preferred member that has been continuously able to take
+// over without loss for the duration After, by the primary's clock. The time of day must also be
+// within the window. No request is made during a pause or another request. After a rejected attempt,
+// the wait starts again.
 type FailBack struct {
 	// Mode is the effect of a member's preferred tag. With never it has none. With needed, the
 	// next switchover or failover goes to that member. With preferred, the primary also switches

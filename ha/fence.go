@@ -10,28 +10,29 @@ import (
 	"slices"
 )
 
-// FenceLevel is how it is known, at a promotion, that the former primary can no longer acknowledge
-// writes. Higher levels rely on fewer assumptions.
+// FenceLevel is the evidence on which a promotion relies to know that the former primary can no
+// longer acknowledge writes. Higher levels rely on fewer assumptions.
 type FenceLevel uint8
 
 // The levels.
 const (
 	// FenceNone: nothing is known. No promotion happens at this level.
 	FenceNone FenceLevel = iota
-	// FenceLease: its lease has expired, and its manager stops it before that. This fails if only
-	// the manager is frozen.
+	// FenceLease: the former primary's lease has expired, and its manager stops the server before
+	// expiry. This fails if only the manager is frozen.
 	FenceLease
-	// FenceLockedOut: enough of its standbys have permanently detached that it can acknowledge
-	// nothing (quorum mode).
+	// FenceLockedOut: so many standbys have permanently detached from the former primary that it
+	// cannot acknowledge writes (quorum mode).
 	FenceLockedOut
-	// FenceStorage: a [Fencer] revoked its write access to the storage.
+	// FenceStorage: a [Fencer] revoked the former primary's write access to the storage.
 	FenceStorage
-	// FenceWatchdog: its lease has expired, and its machine had an armed watchdog that fires before
-	// that.
+	// FenceWatchdog: the former primary's lease has expired, and its machine had an armed watchdog
+	// that fires before expiry.
 	FenceWatchdog
-	// FenceDevice: a [Fencer] powered its machine off.
+	// FenceDevice: a [Fencer] powered the former primary's machine off.
 	FenceDevice
-	// FenceStopped: its own manager stopped it and reported that, or there was no former primary.
+	// FenceStopped: the former primary's manager has reported that it stopped the server, or there
+	// was no former primary.
 	FenceStopped
 )
 
@@ -52,9 +53,9 @@ type Fencer interface {
 	// Level returns what a successful Fence proves: FenceStorage or FenceDevice. It is called once.
 	Level() FenceLevel
 	// Fence returns nil once the server of info.Old certainly cannot write until an operator or its
-	// manager brings it back, including if it was already fenced. The node that is about to promote
-	// its own server calls it for every promotion that is not a handover. It must return soon after
-	// ctx is done. After an error, a promotion that requires fencing is abandoned.
+	// manager brings it back. It also returns nil if the server was already fenced. A node calls
+	// Fence before it promotes its own server, except in a handover. It must return soon after ctx
+	// is done. After an error, a promotion that requires fencing is abandoned.
 	Fence(ctx context.Context, info FenceInfo) error
 }
 
@@ -103,8 +104,8 @@ func (n *Node) kick(ctx context.Context, a Action, e Engine) error {
 // fenced yet are recorded in Reign.ToFence. The next term inherits the list if a promotion is
 // abandoned, so a failed attempt never counts as fencing.
 
-// fenceOf returns how the holder of the latest reign is fenced according to the records, at a
-// moment when me may take the grant.
+// fenceOf returns how the holder of the latest reign is fenced according to the records, at a moment
+// when the given member may take the grant.
 func fenceOf(c *Cluster, me MemberID) FenceLevel {
 	r := &c.Reign
 	if r.Term == 0 || r.Released || r.Holder == me {

@@ -12,8 +12,9 @@ import (
 
 // Standby clusters. While the records show that this cluster follows another, its grant names the
 // main standby and gives no right to write: no member is promoted, whatever fails. An election
-// therefore needs no final positions and no proof that the last holder is stopped. Two main
-// standbys only mean that two servers briefly stream from the other cluster, which costs bandwidth.
+// therefore needs no final positions and no proof that the last holder is stopped. If there are two
+// main standbys, the only effect is that two servers briefly stream from the other cluster, which
+// costs bandwidth.
 
 // follows reports whether this cluster is the standby cluster of another.
 func (d *decider) follows() bool { return d.c.FollowingRev != 0 }
@@ -152,7 +153,7 @@ func (d sourceArbiter) cannotFollowMain() bool {
 	return d.reached(d.notStreamingSince().Add(d.set.RejoinAfter))
 }
 
-// learn tracks since when there has been no main standby and this member could take the role.
+// learn records when the role of main standby became vacant and available to this member.
 func (d sourceArbiter) learn() {
 	d.noteUnobserved()
 	s, next := &d.m.Source, d.c.Reign.Term+1
@@ -174,7 +175,8 @@ func (d sourceArbiter) mainFree() bool {
 }
 
 // mainDue reports whether it is this member's turn to become the main standby. The best candidate
-// goes immediately, and each further one StoreLimit later.
+// may proceed immediately, and each further candidate waits StoreLimit longer than the one before
+// it.
 func (d sourceArbiter) mainDue() bool {
 	s, r, me := &d.m.Source, &d.c.Reign, d.in.Self.Name
 	if !d.mainFree() || d.c.awaitsMembers() {
@@ -258,11 +260,12 @@ func (d *decider) seek(addresses []string) {
 // mostLinked is the maximum number of discovered servers of another cluster that are queried.
 const mostLinked = 8
 
-// followLinks finds the other cluster's primary if the recorded addresses do not include it,
-// because that cluster has added a server or changed an address. Its standbys report their
-// upstreams. A server discovered this way counts only if it is a primary and not this cluster's
-// own, which the other cluster may know under a different address; the unique timeline of each
-// promotion tells them apart. next lists the addresses to query in addition to the recorded ones.
+// followLinks finds the other cluster's primary if the recorded addresses do not include it, because
+// that cluster has added a server or changed an address. Its standbys report their upstreams. A
+// server discovered this way counts only if it is a primary and is not this cluster's own primary.
+// The other cluster may know that server under a different address, so the two are distinguished by
+// timeline, which is unique to each promotion. The result next lists the addresses to query in
+// addition to the recorded ones.
 func (d *decider) followLinks(peers []Peer, systemID string) (known []Peer, next []string) {
 	s := &d.m.Links
 	linked := func(p Peer) bool { return slices.Contains(s.Found, p.Address) }
@@ -329,9 +332,9 @@ func (d *decider) absorbSeek(o *Outcome) {
 
 // choosePeer selects the server to follow: the primary, or the one on the latest timeline if there
 // are several. Without a primary it selects a standby that has WAL that this member lacks, so that
-// nothing is left behind there and two clusters that follow each other converge. far is the
-// responding server of this database with the most WAL on the latest timeline. alien is true if
-// only servers of other databases responded.
+// nothing is left behind there and two clusters that follow each other converge. The result far is
+// the responding server of this database with the most WAL on the latest timeline. The result alien
+// is true if only servers of other databases responded.
 func choosePeer(peers []Peer, systemID string, o *Observation) (best, far Peer, alien bool) {
 	for _, p := range peers {
 		if systemID != "" && p.SystemID != systemID {

@@ -152,8 +152,8 @@ func (d sourceArbiter) sourceServer(address string) Upstream {
 	return Upstream{Address: address, As: d.in.Self.Cluster + "/" + string(d.in.Self.Name), TakeOver: d.takesOver()}
 }
 
-// noteCannotFollow tracks since when the source has had a primary but this server has received
-// nothing from it. If the data certainly cannot follow, the wait is skipped.
+// noteCannotFollow tracks how long this server has received no WAL although the source has a
+// primary. If the data certainly cannot follow, the wait is skipped.
 func (d sourceArbiter) noteCannotFollow() {
 	o, s := &d.in.View.Obs, &d.m.Source
 	switch {
@@ -304,7 +304,7 @@ func (d sourceArbiter) allHave(lsn LSN) bool {
 
 // clusterGap is the number of timelines that a promoted cluster skips. It leaves them to its former
 // source, which may keep running, because two clusters that created the same timeline could not be
-// told apart. It depends on the cluster's name, and ranges from 16 to 31.
+// told apart. The number depends on the cluster's name, and ranges from 16 to 31.
 func clusterGap(cluster string) uint32 {
 	sum := uint32(0)
 	for i := range len(cluster) {

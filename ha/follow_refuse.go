@@ -11,10 +11,10 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// RefuseHandOver durably rejects a planned switchover from the source, after the source has stopped
-// accepting writes with its WAL ending at end. From then on, [Admin.PromoteCluster] with that UpTo
-// is rejected unless it is forced, so the other cluster can safely become primary again. It returns
-// a [*RefusedError] if it is too late.
+// RefuseHandOver durably rejects a planned switchover from the source cluster. It applies after the
+// source has stopped accepting writes; the end argument is the source's final WAL position. From
+// then on, [Admin.PromoteCluster] with that UpTo is rejected unless it is forced, so the other
+// cluster can safely become primary again. It returns a [*RefusedError] if it is too late.
 func (a *Admin) RefuseHandOver(ctx context.Context, end LSN) error {
 	for try := 1; ; try++ {
 		c, err := a.load(ctx)

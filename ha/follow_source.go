@@ -61,15 +61,15 @@ type Following struct {
 	Wall int64  `json:"wall,omitempty"` // Unix nanoseconds by the writer's clock
 	// Timeline is the timeline of End. It is 0 in records of earlier versions.
 	Timeline uint32 `json:"timeline,omitempty"`
-	// Refused is the end of the source's WAL at which this cluster has rejected a switchover; see
-	// [Admin.RefuseHandOver].
+	// Refused is set if this cluster has rejected a switchover. It is the source's final WAL
+	// position in that switchover; see [Admin.RefuseHandOver].
 	Refused LSN `json:"refused,omitempty"`
 	// KeepWrites is [FollowSpec].KeepWrites.
 	KeepWrites bool `json:"keepWrites,omitempty"`
 
-	// Rival is set in a superseded cluster. It is the other cluster's server that its members saw
-	// accepting writes after being promoted to replace this cluster. Addresses is then empty, so
-	// the cluster follows no source and its data stays unchanged until FollowCluster or
+	// Rival is set in a superseded cluster. It identifies a server of the cluster that was promoted
+	// to replace this one; this cluster's members saw that server accept writes. Addresses is then
+	// empty, so the cluster follows no source and its data stays unchanged until FollowCluster or
 	// PromoteCluster is called.
 	Rival Peer `json:"rival,omitzero"`
 
@@ -89,10 +89,10 @@ func (c *Cluster) other() *Source {
 	return &c.Partner.Source
 }
 
-// needs returns the position that WAL on a timeline must reach to include all writes that this
-// cluster acknowledged before it began following. On a newer timeline the WAL comes from the other
-// cluster's primary, which either had all of them or gave up the rest at its promotion, so End no
-// longer applies.
+// needs returns the position that WAL on the given timeline must reach. At that position, the WAL
+// includes all writes that this cluster acknowledged before it began following. On a newer timeline
+// the WAL comes from the other cluster's primary, which either had all of them or gave up the rest
+// at its promotion, so End no longer applies.
 func (f *Following) needs(timeline uint32) LSN {
 	if f.Timeline != 0 && timeline > f.Timeline {
 		return 0
@@ -104,9 +104,9 @@ func (f *Following) needs(timeline uint32) LSN {
 // be replaced; see [FollowSpec].KeepWrites.
 func (f *Following) KeepsWrites(timeline uint32) bool { return f.KeepWrites && f.needs(timeline) != 0 }
 
-// forked reports whether the other cluster's WAL, which ended at upTo, cannot be a continuation of
-// this cluster's own WAL, which is still here. The other cluster's writes are then missing here,
-// however long the local WAL is.
+// forked reports whether the two clusters have diverged: this cluster still has its own WAL, and the
+// other cluster's WAL, which ended at upTo, cannot be a continuation of it. The other cluster's
+// writes are then missing here, however long the local WAL is.
 func (f *Following) forked(upTo LSN, timeline uint32) bool {
 	return upTo != 0 && upTo < f.needs(timeline)
 }
@@ -142,16 +142,16 @@ type SourceFinder interface {
 type SourceMemory struct {
 	AskAt    Instant `json:"askAt,omitempty"`    // earliest time for the next query
 	LookedAt Instant `json:"lookedAt,omitempty"` // when the latest finished query was sent
-	Best     Peer    `json:"best,omitzero"`      // the server to follow; no address for none
+	Best     Peer    `json:"best,omitzero"`      // the server to follow; its address is empty if there is none
 	Told     Peer    `json:"told,omitzero"`      // the source's primary, as last seen
 	Alien    bool    `json:"alien,omitempty"`    // the responding servers have a different database
 	Far      Peer    `json:"far,omitzero"`       // the responding server with the most WAL on the latest timeline
 
-	LostSince Instant `json:"lostSince,omitempty"` // since when its primary has not been seen, or 0
+	LostSince Instant `json:"lostSince,omitempty"` // when contact with the source's primary was lost, or 0
 	LostWall  int64   `json:"lostWall,omitempty"`
 	EvenAt    Instant `json:"evenAt,omitempty"` // when this member last had all WAL that the source reported
 	StillLSN  LSN     `json:"stillLsn,omitempty"`
-	StillAt   Instant `json:"stillAt,omitempty"` // since when the local WAL has not advanced, or nothing has streamed
+	StillAt   Instant `json:"stillAt,omitempty"` // when the local WAL stopped advancing, or streaming stopped
 
 	FollowedAt Instant `json:"followedAt,omitempty"` // when the server was told to follow, until it responds again
 
@@ -168,18 +168,20 @@ type LinkMemory struct {
 	Asked []string `json:"asked,omitempty"` // addresses in the latest query, including the recorded ones
 }
 
-// SourceStatus is what a main standby reports about its source, and a primary about its partner.
+// SourceStatus is what a main standby reports about its source, or what a primary reports about its
+// partner.
 type SourceStatus struct {
-	Address string `json:"address,omitempty"` // the server that it follows there, if any
+	Address string `json:"address,omitempty"` // the server of the other cluster that is followed, if any
 	// Writable is true if that server is the other cluster's primary, whose WAL is authoritative.
 	Writable bool   `json:"writable,omitempty"`
 	Timeline uint32 `json:"timeline,omitempty"`
-	LSN      LSN    `json:"lsn,omitempty"` // end of its WAL at the last query
+	LSN      LSN    `json:"lsn,omitempty"` // end of that server's WAL at the last query
 	// LagTime is how long this member has been behind that position, rounded down to seconds, or 0
 	// if it has caught up.
 	LagTime time.Duration `json:"lagTime,omitempty"`
-	// Lost is since when the source's primary, or every server of a partner, has not responded, in
-	// Unix nanoseconds by the member's clock. It is 0 while one responds.
+	// Lost is the time at which the source's primary stopped responding or, for a partner, at which
+	// the last server stopped responding. It is in Unix nanoseconds by the member's clock, and is 0
+	// while such a server responds.
 	Lost int64 `json:"lost,omitempty"`
 }
 
@@ -239,8 +241,8 @@ type FollowSpec struct {
 	// until a later request makes it follow a cluster or promotes it. Source.Cluster names the
 	// cluster that it yields to; any addresses are recorded as the partner's.
 	Hold bool
-	// Replace allows the source to have a different database. It replaces this cluster's, whose
-	// data is lost on all members. Without Replace such a request is rejected.
+	// Replace allows the source to have a different database. That database replaces this cluster's
+	// data, which is lost on all members. Without Replace such a request is rejected.
 	Replace bool
 	// KeepWrites protects the writes that this cluster has acknowledged, in case the source is
 	// promoted without them. The main standby is then not rewound or copied, and reports that it
@@ -266,20 +268,21 @@ func (s FollowSpec) Order() Order {
 //	_, err = b.PromoteCluster(ctx, ha.PromoteClusterSpec{SourceStopped: true, UpTo: answer.End})
 //
 // In between, the two main standbys fetch any missing WAL from each other. If the second request is
-// rejected, the same request to A makes it primary again.
+// rejected, sending it to A instead makes A primary again.
 func (a *Admin) FollowCluster(ctx context.Context, spec FollowSpec) (Answer, error) {
 	return a.do(ctx, spec.Order())
 }
 
 // PromoteClusterSpec holds the parameters of [Admin.PromoteCluster].
 type PromoteClusterSpec struct {
-	// SourceStopped is your confirmation that no server of the source accepts writes, or will. The
-	// managers can check only servers that respond. Without it the request requires Force.
+	// SourceStopped is your confirmation that no server of the source accepts writes now or will do
+	// so later. The managers can check only servers that respond. Without this confirmation, the
+	// request requires Force.
 	SourceStopped bool
-	// UpTo is the end of the source's WAL, from Answer.End of its request to follow this cluster,
-	// or 0 if unknown. The promotion waits up to Settings.SwitchoverLimit for all of that WAL, and
-	// is then reported as safe. A position before the end of this cluster's own WAL shows that the
-	// two have diverged, and requires Force.
+	// UpTo is the end of the source's WAL, or 0 if unknown. Take it from Answer.End of the request
+	// that made the source follow this cluster. The promotion waits up to Settings.SwitchoverLimit
+	// for all of that WAL, and is then reported as safe. A position before the end of this cluster's
+	// own WAL shows that the two have diverged, and requires Force.
 	UpTo LSN
 	// Force promotes regardless of the source's state and of missing WAL.
 	Force  bool

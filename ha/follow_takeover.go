@@ -7,10 +7,10 @@ package ha
 // engine neither promotes such a server nor changes its upstream until it is allowed to take the
 // server over.
 //
-// F9: that is allowed only while the cluster's records control its members: the cluster follows
-// another, so no member is promoted, or it was promoted to replace its partner. A server is
-// therefore always bound by either the other tool or the records, even if only some members have a
-// manager or a manager exits half-way.
+// F9: taking a server over is allowed only while the cluster's records control its members: the
+// cluster follows another, so no member is promoted, or it was promoted to replace its partner. A
+// server is therefore always bound by either the other tool or the records, even if only some
+// members have a manager or a manager exits half-way.
 //
 // An engine that is not a [ServerTaker] never gets this permission. If it still reports such a
 // server, as a wrapper that forwards only Observe does, the server is left unchanged.

@@ -100,8 +100,8 @@ type noPeers struct{}
 
 func (noPeers) AskPeer(context.Context, ha.Upstream) error { return nil }
 
-// secondSite starts two members with such engines, which follow a cluster of one server,
-// and waits until both stream.
+// secondSite starts two members with first-release engines. They follow a single-server cluster, and
+// secondSite waits until both stream.
 func (l *lab) secondSite() (main ha.MemberID, engines map[ha.MemberID]*released) {
 	l.Helper()
 	north := l.servers.Server("n1")

@@ -42,7 +42,8 @@ func Clusters(ctx context.Context, store dcs.Store) ([]string, error) {
 	return out, nil
 }
 
-// stateKeys lists the state records of a cluster, except the one that outlives it.
+// stateKeys lists the state records of a cluster, except the record that remains after the cluster
+// is deleted.
 func stateKeys(ctx context.Context, store dcs.Store, k Keys) ([]string, error) {
 	s, err := store.Load(ctx, k.State())
 	var keys []string
@@ -103,7 +104,7 @@ func (a *Admin) leftovers(ctx context.Context) (dcs.Snapshot, error) {
 	return s, nil
 }
 
-// voidSaved extends txn to invalidate the copies of the records c that members have saved.
+// voidSaved extends txn to invalidate the members' saved copies of the cluster's records.
 func (a *Admin) voidSaved(ctx context.Context, txn *dcs.Txn, c *Cluster) error {
 	if c.Identity.SystemID == "" || !slices.ContainsFunc(c.Members, func(m Member) bool { return m.Status.Saves }) {
 		return nil
@@ -219,8 +220,9 @@ func (a *Admin) forget(ctx context.Context, p Plan) (Answer, error) {
 	return Answer{Code: AnswerDone}, nil
 }
 
-// sweep deletes the rest of a cluster that was read at one revision and deleted at another. Records
-// written between the two are deleted too, unless they belong to a running manager.
+// sweep deletes a cluster's remaining records. Records that were written between the revision at
+// which the cluster was read and the revision at which it was deleted are deleted too, unless they
+// belong to a running manager.
 func (a *Admin) sweep(ctx context.Context, read, gone dcs.Revision) error {
 	for {
 		rest, err := a.leftovers(ctx)

@@ -205,7 +205,7 @@ func TestForgetRacesWithAStartingNode(t *testing.T) {
 	}{
 		{1, "m1", "stop them first"}, // nothing was deleted, and the second plan sees it
 		{1, "m9", "restart the manager of m9"},
-		{2, "m1", ""}, // of the new cluster
+		{2, "m1", ""}, // the node belongs to the new cluster
 		{2, "m9", ""},
 	} {
 		store := memory.New()

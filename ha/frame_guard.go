@@ -5,9 +5,9 @@ package ha
 
 import "time"
 
-// The watchdog. W1: a device that is armed for a holder whose lease protects the cluster fires
-// before that lease can expire, unless the holder has renewed it or its server is stopped. W2:
-// where a watchdog is required, a server is writable only while it is armed.
+// The watchdog. W1: while the holder's lease protects the cluster, an armed device fires before that
+// lease can expire, unless the holder has renewed the lease or its server is stopped. W2: where a
+// watchdog is required, a server is writable only while the device is armed.
 
 // FireBy is the instant by which a watchdog must have reset the machine. The deadline of R1 is one
 // margin before the lease expires, and the node gets three quarters of that margin to stop its
@@ -19,16 +19,16 @@ func (m *Machine) FireBy() Instant { return m.rightEnds().Add(-m.LeaseMargin / 4
 func (m *Machine) armed() bool { return m.Guard == GuardArmed && !m.GuardDoubt }
 
 // MayDisarm reports whether a node that has exited should disarm its watchdog. That is the case if
-// this run has used the device or stopped the server. Otherwise an earlier run may have armed it,
-// and it is the only protection against a server that this run has not assessed (W1).
+// this run has used the device or stopped the server. Otherwise an earlier run may have armed the
+// device, which is then the only protection against a server that this run has not assessed (W1).
 func (m *Machine) MayDisarm() bool {
 	usedDevice := m.Guard != GuardUnknown || m.GuardDoubt || m.ArmAt != 0 || m.Flights[LaneGuard].ID != 0
 	return usedDevice || m.Stopped
 }
 
-// guardSpan returns the device's timeout: about half of the time that a renewal gives, so that it
-// can be fed until shortly before it must fire. Devices count in seconds, so a shorter value is
-// raised to one second if a renewal still leaves time to feed.
+// guardSpan returns the device's timeout: about half of the time gained by a lease renewal, so that
+// the device can be fed until shortly before it must fire. Devices count in seconds, so a shorter
+// value is raised to one second if a renewal still leaves time to feed.
 func (d *decider) guardSpan() time.Duration {
 	whole := d.m.LeaseTTL - d.m.LeaseMargin/4
 	return max(whole/2, min(time.Second, whole-2*d.set.StoreLimit))
@@ -133,8 +133,8 @@ func (d *decider) knownReadOnly() bool {
 	return false
 }
 
-// armable reports whether the device may be armed now: the last renewal is recent enough that it
-// would fire in time without a feed.
+// armable reports whether the device may be armed now: the last renewal is recent enough that the
+// device would fire in time without a feed.
 func (d *decider) armable() bool {
 	if d.m.State == StateDemoting || d.m.PromoFail || d.m.LeaseTTL == 0 {
 		return false
@@ -171,7 +171,7 @@ func (d *decider) feed(byLease bool) {
 		latest := m.FireBy().Add(-m.GuardSpan)
 		last := latest.Add(-m.LeaseMargin / 10)
 		if m.FedAt >= last || d.now >= latest {
-			return // only a renewal allows another
+			return // the next feed must wait for a lease renewal
 		}
 		due = min(due, max(last, m.FeedAt))
 		limit = min(limit, latest.Sub(d.now))

@@ -320,8 +320,8 @@ func (d *decider) learnServer() {
 	}
 }
 
-// observedSince returns since when a condition has held, given the previous result and whether it
-// holds in the latest observation. It returns 0 if it does not hold.
+// observedSince returns the time at which a condition began, given the previous result and whether
+// it holds in the latest observation. It returns 0 if it does not hold.
 func (d *decider) observedSince(since Instant, holds bool) Instant {
 	if !holds {
 		return 0

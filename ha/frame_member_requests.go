@@ -123,8 +123,8 @@ func (d *decider) jobRestart(me *Member) {
 	}
 }
 
-// jobReinit removes the member from the synchronous set, which its status requests once the step is
-// JobBegun. See reinitDue for the remaining steps.
+// jobReinit removes the member from the synchronous set. The member requests the removal through its
+// status once the step is JobBegun. See reinitDue for the remaining steps.
 func (d *decider) jobReinit(me *Member) {
 	m, o := &d.m, &d.in.View.Obs
 	switch {
@@ -146,9 +146,9 @@ func (d *decider) jobReinit(me *Member) {
 	}
 }
 
-// reinitTermEnded reports whether the term has ended in which other members were found to have this
-// member's data, and that data has not been discarded yet. One of those members may be the one that
-// was lost.
+// reinitTermEnded reports whether a reinit's safety check is out of date: other members were found
+// to have this member's data, but that term has ended and the data has not been discarded yet. One
+// of those members may be the one that was lost.
 func (d *decider) reinitTermEnded(me *Member) bool {
 	termEnded := d.m.Job.Step == JobBegun && d.m.Job.Term != d.c.Reign.Term
 	return termEnded && !me.Order.Force && d.set.Arbitration == ArbitrationGrant && d.in.View.Obs.Data == DataPresent

@@ -67,9 +67,9 @@ func TestIdlePrimaryIsRarelyObserved(t *testing.T) {
 	}
 }
 
-// TestWatchedStreamIsRarelyObserved checks that a standby whose engine signals the end of the
-// stream polls only once, when the silence would be long enough, and not at all if the engine also
-// signals that silence.
+// TestWatchedStreamIsRarelyObserved covers a standby whose engine signals the end of the stream. The
+// standby polls only once, when the silence would reach its limit. It does not poll at all if the
+// engine also signals that silence.
 func TestWatchedStreamIsRarelyObserved(t *testing.T) {
 	for _, x := range []struct {
 		watched, asks                  bool
@@ -97,7 +97,7 @@ func TestWatchedStreamIsRarelyObserved(t *testing.T) {
 
 // TestEndOfAWatchedStream checks that the end of a watched stream counts as a recent sign of life,
 // even without an observation for most of a second, unless the receiver timed out. If the engine
-// knows which it was, its report counts.
+// knows why the stream ended, its report takes precedence.
 func TestEndOfAWatchedStream(t *testing.T) {
 	for _, x := range []struct{ silence, says, want time.Duration }{
 		{900 * time.Millisecond, 0, 200 * time.Millisecond},

@@ -13,8 +13,8 @@ import (
 // failovers, and approvals. They use the wall clock. A wrong clock only makes them happen early or
 // late.
 
-// passed reports whether a wall-clock time is at least late in the past. If not, it schedules a
-// decision for that moment.
+// passed reports whether a wall-clock time, plus the delay given by late, has passed. If not, it
+// schedules a decision for that moment.
 func (d *decider) passed(wall int64, late time.Duration) bool {
 	left := time.Duration(wall-d.in.View.Wall) + late
 	return left <= 0 || (left <= MaxLimit && d.reached(d.now.Add(left)))

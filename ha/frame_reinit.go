@@ -12,17 +12,17 @@ import (
 // data that is not the cluster's. Such data may be the only copy of another database,
 // so it is never deleted.
 type DataMover interface {
-	// SetAside empties the data directory by moving its contents to a place that it
-	// logs. It returns [ErrCannotCopy] if that is impossible or a server runs on the data.
+	// SetAside empties the data directory by moving its contents elsewhere, and logs the new
+	// location. It returns [ErrCannotCopy] if that is impossible or a server runs on the data.
 	SetAside(ctx context.Context) error
 }
 
-// ErrCannotCopy: the data cannot be replaced by a copy until an operator has fixed the
+// ErrCannotCopy means that the data cannot be replaced by a copy until an operator has fixed the
 // cause. A reinit that gets this error fails instead of retrying.
 var ErrCannotCopy = errors.New("ha: engine: cannot replace the data")
 
-// considerReinit handles a reinit while the manager is starting. It stays in that state
-// for as long as it cannot read the data.
+// considerReinit handles a reinit while the manager is starting. The manager stays in that state for
+// as long as it cannot read the data.
 func (d *decider) considerReinit() {
 	me := d.c.Member(d.in.Self.Name)
 	if me == nil || !me.given() || me.Order.Kind != OrderReinit || me.Order.Instance != d.in.Self.Instance {

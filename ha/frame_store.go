@@ -13,8 +13,8 @@ import (
 // A node's writes to the store. Each transaction is conditional on the revisions that the decision
 // read, so it has no effect if they have changed.
 
-// storeReady reports whether a transaction may start now. One based on records that lack this
-// node's last write would only cause a conflict.
+// storeReady reports whether a transaction may start now. If the cached records lack this node's
+// last write, a transaction based on them would only cause a conflict.
 func (d *decider) storeReady() bool {
 	return d.idle(LaneStore) && !d.recordsStale() && d.reached(d.m.StoreAt)
 }
@@ -206,7 +206,7 @@ func (d *decider) publish() {
 	}
 	k := d.keys()
 	// The write is conditional on this member's last status. An earlier, unanswered write must not
-	// arrive after this one, especially one with a promise that has been withdrawn.
+	// arrive after this one, especially if it contains a promise that has since been withdrawn.
 	last := d.m.PublishedRev
 	if d.c.Revision >= last {
 		last = 0
@@ -244,8 +244,8 @@ func (d *decider) noteLag() {
 
 // lags reports whether this member is more than MaxLag behind the primary. The primary reports its
 // position once per heartbeat, and a streaming member reaches it by its next observation, so one
-// that has not caught up for two heartbeats is really behind. It keeps lagging until it is within
-// half of MaxLag, so that the synchronous set does not flap.
+// that has not caught up for two heartbeats is really behind. The member counts as lagging until it
+// is within half of MaxLag, so that the synchronous set does not flap.
 func (d *decider) lags() bool {
 	old, o, limit := d.c.Member(d.c.Reign.Holder), &d.in.View.Obs, d.set.MaxLag
 	if old == nil || !d.c.Reign.Promoted {
@@ -260,8 +260,8 @@ func (d *decider) lags() bool {
 	return o.LSN.Behind(old.Status.LSN) > limit && d.now.Sub(d.m.EvenAt) > 2*d.set.Heartbeat
 }
 
-// lagTime returns the time from when this member was last caught up to the primary's last report,
-// or MaxLimit if unknown.
+// lagTime returns the interval between the last moment at which this member was caught up and the
+// primary's last report. It returns MaxLimit if that is unknown.
 func (m *Machine) lagTime() time.Duration {
 	switch {
 	case m.ToldRev == 0:

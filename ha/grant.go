@@ -220,9 +220,10 @@ func (d grantArbiter) diverged() bool {
 	return false
 }
 
-// notStreamingSince returns since when a standby could have streamed but has not. Time spent
-// replaying its own WAL does not count, because a restart would only repeat the replay. Neither
-// does time in which the primary rejected it, because a rejoin would be rejected too.
+// notStreamingSince returns the start of the period in which a standby could have streamed but did
+// not. Time spent replaying its own WAL does not count, because a restart would only repeat the
+// replay. Neither does time in which the primary rejected it, because a rejoin would be rejected
+// too.
 func (d grantArbiter) notStreamingSince() Instant {
 	return max(d.m.DrySince, d.m.ReadAt, d.refusedAt())
 }

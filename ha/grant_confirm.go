@@ -12,8 +12,8 @@ import (
 // synchronous set has flushed. This file keeps other replication clients out of the set,
 // and keeps the records true when the engine reports that the assumption does not hold.
 
-// qualify returns the set with the members marked that use their qualified names with this
-// primary. Both sides decide from the same two status records, so managers of different
+// qualify returns the set after marking each member that connects to this primary under its
+// qualified name. Both sides decide from the same two status records, so managers of different
 // releases agree during a rolling upgrade.
 func (c *Cluster) qualify(primary MemberID, set SyncSet) SyncSet {
 	set.Qualified = nil
@@ -42,15 +42,15 @@ func (d *decider) syncConfigured() bool {
 	return !o.NeedsSetUp
 }
 
-// followsOtherwise reports whether a standby has to be told its upstream again, because its
-// name is to change, or because quorum mode or a shorter SuspectAfter came after it connected.
+// followsOtherwise reports whether a standby has to be told its upstream again, because its name is
+// to change, or because quorum mode or a shorter SuspectAfter was configured after it connected.
 func followsOtherwise(o *Observation, up Upstream) bool {
 	return o.Qualified != up.Qualified || (up.Patience != 0 && receiverTimeoutTooLong(o, up.Patience))
 }
 
 // receiverTimeoutTooLong reports whether a standby tolerates a longer silence than it should.
 func receiverTimeoutTooLong(o *Observation, want time.Duration) bool {
-	const shortest = 100 * time.Millisecond // that engines set
+	const shortest = 100 * time.Millisecond // the shortest timeout that engines set
 	return o.Patience > max(want, shortest)
 }
 
@@ -61,9 +61,9 @@ func (d *decider) bypassed() bool {
 	return o.Unconfirmed || (d.m.Adopted == 0 && !hasRule(d.c.Rules, ruleOf(d.in.Self.Name, o.Sync)))
 }
 
-// recordUnconfirmed keeps a rule with K of 0 next to the rule of the set in force, and
-// drops older rules as dropRules does. The rule with K of 0 goes first, because a restart
-// in place uses the last one.
+// recordUnconfirmed stores an asynchronous rule (K is 0) in addition to the rule for the active set,
+// and drops older rules as dropRules does. The asynchronous rule goes first, because a restart in
+// place uses the last one.
 func (d grantArbiter) recordUnconfirmed() {
 	o, alone := &d.in.View.Obs, SyncRule{Primary: d.in.Self.Name}
 	want := []SyncRule{alone, ruleOf(d.in.Self.Name, o.Sync)}

@@ -34,8 +34,8 @@ type FailSafe struct {
 // Successor is a member that may acquire the leader lock.
 type Successor struct {
 	Member MemberID `json:"member"`
-	// Claim identifies its data directory. Another manager with the same name is not bound by its
-	// pledges.
+	// Claim identifies the member's data directory. The member's pledges do not bind another manager
+	// that has the same name.
 	Claim string `json:"claim"`
 }
 
@@ -65,7 +65,7 @@ type PledgeAnswer struct {
 // Pledge is a pledge that a primary has received.
 type Pledge struct {
 	Successor
-	Asked Instant       `json:"asked"` // start of its validity
+	Asked Instant       `json:"asked"` // when the pledge was requested; it is valid from then
 	For   time.Duration `json:"for"`
 }
 
@@ -74,8 +74,8 @@ type PledgeMemory struct {
 	// Until is when this member's own pledge expires.
 	Until Instant `json:"until,omitempty"`
 
-	// On the primary: Got holds the pledges received, and is never modified in place. Ends is the
-	// time until which it holds all pledges that it needs.
+	// These fields are used on the primary. Got holds the pledges received, and is never modified in
+	// place. Ends is the time until which the primary holds all pledges that it needs.
 	Got      []Pledge      `json:"got,omitempty"`
 	Ends     Instant       `json:"ends,omitempty"`
 	AskedFor time.Duration `json:"askedFor,omitempty"` // duration of the pledges being requested
@@ -85,11 +85,11 @@ type PledgeMemory struct {
 	AskAt    Instant `json:"askAt,omitempty"` // earliest time for the next request
 	Why      string  `json:"why,omitempty"`   // why a member has not pledged
 
-	// Asked are the changes of the list that were conditional on the reign at revision AskedOn. Any
-	// one of them may be stored now, or may still arrive.
+	// Asked holds the requested changes to the list of successors. Each was conditional on the reign
+	// having revision AskedOn. Any one of them may be stored now, or may still arrive.
 	Asked     []FailSafe   `json:"asked,omitempty"`
 	AskedOn   dcs.Revision `json:"askedOn,omitempty"`
-	AskedNone bool         `json:"askedNone,omitempty"` // one of them removes the list
+	AskedNone bool         `json:"askedNone,omitempty"` // one of the changes in Asked removes the list
 }
 
 // listed reports whether a member may take the grant (E3). A forced request overrides this, and its
@@ -197,8 +197,9 @@ func (d *decider) mayRunOnPledges() bool {
 	return leasePrimary && d.c.Reign.FailSafe != nil && d.myReign() && !ending
 }
 
-// needed calls each for every member whose pledge this primary needs, with its data directory:
-// those that are or may be on the list, and those that have joined since.
+// needed invokes the callback with the name and data directory of every member whose pledge this
+// primary needs. These are the members that are or may be on the list, and those that have joined
+// since.
 func (d *decider) needed(each func(Successor) bool) {
 	m, list := &d.m.Pledge, d.c.Reign.FailSafe.Successors
 	for _, s := range list {
@@ -236,9 +237,9 @@ func (d *decider) pledgeSpan() time.Duration {
 	return span
 }
 
-// learnPledges computes until when this primary has all pledges that it needs. A member that joins
-// later does not shorten that time: only the primary changes the list, and not while it depends on
-// pledges.
+// learnPledges computes the time until which this primary holds all pledges that it needs. A member
+// that joins later does not shorten that time: only the primary changes the list, and not while it
+// depends on pledges.
 func (d *decider) learnPledges() {
 	m := &d.m.Pledge
 	if d.m.State != StatePrimary || d.m.Quorum {
@@ -319,8 +320,8 @@ func (d *decider) askPledges() {
 	}
 }
 
-// reliesOnPledges reports whether a primary has outlived its lease, or another member sees that it
-// has.
+// reliesOnPledges reports whether the primary is still running after its lease has expired, as seen
+// by the primary itself or by another member.
 func reliesOnPledges(now Instant, m *Machine, v *View) bool {
 	if m.State == StatePrimary {
 		return m.Pledge.Unleased || (now >= m.leaseEnds().Add(-m.LeaseMargin) && now < m.Pledge.Ends)

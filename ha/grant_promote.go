@@ -212,8 +212,8 @@ func (d grantArbiter) begun() bool {
 // something that its engine supplies at the next start; after that, another member should lead.
 const promotionTries = 2
 
-// former returns the member that may have acknowledged writes alone before this node's term. That
-// is the previous holder, unless its term may have ended before its promotion. Then it was some
+// former returns the member that may have acknowledged writes alone before this node's term. That is
+// normally the previous holder. If that holder may never have been promoted, the writer was some
 // earlier holder, and the election's verdict is unknown.
 func (d grantArbiter) former() MemberID {
 	r := &d.c.Reign

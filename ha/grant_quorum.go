@@ -157,7 +157,8 @@ func (d *decider) alarmed() bool {
 	return d.m.Watched && a > 0 && a <= d.set.SuspectAfter && !d.set.AskPrimary
 }
 
-// watchful returns how often a standby must check that its upstream is alive, if it must.
+// watchful returns how often a standby must check that its upstream is alive, if such checks are
+// needed.
 func (d *decider) watchful() (time.Duration, bool) {
 	followsQuorumPrimary := d.m.State == StateStandby && needsPromises(d.c) && d.c.Reign.Promoted && d.c.Reign.Holder != d.in.Self.Name
 	if !followsQuorumPrimary || d.cascades() {
@@ -167,7 +168,7 @@ func (d *decider) watchful() (time.Duration, bool) {
 		return 0, false
 	}
 	if d.m.Watched && !d.set.AskPrimary {
-		// Only silence needs polling, and it cannot be long enough before this time.
+		// Only silence needs polling, and the silence cannot reach its limit before this time.
 		return max(d.m.Heard.Add(d.set.SuspectAfter).Sub(d.in.View.ObsBegan), 20*time.Millisecond), true
 	}
 	if d.now.Sub(d.lastSeen()) > d.set.SuspectAfter/2 {
@@ -186,9 +187,9 @@ func (d grantArbiter) electionFailed() bool {
 	return d.reached(d.m.FreeSince.Add(d.set.ElectionWait + 8*d.set.StoreLimit))
 }
 
-// mayAttach reports whether this member may receive WAL from the holder. It may not while its
-// stored status may promise otherwise, nor based on records that predate the withdrawal of that
-// promise.
+// mayAttach reports whether this member may receive WAL from the holder. Receiving is forbidden
+// while the member's stored status may contain a promise not to, and while the cached records
+// predate the withdrawal of that promise.
 //
 // This applies to all reigns, because one may become a quorum reign again while other members still
 // count the promise.
@@ -203,8 +204,8 @@ func (d *decider) reliesOnStandbys() bool {
 	return d.m.Quorum && (d.m.State == StatePrimary || d.m.State == StateDemoting)
 }
 
-// lapsed reports whether the grant of a holder that relies on its standbys or on pledges has
-// expired with its lease, and no other member has begun a reign.
+// lapsed reports whether the grant has expired with its lease and no other member has begun a reign.
+// It applies to a holder that relies on its standbys or on pledges.
 func (d *decider) lapsed() bool {
 	needsNoLease := (d.reliesOnStandbys() && d.c.Reign.Quorum) || d.m.Pledge.Unleased
 	return needsNoLease && d.c.GrantRev == 0 && d.myReign()

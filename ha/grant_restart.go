@@ -21,8 +21,8 @@ func (d *decider) mayStopStandby() bool {
 	return d.fresh() && o.Running && o.Role == RoleStandby && !d.mustNotStartServer()
 }
 
-// stopStandby orders the stop. A server that admits no session also handles no signal
-// but the last one.
+// stopStandby orders the stop. A server that admits no session also ignores every signal except the
+// most forceful one.
 func (d *decider) stopStandby() {
 	if d.m.Stopped {
 		d.m.resetStop()

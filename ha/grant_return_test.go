@@ -19,7 +19,7 @@ func TestStandbyWaitsForThePrimary(t *testing.T) {
 	for _, x := range []struct {
 		name string
 		says func(*ha.MemberStatus)
-		dead bool // the node
+		dead bool // the primary's node is dead
 		want time.Duration
 	}{
 		{"nothing unusual", func(*ha.MemberStatus) {}, false, suspect},

@@ -37,7 +37,7 @@ func (d grantArbiter) inStarting() Trigger {
 	return TriggerSteady
 }
 
-// learn tracks since when a server that this run found has been, or may have been, writable.
+// learn records when this run first found that its server was, or might be, writable.
 func (d grantArbiter) learn() {
 	d.noteUnobserved()
 	switch {
@@ -121,11 +121,11 @@ func (d grantArbiter) ownFormerGrant() bool {
 	return heldByEarlierRun && sameData && !d.dataNewerThanRecords()
 }
 
-// dataNewerThanRecords reports whether the databases show a later primary than the records do, by a higher
-// timeline or because this member's data is a standby's. The records that name this member then
-// come from a backup. The member does not resume on its own; an election finds the last primary. A
-// writable server is not stopped because of another member's timeline, which a manual promotion may
-// have created.
+// dataNewerThanRecords reports whether the databases show a later primary than the records do:
+// either a member has a higher timeline, or this member's data is a standby's. The records that name
+// this member then come from a backup. The member does not resume on its own; an election finds the
+// last primary. A writable server is not stopped because of another member's timeline, which a
+// manual promotion may have created.
 func (d grantArbiter) dataNewerThanRecords() bool {
 	o := &d.in.View.Obs
 	if d.c.recovering() && !d.mayResume() {

@@ -214,8 +214,9 @@ func enoughStream(o *Observation) bool {
 }
 
 // worthWaiting returns how long beyond SuspectAfter the standbys should wait for this primary's
-// server: the duration of an election plus a promotion like its own, and at least the time needed
-// to detect another silent primary. It is 0 if there is nothing to wait for.
+// server. The result is the duration of an election plus that of this primary's own promotion, but
+// at least the time needed to detect another silent primary. It is 0 if there is nothing to wait
+// for.
 func (d *decider) worthWaiting() time.Duration {
 	if d.m.FellAt == 0 || d.set.Arbitration != ArbitrationGrant {
 		return 0

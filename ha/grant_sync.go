@@ -105,9 +105,10 @@ func (d grantArbiter) endRules() {
 	d.commitRules([]SyncRule{lone})
 }
 
-// rulesServeBetter reports whether the rules allow electing a standby that a position would
-// exclude, because no standby has reached it yet. The rules are not kept for this reason while a
-// member's reinit is waiting for their removal.
+// rulesServeBetter reports whether the rules should be kept instead of being reduced to a position.
+// While no standby has reached that position, it would exclude a standby that the rules allow to be
+// elected. The rules are not kept for this reason while a member's reinit is waiting for their
+// removal.
 func (d grantArbiter) rulesServeBetter() bool {
 	o, others := &d.in.View.Obs, false
 	for i := range d.c.Members {

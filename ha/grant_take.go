@@ -38,8 +38,8 @@ func (d *decider) grantConds() []dcs.Cond {
 	return []dcs.Cond{{Key: k.grant(), Modified: d.c.GrantRev}, {Key: k.reign(), Modified: d.c.ReignRev}}
 }
 
-// grantTxn takes the grant for a term, on condition that the grant, the reign and this node's
-// session are unchanged and the conditions in on hold.
+// grantTxn takes the grant for a term. The transaction requires that the grant, the reign and this
+// node's session are unchanged, and that the caller's additional conditions hold.
 func (d *decider) grantTxn(next Reign, on ...dcs.Cond) dcs.Txn {
 	return dcs.Txn{If: append(append(d.grantConds(), on...), d.sessionCond()), Then: d.grantOps(next)}
 }

@@ -5,13 +5,13 @@ package ha
 
 import "context"
 
-// Arbitration selects what decides which member accepts writes.
+// Arbitration selects the mechanism that decides which member accepts writes.
 type Arbitration uint8
 
-// The arbitrations.
+// The arbitration modes.
 const (
-	// ArbitrationGrant: the grant in the store decides, protected by its holder's lease or by its
-	// synchronous standbys; see [Durability].
+	// ArbitrationGrant: the grant in the store determines the primary. The grant is protected by its
+	// holder's lease or by its synchronous standbys; see [Durability].
 	ArbitrationGrant Arbitration = iota
 	// ArbitrationDCF: the servers form a group that elects its own leader by majority vote, as
 	// openGauss does with DCF. Managers start servers, publish the result of elections, and execute
@@ -161,10 +161,10 @@ type GroupStatus struct {
 	Voters   int       `json:"voters,omitempty"` // the voting nodes that this server knows of
 	Total    int       `json:"total,omitempty"`  // sum of all votes
 	Alone    int       `json:"alone,omitempty"`
-	// Held is the ID of the [Minority] or [Regroup] record for which the member's server is kept
-	// stopped, or the member's poll asking whether it may be copied. Exact is true if LSN is the
-	// end of its log. Saw is the latest poll that the member had seen before the observation in
-	// this status.
+	// Held is the ID of the [Minority] or [Regroup] record that keeps the member's server stopped.
+	// It can also hold a poll, with which the member asks the others whether its data may be
+	// replaced by a copy. Exact is true if LSN is the end of the member's log. Saw is the latest
+	// poll that the member had seen before the observation in this status.
 	Held  string `json:"held,omitempty"`
 	Saw   string `json:"saw,omitempty"`
 	Exact bool   `json:"exact,omitempty"`
@@ -233,11 +233,13 @@ type Minority struct {
 	// reach it before the step becomes MinorityDone.
 	Mark LSN `json:"mark,omitempty"`
 	// Founding is true if the survivor created the cluster's first database. No other member can
-	// then run on it, except those in Had, which have had their turn to be copied.
+	// then run on that database, except the members listed in Had, which have had their turn to be
+	// copied.
 	Founding bool       `json:"founding,omitempty"`
 	Had      []MemberID `json:"had,omitempty"`
-	// Before is the record that this one replaced, either by force while its survivor ran alone, or
-	// while members still had to be copied for it. It is restored if this one is cancelled.
+	// Before is the record that this one replaced. Either the earlier record was replaced by force
+	// while its survivor ran alone, or it still had members waiting to be copied. It is restored if
+	// this record is cancelled.
 	Before *Minority `json:"before,omitempty"`
 	// Force allows the survivor to have less WAL than another member.
 	Force bool   `json:"force,omitempty"`
@@ -253,27 +255,27 @@ func (r *Minority) alone() bool { return r.Step >= MinorityAlone && r.Step < Min
 // GroupMemory is the part of a [Machine] for [ArbitrationDCF].
 type GroupMemory struct {
 	Rebuilt string  `json:"rebuilt,omitempty"` // record under which this member's data was copied
-	Copying string  `json:"copying,omitempty"` // the same for the copy in progress
+	Copying string  `json:"copying,omitempty"` // record under which the current copy is being made
 	StartAt Instant `json:"startAt,omitempty"` // earliest time to start the server
 	Starts  int     `json:"starts,omitempty"`  // starts that were soon followed by an exit
 	ModeAt  Instant `json:"modeAt,omitempty"`  // earliest time to set the run mode
-	// Normal is the record under which this run saw its switch to normal mode succeed, after any
-	// switch to minority mode. ToNormal is the record of such a switch in progress.
+	// Normal identifies the record under which this run successfully switched to normal mode, with
+	// no later switch to minority mode. ToNormal is the record of such a switch in progress.
 	Normal   string `json:"normal,omitempty"`
 	ToNormal string `json:"toNormal,omitempty"`
 
 	Since   Instant  `json:"since,omitempty"`   // when the current record was first seen
-	Seen    string   `json:"seen,omitempty"`    // its ID
-	AskedID string   `json:"askedId,omitempty"` // switchover that was seen, since AskedAt
+	Seen    string   `json:"seen,omitempty"`    // ID of the current record
+	AskedID string   `json:"askedId,omitempty"` // ID of the switchover that was first seen at AskedAt
 	AskedAt Instant  `json:"askedAt,omitempty"`
-	Asked   bool     `json:"asked,omitempty"`  // the group was asked to elect this member for it
+	Asked   bool     `json:"asked,omitempty"`  // the group was asked to elect this member for that switchover
 	NoWhy   string   `json:"noWhy,omitempty"`  // why it was not elected
 	Fence   MemberID `json:"fence,omitempty"`  // member that the Fencer was asked to fence
 	Fenced  MemberID `json:"fenced,omitempty"` // member that was fenced but is not recorded yet
 
-	// For a copy over a complete database: whether the server receives no WAL; the polls before and
-	// after its stop, and when the second began; when to retry; and the current poll of any member,
-	// with when it was seen.
+	// These fields track a copy that replaces a complete database. They record whether the server
+	// receives no WAL, the polls before and after the server is stopped, when the second poll began,
+	// and when to retry. They also hold the current poll of any member, and when it was seen.
 	Starved bool    `json:"starved,omitempty"`
 	Ask     string  `json:"ask,omitempty"`
 	Mark    string  `json:"mark,omitempty"`
@@ -282,15 +284,16 @@ type GroupMemory struct {
 	Saw     string  `json:"saw,omitempty"`
 	SawAt   Instant `json:"sawAt,omitempty"`
 
-	// For a membership change: its ID, when it was first seen, the next attempt, and the entry that
-	// a majority must have; whether this run has recorded that the group is being asked, whether
-	// the change may have happened, and why it did not.
+	// These fields track a membership change: its ID, when it was first seen, the time of the next
+	// attempt, and the log entry that a majority must have. They also show whether this run has
+	// recorded that the group is being asked, whether the change may have happened, and why it
+	// failed.
 	ChangeID        string  `json:"changeId,omitempty"`
 	ChangeSince     Instant `json:"changeSince,omitempty"`
 	ChangeAsked     Instant `json:"changeAsked,omitempty"` // when the poll of the members began
 	ChangeAt        Instant `json:"changeAt,omitempty"`
 	ChangeFrom      uint64  `json:"changeFrom,omitempty"`      // end of the WAL when the request was seen, and again at ChangeReady
-	ChangeReady     Instant `json:"changeReady,omitempty"`     // since when the leaving member has been stopped
+	ChangeReady     Instant `json:"changeReady,omitempty"`     // when the leaving member was first seen stopped
 	ChangeIdle      uint64  `json:"changeIdle,omitempty"`      // end of the WAL at that time
 	ChangeWrote     bool    `json:"changeWrote,omitempty"`     // the WAL did not advance, so a checkpoint was requested
 	ChangeUnwritten string  `json:"changeUnwritten,omitempty"` // why that checkpoint failed
@@ -299,7 +302,7 @@ type GroupMemory struct {
 	ChangeSure      bool    `json:"changeSure,omitempty"` // since its last attempt, this run has confirmed that a majority remains
 	ChangeDoubt     bool    `json:"changeDoubt,omitempty"`
 	ChangeNo        string  `json:"changeNo,omitempty"`
-	StayAt          Instant `json:"stayAt,omitempty"` // when a member that was to leave stays
+	StayAt          Instant `json:"stayAt,omitempty"` // when a member that was about to leave may run again
 }
 
 // ChangeKind is the kind of a [GroupChange].
@@ -309,7 +312,7 @@ type ChangeKind uint8
 const (
 	NodeJoins  ChangeKind = iota + 1 // the node is added to the group, as passive or as a logger
 	NodeLeaves                       // it is removed from the group
-	NodeRole                         // a follower becomes passive, or a passive node a follower
+	NodeRole                         // a follower becomes passive, or a passive node becomes a follower
 )
 
 var changeKindNames = [...]string{"", "joins", "leaves", "role"} // read-only
@@ -332,11 +335,11 @@ type GroupChange struct {
 	// Node is its number in the group, 1 to 255. With 0, the number that Member reports is used. A
 	// joining node that has not reported yet needs an explicit number.
 	Node int `json:"node,omitempty"`
-	// Address is, for NodeJoins, the IP address and port at which its server
-	// listens for the group.
+	// Address is the IP address and port at which the node's server listens for the group. It
+	// applies only to NodeJoins.
 	Address string `json:"address,omitempty"`
-	// Role is, for NodeJoins, GroupPassive or GroupLogger; for NodeRole,
-	// GroupPassive or GroupFollower.
+	// Role is the node's new role. NodeJoins accepts GroupPassive or GroupLogger, and NodeRole
+	// accepts GroupPassive or GroupFollower.
 	Role GroupRole `json:"role,omitempty"`
 }
 

@@ -12,12 +12,12 @@ import (
 )
 
 // Copying over a complete database in normal mode
-// (docs/dcf-safety.md#copying-a-follower-that-has-data-g8). The member may have confirmed writes that only
-// one other has, for a leader that is not recorded yet. It therefore polls the others twice, and
-// each answers with an observation that began after the poll. During the first poll its server is
-// still running, and a majority must exist without it. Its server is then stopped, and a majority
-// must follow the recorded leader in one term. From then on that majority has every acknowledged
-// write, so the copy loses nothing.
+// (docs/dcf-safety.md#copying-a-follower-that-has-data-g8). The member may have confirmed writes
+// that only one other member has, for a leader that is not recorded yet. It therefore polls the
+// others twice, and each answers with an observation that began after the poll. During the first
+// poll its server is still running, and a majority must exist without it. Its server is then
+// stopped, and a majority must follow the recorded leader in one term. From then on that majority
+// has every acknowledged write, so the copy loses nothing.
 
 // Prefixes of the polls that a member publishes in Group.Held.
 const (
@@ -197,18 +197,19 @@ func (d groupArbiter) giveUpAside() {
 	d.again()
 }
 
-// A group that was restored from a backup counts its terms from below the recorded one. Its leader
-// is still recorded if a majority of the votes confirms, by observations that began after that
-// record was read, that it follows this leader in this term. A majority also voted for the recorded
-// term, so some member is in both and once knew the later term. Servers do not forget terms, so its
-// data must have been replaced. This preserves the guarantee of recordElected: unless data is
-// restored, an older election never follows a newer one.
+// A group that was restored from a backup continues from a term that is lower than the recorded
+// term. Its leader is still recorded if a majority of the votes confirms, by observations that began
+// after that record was read, that it follows this leader in this term. A majority also voted for
+// the recorded term, so some member is in both majorities and once knew the later term. Servers do
+// not forget terms, so its data must have been replaced. This preserves the guarantee of
+// recordElected: unless data is restored, an older election never follows a newer one.
 
-// termMark is the prefix of that poll in Group.Held.
+// termMark is the prefix, in Group.Held, of the poll that confirms a restored group's leader.
 const termMark = "leads in an earlier term: "
 
-// earlier returns that poll, or "" if this member does not lead in such a term. It names the
-// record, so any answer is newer than the record.
+// earlier returns the poll that confirms a restored group's leader, or "" if this member does not
+// lead in an earlier term than the recorded one. The poll names the record, so any answer is newer
+// than the record.
 func (d groupArbiter) earlier() string {
 	r := &d.c.Reign
 	if d.m.State != StateStandby || !d.leads() {
@@ -220,8 +221,9 @@ func (d groupArbiter) earlier() string {
 	return fmt.Sprintf("%s%s, %d after %d at %d", termMark, d.in.Self.Instance, d.in.View.Obs.Group.Term, r.Elected, d.c.ReignRev)
 }
 
-// leaderPoll returns the poll of a member that leads in such a term, or of the one in the
-// latest term if there are several. It precedes all other polls, which need a recorded leader.
+// leaderPoll returns the poll of a member that leads in an earlier term than the recorded one. If
+// there are several, the latest term wins. This poll precedes all other polls, which need a recorded
+// leader.
 func leaderPoll(c *Cluster) string {
 	best := (*Member)(nil)
 	for i := range c.Members {

@@ -22,7 +22,7 @@ func inGroup(r *rand.Rand, in *ha.Input) {
 	c.Settings, c.SettingsRev, c.Rules = ha.Settings{Arbitration: ha.ArbitrationDCF}, 1, nil
 	c.TakeOverRev, c.TakeOver = 0, ha.TakeOver{} // a cluster that elects is not taken over
 	c.Reign.Quorum, c.Reign.Elected = false, ha.Term(5+r.IntN(3))
-	in.Self.CanElect, in.Self.HasWatchdog, in.Self.NeedsWatchdog = true, false, false // Config.Validate refuses one
+	in.Self.CanElect, in.Self.HasWatchdog, in.Self.NeedsWatchdog = true, false, false // Config.Validate rejects a watchdog with DCF
 	states := []ha.State{ha.StateStarting, ha.StateStandby, ha.StateStandby, ha.StateRebuilding, ha.StateFenced, ha.StateStopping,
 		ha.StateLeading, ha.StateLeading, ha.StateMinority, ha.StateMinority, ha.StateHeld, ha.StateHeld}
 	m := &in.Machine

@@ -196,9 +196,9 @@ func (d groupArbiter) refuseChange(why string) {
 
 const fewConfirm = "the group would lose its majority: too few other members have confirmed the newest writes"
 
-// changeConfirmed reports whether the votes that remain after a change have the WAL up to its
-// position when the request was seen. The leader knows that directly; a member whose role is
-// changing relies on the statuses published since.
+// changeConfirmed reports whether the voters that remain after a change have all WAL that existed
+// when the request was seen. The leader knows that directly; a member whose role is changing relies
+// on the statuses published since.
 func (d groupArbiter) changeConfirmed(ch *GroupChange) bool {
 	from := d.m.Group.ChangeFrom
 	if ch.Kind != NodeRole {
@@ -222,7 +222,8 @@ func (d groupArbiter) changeConfirmed(ch *GroupChange) bool {
 	return sum > total/2
 }
 
-// noteFrom reads that position from the leader's answer, on a member whose role is changing.
+// noteFrom reads the WAL position that the remaining voters must reach from the leader's answer. It
+// runs on a member whose role is changing.
 func (d groupArbiter) noteFrom(ch *GroupChange) {
 	t := tallyOf(d.c, d.c.Regroup.question())
 	if ch.Kind == NodeRole && d.m.Group.ChangeFrom == 0 && t.lead != nil && t.lead.Status.Group.Saw == t.asked {
@@ -250,7 +251,8 @@ func (d groupArbiter) noteReady() {
 	}
 }
 
-// lacksProof reports whether that checkpoint has failed, and no client has written either.
+// lacksProof reports whether the checkpoint requested by noteReady has failed, and no client has
+// written either.
 func (d groupArbiter) lacksProof() bool {
 	m := &d.m.Group
 	return m.ChangeUnwritten != "" && m.ChangeFrom == 0 && d.fresh() && d.in.View.Obs.Group.Index <= m.ChangeIdle
@@ -267,8 +269,8 @@ func (d groupArbiter) answersLater() bool {
 	return d.m.State == StateLeading && pollsForRole && !hasPosition
 }
 
-// owesIndex reports whether a member whose role is changing may be waiting for this one to report
-// the WAL up to the leader's answer.
+// owesIndex reports whether a member whose role is changing may be waiting for this member to report
+// that it has reached the position in the leader's answer.
 func (d *decider) owesIndex() bool {
 	r := &d.c.Regroup
 	if r.ID == "" || r.Change.Kind != NodeRole {
@@ -278,10 +280,10 @@ func (d *decider) owesIndex() bool {
 	return lead != nil && q != "" && lead.Status.Group.Saw == q && d.m.Published.Group.Index < lead.Status.Group.Index
 }
 
-// toleratesChange reports whether the remaining votes have the WAL that was written since everything was
-// ready for the change. Stopping a server takes time, during which another member may stop
-// receiving WAL. If two votes remain and one is such a member's, nothing can be committed or copied
-// until an operator intervenes.
+// toleratesChange reports whether the remaining voters have the WAL that was written since
+// everything was ready for the change. Stopping a server takes time, during which another member may
+// stop receiving WAL. If two voters remain and one of them receives no WAL, nothing can be committed
+// or copied until an operator intervenes.
 func (d groupArbiter) toleratesChange(ch *GroupChange) bool {
 	return ch.Kind == NodeRole || (d.m.Group.ChangeFrom != 0 && d.changeConfirmed(ch))
 }
@@ -297,10 +299,10 @@ func (r *Regroup) stopped(c *Cluster) bool {
 	return confirmed && !m.Status.Running && m.Status.Instance == m.Session.Instance
 }
 
-// stay lets a member that is about to leave run again if the group has no leader, because its vote
-// may be needed or it may be the survivor. The same applies to a joining member that the group may
-// already have accepted. If it has not, the next leader records that, and the server is stopped
-// again.
+// stay allows a leaving member to restart its server if the group has no leader, because the member
+// may be needed as a voter or as the survivor. The same applies to a joining member that the group
+// may already have accepted. If the group has not accepted it, the next leader records that, and the
+// server is stopped again.
 func (d groupArbiter) stay() {
 	r := &d.c.Regroup
 	moves := r.Change.Kind == NodeLeaves || (r.Change.Kind == NodeJoins && r.Asked)

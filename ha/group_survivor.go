@@ -69,9 +69,9 @@ func (d groupArbiter) outdated(g *Group) bool {
 	return r.Elected > g.Term || (r.Elected == g.Term && r.Holder != d.in.Self.Name)
 }
 
-// restartLeader stops the server of a survivor that leads in such a term. That ends minority mode, which
-// is set again after the restart and increments the term once more. Nothing is lost, and the
-// recorded term never decreases.
+// restartLeader stops the server of a survivor that leads in an outdated term. That ends minority
+// mode, which is set again after the restart and increments the term once more. Nothing is lost, and
+// the recorded term never decreases.
 func (d groupArbiter) restartLeader() {
 	if !d.leaseSure() {
 		return // the server could not be started again
@@ -113,8 +113,8 @@ func (d groupArbiter) underMajority(r *Minority) bool {
 	return sum >= g.Quorum()
 }
 
-// withTurn counts the member whose turn it is as copied once it reports so. Otherwise it would be
-// kept stopped, and its vote would be missing.
+// withTurn treats the member that is being copied as finished once it reports that the copy is
+// complete. Otherwise it would be kept stopped, and its vote would be missing.
 func (d groupArbiter) withTurn(r Minority) Minority {
 	if t := d.c.Member(r.Turn); t != nil && t.Status.Group.Rebuilt == r.ID && !slices.Contains(r.Rebuilt, t.Name) {
 		r.Rebuilt = append(slices.Clone(r.Rebuilt), t.Name)
@@ -173,13 +173,14 @@ func (d groupArbiter) followsLeader(m *Member) bool {
 	return runsAsStandby && st.Group.Leader != 0 && st.Group.Leader == g.Leader
 }
 
-// caughtUp reports whether such a member has this member's WAL, except for what is in transit.
+// caughtUp reports whether a rebuilt member has this member's WAL, except for what is in transit.
 func (d groupArbiter) caughtUp(m *Member) bool {
 	return d.followsLeader(m) && m.Status.LSN.Behind(d.in.View.Obs.LSN) <= maxHandOverLag && m.Status.Timeline >= d.in.View.Obs.Timeline
 }
 
-// majorityHas reports whether this member and the rebuilt members that follow and have the WAL up
-// to mark form a majority. If mark is 0, they must be caught up.
+// majorityHas reports whether this member forms a majority together with the rebuilt members that
+// follow it. Only members that have the WAL up to mark are counted or, if mark is 0, members that
+// are caught up.
 func (d groupArbiter) majorityHas(r *Minority, mark LSN) bool {
 	g := d.in.View.Obs.Group
 	sum := g.weight(g.Node)
@@ -208,7 +209,8 @@ func (d groupArbiter) fits(m *Member) bool {
 	return m.Alive() && m.Status.Running && m.Status.Writable && m.Status.Group.Node == d.in.View.Obs.Group.Leader
 }
 
-// rebuildNext has members copied one at a time, until they form a majority with this one.
+// rebuildNext starts the copy of one member at a time, until the copied members and this one form a
+// majority.
 func (d groupArbiter) rebuildNext(r Minority) {
 	if !d.storeReady() || d.c.Paused() {
 		return
@@ -236,8 +238,8 @@ func (d groupArbiter) rebuildNext(r Minority) {
 	})
 }
 
-// rebuildRest has the remaining stopped members rebuilt after the return to normal mode. The leader
-// runs it.
+// rebuildRest starts the rebuild of the remaining stopped members after the return to normal mode.
+// The leader runs it.
 func (d groupArbiter) rebuildRest() {
 	r := d.c.Minority
 	if d.c.MinorityRev == 0 || r.Step != MinorityDone || !d.storeReady() || d.c.Paused() {
@@ -410,8 +412,9 @@ func (d groupArbiter) hasCopy(systemID string) MemberID {
 	return ""
 }
 
-// foundAlone lets the founder run alone, unless that is unnecessary because it is a majority, or
-// its data was copied by hand and the group can elect by itself. It returns what it is waiting for.
+// foundAlone lets the founder run alone. That is unnecessary if the founder alone is a majority, or
+// if its data was copied by hand and the group can elect a leader. It returns what it is waiting
+// for.
 func (d groupArbiter) foundAlone(r Minority, g *Group) string {
 	m := &d.m.Group
 	if m.Seen != r.ID {

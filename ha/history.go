@@ -27,8 +27,8 @@ type TermEntry struct {
 	Forced bool `json:"forced,omitempty"`
 	// Phases are the durations of the steps of the change of primary.
 	Phases TermPhases `json:"phases,omitzero"`
-	// SavedWAL is what members had that this term lacks. They saved it before they were
-	// rewound or copied.
+	// SavedWAL describes WAL that some members had but that is not part of this term's history. They
+	// saved it before they were rewound or copied.
 	SavedWAL []SavedWAL `json:"savedWal,omitempty"`
 }
 
@@ -39,9 +39,9 @@ type TermPhases struct {
 	// election was possible. It may be too long by one observation interval: a heartbeat, or a
 	// fifth of SuspectAfter in quorum mode.
 	Detected time.Duration `json:"detected"`
-	// Decided is the time from then until this manager held the grant.
+	// Decided is the time from the end of the Detected phase until this manager held the grant.
 	Decided time.Duration `json:"decided"`
-	// Promoted is the time from then until it saw its server accept writes.
+	// Promoted is the time from taking the grant until the manager saw its server accept writes.
 	Promoted time.Duration `json:"promoted"`
 }
 

@@ -54,7 +54,7 @@ type Self struct {
 
 	Fence         FenceLevel `json:"fence,omitempty"`         // level that the user's Fencer guarantees
 	HasWatchdog   bool       `json:"hasWatchdog,omitempty"`   // a watchdog is configured
-	NeedsWatchdog bool       `json:"needsWatchdog,omitempty"` // the server must not be writable without it
+	NeedsWatchdog bool       `json:"needsWatchdog,omitempty"` // the server must not be writable without a watchdog
 
 	Defaults Settings `json:"defaults"` // used until the cluster has settings
 
@@ -76,7 +76,7 @@ type Self struct {
 
 	CanSave   bool     `json:"canSave,omitempty"`   // engine is a RecordSaver
 	Saved     *Cluster `json:"saved,omitempty"`     // the records that earlier runs saved last; never changed
-	Continues bool     `json:"continues,omitempty"` // the previous run ended because the store went back
+	Continues bool     `json:"continues,omitempty"` // the previous run ended because the store reverted to older records
 }
 
 // View is everything that a decision may read, apart from the node's own memory.
@@ -93,7 +93,7 @@ type View struct {
 	Warnings Warnings `json:"warnings,omitzero"` // raised by the program with [Node.Warn]
 
 	Closing bool `json:"closing,omitempty"` // the program has asked the node to shut down
-	Leaving bool `json:"leaving,omitempty"` // and to leave its server running; see [Decision].Leaving
+	Leaving bool `json:"leaving,omitempty"` // the program has also asked to leave the server running; see [Decision].Leaving
 	// Wall is the wall-clock time in Unix nanoseconds, for timestamps in records. It controls only
 	// events that a wrong clock may safely make early or late: the end of a pause, downtime or
 	// cool-down, the failover window, schedules, and FailBack's daily window.
@@ -155,7 +155,7 @@ func (f *Fault) UnmarshalText(text []byte) error { return unmarshalName(f, fault
 type Outcome struct {
 	ID     uint64     `json:"id"`
 	Kind   ActionKind `json:"kind"`
-	Began  Instant    `json:"began"` // before the request was sent
+	Began  Instant    `json:"began"` // time taken just before the request was sent
 	Ended  Instant    `json:"ended"`
 	Result Result     `json:"result"`
 	Fault  Fault      `json:"fault,omitempty"`
@@ -170,8 +170,9 @@ type Outcome struct {
 
 	Pledged []Successor `json:"pledged,omitempty"` // for ActPledge: the members that pledged, even if others did not
 
-	Shared bool `json:"shared,omitempty"` // for ActAsk for a refusal: see [RefusalAsker]
-	// Admitted is true, for the same action, if the server accepted the login; see [ErrAdmitted].
+	Shared bool `json:"shared,omitempty"` // result of an ActAsk that checks for a refusal; see [RefusalAsker]
+	// Admitted is true if an ActAsk checked for a refusal and the server accepted the login; see
+	// [ErrAdmitted].
 	Admitted bool `json:"admitted,omitempty"`
 	// PortClosed is true if ActAsk failed because the host refused the TCP connection.
 	PortClosed bool `json:"portClosed,omitempty"`
@@ -195,7 +196,7 @@ type Action struct {
 	GivenUp   string        `json:"givenUp,omitempty"`  // for a rejoin; see [RejoinSpec]
 	SetAside  bool          `json:"setAside,omitempty"` // for a rejoin: call [DataMover] first
 	RunMode   RunMode       `json:"runMode,omitempty"`  // run mode to set on a DCF node
-	Votes     int           `json:"votes,omitempty"`    // with RunMode
+	Votes     int           `json:"votes,omitempty"`    // number of votes to set together with RunMode
 	Host      int           `json:"host,omitempty"`     // number of the instance whose host is fenced at the storage
 	Change    GroupChange   `json:"change,omitzero"`    // membership change to apply to a DCF group
 	Sync      SyncSet       `json:"sync,omitzero"`
@@ -213,7 +214,7 @@ type Action struct {
 
 	Refusal bool `json:"refusal,omitempty"` // for ActAsk: check whether the primary's server rejects this member
 
-	Note *Note `json:"note,omitempty"` // for a transaction: saved for the next run first; if that fails, nothing is sent
+	Note *Note `json:"note,omitempty"` // saved for the next run before the transaction is sent; if saving fails, nothing is sent
 }
 
 // Flight is an action in progress.
@@ -231,9 +232,9 @@ type Machine struct {
 	Since Instant `json:"since"`
 	Seq   uint64  `json:"seq"` // ID of the latest action
 
-	// The session: a lease of this node, and the member's name bound to it.
+	// The session consists of this node's lease and the member name that is bound to the lease.
 	Lease       dcs.LeaseID   `json:"lease,omitempty"`
-	LeaseTTL    time.Duration `json:"leaseTtl,omitempty"` // as when the lease was created, even if the settings change
+	LeaseTTL    time.Duration `json:"leaseTtl,omitempty"` // TTL with which the lease was created; later settings do not change it
 	LeaseMargin time.Duration `json:"leaseMargin,omitempty"`
 	AskedTTL    time.Duration `json:"askedTtl,omitempty"` // TTL of the lease that is being created
 	AskedMargin time.Duration `json:"askedMargin,omitempty"`
@@ -273,16 +274,16 @@ type Machine struct {
 	SyncAt     Instant      `json:"syncAt,omitempty"`     // when the active synchronous set was last seen to change
 	SyncLSN    LSN          `json:"syncLsn,omitempty"`    // end of the WAL at SyncAt
 	AskedAsync bool         `json:"askedAsync,omitempty"` // the last requested set was asynchronous
-	Loose      bool         `json:"loose,omitempty"`      // such a request got no response and may still take effect
+	Loose      bool         `json:"loose,omitempty"`      // a request for an asynchronous set got no response and may still take effect
 	RulesAsked dcs.Revision `json:"rulesAsked,omitempty"` // revision that the last change of the rules was conditional on
 	SyncDoubt  bool         `json:"syncDoubt,omitempty"`  // the active set may differ from the one that the server shows
 	RulesDoubt bool         `json:"rulesDoubt,omitempty"` // the last change of the rules got no response
 
-	// These fields are inputs of WritesUntil. An earlier primary may still report that it takes
-	// writes for HushFor after the grant is taken, which is until Hush. WritesFor is the lowest
-	// value that the stored status may hold for this node's own claim, or 0 if it holds none.
-	// VouchedAt is when the standbys last confirmed this primary. AnsweredAt is the start of the
-	// last observation in which the server was writable.
+	// These fields are inputs of WritesUntil. After the grant is taken, an earlier primary may still
+	// report that it takes writes. HushFor is the length of that period, and Hush is its end.
+	// WritesFor is the lowest value of this node's own claim that may be in the stored status, or 0
+	// if the status has no claim. VouchedAt is when the standbys last confirmed this primary.
+	// AnsweredAt is the start of the last observation in which the server was writable.
 	HushFor    time.Duration `json:"hushFor,omitempty"`
 	Hush       Instant       `json:"hush,omitempty"`
 	WritesFor  time.Duration `json:"writesFor,omitempty"`
@@ -297,19 +298,20 @@ type Machine struct {
 	Hold HoldMemory `json:"hold,omitzero"`
 
 	// Shadow is a shadow node's memory, never modified in place. Adopted is when the node took over
-	// a server that another program had configured, if its synchronous set has not been set since.
+	// a server that another program had configured. It is cleared once the server's synchronous set
+	// has been set.
 	Shadow  *Shadow `json:"shadow,omitempty"`
 	Adopted Instant `json:"adopted,omitempty"`
 	NoteWhy string  `json:"noteWhy,omitempty"` // why the note for a take-over could not be saved
 
 	// Degraded mode, see Durability.Degrade.
-	LackSince    Instant `json:"lackSince,omitempty"`    // since when too few standbys have kept up
-	Degraded     bool    `json:"degraded,omitempty"`     // writes are confirmed by DegradedK instead of K
+	LackSince    Instant `json:"lackSince,omitempty"`    // when the shortage of standbys that keep up began
+	Degraded     bool    `json:"degraded,omitempty"`     // writes are confirmed by DegradedK standbys instead of K
 	DegradedK    int     `json:"degradedK,omitempty"`    // 0 is asynchronous
-	DegradedWall int64   `json:"degradedWall,omitempty"` // since when, by View.Wall
+	DegradedWall int64   `json:"degradedWall,omitempty"` // when degraded mode began, by View.Wall
 
 	DownSince   Instant  `json:"downSince,omitempty"`   // when the primary's server was seen down; 0 if up
-	SilentSince Instant  `json:"silentSince,omitempty"` // since when the primary's server has not responded
+	SilentSince Instant  `json:"silentSince,omitempty"` // when the primary's server stopped responding
 	FellAt      Instant  `json:"fellAt,omitempty"`      // when the server exited by itself; set until its standbys stream again
 	ToldDown    bool     `json:"toldDown,omitempty"`    // a restart in place needs a confirmed grant
 	HandTo      MemberID `json:"handTo,omitempty"`      // switchover target
@@ -339,37 +341,37 @@ type Machine struct {
 	FeedAt    Instant       `json:"feedAt,omitempty"`    // earliest retry after a failed feed
 	ArmAt     Instant       `json:"armAt,omitempty"`     // earliest retry after a failed arming
 	ArmTries  int           `json:"armTries,omitempty"`  // consecutive failures to arm
-	GuardWhy  string        `json:"guardWhy,omitempty"`  // why it cannot be used
+	GuardWhy  string        `json:"guardWhy,omitempty"`  // why the watchdog cannot be used
 	// GuardDoubt is true while a request to disarm is unconfirmed.
 	GuardDoubt bool `json:"guardDoubt,omitempty"`
 	Parting    bool `json:"parting,omitempty"` // the device was last set for a node that leaves its server running
 
 	// Standby and rejoin.
 	FreeSince   Instant      `json:"freeSince,omitempty"` // when this node saw the grant free and the old primary stopped
-	FreeTerm    Term         `json:"freeTerm,omitempty"`  // the term to be assigned: that of the ended reign plus one
+	FreeTerm    Term         `json:"freeTerm,omitempty"`  // the term to be assigned, which follows the term that ended
 	FreeMark    dcs.Revision `json:"freeMark,omitempty"`  // pause, request or approval that the wait depends on
 	NeedsRejoin bool         `json:"needsRejoin,omitempty"`
 	Rejoined    bool         `json:"rejoined,omitempty"`
 	RejoinFrom  MemberID     `json:"rejoinFrom,omitempty"`
-	DrySince    Instant      `json:"drySince,omitempty"`   // since when no WAL has arrived
+	DrySince    Instant      `json:"drySince,omitempty"`   // when WAL stopped arriving
 	ReadAt      Instant      `json:"readAt,omitempty"`     // latest observation in which the server was still reading its own WAL
 	Returns     bool         `json:"returns,omitempty"`    // an earlier run stopped the server as it shut down
 	DryLSN      LSN          `json:"dryLsn,omitempty"`     // end of a standby's WAL
-	StillSince  Instant      `json:"stillSince,omitempty"` // first observation with that position
+	StillSince  Instant      `json:"stillSince,omitempty"` // when DryLSN was first observed
 	Heard       Instant      `json:"heard,omitempty"`      // last sign of life from the upstream
 	Awaited     Term         `json:"awaited,omitempty"`    // term whose leader was observed before its promotion completed
 	Watched     bool         `json:"watched,omitempty"`    // see Observation.Watched
-	Asked       Term         `json:"asked,omitempty"`      // reign whose holder's server was last pinged
+	Asked       Term         `json:"asked,omitempty"`      // term of the primary that was last pinged
 	AskAt       Instant      `json:"askAt,omitempty"`      // earliest time for the next ping
 	Seen        Instant      `json:"seen,omitempty"`       // when the latest successful ping was sent
-	PortClosed  Instant      `json:"portClosed,omitempty"` // when the latest ping was sent, if the host refused the connection
-	SeenTerm    Term         `json:"seenTerm,omitempty"`   // reign of that holder
+	PortClosed  Instant      `json:"portClosed,omitempty"` // send time of the latest ping; set only if the host refused the connection
+	SeenTerm    Term         `json:"seenTerm,omitempty"`   // term of the primary that Seen refers to
 	Shared      bool         `json:"shared,omitempty"`     // this member's login is rejected by both the primary and its own server
 	Sign        Instant      `json:"sign,omitempty"`       // last sign of life from the upstream's server
-	ToldRev     dcs.Revision `json:"toldRev,omitempty"`    // latest status of the primary
-	ToldAt      Instant      `json:"toldAt,omitempty"`     // when that was seen
+	ToldRev     dcs.Revision `json:"toldRev,omitempty"`    // revision of the primary's latest status
+	ToldAt      Instant      `json:"toldAt,omitempty"`     // when ToldRev was seen
 	EvenAt      Instant      `json:"evenAt,omitempty"`     // when this member last had all WAL that the primary reported
-	FitSince    Instant      `json:"fitSince,omitempty"`   // since when a fail-back has been possible
+	FitSince    Instant      `json:"fitSince,omitempty"`   // when a fail-back became possible
 	FitMember   MemberID     `json:"fitMember,omitempty"`  // target of that fail-back
 	Back        Instant      `json:"back,omitempty"`       // when the primary's server was reported up again; -1 while it is down
 	Detached    bool         `json:"detached,omitempty"`   // the last successful change of upstream was a detach
@@ -377,15 +379,15 @@ type Machine struct {
 	Doubt       Term         `json:"doubt,omitempty"`      // term that the election is meant to end
 	Promised    Term         `json:"promised,omitempty"`   // latest term for which the stored status may hold a promise
 	FirstSeen   Instant      `json:"firstSeen,omitempty"`
-	BlindSince  Instant      `json:"blindSince,omitempty"` // since when a new run cannot observe a server that may be writable
-	WasStandby  bool         `json:"wasStandby,omitempty"` // according to the last status of an earlier run
+	BlindSince  Instant      `json:"blindSince,omitempty"` // when a new run first failed to observe a server that may be writable
+	WasStandby  bool         `json:"wasStandby,omitempty"` // the last status of an earlier run showed a standby
 
 	Cascade CascadeMemory `json:"cascade,omitzero"` // a cascade standby's choice of parent
 
 	NeedLoad  bool         `json:"needLoad,omitempty"`  // the cached records are known to be stale
-	Wrote     dcs.Revision `json:"wrote,omitempty"`     // this node's latest write, which they may lack
+	Wrote     dcs.Revision `json:"wrote,omitempty"`     // revision of this node's latest write, which the cached records may lack
 	Loaded    bool         `json:"loaded,omitempty"`    // records were read since the session began
-	ObsAfter  Instant      `json:"obsAfter,omitempty"`  // earlier observations are obsolete
+	ObsAfter  Instant      `json:"obsAfter,omitempty"`  // observations that began before this time are obsolete
 	ObserveAt Instant      `json:"observeAt,omitempty"` // time of the next observation
 	EngineAt  Instant      `json:"engineAt,omitempty"`  // earliest time for the next engine action
 	StoreAt   Instant      `json:"storeAt,omitempty"`   // earliest time for the next transaction
@@ -400,7 +402,7 @@ type Machine struct {
 
 	Group   GroupMemory   `json:"group,omitzero"`   // with ArbitrationDCF
 	Storage StorageMemory `json:"storage,omitzero"` // with ArbitrationStorage
-	Source  SourceMemory  `json:"source,omitzero"`  // about another cluster
+	Source  SourceMemory  `json:"source,omitzero"`  // what is known about the source or partner cluster
 	Links   LinkMemory    `json:"links,omitzero"`
 	Pledge  PledgeMemory  `json:"pledge,omitzero"` // pledges given and received
 
@@ -452,7 +454,8 @@ type Decision struct {
 	// decision that the node would have made, with its input.
 	Would *Record `json:"would,omitempty"`
 
-	// Save asks to keep View.Cluster on disk, as Self.Saved of later runs.
+	// Save asks the caller to write View.Cluster to disk, and to pass it to later runs as
+	// Self.Saved.
 	Save bool `json:"save,omitempty"`
 
 	// Leaving answers View.Leaving.

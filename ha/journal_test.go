@@ -108,8 +108,8 @@ func TestDuplicateNameIsLogged(t *testing.T) {
 	})
 }
 
-// TestIgnoredSettingsAreLogged checks that they are logged once, with both values and how to change
-// them.
+// TestIgnoredSettingsAreLogged checks that ignored settings are logged once, with both values and
+// how to change them.
 func TestIgnoredSettingsAreLogged(t *testing.T) {
 	inLab(t, func(l *lab) {
 		first := ha.Settings{TTL: 6 * time.Second, MaxLag: 32 * ha.MiB}

@@ -53,8 +53,8 @@ func (k Keys) revoked() string               { return k.State() + "revoked" }
 // Resource returns the key of the record for one program that shares the storage.
 func (k Keys) Resource(name string) string { return k.State() + "resources/" + name }
 
-// term returns the key of a term's record. Each term overwrites the one [KeptTerms] before it,
-// which bounds the history.
+// term returns the key of a term's record. Each term overwrites the record from [KeptTerms] terms
+// earlier, which bounds the history.
 func (k Keys) term(t Term) string { return fmt.Sprintf("%s%03d", k.History(), uint64(t)%KeptTerms) }
 
 // Decode reads the records of a cluster from a snapshot of Keys.State. A

@@ -20,8 +20,8 @@ var (
 	ErrLeave = errors.New("ha: leave the server running")
 )
 
-// leaver is a call of Leave. The first to advance step wins: the caller when it times out, or the
-// loop when it exits.
+// leaver represents a call of Leave. The caller advances the step field when it times out, and the
+// loop advances it when it exits. Whichever does so first decides the result.
 type leaver struct {
 	step   atomic.Int32
 	refuse chan error
@@ -140,7 +140,7 @@ func (l Leaving) MarshalText() ([]byte, error) { return marshalName(l, leavingNa
 func (l *Leaving) UnmarshalText(text []byte) error { return unmarshalName(l, leavingNames[:], text) }
 
 // leaving decides whether the node may exit. Q1 protects a primary that relies on its standbys, and
-// W1 one whose watchdog is armed. A sole member cannot be replaced.
+// W1 protects a primary whose watchdog is armed. A sole member cannot be replaced.
 func (d *decider) leaving() Leaving {
 	m := &d.m
 	if d.in.View.Closing || m.Job.Step != JobSeen {
@@ -186,7 +186,8 @@ func (d *decider) partingSpan() time.Duration {
 	return d.m.LeaseTTL - d.m.LeaseMargin/4 - d.partingTime()
 }
 
-// partingTime returns the remainder: how soon after sending a renewal the device must be set.
+// partingTime returns the time that partingSpan leaves over. The device must be set within this time
+// after a renewal is sent.
 func (d *decider) partingTime() time.Duration {
 	return min(d.set.StoreLimit, (d.m.LeaseTTL-d.m.LeaseMargin/4)/8)
 }

@@ -59,7 +59,7 @@ type MemberEnd struct {
 
 func (e *MemberEnd) position() position { return position{e.Timeline, e.LSN} }
 
-// Branch describes where a timeline begins: up to Start, its WAL is Parent's.
+// Branch describes where a timeline begins. Up to Start, the timeline shares the WAL of Parent.
 type Branch struct {
 	Timeline, Parent uint32
 	Start            LSN
@@ -67,7 +67,7 @@ type Branch struct {
 
 // LossInput is the input of [JudgeLoss].
 type LossInput struct {
-	// Rules are all rules under which writes may have been acknowledged. None means that
+	// Rules are all rules under which writes may have been acknowledged. An empty list means that
 	// replication was asynchronous throughout. A temporary asynchronous period needs its own rule
 	// with K of 0; without it, the verdict would vouch for writes that no rule covers. Likewise,
 	// each period in which a known smaller number sufficed needs a rule with that K. A rule with
@@ -77,11 +77,11 @@ type LossInput struct {
 	// rule. If several groups must all acknowledge, any one of them is a valid rule.
 	Rules []SyncRule
 
-	// Degrades is true if a server under these rules acknowledges with fewer than K standbys, or
-	// alone, while members of its set are missing, and the periods were not recorded. That applies
-	// to openGauss with most_available_sync, or with ignore_standby_lsn_window above 0
-	// (syncrep.cpp, SyncRepGetNthLatestSyncRecPtr). The rules then guarantee nothing about the
-	// standbys, and all writes count as acknowledged by the primary alone.
+	// Degrades is true if the server may acknowledge writes with fewer than K standbys, or with
+	// none, while members of its set are missing, and no rule records those periods. That applies to
+	// openGauss with most_available_sync, or with ignore_standby_lsn_window above 0 (syncrep.cpp,
+	// SyncRepGetNthLatestSyncRecPtr). The rules then guarantee nothing about the standbys, and all
+	// writes count as acknowledged by the primary alone.
 	Degrades bool
 
 	// Seen has one entry for each member whose end position is final, meaning that no former
@@ -117,11 +117,11 @@ var endless = position{math.MaxUint32, math.MaxUint64} // read-only
 //   - the end of the primary, or
 //   - the K-th furthest end of the rule's members,
 //
-// where a member that was not seen may have any end. The smaller of the two bounds the writes under
-// that rule, and the largest such bound covers all rules. The end of the last primary is also a
-// bound for all rules, because it has what earlier primaries acknowledged. The bound is tight: a
-// write at that position, on the primary and those K members, is consistent with everything that
-// was seen.
+// where a member that was not seen may have any end. The smaller of these two positions is a bound
+// on the writes under that rule, and the largest such bound covers all rules. The end of the last
+// primary is also a bound for all rules, because it has what earlier primaries acknowledged. The
+// bound is tight: a write at that position, on the primary and those K members, is consistent with
+// everything that was seen.
 //
 // The verdict is LossSafe exactly if the chosen member has everything up to the bound, and LossUpTo
 // with the difference if it does not. It is LossUnknown if there is no bound, because neither the
@@ -212,9 +212,9 @@ func (in *LossInput) held(r *SyncRule) position {
 	return held
 }
 
-// missing counts the bytes up to position to that are absent from WAL ending at from, and reports
-// whether the branches between them are known. WAL of from beyond a branch point does not lead to
-// position to.
+// missing counts the bytes that WAL ending at the first position (from) lacks in order to reach the
+// second (to). It also reports whether the branches between the two are known. WAL that continues on
+// an old timeline past a branch point does not count towards the second position.
 func (in *LossInput) missing(from, to position) (Bytes, bool) {
 	common, at := from.lsn, to.timeline
 	for at > from.timeline {
@@ -236,7 +236,7 @@ func (in *LossInput) branch(timeline uint32) *Branch {
 	return nil
 }
 
-// atLeast counts the bytes that are known to have been written after from.
+// atLeast counts the bytes that are known to have been written after the given position.
 func (in *LossInput) atLeast(from position) Bytes {
 	var most Bytes
 	for i := -1; i < len(in.Seen); i++ {

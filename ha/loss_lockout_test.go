@@ -23,8 +23,8 @@ import (
 func lockedHalf(n int) int { return (n + 1) / 2 }
 
 // leastSafeK finds, by enumeration, the smallest K for which the most advanced locked-out standby
-// has every acknowledged write, for any standbys that lockOut accepts. The set is all standbys, and
-// the old primary does not report.
+// has every acknowledged write. This must hold for every set of standbys that lockOut accepts. The
+// set is all standbys, and the old primary does not report.
 func leastSafeK(t *testing.T, n, lockOut int) int {
 	var in ha.LossInput
 	least := n // no K
@@ -129,7 +129,7 @@ func (s *streamed) judge(chosen int) ha.Loss {
 func TestHalfLockOutLosesWrites(t *testing.T) {
 	for n := 4; n <= 5; n++ {
 		last := n - 1
-		others := set(1<<last - 2) // the standbys but the last: a half, as CM counts
+		others := set(1<<last - 2) // all standbys except the last, which CM counts as half
 		all := others | 1<<last
 
 		t.Run(fmt.Sprintf("%d members, primary and a standby crash", n), func(t *testing.T) {
@@ -174,9 +174,9 @@ func TestHalfLockOutLosesWrites(t *testing.T) {
 	}
 }
 
-// TestHalfLockOutSuffices repeats that with three members, where a half is all standbys, and with
-// four and five members and ANY 2. The old primary acknowledges nothing after the lock-out, and the
-// new one has all earlier writes.
+// TestHalfLockOutSuffices repeats the scenarios of TestHalfLockOutLosesWrites with three members,
+// where a half is all standbys, and with four and five members and ANY 2. The old primary
+// acknowledges nothing after the lock-out, and the new one has all earlier writes.
 func TestHalfLockOutSuffices(t *testing.T) {
 	for _, c := range []struct{ n, k int }{{2, 1}, {3, 1}, {4, 2}, {5, 2}} {
 		standbys := set(1<<c.n - 2)

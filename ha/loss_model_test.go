@@ -27,8 +27,8 @@ type modelRule struct {
 	members set
 }
 
-// lossModel is what is true and what was seen: ends[m] is the end of the log of
-// a member that was seen.
+// lossModel holds the true state and the observed state. ends[m] is the end of member m's log, if m
+// was seen.
 type lossModel struct {
 	rules []modelRule
 	seen  set

@@ -90,11 +90,11 @@ type orbit struct {
 	n      int
 	k1, k2 int
 	seenP  bool   // the primary was seen
-	kinds  [8]int // by bits: in the first set, in the second, seen
+	kinds  [8]int // indexed by three bits: in the first set, in the second set, and seen
 	former int    // kind of the standby that was the first rule's primary, -1 for none
 }
 
-// model is the member of the orbit with the kinds in order. The former
+// model returns the orbit's representative, in which the standbys are sorted by kind. The former
 // primary, if there is one, is m1; it is no member of its own set.
 func (o *orbit) model() *lossModel {
 	r1, r2 := modelRule{k: o.k1}, modelRule{k: o.k2}
@@ -129,8 +129,8 @@ func (o *orbit) model() *lossModel {
 	return m
 }
 
-// orbits calls yield with every orbit of n members whose two rules have the
-// same primary, or, with a former one, whose first rule has another.
+// orbits calls yield with every orbit of n members in which both rules have the same primary. If a
+// former primary is requested, the first rule has a different primary instead.
 func orbits(n int, former bool, yield func(*orbit)) {
 	kinds, standbys := []int{-1}, n-1
 	if former {
@@ -251,8 +251,7 @@ func TestLossCountsBytes(t *testing.T) {
 	}
 }
 
-// allRules calls yield with every rule of n members, and with every pair of
-// two when they are few.
+// allRules calls yield with every rule of n members, and with every pair of rules if n is small.
 func allRules(n int, yield func([]modelRule)) {
 	var rules []modelRule
 	for members := set(0); members < 1<<n; members += 2 {
@@ -273,8 +272,8 @@ func allRules(n int, yield func([]modelRule)) {
 	}
 }
 
-// allEnds calls yield with n members each of which was not seen, or was seen
-// with an end from 1 to furthest.
+// allEnds calls yield with every combination of end positions for n members. Each member is either
+// not seen, or has an end between 1 and the given maximum.
 func allEnds(n, furthest int, yield func(*lossModel)) {
 	states := 1
 	for range n {
@@ -324,7 +323,7 @@ func checkBytes(t *testing.T, m *lossModel, in *ha.LossInput, chosen, beyond int
 	}
 	for end := 1; end < beyond; end++ {
 		in.Old.Timeline, in.Old.LSN = 1, ha.LSN(end)
-		judge(m, max(known, end)) // at least
+		judge(m, max(known, end)) // a lower bound
 		in.OldExact = true        // for the model that is as good as seeing it
 		exact := *m
 		exact.seen |= 1
@@ -435,7 +434,7 @@ func ExampleJudgeLoss() {
 			{Member: "m2", Timeline: 1, LSN: 0x3000000},
 			{Member: "m3", Timeline: 1, LSN: 0x3002000},
 		},
-		Old:    ha.MemberEnd{Member: "m1", Timeline: 1, LSN: 0x3001000}, // at least
+		Old:    ha.MemberEnd{Member: "m1", Timeline: 1, LSN: 0x3001000}, // a lower bound
 		Chosen: "m3",
 	}
 	fmt.Println("both standbys seen, m3:", ha.JudgeLoss(in))

@@ -51,7 +51,7 @@ type Node struct {
 
 	// Owned by the loop.
 	view       View
-	input      Input    // of the last decision; a field, like decision, because
+	input      Input    // input of the last decision; input and decision are fields because
 	decision   Decision // as locals they would double the loop's stack
 	storeSince time.Time
 	until      Instant // see WritesUntil
@@ -72,7 +72,7 @@ type Node struct {
 		watchers    map[chan LocalStatus]struct{}
 		warnings    Warnings // raised by Warn
 		space       dcs.Space
-		ofStore     Warnings // about space
+		ofStore     Warnings // warnings about the store's space
 		endErr      error
 	}
 }
@@ -262,9 +262,9 @@ type loopEnd uint8
 
 const (
 	endCleanly   loopEnd = iota
-	endForced            // before the machine had stopped
-	endLeft              // with the server left running
-	endForNewRun         // to start a new run; see startNewRun
+	endForced            // the loop was forced to exit before the machine had stopped
+	endLeft              // the loop exited and left the server running
+	endForNewRun         // the loop exited to start a new run; see startNewRun
 )
 
 // loop decides, acts and waits until the machine has stopped, or is forced to.
@@ -274,7 +274,7 @@ func (n *Node) loop(ctx context.Context, watch <-chan dcs.Update, poke <-chan st
 	in := &n.input
 	in.Self, in.Policy = &n.self, n.cfg.Policy
 	closing := n.closing
-	var force chan struct{} // only after closing
+	var force chan struct{} // set only once the node is closing
 	for {
 		in.Now = n.now()
 		for i := range in.Outcomes {
@@ -343,7 +343,7 @@ func (n *Node) loop(ctx context.Context, watch <-chan dcs.Update, poke <-chan st
 	}
 }
 
-// decide is not inlined, so that the loop needs its stack for a moment only.
+// decide is not inlined, so that its stack frame is in use only during the call.
 //
 //go:noinline
 func (n *Node) decide() *Decision {

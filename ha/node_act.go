@@ -18,7 +18,7 @@ import (
 var errNoAbility = errors.New("ha: the engine does not support this operation")
 
 // act executes one action and returns its outcome. Every call that a decision requests from the
-// engine, the store or a hook goes through it. known holds the records as last read.
+// engine, the store or a hook goes through it. The known argument holds the records as last read.
 func (n *Node) act(ctx context.Context, a Action, began Instant, known *Cluster, with runResources) message {
 	msg := message{outcome: Outcome{ID: a.ID, Kind: a.Kind, Began: began}}
 	var err error

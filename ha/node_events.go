@@ -182,7 +182,8 @@ type journal struct {
 	incident incidentLog
 }
 
-// How often a persistent failure is logged again, and how soon one that recurs after a recovery is.
+// How often a persistent failure is logged again, and how soon a failure is logged if it recurs
+// after a recovery.
 const (
 	repeatAfter   = 10 * time.Minute
 	logAgainAfter = 10 * time.Second
@@ -229,7 +230,7 @@ type lastingCondition struct {
 	told  bool
 }
 
-// news is what to log about such a condition.
+// news is what to log about a lastingCondition.
 type news uint8
 
 const (
@@ -238,7 +239,8 @@ const (
 	hasEnded
 )
 
-// step advances to now. When it returns hasEnded, it also returns how long the condition lasted.
+// step advances the condition to the given time. When it returns hasEnded, it also returns how long
+// the condition lasted.
 func (l *lastingCondition) step(now Instant, is bool, delay time.Duration) (news, time.Duration) {
 	switch {
 	case is && l.since == 0:

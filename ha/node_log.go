@@ -99,8 +99,8 @@ func (n *Node) logSilence(now Instant, c *Cluster, m *Machine) {
 	}
 }
 
-// logPrimaryServer logs that the primary's server has exited, and that commits are possible
-// again after that or after a promotion.
+// logPrimaryServer logs that the primary's server has exited. It also logs when commits become
+// possible again, after a restart or a promotion.
 func (n *Node) logPrimaryServer(in *Input, d *Decision) {
 	m, o, l := &d.Machine, &in.View.Obs, &n.journal.incident
 	switch was := in.Machine.FellAt; {

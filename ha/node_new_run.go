@@ -41,7 +41,7 @@ func (n *Node) mayStartNewRun() bool {
 
 // startNewRun resets the node's memory. All workers must have exited.
 func (n *Node) startNewRun() {
-	n.log.Warn("the store was emptied, restored or refilled; reading it again as after a restart of the manager", zap.String("problem", n.view.StoreProblem))
+	n.log.Warn("the store was emptied, restored or refilled; reading it again as if the manager had restarted", zap.String("problem", n.view.StoreProblem))
 	for len(n.inbox) > 0 {
 		<-n.inbox
 	}

@@ -34,8 +34,8 @@ func (v ProbeVerdict) MarshalText() ([]byte, error) { return marshalName(v, prob
 // UnmarshalText parses the text that String returns.
 func (v *ProbeVerdict) UnmarshalText(text []byte) error { return unmarshalName(v, probeNames[:], text) }
 
-// ProbeUse is a set of flags that select the effects of a dead verdict. Without any, the verdict is
-// only shown in the status and ranks the member behind others in an election.
+// ProbeUse is a set of flags that select the effects of a dead verdict. If no flag is set, the
+// verdict is only shown in the status and ranks the member behind others in an election.
 type ProbeUse uint8
 
 // The uses.
@@ -43,7 +43,8 @@ const (
 	// ProbeVetoes prevents this member's promotion, except by a forced failover.
 	ProbeVetoes ProbeUse = 1 << iota
 	// ProbeTriggers makes a primary release the grant once the probe has been dead for Patience, if
-	// an eligible member is running. It implies ProbeVetoes, so that the grant does not return.
+	// an eligible member is running. It implies ProbeVetoes, so that the grant does not return to
+	// this member.
 	ProbeTriggers
 	// ProbeObjects prevents the promotion of any other member, except by a forced failover.
 	ProbeObjects
@@ -65,11 +66,10 @@ type Probe struct {
 	Patience time.Duration
 	// Uses selects the effects of a dead verdict.
 	Uses ProbeUse
-	// Check runs the check once. It is never called again before it has returned. It should return
-	// soon after ctx is done; a call that hangs in the operating system is abandoned when the node
-	// is closed.
+	// Check runs the check once. Calls never overlap. It should return soon after ctx is done; a
+	// call that hangs in the operating system is abandoned when the node is closed.
 	Check func(ctx context.Context) (ProbeVerdict, string)
-	// Writes marks a probe that writes as a client does. While it is dead on the primary,
+	// Writes marks a probe that writes as a client does. While its verdict is dead on the primary,
 	// the cluster reports that writes are blocked.
 	Writes bool
 }
@@ -82,19 +82,19 @@ type ProbeStatus struct {
 	Name    string        `json:"name"`
 	Verdict ProbeVerdict  `json:"verdict"`
 	Detail  string        `json:"detail,omitempty"`
-	Age     time.Duration `json:"age"` // since the check finished or timed out
+	Age     time.Duration `json:"age"` // time since the check finished or timed out
 }
 
 // Health is the combined result of a member's probes. It is part of what a
 // decision sees, and of the member's status.
 type Health struct {
-	// Lost is set, with the reason, once a triggering probe has been dead for its Patience.
+	// Lost holds the reason once a probe with ProbeTriggers has been dead for its Patience.
 	Lost string `json:"lost,omitempty"`
-	// Unfit is set, with the reason, if the member must not be promoted.
+	// Unfit holds the reason why the member must not be promoted, if there is one.
 	Unfit string `json:"unfit,omitempty"`
-	// Objects is set, with the reason, if no other member may be promoted.
+	// Objects holds the reason why no other member may be promoted, if there is one.
 	Objects string `json:"objects,omitempty"`
-	// Unwritable is set, with the reason, if a write probe is dead.
+	// Unwritable holds the reason if a write probe is dead.
 	Unwritable string `json:"unwritable,omitempty"`
 	// Weak is true if any probe is suspect or dead.
 	Weak bool `json:"weak,omitempty"`
@@ -123,7 +123,7 @@ func validateProbes(probes []Probe) []error {
 				errs = append(errs, fmt.Errorf("Probes[%d] %q: "+format, append([]any{i, p.Name}, args...)...))
 			}
 		}
-		bad(p.Name == "" || len(p.Name) > 16 || strings.Trim(p.Name, "abcdefghijklmnopqrstuvwxyz0123456789-") != "", "name is not 1 to 16 of a-z, 0-9 and -")
+		bad(p.Name == "" || len(p.Name) > 16 || strings.Trim(p.Name, "abcdefghijklmnopqrstuvwxyz0123456789-") != "", "name is not 1 to 16 characters from a-z, 0-9 and -")
 		bad(seen[p.Name], "name is already in use")
 		bad(p.Check == nil, "Check: missing")
 		bad(p.Every < 10*time.Millisecond, "Every %v: below 10ms", p.Every)

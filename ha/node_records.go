@@ -17,10 +17,10 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// RecordSaver is the ability of an engine to keep a copy of the cluster's records on the member's
-// disk, outside of the data, so that a rewind or a new copy leaves it alone. SaveRecords replaces
-// the text durably. SavedRecords is empty when there is none. Both may be called while any other
-// method runs.
+// RecordSaver is an engine that can keep a copy of the cluster's records on the member's disk. The
+// records are stored outside the data, so they survive when the data is rewound or replaced.
+// SaveRecords replaces the saved text durably. SavedRecords returns an empty text if nothing is
+// saved. Both may be called while any other method runs.
 //
 // Members refill an empty or restored store from these copies. Without them a standby waits for
 // the former primary, and terms and settings start over.
@@ -29,7 +29,7 @@ type RecordSaver interface {
 	SavedRecords(ctx context.Context) (string, error)
 }
 
-// savedFile is the text of a [RecordSaver].
+// savedFile is the content that a [RecordSaver] stores.
 type savedFile struct {
 	Format  int      `json:"format"`
 	Cluster string   `json:"cluster"`
@@ -41,7 +41,8 @@ type savedFile struct {
 
 const (
 	savedFormat = 1
-	// saveTimeout bounds one write, and is the pause before a failed one is repeated.
+	// saveTimeout is the timeout for one write. It is also the delay before a failed write is
+	// retried.
 	saveTimeout = 5 * time.Second
 )
 
@@ -147,7 +148,7 @@ func (n *Node) writeRecords(records *Cluster) *Cluster {
 	w := &n.records
 	w.file.Format, w.file.Cluster, w.file.Records = savedFormat, n.cfg.Cluster, records
 	err := w.write()
-	if err == nil && w.file.HistoryAt != originOf(records) { // second, because the store may be slow
+	if err == nil && w.file.HistoryAt != originOf(records) { // the history is saved second, because the store may be slow
 		if failed := n.exchangeHistory(&w.file); failed != nil {
 			n.log.Debug("cannot save the history; retrying with the next change", zap.Error(failed))
 		} else {
@@ -177,10 +178,10 @@ func (w *recordWriter) write() error {
 	return w.saver.SaveRecords(ctx, string(encode(w.file))+"\n")
 }
 
-// savedTerms is how many terms of the history a member saves. They fit one transaction.
+// savedTerms is how many terms of the history a member saves. They fit into one transaction.
 const savedTerms = 32
 
-// historyOrigin identifies the records beside which a history was read.
+// historyOrigin identifies the records that were current when the history was read.
 type historyOrigin struct {
 	SystemID  string       `json:"systemId"`
 	Forgotten int          `json:"forgotten,omitempty"`
@@ -193,8 +194,8 @@ func originOf(c *Cluster) historyOrigin {
 	return historyOrigin{SystemID: id, Forgotten: c.timesForgotten(id), Recovery: c.RecoveryRev, Reign: c.ReignRev}
 }
 
-// exchangeHistory reads the history into file. After a recovery it first returns the terms that
-// the store has lost.
+// exchangeHistory reads the history into the given savedFile. After a recovery it first writes back
+// the terms that the store has lost.
 func (n *Node) exchangeHistory(file *savedFile) error {
 	ctx, cancel := context.WithTimeout(context.Background(), file.Records.Settings.WithDefaults().StoreLimit)
 	defer cancel()
@@ -229,7 +230,8 @@ func (n *Node) exchangeHistory(file *savedFile) error {
 	terms = slices.DeleteFunc(terms, func(e TermEntry) bool { return e.Term+KeptTerms <= file.Records.Reign.Term })
 	terms = terms[max(0, len(terms)-savedTerms):]
 	for i := range terms {
-		// The verdicts are most of the size. The winner's shows what the term was based on.
+		// The verdicts take up most of the space. The winner's verdict shows what the term was based
+		// on.
 		e := &terms[i]
 		e.Candidates = slices.DeleteFunc(slices.Clone(e.Candidates), func(v Verdict) bool { return v.Member != e.Holder })
 	}

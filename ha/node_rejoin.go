@@ -31,7 +31,7 @@ type reviewer struct {
 	member  MemberID
 	store   dcs.Store
 	engine  Engine
-	term    Term // current when the rejoin began
+	term    Term // the term in which the rejoin began
 	protect bool
 }
 
@@ -105,7 +105,7 @@ func (r *reviewer) record(ctx context.Context, saved SavedWAL) error {
 	return err
 }
 
-// holdError is the refusal of a review. Its text becomes the member's alarm.
+// holdError is the error with which a review refuses a rejoin. Its text becomes the member's alarm.
 type holdError struct {
 	saved SavedWAL
 	why   string
@@ -119,8 +119,8 @@ func (e *holdError) Error() string {
 
 func (e *holdError) Unwrap() error { return ErrDataAtRisk }
 
-// withSavedWAL adds what members have saved to the terms that replaced it. A term that is not in
-// the history, such as one of a standby cluster, gets an entry without a holder.
+// withSavedWAL attaches the WAL that members have saved to the terms that replaced that WAL. A term
+// that is not in the history, such as one of a standby cluster, gets an entry without a holder.
 func (k Keys) withSavedWAL(ctx context.Context, store dcs.Store, terms []TermEntry) ([]TermEntry, error) {
 	snapshot, err := store.Load(ctx, k.savedWAL())
 	if err != nil {

@@ -176,7 +176,8 @@ func TestFrozenServer(t *testing.T) {
 }
 
 // TestLateAnswer checks that a server that misses one query still takes writes, because load
-// balancers would otherwise close all sessions whenever a machine is busy. A hung server does not.
+// balancers would otherwise close all sessions whenever a machine is busy. A hung server stops
+// taking writes.
 func TestLateAnswer(t *testing.T) {
 	for name, durability := range map[string]ha.Durability{"lease": {}, "quorum": {K: 1, Quorum: true}} {
 		t.Run(name, func(t *testing.T) {

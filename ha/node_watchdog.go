@@ -10,7 +10,7 @@ import (
 )
 
 // Watchdog is a device that resets the machine unless it is fed in time. It covers the case that a
-// manager cannot: a killed or frozen manager does not stop its server when the lease expires.
+// manager cannot handle: a killed or frozen manager does not stop its server when the lease expires.
 // Package ha/watchdog implements it for the Linux device.
 //
 // A node arms the watchdog before its server can become writable, and feeds it only while it would
@@ -18,9 +18,9 @@ import (
 // final Disarm has returned nil.
 type Watchdog interface {
 	// Arm starts the device and returns its timeout: the longest time from a feed until it fires.
-	// The timeout must be at most within, and as close to it as the device allows. Arm counts as a
-	// feed, and reconfigures a device that is already armed. If Arm fails, the device must not fire
-	// for lack of Feed.
+	// The timeout must not exceed the within argument, and must be as close to that value as the
+	// device allows. Arm counts as a feed, and reconfigures a device that is already armed. If Arm
+	// fails, the device must not fire for lack of Feed.
 	Arm(ctx context.Context, within time.Duration) (time.Duration, error)
 	// Feed restarts the timeout of an armed device. It must not feed after ctx's deadline. Check
 	// the clock immediately before feeding, because a frozen process can miss a timer.

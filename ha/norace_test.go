@@ -5,5 +5,5 @@
 
 package ha_test
 
-// raceEnabled: the race detector is off.
+// raceEnabled is false because the race detector is off.
 const raceEnabled = false

@@ -18,8 +18,8 @@ import (
 // Note is a marker that a node leaves for its next run. It is zero while the configuration matches
 // the cluster.
 type Note struct {
-	TakenOver bool `json:"takenOver,omitempty"` // configured for shadow mode, but in charge
-	ByLease   bool `json:"byLease,omitempty"`   // configured for quorum mode, but in lease mode
+	TakenOver bool `json:"takenOver,omitempty"` // the node is configured for shadow mode, but has taken over the cluster
+	ByLease   bool `json:"byLease,omitempty"`   // the node is configured for quorum mode, but the cluster is in lease mode
 	// Asked replaces TakenOver while a node requests the first term. The next run ignores it. It is
 	// written so that a take-over is rejected if no note can be saved.
 	Asked bool `json:"asked,omitempty"`
@@ -30,9 +30,10 @@ type Note struct {
 // text removes it. KeptNote returns "" if there is none. Both may be called concurrently with any
 // other method.
 //
-// Without it, a node that starts while the store is unreachable relies on its configuration alone.
-// With Config.Shadow it stops no server, even if the cluster was taken over. With quorum settings
-// it does not stop a server whose commits wait for standbys, even if the cluster is in lease mode.
+// Without a NoteKeeper, a node that starts while the store is unreachable relies on its
+// configuration alone. With Config.Shadow it stops no server, even if the cluster was taken over.
+// With quorum settings it does not stop a server whose commits wait for standbys, even if the
+// cluster is in lease mode.
 type NoteKeeper interface {
 	KeepNote(ctx context.Context, text string) error
 	KeptNote(ctx context.Context) (string, error)

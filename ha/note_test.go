@@ -62,8 +62,9 @@ func TestTakeOverIsRemembered(t *testing.T) {
 	})
 }
 
-// TestChangeToLeaseModeIsRemembered does the same with a configuration that still has quorum mode,
-// in which the server would be left running. After a change back to quorum mode, it is.
+// TestChangeToLeaseModeIsRemembered restarts a primary's manager while it is cut off from the store.
+// The cluster is in lease mode, but the configuration still has quorum mode, which would leave the
+// server running. The server is left running only after the cluster has changed back to quorum mode.
 func TestChangeToLeaseModeIsRemembered(t *testing.T) {
 	quorum := func(c *ha.Config) { c.Settings.Durability = ha.Durability{K: 1, Quorum: true} }
 	for name, modes := range map[string][]bool{"to lease mode": {false}, "and back": {false, true}} {

@@ -21,7 +21,7 @@ import (
 	"github.com/gausskit/gausskit/internal/remedy"
 )
 
-// TestAdminPage compares docs/admin.md with the code: it has each method of Admin.
+// TestAdminPage checks that docs/admin.md describes each method of Admin.
 func TestAdminPage(t *testing.T) {
 	text, err := os.ReadFile("../docs/admin.md")
 	if err != nil {
@@ -36,8 +36,8 @@ func TestAdminPage(t *testing.T) {
 	}
 }
 
-// TestAlarmsPage compares docs/alarms.md with the code: it has a section with advice for
-// each alarm code, a row for each reason and each problem, and nothing that is never raised.
+// TestAlarmsPage compares docs/alarms.md with the code: the page has a section with advice for each
+// alarm code, a row for each reason and each problem, and nothing that is never raised.
 func TestAlarmsPage(t *testing.T) {
 	page := docs.Alarms
 	var documented []ha.AlarmCode

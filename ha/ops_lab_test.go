@@ -118,8 +118,8 @@ func TestCancelledSwitchover(t *testing.T) {
 	})
 }
 
-// TestFailoverBeforeScheduledSwitchover covers a switchover to the best standby whose primary was
-// replaced before it was due.
+// TestFailoverBeforeScheduledSwitchover schedules a switchover to the best standby, and replaces the
+// primary before the switchover is due.
 func TestFailoverBeforeScheduledSwitchover(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)

@@ -300,7 +300,8 @@ func TestScheduledSwitchover(t *testing.T) {
 	}
 }
 
-// TestDowntimeOfAMember checks that its server is left alone and does not count.
+// TestDowntimeOfAMember checks that the server of a member in downtime is left alone and does not
+// count.
 func TestDowntimeOfAMember(t *testing.T) {
 	for _, down := range []bool{false, true} {
 		in := idleStandby()
@@ -451,8 +452,8 @@ func TestPlansOfOperators(t *testing.T) {
 }
 
 // TestRemovalKeepsRulesConservative checks that after a forced removal, an election that proceeds
-// has every write that was on more than the removed member, such as one that two of three
-// confirmed. If a write may have been only on that member, the rules show that.
+// has every write that was not only on the removed member, such as a write that two of three
+// standbys confirmed. If a write may have been only on that member, the rules show that.
 func TestRemovalKeepsRulesConservative(t *testing.T) {
 	for n := 2; n <= 4; n++ {
 		for k := 1; k <= n; k++ {
@@ -514,9 +515,9 @@ func ExampleOrder() {
 	// - the pause lasts until 2026-03-01T06:00:00Z, by the clock of the manager that ends it
 }
 
-// TestPauseReattachesDetachedMembers checks that a pause that aborts an election in a quorum term,
-// such as an automatic pause, gives the holder back the standbys that had detached. Standbys that
-// an operator detached stay detached.
+// TestPauseReattachesDetachedMembers covers a pause, such as an automatic one, that aborts an
+// election in a quorum term. The standbys that had detached must reattach to the holder. Standbys
+// that an operator detached stay detached.
 func TestPauseReattachesDetachedMembers(t *testing.T) {
 	for _, c := range []struct {
 		name  string

@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// refusing is a store that fails every request with an error while one is set.
+// refusing is a store that fails every request while an error is set.
 type refusing struct {
 	dcs.Store
 	err *atomic.Pointer[error]

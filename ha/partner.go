@@ -12,8 +12,8 @@ import (
 )
 
 // Partner is the cluster that can replace this writable one, and vice versa. Members query the
-// partner's servers to detect a promotion that happened without them. A standby cluster's partner
-// is its source, which its promotion records as the partner.
+// partner's servers to detect a promotion that happened without them. A standby cluster's partner is
+// its source. When the standby cluster is promoted, the source is recorded as its partner.
 type Partner struct {
 	Source
 	By   string `json:"by,omitempty"`
@@ -82,7 +82,8 @@ func (a *Admin) RevokeAccess(ctx context.Context, addresses []string) error {
 	return nil
 }
 
-// restoreAccess returns the write that ends [Admin.RevokeAccess], if the request begins a relation.
+// restoreAccess returns the write that undoes [Admin.RevokeAccess], if the request records a partner
+// or a source.
 func (p *Plan) restoreAccess(k Keys, c *Cluster) []dcs.Op {
 	if o := &p.Order; c.RevokedRev == 0 || o.Source == nil || len(o.Source.Addresses) == 0 {
 		return nil

@@ -58,13 +58,13 @@ func (k *OrderKind) UnmarshalText(text []byte) error { return unmarshalName(k, o
 // Order is an operator request, for [Admin.Plan] and [MakePlan].
 type Order struct {
 	Kind     OrderKind `json:"kind"`
-	To       MemberID  `json:"to,omitempty"`     // switchover, failover: the new primary; empty for the best
+	To       MemberID  `json:"to,omitempty"`     // the new primary in a switchover or failover; empty selects the best candidate
 	Reason   string    `json:"reason,omitempty"` // required for a pause and a downtime
 	Settings *Settings `json:"settings,omitempty"`
 
-	// Force lets a failover skip the checks listed at [Request], a pause or downtime replace the
-	// current one, a downtime block writes, and a removal drop a member that may still be needed.
-	// The plan describes the risk.
+	// Force overrides safety checks. A forced failover skips the checks listed at [Request]. A
+	// forced pause or downtime replaces the current one, and a forced downtime may block writes. A
+	// forced removal drops a member that may still be needed. The plan describes the risk.
 	Force bool `json:"force,omitempty"`
 	// At is the earliest time for a switchover; zero means now. See also [ScheduleGrace].
 	At time.Time `json:"at,omitzero"`
@@ -72,9 +72,9 @@ type Order struct {
 	Until time.Time `json:"until,omitzero"`
 	// Member is the target of a downtime, removal, reinit or restart.
 	Member  MemberID `json:"member,omitempty"`
-	Undo    int      `json:"undo,omitempty"`    // config without Settings: restore the values from before this change
+	Undo    int      `json:"undo,omitempty"`    // ID of the settings change to roll back; used if Settings is not set
 	Primary bool     `json:"primary,omitempty"` // restart: allow restarting the primary's server
-	// Manager and Without apply to a take-over; see [TakeOverSpec].
+	// The fields Manager and Without apply to a take-over; see [TakeOverSpec].
 	Manager string        `json:"manager,omitempty"`
 	Without []MemberID    `json:"without,omitempty"`
 	Limit   time.Duration `json:"limit,omitempty"` // timeout of a reinit or restart; 0 selects the default

@@ -138,7 +138,8 @@ func (p *Plan) planConfirmation(c *Cluster) {
 	p.Risk = confirmationRisk(added)
 }
 
-// addsConfirmation reports whether the plan only adds such declarations to a request in progress.
+// addsConfirmation reports whether the plan only adds declarations of stopped servers to a request
+// in progress.
 func (p *Plan) addsConfirmation(c *Cluster) bool {
 	return c.MinorityRev != 0 && c.Minority.Step != MinorityDone && p.Target == c.Minority.Survivor
 }

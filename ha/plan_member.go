@@ -20,8 +20,8 @@ type MemberOrder struct {
 	ID       string    `json:"id"`
 	Kind     OrderKind `json:"kind"`     // OrderReinit or OrderRestart
 	Instance string    `json:"instance"` // run of the manager that the request is addressed to
-	// Force lets a reinit discard the last copy, apart from the primary's, that the synchronous
-	// rules rely on. It lets a restart proceed even if none is pending.
+	// Force lets a reinit proceed even if the member is the last standby whose copy the synchronous
+	// rules rely on. It also lets a restart proceed even if none is pending.
 	Force bool `json:"force,omitempty"`
 	// Primary allows restarting the primary's server in place.
 	Primary bool `json:"primary,omitempty"`
@@ -53,8 +53,8 @@ func (m *Member) given() bool {
 
 // Reinit discards a standby's data, copies it again from the primary, and returns when the standby
 // streams. The member is first removed from the synchronous set, so that other members have all
-// writes that it has confirmed. If too few of them remain, the request is rejected, unless force
-// accepts the risk of losing the primary before the copy has finished.
+// writes that it has confirmed. If too few of them remain, the request is rejected, unless force is
+// true, which accepts the risk of losing the primary before the copy has finished.
 //
 // Data that does not belong to the cluster is replaced only with force, and is moved aside instead
 // of being deleted (see [DataMover]).
@@ -62,11 +62,12 @@ func (a *Admin) Reinit(ctx context.Context, member MemberID, force bool) (Answer
 	return a.do(ctx, Order{Kind: OrderReinit, Member: member, Force: force})
 }
 
-// Restart restarts a member's server and returns when it is up. Unless always is set, it restarts
-// only a server with a pending restart ([MemberStatus].PendingRestart). The primary's server is
-// restarted only if primary is set, and in place: writes are blocked meanwhile, and another member
-// takes over if it takes longer than Settings.RestartLimit. A restart that would leave a standby
-// with lower limits than its primary is rejected; see [ClusterStatus.RestartOrder].
+// Restart restarts a member's server and returns when it is up. Unless the always argument is true,
+// it restarts only a server with a pending restart ([MemberStatus].PendingRestart). The primary's
+// server is restarted only if the primary argument is true. It is restarted in place: writes are
+// blocked meanwhile, and another member takes over if the restart takes longer than
+// Settings.RestartLimit. A restart that would leave a standby with lower limits than its primary is
+// rejected; see [ClusterStatus.RestartOrder].
 func (a *Admin) Restart(ctx context.Context, member MemberID, always, primary bool) (Answer, error) {
 	return a.do(ctx, Order{Kind: OrderRestart, Member: member, Force: always, Primary: primary})
 }

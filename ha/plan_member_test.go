@@ -36,7 +36,7 @@ func TestPlansForMembers(t *testing.T) {
 		name          string
 		records       *ha.Cluster
 		order         ha.Order
-		refused, risk string // parts
+		refused, risk string // expected substrings
 		step          string // substring of the first step
 	}{
 		{name: "reinit", records: led(3), order: reinit("m2"), step: "m2 stops its server and deletes its data"},
@@ -87,8 +87,8 @@ func TestPlansForMembers(t *testing.T) {
 
 // long: a table of an order's steps.
 //
-// TestMemberRequestsStepByStep: what a node does with an order, and that a change
-// of the primary goes first.
+// TestMemberRequestsStepByStep checks how a node executes a request, and that a change of primary
+// takes precedence.
 func TestMemberRequestsStepByStep(t *testing.T) {
 	standby := func(q ha.MemberOrder, changes ...func(*ha.Input)) *ha.Input {
 		in := idleStandby()

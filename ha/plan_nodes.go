@@ -17,7 +17,7 @@ import (
 
 const (
 	maxGroupNode   = 255
-	leastDCFVoters = 3 // the database removes no vote when only this many remain
+	leastDCFVoters = 3 // the database refuses to remove a voter when only this many remain
 )
 
 // tally holds a group's votes according to the records.
@@ -28,7 +28,7 @@ type tally struct {
 	asked string
 }
 
-// tallyOf counts the votes. If asked is set, only members that have answered that poll count as
+// tallyOf counts the votes. If a poll is given, only members that have answered that poll count as
 // live.
 func tallyOf(c *Cluster, asked string) tally {
 	t := tally{lead: c.Member(c.Grant.Holder), asked: asked}
@@ -75,8 +75,8 @@ func (t *tally) after(c *Cluster, ch *GroupChange) (total, live int) {
 	return t.total - weight, t.live - living
 }
 
-// changeObstacles lists all reasons why a change is not possible now. asked is the poll that
-// members must have answered; it is empty in a plan.
+// changeObstacles lists all reasons why a change is not possible now. The asked argument is the poll
+// that members must have answered; it is empty in a plan.
 func changeObstacles(c *Cluster, ch *GroupChange, asked string) (found []Obstacle) {
 	block := func(k ObstacleKind, format string, args ...any) {
 		found = append(found, Obstacle{Kind: k, Member: ch.Member, Why: fmt.Sprintf(format, args...)})

@@ -24,7 +24,7 @@ const (
 	ObstacleUnderWay                            // another request is in progress
 
 	// Obstacles to changing the run mode of a group.
-	ObstacleMode     // the database does not elect, or is in that mode already
+	ObstacleMode     // the database does not elect its leader, or the group is already in the requested mode
 	ObstacleLeader   // a majority has elected a leader
 	ObstacleHolder   // another member runs alone, or is about to
 	ObstacleRole     // the member has no vote, or cannot be elected

@@ -146,8 +146,8 @@ type TakeOverSpec struct {
 	// confirmation that the tool will not act again, and is required because the managers cannot
 	// verify that. It is stored in the record.
 	Manager string
-	// Without lists members to proceed without, although their managers are not running. It is the
-	// operator's confirmation that their servers accept no writes.
+	// Without lists members whose managers are not running and that the take-over may skip. It is
+	// the operator's confirmation that their servers accept no writes.
 	Without []MemberID
 	// Settings are the cluster's settings after the take-over. If nil, the settings from SetConfig
 	// are used, or else those in the configuration of the primary's manager.
@@ -180,7 +180,7 @@ type ShadowReport struct {
 	// Would is what each manager would do now, if anything.
 	Would []Would `json:"would,omitempty"`
 	// Entries are the merged journals of all managers, oldest first. Each change of primary appears
-	// once, as reported by the manager that would have acted, or else by the new primary's.
+	// once, as reported by the manager that would have acted, or else by the new primary's manager.
 	Entries []ShadowEntry `json:"entries,omitempty"`
 }
 

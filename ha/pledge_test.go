@@ -44,7 +44,7 @@ func pledged(in *ha.Input, ago time.Duration, from ...ha.MemberID) *ha.Input {
 	return in
 }
 
-// inFailSafe makes a random input one of a cluster in fail-safe mode.
+// inFailSafe puts the cluster of a random input in fail-safe mode.
 func inFailSafe(r *rand.Rand, in *ha.Input) {
 	c := in.View.Cluster
 	if c == nil || c.Settings.Arbitration != ha.ArbitrationGrant || c.FollowingRev != 0 || in.Self.Shadow || in.Machine.State == ha.StateShadow {
@@ -111,8 +111,8 @@ func TestPrimaryRunsOnPledges(t *testing.T) {
 	}
 }
 
-// TestPrimaryRequestsPledgesInTime checks that it requests pledges when a renewal is late, and not
-// before.
+// TestPrimaryRequestsPledgesInTime checks that a primary requests pledges when a renewal is late,
+// and not before.
 func TestPrimaryRequestsPledgesInTime(t *testing.T) {
 	asks := func(in *ha.Input) []ha.PledgeRequest {
 		for _, a := range ha.Decide(in).Actions {
@@ -168,7 +168,7 @@ func TestPledgeConditions(t *testing.T) {
 }
 
 // TestPledgeBinds checks that a member does not take the grant if it has pledged, if an earlier run
-// of its manager may have, or if it is not listed.
+// of its manager may have pledged, or if it is not listed.
 func TestPledgeBinds(t *testing.T) {
 	takes := func(change func(*ha.Input)) bool {
 		in := election()

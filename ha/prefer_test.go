@@ -285,7 +285,7 @@ func TestSettingsOfCandidates(t *testing.T) {
 		"Durability.Spread: needs":                  {Durability: ha.Durability{Spread: true}},
 		"FailBack.After -1ns":                       {FailBack: ha.FailBack{Mode: ha.FailBackPreferred, After: -1}},
 		"are for mode preferred, not needed":        {FailBack: ha.FailBack{Mode: ha.FailBackNeeded, After: 1}},
-		"want times of a day":                       {FailBack: ha.FailBack{Mode: ha.FailBackPreferred, From: 24 * time.Hour}},
+		"want times of day":                         {FailBack: ha.FailBack{Mode: ha.FailBackPreferred, From: 24 * time.Hour}},
 		"want whole minutes":                        {FailBack: ha.FailBack{Mode: ha.FailBackPreferred, From: time.Second}},
 		"FailBack.Mode FailBackMode(9): not a mode": {FailBack: ha.FailBack{Mode: 9}},
 	} {

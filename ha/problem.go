@@ -9,7 +9,7 @@ import "strings"
 // no progress. The latest problem replaces the previous one. It is cleared by a successful engine
 // action, or by the step that reported it.
 
-// noElection begins the problem of a member whose election cannot proceed.
+// noElection is the prefix of the problem text when an election cannot proceed.
 const noElection = "no election: "
 
 // setProblem replaces the problem. An empty text clears it.
@@ -17,7 +17,7 @@ func (d *decider) setProblem(text string) { d.m.Problem = text }
 
 func (d *decider) clearProblem() { d.setProblem("") }
 
-// reportFailure makes a failed action the problem.
+// reportFailure sets the problem text from a failed action.
 func (d *decider) reportFailure(o *Outcome) { d.setProblem(o.Kind.String() + ": " + o.Detail) }
 
 // failPromotion abandons the promotion in progress, and reports why.

@@ -9,7 +9,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestLateSuccessClearsTheProblem: an action timed out, but the standby reached its upstream.
+// TestLateSuccessClearsTheProblem covers an action that times out although the standby reaches its
+// upstream.
 func TestLateSuccessClearsTheProblem(t *testing.T) {
 	for _, tc := range []struct {
 		problem            string

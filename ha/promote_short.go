@@ -8,11 +8,11 @@ import (
 	"fmt"
 )
 
-// A standby wins an election with the position up to which it has received WAL. If it cannot
-// replay that much, its promotion is short, and must not acknowledge a write or become the
-// reason for a rewind. The member gives up the leader lock and the election is held again. It
-// keeps voting with the position that it had received, because that still bounds what it has
-// confirmed: another member with as much WAL can win at once, and none with less can.
+// A standby wins an election with the position up to which it has received WAL. If it cannot replay
+// that much, its promotion is short, and must not acknowledge a write or become the reason for a
+// rewind. The member gives up the leader lock and the election is held again. It keeps voting with
+// the position that it had received, because that still bounds what it has confirmed: another member
+// with as much WAL can win at once, but a member with less cannot.
 
 // ErrShortPromotion is returned by a promotion that cannot apply the WAL up to PromoteSpec.LSN.
 // The server has acknowledged no write, but may have begun the new timeline.
@@ -23,7 +23,7 @@ func (d *decider) noteShortPromotion(o *Outcome) {
 	if o.Fault != FaultShortPromotion {
 		return
 	}
-	d.m.PromoFail = true               // also if the outcome is uncertain otherwise
+	d.m.PromoFail = true               // even if the outcome is otherwise uncertain
 	timeline := d.in.View.Obs.Timeline // used if the term had no election
 	for _, v := range d.m.Took.Table {
 		if v.Member == d.in.Self.Name {
@@ -48,8 +48,9 @@ func (r *Reached) stillShort(o *Observation) bool {
 	return o.Timeline <= r.Timeline && o.Applied < r.LSN
 }
 
-// voteAsElected makes the status of such a member say what it has confirmed, and that it cannot
-// be promoted. Without synchronous standbys it has confirmed nothing, and stands with what it has.
+// voteAsElected adjusts the status after a short promotion: the member reports the position that it
+// has confirmed, and that it cannot be promoted. With asynchronous replication it has confirmed
+// nothing, so it remains a candidate with the WAL that it really has.
 func (d *decider) voteAsElected(st *MemberStatus) {
 	r := &d.m.Reached
 	if !r.Elected || !confirming(d.c.Rules) {
@@ -77,8 +78,8 @@ func (d *decider) recordShortPromotion(r *Reign) {
 	}
 }
 
-// recordTimelineStart replaces the elected position by the point at which the server has begun
-// the new timeline. They differ by the beginning of a record that never arrived completely.
+// recordTimelineStart replaces the elected position by the point at which the server has begun the
+// new timeline. The difference is the first part of a record that never arrived completely.
 func (d *decider) recordTimelineStart(r *Reign) {
 	r.Received, r.Void = 0, 0
 	start := d.in.View.Obs.TimelineStart

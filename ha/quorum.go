@@ -57,10 +57,10 @@ func confirmedEnd(rules []SyncRule) position {
 // member's end position bounds the acknowledged writes.
 const unknownPrimary MemberID = "?"
 
-// widened returns the rules that must be recorded before set may take effect under me, or nil if
-// the existing rules suffice. It appends the set's rule and, if loose wrote part of the WAL
-// asynchronously and that is not recorded yet, a rule with K of 0. Having no rules means that
-// replication was asynchronous throughout.
+// widened returns the rules that must be recorded before the given set may take effect on this
+// primary, or nil if the existing rules suffice. It appends the set's rule. It also appends a rule
+// with K of 0 if the member named by loose wrote part of the WAL asynchronously and that is not
+// recorded yet. Having no rules means that replication was asynchronous throughout.
 func widened(rules []SyncRule, me MemberID, set SyncSet, loose MemberID) []SyncRule {
 	var add [2]SyncRule
 	n := 0
@@ -91,8 +91,8 @@ func widened(rules []SyncRule, me MemberID, set SyncSet, loose MemberID) []SyncR
 type syncMembers struct {
 	c    *Cluster
 	me   MemberID
-	slow bool // also those that lag, or could not be primary
-	all  bool // all that may count
+	slow bool // include members that lag, or could not be primary
+	all  bool // include all members that are allowed to count
 	// away is the zone whose members are excluded, or "" for none.
 	away string
 }
@@ -229,7 +229,7 @@ func (d grantArbiter) keepsUp(s syncMembers, m *Member) bool {
 // copies returns how many standbys must confirm a write now.
 func (d *decider) copies() int { return d.m.copies(d.set.Durability.K) }
 
-// copies returns how many standbys must confirm a write if the settings require want.
+// copies returns how many standbys must confirm a write, given the number that the settings require.
 func (m *Machine) copies(want int) int {
 	if m.Degraded && m.State == StatePrimary {
 		return min(m.DegradedK, want)

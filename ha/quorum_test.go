@@ -58,7 +58,7 @@ func TestRulesHold(t *testing.T) {
 					names = append(names, c.Members[i].Name)
 				}
 			}
-			if set&1 != 0 { // the set without its primary; m1 is that
+			if set&1 != 0 { // the set must not contain its primary, m1
 				continue
 			}
 			for k := 0; k <= len(names)+1; k++ {
@@ -93,8 +93,8 @@ func TestEachRuleCounts(t *testing.T) {
 	}
 }
 
-// TestMembersThatAreGone checks that members that a rule names but that have no record count as not
-// reporting.
+// TestMembersThatAreGone checks that a member counts as not reporting if a rule names it but it has
+// no record.
 func TestMembersThatAreGone(t *testing.T) {
 	c := records(2)
 	seen := func(*ha.Member) bool { return true }

@@ -5,5 +5,5 @@
 
 package ha_test
 
-// raceEnabled: the race detector is on.
+// raceEnabled is true because the race detector is on.
 const raceEnabled = true

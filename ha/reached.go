@@ -60,8 +60,8 @@ func (d *decider) lacksWhatItHad() bool {
 	return d.short() != 0 && confirming(d.c.Rules) && !d.c.forcedOn(d.in.Self.Name)
 }
 
-// knowsWhatItConfirmed reports whether the position in this member's status bounds all that it
-// has confirmed, so that it may vote with it.
+// knowsWhatItConfirmed reports whether the position in this member's status bounds all that it has
+// confirmed. Only then may the member vote with that position.
 func (d *decider) knowsWhatItConfirmed() bool { return !d.lacksWhatItHad() || d.m.Reached.Elected }
 
 // shortProblem returns the message for operators.

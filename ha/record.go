@@ -29,7 +29,7 @@ type Reign struct {
 	Holder   MemberID `json:"holder"`
 	Instance string   `json:"instance"`           // identifies the holder's manager process
 	Promoted bool     `json:"promoted"`           // the server became writable in this term
-	Last     LSN      `json:"last,omitempty"`     // last known position of the previous primary; after a promotion, of the part of its WAL that was taken over
+	Last     LSN      `json:"last,omitempty"`     // last known position of the previous primary; after the promotion, limited to the WAL that was taken over
 	Timeline uint32   `json:"timeline,omitempty"` // timeline of the WAL written in this term
 	Start    LSN      `json:"start"`              // start of that timeline; a member past this position on an older timeline has diverged
 
@@ -38,8 +38,8 @@ type Reign struct {
 	// Received is the end of the incomplete record that followed Start on Parent, if there was
 	// one. A member that has no more than that has not diverged.
 	Received LSN `json:"received,omitempty"`
-	// Void is the timeline that a short promotion may have begun since Timeline began. A member
-	// on it lacks acknowledged writes, although its number is higher.
+	// Void is a timeline, created after Timeline, that a short promotion may have left behind. A
+	// member on that timeline lacks acknowledged writes, although the timeline's number is higher.
 	Void uint32 `json:"void,omitempty"`
 	// Adopted is true if another HA tool created the timeline. Its ancestors and branch points are
 	// unknown, so only members on that timeline are known to have its WAL.
@@ -51,7 +51,8 @@ type Reign struct {
 	// flag is stored before the holder relies on it.
 	Quorum bool `json:"quorum,omitempty"`
 
-	// Set when the grant was released, which happens only after the server has stopped.
+	// These fields are set when the grant was released, which happens only after the server has
+	// stopped.
 	Released bool     `json:"released,omitempty"`
 	End      LSN      `json:"end,omitempty"`   // end of the WAL at the stop
 	Exact    bool     `json:"exact,omitempty"` // End is exact because the shutdown was clean
@@ -60,18 +61,18 @@ type Reign struct {
 	Lost     bool     `json:"lost,omitempty"`    // the server crashed or hung, so an equally good candidate is preferred
 	Failure  Failure  `json:"failure,omitempty"` // cause of an unplanned release
 	Problem  string   `json:"problem,omitempty"` // why the holder's server did not restart, or which probe or watchdog failed
-	// Hush is how long after this record was written an earlier primary may still have reported
-	// that it takes writes.
+	// Hush is the period during which an earlier primary may still report that it takes writes. It
+	// starts when this record is written.
 	Hush time.Duration `json:"hush,omitempty"`
 
-	// Fenced is how the former primary was known to have stopped writing when this term's primary
-	// was promoted. ToFence lists the members that still had to be fenced when the term began; it
-	// is kept until the promotion is recorded.
+	// Fenced is the evidence that the former primary had stopped writing when this term's primary
+	// was promoted. ToFence lists the members that still had to be fenced when the term began; it is
+	// kept until the promotion is recorded.
 	Fenced  FenceLevel `json:"fenced,omitempty"`
 	ToFence []MemberID `json:"toFence,omitempty"`
 
-	// Elected is, with ArbitrationDCF, the group's term in which the holder was elected. Each such
-	// term has at most one reign, and an older term never follows a newer one.
+	// Elected is the DCF group's term in which the holder was elected (ArbitrationDCF only). Each
+	// such term has at most one reign, and an older term never follows a newer one.
 	Elected Term `json:"elected,omitempty"`
 
 	// FailSafe is set while the holder may keep running without its lease (Settings.FailSafe). It
@@ -144,19 +145,20 @@ func (c *Cluster) ledLast(name MemberID) bool {
 // names another. Records of the first release never do.
 func (r *Reign) predecessor() MemberID { return cmp.Or(r.Predecessor, r.Former) }
 
-// Identity identifies the cluster's database. While the member By is creating the database,
-// SystemID is empty and the record is bound to By's session.
+// Identity identifies the cluster's database. While the member named in By is creating the database,
+// SystemID is empty and the record is bound to that member's session.
 type Identity struct {
 	SystemID string   `json:"systemId,omitempty"`
 	By       MemberID `json:"by"`
-	// Timeline is the highest timeline on any member when the cluster adopted the database. Each
-	// promotion adds its term to it, so timelines are unique and increasing.
+	// Timeline is the highest timeline on any member when the cluster adopted the database. A
+	// promotion's timeline is this value plus the promotion's term, so timelines are unique and
+	// increasing.
 	Timeline uint32 `json:"timeline,omitempty"`
-	// Used is true if By brought a primary's data, which clients may have written to. The first
-	// election waits for that member.
+	// Used is true if the member named in By started with a primary's data, which clients may have
+	// written to. The first election waits for that member.
 	Used bool `json:"used,omitempty"`
 	// GivenUp is the database that the cluster had before it was requested to follow a cluster with
-	// a different one. Members that still have it replace it.
+	// a different one. Members that still have the old database replace it.
 	GivenUp string `json:"givenUp,omitempty"`
 }
 
@@ -168,9 +170,9 @@ type SyncRule struct {
 	Primary MemberID   `json:"primary"`
 	K       int        `json:"k"`
 	Members []MemberID `json:"members"`
-	// Timeline and LSN are set, with K of 0, when the settings have turned synchronous replication
-	// off. All writes that standbys confirmed precede this position, so only a member that has
-	// reached it can be elected.
+	// Timeline and LSN are set in an asynchronous rule (K is 0) when the settings have turned
+	// synchronous replication off. All writes that standbys confirmed precede this position, so only
+	// a member that has reached it can be elected.
 	Timeline uint32 `json:"timeline,omitempty"`
 	LSN      LSN    `json:"lsn,omitempty"`
 }
@@ -244,24 +246,26 @@ type MemberStatus struct {
 	// it has lost nothing. Until it reaches that position again, it reports no final position for
 	// an election that must preserve confirmed writes.
 	Short LSN `json:"short,omitempty"`
-	// ShortVotes says that Short is the position with which the member won an election, and
-	// which it could not replay. It reports that position as LSN, votes with it, and is unfit.
+	// ShortVotes is true if the member won an election with the position in Short but could not
+	// replay its WAL that far. The member then reports that position as LSN and votes with it, but
+	// cannot be promoted.
 	ShortVotes bool `json:"shortVotes,omitempty"`
-	// Suspect is, in quorum mode, the term of a primary from which this member has received nothing
-	// for SuspectAfter, or 0.
+	// Suspect is the primary's term if this member has received nothing from that primary for
+	// SuspectAfter, and 0 otherwise. It is used only in quorum mode.
 	Suspect Term `json:"suspect,omitempty"`
 	// Final is the term of the election for which Timeline and LSN are final, or 0. They were read
 	// after this member saw that the grant was gone. In quorum mode it is a promise: the member
 	// receives no more WAL from the old holder unless it first withdraws the promise.
 	Final Term `json:"final,omitempty"`
-	// PendingRestart is true if a changed server setting requires a restart. A lowered value that a
-	// standby cannot apply before its primary is ignored until the primary has it.
+	// PendingRestart is true if a changed server setting requires a restart. If a standby cannot
+	// apply a lowered value before its primary does, that change counts only once the primary has
+	// applied it.
 	PendingRestart bool `json:"pendingRestart,omitempty"`
 	// Capacity holds the limits of the running server, and Configured the limits after a restart,
 	// if they differ. Zero means unknown.
 	Capacity   Capacity `json:"capacity,omitzero"`
 	Configured Capacity `json:"configured,omitzero"`
-	// LogicalSlots, Admits and ForeignTimeline are those of the member's [Observation].
+	// LogicalSlots, Admits and ForeignTimeline are copied from the member's [Observation].
 	Admits          string `json:"admits,omitempty"`
 	LogicalSlots    string `json:"logicalSlots,omitempty"`
 	ForeignTimeline uint32 `json:"foreignTimeline,omitempty"`
@@ -280,8 +284,8 @@ type MemberStatus struct {
 	// Narrow is true on a primary whose writes may be confirmed only within its own zone, although
 	// Durability.Spread requires another zone.
 	Narrow bool `json:"narrow,omitempty"`
-	// LagTime is, with Final, the time from when this member was last caught up to the primary's
-	// last report. See Settings.MaxLagTime.
+	// LagTime is the interval between the last moment at which this member was caught up and the
+	// primary's last report. It is reported together with Final. See Settings.MaxLagTime.
 	LagTime time.Duration `json:"lagTime,omitempty"`
 	// Degraded is true on a primary whose writes are confirmed by SyncK standbys, fewer than the
 	// settings require. DegradedSince is when that began, in Unix nanoseconds by the primary's
@@ -289,12 +293,13 @@ type MemberStatus struct {
 	Degraded      bool  `json:"degraded,omitempty"`
 	DegradedSince int64 `json:"degradedSince,omitempty"`
 	SyncK         int   `json:"syncK,omitempty"` // confirmations that the current synchronous set requires
-	// WritesFor is set by a primary in quorum mode. It is the longest time for which it may still
-	// report that it takes writes after its standbys have elected another; see [WritesUntil].
+	// WritesFor is set by a primary in quorum mode. It is the longest time for which the primary may
+	// still report that it takes writes after its standbys have elected a successor; see
+	// [WritesUntil].
 	WritesFor time.Duration `json:"writesFor,omitempty"`
-	// SignLasts is set in quorum mode. It is the longest time for which this member, as primary,
-	// reports that it takes writes after its standbys last confirmed it. It is published because an
-	// isolated member keeps its old settings, and a successor's may be shorter.
+	// SignLasts is set in quorum mode. As primary, this member reports that it takes writes for at
+	// most this long after the last confirmation from its standbys. The value is published because
+	// an isolated member keeps its old settings, and a successor's settings may give a shorter time.
 	SignLasts time.Duration `json:"signLasts,omitempty"`
 	// ShortSign replaces SignLasts for a successor that is elected without force. It is published
 	// together with WritesFor. A manager that does not know this field waits for the longer SignLasts.
@@ -330,8 +335,8 @@ type MemberStatus struct {
 	Halted    string `json:"halted,omitempty"`
 	// Group is the member's status in its DCF group (ArbitrationDCF).
 	Group GroupStatus `json:"group,omitzero"`
-	// Saves says that the manager keeps a copy of the records on disk; see [RecordSaver]. Forked
-	// says that its copy is of the [Fork] that a recovery has found.
+	// Saves is true if the manager keeps a copy of the records on disk; see [RecordSaver]. Forked is
+	// true if that copy belongs to the [Fork] that a recovery has found.
 	Saves  bool `json:"saves,omitempty"`
 	Forked bool `json:"forked,omitempty"`
 	// Untaken is [Observation].Untaken.
@@ -404,8 +409,8 @@ type Cluster struct {
 	// Revoked lists the servers of a former partner; see [Admin.RevokeAccess].
 	Revoked    []string     `json:"revoked,omitempty"`
 	RevokedRev dcs.Revision `json:"revokedRev,omitempty"`
-	// Forgotten has the database's system identifier for each time that [Admin.Forget] has
-	// deleted a cluster of this name. Records that members saved before that are void.
+	// Forgotten lists system identifiers of databases. [Admin.Forget] adds one each time that it
+	// deletes a cluster of this name. Records that members saved before that are void.
 	Forgotten    []string     `json:"forgotten,omitempty"`
 	ForgottenRev dcs.Revision `json:"forgottenRev,omitempty"`
 
@@ -432,7 +437,7 @@ type Cluster struct {
 
 // Member returns the member with the given name, or nil.
 func (c *Cluster) Member(name MemberID) *Member {
-	// Not slices.BinarySearchFunc: it copies a member for each comparison.
+	// Avoid slices.BinarySearchFunc, which copies a member for each comparison.
 	i := sort.Search(len(c.Members), func(i int) bool { return c.Members[i].Name >= name })
 	if i == len(c.Members) || c.Members[i].Name != name {
 		return nil

@@ -12,11 +12,11 @@ import (
 // A store that was restored from a backup is detected in two ways: records are older than they were
 // before, or databases are newer than the records.
 
-// WentBack reports whether these records are older than known ones although their revision is not.
-// That happens if the store was restored from a backup and its revision was raised (etcd's
-// --bump-revision) or has caught up. It also happens if the cluster's records were deleted, or a
-// member replaced them with its saved copy. A [Node] then starts a new run, and so must a program
-// that calls [Decide] itself.
+// WentBack reports whether these records are older than the previously known records, even though
+// the store's revision has not decreased. That happens if the store was restored from a backup and
+// its revision was raised (etcd's --bump-revision) or has caught up. It also happens if the
+// cluster's records were deleted, or a member replaced them with its saved copy. A [Node] then
+// starts a new run, and so must a program that calls [Decide] itself.
 func (c *Cluster) WentBack(known *Cluster) bool {
 	if known == nil || c.Revision < known.Revision {
 		return false // an update that arrived out of order
@@ -29,7 +29,7 @@ func (c *Cluster) WentBack(known *Cluster) bool {
 	return termWentBack || c.olderThan(known)
 }
 
-// olderThan reports whether a record was last changed before the same record in known.
+// olderThan reports whether any record has a lower revision than its previously known version.
 func (c *Cluster) olderThan(known *Cluster) bool {
 	older := func(is, was dcs.Revision) bool { return is != 0 && is < was }
 	for i := range c.Members {

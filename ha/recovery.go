@@ -19,12 +19,12 @@ import (
 type Recovery struct {
 	By   MemberID `json:"by"`
 	Wall int64    `json:"wall"` // Unix nanoseconds by that member's clock
-	// Term and Instance identify the [Reign] that was written. The recovery lasts until it is
-	// replaced. Term is 0 when a standby without saved records found the store empty.
+	// Term and Instance identify the [Reign] that was written. The recovery lasts until that reign
+	// is replaced. Term is 0 when a standby without saved records found the store empty.
 	Term     Term   `json:"term"`
 	Instance string `json:"instance,omitempty"`
-	// Count is the number of recoveries before this one, and Revision the store's revision when
-	// the member saved its copy. They order copies of the same term.
+	// Count is the number of recoveries before this one, and Revision is the store's revision when
+	// the member saved its copy. Together they determine the order of copies of the same term.
 	Count    int   `json:"count,omitempty"`
 	Revision int64 `json:"revision,omitempty"`
 	// Restored is true when the store had older records, and false when it had none.
@@ -59,13 +59,13 @@ func (c *Cluster) recovering() bool {
 	return c.RecoveryRev != 0 && c.Reign.Term == c.Recovery.Term && c.Reign.Instance == c.Recovery.Instance
 }
 
-// reported reports whether a member has published its status since the refill. It does so
-// only after it has added what its own saved records know.
+// reported reports whether a member has published its status since the refill. It does so only after
+// it has added the information from its own saved records.
 func (c *Cluster) reported(m *Member) bool {
 	return m.Alive() && m.StatusRev > c.RecoveryRev && m.Status.Instance == m.Session.Instance
 }
 
-// allReported reports whether the records are as new as the copy of every member, and no
+// allReported reports whether the records are at least as new as every member's saved copy, and no
 // server accepts writes except the last primary's.
 func (c *Cluster) allReported() bool {
 	for i := range c.Members {
@@ -155,7 +155,8 @@ func (c *Cluster) unproven() bool {
 }
 
 // awaitsFounder reports whether the first election must wait for the member that brought the
-// database. Its data is a primary's, so it may have more than any other, or accept writes.
+// database. Its data is a primary's, so it may have more WAL than any other member, or may accept
+// writes.
 func (e elector) awaitsFounder() bool {
 	founder := e.c.Member(e.c.Identity.By)
 	if e.c.Reign.Term != 0 || !e.c.Identity.Used || founder == nil {
@@ -189,7 +190,7 @@ func (d *decider) mayResume() bool {
 	}
 	// A successor needs so many standbys to detach that fewer than K are left.
 	confirmed := c.Reign.Quorum && o.Sync.K > 0 && enoughStream(o)
-	// This manager was primary in the same store until it was restored a moment ago.
+	// This manager was primary in the same store until the store was restored a moment ago.
 	uninterrupted := c.Recovery.Held && d.in.Self.Continues
 	return confirmed || uninterrupted || c.allReported()
 }
@@ -208,9 +209,9 @@ func (d *decider) outlastsRecovery() bool {
 	return d.c.recovering() && d.lastPrimaryRuns() && commitsWait && !d.c.allReported()
 }
 
-// keepsUpstream reports whether a recovery lets this standby receive WAL from the last primary.
-// One that has detached stays detached: it may have voted for a successor that no saved record
-// knows.
+// keepsUpstream reports whether a recovery lets this standby receive WAL from the last primary. One
+// that has detached stays detached: it may have voted for a successor that appears in no saved
+// record.
 func (d *decider) keepsUpstream() bool {
 	if !d.c.recovering() {
 		return d.m.State != StateStandby || !d.mayHaveLostFork()
@@ -218,8 +219,8 @@ func (d *decider) keepsUpstream() bool {
 	return d.in.View.Obs.Upstream == d.c.Reign.Holder
 }
 
-// awaitsMembers reports whether a recovery keeps a standby cluster from choosing its main
-// standby, or a stopped server of a DCF group or a shared storage from starting.
+// awaitsMembers reports whether a recovery is waiting for members. Meanwhile, a standby cluster does
+// not choose its main standby, and stopped servers in a DCF group or on shared storage do not start.
 func (c *Cluster) awaitsMembers() bool {
 	if !c.recovering() || c.forcedOn(c.Request.To) {
 		return false
@@ -238,7 +239,7 @@ func (c *Cluster) recoveryAlarm() string {
 	switch {
 	case r.Term == 0:
 		return fmt.Sprintf("the store has no records of this cluster, and %s has a standby's data and no saved records: "+
-			"start the manager of the former primary. If that is lost, run %s, which can lose writes", c.Recovery.By, force)
+			"start the manager of the former primary. If that member is lost, run %s, which can lose writes", c.Recovery.By, force)
 	case c.contested():
 		return fmt.Sprintf("%s became primary on outdated records and lacks what %s wrote; both may have acknowledged writes. "+
 			"Choose whose data to keep with %s", f.Primary, cmp.Or(r.lastPrimary(), r.Holder), force)

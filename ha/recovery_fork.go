@@ -3,12 +3,12 @@
 
 package ha
 
-// A primary that was chosen on a snapshot of the store repeats a term, and with it the number of a
-// timeline. A standby that streams from the other side of such a [Fork] overwrites its own WAL and
-// applies records that do not belong to its data. So members rejoin first, which compares the
-// histories and saves what the primary lacks.
+// A primary that was elected from a restored snapshot of the store reuses a term number, and
+// therefore a timeline number. A standby that streams from the other side of such a [Fork]
+// overwrites its own WAL and applies records that do not belong to its data. So members rejoin
+// first, which compares the histories and saves what the primary lacks.
 
-// sharesPromotion reports whether two terms are on a timeline that one promotion began.
+// sharesPromotion reports whether two terms are on a timeline created by the same promotion.
 func (r *Reign) sharesPromotion(other *Reign) bool {
 	rivals := r.Promoted && other.Promoted && r.Holder != other.Holder
 	return r.Timeline == other.Timeline && r.Start == other.Start && !rivals
@@ -31,7 +31,8 @@ func (d *decider) mayHaveLostFork() bool {
 	return o.Data == DataPresent && o.Timeline < resolved
 }
 
-// rejoinAfterFork replaces the trigger of such a standby once there is a primary to rejoin.
+// rejoinAfterFork replaces the trigger of a standby that may be on the losing side of a fork, once
+// there is a primary to rejoin.
 func (d *decider) rejoinAfterFork(t Trigger) Trigger {
 	if t != TriggerSteady || d.m.State != StateStandby || !d.mayHaveLostFork() {
 		return t
@@ -43,7 +44,8 @@ func (d *decider) rejoinAfterFork(t Trigger) Trigger {
 	return t
 }
 
-// copiesAfterFork reports whether only a new copy is safe, because the histories are alike.
+// copiesAfterFork reports whether only a new copy is safe, because the timeline histories are
+// indistinguishable.
 func (d *decider) copiesAfterFork() bool {
 	f := &d.c.Recovery.Fork
 	return f.SameStart && d.in.View.Obs.Timeline == f.Timeline && d.mayHaveLostFork()

@@ -5,8 +5,8 @@ package ha
 
 import "testing"
 
-// FuzzDecodeSaved checks that whatever a file of saved records holds, a starting manager can
-// decide on it.
+// FuzzDecodeSaved checks that a starting manager can make a decision whatever the file of saved
+// records contains.
 func FuzzDecodeSaved(f *testing.F) {
 	records := &Cluster{
 		Identity: Identity{SystemID: "7", Timeline: 1}, Reign: Reign{Term: 2, Holder: "m1"},

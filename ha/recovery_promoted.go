@@ -10,8 +10,8 @@ import "fmt"
 // and the rewind would discard all that it wrote since the promotion. So a member with such data
 // is fenced until an operator decides.
 
-// followsByConfig reports whether a member's configuration, and no operator's request, made this
-// a standby cluster.
+// followsByConfig reports whether a member's configuration, rather than an operator's request, made
+// this a standby cluster.
 func (c *Cluster) followsByConfig() bool {
 	f := &c.Following
 	return c.FollowingRev != 0 && !f.held() && f.End == 0 && f.By == string(c.Identity.By)
@@ -48,7 +48,7 @@ func (d *decider) hasPromotedData() bool {
 	return source.Best.Writable && o.SystemID == source.Best.SystemID && o.Timeline > source.Best.Timeline
 }
 
-// fencePromotedData replaces a trigger that would let such data follow the source.
+// fencePromotedData replaces a trigger that would let a promoted cluster's data follow the source.
 func (d *decider) fencePromotedData(t Trigger) Trigger {
 	if t == TriggerClosing || t == TriggerShadow || !d.hasPromotedData() {
 		return t
@@ -62,7 +62,8 @@ func (d *decider) fencePromotedData(t Trigger) Trigger {
 	return t
 }
 
-// promotedDataAlarm explains why such a member is fenced. It is empty for any other.
+// promotedDataAlarm explains why a member with a promoted cluster's data is fenced. It returns ""
+// for any other member.
 func (d *decider) promotedDataAlarm() string {
 	if d.m.State != StateFenced || !d.hasPromotedData() {
 		return ""

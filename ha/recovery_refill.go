@@ -12,19 +12,19 @@ import (
 )
 
 // A starting manager compares the store with the records that it saved (Self.Saved) before it
-// publishes or does anything else, and writes them back when the store lacks them. A manager
-// that sees the store go back, or be refilled, starts again.
+// publishes or does anything else, and writes them back when the store lacks them. A manager starts
+// a new run when it sees that the store has reverted to older records or was refilled.
 
 // SaveMemory is the part of a [Machine] that says which records were last saved to disk.
 type SaveMemory struct {
 	Mark   int64        `json:"mark,omitempty"`   // changes with every record that matters
 	Status dcs.Revision `json:"status,omitempty"` // revision of this member's status
-	State  State        `json:"state,omitempty"`  // in that status
+	State  State        `json:"state,omitempty"`  // the member's state in that status
 	At     Instant      `json:"at,omitempty"`
 }
 
-// noteSave changes the memory of what is saved when the records at hand should be. That change
-// is [Decision].Save.
+// noteSave updates SaveMemory when the current records need to be saved. That update sets
+// [Decision].Save.
 func (d *decider) noteSave() {
 	c, me := d.c, d.c.Member(d.in.Self.Name)
 	worthSaving := me != nil && c.Reign.Term != 0 && !c.recovering()
@@ -104,14 +104,14 @@ func (d *decider) mustRefill() bool {
 	return false
 }
 
-// numbered reports whether timelines order the terms. They do not where the servers choose
-// their own, or another cluster begins some.
+// numbered reports whether timeline numbers reflect the order of the terms. They do not if the
+// servers choose their own timelines, or if another cluster creates some of them.
 func (c *Cluster) numbered() bool {
 	return c.elects() && c.PartnerRev == 0 && c.Identity.Timeline != 0
 }
 
-// lacks reports whether these records lack what member me has saved. With forked, they
-// have also gone on to a primary that does not descend from the saved one.
+// lacks reports whether these records lack something that the given member has saved. The forked
+// result is true if they also name a later primary that does not descend from the saved one.
 func (c *Cluster) lacks(saved *Cluster, me MemberID) (lacks, forked bool) {
 	is, was := &c.Reign, &saved.Reign
 	switch {
@@ -144,13 +144,14 @@ func (c *Cluster) lacks(saved *Cluster, me MemberID) (lacks, forked bool) {
 	return forked, forked
 }
 
-// foundedBy reports whether these records were created from the data of the primary of r, which
-// had no saved records.
+// foundedBy reports whether these records were created from the data of the reign's primary, when
+// that member had no saved records.
 func (c *Cluster) foundedBy(r *Reign) bool {
 	return c.RecoveryRev == 0 && c.Identity.By == r.Holder && c.Identity.Timeline >= r.Timeline
 }
 
-// refilledFromOlder reports whether the store was refilled from an older copy than saved.
+// refilledFromOlder reports whether the store was refilled from a copy that is older than the given
+// saved records.
 func (c *Cluster) refilledFromOlder(saved *Cluster) bool {
 	if c.onFork(saved) {
 		return false
@@ -186,7 +187,7 @@ func (d *decider) heldByStore() bool {
 	return d.m.State == StateStarting && (d.mustRefill() || d.bringsPrimaryData() || d.startsLater())
 }
 
-// recoverStore is what such a manager does instead.
+// recoverStore runs instead of the normal duties while heldByStore is true.
 func (d *decider) recoverStore() {
 	switch {
 	case d.mustRefill():
@@ -196,7 +197,7 @@ func (d *decider) recoverStore() {
 	}
 }
 
-// startsLater reports whether a stopped server of a DCF group or a shared storage waits for the
+// startsLater reports whether a stopped server in a DCF group or on shared storage waits for the
 // other members: their records may say that it must stay down, or who has to be fenced.
 func (d *decider) startsLater() bool {
 	return d.set.Arbitration != ArbitrationGrant && !d.in.View.Obs.Running && d.c.awaitsMembers()
@@ -237,8 +238,8 @@ func (d *decider) missedStoreCheck() bool {
 	return d.c.Identity.SystemID == ""
 }
 
-// savedAsPrimary reports whether the saved records let a writable server run until the store
-// is refilled: in lease mode for the margin (R1), in quorum mode for as long as it takes.
+// savedAsPrimary reports whether the saved records let a writable server run until the store is
+// refilled. In lease mode the server may run for the margin (R1); in quorum mode there is no limit.
 func (d *decider) savedAsPrimary() bool {
 	r := &d.saved().Reign
 	if r.Holder != d.in.Self.Name || r.Released || d.in.View.Closing {
@@ -298,8 +299,8 @@ func (d *decider) refill() {
 	d.commit(ActIdentify, txn)
 }
 
-// orderedSince reports whether an operator wrote the record with this revision after the store
-// had lost what saved has. A refill leaves such a record alone.
+// orderedSince reports whether an operator wrote the record with this revision after the store had
+// lost the saved records. A refill leaves such a record alone.
 func (c *Cluster) orderedSince(saved *Cluster, rev dcs.Revision) bool {
 	switch {
 	case rev == 0:
@@ -310,7 +311,7 @@ func (c *Cluster) orderedSince(saved *Cluster, rev dcs.Revision) bool {
 	return c.Identity.SystemID == "" || rev > saved.Revision
 }
 
-// nextRecovery is the record of a refill that writes reign.
+// nextRecovery returns the Recovery record for a refill that writes the given reign.
 func (d *decider) nextRecovery(reign *Reign) Recovery {
 	c, s := d.c, d.saved()
 	rec := Recovery{
@@ -332,7 +333,7 @@ func (d *decider) nextRecovery(reign *Reign) Recovery {
 	return rec
 }
 
-// refillMembers returns the changes that make the list of members the saved one, and adds their
+// refillMembers returns the changes that restore the saved list of members, and adds their
 // conditions to txn. After a fork it keeps the members that only the store knows.
 func (d *decider) refillMembers(txn *dcs.Txn, forked bool) []dcs.Op {
 	c, s, k := d.c, d.saved(), d.keys()
@@ -404,8 +405,9 @@ func (d *decider) ownIdentity() Identity {
 	return Identity{SystemID: o.SystemID, By: d.in.Self.Name, Timeline: o.Timeline, Used: used}
 }
 
-// awaitPrimaryData makes a standby's identity transaction begin a recovery. The identity keeps
-// members without data from creating a database, and the recovery holds the election.
+// awaitPrimaryData extends the transaction in which a standby records the database's identity, so
+// that it also begins a recovery. The identity keeps members without data from creating a database,
+// and the recovery delays the election.
 func (d *decider) awaitPrimaryData(txn *dcs.Txn, systemID string) {
 	if systemID == "" || d.set.Arbitration != ArbitrationGrant || !d.in.View.Obs.hasStandbyData() {
 		return
@@ -413,8 +415,8 @@ func (d *decider) awaitPrimaryData(txn *dcs.Txn, systemID string) {
 	txn.Then = append(txn.Then, dcs.Op{Key: d.keys().recovery(), Value: encode(Recovery{By: d.in.Self.Name, Wall: d.in.View.Wall})})
 }
 
-// bringsPrimaryData reports whether this member is the former primary that such a recovery is
-// waiting for.
+// bringsPrimaryData reports whether this member is the former primary that a recovery begun by
+// awaitPrimaryData is waiting for.
 func (d *decider) bringsPrimaryData() bool {
 	c, o := d.c, &d.in.View.Obs
 	if !c.recovering() || c.Reign.Term != 0 || !d.judgesStore() || !d.fresh() {
@@ -431,7 +433,8 @@ func (d *decider) bringsPrimaryData() bool {
 	return o.Timeline >= c.Identity.Timeline
 }
 
-// replaceStandbyIdentity ends that recovery, as if this member had come first.
+// replaceStandbyIdentity ends a recovery begun by awaitPrimaryData, as if this member had started
+// first.
 func (d *decider) replaceStandbyIdentity() {
 	if !d.storeReady() {
 		return
@@ -451,7 +454,7 @@ func (d *decider) replaceStandbyIdentity() {
 	d.commit(ActIdentify, txn)
 }
 
-// endRecovery completes the transaction that takes the grant for next.
+// endRecovery completes the transaction that takes the grant for the next reign.
 func (d *decider) endRecovery(txn *dcs.Txn, next *Reign) {
 	c, k := d.c, d.keys()
 	if !c.recovering() {

@@ -64,24 +64,24 @@ type Request struct {
 	NotBefore int64    `json:"notBefore,omitempty"`
 	From      MemberID `json:"from,omitempty"`
 
-	// Source is, for RequestFollow, the other cluster. UpTo is, for RequestPromote, the end of the
-	// source's WAL, which this cluster must receive first, or 0 if unknown.
+	// Source is the cluster to follow in a RequestFollow. UpTo applies to RequestPromote: it is the
+	// end of the source's WAL, which this cluster must receive first, or 0 if unknown.
 	Source *Source `json:"source,omitempty"`
-	// Replace, for RequestFollow, allows the source to have a different database, which then
-	// replaces this cluster's.
+	// Replace allows the source of a RequestFollow to have a different database, which then replaces
+	// this cluster's database.
 	Replace bool `json:"replace,omitempty"`
 	// KeepWrites is [FollowSpec].KeepWrites.
 	KeepWrites bool `json:"keepWrites,omitempty"`
 	UpTo       LSN  `json:"upTo,omitempty"`
-	// Agreed is set, for both of these kinds on shared storage, once the leader has validated the
-	// request. All members then stop their servers and keep them stopped until the request has been
-	// executed.
+	// Agreed applies to RequestFollow and RequestPromote on shared storage. It is set once the
+	// leader has validated the request. All members then stop their servers and keep them stopped
+	// until the request has been executed.
 	Agreed bool `json:"agreed,omitempty"`
 }
 
-// ScheduleGrace is how late a scheduled switchover may start if, at its time, there was no writable
-// primary or another request was in progress. After that it is rejected, because it would take
-// operators by surprise.
+// ScheduleGrace is how late a scheduled switchover may start. A start is late if, at the scheduled
+// time, there was no writable primary or another request was in progress. After the grace period the
+// switchover is rejected, because it would take operators by surprise.
 const ScheduleGrace = 15 * time.Minute
 
 // AnswerCode is the result of a request.
@@ -115,8 +115,8 @@ type Answer struct {
 	Why     string     `json:"why,omitempty"`
 	Term    Term       `json:"term"`    // current term at the time of the answer
 	Primary MemberID   `json:"primary"` // holder of the grant at that time
-	// End is, for a request to follow another cluster, the end of this cluster's WAL. The other
-	// cluster must reach it before it is promoted.
+	// End is the end of this cluster's WAL. It is set in the answer to a request to follow another
+	// cluster. That cluster must reach this position before it is promoted.
 	End LSN `json:"end,omitempty"`
 	// OtherWrites is true if the request was rejected because a server of the other cluster accepts
 	// writes.
@@ -142,7 +142,7 @@ func (c *Cluster) answerTo(id string) *Answer {
 	return &c.Answers[i]
 }
 
-// answer adds the writing of answers to a transaction.
+// answer extends a transaction so that it stores the answers.
 func (c *Cluster) answer(k Keys, txn *dcs.Txn, answers ...Answer) {
 	all := slices.Concat(c.Answers, answers)
 	txn.If = append(txn.If, dcs.Cond{Key: k.answers(), Modified: c.AnswersRev})
@@ -271,7 +271,7 @@ func flapReason(log []Failover, now int64, window time.Duration) string {
 // is left out of the synchronous set, and its problems raise no alarms.
 type Downtime struct {
 	Reason string `json:"reason"`
-	By     string `json:"by"` // its owner
+	By     string `json:"by"` // the owner of the downtime
 	Wall   int64  `json:"wall"`
 	// Until is when the downtime expires, in Unix nanoseconds, or 0 for never.
 	Until int64 `json:"until,omitempty"`

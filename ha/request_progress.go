@@ -8,7 +8,7 @@ import "fmt"
 // The progress of the operator's current request: when this node first saw it, when it times out,
 // and whether the hook has vetoed it. All modes track their requests here.
 
-// requestTask is the part that a node has in a request.
+// requestTask is a node's role in executing a request.
 type requestTask uint8
 
 const (
@@ -17,7 +17,8 @@ const (
 	taskBeElected                      // the database moves its leadership to the target
 )
 
-// requestVetoed is Machine.HandSince after a veto. Machine.Problem then holds the hook's reason.
+// requestVetoed is the value of Machine.HandSince after a veto. Machine.Problem then holds the
+// hook's reason.
 const requestVetoed Instant = -1
 
 // requestProgress is the state of the current request in one decision.
@@ -57,7 +58,7 @@ func (m *Machine) forgetRequest() {
 	m.HandID, m.HandTo, m.HandSince, m.HandReady, m.Hooked = "", "", 0, false, HookNone
 }
 
-// markPrepared records that the steps before the stop of a handover are done.
+// markPrepared records that a handover is prepared, so the server can be stopped.
 func (m *Machine) markPrepared() { m.HandReady = true }
 
 // handTo records the member to which the grant will be released.
@@ -101,7 +102,7 @@ func (p requestProgress) bothObserved() bool {
 
 // notObserved is the reason for refusing a request while bothObserved is false.
 func notObserved(cluster string) string {
-	return "this member's server, or every server of " + cluster + ", does not respond"
+	return "this member's server does not respond, or no server of " + cluster + " responds"
 }
 
 // sourceAcceptsWrites is the reason for refusing to promote a cluster whose source is still writable.

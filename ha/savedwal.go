@@ -22,9 +22,9 @@ type WALSaver interface {
 
 // WALReviewer is the manager's part in a rejoin of a [WALSaver].
 type WALReviewer interface {
-	// ForkPoint returns up to where the cluster's WAL contains a timeline, according to the
-	// cluster's history, and 0 if that is unknown. It is for engines whose servers keep no
-	// timeline history.
+	// ForkPoint returns the position at which the cluster's WAL leaves the given timeline, according
+	// to the cluster's history. It returns 0 if that is unknown. It is for engines whose servers
+	// keep no timeline history.
 	ForkPoint(ctx context.Context, timeline uint32) (LSN, error)
 
 	// Review records saved WAL in the cluster's history, and returns nil if the data may be
@@ -38,7 +38,7 @@ var ErrDataAtRisk = errors.New("ha: rejoin would discard committed transactions"
 
 // SavedWAL describes WAL that a member had and its new upstream lacked.
 type SavedWAL struct {
-	ID     string   `json:"id"` // identifies this WAL among the member's
+	ID     string   `json:"id"` // unique among this member's sets of saved WAL
 	Member MemberID `json:"member"`
 	Wall   int64    `json:"wall"` // when it was saved, in Unix nanoseconds
 	// Path is the directory on the member's host. It is empty if nothing could be saved.
@@ -50,8 +50,8 @@ type SavedWAL struct {
 	Commits     CommitCount `json:"commits"`
 	FirstCommit LSN         `json:"firstCommit,omitempty"` // end of the first commit record
 
-	// The member's WAL ended at End on Timeline. It left the upstream's at Fork on ForkTimeline,
-	// where the upstream continued on NextTimeline. Each is 0 if it is unknown.
+	// The member's WAL ended at End on Timeline. It diverged from the upstream's WAL at Fork on
+	// ForkTimeline, where the upstream continued on NextTimeline. Each is 0 if it is unknown.
 	Timeline     uint32 `json:"timeline,omitempty"`
 	End          LSN    `json:"end,omitempty"`
 	ForkTimeline uint32 `json:"forkTimeline,omitempty"`
@@ -62,11 +62,11 @@ type SavedWAL struct {
 	Problem string `json:"problem,omitempty"`
 
 	// The manager sets the remaining fields.
-	Term    Term `json:"term,omitempty"`    // that replaced this WAL
+	Term    Term `json:"term,omitempty"`    // the term that replaced this WAL
 	Expired bool `json:"expired,omitempty"` // the files had been removed when the member last saved WAL
 }
 
-// String writes the number of transactions and where they are.
+// String returns the number of transactions and where they are saved.
 func (s SavedWAL) String() string {
 	text := s.Commits.transactions()
 	switch {

@@ -8,10 +8,10 @@ import (
 	"slices"
 )
 
-// Whether a member may discard WAL that its new primary lacks. After an ordinary failover the
-// former primary has commits that no standby confirmed and no client saw, and it must rejoin by
-// itself. The WAL does not show which commits were acknowledged, so the decision rests on the
-// verdict of the election that replaced them.
+// This file decides whether a member may discard WAL that its new primary lacks. After an ordinary
+// failover the former primary has commits that no standby confirmed and no client saw, and it must
+// rejoin by itself. The WAL does not show which commits were acknowledged, so the decision rests on
+// the verdict of the election that replaced them.
 
 // HoldMemory is a manager's memory of a rejoin that waits for an operator.
 type HoldMemory struct {
@@ -67,8 +67,8 @@ func promotions(history []TermEntry) []TermEntry {
 }
 
 // replacing returns the promotions that left saved WAL behind, oldest first: from the first
-// after the fork to the one that the upstream descends from. complete reports whether the
-// history reaches that far.
+// promotion after the fork to the one from which the upstream descends. The complete result reports
+// whether the history reaches that far.
 func replacing(history []TermEntry, s *SavedWAL) (terms []TermEntry, complete bool) {
 	fork := s.ForkTimeline
 	if fork == 0 {
@@ -117,9 +117,9 @@ func holdReason(history []TermEntry, s *SavedWAL) string {
 	return ""
 }
 
-// judged reports whether the verdict of a term covers the timeline on which saved WAL forked.
-// The first term of a new store knows of no earlier one, and a term that only continues its
-// holder's previous one inherits the timeline but not the verdict.
+// judged reports whether the verdict of a term covers the timeline on which saved WAL forked. The
+// first term of a new store knows of no earlier one, and a term that only continues its holder's
+// previous term inherits the timeline but not the verdict.
 func (e *TermEntry) judged(history []TermEntry, s *SavedWAL) bool {
 	if e.Parent == 0 || e.Parent > max(s.ForkTimeline, s.Timeline) {
 		return false
@@ -134,8 +134,8 @@ func (e *TermEntry) electedWith(s *SavedWAL) bool {
 	})
 }
 
-// forkPoint returns where the WAL of a cluster's newest term leaves a timeline, or 0 if the
-// history does not prove that it descends from that timeline.
+// forkPoint returns where the WAL of a cluster's newest term leaves a timeline, or 0 if the history
+// does not prove that the term descends from that timeline.
 func forkPoint(history []TermEntry, timeline uint32) LSN {
 	terms, complete := replacing(history, &SavedWAL{Timeline: timeline})
 	if !complete || terms[0].Parent != timeline {

@@ -310,7 +310,7 @@ const MaxTTL = time.Hour
 func (s Settings) Validate() error {
 	var found faults
 	one, two := s, s
-	var broken []*settingField // limits without a meaning
+	var broken []*settingField // timeouts with invalid values
 	for i := range settingFields {
 		f := &settingFields[i]
 		wrong := f.check(&s)
@@ -405,7 +405,7 @@ func checkDuration(name string, d time.Duration) []string {
 
 func checkFailoverLimit(n int) []string {
 	var f faults
-	f.add(n < -1, "FailoverLimit %d: below -1, which is no limit", n)
+	f.add(n < -1, "FailoverLimit %d: below -1, which means no limit", n)
 	f.add(n > KeptFailovers, "FailoverLimit %d: above %d, the number of failovers that the store keeps", n, KeptFailovers)
 	return f
 }
@@ -425,7 +425,7 @@ func (b FailBack) check() []string {
 	var f faults
 	f.add(b.Mode > FailBackPreferred, "FailBack.Mode %v: not a mode", b.Mode)
 	f.add(b.After < 0 || b.After > MaxLimit, "FailBack.After %v: want 0 to %v", b.After, MaxLimit)
-	f.add(b.From < 0 || b.From >= day || b.To < 0 || b.To > day, "FailBack window %v to %v: want times of a day", b.From, b.To)
+	f.add(b.From < 0 || b.From >= day || b.To < 0 || b.To > day, "FailBack window %v to %v: want times of day", b.From, b.To)
 	f.add(b.From%time.Minute != 0 || b.To%time.Minute != 0, "FailBack window %v to %v: want whole minutes", b.From, b.To)
 	f.add(b.Mode < FailBackPreferred && b != (FailBack{Mode: b.Mode}), "FailBack: After and a window are for mode preferred, not %v", b.Mode)
 	return f

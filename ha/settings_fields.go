@@ -86,8 +86,8 @@ func setting[T comparable](name string, at func(*Settings) *T, check func(T) []s
 	return f
 }
 
-// durationSetting builds the entry for a duration, which is written as "5s". word is a negative
-// value with a special meaning.
+// durationSetting builds the entry for a duration, which is written as "5s". The word argument is a
+// negative value with a special meaning.
 func durationSetting(name string, at func(*Settings) *time.Duration, word ...time.Duration) settingField {
 	f := setting(name, at, func(d time.Duration) []string {
 		if slices.Contains(word, d) {
@@ -122,7 +122,7 @@ func settingKey(name string) string {
 	return string(name[0]+'a'-'A') + name[1:]
 }
 
-// differences lists the settings in which next differs from s, each as "TTL: 5s -> 8s", in the
+// differences lists the settings that differ between s and next, each as "TTL: 5s -> 8s", in the
 // order of the table, or nil. An omitted setting differs from one that is set to its default, so
 // either apply WithDefaults to both or to neither.
 func (s Settings) differences(next Settings) []string {

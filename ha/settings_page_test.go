@@ -125,7 +125,7 @@ func (l settingLeaf) accepts(n int64) bool {
 
 var ofDuration = reflect.TypeFor[time.Duration]() // read-only
 
-// defaultText returns a field's default value, and the fraction of TTL that it is.
+// defaultText returns a field's default value, and that value as a fraction of TTL.
 func (l settingLeaf) defaultText() string {
 	set := ha.Settings{}.WithDefaults()
 	v := l.of(&set)

@@ -58,7 +58,7 @@ func TestSettingsRules(t *testing.T) {
 		{ha.Settings{ElectionWait: 6 * time.Second}, []string{"ElectionWait 6s: above TTL 5s"}},
 		{ha.Settings{PromoteLimit: time.Millisecond}, []string{"PromoteLimit 1ms: below StoreLimit 1s"}},
 		{ha.Settings{SwitchoverLimit: time.Millisecond}, []string{"SwitchoverLimit 1ms: below StoreLimit 1s"}},
-		{ha.Settings{FailoverLimit: -2}, []string{"FailoverLimit -2: below -1, which is no limit"}},
+		{ha.Settings{FailoverLimit: -2}, []string{"FailoverLimit -2: below -1, which means no limit"}},
 		{ha.Settings{FailoverLimit: 17}, []string{"FailoverLimit 17: above 16, the number of failovers that the store keeps"}},
 		{ha.Settings{FailoverWindow: time.Millisecond}, []string{"FailoverWindow 1ms: below 1s"}},
 		{ha.Settings{CrashCoolDown: -1}, []string{"CrashCoolDown -1ns: negative"}},
@@ -73,7 +73,7 @@ func TestSettingsRules(t *testing.T) {
 			[]string{"TTL -1ns: negative", "Heartbeat 1ms: below 10ms", "FailoverWindow 1ns: below 1s"}},
 		{ha.Settings{StoreLimit: -1, TTL: 2 * time.Hour, PromoteLimit: time.Nanosecond}, []string{"StoreLimit -1ns: negative", "TTL 2h0m0s: above 1h"}},
 		{ha.Settings{FailBack: ha.FailBack{Mode: 9, After: -1, From: 25 * time.Hour, To: time.Second}},
-			[]string{"FailBack.Mode FailBackMode(9): not a mode", "FailBack.After -1ns: want 0 to", "want times of a day", "want whole minutes"}},
+			[]string{"FailBack.Mode FailBackMode(9): not a mode", "FailBack.After -1ns: want 0 to", "want times of day", "want whole minutes"}},
 	} {
 		err := c.set.Validate()
 		if err == nil {
@@ -105,7 +105,7 @@ func TestSettingsJSON(t *testing.T) {
 		if err != nil || string(text) != c.text {
 			t.Errorf("%+v: %s, %v", c.set, text, err)
 		}
-		back := ha.Settings{TTL: 1} // is replaced, not added to
+		back := ha.Settings{TTL: 1} // decoding must replace this value, not merge into it
 		if err := json.Unmarshal(text, &back); err != nil || back != c.set {
 			t.Errorf("%s: %+v, %v", text, back, err)
 		}

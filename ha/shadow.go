@@ -47,11 +47,11 @@ func (k *WouldKind) UnmarshalText(text []byte) error { return unmarshalName(k, w
 type Would struct {
 	Kind   WouldKind `json:"kind,omitempty"`
 	Member MemberID  `json:"member,omitempty"` // member whose manager would act
-	To     MemberID  `json:"to,omitempty"`     // follow, rejoin: the upstream
-	Set    string    `json:"set,omitempty"`    // sync: the set, as SyncSet.String writes it
-	Hold   Hold      `json:"hold,omitempty"`   // wait: the reason
-	Term   Term      `json:"term,omitempty"`   // promote: the timeline of the primary, plus one
-	Cause  string    `json:"cause,omitempty"`  // promote: why
+	To     MemberID  `json:"to,omitempty"`     // the upstream, for WouldFollow and WouldRejoin
+	Set    string    `json:"set,omitempty"`    // the synchronous set for WouldSync, formatted by SyncSet.String
+	Hold   Hold      `json:"hold,omitempty"`   // the reason for WouldWait
+	Term   Term      `json:"term,omitempty"`   // the primary's timeline plus one, for WouldPromote
+	Cause  string    `json:"cause,omitempty"`  // the reason for WouldPromote
 }
 
 // String returns a short description, such as "promote m2 (failover)".
@@ -102,19 +102,19 @@ type ShadowEntry struct {
 	Kind ShadowKind `json:"kind"`
 	By   MemberID   `json:"by"`            // member whose manager recorded it
 	Wall int64      `json:"wall"`          // start, in Unix nanoseconds by that manager's clock
-	End  int64      `json:"end,omitempty"` // would, split: when it ended; 0 while it lasts
+	End  int64      `json:"end,omitempty"` // end of a ShadowWould or ShadowSplit entry; 0 while it lasts
 	// Would is what the manager would have done. In entries of other kinds, it is the promotion
 	// that was due before the event, if any.
 	Would Would `json:"would,omitzero"`
-	// After is the time from when that promotion was due until the current HA tool's primary took
-	// writes, by this manager's monotonic clock.
+	// After is the time from when the promotion in Would was due until the current HA tool's primary
+	// took writes, by this manager's monotonic clock.
 	After    time.Duration `json:"after,omitempty"`
-	From     MemberID      `json:"from,omitempty"`     // changed, back, split: the previous primary
-	To       MemberID      `json:"to,omitempty"`       // the new primary; split: the second one
+	From     MemberID      `json:"from,omitempty"`     // the previous primary, for ShadowChanged, ShadowBack and ShadowSplit
+	To       MemberID      `json:"to,omitempty"`       // the new primary, or the second primary for ShadowSplit
 	Timeline uint32        `json:"timeline,omitempty"` // the new primary's timeline
-	Why      string        `json:"why,omitempty"`      // for an action that would be taken: the condition that was detected
-	Verdicts []Verdict     `json:"verdicts,omitempty"` // would promote or wait: one for each member
-	Loss     Loss          `json:"loss,omitzero"`      // would promote: the data loss that it would have caused
+	Why      string        `json:"why,omitempty"`      // the condition that would have caused the action
+	Verdicts []Verdict     `json:"verdicts,omitempty"` // one verdict for each member, for WouldPromote and WouldWait
+	Loss     Loss          `json:"loss,omitzero"`      // the data loss that the promotion would have caused
 }
 
 // String describes the entry in one sentence.
@@ -147,9 +147,9 @@ type ShadowRecord struct {
 
 	As       State   `json:"as"`                 // the state that it would be in
 	Suspect  Term    `json:"suspect,omitempty"`  // as in MemberStatus; terms are timelines here
-	Final    Term    `json:"final,omitempty"`    // the same
+	Final    Term    `json:"final,omitempty"`    // as in MemberStatus; terms are timelines here
 	Released Term    `json:"released,omitempty"` // term in which it would have released the grant
-	End      LSN     `json:"end,omitempty"`      // with this end of the WAL
+	End      LSN     `json:"end,omitempty"`      // the end of the WAL that the release would have recorded
 	Exact    bool    `json:"exact,omitempty"`
 	Lost     bool    `json:"lost,omitempty"`
 	Start    LSN     `json:"start,omitempty"` // primary: latest possible start of its timeline

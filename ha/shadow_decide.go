@@ -20,7 +20,7 @@ type Shadow struct {
 
 	Primary  MemberID     `json:"primary,omitempty"`  // last seen to accept writes
 	Timeline uint32       `json:"timeline,omitempty"` // its timeline
-	Due      Would        `json:"due,omitzero"`       // a promotion that has become due since
+	Due      Would        `json:"due,omitzero"`       // a promotion that has become due since Primary was last seen
 	DueAt    Instant      `json:"dueAt,omitempty"`
 	DueRev   dcs.Revision `json:"dueRev,omitempty"` // revision of the primary's status at that time
 
@@ -179,8 +179,8 @@ type ending struct {
 	lost  bool
 }
 
-// supposed reports whether an action is assumed to be done, because no observation could ever show
-// it or its effect is already there.
+// supposed reports whether an action is assumed to be done. That applies if no observation could
+// ever show the action, or if its effect is already present.
 func supposed(a *Action, o *Observation) bool {
 	switch a.Kind {
 	case ActPublish, ActDetach, ActRelease:
@@ -189,7 +189,7 @@ func supposed(a *Action, o *Observation) bool {
 	return a.Kind == ActStop && !o.Running
 }
 
-// suppose records the effect of such an action.
+// suppose records the effect of an action that is assumed to be done.
 func (d shadowArbiter) suppose(w *Machine, a *Action, o *Observation, c *Cluster, end *ending) {
 	switch {
 	case a.Kind == ActObserve:

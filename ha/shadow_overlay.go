@@ -13,9 +13,9 @@ import (
 // The overlay: the records that the store would hold if these nodes had been managing the servers
 // that they observe.
 
-// primaryOf returns the current or last primary: the writable server on the latest timeline or, if
-// none is writable, the one on the latest timeline whose data was left as a primary's. It returns
-// nil if none has been seen.
+// primaryOf returns the current or last primary. That is the writable server on the latest timeline.
+// If no server is writable, it is the former primary whose data is on the latest timeline. It
+// returns nil if none has been seen.
 func primaryOf(c *Cluster) *Member {
 	var best *Member
 	for i := range c.Members {
@@ -53,7 +53,7 @@ func splitOf(c *Cluster) *Member {
 	return nil
 }
 
-// overlay builds those records on top of the real ones. The revisions are synthetic: only a
+// overlay builds the simulated records on top of the real ones. The revisions are synthetic: only a
 // record's existence matters and, for the grant, whether it has changed. A term's number is the
 // timeline written in it.
 func overlay(c *Cluster, set Settings) *Cluster {

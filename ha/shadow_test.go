@@ -90,8 +90,8 @@ func (l *lab) entry(want string) {
 	})
 }
 
-// TestShadowTouchesNothing has another tool switch over and, late, fail over. The nodes record
-// both, and touch neither a server nor the cluster's records.
+// TestShadowTouchesNothing lets another tool perform a switchover and a delayed failover. The nodes
+// record both, and touch neither a server nor the cluster's records.
 func TestShadowTouchesNothing(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var mu sync.Mutex

@@ -14,9 +14,9 @@ import (
 
 // SlotKeeper is an optional ability of an [Engine] whose server has replication slots.
 type SlotKeeper interface {
-	// KeepSlots brings the server's slots in line with spec: it drops the idle slots that
-	// were created for members of this cluster and are no longer needed. It leaves the
-	// slots of other programs alone, and those of another cluster while it needs them.
+	// KeepSlots brings the server's slots in line with spec: it drops the idle slots that were
+	// created for members of this cluster and are no longer needed. It leaves the slots of other
+	// programs alone. It also keeps another cluster's slots while that cluster needs them.
 	//
 	// A manager calls it every few seconds, concurrently with the other methods, and only
 	// while it can read the cluster's members from the store. The server's role may have
@@ -30,15 +30,15 @@ type SlotSpec struct {
 	Primary bool
 	// Members are all members of the cluster, sorted.
 	Members []MemberID
-	// Keep are the members that stream from this server or will do so when they return.
+	// Keep lists the members that stream from this server or will do so when they return.
 	Keep []MemberID
-	// Successors are the members of Keep that could replace this primary.
+	// Successors lists the members in Keep that could replace this primary.
 	Successors []MemberID
 	// Start is where the current primary's timeline begins.
 	Start LSN
 	// Partner is the name of the recorded partner or source, if there is one.
 	Partner string
-	// Revoked are the addresses of a former partner's servers; see [Admin.RevokeAccess]. The
+	// Revoked lists the addresses of a former partner's servers; see [Admin.RevokeAccess]. The
 	// engine removes what it has set up for them.
 	Revoked []string
 }

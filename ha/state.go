@@ -48,8 +48,8 @@ const (
 	// stays stopped until its data has been copied, the request is cancelled, or its node has
 	// joined.
 	StateHeld
-	// StateJoining: the server is not on the member list of the shared storage
-	// (ArbitrationStorage). The node ensures that it is stopped, registers it, and starts it.
+	// StateJoining: the server is not on the member list of the shared storage (ArbitrationStorage).
+	// The node ensures that the server is stopped, registers it, and starts it.
 	StateJoining
 	// StateMainStandby: this member holds the grant of a standby cluster. Its server streams from
 	// the other cluster's primary, and all other members stream from it. No server accepts writes.
@@ -119,8 +119,8 @@ const (
 	TriggerHandOver
 	// TriggerReleased: the server is stopped, and the grant is released or gone.
 	TriggerReleased
-	// TriggerDiverged: the data cannot follow the primary as it is, is missing, or is a newly
-	// created database that is not the cluster's and was never written to.
+	// TriggerDiverged: the data is missing or cannot follow the primary as it is. This includes a
+	// newly created database that is not the cluster's and was never written to.
 	TriggerDiverged
 	// TriggerRejoined: the data is a standby of the primary.
 	TriggerRejoined
@@ -132,7 +132,7 @@ const (
 	TriggerClosed
 	// TriggerShadow: another HA tool is in charge.
 	TriggerShadow
-	// TriggerTakeOver: this node is to take over from that tool.
+	// TriggerTakeOver: this node is to take over from the other HA tool.
 	TriggerTakeOver
 	// TriggerElected: the database has elected this member, and that is recorded.
 	TriggerElected

@@ -26,7 +26,7 @@ type LocalStatus struct {
 	// is true for at most one member at any moment; see [WritesUntil]. Writable is weaker: in
 	// quorum mode an isolated former primary still accepts writes, although it acknowledges none.
 	TakesWrites bool          `json:"takesWrites"`
-	LeaseFor    time.Duration `json:"leaseFor,omitempty"` // until the holder's deadline (R1); nanoseconds in JSON
+	LeaseFor    time.Duration `json:"leaseFor,omitempty"` // time left until the holder's deadline (R1); nanoseconds in JSON
 	Paused      bool          `json:"paused,omitempty"`
 	// Parent is the standby that a cascade standby has chosen to stream from, and ParentWhy is the
 	// reason.
@@ -64,13 +64,14 @@ type LocalStatus struct {
 	Upstream  MemberID `json:"upstream,omitempty"`
 	Streaming bool     `json:"streaming,omitempty"`
 	Applied   LSN      `json:"applied,omitempty"`
-	// Newest is the latest position of a primary that the manager knows. A standby's Lag and
-	// LagTime are measured from it. A primary publishes its position once per heartbeat, so Newest
-	// does not advance while the store is unreachable.
+	// Newest is the latest primary WAL position known to the manager. A standby's Lag and LagTime
+	// are measured from it. A primary publishes its position once per heartbeat, so Newest does not
+	// advance while the store is unreachable.
 	Newest LSN   `json:"newest,omitempty"`
 	Lag    Bytes `json:"lag,omitempty"`
-	// LagTime is the time from when the member was last caught up to the primary's latest report.
-	// It is [MaxLimit] if the member has not caught up since its manager started.
+	// LagTime is the interval between the last moment at which the member was caught up and the
+	// primary's latest report. It is [MaxLimit] if the member has not caught up since its manager
+	// started.
 	LagTime Duration `json:"lagTime,omitempty"`
 	// Sync is true if this standby is in the synchronous set that commits wait for.
 	Sync bool `json:"sync,omitempty"`
@@ -88,7 +89,7 @@ type LocalStatus struct {
 
 // LatestTerm identifies a term and its primary. Clients follow the highest term that any member knows.
 type LatestTerm struct {
-	SystemID string   `json:"systemId,omitempty"` // of the cluster's database
+	SystemID string   `json:"systemId,omitempty"` // system identifier of the cluster's database
 	Term     Term     `json:"term"`
 	Holder   MemberID `json:"holder"`             // the member that was elected
 	Promoted bool     `json:"promoted,omitempty"` // true from the holder's promotion until it hands over
@@ -107,8 +108,8 @@ func (n *Node) Status() LocalStatus {
 }
 
 // Pulse returns the time since the manager's last decision. A healthy manager decides several times
-// per Settings.TTL. Hangs is true if the last decision is at least two TTLs old or the manager has
-// exited; its status may then be wrong.
+// per Settings.TTL. The hangs result is true if the last decision is at least two TTLs old or the
+// manager has exited; its status may then be wrong.
 func (n *Node) Pulse() (ago time.Duration, hangs bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

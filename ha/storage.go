@@ -20,17 +20,17 @@ import (
 //   - Start always starts a standby, regardless of the spec. It first gives this host
 //     write access to the storage, unless a server of this member is running. It then
 //     starts the storage's server and the database, and returns when both are running.
-//   - Stop stops them in reverse order. Once it has returned nil, no earlier call may
-//     give this host write access again.
+//   - Stop stops the database and then the storage's server. Once it has returned nil, no earlier
+//     call may give this host write access again.
 //   - Promote asks the primary's server to switch over to this one, and returns when this
 //     one accepts writes.
 //
 // Follow, Detach, Rejoin, Init and SetSync are not called.
 type StorageMember interface {
-	// FenceHost revokes the write access of the host of another member's instance. It returns nil
-	// only after verifying that the storage no longer has that host registered, so none of its
-	// writes arrives until a Start there restores its access. Fencing a host without write access
-	// is not an error.
+	// FenceHost revokes write access from the host that runs the given instance, which belongs to
+	// another member. It returns nil only after verifying that the storage no longer has that host
+	// registered, so none of its writes arrives until a Start there restores its access. Fencing a
+	// host without write access is not an error.
 	//
 	// A member that is about to start also fences if no other member can. While no server of this
 	// member is running, FenceHost may therefore give this host write access, as Start does.
@@ -55,8 +55,8 @@ type Attachment struct {
 
 // StorageMemory is the part of a [Machine] for [ArbitrationStorage].
 type StorageMemory struct {
-	// Mine is ResourceInstance.Since of this manager's last write to its own instance, or 0 if
-	// nothing depends on it any longer. Asked is the value for a write in progress.
+	// Mine is the ResourceInstance.Since value from this manager's last write to its own instance,
+	// or 0 if nothing depends on it any longer. Asked is the value for a write in progress.
 	Mine   uint64  `json:"mine,omitempty"`
 	Asked  uint64  `json:"asked,omitempty"`
 	Begun  bool    `json:"begun,omitempty"`  // a start has succeeded
@@ -70,14 +70,15 @@ type StorageMemory struct {
 	Stirred Instant      `json:"stirred,omitempty"`
 	Rev     dcs.Revision `json:"rev,omitempty"`
 
-	// Fence is Since of the instance that is being fenced. Proof is Since of an instance that was
-	// fenced after it was marked.
+	// Fence is the ResourceInstance.Since value of the instance that is being fenced. Proof is that
+	// value for an instance that was marked and then fenced.
 	Fence   uint64  `json:"fence,omitempty"`
 	Proof   uint64  `json:"proof,omitempty"`
 	FenceAt Instant `json:"fenceAt,omitempty"` // earliest time for the next attempt
-	// Vacant is since when this manager has seen no leader with a running manager.
+	// Vacant is when this manager first saw that there is no leader with a running manager.
 	Vacant Instant `json:"vacant,omitempty"`
-	// Chosen is since when this member has held the lock without accepting writes.
+	// Chosen is the start of the period in which this member has held the lock without accepting
+	// writes.
 	Chosen Instant `json:"chosen,omitempty"`
 	// Barren is true if this member held the lock but its last start did not make it primary.
 	Barren bool `json:"barren,omitempty"`
@@ -180,7 +181,7 @@ func (d storageArbiter) rules() bool {
 	return d.serverResponds() && o.Writable && d.chosen()
 }
 
-// reigns reports whether the records show this member as that leader.
+// reigns reports whether the records show this member as the primary or main standby.
 func (d storageArbiter) reigns() bool {
 	r := &d.c.Reign
 	active := (r.Promoted || r.Main) && !r.Released
@@ -332,8 +333,8 @@ func (d storageArbiter) enter(s State, why Trigger) {
 // gets its own version of the list entry, so late changes and proofs about an earlier start do not
 // apply to it.
 //
-// No server can start while the master dssserver is dead. If no running member can do it, this one
-// first removes any lost member that holds a lock.
+// No server can start while the master dssserver is dead. So this member first removes any lost
+// member that holds a lock, unless a running member can do that.
 func (d storageArbiter) dutyJoining() {
 	m, s, o := &d.m, &d.m.Storage, &d.in.View.Obs
 	lost := d.blockingMember()
@@ -390,15 +391,15 @@ func (d storageArbiter) dutyJoining() {
 	}
 }
 
-// startIsFutile reports whether the start in progress cannot succeed or is no longer wanted. lost
-// is a lost member that blocks it, or nil.
+// startIsFutile reports whether the start in progress cannot succeed or is no longer wanted. The
+// lost argument is a lost member that blocks the start, or nil.
 func (d storageArbiter) startIsFutile(lost *ResourceInstance) bool {
 	return lost != nil || (d.place() != nil && d.givesUp()) || d.c.turning()
 }
 
-// givesUp reports whether this member, whose server is stopped, gives up its place. It does so if
-// it holds the lock, another member can lead, and its own server has not returned in time. A member
-// without the lock blocks no other.
+// givesUp reports whether this member, whose server is stopped, gives up its place. It does so if it
+// holds the lock, another member can lead, and its own server has not returned in time. A member
+// without the lock does not block other members.
 func (d storageArbiter) givesUp() bool {
 	s := &d.m.Storage
 	switch {

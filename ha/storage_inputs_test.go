@@ -11,8 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// inStorage makes an input one of a cluster whose members share a storage, with
-// lists and proofs at any stage.
+// inStorage puts the cluster of an input on shared storage, with lists and proofs at any stage.
 func inStorage(r *rand.Rand, in *ha.Input) {
 	c := in.View.Cluster
 	if c == nil || in.Self.Shadow || in.Machine.State == ha.StateShadow {
@@ -91,7 +90,7 @@ func inStorage(r *rand.Rand, in *ha.Input) {
 	}
 }
 
-// turns makes it a cluster that follows another, or is about to.
+// turns changes the input so that its cluster follows another, or is about to.
 func turns(r *rand.Rand, in *ha.Input) {
 	c, o, some := in.View.Cluster, &in.View.Obs, func(n int) bool { return r.IntN(n) == 0 }
 	source := ha.Source{Cluster: "far", Addresses: []string{"far:5432"}}

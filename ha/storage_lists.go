@@ -27,8 +27,8 @@ func (d storageArbiter) lists() *lists {
 	return l
 }
 
-// put sets an instance in both lists. shares is whether its database is in the working set, for
-// which reforms wait.
+// put sets an instance in both lists. The shares argument says whether the instance's database is in
+// the working set, for which reforms wait.
 func (l *lists) put(name MemberID, instance uint32, status ResourceStatus, shares, fencing bool) error {
 	x := ResourceInstance{
 		Node: instance + 1, CMInstance: 20001 + instance, ID: instance, Member: true, Status: status, Name: name, Fencing: fencing,
@@ -76,8 +76,8 @@ func (d storageArbiter) commitLists(l *lists, txn dcs.Txn) {
 }
 
 // foundLists creates each missing record as an empty one, so that changes can be conditional on its
-// revision. A record can be absent twice if it is deleted, and two changes that were conditional on
-// its absence would then both succeed with the same version.
+// revision. Absence is not a safe condition, because a record is absent again after it is deleted.
+// Two changes that were conditional on its absence could both succeed with the same version.
 func (d storageArbiter) foundLists() []dcs.Op {
 	var ops []dcs.Op
 	k := d.keys()
@@ -149,8 +149,8 @@ func (d storageArbiter) gone(x *ResourceInstance) bool {
 	return m == nil || !m.Alive()
 }
 
-// keepList removes members whose managers are gone. The primary's manager does this or, if it is
-// gone itself, the manager of its successor.
+// keepList removes members whose managers are gone. The primary's manager does this. If that manager
+// is gone too, the successor's manager does.
 func (d storageArbiter) keepList() {
 	s := &d.m.Storage
 	if d.c.Paused() || !d.leaseSure() || d.inDowntime() {
@@ -375,8 +375,8 @@ func (d storageArbiter) writableAt(name MemberID) bool {
 	return m != nil && (m.Status.Writable || (d.follows() && m.Status.Role == RoleMainStandby))
 }
 
-// reformLimit returns the timeout of a reform. It doubles with each unsuccessful start, because
-// with a timeout too short for the recovery no member would ever lead.
+// reformLimit returns the timeout of a reform. It doubles with each unsuccessful start, because no
+// member would ever lead if the timeout stayed too short for the recovery.
 func (d storageArbiter) reformLimit() time.Duration {
 	return d.set.PromoteLimit << min(max(d.m.Storage.Starts-1, 0), 4)
 }
@@ -414,8 +414,8 @@ func (d storageArbiter) reformed(since Instant) Instant {
 	return end
 }
 
-// reformOverdue reports whether this member has held the lock for longer than a reform may take without
-// becoming primary, while another member could try. A main standby that receives WAL right after a
+// reformOverdue reports whether this member holds the lock but has not become primary within the
+// reform timeout, while another member could try. A main standby that receives WAL right after a
 // copy can stay unresponsive until it is restarted.
 func (d storageArbiter) reformOverdue() bool {
 	s := &d.m.Storage

@@ -16,7 +16,7 @@ import (
 // leaders.
 const (
 	ResourceDSS  = "dss"     // dssserver; an instance is identified by its INST_ID
-	ResourceDMS  = "dms_res" // gaussdb; by its ss_instance_id plus DMSOffset
+	ResourceDMS  = "dms_res" // gaussdb; an instance is identified by its ss_instance_id plus DMSOffset
 	LockDSS      = "dss cm lock"
 	LockReformer = "dms_reformer_lock" // its owner is the primary
 	DMSOffset    = 6001
@@ -61,7 +61,7 @@ type ResourceInstance struct {
 	// until then, so that no server becomes primary through them.
 	Fencing bool `json:"fencing,omitempty"`
 	// Since is the version of the list in which the entry last changed. It is unique for each
-	// change, so a proof about one does not apply to the next.
+	// change, so a proof about one version does not apply to the next.
 	Since uint64 `json:"since,omitempty"`
 }
 
@@ -146,7 +146,7 @@ func (r *Resource) Take(lock string, who uint32) bool {
 	return lock != r.Reserved && r.Give(lock, who)
 }
 
-// Give is Take for managers, which may also assign the reserved lock.
+// Give is like Take, but is meant for managers and can also assign the reserved lock.
 func (r *Resource) Give(lock string, who uint32) bool {
 	i, held := r.lock(lock)
 	if held || !r.able(who) {
@@ -224,9 +224,9 @@ func (r *Resource) Clone() Resource {
 	return out
 }
 
-// Seal assigns the version of a list that was derived from old, and reports whether there is
-// anything to write. now is the store revision at which old was read. It keeps increasing even if
-// the record is deleted, so no version is reused.
+// Seal assigns the version of a list that was derived from the old list, and reports whether there
+// is anything to write. The now argument is the store revision at which the old list was read. The
+// revision keeps increasing even if the record is deleted, so no version is reused.
 func (r *Resource) Seal(old *Resource, now dcs.Revision) bool {
 	if slices.Equal(old.Instances, r.Instances) {
 		r.Version = old.Version

@@ -35,9 +35,9 @@ import (
 // StorageFollower is a [StorageMember] that can run its servers as part of a standby cluster. For
 // such an engine:
 //
-//   - Start starts them for a primary cluster, and StartFollowing for a standby cluster.
-//     The owner of the database lock is then the main standby (Observation.Role): it
-//     applies the other cluster's WAL and accepts no writes.
+//   - Start starts the servers for a primary cluster, and StartFollowing for a standby cluster. The
+//     owner of the database lock is then the main standby (Observation.Role): it applies the other
+//     cluster's WAL and accepts no writes.
 //   - Observation.LSN is the end of the WAL on the storage. It is exact, and Clean is true,
 //     if the database was shut down cleanly and no member is running it.
 type StorageFollower interface {
@@ -53,7 +53,7 @@ func (c *Cluster) turning() bool {
 	return c.RequestRev != 0 && q.Agreed && (q.Kind == RequestFollow) == (c.FollowingRev == 0)
 }
 
-// promoting reports whether those stops are complete for a promotion of the cluster, and no member
+// promoting reports whether all servers have stopped for a promotion of the cluster, and no member
 // leads yet.
 func (c *Cluster) promoting() bool {
 	q := &c.Request
@@ -79,9 +79,9 @@ func (d storageArbiter) halted() bool {
 	return d.m.State == StateJoining && d.c.turning() && d.serverStopped() && d.place() == nil
 }
 
-// unhalted returns another member that may have a running or starting server, or "". For a
-// promotion of the cluster, removed members do not count, because a late start of theirs is not for
-// a primary cluster.
+// unhalted returns another member that may have a running or starting server, or "". For a promotion
+// of the cluster, removed members do not count, because even if they start late, they do not start
+// as part of a primary cluster.
 func (d storageArbiter) unhalted() MemberID {
 	me := d.in.Self.Name
 	for _, list := range []*Resource{&d.c.DMS, &d.c.DSS} {
@@ -117,7 +117,8 @@ func (d storageArbiter) madeMainStandby() bool {
 	return d.runsInWrongRole() && startedAsPrimary && d.grantMine() && d.leaseSure()
 }
 
-// recordMadeMainStandby ends the term as a main standby's, so that all servers may be restarted.
+// recordMadeMainStandby ends the term and records it as a main standby's term, so that all servers
+// may be restarted.
 func (d storageArbiter) recordMadeMainStandby() {
 	if !d.storeReady() {
 		return
@@ -128,9 +129,9 @@ func (d storageArbiter) recordMadeMainStandby() {
 }
 
 // followsByOther reports whether another tool has made this the storage of a standby cluster.
-// Starting a server for a primary cluster would undo that. After a main standby of these managers
-// has stopped, the storage keeps that mark until the first server of the primary cluster has
-// started.
+// Starting a server for a primary cluster would undo that. After these managers have stopped their
+// own main standby, the storage stays marked as a standby cluster's until the first server of the
+// primary cluster has started.
 func (d storageArbiter) followsByOther() bool {
 	return !d.follows() && !d.c.Reign.Main && d.in.View.Obs.Storage.follows()
 }
@@ -156,8 +157,8 @@ func (d storageArbiter) othersRun() bool {
 	return false
 }
 
-// considerTurn executes the part of a request to start or stop following another cluster that the
-// leader performs while its server is running.
+// considerTurn handles a request to start or stop following another cluster. It executes the steps
+// that the leader performs while its server is still running.
 func (d storageArbiter) considerTurn() {
 	q, progress := &d.c.Request, d.trackRequest(taskCheckSource)
 	src := &d.c.Following.Source
@@ -257,7 +258,7 @@ func (d storageArbiter) dutyTurning() {
 	}
 }
 
-// endLateTurn fails a request for which not all servers stop in time. All are then restarted as
+// endLateTurn fails the request if any server does not stop in time. All are then restarted as
 // before.
 func (d storageArbiter) endLateTurn(late Instant) {
 	name := d.unhalted()

@@ -125,7 +125,8 @@ func (a *Admin) withStoreWarnings(ctx context.Context, statuses <-chan ClusterSt
 	return out
 }
 
-// withWarnings returns the status with further warnings, whose codes it does not have yet.
+// withWarnings returns the status with the given warnings added. The status must not already have
+// warnings with the same codes.
 func (s ClusterStatus) withWarnings(more Warnings) ClusterStatus {
 	s.Warnings.lines += more.lines
 	return s

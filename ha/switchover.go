@@ -82,8 +82,8 @@ func (r Reason) transienceRank() int {
 	return 3
 }
 
-// switchTarget returns the target of a request from the primary's view, and the reason if it is not
-// eligible.
+// switchTarget returns the target of a request as the primary sees it, and the reason if the target
+// is not eligible.
 func switchTarget(c *Cluster, o *Observation, q Request, policy Policy) (MemberID, Reason) {
 	if q.To != "" {
 		return q.To, judgeTarget(c, o, q, q.To)

@@ -34,7 +34,7 @@ type Row struct {
 	From    State
 	Trigger Trigger
 	Kind    RowKind
-	To      State // From for rows that are ignored or refused
+	To      State // equal to From in rows that are ignored or refused
 	Why     string
 }
 

@@ -8,7 +8,8 @@ package ha
 //   - Heard and Seen are the last signs of life from the stream and from a ping. In quorum mode they
 //     determine when this member suspects the primary.
 //   - Sign is the last sign of life in any mode.
-//   - DrySince, StillSince and ReadAt tell whether WAL arrives. They determine when the member rejoins.
+//   - DrySince, StillSince and ReadAt track whether WAL arrives. They determine when the member
+//     rejoins.
 //   - Back is when the primary's server came back, which makes the standby reconnect immediately.
 
 // restartUpstreamTimers gives a new standby the full time to connect.
@@ -149,5 +150,5 @@ func (d *decider) absorbAsk(o *Outcome) {
 	d.m.Seen, d.m.Shared = max(d.m.Seen, o.Began), o.Shared
 }
 
-// leadDown is Machine.Back while the server of the primary is down.
+// leadDown is the value of Machine.Back while the server of the primary is down.
 const leadDown Instant = -1

@@ -99,7 +99,7 @@ func (w *Warnings) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// warningsOf builds a set. Of several warnings with one code the last one counts.
+// warningsOf builds a set. If several warnings have the same code, the last one wins.
 func warningsOf(list []Warning) Warnings {
 	var kept []Warning
 	for _, w := range list {

@@ -161,7 +161,7 @@ func TestWatchdogOrder(t *testing.T) {
 }
 
 // TestWatchdogOfAnUnjudgedServerStays checks that a node that has only observed leaves the device
-// armed, whether it is closed or leaves, because it does not know why it was armed.
+// armed, whether it is closed or leaves, because it does not know why the device was armed.
 func TestWatchdogOfAnUnjudgedServerStays(t *testing.T) {
 	for name, end := range map[string]func(*ha.Node, context.Context) error{"close": (*ha.Node).Close, "leave": (*ha.Node).Leave} {
 		t.Run(name, func(t *testing.T) {
@@ -216,8 +216,8 @@ func TestWatchdogWhenTheStopHangs(t *testing.T) {
 	})
 }
 
-// TestWatchdogCannotBeArmed checks that this prevents a promotion in required mode, but not in
-// automatic mode.
+// TestWatchdogCannotBeArmed checks that a failure to arm the watchdog prevents a promotion in
+// required mode, but not in automatic mode.
 func TestWatchdogCannotBeArmed(t *testing.T) {
 	for _, mode := range []ha.WatchdogMode{ha.WatchdogAutomatic, ha.WatchdogRequired} {
 		t.Run(mode.String(), func(t *testing.T) {
@@ -242,8 +242,8 @@ func TestWatchdogCannotBeArmed(t *testing.T) {
 	}
 }
 
-// TestWatchdogArmedTooLate covers a device that was armed so late that it would fire after the
-// lease. It is disarmed, and does not count (W1).
+// TestWatchdogArmedTooLate covers a device that was armed so late that it would fire after the lease
+// expires. The device is disarmed, and does not count (W1).
 func TestWatchdogArmedTooLate(t *testing.T) {
 	inLab(t, func(l *lab) {
 		dogs, give := kennel(l, ha.WatchdogRequired)

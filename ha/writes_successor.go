@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// A forced failover does not outvote the old primary. One that is cut off from the store may keep
-// enough standbys, which continue to confirm it. Such a failover waits for the lease to expire, so
-// from that point the primary checks the servers that do not stream from it (W3).
+// A forced failover does not outvote the old primary. A primary that is cut off from the store may
+// keep enough standbys, which continue to confirm it. Such a failover waits for the lease to expire,
+// so from that point the primary checks the servers that do not stream from it (W3).
 //
 // If it finds a successor, it only stops reporting that it takes writes. A manually promoted
 // standby looks the same, and is no reason to stop a primary.
@@ -30,10 +30,10 @@ type SuccessorMemory struct {
 // because losing sight of the successor does not prove that it is gone.
 func (m *Machine) succeeded() bool { return m.Successor.SeenAt > m.OwnAt }
 
-// unsucceededUntil returns until when the standbys' confirmations, each valid for lasts, count
-// without another check. A forced successor waits twice that long after its promotion, which came
-// after the deadline and after every check that did not find it. This also holds for a frozen
-// manager.
+// unsucceededUntil returns the time until which the standbys' confirmations remain usable without
+// another check for a successor. The lasts argument is the validity period of one confirmation. A
+// forced successor waits twice that long after its promotion. That promotion must have come after
+// the deadline, and after every check that found no successor. This also holds for a frozen manager.
 func (m *Machine) unsucceededUntil(self *Self, lasts time.Duration) Instant {
 	if !self.CanSeek {
 		return never
