@@ -65,8 +65,8 @@ func (c *Cluster) newPool(base *pgxpool.Config, purpose route.Purpose) (*pgxpool
 	return pgxpool.NewWithConfig(context.Background(), cfg)
 }
 
-// connect opens the socket for a new connection, and directs cfg at it. The member may change while
-// it waits, which would be too late once pgx has chosen the host's TLS settings.
+// connect opens the socket for a new connection, and directs cfg at it. The chosen member may change
+// while connect waits, so connect must run before pgx chooses the host's TLS settings.
 func (c *Cluster) connect(ctx context.Context, cfg *pgconn.Config, purpose route.Purpose) error {
 	ctx, cancel := context.WithTimeout(ctx, c.wait)
 	defer cancel()

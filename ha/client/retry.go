@@ -81,7 +81,8 @@ func (c *Cluster) retry(ctx context.Context, attempt func() error) error {
 		if failing >= c.wait {
 			return fmt.Errorf("client: the transaction still fails after %v: %w", c.wait, failure.error)
 		}
-		// The pause grows with the outage, and so adds only a fraction to it.
+		// The pause grows with the length of the outage, so it delays recovery only by a fraction of
+		// that length.
 		select {
 		case <-time.After(rand.N(min(2*time.Millisecond+failing/8, longestPause))):
 		case <-ctx.Done():

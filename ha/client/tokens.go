@@ -60,7 +60,8 @@ func parseToken(text string, now time.Time) (*token, error) {
 	return &token{id, table}, nil
 }
 
-// tokens is the table of transaction tokens. It deletes those whose outcome has been reported.
+// tokens is the table of transaction tokens. A token is deleted once the outcome of its transaction
+// has been reported.
 type tokens struct {
 	pool    *pgxpool.Pool
 	table   string // quoted
@@ -113,7 +114,8 @@ func (t *tokens) insert(ctx context.Context, tx pgx.Tx, of *token, applied bool)
 	return err
 }
 
-// confirm reads a token with a write, so that the commit waits until the standbys have the row.
+// confirm reads a token by writing to its row, so that the commit waits until the standbys have the
+// row.
 func (t *tokens) confirm(ctx context.Context, tx pgx.Tx, of *token) (applied bool, err error) {
 	return t.write(ctx, tx, of, "UPDATE "+t.table+" SET created = now() WHERE token = $1")
 }

@@ -80,7 +80,8 @@ func (c *Cluster) createTable(ctx context.Context, cause error) error {
 	return err
 }
 
-// settle determines the outcome of an unconfirmed commit. It returns nil if it has committed.
+// settle determines the outcome of an unconfirmed commit. It returns nil if the transaction has
+// committed.
 func (c *Cluster) settle(ctx context.Context, token string, cause error) error {
 	committed, err := c.Resolve(context.WithoutCancel(ctx), token)
 	switch {

@@ -37,8 +37,9 @@ type Group struct {
 	key      string
 	resource string
 
-	// open is the base revision of a change that got no response and may still be applied. It is
-	// anyRevision if an earlier process may have left such a change.
+	// open tracks a change that got no response and may still be applied. It holds the revision on
+	// which that change was based. It is anyRevision if an earlier process may have left such a
+	// change.
 	mu   sync.Mutex
 	open dcs.Revision
 }

@@ -31,7 +31,7 @@ func (r *reader) Read(p []byte) (int, error) {
 		}
 	})
 	switch {
-	case wait != nil: // a deadline, or closed
+	case wait != nil: // the deadline passed or the connection was closed
 		return 0, wait
 	case err != nil:
 		return 0, err

@@ -67,7 +67,7 @@ type Guard struct {
 	mu   sync.Mutex
 	conn net.Conn      // nil while disconnected
 	span time.Duration // time from the last feeding until the server is killed
-	pid  int           // the guard that was started last; 0 for none
+	pid  int           // PID of the most recently started guard, or 0
 
 	server int // the guard that responded last, possibly one that an earlier manager started
 }

@@ -88,7 +88,7 @@ func (w *watch) logf(format string, args ...any) {
 	fmt.Fprintf(w.log, "%s %s\n", time.Now().Format(time.RFC3339Nano), fmt.Sprintf(format, args...))
 }
 
-// record remembers the server by its process.
+// record remembers which process is the server.
 func (w *watch) record(now time.Duration) {
 	w.noted = now
 	dir, err := os.Stat(w.dataDir)

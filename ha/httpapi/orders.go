@@ -19,8 +19,8 @@ import (
 // OrderRequest is the request body for an operation.
 type OrderRequest struct {
 	ha.Order
-	// State is the state from an earlier plan of the same operation ([ha.Plan].State). If it is
-	// set, the operation runs only if the cluster has not changed since that plan.
+	// State is the cluster state recorded in an earlier plan of the same operation ([ha.Plan].State).
+	// If it is set, the operation runs only if the cluster has not changed since that plan.
 	State string `json:"state,omitempty"`
 }
 

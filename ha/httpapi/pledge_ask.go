@@ -48,7 +48,7 @@ var _ ha.PledgeAsker = (*Members)(nil)
 
 // AskPledge asks the manager at q.Address.
 func (m *Members) AskPledge(ctx context.Context, q ha.PledgeRequest) (ha.PledgeAnswer, error) {
-	// An idle connection may be dead, and there is no time to find out, so each call opens a new
+	// An idle connection may be dead, and detecting that would take too long, so each call opens a new
 	// one.
 	transport := &http.Transport{TLSClientConfig: m.secure, TLSHandshakeTimeout: 5 * time.Second}
 	defer transport.CloseIdleConnections()

@@ -58,7 +58,8 @@ func (h *Handler) routeReport(s *member, l *limits) routing.Report {
 	if s.Term > latest.Term { // the manager has not yet read its own new term from the store
 		latest.Term, latest.Holder, latest.Promoted = s.Term, s.Member, false
 	}
-	// Unlike /primary, a new primary need not wait for its predecessor: its higher term decides.
+	// Unlike the /primary check, this report need not wait for the former primary, because clients
+	// follow the member with the highest term.
 	promoted := s.State == ha.StatePrimary && s.Writable && latest.Holder == s.Member && !latest.Superseded
 	return routing.Report{
 		Cluster: h.own.Cluster(), Member: string(s.Member), SystemID: latest.SystemID,

@@ -30,7 +30,7 @@ const (
 	maxCertificateFile        = 4 << 20 // bytes; a system's CA bundle has about 200 kB
 )
 
-// certificate is the expiry of a certificate that the member depends on.
+// certificate records when a certificate that the member depends on expires.
 type certificate struct {
 	name    string // for operators
 	expires time.Time

@@ -184,8 +184,8 @@ func (c *Config) launchStore(ctx context.Context, log *zap.Logger) (control.Proc
 		return nil, c.origin.problem("store.endpoints", "missing: this program was built without the embedded store")
 	}
 	if c.hasNoStore() && isEmpty(c.storeDir()) && !isEmpty(c.DataDir) {
-		// The file may have lost its store section. A store of its own would let this
-		// member become primary beside the real one.
+		// The store section may have been deleted from the file by mistake. With a separate store, this
+		// member could become a second primary.
 		return nil, c.origin.problem("store", "missing, and %s already holds a database. If it belongs to a cluster, name that cluster's store; "+
 			"if this is the only member, use store: {embedded: {}}", c.DataDir)
 	}

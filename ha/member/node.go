@@ -106,7 +106,7 @@ func writeProbe(c *Config, e Engine) (ha.Probe, bool) {
 // the next manager.
 type Stopper interface {
 	ha.Watchdog
-	Close() error // releases it
+	Close() error // releases the watchdog
 }
 
 var (

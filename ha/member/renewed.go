@@ -93,7 +93,7 @@ func (m *Member) renew(ctx context.Context, c *Config, done *Reloaded) []error {
 		errs = append(errs, m.asker.load(c))
 	}
 	if s, _ := m.node.Cluster(); s.Settings.FailSafe && c.managerAddress() != m.address {
-		done.Restart = append(done.Restart, "http.listen") // the other members ask at the old address
+		done.Restart = append(done.Restart, "http.listen") // the other members still contact the old address
 	}
 	return errs
 }

@@ -39,16 +39,16 @@ type peer struct {
 	Member
 	report  Report
 	problem string // why the last request failed; the report is then out of date
-	claim   uint64 // increases with the time at which the member was first seen as primary
+	claim   uint64 // orders the members by when each was first seen as primary
 	asked   bool   // the first request has finished
 }
 
 func (p peer) live() bool { return p.asked && p.problem == "" }
 
-// none is the index of no member.
+// none is the index value that means "no member".
 const none = -1
 
-// choice is the outcome of all reports.
+// choice is the routing decision derived from the reports of all managers.
 type choice struct {
 	term     uint64
 	holder   int   // the member whose connections for writes stay open
@@ -114,7 +114,8 @@ func mixed(peers []peer) string {
 	return ""
 }
 
-// indexOf finds a member by name. If only one manager has never responded, the name must be its.
+// indexOf finds a member by name. If only one manager has never responded, an unknown name is
+// assumed to belong to that manager.
 func indexOf(peers []peer, name string) int {
 	if name == "" {
 		return none

@@ -55,7 +55,8 @@ func (r *Router) poll(member int, manager string) {
 	}
 }
 
-// fetch returns a manager's report and its version. The manager waits for a change of the known one.
+// fetch returns a manager's report and its version. The manager delays its response while the report
+// still has the version that the caller knows.
 func (r *Router) fetch(url string, known Report, version string) (Report, string, error) {
 	ctx, cancel := context.WithTimeout(r.life, MaxWait+responseTimeout)
 	defer cancel()

@@ -47,7 +47,8 @@ func (t *Target) Dial(ctx context.Context, dial DialFunc) (net.Conn, error) {
 		return nil, err
 	}
 	if tcp, ok := socket.(*net.TCPConn); ok {
-		// Keepalives cover a client that waits for a response, and the user timeout one that sends.
+		// Keepalives detect a dead server while the client waits for a response. TCP_USER_TIMEOUT
+		// detects one while the client is sending.
 		const probes = 4
 		every := max(t.timeout/(probes+1), time.Second)
 		err := errors.Join(tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: every, Interval: every, Count: probes}), setUserTimeout(tcp, t.timeout))

@@ -61,8 +61,8 @@ func (f finding) with(related ...*node) finding {
 	return f
 }
 
-// named selects the name that corresponds to the first true case. If no case is true, it selects
-// the name after that of the last case.
+// named selects the rule's name at the index of the first true argument. If all n arguments are
+// false, it selects the name at index n.
 func (f finding) named(cases ...bool) finding {
 	if f.name = slices.Index(cases, true); f.name < 0 {
 		f.name = len(cases)

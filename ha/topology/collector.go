@@ -211,7 +211,7 @@ func canonical(m Member, address string) Member {
 	return m
 }
 
-// ofCluster turns the answer of a server from another cluster into a failure.
+// ofCluster marks a probe as failed if the server that answered belongs to a different cluster.
 func (r result) ofCluster(kind Kind, systemID string) result {
 	m := r.member
 	switch {

@@ -102,9 +102,9 @@ func samePeers(a, b []control.Peer) bool {
 	return slices.Equal(slices.SortedFunc(slices.Values(a), byName), slices.SortedFunc(slices.Values(b), byName))
 }
 
-// mayStop reports whether a node can stop without taking the majority from nodes that still need
-// it. If the store is too small ever to spare a voter, a restarting node does not wait, because it
-// comes back at once.
+// mayStop reports whether a node can stop without leaving the running nodes short of a majority. If
+// the store is so small that it always needs every voter, a restarting node may stop anyway, because
+// it comes back at once.
 func mayStop(self control.Node, restart bool, r *control.Report) bool {
 	if self.Role == control.RoleWaiting || self.Role == control.RoleLearner {
 		return true

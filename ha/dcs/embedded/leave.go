@@ -33,7 +33,8 @@ func (n *node) setStopping(stopping bool) {
 	n.stopping = stopping
 }
 
-// leaveOnRequest stops the node once a stop has been requested and the majority can spare the node.
+// leaveOnRequest stops the node once a stop has been requested and the node is not needed for a
+// majority.
 func (n *node) leaveOnRequest(ctx context.Context) {
 	for ; ctx.Err() == nil; pause(ctx, retryInterval/2+rand.N(retryInterval)) {
 		n.mu.Lock()

@@ -24,7 +24,7 @@ const (
 	healthInterval  = 3 * time.Second
 	inspectInterval = 10 * time.Second
 	saveInterval    = 10 * time.Second
-	// forceInterval spaces out the defragmentations of a store that stays full.
+	// forceInterval is the minimum time between defragmentations of a store that stays full.
 	forceInterval = 30 * time.Second
 	// keptRevisions is the history that a compaction keeps, for watches that reconnect.
 	keptRevisions = 1000
@@ -103,7 +103,7 @@ func awaitsPromotion(self *control.Node) bool {
 	return self.Role == control.RoleLeader && voters < min(len(self.Members), control.MaxVoters)
 }
 
-// checkpoint raises this node's generation and stores those of the others.
+// checkpoint increments this node's generation counter and saves the counters of the other nodes.
 func (n *node) checkpoint(r *control.Report) error {
 	self := n.status()
 	members := slices.Clone(self.Members)
@@ -192,7 +192,8 @@ func compact(ctx context.Context, s *etcdserver.EtcdServer) error {
 	return err
 }
 
-// rotateLog copies and truncates, because the file is the process's standard error.
+// rotateLog copies the log file and then truncates it. The file cannot be renamed, because it is the
+// process's standard error.
 func rotateLog(path string) error {
 	if info, err := os.Stat(path); err != nil || info.Size() < maxLog {
 		return nil

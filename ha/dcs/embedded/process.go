@@ -36,9 +36,9 @@ const walSegment = 8 << 20
 // changed.
 const (
 	signalStopNow = syscall.SIGTERM
-	signalLeave   = syscall.SIGUSR1 // stop when the majority can spare this node
+	signalLeave   = syscall.SIGUSR1 // stop once this node is not needed for a majority
 	signalRestart = syscall.SIGUSR2 // the same, for a node that is started again at once
-	signalStay    = syscall.SIGHUP  // cancels both
+	signalStay    = syscall.SIGHUP  // cancels a pending leave or restart
 )
 
 // launch is what a supervisor passes to its node. It contains no secret.

@@ -29,7 +29,8 @@ const (
 	snapshotInterval = time.Hour
 	keptSnapshots    = 24
 	snapshotName     = "20060102T150405Z.db" // a time layout
-	// revisionBump lifts a recovered store above every revision that a client has seen.
+	// revisionBump is added to the revision of a recovered store, so that it exceeds every revision
+	// that a client has seen.
 	revisionBump = 1_000_000_000
 )
 

@@ -58,7 +58,7 @@ type supervisor struct {
 
 	// Owned by the goroutine that supervises:
 	child     int   // a process that was started here and not yet reaped
-	logOffset int64 // where its output begins
+	logOffset int64 // where the child's output begins in the log
 	started   time.Time
 	known     int // the process whose fingerprint was checked
 	responded time.Time
@@ -256,7 +256,7 @@ func (s *supervisor) spawn() error {
 	if err != nil {
 		return err
 	}
-	_ = rotateLog(s.dir.log()) // for a node that never runs long enough to do it
+	_ = rotateLog(s.dir.log()) // a node that keeps exiting never rotates its own log
 	output, err := os.OpenFile(s.dir.log(), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
 	if err != nil {
 		return err

@@ -48,7 +48,7 @@ type selection struct {
 	life     context.Context // ends when another selection replaces this one
 	end      context.CancelFunc
 	failed   atomic.Bool   // it was replaced because its requests may never be answered
-	raftTerm atomic.Uint64 // of its first response
+	raftTerm atomic.Uint64 // the Raft term in the endpoint's first response
 	// newLeader is set when a later response has a higher term. etcd neither repeats nor fails a write
 	// that it had forwarded to the old leader.
 	newLeader atomic.Bool

@@ -128,13 +128,13 @@ type selectedStream struct {
 	stalled  *time.Timer
 }
 
-// SendMsg is described at grpc.ClientStream.
+// SendMsg implements grpc.ClientStream.
 func (s *selectedStream) SendMsg(m any) error {
 	s.stalled.Reset(stallAfter)
 	return s.ClientStream.SendMsg(m)
 }
 
-// RecvMsg is described at grpc.ClientStream.
+// RecvMsg implements grpc.ClientStream.
 func (s *selectedStream) RecvMsg(m any) error {
 	err := s.ClientStream.RecvMsg(m)
 	s.stalled.Stop()

@@ -29,9 +29,9 @@ const (
 	headStart = 300 * time.Millisecond
 )
 
-// StoreConfig returns the settings for [etcd.Dial] and [etcd.Open]. The connection goes to
-// one healthy voter, that of this host if possible, and moves when the voter fails. etcd's
-// client would rotate through all nodes instead, and lose a timeout on each dead one.
+// StoreConfig returns the settings for [etcd.Dial] and [etcd.Open]. The connection goes to one
+// healthy voter, that of this host if possible, and moves when the voter fails. etcd's client would
+// rotate through all nodes instead, and wait for a timeout on each dead node.
 func (c *Client) StoreConfig() etcd.Config {
 	first, ok := c.cfg.Self()
 	if !ok {
@@ -99,7 +99,8 @@ func (c *Client) choose(ctx context.Context) (Peer, error) {
 	return Peer{}, errors.New("no store node is ready: " + strings.Join(reasons, "; "))
 }
 
-// usable excludes the nodes of another store, such as the remains of a recovered one.
+// usable rejects nodes that belong to a different store, such as nodes left over from before a
+// recovery.
 func (c *Client) usable(n Node) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -55,7 +55,7 @@ type Node struct {
 	Generation uint64   `json:"generation,omitempty"`
 	Members    []Member `json:"members,omitempty"`
 
-	Leaving  bool `json:"leaving,omitempty"`  // it was asked to stop, and waits until the majority can spare it
+	Leaving  bool `json:"leaving,omitempty"`  // the node was asked to stop, but its vote is still needed for a majority
 	Stopping bool `json:"stopping,omitempty"` // it is about to stop; others must not count on its vote
 
 	Revision     int64     `json:"revision,omitempty"`
