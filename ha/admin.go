@@ -73,7 +73,7 @@ func (e *RefusedError) Error() string {
 	return fmt.Sprintf("ha: %s refused: %s", e.Order, e.Why)
 }
 
-// Uncertain returns Doubt. See [Uncertain].
+// Uncertain reports whether the request may have taken effect, or still may. See [Uncertain].
 func (e *RefusedError) Uncertain() bool { return e.Doubt }
 
 // Unwrap returns ErrRefused or ErrFailed.
@@ -112,7 +112,7 @@ type ClusterStatus struct {
 	Members       []MemberReport `json:"members"`
 	// SystemID identifies the cluster's database. It is empty until one exists.
 	SystemID string `json:"systemId,omitempty"`
-	// Missing is set when no running member has that database.
+	// Missing is set when no running member has the database that SystemID identifies.
 	Missing *MissingData `json:"missing,omitempty"`
 	// Shadow is what managers in shadow mode have observed. It remains after a take-over, and is nil
 	// if no manager has run in shadow mode. Use Shadow instead of Primary and Writable during shadow
@@ -143,7 +143,7 @@ type ClusterStatus struct {
 // Degradation describes how far a cluster's durability is below its settings.
 type Degradation struct {
 	K     int       `json:"k"`     // standbys that confirm a write; 0 is asynchronous
-	Want  int       `json:"want"`  // number that the settings require
+	Want  int       `json:"want"`  // number of confirming standbys that the settings require
 	Since time.Time `json:"since"` // when the degradation began, by the primary's clock
 }
 
@@ -156,7 +156,7 @@ type MemberReport struct {
 	// state of its server is unknown.
 	Status MemberStatus `json:"status"`
 	Lag    Bytes        `json:"lag"` // distance behind the primary's last reported position
-	// LagTime is Status.LagTime.
+	// LagTime is the replication lag as a duration, copied from Status.LagTime.
 	LagTime Duration `json:"lagTime,omitempty"`
 	// Guard is the state of the watchdog that stops the member's server if its manager cannot (see
 	// package ha/guard): [GuardArmed], or [GuardOff] while it is not needed. It is omitted if the

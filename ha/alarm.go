@@ -154,7 +154,7 @@ func (m *MemberReport) alarms(l *alarmList, s *ClusterStatus) {
 		l.addMember(AlarmManagerSilent, m.Name, "its manager has not reported since it started")
 		return
 	case m.Stale:
-		return // the alarm about blocked writes covers it
+		return // already reported by the alarm about blocked writes
 	}
 	l.addWarnings(m.Name, st.Warnings)
 	if m.secondWriter(s) {

@@ -372,7 +372,8 @@ func TestFirstStartRaisesOnlyInformation(t *testing.T) {
 		l.eventually(time.Minute, "a healthy cluster", func() bool {
 			s := l.status()
 			for _, a := range s.ActiveAlarms() {
-				// Between its copy and its first WAL, a standby really is not streaming.
+				// A standby really is not streaming between the end of its copy and the arrival of its
+				// first WAL.
 				if a.Code != ha.AlarmNoCluster && a.Code != ha.AlarmNotStreaming && a.Severity != ha.SeverityInfo && !seen[a.Code] {
 					t.Errorf("%+v", a)
 				}

@@ -111,7 +111,7 @@ func (d *decider) checkCommits() string {
 	if !serving && v.ObsBegan < d.m.Since {
 		return "" // the observation is from before the promotion
 	}
-	confirmed := o.Closed || o.WritesRefused != "" || v.Health.Unwritable != "" // by the engine or a probe
+	confirmed := o.Closed || o.WritesRefused != "" || v.Health.Unwritable != "" // the engine or a probe has confirmed the failure
 	track(&m.FailingSince, !serving || confirmed || streamingStandbys(o) < o.Sync.K, v.ObsBegan)
 
 	waits := serving && !o.Repeated && o.Sync.K > 0
@@ -358,7 +358,7 @@ func (s *ClusterStatus) noPrimarySince() (since time.Time) {
 	return since
 }
 
-// noPrimaryCause continues the sentence "there is no primary".
+// noPrimaryCause returns the explanation to append to the message "there is no primary".
 func (s *ClusterStatus) noPrimaryCause() string {
 	last := ""
 	if name := s.Reign.lastPrimary(); name != "" {
@@ -392,8 +392,9 @@ func (s *ClusterStatus) member(name MemberID) *MemberReport {
 	return nil
 }
 
-// holdProblem returns the problem of an election that is on hold. The first election of a
-// new cluster has no candidate until its founder has reported; that is no problem.
+// holdProblem returns the problem of an election that is on hold. The first election of a new
+// cluster has no candidate until the founding member has published its status; that wait is not
+// reported as a problem.
 func (d *decider) holdProblem(h Hold) string {
 	first := d.in.Self.Monitors && d.c.Reign.Term == 0
 	if first && h == HoldNoCandidate && !d.reached(d.m.FreeSince.Add(d.set.RejoinAfter)) {

@@ -143,9 +143,9 @@ func (s *ClusterStatus) RestartOrder() []MemberID {
 	return restartOrder(primary, standbys)
 }
 
-// awaitsLowerSettings reports whether this standby has yet to replay the WAL that lowers its primary's limits.
-// Until then, a restart would not change its own. Right after the primary's restart it is not
-// streaming yet.
+// awaitsLowerSettings reports whether this standby has yet to replay the WAL that lowers its
+// primary's limits. Until then, a restart would not change the standby's limits. Right after the
+// primary's restart, the standby is not streaming yet.
 func (d *decider) awaitsLowerSettings() bool {
 	o, lead := &d.in.View.Obs, d.leader()
 	if d.m.State != StateStandby || !o.Configured.known() {

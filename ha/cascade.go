@@ -110,7 +110,7 @@ const (
 	ParentDowntime                       // it is under maintenance
 	ParentLeaving                        // its manager is shutting down, or its data is being or will be replaced
 	ParentFollows                        // streams from the cascade standby itself, which used to be primary
-	ParentUnreachable                    // no WAL arrived from it
+	ParentUnreachable                    // the cascade standby received no WAL from this member
 	ParentElecting                       // takes part in an election
 	ParentDry                            // does not stream from the primary
 	ParentTimeline                       // is not on the primary's timeline yet

@@ -253,7 +253,7 @@ func (d *decider) session() {
 		case m.Lease == 0 && d.now >= m.RenewAt, d.leaseOutdated():
 			m.AskedTTL, m.AskedMargin = d.set.TTL, d.set.Margin
 			if m.State == StatePrimary && m.Pledge.Unleased {
-				// Keep the old values, on which the pledges, the deadline and the watchdog depend
+				// Keep the old values, because the pledges, the deadline and the watchdog depend on them
 				// (E1, W1).
 				m.AskedTTL, m.AskedMargin = m.LeaseTTL, m.LeaseMargin
 			}

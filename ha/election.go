@@ -17,12 +17,12 @@ type Election struct {
 	Chosen   MemberID  `json:"chosen,omitempty"`
 	Hold     Hold      `json:"hold"`
 	Until    Instant   `json:"until,omitempty"` // when the hold may expire
-	Behind   Bytes     `json:"behind"`          // what promoting Chosen may lose; 0 with synchronous replication
-	Loss     Loss      `json:"loss,omitzero"`   // the verdict on promoting Chosen
+	Behind   Bytes     `json:"behind"`          // WAL that may be lost by promoting Chosen; 0 with synchronous replication
+	Loss     Loss      `json:"loss,omitzero"`   // whether promoting Chosen may lose data
 	Forced   bool      `json:"forced,omitempty"`
 }
 
-// Hold is the reason why an election has not chosen a member yet.
+// Hold is the reason why an election is still waiting and has not chosen a member.
 type Hold uint8
 
 // The holds, in the order in which they are checked.
@@ -76,7 +76,8 @@ type elector struct {
 	to       MemberID
 }
 
-// elect evaluates all members. me affects only whose turn it is.
+// elect evaluates all members. The argument me is used only to decide whose turn it is to take the
+// grant.
 func (e elector) elect(me MemberID) *Election {
 	out := &Election{Term: e.c.nextTerm(e.force), Verdicts: make([]Verdict, 0, len(e.c.Members)), Forced: e.force}
 	e.last = lastKnown(e.c)
@@ -106,7 +107,7 @@ func (e elector) elect(me MemberID) *Election {
 			out.Loss.Kind = LossUnknown // its WAL may have diverged, whatever its length
 		}
 		if s := &e.c.Member(out.Chosen).Status; s.Short != 0 && confirming(e.c.Rules) {
-			out.Loss = Loss{Bytes: max(out.Loss.Bytes, s.Applied.Behind(s.Short))} // only a forced failover chooses it
+			out.Loss = Loss{Bytes: max(out.Loss.Bytes, s.Applied.Behind(s.Short))} // only a forced failover chooses such a member
 		}
 		if e.c.lossUnproven(e.c.Member(out.Chosen)) {
 			out.Loss.Kind = LossUnknown
@@ -231,9 +232,9 @@ func onForeignTimeline(c *Cluster, m *Member) bool {
 	return offAdoptedTimeline || c.partners(at) || c.forked(m)
 }
 
-// partners reports whether a timeline belongs to the partner, after the partner's promotion.
-// Without a partner, a member beyond all recorded timelines was promoted by hand and still belongs
-// to this cluster.
+// partners reports whether a timeline belongs to the partner cluster, after that cluster was
+// promoted. If there is no partner, a member whose timeline is higher than all recorded ones was
+// promoted by hand and still belongs to this cluster.
 func (c *Cluster) partners(at uint32) bool {
 	own := c.Reign.Promoted || c.Reign.Timeline > c.Identity.Timeline // a promotion has been recorded since the cluster was promoted
 	return c.PartnerRev != 0 && own && at > c.ownTimelines()

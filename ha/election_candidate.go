@@ -67,7 +67,7 @@ func (m *Member) candidate(c *Cluster) Candidate {
 	s := &m.Status
 	return Candidate{
 		Member: m.Name, Tags: s.Tags, Timeline: s.Timeline, LSN: s.LSN, Weak: s.Health.Weak,
-		Cascade:   s.Tags.Cascade && c.Reign.lastPrimary() != m.Name, // even one that still has a vote
+		Cascade:   s.Tags.Cascade && c.Reign.lastPrimary() != m.Name, // includes a cascade standby that still has a vote
 		Preferred: s.Tags.Preferred && c.Settings.FailBack.Mode != FailBackNever,
 	}
 }
@@ -79,7 +79,7 @@ func (e elector) candidate(m *Member) Candidate {
 		c.SameZone = old.Status.Tags.Zone == m.Status.Tags.Zone
 	}
 	if m.Status.ShortVotes {
-		c.LSN = m.Status.Applied // it cannot replay the rest
+		c.LSN = m.Status.Applied // the member cannot replay the rest of its WAL
 	}
 	c.Failed, c.Lost, c.Cooling = e.failed(m.Name), e.c.Reign.Lost && e.c.Reign.Holder == m.Name, e.to == "" && e.cooling(m.Name)
 	return c
@@ -105,7 +105,7 @@ func (e elector) cooling(name MemberID) bool {
 func (e elector) cools(name MemberID, kind Failure, least int, coolDown time.Duration) bool {
 	n, last := 0, false
 	if r := &e.c.Reign; r.Released && r.Failure == kind && r.Holder == name {
-		n, last = 1, true // just happened, and not yet in the log
+		n, last = 1, true // the failure is too recent to be in the log
 	}
 	window := max(e.set.FailoverWindow, coolDown)
 	for i := range e.c.Failovers {

@@ -28,7 +28,7 @@ const (
 type needs struct {
 	tags   bool // its tags allow promotion
 	data   bool // it has a complete database of its own
-	probes bool // no probe vetoes
+	probes bool // no health probe may veto the promotion
 	server bool // its server reports that it could become primary
 	states uint // bit set of allowed states; 0 allows any that is not excluded anyway
 }
@@ -38,7 +38,7 @@ var neededFor = [numPurposes]needs{ // read-only
 	toLead:      {tags: true, data: true, probes: true, server: true},
 	toShare:     {tags: true, probes: true, server: true}, // the data is shared
 	toDecide:    {tags: true, data: true},                 // the last resort; the plan says what it may lose
-	// A main standby accepts no writes, and may copy what it lacks.
+	// A main standby accepts no writes, and may copy any data that it lacks.
 	toBeMain:      {states: 1<<StateStandby | 1<<StateElecting | 1<<StateRebuilding | 1<<StateMainStandby | 1<<StateDemoting},
 	toRelieveMain: {data: true, states: 1 << StateStandby},
 }
@@ -230,8 +230,8 @@ const (
 	ReasonLeaving                        // its manager is shutting down or rebuilding its data
 	ReasonDowntime                       // it is under maintenance
 	ReasonCoolDown                       // it recently failed as primary or in a promotion; the others come first
-	ReasonUnfit                          // one of its probes vetoes
-	ReasonObjected                       // a probe of another member vetoes
+	ReasonUnfit                          // one of the member's own probes vetoes its promotion
+	ReasonObjected                       // another member's probe vetoes the promotion
 	ReasonCascade                        // cascade standby that may not be promoted
 	ReasonCascadeLast                    // cascade standby that is promoted only when no other member can be
 	ReasonStrayed                        // not known to have followed the primary that was taken over from another HA tool

@@ -186,8 +186,8 @@ const (
 	DataUnknown DataState = iota // could not be determined
 	DataNone                     // empty, absent, or a new database that was not finished
 	DataPresent                  // a database
-	DataBroken                   // part of a database: an interrupted rejoin
-	DataForeign                  // something else; it is never touched
+	DataBroken                   // an incomplete database, left by an interrupted rejoin
+	DataForeign                  // other contents, which are never modified
 	numDataStates
 )
 
@@ -323,7 +323,8 @@ type Observation struct {
 	Storage *Attachment `json:"storage,omitempty"`
 }
 
-// WALBacklog is the WAL that a server keeps for others.
+// WALBacklog is the WAL that a server keeps because the archive or a replication slot still needs
+// it.
 type WALBacklog struct {
 	ArchiveFiles int   `json:"archiveFiles,omitempty"` // WAL files that wait for the archive
 	SlotBytes    Bytes `json:"slotBytes,omitempty"`    // held by the replication slot that is furthest behind
@@ -423,7 +424,7 @@ type StartSpec struct {
 	Mode     StartMode `json:"mode"`
 	Upstream Upstream  `json:"upstream"` // for a standby; the zero value waits for a Follow
 	Term     Term      `json:"term"`     // for a primary: the term it is started in
-	Sync     SyncSet   `json:"sync"`     // for a primary: in effect before the first write
+	Sync     SyncSet   `json:"sync"`     // for a primary: the synchronous set to apply before the first write
 	// Timeline applies only to a standby. It is the timeline of the cluster's last primary according
 	// to the store, or 0 if that is unknown. The upstream's own timeline takes precedence.
 	Timeline uint32 `json:"timeline,omitempty"`
@@ -456,12 +457,12 @@ func (m *StopMode) UnmarshalText(text []byte) error { return unmarshalName(m, st
 
 // PromoteSpec holds the parameters of Engine.Promote.
 type PromoteSpec struct {
-	Term Term `json:"term"` // stored by engines that support it
+	Term Term `json:"term"` // the new primary's term; stored by engines that support terms
 	// Timeline is the number to use for the new timeline, provided that it is higher than every
 	// timeline that this member knows. No other promotion in the cluster uses it. With 0 the engine
 	// chooses.
 	Timeline uint32  `json:"timeline,omitempty"`
-	Sync     SyncSet `json:"sync"` // in effect before the first write
+	Sync     SyncSet `json:"sync"` // synchronous set that must be in effect before the first write
 	// LSN is the position with which the member won the election. It may lie inside a record
 	// that never arrived completely.
 	LSN LSN `json:"lsn,omitempty"`

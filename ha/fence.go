@@ -16,23 +16,24 @@ type FenceLevel uint8
 
 // The levels.
 const (
-	// FenceNone: nothing is known. No promotion happens at this level.
+	// FenceNone means that there is no evidence that the former primary is fenced. No promotion
+	// happens at this level.
 	FenceNone FenceLevel = iota
-	// FenceLease: the former primary's lease has expired, and its manager stops the server before
-	// expiry. This fails if only the manager is frozen.
+	// FenceLease means that the former primary's lease has expired, and its manager stops the server
+	// before expiry. This fails if only the manager is frozen.
 	FenceLease
-	// FenceLockedOut: so many standbys have permanently detached from the former primary that it
-	// cannot acknowledge writes (quorum mode).
+	// FenceLockedOut means that so many standbys have permanently detached from the former primary
+	// that it cannot acknowledge writes (quorum mode).
 	FenceLockedOut
-	// FenceStorage: a [Fencer] revoked the former primary's write access to the storage.
+	// FenceStorage means that a [Fencer] revoked the former primary's write access to the storage.
 	FenceStorage
-	// FenceWatchdog: the former primary's lease has expired, and its machine had an armed watchdog
-	// that fires before expiry.
+	// FenceWatchdog means that the former primary's lease has expired, and its machine had an armed
+	// watchdog that fires before expiry.
 	FenceWatchdog
-	// FenceDevice: a [Fencer] powered the former primary's machine off.
+	// FenceDevice means that a [Fencer] powered the former primary's machine off.
 	FenceDevice
-	// FenceStopped: the former primary's manager has reported that it stopped the server, or there
-	// was no former primary.
+	// FenceStopped means that the former primary's manager has reported that it stopped the server,
+	// or there was no former primary.
 	FenceStopped
 )
 
@@ -131,7 +132,7 @@ func fenceOf(c *Cluster, me MemberID) FenceLevel {
 func fenceDebt(c *Cluster, me MemberID) (FenceLevel, []MemberID) {
 	r, level := &c.Reign, fenceOf(c, me)
 	var debt []MemberID
-	if !r.Promoted { // its own promotion was given up, perhaps because of this
+	if !r.Promoted { // the last holder abandoned its promotion, perhaps because fencing failed
 		for _, m := range r.ToFence {
 			if m != me {
 				debt = append(debt, m)
@@ -164,7 +165,7 @@ const (
 	fencingDone    fencing = iota // this member's server may accept writes
 	fencingUnknown                // this term's record, which lists the members to fence, has not arrived yet
 	fencingDue                    // a former primary has to be fenced
-	fencingTooWeak                // all attempts are done, and the level is too low
+	fencingTooWeak                // all attempts have ended without reaching the required fencing level
 )
 
 func (d grantArbiter) fencing() fencing {

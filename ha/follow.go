@@ -253,7 +253,7 @@ func (d *decider) seek(addresses []string) {
 		s.Found = slices.DeleteFunc(slices.Clone(s.Found), func(a string) bool { return slices.Contains(addresses, a) })
 	}
 	s.Asked = append(slices.Clip(addresses), s.Found...)
-	// Nothing else waits for this lane, and another site may be far away.
+	// Nothing else waits for this lane, and a distant site may be slow to respond.
 	d.order(Action{Kind: ActSeek, Seek: s.Asked, Limit: d.set.StoreLimit + time.Second})
 }
 

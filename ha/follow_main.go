@@ -251,9 +251,9 @@ func (d sourceArbiter) considerPromote(q *Request, progress requestProgress, nex
 }
 
 // lacks describes the WAL that the source is known to have and this server lacks, or returns "".
-// Positions are compared only on the same timeline. A source that has failed over may have a
-// shorter WAL with rows that never arrived here, and WAL that a source server has on an older
-// timeline was given up when this cluster failed over.
+// Positions are compared only on the same timeline. After a failover in the source, its WAL may end
+// earlier and still contain changes that never arrived here. WAL that a source server has on an
+// older timeline was given up when this cluster failed over.
 func (d sourceArbiter) lacks(q *Request) string {
 	o, far := &d.in.View.Obs, &d.m.Source.Far
 	need := max(q.UpTo, d.c.Following.needs(o.Timeline))

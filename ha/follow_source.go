@@ -64,7 +64,7 @@ type Following struct {
 	// Refused is set if this cluster has rejected a switchover. It is the source's final WAL
 	// position in that switchover; see [Admin.RefuseHandOver].
 	Refused LSN `json:"refused,omitempty"`
-	// KeepWrites is [FollowSpec].KeepWrites.
+	// KeepWrites protects acknowledged writes from being discarded; see [FollowSpec].KeepWrites.
 	KeepWrites bool `json:"keepWrites,omitempty"`
 
 	// Rival is set in a superseded cluster. It identifies a server of the cluster that was promoted
@@ -161,8 +161,8 @@ type SourceMemory struct {
 	Superseded bool `json:"superseded,omitempty"` // the server was stopped because the partner was promoted
 }
 
-// LinkMemory is what a member remembers about servers of another cluster that are not in the
-// record. Its slices are never modified in place.
+// LinkMemory is what a member remembers about servers of another cluster whose addresses were
+// discovered rather than read from the store. Its slices are never modified in place.
 type LinkMemory struct {
 	Found []string `json:"found,omitempty"` // discovered as upstreams of that cluster's standbys
 	Asked []string `json:"asked,omitempty"` // addresses in the latest query, including the recorded ones
@@ -194,10 +194,10 @@ type SourceReport struct {
 	Status SourceStatus `json:"status,omitzero"` // the main standby's last report
 	// Lag is how far the main standby is behind the source's reported position.
 	Lag Bytes `json:"lag"`
-	// LagTime is Status.LagTime.
+	// LagTime is the replication lag as a duration, copied from Status.LagTime.
 	LagTime Duration `json:"lagTime,omitempty"`
-	// Has is the end of the main standby's WAL. After a planned stop of the source, the main
-	// standby has everything once this reaches the source's end.
+	// Has is the end of the main standby's WAL. After a planned stop of the source, the main standby
+	// has all data once Has reaches the source's final WAL position.
 	Has LSN `json:"has"`
 	// Streams is true while the main standby receives WAL.
 	Streams bool `json:"streams"`

@@ -83,7 +83,7 @@ func (d *decider) needsNoWatchdog() bool {
 // whether it is a quorum term.
 func (d *decider) termNotSeen() bool { return d.m.State == StatePromoting && d.c.Reign.Term < d.m.Term }
 
-// unguarded reports whether a required watchdog is not armed.
+// unguarded reports whether the watchdog is required but is not armed.
 func (d *decider) unguarded() bool {
 	return d.in.Self.NeedsWatchdog && !d.m.armed()
 }

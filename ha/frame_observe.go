@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// When the server is observed. This file is the only writer of Machine.ObserveAt.
+// This file schedules observations of the server. It is the only writer of Machine.ObserveAt.
 
 // observeNow requests an observation immediately.
 func (d *decider) observeNow() { d.m.ObserveAt = d.now }

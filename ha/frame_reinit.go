@@ -37,7 +37,8 @@ func (d *decider) forcesReinit(q *MemberOrder) bool {
 	return forced && d.in.Self.CanSetAside && d.set.Arbitration == ArbitrationGrant && !d.in.View.Obs.Running
 }
 
-// replacesForeign reports whether such a request is being carried out.
+// replacesForeign reports whether a forced reinit is replacing data that does not belong to the
+// cluster.
 func (d *decider) replacesForeign() bool {
 	return d.discardsData() && d.forcesReinit(&d.c.Member(d.in.Self.Name).Order)
 }

@@ -187,7 +187,7 @@ func (d *decider) publish() {
 	moved.LSN, moved.Applied, moved.Group.Index = d.m.Published.LSN, d.m.Published.Applied, d.m.Published.Group.Index
 	moved.Source.LSN, moved.Source.LagTime = d.m.Published.Source.LSN, d.m.Published.Source.LagTime
 	if st.Warnings.sameCodes(d.m.Published.Warnings) {
-		moved.Warnings = d.m.Published.Warnings // a new text can wait for the heartbeat
+		moved.Warnings = d.m.Published.Warnings // a changed warning text can wait for the next heartbeat
 	}
 	if next := d.m.PublishedAt.Add(d.set.Heartbeat); moved == d.m.Published && d.now < next && d.m.State != StateElecting && !d.owesIndex() {
 		d.at(next)
@@ -219,7 +219,8 @@ func (d *decider) publish() {
 		Then: []dcs.Op{{Key: k.member(d.in.Self.Name), Value: encode(st)}},
 	}
 	if d.m.AskedOwn = d.m.State == StatePrimary && d.holding() && !d.lapsed(); d.m.AskedOwn {
-		// If its watch lags, this is where a primary learns that it has lost the leader lock.
+		// If a primary's watch on the store lags, this is where the primary learns that it has lost the
+		// leader lock.
 		txn.If = append(txn.If, dcs.Cond{Key: k.grant(), Modified: d.m.GrantRev})
 	}
 	d.commit(ActPublish, txn)

@@ -379,7 +379,7 @@ func (d grantArbiter) inRebuilding() Trigger {
 		return TriggerClosing
 	case d.m.Rejoined:
 		return TriggerRejoined
-	case !d.fresh() || o.Data != DataPresent || d.unusedDatabase(): // it has no data to be elected with
+	case !d.fresh() || o.Data != DataPresent || d.unusedDatabase(): // without usable data, the member cannot be elected
 	case d.electionOpen() && !d.grantMine():
 		return TriggerGrantFree
 	}

@@ -54,8 +54,8 @@ func receiverTimeoutTooLong(o *Observation, want time.Duration) bool {
 	return o.Patience > max(want, shortest)
 }
 
-// bypassed reports whether the primary may have acknowledged commits under no recorded
-// rule. A take-over records the set that it finds by itself.
+// bypassed reports whether the primary may have acknowledged commits that no recorded synchronous
+// rule covers. A take-over records the existing synchronous set separately.
 func (d *decider) bypassed() bool {
 	o := &d.in.View.Obs
 	return o.Unconfirmed || (d.m.Adopted == 0 && !hasRule(d.c.Rules, ruleOf(d.in.Self.Name, o.Sync)))

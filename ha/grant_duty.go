@@ -101,8 +101,9 @@ func (d grantArbiter) dutyStandby() {
 		up = d.upstream(lead)
 	}
 	up.TakeOver = d.takesOver()
-	// The primary's server is back, but this standby has not reconnected. It would do so by itself
-	// after wal_retrieve_retry_interval, which is five seconds if it also has an archive to poll.
+	// The primary's server is back, but this standby has not reconnected. The standby would reconnect
+	// by itself after wal_retrieve_retry_interval, which is five seconds if it also has an archive to
+	// poll.
 	missed := d.m.Back > 0 && d.in.View.ObsBegan >= d.m.Back && !o.Streaming
 	misdirected := o.Upstream != up.Member || o.Address != up.Address || followsOtherwise(o, up)
 	detachedByHand := o.Upstream == "" && !d.m.Detached && d.m.Doubt != d.c.Reign.Term

@@ -49,7 +49,7 @@ func (d grantArbiter) dutyElecting() {
 	case d.election.Hold == HoldNoCandidate && d.c.RequestRev != 0 && d.c.Request.Kind == RequestFailover:
 		d.giveUpRequest(e)
 	case !d.wonElection() || !d.mayLead() || d.vetoed():
-		// Not yet, or not this member.
+		// The election has not chosen a member yet, or has chosen a different one.
 	case d.reachableFenceLevel() < d.set.Fencing:
 		d.setProblem("no promotion: fencing level " + d.set.Fencing.String() + " is required, and only " + d.reachableFenceLevel().String() + " can be reached")
 	case !d.mayFailOver():
@@ -208,8 +208,9 @@ func (d grantArbiter) begun() bool {
 	return d.m.Tries > 0 && d.timeline() != 0 && d.in.View.Obs.Timeline >= d.timeline()
 }
 
-// promotionTries is how often a server may exit during its promotion. The first exit may be due to
-// something that its engine supplies at the next start; after that, another member should lead.
+// promotionTries limits how many times a server may exit during its promotion. The first exit may
+// be caused by something missing that the engine supplies at the next start. After that, another
+// member should become primary.
 const promotionTries = 2
 
 // former returns the member that may have acknowledged writes alone before this node's term. That is

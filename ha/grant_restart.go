@@ -11,7 +11,8 @@ func (d *decider) hungStandby() bool {
 	return d.in.View.Obs.Closed && d.mayStopStandby() && d.lasts(d.m.SilentSince, d.set.HangLimit)
 }
 
-// stalledStandby reports whether the standby applies no WAL until it is restarted.
+// stalledStandby reports whether the standby has stopped applying WAL and needs a restart to
+// continue.
 func (d *decider) stalledStandby() bool {
 	return d.in.View.Obs.NeedsRestart && d.mayStopStandby()
 }

@@ -62,8 +62,8 @@ func (d grantArbiter) noteUnobserved() {
 	}
 }
 
-// unobservedTooLong reports whether a server that cannot be observed has used up the time that a
-// writable server would get.
+// unobservedTooLong reports whether observations have failed for longer than the server would be
+// allowed to run if it were known to be writable.
 func (d grantArbiter) unobservedTooLong() bool { return d.lasts(d.m.BlindSince, d.set.Margin) }
 
 // mayWriteUnseen reports whether observations fail and nothing shows that the server is harmless,

@@ -59,7 +59,7 @@ func (d grantArbiter) dutyDemoting() {
 		d.again()
 		return
 	case m.Stopped:
-	case d.vetoedOnly(): // there is no need to stop it
+	case d.vetoedOnly(): // the server is still a standby and can keep running
 		if d.keepsGrant() && d.storeReady() && m.SessionRev != 0 {
 			d.release()
 		}

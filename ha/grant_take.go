@@ -85,7 +85,7 @@ func (d grantArbiter) acquire(cause string, behind Bytes) {
 	case d.election != nil:
 		next.Term, next.Loss = d.election.Term, d.election.Loss
 		if r.Term == 0 && !d.in.View.Obs.Unserved {
-			next.Loss.Kind = LossUnknown // the database has a past that no record covers
+			next.Loss.Kind = LossUnknown // the store has no record of the database's earlier history
 		}
 	case r.Holder == s.Name && r.Promoted:
 		next.Loss = Loss{Kind: LossSafe} // it continues with its own WAL

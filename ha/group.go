@@ -10,17 +10,17 @@ type Arbitration uint8
 
 // The arbitration modes.
 const (
-	// ArbitrationGrant: the grant in the store determines the primary. The grant is protected by its
-	// holder's lease or by its synchronous standbys; see [Durability].
+	// ArbitrationGrant means that the grant in the store determines the primary. The grant is
+	// protected by its holder's lease or by its synchronous standbys; see [Durability].
 	ArbitrationGrant Arbitration = iota
-	// ArbitrationDCF: the servers form a group that elects its own leader by majority vote, as
-	// openGauss does with DCF. Managers start servers, publish the result of elections, and execute
-	// requests. Tags, probes and downtimes affect only requests. If no member has data, one creates
-	// the database and leads alone until a majority has a copy.
+	// ArbitrationDCF means that the servers form a group that elects its own leader by majority vote,
+	// as openGauss does with DCF. Managers start servers, publish the result of elections, and
+	// execute requests. Tags, probes and downtimes affect only requests. If no member has data, one
+	// creates the database and leads alone until a majority has a copy.
 	ArbitrationDCF
-	// ArbitrationStorage: all members share one database on shared storage, as openGauss does with
-	// DSS and DMS. The database makes the owner of its lock ([LockReformer]) the primary, and the
-	// others run as standbys. Managers maintain the storage's member list, fence lost members
+	// ArbitrationStorage means that all members share one database on shared storage, as openGauss
+	// does with DSS and DMS. The database makes the owner of its lock ([LockReformer]) the primary,
+	// and the others run as standbys. Managers maintain the storage's member list, fence lost members
 	// there, and then move the lock. See [StorageMember].
 	ArbitrationStorage
 )
@@ -65,7 +65,7 @@ type GroupRole uint8
 // The roles.
 const (
 	GroupUnknown   GroupRole = iota // unknown, or the server is not running
-	GroupLeader                     // was elected
+	GroupLeader                     // the elected leader of the group
 	GroupFollower                   // has WAL and data, votes, can be elected
 	GroupCandidate                  // a follower that sees no leader and asks for votes
 	GroupLogger                     // has the WAL and votes; it has no data and cannot be elected
@@ -111,11 +111,11 @@ type Group struct {
 	Role     GroupRole `json:"role"`             // its current role
 	Term     Term      `json:"term"`             // latest election term that it knows; not the term of [Reign]
 	Leader   int       `json:"leader,omitempty"` // number of the leader; 0 when it knows none
-	Majority bool      `json:"majority"`         // it knows a leader that has enough votes
+	Majority bool      `json:"majority"`         // this node knows of a leader that has enough votes
 	Mode     RunMode   `json:"mode"`             // run mode of this node only
 	Index    uint64    `json:"index"`            // number of the last entry of its WAL
 	// Alone is the number of votes with which this node can run alone in minority mode. It is 0 if
-	// the node has no vote, cannot be elected, or is a majority by itself.
+	// the node has no vote, cannot be elected, or already holds a majority of the votes.
 	Alone int         `json:"alone,omitempty"`
 	Nodes []GroupNode `json:"nodes,omitempty"` // all nodes, including this one, sorted by number
 }
@@ -168,9 +168,10 @@ type GroupStatus struct {
 	Held  string `json:"held,omitempty"`
 	Saw   string `json:"saw,omitempty"`
 	Exact bool   `json:"exact,omitempty"`
-	// Rebuilt is the ID of the record under which the member's data was copied.
+	// Rebuilt is the ID of the [Minority] record that was in effect when the member's data was
+	// copied.
 	Rebuilt string `json:"rebuilt,omitempty"`
-	// Fencer is the level that the manager's Fencer guarantees.
+	// Fencer is the fencing level that the manager's Fencer guarantees.
 	Fencer FenceLevel `json:"fencer,omitempty"`
 }
 
@@ -182,20 +183,19 @@ type MinorityStep uint8
 
 // The steps.
 const (
-	// MinorityHold: all other members stop their servers and confirm it. The survivor's server has
-	// not been reconfigured yet.
+	// MinorityHold means that all other members stop their servers and confirm it. The survivor's
+	// server has not been reconfigured yet.
 	MinorityHold MinorityStep = iota + 1
-	// MinorityAlone: all others are known to be stopped; the survivor is, or is
-	// being, set to minority mode.
+	// MinorityAlone means that all others are known to be stopped; the survivor is, or is being, set
+	// to minority mode.
 	MinorityAlone
-	// MinorityRebuild: the survivor accepts writes. Other members are copied from it, one at a
-	// time, until they form a majority with it.
+	// MinorityRebuild means that the survivor accepts writes. Other members are copied from it, one
+	// at a time, until they form a majority with it.
 	MinorityRebuild
-	// MinorityReturn: a majority has everything; the survivor is being set to
-	// normal mode.
+	// MinorityReturn means that a majority has all WAL and the survivor is being set to normal mode.
 	MinorityReturn
-	// MinorityDone: the group is in normal mode again. Members that were not rebuilt are kept
-	// stopped until they are, one at a time. The record is then deleted.
+	// MinorityDone means that the group is in normal mode again. Members that were not rebuilt are
+	// kept stopped until they are, one at a time. The record is then deleted.
 	MinorityDone
 )
 
@@ -213,20 +213,20 @@ func (s *MinorityStep) UnmarshalText(text []byte) error {
 }
 
 // Minority records the survivor that runs alone, and the progress of the return to normal mode. A
-// cluster has at most one such record, so only one survivor can be in minority mode. Every step is
-// conditional on it, and restarted managers resume from it.
+// cluster has at most one such record, so only one survivor can be in minority mode. Each step is
+// saved only if the record is unchanged, and restarted managers resume from the saved step.
 type Minority struct {
 	ID       string       `json:"id"`
 	Survivor MemberID     `json:"survivor"`
-	Votes    int          `json:"votes"` // votes with which it runs alone
+	Votes    int          `json:"votes"` // number of votes that the survivor needs in minority mode
 	Step     MinorityStep `json:"step"`
 	// Stopped lists members whose servers the operator has declared stopped, until their managers
 	// start them.
 	Stopped []MemberID `json:"stopped,omitempty"`
 	// Fenced lists members that a [Fencer] has fenced.
 	Fenced []MemberID `json:"fenced,omitempty"`
-	// Rebuilt lists members whose data has been copied since. Turn is the member that is being
-	// copied.
+	// Rebuilt lists members whose data has been copied during this recovery. Turn is the member that
+	// is being copied.
 	Rebuilt []MemberID `json:"rebuilt,omitempty"`
 	Turn    MemberID   `json:"turn,omitempty"`
 	// Mark is the end of the survivor's WAL after it was seen in normal mode again. A majority must
@@ -269,7 +269,7 @@ type GroupMemory struct {
 	AskedID string   `json:"askedId,omitempty"` // ID of the switchover that was first seen at AskedAt
 	AskedAt Instant  `json:"askedAt,omitempty"`
 	Asked   bool     `json:"asked,omitempty"`  // the group was asked to elect this member for that switchover
-	NoWhy   string   `json:"noWhy,omitempty"`  // why it was not elected
+	NoWhy   string   `json:"noWhy,omitempty"`  // why this member was not elected
 	Fence   MemberID `json:"fence,omitempty"`  // member that the Fencer was asked to fence
 	Fenced  MemberID `json:"fenced,omitempty"` // member that was fenced but is not recorded yet
 
@@ -332,8 +332,8 @@ func (k *ChangeKind) UnmarshalText(text []byte) error {
 type GroupChange struct {
 	Kind   ChangeKind `json:"kind"`
 	Member MemberID   `json:"member,omitempty"` // the node's member; may be empty if it has none
-	// Node is its number in the group, 1 to 255. With 0, the number that Member reports is used. A
-	// joining node that has not reported yet needs an explicit number.
+	// Node is the node's number in the group, 1 to 255. With 0, the number that Member reports is
+	// used. A joining node that has not reported yet needs an explicit number.
 	Node int `json:"node,omitempty"`
 	// Address is the IP address and port at which the node's server listens for the group. It
 	// applies only to NodeJoins.

@@ -95,7 +95,8 @@ func (d groupArbiter) receivesNoWAL() bool {
 }
 
 // counted reports whether this member's WAL is about to be part of the first majority after
-// minority mode. A request to copy it waits for that, even with force.
+// minority mode. A request to replace this member's data, even a forced one, waits until that
+// majority has formed.
 func (d groupArbiter) counted() bool {
 	r := &d.c.Minority
 	return d.c.MinorityRev != 0 && r.Step == MinorityReturn && slices.Contains(r.Rebuilt, d.in.Self.Name)
@@ -151,7 +152,7 @@ func (d groupArbiter) giveWay() {
 		d.at(end)
 		return
 	}
-	m.Ask, m.CopyAt = "", d.now.Add((waiting+1)*d.set.HangLimit) // each has its turn
+	m.Ask, m.CopyAt = "", d.now.Add((waiting+1)*d.set.HangLimit) // give each waiting member time for its poll
 }
 
 // isAside reports whether the server is stopped and a majority exists without it, so the copy may

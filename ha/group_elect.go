@@ -153,7 +153,7 @@ func (d groupArbiter) leads() bool {
 	return d.fresh() && o.Answers && o.Writable && isLeader
 }
 
-// isRecordedLeader reports whether that election is recorded.
+// isRecordedLeader reports whether this member's election as leader is recorded in the store.
 func (d groupArbiter) isRecordedLeader() bool {
 	r := &d.c.Reign
 	return d.grantMine() && r.Holder == d.in.Self.Name && r.Elected == d.in.View.Obs.Group.Term

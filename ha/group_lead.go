@@ -60,7 +60,7 @@ func (d databaseArbiter) considerLead() {
 	}
 }
 
-// askToLead calls the hook, and then asks the group.
+// askToLead calls the hook, and then asks the group to elect this member.
 func (d databaseArbiter) askToLead() {
 	if !d.engineReady() || !d.idle(LaneEngine) {
 		return
@@ -142,7 +142,7 @@ func leadsBefore(a, b *Member) bool {
 	return a.Status.LSN > b.Status.LSN
 }
 
-// watchRequest answers a request that its target does not answer.
+// watchRequest answers a switchover request if the target's manager fails to answer it.
 func (d databaseArbiter) watchRequest() {
 	q := &d.c.Request
 	if d.c.RequestRev == 0 {

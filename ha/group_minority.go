@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Recovery from a lost majority (docs/dcf-safety.md#the-guarantee). The database has no safeguard for it,
-// so the record enforces these rules:
+// Recovery from a lost majority (docs/dcf-safety.md#the-guarantee). The database has no safeguard
+// for this recovery, so the Minority record enforces these rules:
 //
 //   - G1: there is one record, and it names one survivor.
 //   - G2: the survivor's server is not reconfigured until every other member is known to
@@ -22,8 +22,9 @@ import (
 //     the survivor, so the survivor has every acknowledged write.
 //   - G5: the record is deleted when it no longer keeps any member stopped.
 
-// mayRun reports whether the record allows a member's server to run. rebuilt is the record under
-// which its data was copied, according to its own manager.
+// mayRun reports whether the Minority record allows a member's server to run. The rebuilt argument
+// is the ID of the record under which the member's data was copied, as reported by the member's
+// manager.
 func mayRun(c *Cluster, name MemberID, rebuilt string) bool {
 	r := &c.Minority
 	founding := r.Founding && r.Step == MinorityHold
@@ -59,7 +60,8 @@ func (d groupArbiter) deciding() bool {
 	return d.c.MinorityRev != 0 && r.Survivor == d.in.Self.Name && r.alone()
 }
 
-// commitMinority writes the record, if it is unchanged, and an optional answer.
+// commitMinority writes the Minority record and an optional answer. The write fails if the stored
+// record has changed.
 func (d groupArbiter) commitMinority(r *Minority, a *Answer, more ...dcs.Cond) {
 	k := d.keys()
 	txn := dcs.Txn{If: append([]dcs.Cond{{Key: k.minority(), Modified: d.c.MinorityRev}, d.sessionCond()}, more...)}
@@ -82,7 +84,8 @@ func (d groupArbiter) cancelMinority(why string) {
 	}
 }
 
-// cancelMinorityForMajority cancels such a request because a majority has elected a leader.
+// cancelMinorityForMajority cancels a request for minority mode because a majority has elected a
+// leader.
 func (d groupArbiter) cancelMinorityForMajority() {
 	if d.c.MinorityRev != 0 && d.c.Minority.Step == MinorityHold && d.in.View.Obs.Group.Mode == RunNormal {
 		d.cancelMinority(fmt.Sprintf("a majority of the group has elected %s", d.in.Self.Name))
@@ -147,7 +150,7 @@ func (d groupArbiter) enterMinority(r Minority, g *Group) {
 		}
 	}
 	r.Step, r.Votes, r.Loss = MinorityAlone, g.Alone, groupLoss(d.c, d.in.Self.Name, d.groupEnd(), g, r.Before)
-	r.Before = nil // its survivor is stopped, too
+	r.Before = nil // the survivor of the replaced record is stopped too
 	d.commitMinority(&r, nil, conds...)
 }
 

@@ -30,8 +30,9 @@ func keptOut(c *Cluster, name MemberID) bool {
 	return leaves || slices.Contains(r.Outside, name)
 }
 
-// out reports whether this member is kept out. One that was elected in the meantime keeps running,
-// and the request is rejected.
+// out reports whether this member must stay stopped because it is outside the group or about to
+// leave it. If the member was elected in the meantime, it keeps running and the request is
+// rejected.
 func (d groupArbiter) out() bool {
 	return d.m.State != StateLeading && keptOut(d.c, d.in.Self.Name) && !d.leads()
 }
@@ -111,7 +112,8 @@ func (d groupArbiter) ownRegroup() {
 	}
 }
 
-// change asks the group for the current change, once that is recorded.
+// change asks the group to apply the current membership change, after the attempt has been recorded
+// in the store.
 func (d groupArbiter) change() {
 	m, r := &d.m.Group, d.c.Regroup
 	late := m.ChangeSince.Add(regroupLimit)
@@ -175,7 +177,7 @@ func (d groupArbiter) agree(r Regroup) {
 	wait := m.ChangeAsked.Add(d.set.HangLimit)
 	switch {
 	case len(why) > 0 && d.now < wait:
-		d.at(wait) // not all have answered yet
+		d.at(wait) // some members have not answered the poll yet
 	case len(why) > 0:
 		d.refuseChange(why[0].Why)
 	default:
@@ -261,7 +263,8 @@ func (d groupArbiter) lacksProof() bool {
 const noProof = "the cluster is idle and the leader's checkpoint failed, so it is unknown which members receive WAL; repeat the request, preferably while clients are writing: "
 
 // answersLater reports whether the leader delays its answer to a role change's poll until noteReady
-// has a position. The affected member reads from that answer how far the others must be.
+// has a position. The affected member reads from that answer which WAL position the other members
+// must reach.
 func (d groupArbiter) answersLater() bool {
 	m, r := &d.m.Group, &d.c.Regroup
 	pollsForRole := r.ID != "" && r.Change.Kind == NodeRole && !r.Asked && m.Saw == r.question()
@@ -424,7 +427,7 @@ func (d groupArbiter) commitRegroup(r *Regroup, a *Answer) {
 	d.commit(ActNodes, txn)
 }
 
-// absorbRegroup records the outcome of asking the group.
+// absorbRegroup records the outcome of asking the group for a membership change.
 func (d groupArbiter) absorbRegroup(o *Outcome) {
 	m := &d.m.Group
 	if m.ChangeSure = false; o.Result == ResultDone || o.Result == ResultUncertain {

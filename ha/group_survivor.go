@@ -254,12 +254,12 @@ func (d groupArbiter) rebuildRest() {
 	d.commitMinority(nil, nil)
 }
 
-// passTurn gives the turn to the next held member, and records when one has returned. If a member's
-// manager is gone, its turn passes to another.
+// passTurn selects the next stopped member to be copied, and records when a copied member is back
+// in the group. If the selected member's manager is gone, another member is selected.
 func (d groupArbiter) passTurn(r Minority, may func(*Member) bool) {
 	k := d.keys()
 	if t := d.c.Member(r.Turn); r.Turn != "" && t != nil && t.Alive() && !keptOut(d.c, r.Turn) {
-		if t.Status.Group.Rebuilt == r.ID && (d.caughtUp(t) || t.Name == d.in.Self.Name) { // or was elected meanwhile
+		if t.Status.Group.Rebuilt == r.ID && (d.caughtUp(t) || t.Name == d.in.Self.Name) { // the copied member may have been elected meanwhile
 			r.Rebuilt, r.Turn = append(slices.Clone(r.Rebuilt), r.Turn), ""
 			d.commitMinority(&r, nil, dcs.Cond{Key: k.member(t.Name), Modified: t.StatusRev})
 		}
@@ -273,8 +273,8 @@ func (d groupArbiter) passTurn(r Minority, may func(*Member) bool) {
 		if !m.Alive() || m.Status.Group.Held != r.ID || m.Status.Instance != m.Session.Instance || !may(m) {
 			continue
 		}
-		// Until the return to normal mode, all other members must be known to be stopped. One that
-		// had its turn may be running by now.
+		// Until the return to normal mode, all other members must be known to be stopped. A member that
+		// was already selected for copying may be running by now.
 		missing := unproven(d.c, &r)
 		switch {
 		case !d.mayCopyOver(&r, m):
@@ -283,7 +283,7 @@ func (d groupArbiter) passTurn(r Minority, may func(*Member) bool) {
 			d.groupProblem("these servers are not known to be stopped: " + names(missing))
 		default:
 			r.Turn = m.Name
-			// Its server runs from now on, so earlier declarations and fencing no longer apply.
+			// This member's server runs from now on, so earlier declarations and fencing no longer apply.
 			r.Stopped, r.Fenced = without(r.Stopped, m.Name), without(r.Fenced, m.Name)
 			if r.Founding && !slices.Contains(r.Had, m.Name) {
 				r.Had = append(slices.Clone(r.Had), m.Name)

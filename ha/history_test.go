@@ -51,7 +51,7 @@ func TestHistoryOfAFailover(t *testing.T) {
 				if len(table) != 3 || table[e.Holder] != ha.ReasonChosen || table[old] == ha.ReasonEligible {
 					l.Errorf("candidates %+v", e.Candidates)
 				}
-				// The sign of life is up to a heartbeat older than the crash.
+				// The last sign of life may precede the crash by up to one heartbeat.
 				if p := e.Phases; p.Detected < gap/2 || p.Total() > gap+2*time.Second || p.Total() < gap-50*time.Millisecond || p.Decided <= 0 || p.Promoted <= 0 {
 					l.Errorf("phases %+v, and the gap was %v", p, gap)
 				}

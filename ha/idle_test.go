@@ -65,7 +65,7 @@ func park(tb testing.TB, clusters int) {
 func footprint() uint64 {
 	var m runtime.MemStats
 	runtime.GC()
-	runtime.GC() // the first one frees what finalizers held
+	runtime.GC() // the first collection frees what finalizers held
 	runtime.ReadMemStats(&m)
 	return m.HeapAlloc + m.StackInuse
 }

@@ -106,8 +106,8 @@ type Result uint8
 // The results of actions.
 const (
 	ResultDone      Result = iota + 1
-	ResultRefused          // not done, and an unchanged retry is pointless
-	ResultFailed           // not done
+	ResultRefused          // the action was rejected, and would be rejected again if retried unchanged
+	ResultFailed           // the action failed and did not take effect
 	ResultUncertain        // may have taken effect, or still may
 )
 
@@ -241,7 +241,7 @@ type Machine struct {
 	LeaseSent   Instant       `json:"leaseSent,omitempty"` // when the last successful renewal was sent
 	RenewAt     Instant       `json:"renewAt,omitempty"`
 	RenewSent   Instant       `json:"renewSent,omitempty"`  // when the last renewal was sent, successful or not
-	SessionRev  dcs.Revision  `json:"sessionRev,omitempty"` // 0: the name is not bound
+	SessionRev  dcs.Revision  `json:"sessionRev,omitempty"` // 0 if the member name is not bound to the lease
 
 	// The grant, while this member holds it.
 	GrantRev   dcs.Revision `json:"grantRev,omitempty"`
@@ -262,9 +262,9 @@ type Machine struct {
 	Failure    Failure      `json:"failure,omitempty"`    // the failure that ends the reign
 	FailWhy    string       `json:"failWhy,omitempty"`    // why the server could not be restarted
 	Start      LSN          `json:"start,omitempty"`      // end of the WAL before the promotion
-	Behind     Bytes        `json:"behind,omitempty"`     // what the promotion may lose
+	Behind     Bytes        `json:"behind,omitempty"`     // amount of WAL that the promotion may lose
 	Took       Taking       `json:"took,omitzero"`        // timings for the term's history record
-	Resumed    bool         `json:"resumed,omitempty"`    // adopted its own former grant or server
+	Resumed    bool         `json:"resumed,omitempty"`    // this node adopted the grant or server of its earlier run
 	TookAt     Instant      `json:"tookAt,omitempty"`     // when the acquisition of the grant was confirmed
 	OwnAt      Instant      `json:"ownAt,omitempty"`      // the store confirmed that this node held the grant at or after this time
 	AskedOwn   bool         `json:"askedOwn,omitempty"`   // the status write in progress is conditional on holding the grant
@@ -458,9 +458,9 @@ type Decision struct {
 	// Self.Saved.
 	Save bool `json:"save,omitempty"`
 
-	// Leaving answers View.Leaving.
+	// Leaving says whether the node may exit and leave its server running, as View.Leaving requests.
 	Leaving Leaving `json:"leaving,omitempty"`
-	// Pledge answers Input.Pledge.
+	// Pledge is the response to the pledge request in Input.Pledge.
 	Pledge *PledgeAnswer `json:"pledge,omitempty"`
 }
 

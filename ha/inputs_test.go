@@ -45,7 +45,8 @@ func idlePrimary() *ha.Input {
 
 func idleStandby() *ha.Input { return quiet("m2", ha.StateStandby, led(3)) }
 
-// idleCascade streams from m2, which its tag names; m5 is a cascade standby, too.
+// idleCascade returns the input of a cascade standby that streams from m2, the parent named in its
+// tag. m5 is also a cascade standby.
 func idleCascade() *ha.Input {
 	tags := ha.Tags{Cascade: true, Parent: "m2"}
 	c := led(5, cascade("m4", "m2", tags), cascade("m5", "m3", ha.Tags{}), of("m4", func(s *ha.MemberStatus) { s.ParentWhy = ha.ParentPreferred }))

@@ -119,12 +119,12 @@ type Leaving uint8
 
 // The possible answers.
 const (
-	// LeaveNot: leaving was not requested, or an operation must finish first.
+	// LeaveNot means that leaving was not requested, or an operation must finish first.
 	LeaveNot Leaving = iota
-	// LeaveNow: the node may exit.
+	// LeaveNow means that the node may exit.
 	LeaveNow
-	// LeaveUnguarded: the server is primary under a lease, and nothing would stop it when the lease
-	// expires.
+	// LeaveUnguarded means that the server is primary under a lease, and nothing would stop it when
+	// the lease expires.
 	LeaveUnguarded
 )
 
@@ -186,14 +186,14 @@ func (d *decider) partingSpan() time.Duration {
 	return d.m.LeaseTTL - d.m.LeaseMargin/4 - d.partingTime()
 }
 
-// partingTime returns the time that partingSpan leaves over. The device must be set within this time
-// after a renewal is sent.
+// partingTime returns the time that partingSpan reserves for setting the watchdog. The device must
+// be set within this time after a renewal is sent.
 func (d *decider) partingTime() time.Duration {
 	return min(d.set.StoreLimit, (d.m.LeaseTTL-d.m.LeaseMargin/4)/8)
 }
 
-// partingTries is the number of attempts to arm the device before Leave is refused. A refused
-// caller usually closes the node, which costs a change of primary.
+// partingTries is the number of attempts to arm the device before Leave is refused. After a refusal
+// the caller usually closes the node, which causes a change of primary.
 const partingTries = 3
 
 // preparePart prepares for arming the device before leaving: it requests an early renewal, and

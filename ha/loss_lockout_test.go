@@ -137,7 +137,7 @@ func TestHalfLockOutLosesWrites(t *testing.T) {
 			if !s.write(0, "w1", all) || !s.write(0, "w2", 1<<last) {
 				t.Fatal("not acknowledged")
 			}
-			// m0 and the last one crash; the others report and are locked out.
+			// m0 and the last standby crash; the others report and are locked out.
 			promoted, err := s.lockOut(others)
 			if err != nil {
 				t.Fatal(err)
@@ -155,7 +155,7 @@ func TestHalfLockOutLosesWrites(t *testing.T) {
 			if !s.write(0, "w1", all) {
 				t.Fatal("not acknowledged")
 			}
-			// m0 and the last one are cut off from the others and from the arbiter.
+			// m0 and the last standby are cut off from the others and from the arbiter.
 			promoted, err := s.lockOut(others)
 			if err != nil {
 				t.Fatal(err)

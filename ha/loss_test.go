@@ -31,7 +31,7 @@ func lossSize() int {
 	return 9
 }
 
-// lossChecker compares verdicts with the model and counts.
+// lossChecker compares verdicts with the model and counts the cases.
 type lossChecker struct {
 	t             *testing.T
 	in            ha.LossInput
@@ -226,7 +226,7 @@ func TestLossSymmetry(t *testing.T) {
 // pairs of rules, including a former primary's. The verdict and its byte count must match the
 // model.
 func TestLossCountsBytes(t *testing.T) {
-	const beyond = 9 // a position that only the unseen can have
+	const beyond = 9 // a position that only unseen members can have
 	var in ha.LossInput
 	count, configs := map[ha.LossKind]int{}, 0
 	for n := 2; n <= 4; n++ {

@@ -185,7 +185,7 @@ func (n *Node) now() Instant {
 	return n.last
 }
 
-// run owns the machine from start to end.
+// run is the node's main goroutine. It owns the Machine from startup to shutdown.
 func (n *Node) run() {
 	defer close(n.done)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -391,7 +391,7 @@ func (n *Node) take(in *Input, msg *message) {
 // see updates the view with newer records.
 func (n *Node) see(c *Cluster) {
 	switch known := n.view.Cluster; {
-	case n.wentBack: // the next run reads them
+	case n.wentBack: // the next run reads the restored records
 	case c.WentBack(known):
 		n.wentBack, n.view.StoreProblem = true, dcs.ErrWentBack.Error()+": its records are older than they were"
 	case known == nil || c.Revision >= known.Revision:

@@ -20,7 +20,7 @@ const (
 	ProbeUnknown ProbeVerdict = iota // not checked yet, or inconclusive
 	ProbeHealthy
 	ProbeSuspect // degraded: other members are preferred in an election
-	ProbeDead    // does not work
+	ProbeDead    // the checked resource does not work
 )
 
 var probeNames = [...]string{"unknown", "healthy", "suspect", "dead"} // read-only
@@ -38,7 +38,7 @@ func (v *ProbeVerdict) UnmarshalText(text []byte) error { return unmarshalName(v
 // verdict is only shown in the status and ranks the member behind others in an election.
 type ProbeUse uint8
 
-// The uses.
+// The effects that a dead probe can have.
 const (
 	// ProbeVetoes prevents this member's promotion, except by a forced failover.
 	ProbeVetoes ProbeUse = 1 << iota

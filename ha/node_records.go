@@ -113,7 +113,7 @@ func (n *Node) loadSaved(ctx context.Context) {
 	w.mu.latest, w.mu.written = n.self.Saved, n.self.Saved
 }
 
-// latestSaved returns the newest records that were to be saved.
+// latestSaved returns the newest records that a decision has asked to save.
 func (n *Node) latestSaved() *Cluster {
 	n.records.mu.Lock()
 	defer n.records.mu.Unlock()

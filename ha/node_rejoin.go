@@ -80,7 +80,8 @@ func (r *reviewer) Review(ctx context.Context, saved SavedWAL) error {
 	return nil
 }
 
-// record adds saved WAL to the member's record, and marks what the engine no longer retains.
+// record adds saved WAL to the member's record, and marks the entries whose files the engine no
+// longer retains.
 func (r *reviewer) record(ctx context.Context, saved SavedWAL) error {
 	key := r.keys.savedWAL() + string(r.member)
 	snapshot, err := r.store.Load(ctx, r.keys.savedWAL())

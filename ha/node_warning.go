@@ -28,7 +28,7 @@ func (n *Node) Warn(code AlarmCode, text string) {
 	}
 }
 
-// programWarnings returns what Warn has raised.
+// programWarnings returns the warnings that the program has raised with Warn.
 func (n *Node) programWarnings() Warnings {
 	n.mu.Lock()
 	defer n.mu.Unlock()

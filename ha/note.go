@@ -11,9 +11,10 @@ import (
 	"sync"
 )
 
-// A node that starts while the store is unreachable assesses its server by its configuration. If
-// the cluster no longer matches that configuration, an earlier run has recorded this in a note next
-// to the data, before the records could depend on it (R1).
+// If a node starts while the store is unreachable, it uses its configuration to decide whether its
+// server may keep running. The cluster may no longer match that configuration. An earlier run
+// therefore saves any difference in a note next to the data, before it writes records that depend
+// on the difference (R1).
 
 // Note is a marker that a node leaves for its next run. It is zero while the configuration matches
 // the cluster.

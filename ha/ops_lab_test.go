@@ -27,7 +27,7 @@ func TestPauseExpires(t *testing.T) {
 		if s := l.nodes[old].Status(); !s.Paused || !s.PausedUntil.Equal(end) {
 			l.Errorf("%+v", s)
 		}
-		l.crash(old) // so that a standby has to end it
+		l.crash(old) // so that a standby has to end the pause
 		l.pass(50 * time.Second)
 		if s := l.status(); s.Pause == nil || s.Term != 1 {
 			l.Fatalf("%+v in term %v", s.Pause, s.Term)

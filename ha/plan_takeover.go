@@ -227,7 +227,7 @@ func (e ShadowEntry) sameEvent(o ShadowEntry) bool {
 // skew.
 const sameEventWithin = 10 * time.Second
 
-// witness ranks an entry by how well its manager knows the change.
+// witness ranks a journal entry by how directly its manager was involved in the change of primary.
 func (e ShadowEntry) witness() int {
 	switch {
 	case e.Would.Kind != WouldNothing && e.By == e.Would.Member:
@@ -253,7 +253,7 @@ func (a *Admin) withdraw(ctx context.Context, id string, why error) (Answer, err
 		return Answer{}, errors.Join(why, err)
 	}
 	if x := c.answerTo(id); x != nil && x.Code == AnswerDone {
-		return *x, nil // just in time
+		return *x, nil // the request was answered before it could be withdrawn
 	}
 	if c.TakeOver.ID == id && c.Reign.Term == 0 {
 		key := a.keys.takeOver()

@@ -197,8 +197,8 @@ func TestPledgeBinds(t *testing.T) {
 	}
 }
 
-// TestOlderReleasesCannotReadTheList guards against older managers, which would hold an election
-// while a primary runs on pledges.
+// TestOlderReleasesCannotReadTheList checks that managers of older releases cannot decode a reign
+// with a list of successors. They would otherwise hold an election while a primary runs on pledges.
 func TestOlderReleasesCannotReadTheList(t *testing.T) {
 	in := idlePrimary()
 	failSafe(in.View.Cluster)

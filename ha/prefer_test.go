@@ -228,7 +228,7 @@ func TestPreferredGoesFirst(t *testing.T) {
 	}
 }
 
-// TestAtOnce checks that a crashed primary is not waited for.
+// TestAtOnce checks that the cluster fails over without waiting for a crashed primary to restart.
 func TestAtOnce(t *testing.T) {
 	inLab(t, func(l *lab) {
 		p := l.healthy(3, func(c *ha.Config) { c.Settings.RestartLimit = ha.AtOnce })

@@ -72,7 +72,7 @@ func TestDeadProbeMovesThePrimary(t *testing.T) {
 		}
 		third := l.other(old, now)
 		v.set(third, ha.ProbeDead)
-		v.set(now, ha.ProbeDead) // on all members, so none is better
+		v.set(now, ha.ProbeDead) // the probe is dead on all members, so none is a better primary
 		l.pass(2 * time.Minute)
 		if s := l.status(); s.Primary != now || s.Reign.Term != term || !s.Writable {
 			l.Errorf("the primary moved from %s in term %d to %+v", now, term, s)

@@ -14,8 +14,8 @@ import (
 // the position that it had received, because that still bounds what it has confirmed: another member
 // with as much WAL can win at once, but a member with less cannot.
 
-// ErrShortPromotion is returned by a promotion that cannot apply the WAL up to PromoteSpec.LSN.
-// The server has acknowledged no write, but may have begun the new timeline.
+// ErrShortPromotion is returned by a promotion that cannot apply the WAL up to PromoteSpec.LSN. The
+// server has not acknowledged any write, but may have started the new timeline.
 var ErrShortPromotion = errors.New("ha: engine: promotion ends before the elected position")
 
 // noteShortPromotion remembers the position that this member could not replay.
@@ -36,8 +36,8 @@ func (d *decider) noteShortPromotion(o *Outcome) {
 	}
 }
 
-// stillShort reports whether a member whose promotion was short has not received the WAL again,
-// and has not followed a later primary.
+// stillShort reports whether a member that could not replay all its WAL during a promotion still
+// lacks that WAL: it has neither received the WAL again nor followed a later primary.
 func (r *Reached) stillShort(o *Observation) bool {
 	switch {
 	case o.Data != DataPresent:

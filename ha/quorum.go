@@ -5,10 +5,11 @@ package ha
 
 import "slices"
 
-// rulesHold reports whether the members that were seen cover all confirmed writes under every rule.
-// A write acknowledged under a rule is on its primary and on at least K of its members. It is
-// therefore on a seen member if the primary was seen, or all but K-1 of the members. A rule with K
-// of 0 requires no member, because only the primary need have its writes; see asynchronous.
+// rulesHold reports whether, under every rule, each confirmed write is on at least one member that
+// was seen. A write acknowledged under a rule is stored on the rule's primary and on at least K of
+// its members. It is therefore enough to have seen either the primary or all but K-1 of the
+// members. A rule with K of 0 requires no member, because its writes may exist only on the primary;
+// see asynchronous.
 func rulesHold(rules []SyncRule, members []Member, seen func(*Member) bool) bool {
 	for _, r := range rules {
 		if r.K == 0 {

@@ -64,7 +64,7 @@ func (d *decider) lacksWhatItHad() bool {
 // confirmed. Only then may the member vote with that position.
 func (d *decider) knowsWhatItConfirmed() bool { return !d.lacksWhatItHad() || d.m.Reached.Elected }
 
-// shortProblem returns the message for operators.
+// shortProblem returns the message that tells operators about this member's missing WAL.
 func shortProblem(had LSN) string {
 	return fmt.Sprintf("its server restarted with less WAL than before, when it had replayed up to %v; it is excluded from elections until it has followed a primary", had)
 }

@@ -20,7 +20,7 @@ type Grant struct {
 	Holder   MemberID `json:"holder"`
 	Term     Term     `json:"term"`
 	Instance string   `json:"instance"`        // identifies the manager process that acquired the lock
-	Claim    string   `json:"claim,omitempty"` // data directory for which it was taken
+	Claim    string   `json:"claim,omitempty"` // identifies the holder's data directory
 }
 
 // Reign is the record of the latest term: its primary, and how it ended. It outlives the grant.
@@ -35,8 +35,8 @@ type Reign struct {
 
 	// Parent is the timeline that Timeline branched off at Start; 0 if unknown.
 	Parent uint32 `json:"parent,omitempty"`
-	// Received is the end of the incomplete record that followed Start on Parent, if there was
-	// one. A member that has no more than that has not diverged.
+	// Received is the end of the incomplete record that followed Start on Parent, if there was one. A
+	// member whose WAL ends at or before this position has not diverged.
 	Received LSN `json:"received,omitempty"`
 	// Void is a timeline, created after Timeline, that a short promotion may have left behind. A
 	// member on that timeline lacks acknowledged writes, although the timeline's number is higher.
@@ -339,7 +339,8 @@ type MemberStatus struct {
 	// true if that copy belongs to the [Fork] that a recovery has found.
 	Saves  bool `json:"saves,omitempty"`
 	Forked bool `json:"forked,omitempty"`
-	// Untaken is [Observation].Untaken.
+	// Untaken is true if the server still has another tool's configuration for a standby cluster; see
+	// [Observation].Untaken.
 	Untaken bool `json:"untaken,omitempty"`
 	// QualifiedNames says that the member supports qualified standby names, such as
 	// m2@gausskit, both as a standby and as a primary.
@@ -410,7 +411,7 @@ type Cluster struct {
 	Revoked    []string     `json:"revoked,omitempty"`
 	RevokedRev dcs.Revision `json:"revokedRev,omitempty"`
 	// Forgotten lists system identifiers of databases. [Admin.Forget] adds one each time that it
-	// deletes a cluster of this name. Records that members saved before that are void.
+	// deletes a cluster of this name. Records that members saved before the deletion are ignored.
 	Forgotten    []string     `json:"forgotten,omitempty"`
 	ForgottenRev dcs.Revision `json:"forgottenRev,omitempty"`
 

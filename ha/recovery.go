@@ -43,7 +43,8 @@ type Fork struct {
 	Primary  MemberID `json:"primary"`
 	Timeline uint32   `json:"timeline"`
 	Start    LSN      `json:"start"`
-	// Asynchronous is true when that primary could acknowledge writes without a standby.
+	// Asynchronous is true when the wrongly chosen primary could acknowledge writes without a
+	// standby.
 	Asynchronous bool `json:"asynchronous,omitempty"`
 	// SameStart is true when the real primary began the same timeline at the same position, so
 	// that not even the timeline histories differ.
@@ -165,7 +166,8 @@ func (e elector) awaitsFounder() bool {
 	return !e.final(founder) && !founder.staysOut(e.c) && (!founder.Known || founder.Status.Data == DataPresent)
 }
 
-// lossUnproven reports whether the records cannot vouch for a member that is to be promoted.
+// lossUnproven reports whether the records are insufficient to prove that a promotion loses no
+// data.
 func (c *Cluster) lossUnproven(chosen *Member) bool {
 	return c.unproven() || (c.recovering() && (c.shortOfSaved(chosen) || c.forked(chosen)))
 }
@@ -188,7 +190,7 @@ func (d *decider) mayResume() bool {
 	if slices.ContainsFunc(c.Members, func(m Member) bool { return c.hasDatabase(&m) && m.Status.Timeline > o.Timeline && !c.forked(&m) }) {
 		return false
 	}
-	// A successor needs so many standbys to detach that fewer than K are left.
+	// A successor can be elected only after so many standbys have detached that fewer than K remain.
 	confirmed := c.Reign.Quorum && o.Sync.K > 0 && enoughStream(o)
 	// This manager was primary in the same store until the store was restored a moment ago.
 	uninterrupted := c.Recovery.Held && d.in.Self.Continues
@@ -228,8 +230,8 @@ func (c *Cluster) awaitsMembers() bool {
 	return slices.ContainsFunc(c.Members, func(m Member) bool { return !c.reported(&m) })
 }
 
-// recoveryAlarm says what a recovery is waiting for, and what an operator can do. It is empty
-// when there is none.
+// recoveryAlarm says what a recovery is waiting for, and what an operator can do. It is empty if no
+// recovery is in progress.
 func (c *Cluster) recoveryAlarm() string {
 	if !c.recovering() {
 		return ""
@@ -268,7 +270,7 @@ func joinMembers(members []MemberID) string {
 	return strings.Join(names, ", ")
 }
 
-// planRecovery adds what a failover means during a recovery.
+// planRecovery adds to the plan the consequences of a failover during a store recovery.
 func (p *Plan) planRecovery(c *Cluster) {
 	if !c.unproven() {
 		return

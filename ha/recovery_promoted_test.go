@@ -62,7 +62,7 @@ func TestPromotedClusterDoesNotFollowItsSourceAgain(t *testing.T) {
 					l.Fatal(l.picture())
 				}
 
-				l.closeInOrder(order...) // as the alarm says
+				l.closeInOrder(order...) // follow the advice in the alarm
 				if err := l.admin.Forget(l.Context(), "c1"); err != nil {
 					l.Fatal(err)
 				}

@@ -17,7 +17,7 @@ import (
 
 // SaveMemory is the part of a [Machine] that says which records were last saved to disk.
 type SaveMemory struct {
-	Mark   int64        `json:"mark,omitempty"`   // changes with every record that matters
+	Mark   int64        `json:"mark,omitempty"`   // changes whenever a record that must be saved changes
 	Status dcs.Revision `json:"status,omitempty"` // revision of this member's status
 	State  State        `json:"state,omitempty"`  // the member's state in that status
 	At     Instant      `json:"at,omitempty"`
@@ -50,7 +50,8 @@ func (d *decider) joined() bool {
 	return d.m.State == StateRebuilding || d.in.View.Obs.SystemID == d.c.Identity.SystemID
 }
 
-// mark changes whenever a record that a refill restores is written or deleted.
+// mark returns a value that changes on each write or deletion of a record that a refill would
+// restore.
 func (c *Cluster) mark() int64 {
 	revs := [...]dcs.Revision{
 		c.IdentityRev, c.SettingsRev, c.ReignRev, c.RulesRev, c.PauseRev, c.FollowingRev, c.PartnerRev,
@@ -82,7 +83,7 @@ func (d *decider) judgesStore() bool {
 	return d.m.State == StateStarting && d.m.Loaded && !shadowed(d.in.Self, d.in.View.Cluster) && !d.adopting()
 }
 
-// mustRefill reports whether the store lacks what this member has saved.
+// mustRefill reports whether the store lacks records that this member has saved on disk.
 func (d *decider) mustRefill() bool {
 	s := d.saved()
 	if s == nil || !d.judgesStore() {
@@ -365,7 +366,7 @@ func (d *decider) refillMembers(txn *dcs.Txn, forked bool) []dcs.Op {
 		m := &c.Members[i]
 		if seenSince := c.recovering() && m.StatusRev > c.RecoveryRev; m.Known && !seenSince && s.Member(m.Name) == nil {
 			txn.If = append(txn.If, dcs.Cond{Key: k.member(m.Name), Modified: m.StatusRev})
-			ops = append(ops, dcs.Op{Key: k.member(m.Name), Delete: true}) // it was removed since
+			ops = append(ops, dcs.Op{Key: k.member(m.Name), Delete: true}) // the member has since been removed
 		}
 	}
 	return ops
@@ -393,7 +394,8 @@ func (c *Cluster) mergeForgotten(saved *Cluster) []string {
 	return all.Forgotten
 }
 
-// hasStandbyData reports whether the data is a copy of a primary that is somewhere else.
+// hasStandbyData reports whether the data is a copy of another server's database, left by a
+// standby.
 func (o *Observation) hasStandbyData() bool {
 	return !o.Unserved && (o.Role == RoleStandby || o.Role == RoleCascade || o.Role == RoleMainStandby)
 }
@@ -447,7 +449,7 @@ func (d *decider) replaceStandbyIdentity() {
 			{Key: k.recovery(), Delete: true},
 		},
 	}
-	if c.SettingsRev == c.RecoveryRev { // they came from the standby's configuration
+	if c.SettingsRev == c.RecoveryRev { // the settings came from the standby's configuration
 		txn.If = append(txn.If, dcs.Cond{Key: k.settings(), Modified: c.SettingsRev})
 		txn.Then = append(txn.Then, dcs.Op{Key: k.settings(), Value: encode(d.in.Self.Defaults)})
 	}

@@ -70,7 +70,7 @@ type Request struct {
 	// Replace allows the source of a RequestFollow to have a different database, which then replaces
 	// this cluster's database.
 	Replace bool `json:"replace,omitempty"`
-	// KeepWrites is [FollowSpec].KeepWrites.
+	// KeepWrites protects acknowledged writes from being discarded; see [FollowSpec].KeepWrites.
 	KeepWrites bool `json:"keepWrites,omitempty"`
 	UpTo       LSN  `json:"upTo,omitempty"`
 	// Agreed applies to RequestFollow and RequestPromote on shared storage. It is set once the

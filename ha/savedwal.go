@@ -15,12 +15,12 @@ import (
 // data, Rejoin calls RejoinSpec.Reviewer and returns its error, if any. A failure to save is
 // reported in SavedWAL.Problem and does not fail the rejoin by itself.
 type WALSaver interface {
-	// SavedWAL lists what is still on disk, oldest first. It may be called while any other
-	// method runs.
+	// SavedWAL lists the sets of saved WAL that are still on disk, oldest first. It may be called
+	// while any other method runs.
 	SavedWAL(ctx context.Context) ([]SavedWAL, error)
 }
 
-// WALReviewer is the manager's part in a rejoin of a [WALSaver].
+// WALReviewer is the interface through which a [WALSaver] consults the manager during a rejoin.
 type WALReviewer interface {
 	// ForkPoint returns the position at which the cluster's WAL leaves the given timeline, according
 	// to the cluster's history. It returns 0 if that is unknown. It is for engines whose servers

@@ -32,7 +32,8 @@ func (d *decider) protectsCommits() bool {
 	return promised && !d.follows() && !d.m.Job.Copying
 }
 
-// holdBasis changes whenever a review could come to another result.
+// holdBasis returns a value that changes whenever a new review of the saved WAL could have a
+// different result.
 func (d *decider) holdBasis() int64 { return int64(max(d.c.ReignRev, d.c.SettingsRev)) }
 
 // rejoinHeld reports whether another rejoin would only be refused again.
@@ -46,7 +47,7 @@ func (d *decider) absorbHold(o *Outcome) {
 	h := &d.m.Hold
 	if h.Held = o.Fault == FaultDataAtRisk; h.Held {
 		h.RetryAt, h.Refusals = d.now.Add(d.set.RejoinAfter<<min(h.Refusals, 8)), h.Refusals+1
-		d.clearProblem() // the alarm says it
+		d.clearProblem() // the alarm already reports the problem
 		d.warn(AlarmRejoinHeld, o.Detail)
 	}
 }
@@ -85,7 +86,7 @@ func replacing(history []TermEntry, s *SavedWAL) (terms []TermEntry, complete bo
 	return terms, false
 }
 
-// lossAccepted reports whether an operator began a term and accepted what it loses.
+// lossAccepted reports whether an operator began a term and accepted the resulting data loss.
 func (e *TermEntry) lossAccepted() bool { return e.Forced || e.Cause == causeClusterPromoted }
 
 // holdReason says why saved WAL may hold acknowledged transactions whose loss no operator has

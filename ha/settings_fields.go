@@ -17,7 +17,7 @@ import (
 // validation.
 type settingField struct {
 	name string // the Go field name, also used in plans and errors
-	key  string // in JSON
+	key  string // the field's key in JSON
 
 	text   func(*Settings) any                // JSON value, or nil for the default
 	read   func(*Settings, []byte) error      // parses the value that text returns

@@ -143,7 +143,7 @@ func (l settingLeaf) defaultText() string {
 	return short(d, false)
 }
 
-// plainText is a value as people write it.
+// plainText formats a value in human-readable form.
 func plainText(v reflect.Value) string {
 	if text, ok := v.Interface().(encoding.TextMarshaler); ok {
 		word, err := text.MarshalText()
@@ -223,7 +223,7 @@ func settingRules(fields []settingLeaf) []string {
 			names = append(names, top)
 		}
 	}
-	slices.SortFunc(names, func(a, b string) int { return len(b) - len(a) }) // the longest that fits
+	slices.SortFunc(names, func(a, b string) int { return len(b) - len(a) }) // match longer names first
 	name := regexp.MustCompile(`\b(` + strings.Join(names, "|") + `)\b`)
 	value := regexp.MustCompile(name.String() + ` -?[0-9][0-9a-zµ.]*`)
 	level := regexp.MustCompile(`^Fencing [a-z ]+: (not allowed with Arbitration)`)

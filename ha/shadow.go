@@ -143,9 +143,9 @@ const KeptShadowEntries = 32
 // ShadowRecord is what a manager in shadow mode reports besides its member's status:
 // what it would report and do if it were in charge. Managers in charge never read it.
 type ShadowRecord struct {
-	Instance string `json:"instance"` // run of the node
+	Instance string `json:"instance"` // identifies this run of the manager
 
-	As       State   `json:"as"`                 // the state that it would be in
+	As       State   `json:"as"`                 // the state that the manager would be in if it were in charge
 	Suspect  Term    `json:"suspect,omitempty"`  // as in MemberStatus; terms are timelines here
 	Final    Term    `json:"final,omitempty"`    // as in MemberStatus; terms are timelines here
 	Released Term    `json:"released,omitempty"` // term in which it would have released the grant

@@ -18,7 +18,7 @@ type Shadow struct {
 	Since  Instant      `json:"since,omitempty"`
 	Told   bool         `json:"told,omitempty"` // the current intended action is in the journal
 
-	Primary  MemberID     `json:"primary,omitempty"`  // last seen to accept writes
+	Primary  MemberID     `json:"primary,omitempty"`  // the member that was last seen accepting writes
 	Timeline uint32       `json:"timeline,omitempty"` // its timeline
 	Due      Would        `json:"due,omitzero"`       // a promotion that has become due since Primary was last seen
 	DueAt    Instant      `json:"dueAt,omitempty"`
@@ -86,7 +86,7 @@ func (d shadowArbiter) witness(s *Shadow) {
 		d.observeBy(d.now)
 	default:
 		o := &d.in.View.Obs
-		// An unresponsive server on data that is not a standby's may only be frozen.
+		// Unless its data is a standby's, an unresponsive server may be a frozen primary.
 		s.Record.Saw, s.Record.Writes = s.Order, o.Writable || (o.Running && !o.Answers && o.Role != RoleStandby)
 	}
 }
@@ -298,7 +298,8 @@ func (s *Shadow) endEntry(k ShadowKind, wall int64) {
 	}
 }
 
-// compare records what the current HA tool does, next to what was due.
+// compare records what the current HA tool does, together with the promotion that these managers
+// would have started.
 func (d shadowArbiter) compare(s *Shadow) {
 	p := primaryOf(d.c)
 	if p == nil {

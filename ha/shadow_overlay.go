@@ -42,7 +42,8 @@ func leads(m *Member) bool {
 	return m.Alive() && m.Known && m.Status.Writable && m.Status.Instance == m.Session.Instance
 }
 
-// splitOf returns a second member whose server accepts writes, or nil.
+// splitOf detects split brain. If more than one member accepts writes, it returns the second;
+// otherwise it returns nil.
 func splitOf(c *Cluster) *Member {
 	p := primaryOf(c)
 	for i := range c.Members {

@@ -129,8 +129,8 @@ func (d grantArbiter) adopt() {
 	next.Promoted, next.Adopted, next.Timeline, next.Start, next.Last = true, true, o.Timeline, start, o.LSN
 	next.Former, next.Fenced, next.Actor, next.Why = s.Name, FenceStopped, t.By, strings.TrimSuffix("from "+t.Manager+": "+t.Why, ": ")
 	if s.Shadow && !d.m.armed() {
-		// If this run exits now, the next one does not know whether the term has begun, and leaves
-		// the server alone (S1). No other member may be elected until the note records it (E3).
+		// If this run exits now, the next one does not know whether the term has begun, and leaves the
+		// server alone (S1). No other member may be elected until the note records the take-over (E3).
 		next.name(&FailSafe{Successors: []Successor{{s.Name, s.Claim}}, For: Duration(d.m.LeaseTTL)})
 	}
 	txn := d.grantTxn(next, dcs.Cond{Key: k.takeOver(), Modified: d.c.TakeOverRev}, dcs.Cond{Key: k.identity(), Modified: d.c.IdentityRev},

@@ -72,7 +72,7 @@ func (l *lab) followedBy(primary ha.MemberID, others ...ha.MemberID) {
 	}
 }
 
-// entries are the sentences of the report.
+// entries returns the text of each entry in the shadow report.
 func (l *lab) entries() []string {
 	var out []string
 	if s := l.status().Shadow; s != nil {

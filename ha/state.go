@@ -9,50 +9,52 @@ type State uint8
 // The states of a node. [Duties] lists the actions of each, and [Transition] the transitions
 // between them.
 const (
-	// StateStarting: the node is inspecting its server and the store. It touches neither server nor
-	// data, except to stop a writable server whose right to accept writes cannot be verified in
-	// time.
+	// StateStarting means that the node is inspecting its server and the store. It touches neither
+	// server nor data, except to stop a writable server whose right to accept writes cannot be
+	// verified in time.
 	StateStarting State = iota
-	// StateStandby: the server follows the holder of the grant, or waits.
+	// StateStandby means that the server follows the holder of the grant, or waits.
 	StateStandby
-	// StateElecting: the grant is free. The node finalizes and publishes the end of its WAL, and
-	// takes the grant if it is the best candidate.
+	// StateElecting means that the grant is free. The node finalizes and publishes the end of its
+	// WAL, and takes the grant if it is the best candidate.
 	StateElecting
-	// StatePromoting: the node holds the grant and makes its server writable.
+	// StatePromoting means that the node holds the grant and makes its server writable.
 	StatePromoting
-	// StatePrimary: the node holds the grant, and its server accepts writes.
+	// StatePrimary means that the node holds the grant, and its server accepts writes.
 	StatePrimary
-	// StateDemoting: the server is being stopped. The grant is then released, if it is still held.
+	// StateDemoting means that the server is being stopped. The grant is then released, if it is
+	// still held.
 	StateDemoting
-	// StateRebuilding: the data is being turned into a standby of the primary by following,
+	// StateRebuilding means that the data is being turned into a standby of the primary by following,
 	// rewinding or copying. An empty directory is filled with a copy.
 	StateRebuilding
-	// StateFenced: the data belongs to another database, or is not a database. The node does not
-	// touch it, and an operator must intervene.
+	// StateFenced means that the data belongs to another database, or is not a database. The node
+	// does not touch it, and an operator must intervene.
 	StateFenced
-	// StateStopping: the node is shutting down and is not primary.
+	// StateStopping means that the node is shutting down and is not primary.
 	StateStopping
-	// StateStopped: the node has shut down.
+	// StateStopped means that the node has shut down.
 	StateStopped
-	// StateShadow: another HA tool is in charge. The node observes and reports what it would do,
-	// but does not act.
+	// StateShadow means that another HA tool is in charge. The node observes and reports what it
+	// would do, but does not act.
 	StateShadow
-	// StateLeading: the database has made this member its primary (ArbitrationDCF,
-	// ArbitrationStorage). The server accepts writes and the node records that. No lease protects
-	// the writes.
+	// StateLeading means that the database has made this member its primary (ArbitrationDCF,
+	// ArbitrationStorage). The server accepts writes and the node records that. No lease protects the
+	// writes.
 	StateLeading
-	// StateMinority: an operator has requested that this member run alone, because its group has
-	// lost the majority. The node manages that until the group is in normal mode again.
+	// StateMinority means that an operator has requested that this member run alone, because its
+	// group has lost the majority. The node manages that until the group is in normal mode again.
 	StateMinority
-	// StateHeld: another member runs alone, or this member's node is not in the group. The server
-	// stays stopped until its data has been copied, the request is cancelled, or its node has
+	// StateHeld means that another member runs alone, or this member's node is not in the group. The
+	// server stays stopped until its data has been copied, the request is cancelled, or its node has
 	// joined.
 	StateHeld
-	// StateJoining: the server is not on the member list of the shared storage (ArbitrationStorage).
-	// The node ensures that the server is stopped, registers it, and starts it.
+	// StateJoining means that the server is not on the member list of the shared storage
+	// (ArbitrationStorage). The node ensures that the server is stopped, registers it, and starts it.
 	StateJoining
-	// StateMainStandby: this member holds the grant of a standby cluster. Its server streams from
-	// the other cluster's primary, and all other members stream from it. No server accepts writes.
+	// StateMainStandby means that this member holds the grant of a standby cluster. Its server
+	// streams from the other cluster's primary, and all other members stream from it. No server
+	// accepts writes.
 	StateMainStandby
 	numStates
 )
@@ -86,67 +88,69 @@ type Trigger uint8
 
 // The triggers, in no particular order. Their priority depends on the state; see transition.go.
 const (
-	// TriggerSteady: nothing calls for a change of state.
+	// TriggerSteady means that nothing calls for a change of state.
 	TriggerSteady Trigger = iota
-	// TriggerReady: the server, its data and the records are known, and this member is a standby.
+	// TriggerReady means that the server, its data and the records are known, and this member is a
+	// standby.
 	TriggerReady
-	// TriggerOutside: the server is not attached to the shared storage (ArbitrationStorage),
-	// because it is not running, was fenced, or is not on the member list.
+	// TriggerOutside means that the server is not attached to the shared storage
+	// (ArbitrationStorage), because it is not running, was fenced, or is not on the member list.
 	TriggerOutside
-	// TriggerGrantFree: the grant is free and elections are allowed.
+	// TriggerGrantFree means that the grant is free and elections are allowed.
 	TriggerGrantFree
-	// TriggerGrantMine: this member holds the grant of the latest term.
+	// TriggerGrantMine means that this member holds the grant of the latest term.
 	TriggerGrantMine
-	// TriggerGrantElsewhere: another member holds the grant.
+	// TriggerGrantElsewhere means that another member holds the grant.
 	TriggerGrantElsewhere
-	// TriggerGrantLost: this member no longer holds the grant.
+	// TriggerGrantLost means that this member no longer holds the grant.
 	TriggerGrantLost
-	// TriggerDeadline: by this node's clock, the lease may have expired (R1).
+	// TriggerDeadline means that by this node's clock, the lease may have expired (R1).
 	TriggerDeadline
-	// TriggerWritable: the server accepts writes although it must not.
+	// TriggerWritable means that the server accepts writes although it must not.
 	TriggerWritable
-	// TriggerPromoted: the server of the holder accepts writes.
+	// TriggerPromoted means that the server of the holder accepts writes.
 	TriggerPromoted
-	// TriggerPromotionFailed: the promotion failed, was vetoed or took too long.
+	// TriggerPromotionFailed means that the promotion failed, was vetoed or took too long.
 	TriggerPromotionFailed
-	// TriggerServerLost: the primary's server has been down or unresponsive for longer than a
-	// restart in place may take.
+	// TriggerServerLost means that the primary's server has been down or unresponsive for longer than
+	// a restart in place may take.
 	TriggerServerLost
-	// TriggerUnfit: the primary has lost a prerequisite, such as a required watchdog or a
+	// TriggerUnfit means that the primary has lost a prerequisite, such as a required watchdog or a
 	// responsive disk.
 	TriggerUnfit
-	// TriggerHandOver: a switchover or failover request moves the grant to another member.
+	// TriggerHandOver means that a switchover or failover request moves the grant to another member.
 	TriggerHandOver
-	// TriggerReleased: the server is stopped, and the grant is released or gone.
+	// TriggerReleased means that the server is stopped, and the grant is released or gone.
 	TriggerReleased
-	// TriggerDiverged: the data is missing or cannot follow the primary as it is. This includes a
-	// newly created database that is not the cluster's and was never written to.
+	// TriggerDiverged means that the data is missing or cannot follow the primary as it is. This
+	// includes a newly created database that is not the cluster's and was never written to.
 	TriggerDiverged
-	// TriggerRejoined: the data is a standby of the primary.
+	// TriggerRejoined means that the data is a standby of the primary.
 	TriggerRejoined
-	// TriggerForeign: the data belongs to another database, or is not a database.
+	// TriggerForeign means that the data belongs to another database, or is not a database.
 	TriggerForeign
-	// TriggerClosing: the embedding program has asked the node to shut down.
+	// TriggerClosing means that the embedding program has asked the node to shut down.
 	TriggerClosing
-	// TriggerClosed: the shutdown is complete.
+	// TriggerClosed means that the shutdown is complete.
 	TriggerClosed
-	// TriggerShadow: another HA tool is in charge.
+	// TriggerShadow means that another HA tool is in charge.
 	TriggerShadow
-	// TriggerTakeOver: this node is to take over from the other HA tool.
+	// TriggerTakeOver means that this node is to take over from the other HA tool.
 	TriggerTakeOver
-	// TriggerElected: the database has elected this member, and that is recorded.
+	// TriggerElected means that the database has elected this member and the result has been saved in
+	// the store.
 	TriggerElected
-	// TriggerDeposed: this member is not, or is no longer, the elected leader.
+	// TriggerDeposed means that this member is not, or is no longer, the elected leader.
 	TriggerDeposed
-	// TriggerAlone: the records require this member to run alone.
+	// TriggerAlone means that the records require this member to run alone.
 	TriggerAlone
-	// TriggerMajority: the records show that the group is in normal mode again.
+	// TriggerMajority means that the records show that the group is in normal mode again.
 	TriggerMajority
-	// TriggerHeld: the records require this member's server to stay stopped.
+	// TriggerHeld means that the records require this member's server to stay stopped.
 	TriggerHeld
-	// TriggerMain: this member holds the grant of a standby cluster.
+	// TriggerMain means that this member holds the grant of a standby cluster.
 	TriggerMain
-	// TriggerSuperseded: the partner was promoted to replace this cluster.
+	// TriggerSuperseded means that the partner was promoted to replace this cluster.
 	TriggerSuperseded
 	numTriggers
 )

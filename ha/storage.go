@@ -65,8 +65,8 @@ type StorageMemory struct {
 	// Answered is true once the server has responded since its start. Until then it is waiting for
 	// its first reform and accepts no connections.
 	Answered bool `json:"answered,omitempty"`
-	// Stirred is when this manager last saw a reason for a reform: a change of the list or its
-	// locks, or a lost member on it. Rev is the list's revision at that time.
+	// Stirred is when this manager last saw a reason for a reform: a change of the list or its locks,
+	// or a lost member that is still listed. Rev is the list's revision at that time.
 	Stirred Instant      `json:"stirred,omitempty"`
 	Rev     dcs.Revision `json:"rev,omitempty"`
 
@@ -199,7 +199,7 @@ func (d storageArbiter) outside() bool {
 	}
 	listIsCurrent := d.m.Loaded && d.m.Wrote == 0 && !d.m.NeedLoad && !d.inProgress(ActResources)
 	if d.place() == nil && listIsCurrent {
-		return true // the other members have removed it
+		return true // the other members have removed this member from the list
 	}
 	if d.c.Paused() {
 		return false
@@ -322,7 +322,7 @@ func (d storageArbiter) enter(s State, why Trigger) {
 	st.Mine, st.Begun, st.Chosen, st.Barren = 0, false, 0, st.Chosen != 0
 	d.clearProblem()
 	if m.SilentSince != 0 || d.in.View.Obs.Storage.fenced() {
-		m.StopMode = StopImmediate // it could not write a checkpoint
+		m.StopMode = StopImmediate // the server would be unable to write a checkpoint
 	}
 	if d.c.turning() && !d.chosen() {
 		m.StopMode = StopImmediate // it has nothing to write, and all other members are waiting for it
@@ -397,9 +397,9 @@ func (d storageArbiter) startIsFutile(lost *ResourceInstance) bool {
 	return lost != nil || (d.place() != nil && d.givesUp()) || d.c.turning()
 }
 
-// givesUp reports whether this member, whose server is stopped, gives up its place. It does so if it
-// holds the lock, another member can lead, and its own server has not returned in time. A member
-// without the lock does not block other members.
+// givesUp reports whether this member, whose server is stopped, should leave the storage's member
+// list. It does so if it holds the lock, another member can lead, and its own server has not
+// returned in time. A member without the lock does not block other members.
 func (d storageArbiter) givesUp() bool {
 	s := &d.m.Storage
 	switch {

@@ -48,7 +48,7 @@ func (s ResourceStatus) String() string {
 // ResourceInstance is the list entry for one instance of a program.
 type ResourceInstance struct {
 	Node       uint32 `json:"node"`       // node ID of the host
-	CMInstance uint32 `json:"cmInstance"` // CM's own number
+	CMInstance uint32 `json:"cmInstance"` // the instance number that CM uses
 	ID         uint32 `json:"id"`
 	// Member is true if the instance belongs to the working set and may take locks. DSS and DMS
 	// skip other instances.
@@ -57,8 +57,8 @@ type ResourceInstance struct {
 
 	// Name is the member that the instance belongs to, with ArbitrationStorage.
 	Name MemberID `json:"name,omitempty"`
-	// Fencing is true while the instance is being fenced. The ownership of its locks is hidden
-	// until then, so that no server becomes primary through them.
+	// Fencing is true while the instance is being fenced. The ownership of its locks is hidden until
+	// fencing is complete, so that no server can use those locks to become primary.
 	Fencing bool `json:"fencing,omitempty"`
 	// Since is the version of the list in which the entry last changed. It is unique for each
 	// change, so a proof about one version does not apply to the next.

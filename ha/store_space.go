@@ -36,7 +36,7 @@ func spaceWarnings(s dcs.Space) (w Warnings) {
 	return w
 }
 
-// spaceOf asks a store for its use of its quota. It returns false if that is unknown.
+// spaceOf asks a store how much of its quota is in use. It returns false if that is unknown.
 func spaceOf(ctx context.Context, store dcs.Store) (dcs.Space, bool) {
 	reporter, ok := store.(dcs.SpaceReporter)
 	if !ok {
@@ -143,8 +143,8 @@ func (a *Admin) commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) {
 	return a.store.Commit(ctx, txn)
 }
 
-// StoreSpace returns the store's use of its quota as of the node's last check. It is zero
-// before the first check, and for a store without a quota.
+// StoreSpace returns how much of the store's quota was in use as of the node's last check. It is
+// zero before the first check, and for a store without a quota.
 func (n *Node) StoreSpace() dcs.Space {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -191,7 +191,7 @@ func ExampleDuties() {
 	// Output: [lease renew load open session release publish observe stop feed watchdog disarm watchdog]
 }
 
-// The drawing of the whole machine.
+// This example draws the whole state machine.
 func ExampleMermaid() {
 	fmt.Print(ha.Mermaid())
 	// Output:

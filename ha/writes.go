@@ -51,7 +51,8 @@ func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
 	case m.WritesFor != 0:
 		until = m.OwnAt.Add(m.WritesFor)
 	case m.Quorum && !(m.Published.Writable && m.Publishing.Writable):
-		// Its lease counts only while a successor waits for it; see othersWrite.
+		// The primary can rely on its lease only while a successor would wait for that lease to expire;
+		// see othersWrite.
 		until = m.OwnAt.Add(signLasts(&set))
 	case m.Pledge.Unleased, m.Lease != 0 && m.Loaded: // a new lease does not prove that the leader lock is held until the records are read again
 		until = m.Deadline()
@@ -224,8 +225,8 @@ func (d *decider) publishedShortSign() time.Duration {
 	return lasts
 }
 
-// ownStale returns when the store must confirm again that this node holds the grant. If it does not
-// respond, enough time remains to see a reply from the standbys instead.
+// ownStale returns when the store must confirm again that this node holds the grant. If the store
+// does not respond, enough time remains to see a reply from the standbys instead.
 func (d *decider) ownStale() Instant { return d.m.OwnAt.Add(d.set.SuspectAfter / 3) }
 
 // replyInterval is how often a primary looks for its standbys' replies while it depends on them.
@@ -298,7 +299,7 @@ func (n *Node) PrimaryContext(parent context.Context) (context.Context, context.
 	ctx, cancel := context.WithCancelCause(parent)
 	reign := n.reign.current()
 	if reign.Err() != nil {
-		cancel(ErrNotPrimary) // AfterFunc would cancel it only after the return
+		cancel(ErrNotPrimary) // AfterFunc would cancel the context only after this function returns
 	}
 	stop := context.AfterFunc(reign, func() { cancel(ErrNotPrimary) })
 	return ctx, func() {

@@ -12,8 +12,8 @@ import (
 // keep enough standbys, which continue to confirm it. Such a failover waits for the lease to expire,
 // so from that point the primary checks the servers that do not stream from it (W3).
 //
-// If it finds a successor, it only stops reporting that it takes writes. A manually promoted
-// standby looks the same, and is no reason to stop a primary.
+// If the primary finds a successor, it only stops reporting that it takes writes. A manually
+// promoted standby looks the same, and is no reason to stop a primary.
 
 // SuccessorMemory holds a primary's observations of the other servers during a store outage.
 type SuccessorMemory struct {
@@ -26,8 +26,8 @@ type SuccessorMemory struct {
 	SeenAt  Instant  `json:"seenAt,omitempty"` // when that was detected
 }
 
-// succeeded reports whether this primary has seen a later one. Only the store can clear that,
-// because losing sight of the successor does not prove that it is gone.
+// succeeded reports whether this primary has seen a newer primary. Only information from the store
+// can clear this condition, because losing sight of the successor does not prove that it is gone.
 func (m *Machine) succeeded() bool { return m.Successor.SeenAt > m.OwnAt }
 
 // unsucceededUntil returns the time until which the standbys' confirmations remain usable without
