@@ -113,7 +113,7 @@ http: {listen: "127.0.0.1:%d", openRead: true, clients: [{name: demo, token: {fi
 `
 
 func (d *demo) writeFiles() error {
-	errs := []error{os.Chmod(d.dir, 0o755)} // under root the servers run as another user
+	errs := []error{os.Chmod(d.dir, 0o755)} // if the demo runs as root, the servers run as another user
 	write := func(path, text string) string {
 		errs = append(errs, os.WriteFile(path, []byte(text), 0o600))
 		return path
@@ -248,7 +248,7 @@ func (d *demo) supervise(ctx context.Context, i int) error {
 }
 
 func (d *demo) logTail(i int) string {
-	text, _ := os.ReadFile(d.path(i, ".log")) // only for a message
+	text, _ := os.ReadFile(d.path(i, ".log")) // the log is only quoted in a message, so a read error is harmless
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
 	return strings.Join(lines[max(0, len(lines)-5):], "\n")
 }
@@ -257,7 +257,7 @@ func (d *demo) logTail(i int) string {
 func (d *demo) remove() error {
 	for i := range demoMembers {
 		if pid, _ := embedded.ProcessID(d.path(i, ".store")); pid != 0 {
-			_ = syscall.Kill(pid, syscall.SIGKILL) // it may have exited
+			_ = syscall.Kill(pid, syscall.SIGKILL) // the process may already have exited
 		}
 		text, _ := os.ReadFile(d.path(i, "/postmaster.pid")) // a stopped server has no PID file
 		first, _, _ := strings.Cut(string(text), "\n")
@@ -266,7 +266,7 @@ func (d *demo) remove() error {
 		cwd, cwdErr := os.Stat("/proc/" + first + "/cwd")
 		data, dataErr := os.Stat(d.path(i, ""))
 		if errors.Join(err, cwdErr, dataErr) == nil && os.SameFile(cwd, data) {
-			_ = syscall.Kill(pid, syscall.SIGQUIT) // it may have exited
+			_ = syscall.Kill(pid, syscall.SIGQUIT) // the server may already have exited
 		}
 	}
 	err := os.RemoveAll(d.dir)

@@ -98,7 +98,7 @@ func TestDiscover(t *testing.T) {
 		t.Errorf("kind %q: %v", s.Kind, err)
 	}
 
-	// This service speaks first, as SSH does.
+	// This service sends data before the client does, like an SSH server.
 	other := httptest.NewUnstartedServer(http.NotFoundHandler())
 	other.Config.ConnState = func(conn net.Conn, state http.ConnState) {
 		if state == http.StateNew {

@@ -122,7 +122,8 @@ func (p *program) settings(ctx context.Context, store dcs.Store) (ha.Settings, e
 	return c.Settings, nil
 }
 
-// settingsEdit is a change of settings that is planned against their current values.
+// settingsEdit is a change to the cluster's settings. Its plan is computed from the current
+// settings.
 type settingsEdit struct {
 	p      *program
 	store  dcs.Store

@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/docs"
 )
 
-// TestRemediesNameCommands: the advice names no Go identifier, and each command and flag
-// that it names exists.
+// TestRemediesNameCommands verifies that the advice names no Go identifier, and each command and
+// flag that it names exists.
 func TestRemediesNameCommands(t *testing.T) {
 	if found := regexp.MustCompile(`\b(Admin|Config|Settings|ha|opengauss)\.[A-Z]\w+|\b[A-Z][a-z]\w+\(\)`).FindAllString(docs.Alarms, -1); found != nil {
 		t.Errorf("docs/alarms.md names %q", found)

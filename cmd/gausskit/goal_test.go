@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestFailedSwitchoverKeepsTheOldPrimary: the only standby's manager has just died, so the old
-// primary hands over and then takes over again.
+// TestFailedSwitchoverKeepsTheOldPrimary covers the case in which the only standby's manager has
+// just died, so the old primary hands over and then takes over again.
 func TestFailedSwitchoverKeepsTheOldPrimary(t *testing.T) {
 	longtest.Skip(t, "the primary waits for the target")
 	l := newLab(t, "m1", "m2")

@@ -262,7 +262,7 @@ func (l *linter) manager(path string) {
 // server checks a postgresql.conf and the files that it includes.
 func (l *linter) server(path, member string) error {
 	if version, err := os.ReadFile(filepath.Join(filepath.Dir(path), "PG_VERSION")); err == nil {
-		// openGauss always has version 9.2 there.
+		// openGauss always writes 9.2 to PG_VERSION.
 		if n, err := strconv.Atoi(strings.TrimSpace(string(version))); err == nil && n >= 10 {
 			return fmt.Errorf("%s belongs to PostgreSQL %d, but lint checks only openGauss files; on that server, run SELECT * FROM pg_file_settings", path, n)
 		}

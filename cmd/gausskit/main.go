@@ -22,7 +22,7 @@ import (
 )
 
 func main() {
-	helpers := member.Helpers{Guard: guard.Helper(), Store: embedded.Helper()} // must come first: they do not return in a helper process
+	helpers := member.Helpers{Guard: guard.Helper(), Store: embedded.Helper()} // must be called first; these calls do not return in a helper process
 	p := &program{
 		helpers: helpers, in: os.Stdin, out: os.Stdout, errOut: os.Stderr, env: os.Getenv, screen: screenOf(os.Stdin, os.Stdout),
 		open: openEtcd,

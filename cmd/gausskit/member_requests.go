@@ -153,7 +153,7 @@ func (p *program) restartPending(ctx context.Context, admin *ha.Admin, primary b
 		}
 		order := p.planner(admin, ha.Order{Kind: ha.OrderRestart, Member: next[0], Primary: primary, Reason: f.reason})
 		if err := p.execute(ctx, admin, order, f); err != nil || f.dryRun {
-			return err // the plans of the others depend on this one
+			return err // the remaining restarts cannot be planned until this one is done
 		}
 	}
 }

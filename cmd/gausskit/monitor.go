@@ -138,7 +138,8 @@ func (p *program) asksMonitor(cmd *cobra.Command, least, most int, run func(ctx 
 	return cmd
 }
 
-// monitorStore reads the file's store section. A mistake elsewhere must not block an operator.
+// monitorStore reads only the store section of the configuration file, so that an error in another
+// section does not block an operator's command.
 func (p *program) monitorStore() (etcd.Config, error) {
 	cfg, err := service.Load(p.monitorFile())
 	for _, one := range parts(err) {

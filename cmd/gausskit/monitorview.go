@@ -56,7 +56,8 @@ func (p *program) monitorViews() []*cobra.Command {
 	}
 }
 
-// showAs prints v as JSON or calls text, unless there is an error.
+// showAs prints v as JSON, or calls the text function for plain output. It prints nothing if it is
+// given an error.
 func (p *program) showAs(v any, err error, text func()) error {
 	if err != nil {
 		return err

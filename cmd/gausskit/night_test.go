@@ -10,7 +10,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestAtNight: the commands show an on-call operator what is wrong and what to do.
+// TestAtNight verifies that the commands show an on-call operator what is wrong and what to do.
 func TestAtNight(t *testing.T) {
 	l := newLab(t, "m1", "m2", "m3")
 	first := l.status().Primary

@@ -12,7 +12,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// TestClusterDiscovery: flags override environment variables, which override the member file.
+// TestClusterDiscovery verifies that flags override environment variables, which override the
+// member file.
 func TestClusterDiscovery(t *testing.T) {
 	dir := t.TempDir()
 	file := func(name, text string) string {

@@ -61,7 +61,8 @@ func block(t *testing.T, mark, got string) {
 	}
 }
 
-// TestPageHasTheCommands: the page has each command's help and each exit code.
+// TestPageHasTheCommands verifies that the documentation page contains the help of each command and
+// lists each exit code.
 func TestPageHasTheCommands(t *testing.T) {
 	p := program{env: func(string) string { return "" }}
 	root := p.root()
@@ -165,7 +166,8 @@ func (l *lab) shown(width int, args ...string) string {
 	return screenful.String()
 }
 
-// TestPageShowsRealOutput: the page's examples match the program's output.
+// TestPageShowsRealOutput verifies that the examples in the documentation page match the program's
+// output.
 func TestPageShowsRealOutput(t *testing.T) {
 	l := newLab(t)
 	l.records(night())

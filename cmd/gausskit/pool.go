@@ -125,7 +125,7 @@ func readNode(db database, home string, r dms.Release) (respool.Node, error) {
 	dir := filepath.Dir(db.file)
 	n := respool.Node{Name: db.name, DSSHome: socketDir(db.settings), DataDir: dir}
 	s := dms.Settings(db.settings)
-	if url, err := s.URL(r); err == nil { // a rule reports the error
+	if url, err := s.URL(r); err == nil { // one of the lint rules reports an invalid URL
 		for _, e := range url.Instances {
 			if strconv.Itoa(e.ID) == db.settings["ss_instance_id"] {
 				n.Host = e.Addr.Addr().String()

@@ -99,7 +99,8 @@ func (p *program) execute(ctx context.Context, admin *ha.Admin, planned planner,
 	}
 }
 
-// samePlanText reports whether a confirmation of one plan also covers the other.
+// samePlanText reports whether two plans read the same, so that a user who confirmed one need not
+// be asked again.
 func samePlanText(a, b *ha.Plan) bool {
 	return a.Order.Kind == b.Order.Kind && a.Primary == b.Primary && a.Target == b.Target && a.Risk == b.Risk && reflect.DeepEqual(a.Steps, b.Steps)
 }

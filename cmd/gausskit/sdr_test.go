@@ -159,8 +159,8 @@ func TestSDR(t *testing.T) {
 	l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)
 }
 
-// TestSDRWithoutTheOtherSite: the risk is shown before anything changes, and the lost site rejoins
-// with the same command that first paired the sites.
+// TestSDRWithoutTheOtherSite verifies that the risk is shown before anything changes, and the lost
+// site rejoins with the same command that first paired the sites.
 func TestSDRWithoutTheOtherSite(t *testing.T) {
 	l := newSites(t)
 	l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)
@@ -181,8 +181,8 @@ func TestSDRWithoutTheOtherSite(t *testing.T) {
 	}
 }
 
-// TestSDRWithAnUnreachableStore: the reachable site is shown, and no task assumes that the other
-// one is stopped.
+// TestSDRWithAnUnreachableStore verifies that the reachable site is shown, and no task assumes that
+// the other one is stopped.
 func TestSDRWithAnUnreachableStore(t *testing.T) {
 	l := newSites(t)
 	l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)

@@ -55,7 +55,7 @@ func (p *program) withMembers(ctx context.Context, cmd *cobra.Command, f *siteFl
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
 	if away != nil && (!f.memberSites.given() || f.name == "") {
-		return away // only that store knows the partner's name
+		return away // the partner's name is recorded only in the unavailable store
 	}
 	local := hasite.New(store, p.options.cluster, p.actor())
 	other, err := p.absent(ctx, f, local)

@@ -71,7 +71,7 @@ func newTraceID() gssdr.TraceID {
 	return gssdr.NewTraceID(time.Now(), [6]byte(chance[:6]), binary.BigEndian.Uint16(chance[6:])).MadeUp()
 }
 
-// answerOf describes the local site, which is the first one, in the tool's terms.
+// answerOf describes the local site, which is the first one, in the terms that gs_sdr uses.
 func answerOf(s *sdr.Status, tool gssdr.Tool) gssdr.Answer {
 	local, other := &s.Sites[0], &s.Sites[1]
 	seen := gssdr.Seen{Healthy: local.Unseen == "", Primary: local.Writable, Main: local.Role == sdr.RoleStandby, Link: gssdr.LinkDown}
@@ -83,7 +83,7 @@ func answerOf(s *sdr.Status, tool gssdr.Tool) gssdr.Answer {
 		}
 	} else {
 		switch {
-		case local.Role == sdr.RolePrimary, s.Standby != "" && s.Standby != local.Cluster: // the other site follows it
+		case local.Role == sdr.RolePrimary, s.Standby != "" && s.Standby != local.Cluster: // the other site replicates from the local one
 			seen.Word = gssdr.StatusArchive
 		case local.Role == sdr.RoleStandby:
 			seen.Word = gssdr.StatusRecovery

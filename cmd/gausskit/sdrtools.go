@@ -41,7 +41,7 @@ func (f *toolSites) add(flags *pflag.FlagSet) {
 	flags.StringVarP(&f.user, "user", "U", "", "with -X: database `user` with the REPLICATION attribute, which the standby site uses to stream")
 	flags.StringVar(&f.passwordFile, "password-file", "", "with -X: `file` whose first line is the user's password (default: prompt for it)")
 	flags.StringVarP(&f.password, "password", "W", "", "")
-	_ = flags.MarkHidden("password") // it was added above
+	_ = flags.MarkHidden("password") // cannot fail, because the flag was added above
 	flags.StringVar(&f.disasterType, "disaster_type", "", "with -X and shared storage: how WAL reaches the other site, "+string(gssdr.Dorado)+" or "+string(gssdr.Stream)+" (default: unchanged, or "+string(gssdr.Dorado)+")")
 }
 
@@ -182,7 +182,7 @@ func (p *program) toolConfig(x gssdr.Installation, partner string, storage gssdr
 	return c
 }
 
-// login determines the credentials with which the standby site streams.
+// login determines the credentials that the standby site uses to replicate from the primary site.
 func (p *program) login(f *siteFlags) (gssdr.Login, error) {
 	if f.user == "" {
 		return gssdr.Login{}, usage(errors.New("the replication user is missing: use -U with a user that has the REPLICATION attribute"))

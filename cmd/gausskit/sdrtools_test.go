@@ -54,8 +54,8 @@ func (l *lab) tools(exec plan.Executor, args ...string) answer {
 	return answer{exitCode(code), out.String(), errOut.String()}
 }
 
-// TestToolSites: each cluster is queried at the addresses in its XML file, and an unreachable one
-// never counts as stopped.
+// TestToolSites verifies that each cluster is queried at the addresses in its XML file, and an
+// unreachable one never counts as stopped.
 func TestToolSites(t *testing.T) {
 	l := newLab(t)
 	north, south := clusterFiles(t)
@@ -77,8 +77,8 @@ func TestToolSites(t *testing.T) {
 	}
 }
 
-// TestSitesWithTheSameNames: the names in an XML file apply only to the cluster that the file
-// describes.
+// TestSitesWithTheSameNames verifies that the names in an XML file apply only to the cluster that
+// the file describes.
 func TestSitesWithTheSameNames(t *testing.T) {
 	l := newLab(t)
 	north, south := clusterFiles(t)
@@ -115,7 +115,7 @@ func dualFiles(t *testing.T) (north, south string) {
 	return north, south
 }
 
-// TestDualSites: the output for clusters on shared storage uses gs_ddr's terms.
+// TestDualSites verifies that the output for clusters on shared storage uses gs_ddr's terms.
 func TestDualSites(t *testing.T) {
 	l := newLab(t)
 	north, south := dualFiles(t)

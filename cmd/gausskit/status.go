@@ -81,7 +81,7 @@ func (p *program) statusOf(ctx context.Context, admin *ha.Admin) (ha.ClusterStat
 	return admin.Status(ctx)
 }
 
-// noArguments is for commands that take flags only.
+// noArguments rejects positional arguments, for commands that take only flags.
 func noArguments(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 {
 		return usage(fmt.Errorf("%s takes no arguments, but got %q", cmd.CommandPath(), args[0]))

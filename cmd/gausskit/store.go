@@ -155,7 +155,7 @@ func (p *program) storeSnapshotCommand() *cobra.Command {
 	}
 }
 
-// storePlan is what a change of the store would do.
+// storePlan describes a planned change to the embedded store.
 type storePlan struct {
 	Title string   `json:"title"`
 	Steps []string `json:"steps"`

@@ -31,7 +31,7 @@ func (p *program) writeHeading(w io.Writer, s *ha.ClusterStatus) {
 		state = fmt.Sprintf("standby cluster of %s, main standby %s", plain(s.Source.Source.Cluster), p.paint(green, string(s.Source.Main)))
 	case s.Writable:
 		state = "primary " + p.paint(green, string(s.Primary))
-	case s.Term != 0 && s.Primary == "": // its standbys still follow it
+	case s.Term != 0 && s.Primary == "": // the standbys still follow the last primary
 		state = p.paint(yellow, fmt.Sprintf("primary %s, without a lease", s.Reign.Holder))
 	case s.Term == 0 && s.Shadow != nil:
 		state = "observed in shadow mode, primary " + plain(string(s.Shadow.Primary))

@@ -46,11 +46,11 @@ func (p *program) watchCommand() *cobra.Command {
 
 // live is the state of the watch command.
 type live struct {
-	status  *ha.ClusterStatus // nil until the first one arrives
+	status  *ha.ClusterStatus // nil until the first status arrives
 	problem error             // why the status is not being updated
 	since   time.Time         // when the problem started
 	events  []event
-	store   ha.Warnings // about the store itself
+	store   ha.Warnings // warnings about the store itself
 }
 
 // event is a change that watch has seen.

@@ -44,8 +44,8 @@ func (l *lab) follow(s screen, until string, args ...string) string {
 	return all.String()
 }
 
-// TestWatchPrintsChanges: without a terminal, each change is one line. On a terminal, the screen is
-// restored afterwards.
+// TestWatchPrintsChanges verifies that watch prints one line per change if there is no terminal. On
+// a terminal, the screen is restored afterwards.
 func TestWatchPrintsChanges(t *testing.T) {
 	l := newLab(t)
 	l.records(night())

@@ -20,11 +20,11 @@ import (
 )
 
 const (
-	foundLimit  = 15 * time.Minute       // for creating the database, which takes minutes on a busy machine
-	settleLimit = 2 * time.Minute        // for the cluster to recover after a fault has ended
-	before      = time.Second            // normal writing before a fault, plus a random delay
-	afterwards  = 2 * time.Second        // normal writing on another member before a fault ends
-	calm        = 500 * time.Millisecond // normal writing after the recovery
+	foundLimit  = 15 * time.Minute       // timeout for creating the database, which takes minutes on a busy machine
+	settleLimit = 2 * time.Minute        // time allowed for the cluster to recover after a fault has ended
+	before      = time.Second            // how long the client writes before a fault; a random delay is added
+	afterwards  = 2 * time.Second        // how long the client writes to the new primary before a fault ends
+	calm        = 500 * time.Millisecond // how long the client keeps writing after the recovery
 )
 
 // bench measures one cluster at a time.

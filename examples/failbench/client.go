@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	writeLimit   = 500 * time.Millisecond // for one write, and for one attempt to connect
+	writeLimit   = 500 * time.Millisecond // timeout for one write or one connection attempt
 	askPause     = 10 * time.Millisecond  // between queries to a standby
 	connectPause = 50 * time.Millisecond  // after the first failed connection attempt; doubles each time
-	connectMost  = 200 * time.Millisecond // each rejected attempt costs the server a process
+	connectMost  = 200 * time.Millisecond // longest pause; each rejected attempt makes the server fork a process
 	grudge       = 300 * time.Millisecond // head start for the other servers after one has timed out
 	tendPause    = time.Second            // between checks of the spare sessions
 )

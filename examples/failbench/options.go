@@ -20,7 +20,7 @@ type options struct {
 	n      int
 	ttl    time.Duration
 	hold   time.Duration
-	idle   time.Duration // 0 injects faults instead
+	idle   time.Duration // how long to measure an idle cluster; if 0, faults are injected instead
 	atOnce bool
 	faults []fault
 	modes  []mode

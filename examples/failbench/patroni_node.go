@@ -34,8 +34,8 @@ type patroniNode struct {
 	server  *testbed.ServerProcess
 
 	manager *exec.Cmd     // nil if not running
-	meant   chan struct{} // closed when its exit is intentional
-	done    chan struct{} // closed when it has exited
+	meant   chan struct{} // closed when Patroni is stopped on purpose
+	done    chan struct{} // closed when Patroni has exited
 }
 
 // Name returns the member's name.

@@ -23,7 +23,7 @@ type report struct {
 	Problems []string `json:"problems,omitempty"`
 	Engine   string   `json:"engine"`
 	Postgres int      `json:"postgresMajor,omitempty"`
-	Home     string   `json:"gausshome,omitempty"` // the installation whose gaussdb ran; without one it was simulated
+	Home     string   `json:"gausshome,omitempty"` // the openGauss installation used; empty if the server was simulated
 	Patroni  string   `json:"patroniVersion,omitempty"`
 	CPUs     int      `json:"cpus"`
 	TTL      string   `json:"ttl"`
@@ -33,7 +33,7 @@ type report struct {
 
 	Settings map[string]ha.Settings `json:"settings"` // settings of gausskit's clusters, by mode
 	Results  []result               `json:"results"`
-	Idle     []idling               `json:"idle,omitempty"` // with -idle
+	Idle     []idling               `json:"idle,omitempty"` // CPU use of idle members, measured only with -idle
 
 	opts  options
 	cells []*cell
@@ -50,7 +50,7 @@ type result struct {
 	Max    float64   `json:"max"`
 	Gaps   []float64 `json:"gaps"`
 	Taken  int       `json:"takenOver"`       // how often another member was primary afterwards
-	Lost   int       `json:"lost"`            // acknowledged rows
+	Lost   int       `json:"lost"`            // number of acknowledged rows that were lost
 	Two    int       `json:"twoAcknowledged"` // rows acknowledged by a former primary
 	Stuck  int       `json:"stuck"`           // how often the cluster did not recover by itself
 }
@@ -208,7 +208,7 @@ func (r *report) printGaps(w io.Writer) {
 		"two: rows acknowledged by a former primary; stuck: not recovered automatically after two minutes.\n")
 }
 
-// printMedians puts the modes side by side.
+// printMedians prints the median write gaps of the modes side by side.
 func (r *report) printMedians(w io.Writer) {
 	var modes []mode
 	for _, m := range r.opts.modes {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// sample is one repetition.
+// sample is the result of injecting a fault once.
 type sample struct {
 	gap   time.Duration
 	taken bool // another member is primary now
@@ -43,8 +43,9 @@ func (c *cell) add(s sample) {
 // spread summarizes the distribution of gaps.
 type spread struct{ min, median, p90, max time.Duration }
 
-// spreadOf requires at least one gap. For an even count, the median is the mean of the two middle
-// values. The 90th percentile is the smallest gap that at least 90 % of the gaps do not exceed.
+// spreadOf summarizes the write gaps, of which there must be at least one. For an even count, the
+// median is the mean of the two middle values. The 90th percentile is the smallest gap that at
+// least 90 % of the gaps do not exceed.
 func spreadOf(gaps []time.Duration) spread {
 	s := slices.Sorted(slices.Values(gaps))
 	n := len(s)

@@ -82,7 +82,7 @@ func manage(o options, helper guard.Command, store dcs.Store, logger *zap.Logger
 	engine, err := postgres.New(postgres.Config{
 		Member: ha.MemberID(o.name), DataDir: o.data, Host: host, Port: number,
 		Replication: postgres.Replication{Password: postgres.Secret(strings.TrimSpace(string(password)))},
-		Access:      []string{"host all all samenet scram-sha-256"}, // clients, as in pg_hba.conf
+		Access:      []string{"host all all samenet scram-sha-256"}, // access rules for clients, in pg_hba.conf syntax
 		Logger:      logger,
 	})
 	if err != nil {

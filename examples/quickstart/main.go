@@ -25,7 +25,8 @@ const (
 	exitInterrupted = 130
 )
 
-// walkLimit is the timeout for a run that loops. A run that hangs times out sooner.
+// walkLimit is the timeout for the whole run, in case it loops forever. A step that hangs times out
+// sooner.
 const walkLimit = 30 * time.Minute
 
 func main() {

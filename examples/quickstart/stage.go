@@ -27,7 +27,7 @@ const (
 	writePause = 2 * time.Millisecond  // after an acknowledged write
 	retryPause = 20 * time.Millisecond // after a write that failed
 	loyalPause = 50 * time.Millisecond // for a client pinned to one member
-	writeLimit = 5 * time.Second       // for one write, connecting included
+	writeLimit = 5 * time.Second       // timeout for one write, including the time to connect
 	longGap    = 100 * time.Millisecond
 )
 

@@ -36,7 +36,7 @@ type result struct {
 
 	Terms []ha.TermEntry `json:"terms,omitempty"`
 
-	protected bool // losses are failures
+	protected bool // losing an acknowledged write counts as a failure
 	keep      bool
 }
 

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	calm      = 500 * time.Millisecond // normal writing before each step
+	calm      = 500 * time.Millisecond // how long the writer runs undisturbed before each step
 	pauseFor  = 2 * time.Second        // how long the paused cluster is left alone
 	stopLimit = time.Minute            // for a member's clean shutdown
 )

@@ -22,8 +22,8 @@ import (
 // askerName is the application name of sessions with other members.
 const askerName = "gausskit:ask"
 
-// spareAccount is how long the password is withheld from a server that rejected it, because the
-// tenth failure locks the account (failed_login_attempts).
+// spareAccount is how long the engine waits before it resends a password that a server has
+// rejected. The tenth failed login would lock the account (failed_login_attempts).
 const spareAccount = 10 * time.Minute
 
 // asker is a session for querying other members.

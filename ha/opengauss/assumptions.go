@@ -17,8 +17,9 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// assumptions checks what an open session and a successful SetSync do not prove: that the
-// server admits new sessions, and that commits still wait for the synchronous set.
+// assumptions holds the state for two checks: that the server accepts new sessions, and that
+// commits still wait for the synchronous set. An open session and a successful SetSync prove
+// neither.
 type assumptions struct {
 	written   atomic.Pointer[string] // synchronous_standby_names as last written; initially nil
 	effective atomic.Pointer[string] // the value of written, once the server is known to use it

@@ -70,7 +70,7 @@ func (e *Engine) askWhether(ctx context.Context, up ha.Upstream) (bool, error) {
 	if e.cfg.Password == "" {
 		return false, errNoPassword
 	}
-	const limit = 3 * time.Second // a wrong guess costs a restart
+	const limit = 3 * time.Second // if the role is guessed wrongly, the server must be restarted
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	cfg, err := e.peerConfig(up)
@@ -101,7 +101,8 @@ func (e *Engine) isMain(l ConnLock) bool {
 	return slices.ContainsFunc(e.otherCluster(), func(p Peer) bool { return p.address() == address })
 }
 
-// kindCheck holds the result of checking the kind of a standby that is not streaming.
+// kindCheck holds the result of checking whether a server that is not streaming should run as a
+// standby or as a cascade standby.
 type kindCheck struct {
 	mu      sync.Mutex
 	address string // the upstream that was queried

@@ -76,7 +76,7 @@ func (c *Client) giveUp() {
 // lookLimit is how long an abandoned query may keep running.
 const lookLimit = 10 * time.Second
 
-// look is like rows, for read-only statements. They keep running after ctx is done; see
+// look is like rows, for read-only statements. The statements keep running after ctx is done; see
 // [engine.Outlast].
 func (c *Client) look(ctx context.Context, sql string) ([][]Row, error) {
 	if err := c.take(ctx); err != nil {

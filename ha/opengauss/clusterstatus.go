@@ -85,7 +85,7 @@ const (
 // ClusterRole is the role that a server has, as CM or OM sees it.
 type ClusterRole string
 
-// Roles that [ParseRole] does not accept.
+// These are the cluster roles that [ParseRole] does not accept.
 const (
 	ClusterRoleDown    ClusterRole = "Down" // unknown to CM; the process may still be running
 	ClusterRoleDeleted ClusterRole = "Deleted"

@@ -337,7 +337,7 @@ func (c Config) peerAt(up ha.Upstream) (Peer, error) {
 	return p, nil
 }
 
-// memberAt returns the member at an address, or "" if none is known.
+// memberAt returns the name of the member at an address, or "" if no member is known there.
 func (c Config) memberAt(address string) ha.MemberID {
 	for _, p := range append(slices.Clone(c.Peers), c.self()) {
 		if p.address() == address {

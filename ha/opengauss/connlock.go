@@ -156,8 +156,8 @@ func readConnLock(row Row) (ConnLockState, error) {
 	return s, nil
 }
 
-// nobody is a lock that admits only an upstream to which no channel leads. A standby with this lock
-// disconnects from every real upstream.
+// nobody is a lock that restricts the standby to a dummy upstream for which no channel is
+// configured. A standby with this lock disconnects from every real upstream.
 var nobody = ConnLock{Mode: ConnOnly, Host: netip.IPv4Unspecified(), Port: 1} // read-only
 
 // isDeaf reports whether a lock prevents a standby from streaming at all.
@@ -221,7 +221,7 @@ func (c *Client) forbid(ctx context.Context, between func(context.Context), wake
 	const (
 		look      = 2 * time.Millisecond
 		hangAgain = 100 * time.Millisecond // interval for disconnecting a receiver that has connected in the meantime
-		justNow   = 25 * time.Millisecond  // half of the time to the next receiver
+		justNow   = 25 * time.Millisecond  // half of the delay before the server starts its next receiver
 		wakeAgain = 10 * time.Millisecond
 		mostWakes = 8
 	)

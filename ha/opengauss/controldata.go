@@ -39,7 +39,7 @@ type ControlData struct {
 	OldestXIDDB      uint64
 	OldestActiveXID  uint64
 	RemoveLSN        ha.LSN
-	CheckpointTime   time.Time // like Modified
+	CheckpointTime   time.Time // the machine's wall clock, read as UTC like Modified
 	MinRecovery      ha.LSN    // a standby is consistent from here on
 	BackupStart      ha.LSN
 	BackupEnd        ha.LSN

@@ -61,8 +61,8 @@ const (
 	RebuildNone       Rebuild = iota // nothing is wrong, or nothing is known yet
 	RebuildWAL                       // the upstream no longer has, or never had, the WAL that this standby needs
 	RebuildConnect                   // the upstream cannot be reached: wait, do not rebuild
-	RebuildTimeline                  // another timeline
-	RebuildSystemID                  // another database system
+	RebuildTimeline                  // the upstream is on a different timeline
+	RebuildSystemID                  // the upstream has a different system identifier
 	RebuildVersion                   // the upstream runs a different server version
 	RebuildMode                      // the upstream's role does not allow streaming to this standby
 	RebuildDCFLogLoss                // DCF has lost log entries

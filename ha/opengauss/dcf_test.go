@@ -45,8 +45,8 @@ func configureGroup(t *testing.T, n int) cluster {
 // aboveDCF is the offset of the DCF port within a member's block of ports.
 const aboveDCF = 2
 
-// list configures a group that is created by its first members. The founders argument is the number
-// of those members. Every other member lists the founders and itself.
+// list configures the member list of a DCF group. The founders argument is the number of members
+// that create the group. Every other member lists the founders and itself.
 func (c cluster) list(founders int) {
 	node := func(i int) string {
 		return fmt.Sprintf(`{"stream_id":1,"node_id":%d,"ip":"127.0.0.1","port":%d,"role":"FOLLOWER"}`, i+1, c[i].cfg.Port+aboveDCF)

@@ -59,8 +59,8 @@ func standbyMode(c *conf.Config) (name string, s conf.Setting) {
 	return "", s
 }
 
-// ofOtherTool reports whether a running server belongs to a disaster recovery standby cluster,
-// judging by its role or its configuration.
+// ofOtherTool reports whether the role or configuration of a running server shows that it belongs
+// to a disaster recovery standby cluster.
 func (e *Engine) ofOtherTool(s HAState) (bool, error) {
 	if s.Role == ha.RoleMainStandby {
 		return true, nil

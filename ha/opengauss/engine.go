@@ -161,12 +161,13 @@ func (e *Engine) findUser() error {
 	return err
 }
 
-// Upstream describes this member as an upstream for other members.
+// Upstream returns the connection details that standbys use to replicate from this member.
 func (e *Engine) Upstream() ha.Upstream {
 	return ha.Upstream{Member: e.cfg.Member, Address: net.JoinHostPort(e.cfg.Host, strconv.Itoa(e.cfg.Port))}
 }
 
-// ServerRelease returns the release of the programs, or the assumed one; see Config.Release.
+// ServerRelease returns the release of the installed openGauss programs. If that release is
+// unknown, it returns Config.Release.
 func (e *Engine) ServerRelease() release.Release { return e.release }
 
 // LogFile is the path of the file that the server writes its output to before it

@@ -19,7 +19,7 @@ func (e *Engine) Claim(ctx context.Context) (string, error) {
 	return id, e.failed("claim", err)
 }
 
-// Release releases the lock of Claim. Without a claim it does nothing.
+// Release releases the lock taken by Claim. It does nothing if the lock is not held.
 func (e *Engine) Release() error { return e.failed("release", e.claim.Release()) }
 
 // KeepNote implements ha.NoteKeeper, with the file "note" in the run directory.

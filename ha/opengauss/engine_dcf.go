@@ -29,7 +29,7 @@ type Group struct {
 type GroupMember interface {
 	// Group returns this member's view of its group.
 	Group(ctx context.Context) (Group, error)
-	// SetRunMode is the method of ha.GroupMember.
+	// SetRunMode sets how this member elects a leader; see ha.GroupMember.
 	SetRunMode(ctx context.Context, mode ha.RunMode, votes int) error
 	// Promote asks the group to elect this member.
 	Promote(ctx context.Context, spec ha.PromoteSpec) error
@@ -42,7 +42,7 @@ var (
 )
 
 // Elected reports whether this member was elected and the database has assumed the role, so that it
-// accepts writes. There is a short delay between the two.
+// accepts writes. There is a short delay between the election and the role change.
 func (g Group) Elected() bool {
 	return g.State.Role == ha.RolePrimary && g.Paxos.Info != nil && g.Paxos.Info.Role == dcf.RoleLeader
 }
@@ -214,7 +214,7 @@ func (e *Engine) group(info *dcf.StreamInfo) *ha.Group {
 }
 
 // configuredGroup returns the planned group of a member without data. After the first start, the
-// group's own record applies.
+// membership that DCF has stored is used instead.
 func (e *Engine) configuredGroup() (*ha.Group, error) {
 	listed, err := dcf.Parse(e.parameters()[dcf.ParamConfig])
 	if err != nil {
@@ -230,7 +230,7 @@ func (e *Engine) configuredGroup() (*ha.Group, error) {
 	}
 	g := &ha.Group{Node: id, Role: groupRoles[me.Role]}
 	if me.Role.IsElectable() {
-		g.Role = ha.GroupFollower // LEADER is a preference
+		g.Role = ha.GroupFollower // LEADER in dcf_config only names the preferred leader
 	}
 	for _, n := range listed.Nodes {
 		out := ha.GroupNode{Node: n.ID, Role: groupRoles[n.Role]}

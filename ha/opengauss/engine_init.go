@@ -88,7 +88,7 @@ func (e *Engine) init(ctx context.Context) error {
 func (e *Engine) fill(ctx context.Context) error {
 	password := e.cfg.Password
 	if password == "" {
-		// gs_initdb requires three kinds of characters.
+		// gs_initdb requires a password with three kinds of characters.
 		password = Secret("Gk_" + rand.Text())
 		if err := atomicfile.Write(e.runPath(passName), []byte(string(password)+"\n"), 0o600, e.owner); err != nil {
 			return err

@@ -32,5 +32,6 @@ var (
 // uncertain marks a non-nil err as the error of an action that may have happened.
 func uncertain(err error) error { return engine.Uncertain(err) }
 
-// ended returns an error for a done ctx that names what was being awaited.
+// ended returns the error to report when ctx is done. The error says what the caller was waiting
+// for.
 func ended(ctx context.Context, waiting string) error { return engine.Ended(ctx, waiting) }

@@ -104,7 +104,7 @@ func (e *Engine) keepSettings(ctx context.Context) error {
 }
 
 // restoreSettings rewrites the settings that configuration sync overwrote, unless an operation has
-// since done so or has given the server another duty.
+// since done so or has given the server a different upstream or synchronous set.
 func (e *Engine) restoreSettings(ctx context.Context) error {
 	want := e.keep.wanted()
 	got, err := e.client.Setting(ctx, silenceName)

@@ -55,7 +55,7 @@ func NewNative(dataDir string, client *Client, r release.Release, owner Owner) (
 
 // The files that make up requests.
 const (
-	fileTerm              = "term_file" // never removed: a primary reads it at every signal
+	fileTerm              = "term_file" // never removed, because a primary rereads the file whenever it is signaled
 	fileFailover          = "failover"
 	fileSwitchover        = "switchover"
 	fileSwitchoverTimeout = "switchover_timeout"
@@ -114,7 +114,7 @@ func lockCtl(dataDir string, owner atomicfile.Owner, c Command) (*os.File, error
 	return f, nil
 }
 
-// visit is one request in progress.
+// visit holds the state of one request to the server while the request is in progress.
 type visit struct {
 	n       *Native
 	command Command

@@ -236,7 +236,8 @@ func (n *Native) changeGroup(ctx context.Context, r groupRequest) error {
 // library before it reads the next request.
 const groupAgain = 5 * time.Second
 
-// group asks the leader whether the group is as requested. A failed query counts as no information.
+// group queries the leader to check whether the requested membership change has taken effect. If
+// the query fails, the result is treated as unknown.
 func (v *visit) group(ctx context.Context, state func(dcf.StreamInfo) (bool, error)) (bool, error) {
 	p, err := v.n.client.Paxos(ctx)
 	if err != nil || p.Info == nil {

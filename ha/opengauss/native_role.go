@@ -22,7 +22,7 @@ func (n *Native) Failover(ctx context.Context, term ha.Term) error {
 		return err
 	}
 	defer v.leave()
-	want := []ha.Role{ha.RolePrimary, ha.RoleNormal} // the latter if it has no channels
+	want := []ha.Role{ha.RolePrimary, ha.RoleNormal} // a primary without channels reports the role Normal
 	switch role := v.before.Role; {
 	case v.dcf:
 		return v.refuse("failover is not supported in DCF mode: the group elects its leader")

@@ -90,7 +90,7 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 	}
 	if len(changed) > 0 {
 		e.log.Info("changed the server's parameters", zap.Strings("settings", changed))
-		// The value never appears if this session's user or database overrides it.
+		// This session never sees the new value if a user or database setting overrides it.
 		const limit = 10 * time.Second
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()

@@ -35,7 +35,8 @@ func (e *Engine) admittedServers() []Peer {
 	return slices.DeleteFunc(e.otherCluster(), func(p Peer) bool { return slices.Contains(revoked, p.address()) })
 }
 
-// hasOwnCrossChannels reports whether the user writes the channels to another cluster.
+// hasOwnCrossChannels reports whether the channels to another cluster are configured by the user
+// instead of the engine.
 func (e *Engine) hasOwnCrossChannels() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Keys(e.parameters())), func(name string) bool { return strings.HasPrefix(name, crossPrefix) })
 }

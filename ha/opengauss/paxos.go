@@ -63,13 +63,13 @@ func readInfo(text string) (dcf.StreamInfo, error) {
 // Positions refer to the database's WAL.
 type Follower struct {
 	LocalRole, PeerRole                          ha.Role
-	LocalNode, PeerNode                          dcf.Role // in the group
+	LocalNode, PeerNode                          dcf.Role // the roles of the two nodes in the DCF group
 	PeerState                                    DBState  // last reported; may be stale
 	Write, Commit, Flush, Replay                 ha.LSN   // positions on this server
 	PeerWrite, PeerCommit, PeerFlush, PeerReplay ha.LSN   // last reported; 0 is unknown
 	SyncPercent                                  int
 	Election                                     dcf.ElectionMode
-	Channel                                      Channel // with DCF's ports
+	Channel                                      Channel // the two ends of the connection, with their DCF ports
 	Extra                                        Row
 }
 

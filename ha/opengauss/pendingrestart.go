@@ -125,7 +125,7 @@ func waiting(file conf.Settings, rows []Row) (names []string) {
 	return names
 }
 
-// paramOf describes a parameter by its row.
+// paramOf builds the description of a parameter from a row of settingsQuery.
 func paramOf(row Row) conf.Param {
 	p, ok := conf.ParamByName(row.Field("name"))
 	if ok && p.Kind != conf.KindEnum {

@@ -96,7 +96,7 @@ type server struct {
 
 func worksIn(pid int, dir os.FileInfo) bool { return postmaster.WorksIn(pid, dir, serverProgram) }
 
-// runs reports whether any process can still write.
+// runs reports whether any server process still exists and could write to the data directory.
 func (s server) runs() bool { return s.pid != 0 || len(s.others) > 0 }
 
 // findServer finds the processes of a data directory. Pid files go stale and process IDs are

@@ -42,7 +42,7 @@ func (e *Engine) find() (server, error) {
 	return srv, err
 }
 
-// findBlind is find for a directory that cannot be inspected.
+// findBlind finds the server's processes when the data directory cannot be inspected.
 func (e *Engine) findBlind(why error) (server, error) {
 	pid, others, err := e.server.Blind(why, serverProgram)
 	return server{pid: pid, others: others, astray: pid != 0, blind: why}, err

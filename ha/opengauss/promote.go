@@ -179,9 +179,9 @@ func (e *Engine) reload(ctx context.Context, want map[string]string, names []str
 	})
 }
 
-// hasSetting reports whether the server has a value, or needs a restart to get it. Values are
-// compared by meaning. The server's application_name cannot be checked, because each session has
-// its own; it changes only together with the channels.
+// hasSetting reports whether the server already uses the given value, or can apply it only at a
+// restart. Equivalent spellings of a value count as equal. The server's application_name cannot be
+// checked, because each session has its own; it changes only together with the channels.
 func (e *Engine) hasSetting(ctx context.Context, name, want string) (bool, error) {
 	if needsRestart(name) || name == "application_name" {
 		return true, nil

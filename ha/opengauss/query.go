@@ -107,8 +107,8 @@ func haColumns() []column[HAState] {
 // Locations are the eight positions in the WAL that both ends of a channel
 // report. 0/0 is unknown.
 type Locations struct {
-	Sent, SenderWrite, SenderFlush, SenderReplay           ha.LSN // the upstream's
-	Received, ReceiverWrite, ReceiverFlush, ReceiverReplay ha.LSN // the downstream's
+	Sent, SenderWrite, SenderFlush, SenderReplay           ha.LSN // WAL positions on the sending server
+	Received, ReceiverWrite, ReceiverFlush, ReceiverReplay ha.LSN // WAL positions on the receiving server
 }
 
 func locationColumns[T any](at func(*T) *Locations) []column[T] {
@@ -147,7 +147,7 @@ const (
 	SyncPotential SyncState = "Potential" // takes over if a Sync standby disconnects
 )
 
-// Sender is one downstream of the server. The view
+// Sender describes one WAL sender of the server and the standby that it serves. The view
 // pg_stat_get_wal_senders() has the same columns and more; those are in Extra.
 type Sender struct {
 	PID           int64 // ID of the sender thread; neither a process ID nor the pid that SQL shows
@@ -180,8 +180,8 @@ func senderColumns() []column[Sender] {
 	})
 }
 
-// Receiver is the upstream of the server. The view pg_stat_get_wal_receiver()
-// has the same columns.
+// Receiver describes the server's WAL receiver and its connection to the upstream. The view
+// pg_stat_get_wal_receiver() has the same columns.
 type Receiver struct {
 	PID         int64 // ID of the receiver thread
 	LocalRole   ha.Role

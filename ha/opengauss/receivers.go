@@ -92,7 +92,7 @@ func (e *Engine) silenceBefore() time.Duration {
 
 // unmodifiedFor returns the time since a file in dir was last written, but at most limit.
 func unmodifiedFor(dir string, limit time.Duration) time.Duration {
-	entries, _ := os.ReadDir(dir) // without evidence the limit applies
+	entries, _ := os.ReadDir(dir) // if the directory is unreadable, the result is limit
 	for _, entry := range entries {
 		if info, err := entry.Info(); err == nil && info.Mode().IsRegular() {
 			limit = min(limit, max(time.Since(info.ModTime()), 0))

@@ -30,7 +30,7 @@ type Redo struct {
 	ReadLog     RedoWait
 	ReadData    RedoWait
 	WriteData   RedoWait
-	Pending     RedoWait // for other workers
+	Pending     RedoWait // time spent waiting for other replay workers
 	Apply       RedoWait
 	Extra       Row
 }

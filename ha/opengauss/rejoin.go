@@ -98,7 +98,7 @@ func (e *Engine) rejoinServed(ctx context.Context, spec ha.RejoinSpec) error {
 	var broken *CommandError
 	switch {
 	case spec.Copy && errors.As(err, &broken) && e.isKnownSystem(ctx):
-		// The servers cannot compare their databases now, but they did earlier.
+		// The system identifiers cannot be compared now, but an earlier check found them equal.
 		return e.copy(ctx, spec, err)
 	case err != nil:
 		return err

@@ -148,7 +148,7 @@ func (e *CommandError) Error() string {
 	return s
 }
 
-// Is reports whether target is the sentinel of the outcome.
+// Is reports whether target is the sentinel error that corresponds to the command's outcome.
 func (e *CommandError) Is(target error) bool {
 	return e.Outcome < numOutcomes && target == outcomeErrors[e.Outcome]
 }

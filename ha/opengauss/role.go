@@ -61,7 +61,7 @@ type ServerMode int32
 // The modes, with the server's numbers.
 const (
 	ModeUnknown        ServerMode = iota // set when the postmaster starts
-	ModeNormal                           // runs alone
+	ModeNormal                           // a standalone server
 	ModePrimary                          // accepts writes
 	ModeStandby                          // receives from the primary
 	ModeCascade                          // receives from a standby

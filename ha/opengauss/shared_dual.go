@@ -51,7 +51,7 @@ func (e *SharedEngine) dualMode() (dualMode, error) {
 	if mode, ok := set[dms.ParamDisasterMode]; ok {
 		return dualMode(strings.ToLower(mode)), nil
 	}
-	// Releases before 7.0 have a parameter for each.
+	// Releases before 7.0 have a separate parameter for each mode.
 	for name, mode := range map[string]dualMode{"ss_enable_dorado": dualArray, "ss_stream_cluster": dualStream} {
 		if v, err := set.Value(name); err == nil && v.Bool() {
 			return mode, nil
@@ -60,7 +60,7 @@ func (e *SharedEngine) dualMode() (dualMode, error) {
 	return dualNone, nil
 }
 
-// StartFollowing is Start for the servers of a standby cluster.
+// StartFollowing is like Start, but starts the servers as members of a standby cluster.
 func (e *SharedEngine) StartFollowing(ctx context.Context) error {
 	return e.db.do(ctx, "start", func(ctx context.Context) error { return e.start(ctx, true) })
 }

@@ -89,8 +89,8 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	}); err != nil {
 		return err
 	}
-	// A session's value says nothing about the shared memory that commits use, because an earlier
-	// change may have been interrupted before its checkpoint.
+	// The value that a session shows may differ from the state in shared memory, which commits use,
+	// because an earlier change may have been interrupted before its checkpoint.
 	if loose || set.K > 0 && e.syncSure.Load() != int64(srv.pid) {
 		if err := e.client.Checkpoint(ctx); err != nil {
 			return uncertain(err)

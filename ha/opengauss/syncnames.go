@@ -25,7 +25,7 @@ func formatSync(s ha.SyncSet) (string, error) {
 	if s.K == 0 {
 		return "", nil
 	}
-	const most = 256 // more is a mistake, and too long a list for the server
+	const most = 256 // a larger K is a mistake, and would make the list too long for the server
 	if s.K < 0 || s.K > most {
 		return "", fmt.Errorf("synchronous set: k is %d, want 0 to %d", s.K, most)
 	}

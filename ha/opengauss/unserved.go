@@ -34,8 +34,8 @@ func (e *Engine) markUnserved(ctx context.Context) error {
 	return e.mark(unservedMarker, text)
 }
 
-// unserved reports whether the data cannot have been written to. It returns false if anything
-// cannot be read.
+// unserved reports whether it is certain that nothing was written to the database after Init. It
+// returns false if anything cannot be read.
 func (e *Engine) unserved(ctx context.Context) bool {
 	b, ok := engine.ReadBirth(e.runPath(unservedMarker))
 	if !ok {

@@ -89,7 +89,7 @@ var verdicts = [...]verdict{
 	{"Please check removing member result", Requested, []Command{CommandMember}},
 }
 
-// judge finds the verdict on one line.
+// judge returns the outcome that one line of gs_ctl's output indicates.
 func judge(c Command, line string) (Outcome, bool) {
 	for _, v := range verdicts {
 		if strings.Contains(line, v.text) && (v.of == nil || slices.Contains(v.of, c)) {

@@ -225,7 +225,8 @@ func TestRejectedMemberGivesAdvice(t *testing.T) {
 	}
 }
 
-// TestPasswordsWithAnyCharacters: the server and libpq normalize non-ASCII characters.
+// TestPasswordsWithAnyCharacters covers passwords with non-ASCII characters, which the server and
+// libpq normalize.
 func TestPasswordsWithAnyCharacters(t *testing.T) {
 	ctx := testContext(t)
 	base := tempDir(t)

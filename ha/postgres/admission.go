@@ -21,7 +21,7 @@ const admissionName = "gausskit:login"
 // loginInfo holds the information that an observation cannot query itself, because the query needs
 // a new session or could wait for locks.
 type loginInfo struct {
-	server    int    // postmaster
+	server    int    // process ID of the postmaster
 	role      uint32 // OID of the members' role; 0 if it does not exist
 	commit    string // synchronous_commit that a client gets
 	pinned    bool   // replication was synchronous before the login, so the commit level should wait for standbys

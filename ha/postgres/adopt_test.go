@@ -77,8 +77,8 @@ func TestStreamIsKeptIfAReconnectWouldFail(t *testing.T) {
 	eventually(ctx, t, func() bool { o := standby.observe(ctx, t); return o.Streaming && o.Upstream == "m1" })
 }
 
-// TestQuorumModeOnARunningCluster: the standbys connected in lease mode, in which they ping an idle
-// primary too rarely for quorum mode.
+// TestQuorumModeOnARunningCluster switches a running cluster from lease mode to quorum mode. The
+// standbys connected in lease mode, so they ping an idle primary too rarely for quorum mode.
 func TestQuorumModeOnARunningCluster(t *testing.T) {
 	c := newQuorumCluster(t, func(c *ha.Config) {
 		c.Settings.Durability.Quorum, c.Settings.SuspectAfter = false, 1500*time.Millisecond

@@ -50,7 +50,7 @@ func (e *Engine) archiveRemaining(ctx context.Context, timeout time.Duration) er
 	if ctx.Err() != nil {
 		return ended(ctx, "the archive")
 	}
-	if err != nil { // a copy repairs this, but must not destroy the WAL
+	if err != nil { // a full copy repairs the data, but must not destroy the unarchived WAL
 		e.log.Warn("cannot read the archive settings", zap.Error(err))
 	} else if !a.On {
 		return nil

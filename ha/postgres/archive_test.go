@@ -245,8 +245,9 @@ func TestWALIsArchivedThroughALibrary(t *testing.T) {
 	}
 }
 
-// TestOldSegmentsAreMovedToTheBacklog: after a day without an archive, there may be no space for a
-// second copy of the WAL. Segments that the server still reads stay in place.
+// TestOldSegmentsAreMovedToTheBacklog verifies that old segments are moved instead of copied. After
+// a long archive outage, there may be no space for a second copy of the WAL. Segments that the
+// server still reads stay in place.
 func TestOldSegmentsAreMovedToTheBacklog(t *testing.T) {
 	needPostgres(t)
 	base := tempDir(t)

@@ -17,7 +17,7 @@ import (
 // Binaries is an installation of PostgreSQL's server programs.
 type Binaries struct {
 	Dir   string // holds postgres, initdb, pg_rewind ...
-	Major int    // 15
+	Major int    // major version, such as 15
 }
 
 // requiredPrograms lists the programs that the engine runs.

@@ -201,7 +201,7 @@ func logger() *zap.Logger {
 	return l
 }
 
-// freePort is a port for one server.
+// freePort returns an unused port for one server.
 func freePort(t testing.TB) int {
 	t.Helper()
 	ports, err := freeport.Take(1)

@@ -119,7 +119,7 @@ func noSpace(err error) bool {
 // checkCopyCapacity checks, before the old data is removed, that the upstream has the two free WAL
 // senders and the free slot that pg_basebackup needs. This member has already released its own.
 func (pc *peerClient) checkCopyCapacity(ctx context.Context, up ha.Upstream) error {
-	const timeout, every = 3 * time.Second, 250 * time.Millisecond // time for the upstream to notice the release
+	const timeout, every = 3 * time.Second, 250 * time.Millisecond // time for the upstream to notice that the senders and slot were released
 	began := time.Now()
 	return pollEach(ctx, every, "free WAL senders and a replication slot for the copy", func() (bool, error) {
 		err := pc.tryCopy(ctx, up)
@@ -219,8 +219,8 @@ func (e *Engine) baseBackup(ctx context.Context, up ha.Upstream, dir, walDir str
 	defer stop()
 	_, err = e.programs.run(ctx, "pg_basebackup", nil, args...)
 	if failure := (*CommandError)(nil); errors.As(err, &failure) && strings.Contains(failure.Line, checksumFailure) && ctx.Err() == nil {
-		// The upstream runs with a damaged page, and so can a standby. Without a standby, losing
-		// the upstream would lose every page.
+		// A standby can run with the damaged page, just as the upstream does. That is safer than
+		// having no standby, because losing the upstream would then lose all data.
 		e.log.Error("the upstream has damaged pages (see its server log); copying them unchanged", zap.Error(err))
 		for _, dir := range []string{dir, walDir} {
 			if dir != "" {

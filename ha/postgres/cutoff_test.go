@@ -118,9 +118,9 @@ func newHosts(ctx context.Context, t *testing.T, change func(*ha.Config)) (hosts
 	return hosts, admin
 }
 
-// TestOneMemberAcceptsWrites: a primary in quorum mode is cut off from the store and its standbys,
-// and accepts clients whose commits it cannot confirm. At most one member at a time reports itself
-// as writable to load balancers and jobs.
+// TestOneMemberAcceptsWrites covers a primary in quorum mode that is cut off from the store and its
+// standbys, and accepts clients whose commits it cannot confirm. At most one member at a time
+// reports itself as writable to load balancers and jobs.
 func TestOneMemberAcceptsWrites(t *testing.T) {
 	ctx := testContext(t)
 	hosts, admin := newHosts(ctx, t, func(c *ha.Config) { c.Settings.Durability.Quorum = true })
@@ -175,9 +175,9 @@ func TestOneMemberAcceptsWrites(t *testing.T) {
 	}
 }
 
-// TestOneMemberAcceptsWritesAfterForce: the primary and one standby are cut off from the store, and
-// an operator forces a failover to the third member. The old primary's commits are still confirmed,
-// and it can reach its successor's server.
+// TestOneMemberAcceptsWritesAfterForce covers the case in which the primary and one standby are cut
+// off from the store, and an operator forces a failover to the third member. The old primary's
+// commits are still confirmed, and it can reach its successor's server.
 func TestOneMemberAcceptsWritesAfterForce(t *testing.T) {
 	ctx := testContext(t)
 	hosts, admin := newHosts(ctx, t, func(c *ha.Config) { c.Settings.Durability.Quorum = true })
@@ -215,8 +215,9 @@ func TestOneMemberAcceptsWritesAfterForce(t *testing.T) {
 	}
 }
 
-// TestConfirmedRowsOutliveSynchronousReplication: K is set to 0 while a standby lacks a row that
-// the other has confirmed. The standby is well within MaxLag, but is not promoted.
+// TestConfirmedRowsOutliveSynchronousReplication covers the case in which K is set to 0 while a
+// standby lacks a row that the other has confirmed. The standby is well within MaxLag, but is not
+// promoted.
 func TestConfirmedRowsOutliveSynchronousReplication(t *testing.T) {
 	ctx := testContext(t)
 	hosts, admin := newHosts(ctx, t, func(*ha.Config) {})
@@ -246,9 +247,9 @@ func TestConfirmedRowsOutliveSynchronousReplication(t *testing.T) {
 	whole.has(ctx, t, "confirmed")
 }
 
-// TestVetoLeavesStandbysAlone: the fencing service that a hook calls is down when the primary is
-// lost. The standbys keep running, the status explains why there is no primary, and one is promoted
-// as soon as the service returns.
+// TestVetoLeavesStandbysAlone covers the case in which the fencing service that a hook calls is
+// down when the primary is lost. The standbys keep running, the status explains why there is no
+// primary, and one is promoted as soon as the service returns.
 func TestVetoLeavesStandbysAlone(t *testing.T) {
 	ctx := testContext(t)
 	var away atomic.Bool
@@ -300,8 +301,8 @@ func TestVetoLeavesStandbysAlone(t *testing.T) {
 	})
 }
 
-// TestPausedStandbysAreElectedLast: an operator has left a standby's replay paused. Other standbys
-// are preferred, but it is promoted if there are none.
+// TestPausedStandbysAreElectedLast covers the case in which an operator has left a standby's replay
+// paused. Other standbys are preferred, but it is promoted if there are none.
 func TestPausedStandbysAreElectedLast(t *testing.T) {
 	for _, all := range []bool{false, true} {
 		t.Run(fmt.Sprintf("all %v", all), func(t *testing.T) {

@@ -78,7 +78,8 @@ func TestPrimaryOnAHungDiskIsReplaced(t *testing.T) {
 	}
 }
 
-// TestVolumeThatIsNotMounted: after a restart of the machine the data directory is empty.
+// TestVolumeThatIsNotMounted covers a data directory that is empty after a reboot because its
+// volume is not mounted.
 func TestVolumeThatIsNotMounted(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -113,8 +114,8 @@ func TestVolumeThatIsNotMounted(t *testing.T) {
 	}
 }
 
-// TestServerWhoseVolumeIsElsewhere: the volume is unmounted or mounted over while its server runs.
-// The server keeps running, and no second one is started.
+// TestServerWhoseVolumeIsElsewhere covers the case in which the volume is unmounted or mounted over
+// while its server runs. The server keeps running, and no second one is started.
 func TestServerWhoseVolumeIsElsewhere(t *testing.T) {
 	needPostgres(t)
 	for _, how := range []string{"unmounted", "mounted over"} {

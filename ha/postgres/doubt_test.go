@@ -27,10 +27,10 @@ func (m *member) background(ctx context.Context, t testing.TB, kind string) int 
 	return pid
 }
 
-// TestSyncSetOfASessionIsNotTrusted: the checkpointer, which is suspended here, publishes whether
-// commits wait at all. All sessions show the new set, but the server keeps acknowledging commits
-// alone. A SetSync that loses its session or times out reports an uncertain outcome. Until the
-// checkpointer responds, no engine considers the set to be in effect.
+// TestSyncSetOfASessionIsNotTrusted suspends the checkpointer, which is the process that publishes
+// whether commits wait at all. All sessions show the new set, but the server keeps acknowledging
+// commits alone. A SetSync that loses its session or times out reports an uncertain outcome. Until
+// the checkpointer responds, no engine considers the set to be in effect.
 func TestSyncSetOfASessionIsNotTrusted(t *testing.T) {
 	ctx, m := newPrimary(t)
 	checkpointer := m.background(ctx, t, "checkpointer")
@@ -97,7 +97,7 @@ func TestStandbyIsDetachedManually(t *testing.T) {
 		t.Helper()
 		eventually(ctx, t, func() bool { return standby.observe(ctx, t).Answers })
 		before := standby.observe(ctx, t)
-		short, cancel := context.WithTimeout(ctx, 500*time.Millisecond) // some of wal_retrieve_retry_interval
+		short, cancel := context.WithTimeout(ctx, 500*time.Millisecond) // several times wal_retrieve_retry_interval
 		defer cancel()
 		if err := primary.Write(short, when); err == nil {
 			t.Errorf("%s: a write was acknowledged", when)
@@ -129,7 +129,7 @@ func TestStandbyIsDetachedManually(t *testing.T) {
 	deaf("with another manager")
 
 	must(t, standby.Kill())
-	must(t, standby.engine.Stop(ctx, ha.StopKill)) // its children
+	must(t, standby.engine.Stop(ctx, ha.StopKill)) // kill the server's child processes
 	standby.byHand(ctx, t)
 	deaf("started by hand")
 
@@ -141,8 +141,9 @@ func TestStandbyIsDetachedManually(t *testing.T) {
 	must(t, primary.Write(ctx, "heard again"))
 }
 
-// TestServerOnTheWrongAddress: an administrator has started a standby on another address for
-// maintenance, and left it running. As primary it would have no clients and no standbys.
+// TestServerOnTheWrongAddress covers the case in which an administrator has started a standby on
+// another address for maintenance, and left it running. As primary it would have no clients and no
+// standbys.
 func TestServerOnTheWrongAddress(t *testing.T) {
 	ctx, a, b := newPair(t)
 	for _, options := range [][]string{{"-p", strconv.Itoa(freePort(t))}, {"-c", "listen_addresses="}} {

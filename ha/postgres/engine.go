@@ -139,7 +139,7 @@ func (e *Engine) findUser() error {
 	return err
 }
 
-// Upstream returns the value that other members use to follow this one.
+// Upstream returns the connection details that standbys use to replicate from this member.
 func (e *Engine) Upstream() ha.Upstream {
 	return ha.Upstream{Member: e.cfg.Member, Address: e.cfg.address()}
 }

@@ -359,8 +359,8 @@ func TestSeparatePromotionsGetDistinctTimelines(t *testing.T) {
 	}
 }
 
-// TestRejoinAfterAnAbandonedPromotion: a standby has learned of a promotion but has none of its
-// WAL. The next primary starts another timeline at the same position.
+// TestRejoinAfterAnAbandonedPromotion covers the case in which a standby has learned of a promotion
+// but has none of its WAL. The next primary starts another timeline at the same position.
 func TestRejoinAfterAnAbandonedPromotion(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -386,7 +386,7 @@ func TestRejoinAfterAnAbandonedPromotion(t *testing.T) {
 	must(t, a.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
 	must(t, a.engine.Promote(ctx, ha.PromoteSpec{Term: 3, Timeline: 4}))
 	must(t, a.Write(ctx, "kept"))
-	must(t, c.engine.Follow(ctx, a.Upstream())) // in vain
+	must(t, c.engine.Follow(ctx, a.Upstream())) // Follow succeeds, but the standby cannot stream
 	must(t, c.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: a.Upstream(), Term: 3}))
 	c.streams(ctx, t)
 	eventually(ctx, t, func() bool {

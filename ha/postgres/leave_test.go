@@ -13,8 +13,9 @@ import (
 	"github.com/gausskit/gausskit/ha/guard"
 )
 
-// TestManagerIsReplaced: the managers of all three members are replaced in turn while one session
-// writes. The session is not affected, and all servers get the new managers' parameters.
+// TestManagerIsReplaced covers the case in which the managers of all three members are replaced in
+// turn while one session writes. The session is not affected, and all servers get the new managers'
+// parameters.
 func TestManagerIsReplaced(t *testing.T) {
 	needPostgres(t)
 	for name, durability := range map[string]ha.Durability{"lease": {K: 1}, "quorum": {K: 1, Quorum: true}} {

@@ -26,8 +26,8 @@ func (v *slotView) logicalSlots() string {
 	return strings.Join(v.names(func(s slot) bool { return s.Logical && !s.Invalid && (s.Synced || !v.standby) }), " ")
 }
 
-// blocks reports whether s is a former primary's own failover slot. The slot sync worker
-// exits when it finds one (synchronize_one_slot in slotsync.c).
+// blocks reports whether s is a failover slot left from the time when this server was primary. The
+// slot sync worker exits when it finds one (synchronize_one_slot in slotsync.c).
 func (v *slotView) blocks(s slot) bool { return v.standby && v.syncs && s.Failover && !s.Synced }
 
 // blockingSlots returns the blocking slots (see blocks) that can be dropped now.

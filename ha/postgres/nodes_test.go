@@ -110,8 +110,9 @@ func TestWritesWaitForAbsentMembers(t *testing.T) {
 	}
 }
 
-// TestPrimaryThatRejectsStandbys: the replication password was changed, and the streams break. Any
-// other primary would also reject the standbys, so this one stays until the password is fixed.
+// TestPrimaryThatRejectsStandbys covers the case in which the replication password was changed, and
+// the streams break. Any other primary would also reject the standbys, so this one stays until the
+// password is fixed.
 func TestPrimaryThatRejectsStandbys(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

@@ -204,7 +204,7 @@ type observationRow struct {
 	wantedTimeout     string // the receiver's timeout for a silent upstream, as set by its manager
 	conninfo, cluster string
 	sync              string
-	pendingRestart    bool   // ignoring pgdata.LimitSettings
+	pendingRestart    bool   // a setting other than pgdata.LimitSettings is waiting for a restart
 	limitsChanged     bool   // the files may have different values for pgdata.LimitSettings
 	paused            bool   // replay is paused
 	delay             string // recovery_min_apply_delay

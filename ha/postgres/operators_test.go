@@ -145,8 +145,8 @@ func TestAlterSystemOnAStandby(t *testing.T) {
 	}
 }
 
-// TestAlterSystemOnAPrimary: an operator disables synchronous replication although the cluster
-// requires it. The engine restores the set, and so does a start.
+// TestAlterSystemOnAPrimary covers the case in which an operator disables synchronous replication
+// although the cluster requires it. The engine restores the set, and so does a start.
 func TestAlterSystemOnAPrimary(t *testing.T) {
 	ctx, m := newPrimary(t)
 	set := ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}
@@ -186,7 +186,8 @@ func TestServerThatWaitsForItsLastClient(t *testing.T) {
 	b.streams(ctx, t)
 }
 
-// TestHealthyServerThatSeemsToHang: rejecting new sessions says nothing about the existing ones.
+// TestHealthyServerThatSeemsToHang covers a server that rejects new sessions while its existing
+// sessions still work.
 func TestHealthyServerThatSeemsToHang(t *testing.T) {
 	ctx, m := newPrimary(t)
 	m.observe(ctx, t)
@@ -266,8 +267,9 @@ func TestPromotionDoesNotWaitForTheArchive(t *testing.T) {
 	}
 }
 
-// TestUpstreamWithoutAFreeSlot: other programs use all replication slots of the primary. The
-// standby streams without one, and no data is discarded for a copy that would fail.
+// TestUpstreamWithoutAFreeSlot covers the case in which other programs use all replication slots of
+// the primary. The standby streams without one, and no data is discarded for a copy that would
+// fail.
 func TestUpstreamWithoutAFreeSlot(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -362,8 +364,8 @@ func TestCollationVersionMismatch(t *testing.T) {
 	})
 }
 
-// TestStandbyThatCouldNotReconnect: the replication password was changed on the primary. Existing
-// streams continue until the next failover.
+// TestStandbyThatCouldNotReconnect covers the case in which the replication password was changed on
+// the primary. Existing streams continue until the next failover.
 func TestStandbyThatCouldNotReconnect(t *testing.T) {
 	ctx, a, b := newPair(t)
 	a.exec(ctx, t, "ALTER ROLE gausskit PASSWORD 'changed'")
@@ -383,8 +385,8 @@ func TestStandbyThatCouldNotReconnect(t *testing.T) {
 	})
 }
 
-// TestMemberFromABackup: an operator has restored a backup as a new member's data. The backup
-// contains no WAL, and nothing else is copied.
+// TestMemberFromABackup covers the case in which an operator has restored a backup as a new
+// member's data. The backup contains no WAL, and nothing else is copied.
 func TestMemberFromABackup(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

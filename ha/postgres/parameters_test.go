@@ -62,8 +62,8 @@ func (w *writer) end() {
 	<-w.done
 }
 
-// TestParametersChangeUnderWrites: one session keeps writing while the server's parameters change.
-// Invalid parameters are rejected and change nothing.
+// TestParametersChangeUnderWrites verifies that one session keeps writing while the server's
+// parameters change. Invalid parameters are rejected and change nothing.
 func TestParametersChangeUnderWrites(t *testing.T) {
 	ctx, m := newPrimary(t)
 	set := ha.SyncSet{}

@@ -80,8 +80,8 @@ func TestAskPeer(t *testing.T) {
 	m.ask(ctx, t, "SELECT pg_reload_conf()::text")
 }
 
-// TestAskPeerThatDoesNotRespond: a server that accepts connections but never responds costs one
-// connection at a time, and no more than the timeout.
+// TestAskPeerThatDoesNotRespond verifies that a server that accepts connections but never responds
+// costs one connection at a time, and no more than the timeout.
 func TestAskPeerThatDoesNotRespond(t *testing.T) {
 	needPostgres(t)
 	m := newCopy(t, tempDir(t), "m1")

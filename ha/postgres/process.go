@@ -45,7 +45,7 @@ type server struct {
 	dirErr    error          // why the data directory is inaccessible; nil if it is accessible
 }
 
-// runs reports whether any process can still write.
+// runs reports whether any server process still exists and could write to the data directory.
 func (s server) runs() bool { return s.pid != 0 || len(s.others) > 0 }
 
 // find locates the processes of the data directory. The pid file is trusted only if its process
@@ -76,7 +76,7 @@ func (ps *processes) find() (server, error) {
 	return srv, err
 }
 
-// findWithoutDir is like find for an inaccessible data directory.
+// findWithoutDir finds the server's processes when the data directory is inaccessible.
 func (ps *processes) findWithoutDir(why error) (server, error) {
 	pid, others, err := ps.seen.Blind(why, serverPrograms()...)
 	return server{pid: pid, others: others, displaced: pid != 0, dirErr: why}, err

@@ -145,7 +145,7 @@ func (p *programs) output(ctx context.Context, name string, stdin []byte, args .
 // controlData runs pg_controldata and parses its output.
 func (p *programs) controlData(ctx context.Context) (pgdata.Control, error) {
 	c, err := p.runControlData(ctx)
-	if errors.Is(err, pgdata.ErrDamaged) { // or a running server is partway through writing it
+	if errors.Is(err, pgdata.ErrDamaged) { // this also happens while a running server is writing the file
 		c, err = p.runControlData(ctx)
 	}
 	if err != nil {

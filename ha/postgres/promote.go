@@ -193,7 +193,7 @@ func (e *Engine) awaitSetting(ctx context.Context, name, want string, with func(
 	// A value that comes from another file overrides the managed one, so waiting longer does not
 	// help.
 	const settled = 200 * time.Millisecond
-	const soon = 2 * time.Millisecond // a promotion waits for this
+	const soon = 2 * time.Millisecond // short, because a promotion waits for this check
 	began, checked := time.Now(), false
 	return pollEach(ctx, soon, "setting "+name, func() (bool, error) {
 		var got, file string

@@ -76,7 +76,8 @@ func checkBacklog(ctx context.Context, walDir string, o *ha.Observation) {
 // replay. The promotion's result is then not known in advance.
 func (r replayEnd) pending() bool { return r.applied < r.required }
 
-// verify compares the end of recovery, as a promoted server reports it, with what is required.
+// verify checks that a promoted server replayed the WAL up to the required position before it ended
+// recovery.
 func (r replayEnd) verify(replayed string) error {
 	end, err := ha.ParseLSN(replayed)
 	if err == nil && end < r.required {

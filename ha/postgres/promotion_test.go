@@ -40,9 +40,9 @@ func heirOf(ctx context.Context, t testing.TB, parameters map[string]string) (ol
 	return old, heir
 }
 
-// TestInterruptedPromotionLeavesStartableData: the server exits before it has started its new
-// timeline. The placeholders for skipped timelines must not keep it from reading its own WAL,
-// whichever manager wrote them.
+// TestInterruptedPromotionLeavesStartableData covers the case in which the server exits before it
+// has started its new timeline. The placeholders for skipped timelines must not keep it from
+// reading its own WAL, whichever manager wrote them.
 func TestInterruptedPromotionLeavesStartableData(t *testing.T) {
 	ctx := testContext(t)
 	old, heir := heirOf(ctx, t, nil)
@@ -58,7 +58,7 @@ func TestInterruptedPromotionLeavesStartableData(t *testing.T) {
 	defer cancel()
 	done := make(chan error, 1)
 	go func() { done <- heir.engine.Promote(short, ha.PromoteSpec{Term: 3, Timeline: 4}) }()
-	eventually(ctx, t, func() bool { return said.FilterMessage("promoting the server").Len() > 0 }) // the server has been told
+	eventually(ctx, t, func() bool { return said.FilterMessage("promoting the server").Len() > 0 }) // the server has been told to promote
 	cancel()
 	if err := <-done; !ha.Uncertain(err) {
 		t.Errorf("a promotion that was cut short: %v", err)

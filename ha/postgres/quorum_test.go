@@ -177,8 +177,8 @@ func (m *member) signalPostmaster(t testing.TB, sig syscall.Signal) int {
 	return pid
 }
 
-// TestOnlyMembersConfirm: a primary is cut off from its members, but not from other
-// replication clients that have a member's name.
+// TestOnlyMembersConfirm covers the case in which a primary is cut off from its members, but not
+// from other replication clients that have a member's name.
 func TestOnlyMembersConfirm(t *testing.T) {
 	c := newQuorumCluster(t, nil)
 	ctx, primary, standby := c.ctx, c.primary, c.standbys[0]
@@ -223,8 +223,8 @@ func TestOnlyMembersConfirm(t *testing.T) {
 	}
 }
 
-// TestOverwrittenFilesKeepCommitsWaiting: a configuration tool replaces a file and reloads,
-// while no manager is watching.
+// TestOverwrittenFilesKeepCommitsWaiting covers the case in which a configuration tool replaces a
+// file and reloads, while no manager is watching.
 func TestOverwrittenFilesKeepCommitsWaiting(t *testing.T) {
 	const template = "shared_buffers = 16MB\nmax_connections = 20\n"
 	for name, change := range map[string]struct{ file, text string }{

@@ -17,9 +17,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestPrimaryThatRejectsItsManagerIsKept: clients keep writing, but the manager has lost its
-// session and cannot open another. This causes no failover and stops no server, even if the manager
-// restarts meanwhile.
+// TestPrimaryThatRejectsItsManagerIsKept covers the case in which clients keep writing, but the
+// manager has lost its session and cannot open another. This causes no failover and stops no
+// server, even if the manager restarts meanwhile.
 func TestPrimaryThatRejectsItsManagerIsKept(t *testing.T) {
 	const end = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'gausskit:manager'"
 	for name, refuse := range map[string]func(context.Context, *testing.T, *host){

@@ -108,8 +108,8 @@ func TestBlockedReplay(t *testing.T) {
 	}
 }
 
-// TestRejoinWaitsForTheReplay: a former primary has crashed with much WAL to replay. Partway
-// through, its position looks like that of a member that has not diverged.
+// TestRejoinWaitsForTheReplay covers the case in which a former primary has crashed with much WAL
+// to replay. Partway through, its position looks like that of a member that has not diverged.
 func TestRejoinWaitsForTheReplay(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

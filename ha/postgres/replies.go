@@ -27,11 +27,12 @@ type reply struct {
 	heard time.Duration // the reply arrived after this time
 }
 
-// unknownSilence is the silence assumed for a standby with no known reply.
+// unknownSilence is how long a standby is assumed to have been silent if the time of its last reply
+// is unknown.
 const unknownSilence = time.Hour
 
-// update sets an upper bound on the silence of each of a primary's receivers. It reports whether the
-// server provides reply times.
+// update computes, for each receiver of a primary, the longest time that may have passed since its
+// last reply. It reports whether the server provides reply times.
 func (r *replies) update(asked time.Duration, receivers []receiver) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -14,9 +14,9 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// TestRequestedRestartWaitsForTheCheckpoint: a standby's shutdown checkpoint takes many times
-// StopLimit, because its checkpointer is suspended. The server is still stopped cleanly, as the
-// next start confirms.
+// TestRequestedRestartWaitsForTheCheckpoint covers the case in which a standby's shutdown
+// checkpoint takes many times StopLimit, because its checkpointer is suspended. The server is still
+// stopped cleanly, as the next start confirms.
 func TestRequestedRestartWaitsForTheCheckpoint(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

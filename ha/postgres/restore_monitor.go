@@ -28,7 +28,7 @@ var errRestoreHangs = errors.New("restore_command does not return")
 // restoreMonitor monitors the restore command that the startup process runs.
 type restoreMonitor struct {
 	startup int    // process ID of the startup process; 0 if unknown
-	command string // process ids of its children
+	command string // process IDs of the startup process's children
 	since   time.Time
 }
 

@@ -194,7 +194,7 @@ func TestRestoreKeepsItsTarget(t *testing.T) {
 		t.Errorf("along an old timeline: %v", err)
 	}
 	must(t, os.WriteFile(auto, settings, 0o600))
-	r.byHand(ctx, t) // as the error says
+	r.byHand(ctx, t) // start the server manually, as the error advises
 	eventually(ctx, t, func() bool { return r.observe(ctx, t).Writable })
 	must(t, r.engine.Stop(ctx, ha.StopFast))
 	r.start(ctx, t)

@@ -50,7 +50,7 @@ func divergentTail(path string, measured pgdata.Position, c pgdata.Control, upst
 		t.Known.Problem = err.Error()
 		return t
 	}
-	if len(dir.Segments) == 0 { // restored from a backup: the control file is all there is
+	if len(dir.Segments) == 0 { // a restored backup has no segments, so only the control file can be used
 		t.Reported = max(t.Reported, c.KnownEnd())
 	}
 	timeline := cmp.Or(measured.TLI, dir.Timeline(), c.CurrentTimeline())

@@ -84,7 +84,8 @@ func TestRewindSavesWAL(t *testing.T) {
 	old.onlySavedWAL(ctx, t) // a standby has no diverged WAL
 }
 
-// TestCopySavesWALOfDamagedData: whatever is broken, a requested copy succeeds and saves what it can.
+// TestCopySavesWALOfDamagedData verifies that a requested copy succeeds and saves as much WAL as
+// possible, whichever part of the data is damaged.
 func TestCopySavesWALOfDamagedData(t *testing.T) {
 	for name, c := range map[string]struct {
 		damage  func(t *testing.T, m *member, fork ha.LSN)

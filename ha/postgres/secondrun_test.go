@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// TestSecondRunWithNewData: the data directory was deleted, but the store remembers its database.
-// The message explains this and gives a remedy that works.
+// TestSecondRunWithNewData covers the case in which the data directory was deleted, but the store
+// remembers its database. The message explains this and gives a remedy that works.
 func TestSecondRunWithNewData(t *testing.T) {
 	needPostgres(t)
 	ctx, store := testContext(t), memory.New()

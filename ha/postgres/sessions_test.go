@@ -33,8 +33,8 @@ func (m *member) execIn(ctx context.Context, t testing.TB, database string, stat
 	}
 }
 
-// TestUserFunctionsAreNotCalled: an unprivileged role creates functions that match the engine's
-// calls better than the built-in ones.
+// TestUserFunctionsAreNotCalled covers the case in which an unprivileged role creates functions
+// that match the engine's calls better than the built-in ones.
 func TestUserFunctionsAreNotCalled(t *testing.T) {
 	ctx, primary, _ := newPair(t)
 	primary.exec(ctx, t, "GRANT CREATE ON SCHEMA public TO PUBLIC", "CREATE ROLE mallory LOGIN",
@@ -129,8 +129,8 @@ func TestFullServerCountsAsResponsive(t *testing.T) {
 	must(t, standby.engine.AskPeer(ctx, primary.Upstream()))
 }
 
-// TestDatabasePostgresIsDropped: the database postgres is dropped or rejects connections. The
-// engine uses another database, without blocking other users of it.
+// TestDatabasePostgresIsDropped covers the case in which the database postgres is dropped or
+// rejects connections. The engine uses another database, without blocking other users of it.
 func TestDatabasePostgresIsDropped(t *testing.T) {
 	for _, how := range []string{"DROP DATABASE postgres WITH (FORCE)", "ALTER DATABASE postgres ALLOW_CONNECTIONS false"} {
 		t.Run(how, func(t *testing.T) {

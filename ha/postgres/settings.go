@@ -146,7 +146,7 @@ func (e *Engine) managedText(d pgconf.RoleSettings) (string, error) {
 	return "# Written by the manager of member " + string(e.cfg.Member) + "; changes are lost.\n" + text, err
 }
 
-// writeRole writes the managed file, and its copy of the synchronous set.
+// writeRole writes the managed file, and copies the synchronous set to postgresql.auto.conf.
 func (e *Engine) writeRole(d pgconf.RoleSettings) error {
 	if err := e.conf.MarkMember(false); err != nil {
 		return err

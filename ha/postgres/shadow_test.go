@@ -207,7 +207,7 @@ type writing struct {
 	mu     sync.Mutex
 	keys   []string
 	last   time.Time
-	gap    time.Duration // longest since mark
+	gap    time.Duration // longest write gap since the last call to mark
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 }

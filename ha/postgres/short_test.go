@@ -63,8 +63,9 @@ func (m *member) crashWith(ctx context.Context, t testing.TB, node *ha.Node) {
 	must(t, m.engine.Stop(ctx, ha.StopKill))
 }
 
-// TestStandbyWithDamagedWALIsNotPromoted: the standby that would win the election has confirmed WAL that it
-// cannot replay. The other one takes over with all acknowledged rows, without the former primary.
+// TestStandbyWithDamagedWALIsNotPromoted covers the case in which the standby that would win the
+// election has confirmed WAL that it cannot replay. The other one takes over with all acknowledged
+// rows, without the former primary.
 func TestStandbyWithDamagedWALIsNotPromoted(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

@@ -144,9 +144,8 @@ func runTask(t testing.TB, task sdr.Task) (asked string) {
 	return asked
 }
 
-// TestSiteTasks: two clusters of three real servers each run through the lifecycle of a relation
-// while a client writes. A switchover loses nothing, and a failover loses at most what the status
-// showed.
+// TestSiteTasks runs the disaster recovery tasks on two clusters of three real servers each while a
+// client writes. A switchover loses nothing, and a failover loses at most what the status showed.
 func TestSiteTasks(t *testing.T) {
 	a := newSite(t, "north", 3, nil)
 	a.start("m-1")

@@ -69,7 +69,7 @@ type slotState struct {
 func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 	srv, err := e.procs.running()
 	if err != nil {
-		return nil // Observe reports it
+		return nil // Observe reports this error
 	}
 	v, err := inquire(ctx, e.local, srv, func(ctx context.Context, conn *pgx.Conn) (v slotView, err error) {
 		err = conn.QueryRow(ctx, slotQuery).Scan(&v.standby, &v.receives, &v.syncs, &v.waitsFor, &v.sync, &v.slots)

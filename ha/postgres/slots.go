@@ -225,7 +225,7 @@ func (k *slotKeeper) watch(up ha.Upstream, missing bool) {
 	const interval, whileStreaming = 5, 60 // rounds between slot checks: normally, and while streaming
 	limit := time.Second
 	k.stay(up.Address)
-	k.local.loginProblem.Store(nil) // it describes another upstream or an earlier attempt
+	k.local.loginProblem.Store(nil) // the stored problem concerns another upstream or an earlier attempt
 	keep, cancel := context.WithCancel(k.tasks.ctx)
 	k.mu.Lock()
 	k.mu.cancel = cancel

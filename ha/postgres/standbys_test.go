@@ -13,9 +13,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestPrimaryRaisesItsLimits: an operator raises settings on the primary only and restarts it. The
-// primary is then lost. The standbys have raised their settings in the meantime, and one takes
-// over.
+// TestPrimaryRaisesItsLimits covers the case in which an operator raises settings on the primary
+// only and restarts it. The primary is then lost. The standbys have raised their settings in the
+// meantime, and one takes over.
 func TestPrimaryRaisesItsLimits(t *testing.T) {
 	for _, setting := range []string{"max_connections = 60", "max_locks_per_transaction = 200"} {
 		t.Run(setting, func(t *testing.T) {
@@ -54,8 +54,8 @@ func TestPrimaryRaisesItsLimits(t *testing.T) {
 	}
 }
 
-// TestMemberThatWasDownForTooLong: the upstream has removed the WAL that a member needs. The
-// member's node makes a full copy automatically.
+// TestMemberThatWasDownForTooLong covers the case in which the upstream has removed the WAL that a
+// member needs. The member's node makes a full copy automatically.
 func TestMemberThatWasDownForTooLong(t *testing.T) {
 	needPostgres(t)
 	if release() < 13 {
@@ -84,8 +84,8 @@ func TestMemberThatWasDownForTooLong(t *testing.T) {
 	away.streams(ctx, t)
 }
 
-// TestDeadProbeWithoutASuccessor: a primary with a failing probe keeps running while no standby can
-// take over, because the standbys are in maintenance or lack too much WAL.
+// TestDeadProbeWithoutASuccessor verifies that a primary with a failing probe keeps running while
+// no standby can take over, because the standbys are in maintenance or lack too much WAL.
 func TestDeadProbeWithoutASuccessor(t *testing.T) {
 	for name, hinder := range map[string]func(context.Context, *testing.T, *ha.Admin, *host, *host) (end func()){
 		"downtime": func(ctx context.Context, t *testing.T, admin *ha.Admin, _, standby *host) func() {

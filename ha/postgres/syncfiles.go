@@ -21,7 +21,7 @@ type fileKeeper struct {
 	// stamp and loaded record the state at the last check: stamp identifies the files, and loaded is
 	// the time of the server's last reload.
 	stamp, loaded string
-	repaired      bool // since that reload
+	repaired      bool // the files were repaired after the server's last reload
 }
 
 // keepFiles repairs the configuration files of a primary in the background after they were changed.

@@ -19,7 +19,7 @@ import (
 // appliedNames is a value of synchronous_standby_names that the engine has put into effect
 // on a primary.
 type appliedNames struct {
-	server int // postmaster
+	server int // process ID of the postmaster
 	value  string
 }
 
@@ -82,8 +82,8 @@ func sortSenders(all []receiver, set ha.SyncSet, slots map[string]int, role uint
 	return members, foreign
 }
 
-// checkSync checks that a primary acknowledges only what its synchronous set has flushed.
-// It returns the senders that count as members.
+// checkSync checks that a primary acknowledges a commit only after its synchronous standbys have
+// flushed it. It returns the senders that count as members.
 func (e *Engine) checkSync(srv server, a *observationRow, all []receiver, o *ha.Observation) []receiver {
 	names := e.inForce.Load()
 	if o.NeedsSetUp = names == nil || names.server != srv.pid; o.NeedsSetUp || names != a.inForce {

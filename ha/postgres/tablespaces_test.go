@@ -19,9 +19,9 @@ import (
 // the second half of TestInterruptedCopyWithATablespace.
 const elsewhereVar = "GAUSSKIT_TEST_ELSEWHERE"
 
-// TestInterruptedCopyWithATablespace: the standby's machine has its own volume at the path of the
-// primary's tablespace, and an interrupted copy has left files there. A separate view of the file
-// systems imitates that machine.
+// TestInterruptedCopyWithATablespace covers the case in which the standby's machine has its own
+// volume at the path of the primary's tablespace, and an interrupted copy has left files there. A
+// separate view of the file systems imitates that machine.
 func TestInterruptedCopyWithATablespace(t *testing.T) {
 	needPostgres(t)
 	if part := os.Getenv(elsewhereVar); part != "" {

@@ -81,8 +81,8 @@ func (p *archivingPair) replicates(from, to *member) {
 	}
 }
 
-// TestForeignTimelineAfterPowerLoss: all members start as standbys after a restored copy
-// has archived its timeline. None fails, and the former primary keeps its last rows.
+// TestForeignTimelineAfterPowerLoss covers the case in which all members start as standbys after a
+// restored copy has archived its timeline. None fails, and the former primary keeps its last rows.
 func TestForeignTimelineAfterPowerLoss(t *testing.T) {
 	for _, c := range []struct {
 		name, file          string
@@ -120,8 +120,8 @@ func TestForeignTimelineAfterPowerLoss(t *testing.T) {
 	}
 }
 
-// TestForeignTimelineAheadOfAStandby: the copy branches off while the standby is down or
-// detached, so the standby could follow it.
+// TestForeignTimelineAheadOfAStandby covers a restored copy that starts its own timeline while the
+// standby is down or detached, so that the standby could follow the wrong timeline.
 func TestForeignTimelineAheadOfAStandby(t *testing.T) {
 	for _, how := range []string{"stopped", "stopped, fetched", "running", "running, fetched"} {
 		t.Run(how, func(t *testing.T) {
@@ -146,8 +146,8 @@ func TestForeignTimelineAheadOfAStandby(t *testing.T) {
 	}
 }
 
-// TestPromotionSkipsForeignTimelines: restored copies have used the next two timeline IDs. The
-// former primary is rewound to the new timeline.
+// TestPromotionSkipsForeignTimelines covers the case in which restored copies have used the next
+// two timeline IDs. The former primary is rewound to the new timeline.
 func TestPromotionSkipsForeignTimelines(t *testing.T) {
 	p := newArchivingPair(t, "")
 	p.restoreElsewhere("r1", "00000002.history")
@@ -174,8 +174,9 @@ func (a archive) plant(t testing.TB, timeline uint32, history string) (name stri
 	return name
 }
 
-// TestStandbyStopsAtTheSwitchPoint: a standby was down during a failover, and the former primary
-// has archived WAL that the new primary lacks. The standby must not replay it.
+// TestStandbyStopsAtTheSwitchPoint covers the case in which a standby was down during a failover,
+// and the former primary has archived WAL that the new primary lacks. The standby must not replay
+// it.
 func TestStandbyStopsAtTheSwitchPoint(t *testing.T) {
 	for _, upstream := range []bool{true, false} {
 		t.Run(fmt.Sprintf("upstream %v", upstream), func(t *testing.T) {
@@ -214,8 +215,9 @@ func (f *family) alarm(code ha.AlarmCode) string {
 	return ""
 }
 
-// TestForeignTimelineIsAnAlarm: the alarm names the file, and the next term is numbered above the
-// foreign timeline, so that no later term can choose the same timeline.
+// TestForeignTimelineIsAnAlarm verifies that the alarm names the foreign history file, and that the
+// next term is numbered above the foreign timeline, so that no later term can choose the same
+// timeline.
 func TestForeignTimelineIsAnAlarm(t *testing.T) {
 	f := newFamily(t, 3)
 	a := newArchive(t, tempDir(t))

@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// Only a lack of response counts against a server. A server that returns an error is running, and a
-// client-side failure says nothing about the server.
+// A server is considered failed only if it does not respond. A server that returns an error is
+// running, and a client-side failure says nothing about the server.
 
 // unresponsive reports whether err indicates a server that is unresponsive, starting or shutting
 // down.

@@ -12,25 +12,25 @@ import (
 
 // capabilities holds the differences between PostgreSQL versions that affect this engine.
 type capabilities struct {
-	// conninfoReload: primary_conninfo and primary_slot_name change with a
-	// reload; before 13 the standby has to be restarted.
+	// conninfoReload is true if primary_conninfo and primary_slot_name change with a reload; before
+	// 13 the standby has to be restarted.
 	conninfoReload bool
-	// keepSize: wal_keep_size and max_slot_wal_keep_size exist; before 13
-	// there was wal_keep_segments.
+	// keepSize is true if wal_keep_size and max_slot_wal_keep_size exist; before 13 there was
+	// wal_keep_segments.
 	keepSize bool
-	// rewindEnsures: pg_rewind runs crash recovery on its target by default.
+	// rewindEnsures is true if pg_rewind runs crash recovery on its target by default.
 	rewindEnsures bool
-	// rewindStandby: pg_rewind may read from a standby.
+	// rewindStandby is true if pg_rewind may read from a standby.
 	rewindStandby bool
-	// syncfs: before crash recovery the server can sync a whole file system
-	// at once (recovery_init_sync_method=syncfs, where the system has it).
+	// syncfs is true if the server can sync a whole file system at once before crash recovery
+	// (recovery_init_sync_method=syncfs, where the system has it).
 	syncfs bool
-	// archiveLibrary: a library may archive the WAL in place of a command.
+	// archiveLibrary is true if a library may archive the WAL in place of a command.
 	archiveLibrary bool
-	// collations: each database records the version of its collation library.
+	// collations is true if each database records the version of its collation library.
 	collations bool
-	// slotSync: a standby can synchronize logical slots from its primary, connecting to the
-	// database named in primary_conninfo.
+	// slotSync is true if a standby can synchronize logical slots from its primary, connecting to
+	// the database named in primary_conninfo.
 	slotSync bool
 }
 

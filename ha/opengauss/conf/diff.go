@@ -24,18 +24,18 @@ type Rule uint8
 
 // The rules.
 const (
-	// RuleOwn: each member has its own value, which may or may not equal the others.
+	// RuleOwn means that each member has its own value, which may or may not equal the others.
 	RuleOwn Rule = iota
-	// RuleSynced: configuration sync overwrites the standbys' values with the primary's, so any
-	// difference will be lost.
+	// RuleSynced means that configuration sync overwrites the standbys' values with the primary's,
+	// so any difference will be lost.
 	RuleSynced
-	// RuleEqual: if the values differ, the cluster fails, either immediately or after the next
-	// failover.
+	// RuleEqual means that all members need the same value. Otherwise the cluster fails, either
+	// immediately or after the next failover.
 	RuleEqual
-	// RuleNotLower: a standby whose value is lower than the primary's does not replay its WAL.
-	// Equal values let any member be primary.
+	// RuleNotLower means that a standby does not replay WAL if its value is lower than the
+	// primary's. If all values are equal, any member can be primary.
 	RuleNotLower
-	// RuleDistinct: each member needs a unique value.
+	// RuleDistinct means that each member needs a unique value.
 	RuleDistinct
 	numRules
 )

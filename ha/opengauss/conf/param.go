@@ -73,7 +73,7 @@ type Param struct {
 	Name     string
 	Kind     Kind
 	Unit     Unit
-	Default  string  // compiled in
+	Default  string  // the default that is compiled into the server
 	Min, Max float64 // range of a numeric parameter; exact for integers below 2^53
 	Values   string  // allowed values of an enum, separated by '|'
 	Apply    Apply

@@ -60,7 +60,7 @@ func BenchmarkConnect(b *testing.B) {
 	}
 }
 
-// hashTime returns the duration of one key derivation with 10000 iterations.
+// hashTime returns the time needed to derive the keys once with 10000 iterations.
 func hashTime(b *testing.B, m gausspgx.Method) time.Duration {
 	start := time.Now()
 	if _, err := gausspgx.DeriveKeys(m, testPassword, [32]byte{}, 10000); err != nil {

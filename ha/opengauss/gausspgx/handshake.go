@@ -286,7 +286,8 @@ func (h *handshake) send(packet []byte) error {
 	return nil
 }
 
-// broken classifies a connection error. pgx converts timeouts to the context's error.
+// broken converts a connection error into the error to report. Timeouts are left to pgx, which
+// converts them to the context's error.
 func (h *handshake) broken(err error) error {
 	if ctxErr := h.ctx.Err(); ctxErr != nil {
 		return fmt.Errorf("gausspgx: %s: %w", h.state, ctxErr)

@@ -17,7 +17,7 @@ type Method string
 
 // Methods that can be allowed.
 const (
-	MethodSHA256   Method = "sha256"        // openGauss's own
+	MethodSHA256   Method = "sha256"        // openGauss's own password method
 	MethodSM3      Method = "sm3"           // like sha256, with the SM3 hash
 	MethodSCRAM    Method = "scram-sha-256" // PostgreSQL's method, handled by pgx
 	MethodOAuth    Method = "oauth"         // PostgreSQL 18, handled by pgx
@@ -30,7 +30,7 @@ const (
 // Methods that a server may ask for and that are always refused.
 const (
 	MethodMD5SHA256 Method = "md5-sha256" // pg_hba.conf says md5 but the password is stored as sha256; openGauss's own client fails too
-	MethodSHA256RFC Method = "sha256-rfc" // the lite edition only
+	MethodSHA256RFC Method = "sha256-rfc" // used only by the lite edition of openGauss
 	MethodIAM       Method = "iam"        // used by a cloud service
 )
 
@@ -45,7 +45,7 @@ func DefaultMethods() []Method {
 const (
 	DefaultMinIterations = 2048
 	DefaultIterations    = 10_000
-	DefaultMaxIterations = 1_000_000 // about a quarter of a second
+	DefaultMaxIterations = 1_000_000 // takes about a quarter of a second to compute
 )
 
 // Keys of connection strings that Configure reads and removes, so that they are

@@ -10,68 +10,72 @@ type Capability uint8
 
 // The differences between releases that matter to a cluster manager.
 const (
-	// StateFileChannel: gaussdb.state records which channel is in use, and all of its 72 bytes are
-	// meaningful (GaussState in replicainternal.h).
+	// StateFileChannel means that gaussdb.state records which channel is in use, and all of its 72
+	// bytes are meaningful (GaussState in replicainternal.h).
 	StateFileChannel Capability = iota
-	// MainStandby: the role of the first standby of a standby cluster, and
-	// "gs_ctl start -M hadr_main_standby".
+	// MainStandby means that the release has a separate role for the first standby of a standby
+	// cluster, and supports "gs_ctl start -M hadr_main_standby".
 	MainStandby
-	// CrossClusterBuild: "gs_ctl build -b cross_cluster_full" and the related modes, including
-	// copy_secure_files and copy_upgrade_file.
+	// CrossClusterBuild means that the release supports "gs_ctl build -b cross_cluster_full" and
+	// the related modes, including copy_secure_files and copy_upgrade_file.
 	CrossClusterBuild
-	// BuildCheckMode: "gs_ctl build -b check" appears as a separate mode in gaussdb.state.
+	// BuildCheckMode means that "gs_ctl build -b check" appears as a separate mode in
+	// gaussdb.state.
 	BuildCheckMode
-	// VerifyCommit: "gs_ctl build --verify-commit".
+	// VerifyCommit means that the release supports "gs_ctl build --verify-commit".
 	VerifyCommit
-	// SwitchoverCancel: gs_ctl cancels a switchover that timed out (file switchover_timeout).
+	// SwitchoverCancel means that gs_ctl cancels a switchover that timed out (file
+	// switchover_timeout).
 	SwitchoverCancel
-	// StartWalReceiver: "gs_ctl startwalrcv".
+	// StartWalReceiver means that the release supports "gs_ctl startwalrcv".
 	StartWalReceiver
-	// DCFFailoverRefused: "gs_ctl failover" refuses to run in DCF mode. Releases without this
-	// capability send the request.
+	// DCFFailoverRefused means that "gs_ctl failover" refuses to run in DCF mode. Releases without
+	// this capability send the request.
 	DCFFailoverRefused
-	// TermLog: gs_write_term_log(), which writes the primary's term to its WAL.
+	// TermLog means that the server has the function gs_write_term_log(), which writes the
+	// primary's term to its WAL.
 	TermLog
-	// HADRStatus: gs_hadr_local_rto_and_rpo_stat() and related functions.
+	// HADRStatus means that the server has gs_hadr_local_rto_and_rpo_stat() and related functions.
 	HADRStatus
-	// SharedStorage: parameters ss_..., pg_controldata --enable-dss.
+	// SharedStorage means that the release supports the ss_... parameters and "pg_controldata
+	// --enable-dss".
 	SharedStorage
-	// ReformPage: pg_controldata prints the reform page.
+	// ReformPage means that pg_controldata prints the reform page.
 	ReformPage
-	// ClusterRunMode: the reform page holds the cluster's run mode.
+	// ClusterRunMode means that the reform page holds the cluster's run mode.
 	ClusterRunMode
-	// ReformInfo: query_node_reform_info().
+	// ReformInfo means that the server has the function query_node_reform_info().
 	ReformInfo
-	// GucBackupName: gs_guc uses postgresql.conf.guc.bak. Other releases use postgresql.conf.bak,
-	// which ALTER SYSTEM also uses.
+	// GucBackupName means that gs_guc uses postgresql.conf.guc.bak. Other releases use
+	// postgresql.conf.bak, which ALTER SYSTEM also uses.
 	GucBackupName
-	// RunModeFlag: "gaussdb -z" with cluster_primary or cluster_standby sets a cluster's role in a
-	// pair. Earlier releases use the parameter cluster_run_mode.
+	// RunModeFlag means that "gaussdb -z" with cluster_primary or cluster_standby sets a cluster's
+	// role in a pair. Earlier releases use the parameter cluster_run_mode.
 	RunModeFlag
-	// DSSStatus: dsscmd getstatus and clean_vglock.
+	// DSSStatus means that dsscmd has the commands getstatus and clean_vglock.
 	DSSStatus
-	// DSSCallStats: dsscmd ts.
+	// DSSCallStats means that dsscmd has the command ts.
 	DSSCallStats
-	// DSSGrabLock: dsscmd en_grab_lock and dis_grab_lock.
+	// DSSGrabLock means that dsscmd has the commands en_grab_lock and dis_grab_lock.
 	DSSGrabLock
-	// DSSLatches: dsscmd query_latch_remain.
+	// DSSLatches means that dsscmd has the command query_latch_remain.
 	DSSLatches
-	// DSSStatusWords: dsscmd getstatus prints the server's state and the master. Earlier releases
-	// print only a number; see DSSStatus.
+	// DSSStatusWords means that dsscmd getstatus prints the server's state and the master. Earlier
+	// releases print only a number; see DSSStatus.
 	DSSStatusWords
-	// DSSMaintain: with DSS_MAINTAIN=TRUE, a dssserver becomes master without CM.
+	// DSSMaintain means that a dssserver with DSS_MAINTAIN=TRUE becomes master without CM.
 	DSSMaintain
-	// DSSMaintainShown: dsscmd getstatus reports maintenance mode.
+	// DSSMaintainShown means that dsscmd getstatus reports maintenance mode.
 	DSSMaintainShown
-	// DSSOwnHost: dsscmd reghl and unreghl read the instance from dss_inst.ini. Earlier releases
-	// require it as an option.
+	// DSSOwnHost means that dsscmd reghl and unreghl read the instance from dss_inst.ini. Earlier
+	// releases require it as an option.
 	DSSOwnHost
-	// CrossClusterStorage: "gs_ctl build -b cross_cluster_full" writes to a shared
+	// CrossClusterStorage means that "gs_ctl build -b cross_cluster_full" writes to a shared
 	// storage.
 	CrossClusterStorage
-	// DCFElection: a DCF node's election group and priority can be changed, and a role change
-	// request has the form "role_group_priority". Earlier releases use the two letters "fo" or "pa"
-	// (changeRole in postmaster.cpp).
+	// DCFElection means that a DCF node's election group and priority can be changed, and a role
+	// change request has the form "role_group_priority". Earlier releases use the two letters "fo"
+	// or "pa" (changeRole in postmaster.cpp).
 	DCFElection
 	numCapabilities
 )

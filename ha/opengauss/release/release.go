@@ -79,7 +79,7 @@ func (r Release) Like() Release {
 // String returns the version, "7.0.0-RC2" for instance.
 func (r Release) String() string { return enum.Name(r, names[:]) }
 
-// MarshalText returns the form of String.
+// MarshalText returns the same text as String.
 func (r Release) MarshalText() ([]byte, error) {
 	if r >= numReleases {
 		return nil, fmt.Errorf("%w: %s", ErrUnknown, r)
@@ -87,7 +87,7 @@ func (r Release) MarshalText() ([]byte, error) {
 	return []byte(r.String()), nil
 }
 
-// UnmarshalText parses the form of String.
+// UnmarshalText parses the text that String returns.
 func (r *Release) UnmarshalText(text []byte) error {
 	if string(text) == names[Unknown] {
 		*r = Unknown

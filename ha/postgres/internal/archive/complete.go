@@ -30,7 +30,7 @@ func (ar *Archive) Complete() {
 	ar.run(func(ctx context.Context) {
 		defer ar.completing.Store(false)
 		const delay, limit, rounds = 500 * time.Millisecond, 5 * time.Minute, 12
-		wait := delay // clients are reconnecting now
+		wait := delay // delay the work, because clients are reconnecting now
 		for range rounds {
 			select {
 			case <-time.After(wait):

@@ -101,7 +101,8 @@ func (ar *Archive) FreeTimeline(ctx context.Context, tli uint32) (uint32, error)
 	return tli, nil
 }
 
-// foreignWatch is what the primary has found in the archive.
+// foreignWatch holds the archived timelines that the primary has found and that this cluster did
+// not create.
 type foreignWatch struct {
 	sync.Mutex
 	busy     bool

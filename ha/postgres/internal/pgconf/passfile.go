@@ -90,8 +90,7 @@ func PassFileEntry(text, user string) (string, bool) {
 	return "", false
 }
 
-// WithPassLine replaces an entry with the given line. The entry is the one that PassFileEntry would
-// find.
+// WithPassLine replaces the password file entry that PassFileEntry would find with the given line.
 func WithPassLine(text, user, line string) string {
 	var b strings.Builder
 	for l := range strings.Lines(text) {

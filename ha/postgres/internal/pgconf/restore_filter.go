@@ -71,8 +71,8 @@ func (cf *Files) RestoreCommand() (command string, auto bool) {
 	return command, auto
 }
 
-// MarkMember turns the filter on, unless the data is a backup that is being restored
-// from the archive alone.
+// MarkMember creates the marker file that stops the server from fetching history files from the
+// archive. It does not do so if the data is a backup that is being restored from the archive alone.
 func (cf *Files) MarkMember(follows bool) error {
 	if marked, err := engine.Exists(cf.dir.Path(memberMarker)); marked || err != nil || !cf.Restores() {
 		return err

@@ -54,7 +54,8 @@ func ListedNames(set ha.SyncSet) []string {
 	return names
 }
 
-// IndexIn returns the index of the member that a connection with this name counts as, or -1.
+// IndexIn returns the index of the member that matches a connection's application name, or -1 if no
+// member matches.
 func IndexIn(set ha.SyncSet, name string) int {
 	m, qualified := SplitName(name)
 	if set.K == 0 || qualified != slices.Contains(set.Qualified, m) {

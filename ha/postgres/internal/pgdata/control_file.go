@@ -62,9 +62,9 @@ func (cf *ControlFile) Read(ctx context.Context) (Control, error) {
 	return parsed, nil
 }
 
-// Sizes returns control data that may be stale except for its sizes. The server updates the
-// file in place, and the sizes never change during its lifetime. This keeps an election from
-// waiting for pg_controldata.
+// Sizes returns control data in which only the WAL block and segment sizes are sure to be current.
+// The server updates the file in place, and the sizes never change during its lifetime. This keeps
+// an election from waiting for pg_controldata.
 func (cf *ControlFile) Sizes(ctx context.Context) (Control, error) {
 	info, err := os.Stat(cf.dir.Path("global/pg_control"))
 	if err != nil {

@@ -96,8 +96,8 @@ func TestRecordEnd(t *testing.T) {
 	}{
 		{0x100028, 114, 0x1000A0},                // within a page, aligned up
 		{0x100028, 120, 0x1000A0},                // exactly aligned
-		{0x101FF8, 114, 0x102000 + 24 + 112},     // over a page: a short header
-		{0x1FFFF8, 114, 0x200000 + 40 + 112},     // over a segment: a long header
+		{0x101FF8, 114, 0x102000 + 24 + 112},     // crosses a page boundary, which adds a short header
+		{0x1FFFF8, 114, 0x200000 + 40 + 112},     // crosses a segment boundary, which adds a long header
 		{0x101F88, 120, 0x102000},                // ends with the page
 		{0x101FF0, 8192, 0x104000 + 24 + 8},      // over two pages
 		{0x2FFFFFF8, 32, 0x30000000 + 40 + 24},   // carries

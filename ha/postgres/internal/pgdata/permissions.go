@@ -26,8 +26,8 @@ func (d *Dir) restricter() engine.Restricter {
 	return engine.Restricter{UID: d.Owner.UID, Log: d.Log}
 }
 
-// RepairPermissions removes the permissions for which the server or libpq would refuse
-// the data directory or one of the private keys. Relative paths start at the data directory.
+// RepairPermissions removes any permissions that would make the server or libpq reject the data
+// directory or one of the private keys. Relative paths start at the data directory.
 func (d *Dir) RepairPermissions(keys ...string) error {
 	r := d.restricter()
 	surplus := forbiddenPrivate

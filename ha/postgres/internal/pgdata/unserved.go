@@ -28,8 +28,8 @@ func (cf *ControlFile) MarkUnserved(ctx context.Context) error {
 	return cf.dir.WritePath(cf.dir.RunPath(UnservedMarker), text+"\n")
 }
 
-// Unserved reports whether the data cannot have been written to. It reports false on any read
-// error.
+// Unserved reports whether it is certain that nothing was written to the database after Init. It
+// reports false on any read error.
 func (cf *ControlFile) Unserved(ctx context.Context) bool {
 	b, ok := engine.ReadBirth(cf.dir.RunPath(UnservedMarker))
 	if !ok {
