@@ -17,8 +17,8 @@ import (
 type UnknownOutcomeError struct {
 	// Token identifies the transaction for [Cluster.Resolve].
 	Token string
-	// Cause is the last error. It is not unwrapped, so that callers that test for a timeout do not
-	// mistake this error for a rollback.
+	// Cause is the last error. It is hidden from errors.Is, because a caller that saw a timeout might
+	// assume that the transaction was rolled back.
 	Cause error
 }
 

@@ -23,10 +23,10 @@ import (
 const (
 	// DefaultAnswerLimit is how long the store may take to answer a lock request.
 	DefaultAnswerLimit = 3 * time.Second
-	// MaxAnswerLimit leaves one second for the response to arrive. The client library treats
-	// anything that arrives 5 s after a request as the response to its next request. If this
-	// process was paused or the client was silent, part of the time may already have passed, and
-	// the store gets less.
+	// MaxAnswerLimit leaves one second for the response to arrive. The client library treats anything
+	// that arrives 5 s after a request as the response to its next request. If this process was paused
+	// or the client was silent, part of the time may already have passed, and the store has less time
+	// to answer.
 	MaxAnswerLimit = 4 * time.Second
 	// requestTimeout is the age after which a request is no longer answered.
 	requestTimeout = 4500 * time.Millisecond

@@ -285,7 +285,7 @@ func (g *Group) Owner(ctx context.Context, lock string) (uint32, Code, error) {
 
 func (g *Group) do(ctx context.Context, lock string, f func(*State) Code) (Code, error) {
 	if checkName("lock", lock) != nil {
-		return CodeCannot, nil // the library itself rejects such names
+		return CodeCannot, nil // the library itself rejects invalid lock names
 	}
 	_, err := g.change(ctx, func(s *State) error {
 		if code := f(s); code != CodeDone {

@@ -30,7 +30,7 @@ func TestDCS(t *testing.T, open func(testing.TB) dcs.Store) {
 	testDCS(t, open, storeTimeout, "")
 }
 
-// testDCS runs a single test if the only argument names one, and all tests otherwise.
+// testDCS runs the test with the given name, or all tests if the name is empty.
 func testDCS(t *testing.T, open func(testing.TB) dcs.Store, patience time.Duration, only string) {
 	for _, law := range slices.Concat(transactionCases(), concurrencyCases(), leaseCases(), watchCases()) {
 		if only != "" && law.name != only {

@@ -29,7 +29,7 @@ type EngineMember interface {
 	// Twin returns a second engine on the same data, as a second manager on the same machine would
 	// have.
 	Twin() ha.Engine
-	// Upstream returns the upstream with which standbys can follow this member.
+	// Upstream returns the connection details that standbys use to replicate from this member.
 	Upstream() ha.Upstream
 
 	// Write stores key durably through the server, and returns nil only when
@@ -247,7 +247,7 @@ func (l *lab) healed(old, heir EngineMember) {
 	}
 }
 
-// wants checks an error that callers branch on.
+// wants checks that an error matches the sentinel that callers test for.
 func (l *lab) wants(what string, err, want error) {
 	l.Helper()
 	if !errors.Is(err, want) {

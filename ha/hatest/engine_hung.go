@@ -42,7 +42,7 @@ func observeOfAFrozenServerReturns(l *lab) {
 // silenceIsReported checks that a standby reports a hung upstream, whose connections stay open, at about
 // the configured timeout, and never reports a running upstream, however idle.
 func silenceIsReported(l *lab) {
-	const patience = 1200 * time.Millisecond // a standby pings after half of it, and a busy machine responds late
+	const patience = 1200 * time.Millisecond // a standby pings after half this time, and a busy machine responds late
 	primary, standby := l.pair()
 	up := primary.Upstream()
 	up.Patience = patience

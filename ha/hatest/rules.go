@@ -205,8 +205,8 @@ func forbidden(c *ha.Cluster, name ha.MemberID) bool {
 	})
 }
 
-// checkReliance checks that a primary outlives its deadline only if its active set is recorded, and
-// its term is recorded as a quorum term.
+// checkReliance checks that a primary keeps running past its lease deadline only if the store has
+// its active synchronous set and marks its term as a quorum term.
 func checkReliance(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	m, o := &d.Machine, &in.View.Obs
 	reigned := slices.ContainsFunc(in.Outcomes, func(o ha.Outcome) bool {
@@ -233,8 +233,8 @@ func checkReliance(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	return nil
 }
 
-// checkPromise checks that a status write is conditional on the previous one, and promises a
-// position only after the member has detached from the old holder.
+// checkPromise checks that a member writes its status only if the stored status is unchanged. It
+// also checks that the member promises a WAL position only after detaching from the old primary.
 func checkPromise(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	key := "/members/" + string(in.Self.Name)
 	op, _ := put(a, key)
@@ -257,8 +257,8 @@ func checkPromise(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkAttach checks that a member receives no WAL from the holder of a quorum term while its
-// stored status may promise otherwise.
+// checkAttach checks that a member does not stream from the primary of a quorum term while its
+// stored status may still contain a promise to stay detached.
 func checkAttach(d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	m := &d.Machine
 	if a.Upstream.Member == "" {

@@ -97,8 +97,8 @@ func checkCascadeVote(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// hasNoVote reports whether the member is a cascade standby that no rule relies on, and so has no
-// vote.
+// hasNoVote reports whether the member is a cascade standby that no synchronous replication rule
+// relies on, and so has no vote.
 func hasNoVote(in *ha.Input, c *ha.Cluster) bool {
 	name := in.Self.Name
 	return in.Self.Tags.Cascade && !ruled(c, name) && !slices.ContainsFunc(c.Rules, func(r ha.SyncRule) bool {

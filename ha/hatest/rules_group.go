@@ -65,10 +65,10 @@ func checkAsked(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	return nil
 }
 
-// checkElected checks that a term is recorded by the member that was observed as leader, for a
-// newer term of the group or again for the same one. An older term means that the group's data was
-// restored, and a majority must then have confirmed the leader since the existing term record was
-// seen.
+// checkElected checks that only the member that was observed as leader records a term. Normally the
+// group's term is the same as the recorded one or newer. An older term means that the group's data
+// was restored, and a majority must then have confirmed the leader since the existing term record
+// was seen.
 func checkElected(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	o := &in.View.Obs
 	op, _ := put(a, "/state/reign")
@@ -172,8 +172,8 @@ func checkMajority(in *ha.Input, c *ha.Cluster, mark ha.LSN) error {
 	return nil
 }
 
-// checkRuns checks that a server is not started while the minority record keeps it stopped, and
-// that any rejoin under that record is a full copy.
+// checkRuns checks that a server is not started while the minority-mode record requires it to stay
+// stopped, and that every rejoin uses a full copy while that record exists.
 func checkRuns(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	r, me := &c.Minority, in.Self.Name
 	if c.MinorityRev == 0 || r.Survivor == me || slices.Contains(r.Rebuilt, me) || (r.Founding && r.Step == ha.MinorityHold) {
@@ -190,8 +190,8 @@ func checkRuns(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkMinority checks that each step of the record is conditional on the previous one, and that
-// its preconditions hold.
+// checkMinority checks that the minority-mode record is updated only if it is unchanged since it was
+// read, and only if the preconditions of the new step hold.
 func checkMinority(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	r := &c.Minority
 	if rev, ok := cond(a, "/state/minority"); !ok || rev != c.MinorityRev || rev == 0 {
@@ -229,7 +229,7 @@ func checkMinority(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 }
 
 // checkAlone checks that the survivor has as much WAL as any running member, that all others are
-// known to be stopped, and that the transaction is conditional on that.
+// known to be stopped, and that the transaction fails if those facts change.
 func checkAlone(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	r, o := &c.Minority, &in.View.Obs
 	for i := range c.Members {
@@ -274,8 +274,8 @@ func checkRebuiltAreNoMajority(in *ha.Input, c *ha.Cluster, next *ha.Minority) e
 	return nil
 }
 
-// checkGone checks that the record is deleted only if nothing was started, or if it keeps no member
-// stopped.
+// checkGone checks that the minority-mode record is deleted only if the operation never started, or
+// if no member still has to stay stopped.
 func checkGone(c *ha.Cluster) error {
 	r := &c.Minority
 	if r.Step == ha.MinorityHold && r.Before == nil {

@@ -38,7 +38,8 @@ func checkPartner(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	return nil
 }
 
-// checkStandsDown checks F6 on the transaction that records the partner's promotion.
+// checkStandsDown checks rule F6 for the transaction that records that the partner cluster was
+// promoted.
 func checkStandsDown(in *ha.Input, d *ha.Decision, a *ha.Action, f ha.Following, c *ha.Cluster) error {
 	rev, ok := cond(a, "/state/partner")
 	switch {

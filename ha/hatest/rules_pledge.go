@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// checkPledges checks E1 to E3 on one decision.
+// checkPledges checks one decision against the fail-safe rules E1 to E3.
 func checkPledges(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	m, f := &d.Machine, c.Reign.FailSafe
 	if err := checkWithoutLease(in, d, c); err != nil {

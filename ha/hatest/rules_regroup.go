@@ -33,8 +33,8 @@ func checkRegroup(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 	return nil
 }
 
-// checkNodes checks that each step of such a request is conditional on the previous one, and that
-// it starts only if the running voters remain a majority.
+// checkNodes checks that a request to change the group's nodes advances only if its stored record is
+// unchanged, and starts only if the running voters remain a majority.
 func checkNodes(a *ha.Action, c *ha.Cluster) error {
 	if rev, ok := cond(a, "/state/group"); !ok || rev != c.RegroupRev {
 		return fmt.Errorf("G7: the update is not conditional on the record that was read")

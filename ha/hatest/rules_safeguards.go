@@ -21,7 +21,8 @@ func checkSafeguards(in *ha.Input, d *ha.Decision) error {
 	return nil
 }
 
-// checkGuard checks W1 and W2 on one decision, based on its actions and not on its memory.
+// checkGuard checks one decision against the watchdog rules W1 and W2. It uses the decision's
+// actions, not the state that the node remembers.
 func checkGuard(in *ha.Input, d *ha.Decision) error {
 	m := &d.Machine
 	required, armed := in.Self.NeedsWatchdog, m.Guard == ha.GuardArmed && !m.GuardDoubt
@@ -60,7 +61,7 @@ func standbysDecide(in *ha.Input, m *ha.Machine) bool {
 	return r.Quorum && !r.Released && r.Term == m.Term && r.Holder == in.Self.Name
 }
 
-// checkHealth checks P1 and P2 on one decision.
+// checkHealth checks one decision against the probe rules P1 and P2.
 func checkHealth(in *ha.Input, d *ha.Decision) error {
 	c, h := in.View.Cluster, &in.View.Health
 	forced := c != nil && c.RequestRev != 0 && c.Request.Kind == ha.RequestFailover && c.Request.Force
@@ -129,7 +130,7 @@ func within(o *ha.Observation, name ha.MemberID, most ha.Bytes) bool {
 	})
 }
 
-// checkFence checks L1 on one decision.
+// checkFence checks one decision against the fencing rule L1.
 func checkFence(in *ha.Input, d *ha.Decision) error {
 	c := in.View.Cluster
 	if c == nil || c.SettingsRev == 0 || c.Settings.Fencing == ha.FenceNone {

@@ -10,7 +10,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// checkShadow checks S1 to S3 on one decision.
+// checkShadow checks one decision against the shadow mode rules S1 to S3.
 func checkShadow(in *ha.Input, d *ha.Decision) error {
 	c, told := in.View.Cluster, false // told: the previous run noted that this manager is in control
 	if c == nil {
@@ -45,8 +45,8 @@ func checkShadow(in *ha.Input, d *ha.Decision) error {
 	return nil
 }
 
-// checkBegin checks that the first term is conditional on the request, and on the confirmations of
-// all other members.
+// checkBegin checks that the transaction that begins the first term succeeds only if the request and
+// the confirmations of all other members are unchanged.
 func checkBegin(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	if o := &in.View.Obs; !in.View.ObsKnown || !o.Writable || in.View.ObsBegan < in.Machine.Since {
 		return fmt.Errorf("S3: the take-over begins without a recent observation that the server accepts writes: %+v", o)

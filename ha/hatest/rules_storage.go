@@ -53,8 +53,8 @@ func checkKick(a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkPlace checks that a server is started with its own list entry, by a node with a valid
-// session, after the server was observed stopped.
+// checkPlace checks that a server is started only if it has its own entry in the instance list, its
+// node has a valid session, and the server was observed to be stopped.
 func checkPlace(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	x := c.DMS.Of(in.Self.Name)
 	switch {
@@ -82,8 +82,8 @@ func ended(in *ha.Input, k ha.ActionKind) bool {
 	return false
 }
 
-// checkLists checks that a write is conditional on the lists that were read, and that a member
-// keeps its entry and its locks for as long as it may still act.
+// checkLists checks that the instance lists are written only if they are unchanged since they were
+// read, and that a member keeps its entry and its locks for as long as it may still act.
 func checkLists(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	if rev, ok := cond(a, "/resources/"+ha.ResourceDMS); !ok || rev != c.DMSRev {
 		return fmt.Errorf("M3: the transaction is not conditional on the member list that was read")
@@ -143,9 +143,9 @@ func checkVersion(old, next *ha.Resource) error {
 	return nil
 }
 
-// checkOwner checks that the lock is assigned only while it is free, to this member, while its
-// server is listed, in the transaction that begins its term. It also checks that a term belongs to
-// the lock's owner.
+// checkOwner checks that a member takes the lock only for itself, only while the lock is free, and
+// only while its server is in the instance list. The same transaction must begin the member's term.
+// It also checks that a term belongs to the lock's owner.
 func checkOwner(in *ha.Input, a *ha.Action, c *ha.Cluster, next *ha.Resource) error {
 	was, is := c.DMS.Holder(ha.LockReformer), next.Holder(ha.LockReformer)
 	op, reigns := put(a, "/state/reign")

@@ -37,7 +37,7 @@ func checkSuspicion(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		shortest /= 2
 	}
 	least := shortest
-	switch s := &holder.Status; { // its node knows, and may restart it
+	switch s := &holder.Status; { // the primary's node knows of the failure, and may restart the server
 	case !holder.Alive() || s.Instance != r.Instance || s.State != ha.StatePrimary:
 	case s.Restarting || (!s.Running && s.WaitFor == 0):
 		most += max(set.RestartLimit, ha.DefaultRestartLimit)

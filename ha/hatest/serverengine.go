@@ -58,7 +58,7 @@ func (v *Server) receiversLocked() []ha.Receiver {
 	return out
 }
 
-// do runs one change of the server under the lock, if ctx still allows it.
+// do applies one change to the server while holding the lock, unless ctx is done.
 func (v *Server) do(ctx context.Context, op string, f func() error) error {
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("hatest: %s %s: %w", op, v.name, err)

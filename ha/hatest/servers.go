@@ -53,7 +53,7 @@ type serverState struct {
 	systemID string
 	running  bool
 	frozen   bool
-	standby  bool // whether the data is a standby's or a primary's
+	standby  bool // the data directory is that of a standby
 	clean    bool
 	unserved bool // created by Init, and only ever started as a standby without an upstream
 	claimed  bool
@@ -96,7 +96,7 @@ func (v *Server) Twin() *Server { return &Server{serverState: v.serverState} }
 // Address returns the host:port at which the other servers reach this one.
 func (v *Server) Address() string { return string(v.name) + ":5432" }
 
-// Upstream returns the value that standbys use to follow this server.
+// Upstream returns the connection details that standbys use to replicate from this server.
 func (v *Server) Upstream() ha.Upstream { return ha.Upstream{Member: v.name, Address: v.Address()} }
 
 // Wipe empties the data directory of a stopped server.

@@ -36,7 +36,8 @@ func (h *Handler) serveChallenge(w http.ResponseWriter, _ *http.Request) {
 	httpkit.WriteJSON(w, http.StatusOK, pledgeChallenge{h.challenges.issue()})
 }
 
-// servePledge answers a signed request, or one that is authenticated like any other.
+// servePledge answers a fail-safe request. The request must be signed, or authenticated like any
+// other API request.
 func (h *Handler) servePledge(w http.ResponseWriter, r *http.Request) {
 	if !strings.HasPrefix(r.Header.Get("Authorization"), signedScheme+" ") {
 		h.serveAPI(route{serve: h.postPledge, changes: true})(w, r)

@@ -32,7 +32,7 @@ const (
 
 // certificate records when a certificate that the member depends on expires.
 type certificate struct {
-	name    string // for operators
+	name    string // the name shown to operators
 	expires time.Time
 }
 

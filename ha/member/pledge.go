@@ -28,7 +28,7 @@ const memberClient = "the other members"
 // memberKeys are derived from the replication password, which all members share.
 type memberKeys struct {
 	signing httpapi.Secret // never sent
-	token   httpapi.Secret // for older releases, which send it
+	token   httpapi.Secret // for older releases, which authenticate by sending a token
 }
 
 // memberKeys returns the keys that were fixed at the start, or else derives them.

@@ -26,7 +26,7 @@ type collection struct {
 	searching bool // this collection repeats the searches that found nothing
 	systemID  string
 	results   map[string]result
-	guessed   map[string]bool // addresses that were probed only as candidates for a downstream
+	guessed   map[string]bool // addresses that were probed only as guesses of a replica's address
 }
 
 func newCollection(previous Snapshot, ports []uint16, now time.Time) *collection {
@@ -114,7 +114,7 @@ func (c *collection) leads(s Snapshot) []string {
 			for _, address := range d.Addresses {
 				follow(address, true)
 				if d.ID != "" {
-					continue // the server knows more than the host
+					continue // the server knows the replica's port as well as its host
 				}
 				for port := range ports {
 					follow(net.JoinHostPort(hostOf(address), port), true)
@@ -223,7 +223,7 @@ func (c *collection) answered() []*Member {
 		if r.err != nil {
 			continue
 		}
-		// Any server may listen at a guessed address.
+		// An unrelated server may be listening at a guessed address.
 		expected := func(d Downstream) bool { return r.member.Role != Primary && d.mayBe(&r.member) }
 		if !c.guessed[address] || followed[address] || slices.ContainsFunc(downstreams, expected) {
 			id := cmp.Or(r.member.ID, address)

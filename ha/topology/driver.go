@@ -109,8 +109,8 @@ const (
 )
 
 // Operator is a driver that can change replication. Every method is idempotent, so that an
-// interrupted recovery can be resumed, and checks its result before it returns. Members are passed
-// as the snapshot has them. An unsupported operation returns [errors.ErrUnsupported].
+// interrupted recovery can be resumed, and checks its result before it returns. The Member arguments
+// come unchanged from the snapshot. An unsupported operation returns [errors.ErrUnsupported].
 type Operator interface {
 	Driver
 	// Supports reports whether an operation is available for a member with the driver's configuration.
@@ -135,7 +135,7 @@ type Operator interface {
 
 // Promotion describes the cluster that a new primary will serve.
 type Promotion struct {
-	Sync     Sync     // the former primary's, which the new primary takes over
+	Sync     Sync     // the former primary's synchronous settings, which the new primary inherits
 	Replicas []Member // the members that will follow the new primary directly
 	Former   Member   // the former primary
 }
@@ -147,10 +147,11 @@ type Lifecycle interface {
 	Start(ctx context.Context, m Member) error
 	// Stop shuts a server down. A primary first sends its remaining log to the connected replicas.
 	Stop(ctx context.Context, m Member) error
-	// Rejoin turns a former primary or a diverged replica, running or stopped, into a replica of parent
-	// without a full copy. If that needs one, it returns [ErrNeedsRebuild].
+	// Rejoin turns a former primary or a diverged replica, running or stopped, into a replica of
+	// parent without a full copy. If a full copy is unavoidable, Rejoin returns [ErrNeedsRebuild].
 	Rejoin(ctx context.Context, m, parent Member) error
-	// Rebuild replaces a member's data with a copy of parent and follows it.
+	// Rebuild replaces a member's data with a copy of the parent's data, and makes the member
+	// replicate from that parent.
 	Rebuild(ctx context.Context, m, parent Member) error
 }
 
@@ -175,6 +176,6 @@ type Hosts struct {
 	// Executor runs programs as the database's operating system user, on the host of a member's
 	// address. If it is nil, operations that need a program are unsupported.
 	Executor plan.Executor
-	BinDir   string   // directory of the database's programs; empty: that of the server's last start, then PATH
+	BinDir   string   // directory of the database's programs; if empty, the directory the server last started from, then PATH
 	Env      []string // environment of the programs, as NAME=value
 }

@@ -171,8 +171,8 @@ next:
 	return GTIDSet{rest}
 }
 
-// covers reports whether s has reached a MariaDB GTID. A floor counts only for servers that s does
-// not know.
+// covers reports whether s has reached a MariaDB GTID. A floor (see [GTIDSet.Floor]) is used only if
+// s has no entry for the server that wrote the GTID.
 func (s GTIDSet) covers(r gtidRange) bool {
 	domain, server, _ := strings.Cut(r.source, "-")
 	if server == anyServer {

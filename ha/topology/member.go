@@ -87,7 +87,7 @@ type Member struct {
 	Started time.Time `json:"started,omitzero"`  // changes at a restart
 	DataDir string    `json:"data_dir,omitempty"`
 	Role    Role      `json:"role,omitempty"`
-	State   string    `json:"state,omitempty"` // in the server's words, such as "Need repair (Disconnected)"
+	State   string    `json:"state,omitempty"` // as reported by the server, such as "Need repair (Disconnected)"
 	// Writable reports whether the server accepts writes from ordinary users.
 	Writable bool    `json:"writable"`
 	Manager  Manager `json:"manager,omitempty"`
@@ -131,7 +131,8 @@ func (m *Member) Receiving() bool {
 // Replicating reports whether the member is receiving and also applies what it receives.
 func (m *Member) Replicating() bool { return m.Receiving() && m.Upstream.Applying }
 
-// LinkState is the state of a replica's receiver. It is empty if the probe may not read it.
+// LinkState is the state of a replica's receiver. It is empty if the probe lacks the privilege to
+// read the state.
 type LinkState string
 
 // The states of a receiver.
@@ -193,9 +194,10 @@ type Downstream struct {
 type Sync struct {
 	// Required is the number of acknowledgements that a commit waits for; 0 means asynchronous.
 	Required int `json:"required"`
-	// Names lists the replicas that may acknowledge. Empty or "*" admits all.
+	// Names lists the replicas that may acknowledge commits. If it is empty or "*", any replica may.
 	Names []string `json:"names,omitempty"`
-	// Setting is the server's own text, such as the value of synchronous_standby_names.
+	// Setting is the raw value that the server reports, such as the value of
+	// synchronous_standby_names.
 	Setting   string `json:"setting,omitempty"`
 	Connected int    `json:"connected"` // connected replicas that may acknowledge
 	Waiting   int    `json:"waiting"`   // commits that are waiting for an acknowledgement
@@ -241,7 +243,7 @@ const (
 type Group struct {
 	Kind      GroupKind `json:"kind"`
 	Name      string    `json:"name,omitempty"`
-	Role      string    `json:"role,omitempty"` // in the server's words, such as "FOLLOWER"
+	Role      string    `json:"role,omitempty"` // as reported by the server, such as "FOLLOWER"
 	Size      int       `json:"size,omitempty"`
 	HasQuorum bool      `json:"has_quorum"`
 	Minority  bool      `json:"minority,omitempty"` // DCF's minority mode is on

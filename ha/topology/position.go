@@ -23,7 +23,7 @@ type Position struct {
 	GTIDs *GTIDSet `json:"gtids,omitempty"`
 }
 
-// Fork is the position at which a history left a timeline.
+// Fork is the WAL position at which a new timeline branched off from an older one.
 type Fork struct {
 	Timeline uint32  `json:"timeline"`
 	End      wal.LSN `json:"end"`

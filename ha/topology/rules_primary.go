@@ -67,13 +67,13 @@ func primaryRules() []rule {
 
 func (n *node) isMain() bool { return n == n.tree.main }
 
-// mainDown excludes groups, which replace their own primary.
+// mainDown reports whether the primary is down. It ignores groups, which replace their own primary.
 func (n *node) mainDown() bool { return n.isMain() && n.Down() && n.Group == nil }
 
 func (n *node) mainUp() bool { return n.isMain() && n.Up() }
 
-// lostByChildren reports whether the replicas that are up confirm that a member is gone. A stopped
-// receiver confirms nothing, so it is enough only if the host itself refuses connections.
+// lostByChildren reports whether the replicas that are up confirm that a member is gone. A replica
+// whose receiver is stopped counts only if the member's host also refuses connections.
 func (n *node) lostByChildren() bool {
 	confirmed := n.witnesses > 0 || (n.up > 0 && n.Failure == Refused)
 	return confirmed && n.receiving == 0 && n.unknown == 0

@@ -16,7 +16,7 @@ type Snapshot struct {
 	Members []Member  `json:"members"` // sorted by address
 	// Seeds are the addresses that the user gave. They are exempt from the allowed networks.
 	Seeds []string `json:"seeds,omitempty"`
-	// Searched is when the collector last tried the addresses that had led to no member.
+	// Searched is when the collector last retried the addresses at which it had found no member.
 	Searched time.Time `json:"searched,omitzero"`
 }
 
@@ -66,7 +66,8 @@ func (s Snapshot) Ancestors(address string) []*Member {
 // Depth returns 0 for a primary, 1 for its replicas, and 2 or more for cascading replicas.
 func (s Snapshot) Depth(address string) int { return len(s.Ancestors(address)) }
 
-// Lag returns how much of its top ancestor's log a member has not applied.
+// Lag returns how far a member's applied position is behind the server at the top of its replication
+// chain.
 func (s Snapshot) Lag(address string) Distance {
 	chain := s.Ancestors(address)
 	if len(chain) == 0 {

@@ -114,7 +114,7 @@ func (d *Device) Arm(ctx context.Context, within time.Duration) (time.Duration, 
 
 // set makes the device fire after at most the given number of seconds.
 func (d *Device) set(seconds int) (time.Duration, error) {
-	serr := d.h.SetTimeout(seconds) // not all devices support this; the timeout read back decides
+	serr := d.h.SetTimeout(seconds) // not all devices support this, so the timeout is read back
 	got, err := d.h.Timeout()
 	if err != nil {
 		return 0, errors.Join(serr, err)

@@ -46,7 +46,7 @@ func ReadFile(path string, limit int64) ([]byte, error) {
 func readUntil(path string, limit int64, deadline time.Time) ([]byte, error) {
 	fail := func(err error) ([]byte, error) { return nil, &fs.PathError{Op: "read", Path: path, Err: err} }
 	if info, err := os.Stat(path); err == nil && info.Mode()&fs.ModeDevice != 0 {
-		return fail(errors.New("is a device")) // opening one can have effects: it arms a watchdog
+		return fail(errors.New("is a device")) // opening a device can have side effects, such as arming a watchdog
 	}
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {

@@ -36,7 +36,7 @@ type reader struct {
 const (
 	bytesPerNode = 64  // a long text counts as several nodes
 	maxMerges    = 32  // nesting depth of merge keys
-	maxSmall     = 100 // nodes of a value with its own JSON form
+	maxSmall     = 100 // maximum nodes in a value that is decoded as JSON
 )
 
 // visit resolves an alias and counts the node. It returns nil when the limit is exceeded,

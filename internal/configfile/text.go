@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/internal/plaintext"
 )
 
-// This file normalizes YAML as people save it: in Windows encodings, with non-breaking spaces from
-// web pages, and indented with tabs, which YAML forbids.
+// This file normalizes YAML text before parsing. It handles Windows encodings, non-breaking spaces
+// copied from web pages, and indentation with tabs, which YAML forbids.
 
 // Decode decodes UTF-8 or UTF-16, and removes a byte order mark.
 func Decode(raw []byte) (string, error) {

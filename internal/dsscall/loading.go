@@ -5,15 +5,15 @@ package dsscall
 
 import "errors"
 
-// Loading passes the library into this process: package dss provides the settings, and a package
-// that uses cgo loads the library. Package dss exposes it to programs as an opaque type.
+// Loading is a request to load the library into this process. Package dss provides the settings, and
+// a package that uses cgo loads the library. Package dss exposes it to programs as an opaque type.
 type Loading struct {
 	Settings Settings
 	Library  Library
 	Version  string
 }
 
-// By opens the library with a function that calls C.
+// By loads the library through the given function, which is implemented with cgo.
 func (l *Loading) By(load func(Settings) (Library, string, error)) (err error) {
 	if l == nil {
 		return errors.New("dsscall: only dss.OpenInProcess may load the library")

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// errServer is the reason that a helper exits after its server has exited.
+// errServer is the error with which the helper exits when the DSS server has exited.
 var errServer = errors.New("dsscall: helper: the server has closed the connection")
 
 // watch detects the server's exit by monitoring the library's sockets for a hang-up. The library

@@ -32,7 +32,8 @@ const (
 	activeSlotFactor = 4
 )
 
-// Inspection is what a server reports beyond the facts that decisions need.
+// Inspection holds diagnostic information about a server that the manager does not need for its
+// decisions.
 type Inspection struct {
 	WritesRefused string // see [ha.Observation]
 	WaitingCommit string // see [ha.Observation]
@@ -58,7 +59,7 @@ type SlotUse struct {
 type Inspector struct {
 	mu      sync.Mutex
 	running bool
-	began   time.Time // the last inspection
+	began   time.Time // when the last inspection started
 	server  inspected
 	result  ha.Observation // only the fields that Apply copies
 	at      time.Time      // when result was obtained
@@ -81,7 +82,7 @@ func (in *Inspector) Apply(pid int, o *ha.Observation, run func(func(context.Con
 	defer in.mu.Unlock()
 	server := inspected{pid, o.Writable}
 	if in.server != server {
-		// The first inspection waits, because a change of roles needs the session.
+		// The first inspection is delayed, because a role change needs the same database session.
 		in.server, in.began, in.result, in.firstReady = server, time.Now(), ha.Observation{}, ""
 	}
 	if time.Since(in.at) < inspectValid {
@@ -93,7 +94,8 @@ func (in *Inspector) Apply(pid int, o *ha.Observation, run func(func(context.Con
 	if !in.running {
 		o.WaitingCommit = in.result.WaitingCommit
 	}
-	// A waiting commit is checked again at once, so that it is reported only once after it ends.
+	// While a commit is waiting, inspect again immediately, so that at most one observation reports
+	// the wait after it has ended.
 	if in.running || (o.WaitingCommit == "" && time.Since(in.began) < inspectInterval) {
 		return
 	}

@@ -21,7 +21,8 @@ type Restricter struct {
 	Log *zap.Logger
 }
 
-// exceeds reports whether a file is the server's and has one of the surplus permissions.
+// exceeds reports whether a file belongs to the server's user and has any of the permissions to be
+// removed.
 func (r Restricter) exceeds(info fs.FileInfo, surplus fs.FileMode) bool {
 	st, ok := info.Sys().(*syscall.Stat_t)
 	plain := info.IsDir() || info.Mode().IsRegular()

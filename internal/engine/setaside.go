@@ -39,7 +39,7 @@ func SetAside(dataDir, runDir string, owner atomicfile.Owner, log *zap.Logger) e
 			continue
 		}
 		if err := os.Rename(filepath.Join(dataDir, entry.Name()), filepath.Join(aside, entry.Name())); err != nil {
-			_ = os.Remove(aside) // stays if it holds something
+			_ = os.Remove(aside) // fails if the directory is not empty
 			return fail(err)
 		}
 	}

@@ -22,8 +22,8 @@ const FsyncOff = "fsync is off: a power loss can destroy commits that this serve
 type SyncGap struct {
 	mu       sync.Mutex
 	server   int
-	good     time.Time // last observation without a cause
-	reported string    // cause from outside an observation
+	good     time.Time // last observation in which commits waited for standbys
+	reported string    // cause reported through Suspect
 
 	cause       string // cause of the open gap; empty for none
 	from, until time.Time

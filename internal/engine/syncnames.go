@@ -18,7 +18,7 @@ import (
 // commits.
 const GuardName = "gausskit:guard"
 
-// GuardNames is the value that lists only the guard.
+// GuardNames is the value of synchronous_standby_names that lists only GuardName.
 const GuardNames = `ANY 1 ("` + GuardName + `")`
 
 // QuoteNames quotes member names for synchronous_standby_names, where an unquoted name cannot

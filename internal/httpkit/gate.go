@@ -109,8 +109,8 @@ func (g *Gate) allow(r *http.Request, changes bool) (Caller, error) {
 }
 
 // fromBrowser reports whether a browser may have sent the request. Any link or image can make a
-// browser send a GET with its saved password or certificate. Without TLS, only the user agent
-// reveals it.
+// browser send a GET with its saved password or certificate. Without TLS, only the User-Agent header
+// identifies a browser.
 func fromBrowser(r *http.Request) bool {
 	has := func(name string) bool { return r.Header.Get(name) != "" }
 	return slices.ContainsFunc([]string{"Sec-Fetch-Site", "Origin", "Referer"}, has) || strings.HasPrefix(r.UserAgent(), "Mozilla/")

@@ -39,7 +39,7 @@ func Serve(ctx context.Context, h http.Handler, l net.Listener, secure *tls.Conf
 	server := &http.Server{
 		Handler: h, ReadHeaderTimeout: HeaderTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: MaxHeaderBytes,
 		BaseContext: func(net.Listener) context.Context { return ctx }, ErrorLog: errorLog, TLSConfig: secure,
-		DisableGeneralOptionsHandler: true, // it answers "OPTIONS *" with 200 on any member
+		DisableGeneralOptionsHandler: true, // the default handler would answer "OPTIONS *" with 200 on any member
 	}
 	failed := make(chan error, 1)
 	go func() {

@@ -17,7 +17,7 @@ import (
 type lease struct {
 	id       dcs.LeaseID
 	ttl      time.Duration
-	deadline time.Duration // renewals are rejected from this time
+	deadline time.Duration // the time after which renewals are rejected
 	sweep    time.Duration // when the entries are removed: deadline, rounded up to Options.Sweep
 	keys     []string      // sorted keys of the entries attached to the lease
 	index    int           // in the heap

@@ -147,7 +147,7 @@ func ForAlarm(code, member, text string) []Remedy {
 	if s := sections()[code]; s.do != "" {
 		out = append(out, Remedy{About: code, Code: code, Do: strings.ReplaceAll(s.do, "MEMBER", cmp.Or(member, "MEMBER"))})
 	}
-	// The section's own examples are matched only to take their words out of the text.
+	// The section's own examples are matched only to remove them from the text.
 	quoted := match(text, func(r *row) bool { return r.Code == "" || r.Code == code })
 	return append(out, slices.DeleteFunc(quoted, func(r Remedy) bool { return r.Code != "" })...)
 }
@@ -167,7 +167,8 @@ func For(text string) []Remedy {
 	return match(text, func(*row) bool { return true })
 }
 
-// match returns the advice of the wanted rows that occur in a text, each advice once.
+// match returns the advice of each selected row whose pattern occurs in the text, without
+// duplicates.
 func match(alarm string, wanted func(*row) bool) []Remedy {
 	var out []Remedy
 	for _, r := range rows() {

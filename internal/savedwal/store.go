@@ -61,8 +61,8 @@ func Validate(cfg ha.WALSaving, dataDir string, report func(field, format string
 	}
 }
 
-// Preserve saves a tail, logs the result and submits it to the reviewer, which may be nil. If
-// Preserve returns nil, the data may be rewound or replaced.
+// Preserve saves the WAL that the upstream lacks, logs the result and submits it to the reviewer,
+// which may be nil. If Preserve returns nil, the data may be rewound or replaced.
 func (s Store) Preserve(ctx context.Context, t Tail, reviewer ha.WALReviewer) error {
 	saved, segments, found, err := t.examine(ctx)
 	if err != nil || !found {
@@ -123,7 +123,8 @@ func addProblem(s *ha.SavedWAL, text string) {
 	s.Problem = strings.TrimPrefix(s.Problem+"; "+text, "; ")
 }
 
-// write creates a set durably, or leaves nothing of it. Older sets are removed only afterwards.
+// write saves a set of WAL files durably, and removes the partial set if it fails. Older sets are
+// removed only after the new one is complete.
 func (s Store) write(ctx context.Context, t Tail, saved ha.SavedWAL, names []string) error {
 	if err := engine.MakeDir(s.cfg.Dir, s.owner); err != nil {
 		return err
@@ -187,8 +188,8 @@ func (s Store) create(root *os.Root, name string, from io.Reader) error {
 	return errors.Join(err, f.Sync(), f.Close())
 }
 
-// prune enforces the retention, and never removes the newest set. Interrupted sets and sets
-// without commits go first.
+// prune removes the sets of saved WAL that exceed the retention limit, but never the newest.
+// Incomplete sets and sets without commits are removed first.
 func (s Store) prune(root *os.Root, newest string) {
 	sets, err := s.sets()
 	sets = slices.DeleteFunc(sets, func(old ha.SavedWAL) bool { return old.Path == newest })

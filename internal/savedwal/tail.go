@@ -18,7 +18,7 @@ import (
 type Tail struct {
 	Dir *walfile.Dir // nil if it could not be listed
 	Log *walfile.Log // WAL of the member's timeline; nil if Dir is nil
-	// Known has the timelines and the fork, as far as the engine knows them.
+	// Known holds the timelines and the position at which they diverge, if the engine knows them.
 	Known ha.SavedWAL
 	// Reported is the end of the WAL according to the server, or 0.
 	Reported ha.LSN

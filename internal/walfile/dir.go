@@ -42,7 +42,7 @@ type Segment struct {
 	Valid bool
 }
 
-// Branch says that the WAL left a timeline at End.
+// Branch records a timeline switch. End is the position at which the old timeline ended.
 type Branch struct {
 	Timeline uint32
 	End      wal.LSN

@@ -115,7 +115,7 @@ func (d directory) acquire(fingerprint string) (*os.File, error) {
 	if err := syscall.FcntlFlock(f.Fd(), syscall.F_SETLK, &syscall.Flock_t{Type: syscall.F_WRLCK}); err != nil {
 		return nil, errors.Join(fmt.Errorf("another store node uses %s: %w", d, err), f.Close())
 	}
-	if _, err := f.WriteAt([]byte(fingerprint), 0); err != nil { // of constant length
+	if _, err := f.WriteAt([]byte(fingerprint), 0); err != nil { // the fingerprint has a constant length
 		return nil, errors.Join(err, f.Close())
 	}
 	return f, nil

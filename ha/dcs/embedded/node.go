@@ -238,7 +238,7 @@ func (n *node) etcdConfig() *embed.Config {
 	files := n.cfg.Certificates
 	cfg.ClientTLSInfo = transport.TLSInfo{
 		CertFile: files.Cert, KeyFile: files.Key, TrustedCAFile: files.CA, ServerName: files.ServerName, ClientCertAuth: true,
-		SkipClientSANVerify: true, // a host with several addresses, or behind NAT, connects from another one
+		SkipClientSANVerify: true, // a host with several addresses, or behind NAT, may connect from an unlisted address
 	}
 	cfg.PeerTLSInfo = cfg.ClientTLSInfo
 

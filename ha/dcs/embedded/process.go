@@ -88,7 +88,7 @@ func runProcess(text string) error {
 
 	// The store holds kilobytes, and shares its host with a database.
 	wal.SegmentSizeBytes = walSegment
-	runtime.GOMAXPROCS(1) // with more, every heartbeat wakes a second thread
+	runtime.GOMAXPROCS(1) // with more threads, every heartbeat wakes a second one
 
 	n, err := newNode(l.Config, newLogger())
 	if err != nil {

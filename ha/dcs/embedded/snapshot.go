@@ -68,7 +68,7 @@ func (n *node) snapshotIfDue(s *etcdserver.EtcdServer) error {
 		return err
 	}
 	var last time.Time
-	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { // files of other names are the operator's
+	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { // files with other names belong to the operator
 		taken, err := time.Parse(snapshotName, e.Name())
 		if err == nil && taken.Before(time.Now()) {
 			last = taken

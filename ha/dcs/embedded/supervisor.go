@@ -49,8 +49,8 @@ type supervisor struct {
 	client *control.Client
 	log    *zap.Logger
 	// access and settings are hashes. A node whose access hash differs cannot be reached, and is
-	// replaced at once. A node whose settings hash differs is replaced when the majority can spare
-	// it.
+	// replaced at once. A node whose settings hash differs is replaced when the other nodes have a
+	// majority without it.
 	access, settings string
 
 	stop    context.CancelFunc
@@ -73,7 +73,8 @@ type supervisor struct {
 }
 
 // Launch starts the node of cfg.Name, or takes over the one that runs in cfg.Dir. A running node
-// with a different configuration or program is restarted when the majority can spare it.
+// with a different configuration or program is restarted when the other nodes have a majority
+// without it.
 //
 // If a node without data cannot start, for example because a port is in use, Launch returns an
 // error. If the node has data, the start is retried in the background, so that the manager can
@@ -93,7 +94,7 @@ func (c Command) Launch(ctx context.Context, cfg control.Config, log *zap.Logger
 			s.report(err)
 			break
 		}
-		if s.child == 0 && s.known != 0 { // it was running already, and must not delay the manager
+		if s.child == 0 && s.known != 0 { // the node was already running, so the manager does not wait for it
 			break
 		}
 	}

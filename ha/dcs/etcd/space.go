@@ -104,7 +104,7 @@ func (s *Store) checkSpace(ctx context.Context) (space dcs.Space, err error) {
 			space.Size, space.Quota = m.size, m.quota
 		}
 	}
-	if space.Quota == 0 { // etcd 3.4 and 3.5 publish it only as a metric
+	if space.Quota == 0 { // etcd 3.4 and 3.5 publish the quota only as a metric
 		if time.Since(c.quotaAt) > quotaTTL {
 			c.quota, c.quotaAt = cmp.Or(s.quotaMetric(ctx), c.quota), time.Now()
 		}
@@ -130,7 +130,8 @@ func (s *Store) allStatuses(ctx context.Context) []*pb.StatusResponse {
 	return slices.DeleteFunc(all, func(r *pb.StatusResponse) bool { return r == nil })
 }
 
-// checkAlarms is for etcd releases that show their status only to root.
+// checkAlarms queries etcd's alarms directly. It is needed for etcd releases that show their status
+// only to root.
 func (s *Store) checkAlarms(ctx context.Context) (dcs.Space, error) {
 	var resp *pb.AlarmResponse
 	err := s.unary(ctx, "space", regardless, func(ctx context.Context, opts ...grpc.CallOption) (err error) {

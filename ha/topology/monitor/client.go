@@ -93,8 +93,9 @@ func (c *Client) Plan(ctx context.Context, cluster string, request recovery.Requ
 	return r.Plan, err
 }
 
-// Start plans a request again, starts it, and returns the operation's ID. If state is not empty, it
-// must be the State of the new plan, or the error is [ErrStale].
+// Start plans a request again, starts it, and returns the operation's ID. The optional state
+// argument is the State field of an earlier plan. If the new plan has a different State, Start
+// returns [ErrStale].
 func (c *Client) Start(ctx context.Context, cluster string, request recovery.Request, state string) (string, error) {
 	r, err := c.call(ctx, command{Kind: "start", Cluster: cluster, Request: request, State: state})
 	return r.Text, err
@@ -133,7 +134,7 @@ func (c *Client) Audit(ctx context.Context, cluster string, limit int) ([]Event,
 	return newest(ctx, c, keyAudit, cluster, limit, func(e Event) time.Time { return e.At })
 }
 
-// History is like [Client.Audit] for the operations that have ended.
+// History is like [Client.Audit], but returns the records of finished operations.
 func (c *Client) History(ctx context.Context, cluster string, limit int) ([]recovery.Record, error) {
 	return newest(ctx, c, keyHistory, cluster, limit, func(r recovery.Record) time.Time { return r.Started })
 }

@@ -76,7 +76,7 @@ func (m *Monitor) newCluster(s ClusterSettings) *cluster {
 
 func (c *cluster) configured() bool { return len(c.settings.Seeds) > 0 }
 
-// alias requires c.mu.
+// alias returns the cluster's alias. The caller must hold c.mu.
 func (c *cluster) alias() string { return cmp.Or(c.rec.Alias, c.settings.Alias) }
 
 // recovers reports whether automatic recovery is enabled. It requires c.mu.
@@ -93,7 +93,7 @@ func (c *cluster) recovers() bool {
 	})
 }
 
-// input returns what planning needs. It requires c.mu.
+// input returns the cluster state that the planner needs. The caller must hold c.mu.
 func (c *cluster) input(now time.Time) recovery.Cluster {
 	s, r := c.rec.Snapshot, &c.m.cfg.Recovery
 	if c.traits == nil {
@@ -155,8 +155,8 @@ func (c *cluster) pollUntil(ctx context.Context) {
 	}
 }
 
-// watchReplicas polls only the members that answer, while the primary is unreachable and a verdict
-// is near. A full poll would take a whole timeout each time.
+// watchReplicas polls only the members that respond. It is used while the primary is unreachable and
+// may soon be declared dead. Each full poll would have to wait for the primary's probe to time out.
 func (c *cluster) watchReplicas(ctx context.Context) {
 	const pause, window = 50 * time.Millisecond, 600 * time.Millisecond
 	for last, polls := time.Now(), 0; polls < 2 || time.Since(last) < window; polls++ {
@@ -276,7 +276,7 @@ func (c *cluster) setFailure(now topology.Snapshot, err error) {
 	failure := ""
 	denied := slices.IndexFunc(now.Members, func(m topology.Member) bool { return m.Failure == topology.Denied })
 	if err != nil {
-		failure, _, _ = strings.Cut(err.Error(), "\n") // the other seeds usually fail alike
+		failure, _, _ = strings.Cut(err.Error(), "\n") // the other seeds usually fail with the same error
 	} else if denied >= 0 && !slices.ContainsFunc(now.Members, func(m topology.Member) bool { return m.Up() }) {
 		failure = "cannot probe " + now.Members[denied].Address + ": " + now.Members[denied].Error
 	}
@@ -326,7 +326,7 @@ func reportsDeath(p topology.Problem) bool {
 	}, p.Code)
 }
 
-// detected requires c.mu.
+// detected must be called with c.mu held.
 func (c *cluster) detected(t *term, p topology.Problem) {
 	c.audit(c.m.cfg.Name, "detection", p.Member, "%s on %s: %s", p.Code, p.Member, p.Evidence)
 	now := time.Now()

@@ -226,7 +226,7 @@ func (c *cluster) change(t *term, cmd command) error {
 	return err
 }
 
-// apply requires c.mu.
+// apply applies a command to the cluster's record. The caller must hold c.mu.
 func (c *cluster) apply(cmd *command) error {
 	if c.unreadable {
 		return fmt.Errorf("%w: %s", ErrRefused, c.obstacle())
@@ -270,7 +270,7 @@ func (c *cluster) apply(cmd *command) error {
 	return nil
 }
 
-// forget requires c.mu.
+// forget executes a forget command. The caller must hold c.mu.
 func (c *cluster) forget(cmd *command) error {
 	s := &c.rec.Snapshot
 	m := s.Member(cmd.Member)
@@ -298,7 +298,7 @@ func (c *cluster) forget(cmd *command) error {
 	return nil
 }
 
-// edit requires c.mu.
+// edit executes an edit command. The caller must hold c.mu.
 func (c *cluster) edit(cmd *command) error {
 	e := &cmd.Edit
 	var changes []string

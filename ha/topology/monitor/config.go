@@ -126,7 +126,7 @@ type Recovery struct {
 	// ReconnectTimeout is the time allowed for replicas to reconnect to an unreachable primary
 	// before that primary counts as dead. Default 500ms.
 	ReconnectTimeout time.Duration `json:"reconnectTimeout,omitempty"`
-	// StepTimeout ends a step that makes no progress. Default 15s.
+	// StepTimeout is how long a step may go without progress before it is aborted. Default 15s.
 	StepTimeout time.Duration `json:"stepTimeout,omitempty"`
 	// SameZone limits failovers to the zone of the old primary. Default false.
 	SameZone bool `json:"sameZone,omitempty"`

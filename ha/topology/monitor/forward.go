@@ -24,7 +24,7 @@ import (
 // commandTimeout bounds a command. Operations that it starts run longer.
 const commandTimeout = 20 * time.Second
 
-// answer is a result or an error in the store.
+// answer is the result or error of a forwarded command, as written to the store.
 type answer struct {
 	Result result `json:"result"`
 	Error  string `json:"error,omitempty"`
@@ -60,7 +60,7 @@ func forward(ctx context.Context, store dcs.Store, cmd command) (result, error) 
 	defer func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 		defer cancel()
-		_ = store.Revoke(ctx, lease) // otherwise it expires
+		_ = store.Revoke(ctx, lease) // if this fails, the lease expires by itself
 	}()
 	id := rand.Text()
 	if _, err := store.Commit(ctx, dcs.Txn{Then: []dcs.Op{{Key: keyRequests + id, Value: value, Lease: lease}}}); err != nil {

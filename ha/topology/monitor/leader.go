@@ -53,7 +53,8 @@ func (t *term) spawn(task func()) bool {
 	return !t.closed
 }
 
-// commit writes to the store only if this term still holds the lease. The changes are repeatable.
+// commit writes to the store only if this term still holds the lease. The changes are safe to apply
+// more than once.
 func (t *term) commit(ops ...dcs.Op) error {
 	const attempts, timeout = 3, 2 * time.Second
 	txn := dcs.Txn{If: []dcs.Cond{{Key: keyActive, Modified: t.revision}}, Then: ops}
@@ -136,7 +137,8 @@ func (m *Monitor) reportStore(leader Instance, err error) {
 	m.notify(func(s *Status) { s.Leader, s.StoreError = leader, text })
 }
 
-// tryLease returns a new term, or else the active instance.
+// tryLease tries to make this instance active. It returns the new term if it succeeds, and otherwise
+// the instance that is active.
 func (m *Monitor) tryLease(life context.Context) (*term, Instance, error) {
 	ctx, cancel := context.WithTimeout(life, m.cfg.Lease)
 	defer cancel()
@@ -203,7 +205,7 @@ func (m *Monitor) lead(t *term) {
 	t.tasks.Wait()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.ctx), time.Second)
 	defer cancel()
-	_ = t.store.Revoke(ctx, t.lease) // otherwise it expires
+	_ = t.store.Revoke(ctx, t.lease) // if this fails, the lease expires by itself
 }
 
 // load reads the records at the start of a term. Those that the store lacks are written again.

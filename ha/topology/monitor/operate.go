@@ -104,12 +104,13 @@ func preempts(urgent, running recovery.Request) bool {
 	return false
 }
 
-// coolDownKey separates the kinds of problems and the members, so that one never blocks another.
+// coolDownKey returns the key under which a cool-down is stored. Each kind of problem and each
+// member has its own key, so that a cool-down does not block unrelated operations.
 func coolDownKey(r recovery.Request) string {
 	return strings.TrimSuffix(string(r.Operation)+"/"+r.Member, "/")
 }
 
-// coolsUntil requires c.mu.
+// coolsUntil returns the time at which a cool-down ends. The caller must hold c.mu.
 func (c *cluster) coolsUntil(r recovery.Request) time.Time {
 	until := c.rec.CoolDowns[coolDownKey(r)]
 	if failover := c.rec.CoolDowns[string(recovery.Failover)]; r.Operation == recovery.Verify && failover.After(until) {
@@ -133,7 +134,7 @@ func (c *cluster) begin(t *term, input recovery.Cluster, r recovery.Record) stri
 	return r.ID
 }
 
-// routine reports whether an operation is too frequent and harmless for the history.
+// routine reports whether an operation is too frequent and harmless to be recorded in the history.
 func routine(r *recovery.Record) bool {
 	return r.Automatic && r.Plan.Request.Operation == recovery.Verify
 }
@@ -156,7 +157,7 @@ func title(r *recovery.Record) string {
 	return text
 }
 
-// resume requires c.mu.
+// resume continues an unfinished operation. The caller must hold c.mu.
 func (c *cluster) resume(t *term) {
 	j := new(recovery.Job)
 	if err := json.Unmarshal(c.rec.Job, j); err != nil {

@@ -27,8 +27,8 @@ const (
 // emptied store is refilled.
 type record struct {
 	Name string `json:"name"`
-	// Version rises with each write. It is a timestamp where possible, so that it orders the
-	// records from before and after a loss of the store.
+	// Version increases with each write. It is a timestamp where possible, so that versions remain
+	// comparable even after the store has lost its data.
 	Version    int64 `json:"version"`
 	Configured bool  `json:"configured,omitempty"` // the cluster comes from the configuration file
 	Forgotten  bool  `json:"forgotten,omitempty"`
@@ -127,7 +127,7 @@ func (m *Monitor) adopt(e dcs.Entry) {
 			c.mu.Unlock()
 		}
 		return
-	case c == nil && (rec.Forgotten || rec.Configured): // it has been removed from the file
+	case c == nil && (rec.Forgotten || rec.Configured): // the cluster was removed from the configuration file
 		return
 	case c == nil:
 		c, _ = m.ensure(record{Name: name})

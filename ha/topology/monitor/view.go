@@ -39,8 +39,8 @@ type Cluster struct {
 	CoolDown time.Time `json:"cool_down,omitzero"`
 	// Acknowledged is the last acknowledgement. It covers the operations that had ended by then.
 	Acknowledged *Event `json:"acknowledged,omitempty"`
-	// Failover is the plan of an automatic failover if the primary died now. [Monitor.Clusters]
-	// omits it.
+	// Failover is the plan that an automatic failover would follow if the primary died now.
+	// [Monitor.Clusters] omits it.
 	Failover *recovery.Plan `json:"failover,omitempty"`
 }
 
@@ -113,8 +113,8 @@ func (m *Monitor) Status() Status {
 	return s
 }
 
-// Changed returns a channel that is closed at the next poll or other change. With many clusters
-// that is almost at once, so callers should limit their rate.
+// Changed returns a channel that is closed at the next poll or other change. With many clusters the
+// channel is closed almost immediately, so callers should limit their rate.
 func (m *Monitor) Changed() <-chan struct{} {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -30,7 +30,7 @@ type Config struct {
 	// Clients lists who may use the API. A token is also accepted as the password of basic
 	// authentication.
 	Clients []httpapi.Client
-	// OpenRead allows reading without authentication. Changes still require a client.
+	// OpenRead allows reading without authentication. Changes still require an authenticated client.
 	OpenRead bool
 	// Hosts are the domain names to accept in the Host header of requests without a token.
 	Hosts []string

@@ -94,7 +94,8 @@ func (h *Handler) legacyCandidate(r *request) (any, error) {
 		if name != r.PathValue("rule") {
 			continue
 		}
-		// Cron jobs repeat this request every few minutes, which would flush the audit log.
+		// Cron jobs repeat this request every few minutes, which would push older entries out of the
+		// audit log.
 		if s.Traits[s.member.Address].Promotion != rule {
 			err = r.client.Edit(r.Context(), s.Name, monitor.Edit{Member: s.member.Address, Promotion: &rule})
 		}

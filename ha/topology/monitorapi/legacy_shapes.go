@@ -150,7 +150,7 @@ func promotionRules() map[recovery.Promotion]string {
 	return map[recovery.Promotion]string{recovery.Prefer: "prefer", recovery.Neutral: "neutral", recovery.Avoid: "prefer_not", recovery.Never: "must_not"}
 }
 
-// roleOf returns a member's role in Ham4DB's words.
+// roleOf returns the name that Ham4DB uses for a member's role.
 func roleOf(s topology.Snapshot, m *topology.Member) string {
 	switch {
 	case m.Role == topology.Primary:

@@ -115,7 +115,8 @@ func synchronous(s topology.Snapshot, m *topology.Member) bool {
 	return slices.ContainsFunc(parent.Downstreams, func(d topology.Downstream) bool { return d.Member == m.Address && d.Synchronous })
 }
 
-// lagOf returns a replica's lag. A comparison with a primary that is down would understate it.
+// lagOf returns a replica's lag. A primary that is down is not used for the comparison, because its
+// last known position would understate the lag.
 func lagOf(s topology.Snapshot, m *topology.Member) (lag topology.Distance, known bool) {
 	chain := s.Ancestors(m.Address)
 	if !m.Up() || len(chain) == 0 {

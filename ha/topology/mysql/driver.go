@@ -131,7 +131,7 @@ func (d *Driver) use(ctx context.Context, address string, f func(*session) error
 			}
 		}
 		err := f(s)
-		// A session keeps the global privileges that it started with, so a GRANT needs a new one.
+		// A session keeps the global privileges that it started with, so a GRANT needs a new session.
 		broken := s.broken || isDenied(err)
 		s.broken = broken || (s.denied && time.Since(s.opened) > slowFactsTTL)
 		d.release(s)

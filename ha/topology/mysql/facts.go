@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 )
 
-// slowFacts change rarely and are expensive to read.
+// slowFacts holds the server properties that change rarely and are expensive to read.
 type slowFacts struct {
 	read, started   time.Time
 	noProcess       bool // the account sees only its own sessions
@@ -43,7 +43,7 @@ func (d *Driver) slowFacts(ctx context.Context, s *session, r *reading) (slowFac
 		if err := f.readStartup(ctx, s); err != nil {
 			return f, err
 		}
-		// Each attempt during a block would leave a thread behind on the server.
+		// While commits are blocked, each attempt would leave a hung thread on the server.
 		if r.mariaDB && r.variables.on("log_bin") && r.sync().LongestWait < 2*time.Second {
 			d.readPurged(ctx, s.address, r, &f)
 		}

@@ -170,13 +170,13 @@ func (o *operation) repoint(ctx context.Context, source *operation) error {
 		return err
 	}
 	c, options := o.channel(), ""
-	if c["replica_heartbeat_period"] != "" { // a change of the host would reset it
+	if c["replica_heartbeat_period"] != "" { // changing the source host would reset the heartbeat period
 		options = o.sql(", SOURCE_HEARTBEAT_PERIOD = %.3f", c.seconds("replica_heartbeat_period").Seconds())
 	}
 	if err := o.stopReceiver(ctx); err != nil {
 		return err
 	}
-	if err := o.awaitSource(ctx, source); err != nil { // it may have received more
+	if err := o.awaitSource(ctx, source); err != nil { // the replica may have received more transactions
 		if receiverRuns(c) {
 			err = errors.Join(err, o.onChannel(ctx, "START REPLICA IO_THREAD"))
 		}

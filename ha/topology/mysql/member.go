@@ -35,7 +35,7 @@ const (
 	heartbeatSlack = 200 * time.Millisecond
 )
 
-// member interprets a reading. It does no I/O.
+// member converts the values read from a server to a topology.Member. It does no I/O.
 func (r *reading) member(account string) (m topology.Member, err error) {
 	v := r.variables
 	m = topology.Member{
@@ -227,7 +227,7 @@ func (r *reading) downstreams() []topology.Downstream {
 	for _, replica := range r.replicas {
 		d := topology.Downstream{
 			ID: replica["replica_uuid"], Name: serverName(replica["server_id"]), Streaming: true,
-			// The server tells only how many replicas acknowledge.
+			// The server reports how many replicas acknowledge commits, but not which ones.
 			Synchronous: r.variables.on(sourceEnabled) && r.status.number("rpl_semi_sync_source_clients") >= uint64(len(r.replicas)),
 		}
 		for _, host := range append([]string{replica["host"]}, hosts...) {
@@ -237,7 +237,7 @@ func (r *reading) downstreams() []topology.Downstream {
 		}
 		list = append(list, d)
 	}
-	if len(list) == 0 { // the account may not list the replicas
+	if len(list) == 0 { // the account may lack the privilege to list replicas
 		for _, host := range hosts {
 			list = append(list, topology.Downstream{Addresses: []string{net.JoinHostPort(host, r.variables["port"])}, Streaming: true})
 		}

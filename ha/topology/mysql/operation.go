@@ -38,15 +38,16 @@ func (d *Driver) canRun(command []string) bool {
 	return d.config.Hosts.Executor != nil && len(command) > 0
 }
 
-// operation is a session with the state that it last read. Operations decide on that state, never on
-// the snapshot, so that they can be repeated.
+// operation holds a session and the server state that was last read through it. Operations base
+// their decisions on that state, never on the snapshot, so that they can be repeated safely.
 type operation struct {
 	*session
 	state
 	driver *Driver
 }
 
-// state embeds the reading one level deeper, so that the session's release is the one in effect.
+// state wraps the reading in another level of embedding, so that the session's release field takes
+// precedence over the reading's.
 type state struct {
 	*reading
 	received, applied, purged topology.Position

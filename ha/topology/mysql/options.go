@@ -21,7 +21,7 @@ import (
 	"github.com/gausskit/gausskit/internal/plaintext"
 )
 
-// login is what a new connection needs.
+// login holds the credentials and TLS settings for a new connection.
 type login struct {
 	user, password string
 	tls            *tls.Config // nil: no TLS
@@ -213,7 +213,8 @@ func withoutComment(line string) string {
 	return line
 }
 
-// sslMode returns MySQL's ssl-mode, or what MariaDB's options mean in its terms.
+// sslMode returns the value of MySQL's ssl-mode option, or the mode that is equivalent to MariaDB's
+// TLS options.
 func (o options) sslMode() string {
 	enabled := func(name string) bool { return slices.Contains([]string{"1", "on", "true"}, strings.ToLower(o[name])) }
 	switch {

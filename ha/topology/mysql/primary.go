@@ -72,7 +72,7 @@ func (o *operation) requireAcknowledgements(ctx context.Context, p topology.Prom
 	return o.set(ctx, sourceEnabled, "ON")
 }
 
-// readOnly returns the variable that rejects the most writes.
+// readOnly returns the name of the strictest read-only variable that the server supports.
 func (r release) readOnly() string { return r.pick("super_read_only", "read_only") }
 
 // persistReadOnly makes the server start read-only. Otherwise it would come back from a crash

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// release is a server's product and version. It decides the spelling of statements.
+// release is a server's product and version. It determines which SQL keywords the driver uses.
 type release struct {
 	version string // such as "8.4.2"
 	number  int    // such as 80402
@@ -42,8 +42,8 @@ func (r release) statusSchema() string { return r.pick("performance_schema", "in
 // concurrent use.
 var oldWords = strings.NewReplacer("SHOW REPLICAS", "SHOW SLAVE HOSTS", "REPLICATION SOURCE", "MASTER", "REPLICA", "SLAVE", "SOURCE_", "MASTER_")
 
-// sql translates a replication statement from the words of MySQL 8.0.23 and later, and then formats
-// it. The arguments are not translated.
+// sql takes a replication statement written in the syntax of MySQL 8.0.23 and later, translates its
+// keywords for this server, and then formats it. The arguments are not translated.
 func (r release) sql(format string, args ...any) string {
 	if !r.mysqlSince(80023) {
 		format = oldWords.Replace(format)
@@ -51,7 +51,7 @@ func (r release) sql(format string, args ...any) string {
 	return fmt.Sprintf(format, args...)
 }
 
-// canonical returns the name of a column or variable in lower case and in the words of MySQL 8.4.
+// canonical returns the name of a column or variable in lower case as MySQL 8.4 spells it.
 func canonical(name string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(strings.ToLower(name), "master", "source"), "slave", "replica")
 }

@@ -125,7 +125,7 @@ func (o *operation) awaitApplier(ctx context.Context, done func() bool) error {
 }
 
 // rescueRelayLog applies the relay log of a MariaDB replica whose threads are both stopped. Only a
-// replica that goes by file position keeps the log when a thread starts.
+// replica that replicates by file position instead of GTID keeps the log when a thread starts.
 func (o *operation) rescueRelayLog(ctx context.Context) error {
 	c, received := o.channel(), o.received
 	err := o.onChannel(ctx, "CHANGE MASTER TO MASTER_USE_GTID = no, RELAY_LOG_FILE = %s, RELAY_LOG_POS = %d", quote(c["relay_log_file"]), c.number("relay_log_pos"))

@@ -12,8 +12,9 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/internal/pgsql"
 )
 
-// functions are shared by all scripts. gs_ctl fails instead of waiting if another gs_ctl of the same user
-// is running. Its output goes to a file, because a server that it starts would keep a pipe open.
+// functions defines the shell functions that all scripts share. gs_ctl fails instead of waiting if
+// another gs_ctl of the same user is running. Its output goes to a file, because a server that it
+// starts would keep a pipe open.
 const functions = `
 ctl() {
 	log=$data.gausskit-ctl.log
@@ -66,13 +67,15 @@ func (d *Driver) Start(ctx context.Context, m topology.Member) error {
 	return pgsql.Failed(err, "start", m)
 }
 
-// Stop implements [topology.Lifecycle]. If a fast shutdown takes over a minute, it is made immediate.
+// Stop implements [topology.Lifecycle]. If a fast shutdown takes over a minute, Stop switches to an
+// immediate shutdown.
 func (d *Driver) Stop(ctx context.Context, m topology.Member) error {
 	_, err := d.run(ctx, m, `[ -d "$data" ] || { echo "$data does not exist"; exit 1; }; stop; ! running`)
 	return pgsql.Failed(err, "stop", m)
 }
 
-// below returns the mode in which a member follows parent.
+// below returns the server mode (standby or cascade standby) that a member needs to replicate from
+// the given parent.
 func (d *Driver) below(ctx context.Context, m, parent topology.Member) (string, error) {
 	if m.Address == parent.Address {
 		return "", errors.New("the parent is the same server")

@@ -85,7 +85,8 @@ func optional(ctx context.Context, conn *pgsql.Conn, query string) (pgsql.Rows, 
 	return results[0], nil
 }
 
-// greet reads what does not change during a session, and then names the session.
+// greet reads the values that stay constant during a session, and then sets the session's
+// application name.
 func greet(ctx context.Context, conn *pgsql.Conn) error {
 	row, err := conn.Row(ctx, "SELECT version() AS version, current_setting('application_name') AS name")
 	if err != nil {
@@ -141,8 +142,8 @@ type channel struct {
 	address string
 }
 
-// channels assumes that the peers have the same distance between their SQL and replication ports as
-// this server, because a channel lists only the latter.
+// channels parses the replconninfo settings. They list only a peer's replication port, so its SQL
+// port is assumed to be at the same offset from that port as on this server.
 func (s state) channels() []channel {
 	var channels []channel
 	for slot := range replconn.Slots() {
@@ -308,7 +309,7 @@ func (s state) readDownstreams(m *topology.Member) {
 				d.Addresses = append(d.Addresses, c.address)
 			}
 		}
-		if sender.Int("sync_priority") > 0 || role == "" { // without rights, assume that it counts
+		if sender.Int("sync_priority") > 0 || role == "" { // without privileges to check, assume that the standby is synchronous
 			m.Sync.Connected++
 		}
 		m.Downstreams = append(m.Downstreams, d)

@@ -16,10 +16,10 @@ import (
 	"github.com/gausskit/gausskit/ha/wal"
 )
 
-// functions are shared by all scripts. Only the statuses 3 (stopped) and 4 (no data) of pg_ctl show that
-// no server runs. start reuses the options of the last start, such as the location of the configuration
-// file, but not a relative data directory. A fast shutdown waits for the standbys, or for a frozen
-// server, so it is followed by an immediate one.
+// functions defines the shell functions that all scripts share. Only the statuses 3 (stopped) and 4
+// (no data) of pg_ctl show that no server runs. start reuses the options of the last start, such as
+// the location of the configuration file, but not a relative data directory. A fast shutdown waits
+// for the standbys, or for a frozen server, so it is followed by an immediate one.
 const functions = `
 running() {
 	status=0; pg_ctl status -D "$data" >/dev/null || status=$?
@@ -101,7 +101,8 @@ func (d *Driver) Start(ctx context.Context, m topology.Member) error {
 	return pgsql.Failed(err, "start", m)
 }
 
-// Stop implements [topology.Lifecycle]. If a fast shutdown takes over a minute, it is made immediate.
+// Stop implements [topology.Lifecycle]. If a fast shutdown takes over a minute, Stop switches to an
+// immediate shutdown.
 func (d *Driver) Stop(ctx context.Context, m topology.Member) error {
 	_, err := d.run(ctx, m, `[ -f "$data/PG_VERSION" ] || { echo "$data is not a data directory"; exit 1; }; stop`, "")
 	return pgsql.Failed(err, "stop", m)
@@ -110,7 +111,7 @@ func (d *Driver) Stop(ctx context.Context, m topology.Member) error {
 // source is what a member needs in order to copy and follow a parent.
 type source struct {
 	member   topology.Member
-	conninfo string // of the driver's login, without the password
+	conninfo string // connection string for the driver's login, without the password
 	password string // a line for the scripts
 	settings string // lines for postgresql.auto.conf
 }
@@ -221,7 +222,8 @@ func controlField(control, name string) string {
 }
 
 // stoppedBeforeFork reports whether the parent has a primary's shutdown checkpoint, as after a
-// switchover. No rewind is needed then, so neither are checksums or wal_log_hints.
+// switchover. In that case the member can rejoin without pg_rewind, and so does not need checksums
+// or wal_log_hints.
 func stoppedBeforeFork(control string, parent topology.Position) bool {
 	checkpoint, lsnErr := wal.ParseLSN(controlField(control, "Latest checkpoint location"))
 	timeline, err := strconv.ParseUint(controlField(control, "Latest checkpoint's TimeLineID"), 10, 32)

@@ -50,7 +50,8 @@ type session struct {
 	now topology.Member
 }
 
-// on calls do with a new session. It refuses a server of another cluster.
+// on opens a new session to a member and passes it to the callback. It fails if the server belongs
+// to another cluster.
 func (d *Driver) on(ctx context.Context, m topology.Member, do func(session) error) error {
 	conn, err := d.pool.Connect(ctx, m.Address)
 	if err != nil {
@@ -256,7 +257,7 @@ func (d *Driver) Promote(ctx context.Context, m topology.Member, p topology.Prom
 	return pgsql.Failed(err, "promote", m)
 }
 
-// pointAt returns conninfo with another server.
+// pointAt returns conninfo with its host and port replaced by those of another server.
 func pointAt(conninfo pgsql.Conninfo, address string) pgsql.Conninfo {
 	conninfo["host"], conninfo["port"], _ = net.SplitHostPort(address) // members have valid addresses
 	delete(conninfo, "hostaddr")
@@ -280,7 +281,7 @@ func (d *Driver) Follow(ctx context.Context, m, parent topology.Member) error {
 			if source = p.now; source.ID == s.now.ID {
 				return errors.New("the parent is the same server")
 			}
-			// An incomplete last record that the new primary discarded is no divergence.
+			// An incomplete last record that the new primary discarded does not count as divergence.
 			if s.now.Applied.Compare(source.Received) == topology.Diverged {
 				return fmt.Errorf("%w: it is at %s, which is not in the history of %s", topology.ErrNeedsRebuild, s.now.Applied, parent.Address)
 			}
@@ -380,7 +381,7 @@ func (s session) unfence(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		// Commits that the fence holds must not be acknowledged by lifting it.
+		// Lifting the fence must not acknowledge the commits that it has been blocking.
 		if err := s.disconnectClients(ctx); err != nil {
 			return err
 		}

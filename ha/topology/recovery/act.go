@@ -118,7 +118,7 @@ func (x *execution) then(err error, effect func(*Job)) error {
 }
 
 // whileProgressing returns a context that ends when a member has applied nothing for StepTimeout.
-// The steps that do not wait for the applier get that much time in all.
+// The steps that do not wait for the applier are limited to StepTimeout in total.
 func (x *execution) whileProgressing(ctx context.Context, s Step, m topology.Member) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	applies := slices.Contains([]Action{ActCatchUp, ActApply, ActDetach, ActPromote, ActFollow, ActSwitchover}, s.Action)
@@ -140,7 +140,8 @@ func (x *execution) whileProgressing(ctx context.Context, s Step, m topology.Mem
 	return ctx, func() { cancel(nil); watcher.Wait() }
 }
 
-// reconnect returns when the replica streams again or its time is up. The next poll shows which.
+// reconnect makes a replica reconnect, and returns when the replica streams again or the timeout
+// expires. The next poll shows whether it succeeded.
 func (x *execution) reconnect(ctx context.Context, m topology.Member) error {
 	reconnector, ok := x.Operator.(topology.Reconnector)
 	if !ok {
@@ -254,7 +255,8 @@ func (x *execution) promote(ctx context.Context, s Step, m topology.Member) erro
 	}
 	now := x.Probe(ctx, m)
 	x.change(func(j *Job) {
-		// The promotion must have kept what the election promised.
+		// The promoted server must still have all the changes that it was expected to have when it was
+		// elected.
 		if lacks := now.Received.Lacks(s.Position); now.Up() && lacks.Transactions > 0 {
 			j.Plan.NoLoss = false
 			j.Plan.Risks = with(j.Plan.Risks, fmt.Sprintf("%s lacks %v that it had received before its promotion", m.Address, lacks))

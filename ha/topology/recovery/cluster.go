@@ -18,7 +18,8 @@ type Cluster struct {
 	Evidence Evidence          `json:"evidence"`
 	Traits   map[string]Traits `json:"traits,omitempty"` // by address
 	Policy   Policy            `json:"policy"`
-	// Operator is asked only what it supports. If it is nil, every operation is refused.
+	// Operator is used only to check which operations the driver supports. If it is nil, every
+	// operation is refused.
 	Operator topology.Operator `json:"-"`
 }
 
@@ -40,7 +41,7 @@ func (p Promotion) Valid() bool {
 
 func (p Promotion) rank() int { return map[Promotion]int{Prefer: -1, Avoid: 1, Never: 2}[p] }
 
-// Traits are what operators have said about a member.
+// Traits holds the settings that operators have assigned to a member.
 type Traits struct {
 	Zone      string            `json:"zone,omitempty"`
 	Promotion Promotion         `json:"promotion,omitempty"`
@@ -56,15 +57,17 @@ type Policy struct {
 	Automatic     bool     `json:"automatic,omitempty"`      // automatic recovery is on
 	SameZone      bool     `json:"same_zone,omitempty"`      // fail over only within the primary's zone
 	AllowUnfenced bool     `json:"allow_unfenced,omitempty"` // promote although an asynchronous primary is not fenced
-	Rebuild       bool     `json:"rebuild,omitempty"`        // a rejoin that loses nothing may fall back to a copy
+	Rebuild       bool     `json:"rebuild,omitempty"`        // a rejoin may fall back to a full copy if no acknowledged commit is lost
 	Hooks         []Moment `json:"hooks,omitempty"`          // the moments that have hooks
 }
 
-// State is what the servers themselves do not remember about a cluster. It must be stored.
+// State holds the facts about a cluster that cannot be read from its servers. The caller must
+// persist it.
 type State struct {
 	Primary string            `json:"primary,omitempty"`
 	Former  map[string]Former `json:"former,omitempty"` // replaced primaries that are not replicas yet
-	// Strays became primaries while Primary was running. They are neither adopted nor fenced.
+	// Strays lists the members that became primaries while Primary was running. They are neither
+	// adopted nor fenced.
 	Strays []string `json:"strays,omitempty"`
 	// Detached are the replicas that an operation has detached and not yet attached.
 	Detached []string `json:"detached,omitempty"`
@@ -78,15 +81,15 @@ type State struct {
 
 // Former describes a replaced primary.
 type Former struct {
-	// Inferred reports that no operation is known to have replaced it.
+	// Inferred reports that the replacement was deduced from polls, not made by a known operation.
 	Inferred bool `json:"inferred,omitempty"`
-	// NoLoss reports that it has no acknowledged commit that its successor lacks.
+	// NoLoss reports that the new primary has every commit that this former primary acknowledged.
 	NoLoss bool `json:"no_loss,omitempty"`
 	Fenced bool `json:"fenced,omitempty"`
 	// Rejoining reports that a rejoin has begun, and may have left the server stopped.
 	Rejoining bool `json:"rejoining,omitempty"`
-	// NeedsRebuild reports that a rejoin has found that only a new copy helps. Another attempt would
-	// save its WAL once more, and repeated attempts would fill its disk.
+	// NeedsRebuild reports that a rejoin failed because the member needs a full copy. Each further
+	// attempt would save the member's WAL again, and would eventually fill its disk.
 	NeedsRebuild bool `json:"needs_rebuild,omitempty"`
 }
 
@@ -109,7 +112,7 @@ func (s *State) replace(primary string, old Former) {
 	s.settle(primary)
 }
 
-// settle records that a member is where it belongs.
+// settle records that a member has reached its intended place in the replication tree.
 func (s *State) settle(address string) {
 	delete(s.Former, address)
 	s.Strays, s.Detached = without(s.Strays, address), without(s.Detached, address)
@@ -171,11 +174,12 @@ func (s *State) trackReplica(now topology.Snapshot, m *topology.Member) {
 
 func (s *State) trackSecondPrimary(now topology.Snapshot, m, primary *topology.Member) {
 	former, known := s.Former[m.Address]
-	// The WAL history is a witness too: it shows a former primary even if the state was lost.
+	// The timeline history also identifies a former primary, even if the stored state was lost.
 	leftBehind := slices.ContainsFunc(primary.Received.History, func(f topology.Fork) bool { return f.Timeline == m.Received.Timeline })
 	switch {
 	case known && m.Writable:
-		// It has acknowledged nothing new only if it still waits for replicas that it does not have.
+		// New acknowledged commits on the former primary can be ruled out only if it still requires more
+		// synchronous replicas than are connected.
 		former.Fenced = false
 		former.NoLoss = former.NoLoss && m.Sync.Strict() && stillConnected(now, m) < m.Sync.Required
 		s.Former[m.Address] = former

@@ -47,7 +47,7 @@ func (p *planner) elect(old *topology.Member, f findings) {
 	has := f.Positions[target.Address]
 	if source := p.source(target, f.Positions); source != nil {
 		has = f.Positions[source.Address]
-		if source.Binlog != nil { // it passes on only what it has applied
+		if source.Binlog != nil { // a MySQL replica forwards only the transactions that it has applied
 			p.add(Step{Action: ActApply, Member: source.Address, Parent: source.Address, Position: has})
 		}
 		p.add(Step{Action: ActFollow, Member: target.Address, Parent: source.Address})
@@ -63,12 +63,13 @@ func (p *planner) elect(old *topology.Member, f findings) {
 	}
 	p.hook(AfterFailover)
 	p.hook(AfterRecovery)
-	if !f.Fenced && slices.Contains(p.Policy.Hooks, FenceHost) { // it could still serve stale reads
+	if !f.Fenced && slices.Contains(p.Policy.Hooks, FenceHost) { // the old primary could still serve stale reads
 		p.add(Step{Action: ActFenceHost, Member: old.Address, Optional: true})
 	}
 }
 
-// judge decides whether a primary with the position has may replace old, and what that loses.
+// judge decides whether a member at the given position may replace the old primary, and which
+// commits would be lost.
 func (p *planner) judge(old *topology.Member, has topology.Position, f findings) {
 	complete := true
 	for _, m := range p.where(func(m *topology.Member) bool { return !f.Positions[m.Address].IsZero() }) {
@@ -188,7 +189,7 @@ func (p *planner) unable(old, m *topology.Member, positions map[string]topology.
 	return ""
 }
 
-// unwanted returns why a member is promoted only by force, or "".
+// unwanted returns the reason why promoting a member requires Force, or "" if it does not.
 func (p *planner) unwanted(old, m *topology.Member) string {
 	traits := p.Traits[m.Address]
 	switch {
@@ -260,7 +261,8 @@ func release(m *topology.Member) []int {
 	return numbers
 }
 
-// source returns the furthest replica from which target can fetch what it lacks, or nil.
+// source returns the most advanced replica from which the target can fetch its missing changes, or
+// nil.
 func (p *planner) source(target *topology.Member, positions map[string]topology.Position) *topology.Member {
 	var best *topology.Member
 	has := positions[target.Address]

@@ -107,7 +107,8 @@ func (e *Evidence) look(p *topology.Member, before topology.Snapshot, regrouped 
 	}
 }
 
-// own returns the part of a replica's position that came from the primary. A diverged WAL has none.
+// own returns the part of a replica's position that came from the primary. For a replica whose WAL
+// has diverged, that part is empty.
 func (e *Evidence) own(address string, has topology.Position) topology.Position {
 	errant, foreign := e.Foreign[address]
 	switch {
@@ -128,7 +129,8 @@ func (c *Cluster) serving(old *topology.Member) *topology.Member {
 	return old
 }
 
-// unproven returns why the primary's synchronous rule proves nothing, or "" if it holds.
+// unproven returns the reason why the primary's synchronous settings do not guarantee that replicas
+// have all acknowledged commits. It returns "" if the guarantee holds.
 func (c *Cluster) unproven() string {
 	e := &c.Evidence
 	switch {

@@ -28,7 +28,8 @@ func (p *planner) runningPrimary() *topology.Member {
 	return m
 }
 
-// alone objects to a change while a member other than the recorded primary may accept writes.
+// alone refuses the request, unless it is forced, if a member other than the recorded primary may
+// accept writes.
 func (p *planner) alone() {
 	for _, m := range p.where(func(m *topology.Member) bool { return m.Address != p.Plan.Primary }) {
 		_, former := p.Cluster.State.Former[m.Address]
@@ -51,8 +52,8 @@ func (c *Cluster) roots(old *topology.Member) []*topology.Member {
 	})
 }
 
-// lost reports whether a member is down and its replicas agree. A replica that an operator has
-// stopped is no witness, and one that is receiving has a veto.
+// lost reports whether a member is down and its replicas confirm that. Replicas that an operator has
+// stopped are ignored. If any replica is still receiving from the member, the result is false.
 func (c *Cluster) lost(m *topology.Member) bool {
 	agreed := false
 	for _, r := range c.Snapshot.Children(m.Address) {
@@ -192,8 +193,8 @@ func (p *planner) switchover() {
 	}
 	p.need(topology.OpSetReadOnly, old)
 	p.need(topology.OpFence, old)
-	// A fence can cut off the replicas, so the target catches up before it. Privileged users can
-	// write until the fence, so the position is checked again after it.
+	// A fence can disconnect the replicas, so the target catches up first. Privileged users can write
+	// until the primary is fenced, so the target's position is checked again afterwards.
 	p.add(Step{Action: ActReadOnly, Member: old.Address})
 	p.add(catchUp)
 	p.add(Step{Action: ActFence, Member: old.Address})

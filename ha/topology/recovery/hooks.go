@@ -32,8 +32,8 @@ type Hook struct {
 	Timeout time.Duration `json:"timeout,omitempty"`
 }
 
-// Hooks lists the programs for each moment. The programs of a list run in order. A resumed
-// operation may run a program again.
+// Hooks lists the programs to run at each point of an operation. The programs of a list run in
+// order. A resumed operation may run a program again.
 type Hooks struct {
 	// Detection runs when a primary or an intermediate replica is found dead, even if recovery is off.
 	Detection []Hook `json:"detection,omitempty"`
@@ -59,7 +59,7 @@ type Hooks struct {
 // Moment names a list of [Hooks] by its configuration key.
 type Moment string
 
-// The moments.
+// The points at which hooks can run.
 const (
 	Detection        Moment = "detection"
 	BeforeFailover   Moment = "beforeFailover"
@@ -89,8 +89,8 @@ func (h *Hooks) ByMoment() map[Moment][]Hook {
 	return all
 }
 
-// Run runs the programs of a moment with variables that describe a job. A failure skips the
-// remaining programs only if the hooks of that moment can cancel the operation.
+// Run runs the hooks for the given moment, with environment variables that describe the job. If a
+// program fails, the remaining ones still run, unless these hooks can cancel the operation.
 func (h *Hooks) Run(ctx context.Context, moment Moment, j *Job) error {
 	var errs []error
 	for _, hook := range h.ByMoment()[moment] {

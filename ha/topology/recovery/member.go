@@ -10,7 +10,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 )
 
-// This file plans the operations that keep the primary.
+// This file plans the operations that do not change which member is the primary.
 
 func (p *planner) move() {
 	m, parent := p.Snapshot.Member(p.Request.Member), p.Snapshot.Member(p.Request.To)
@@ -33,7 +33,8 @@ func (p *planner) move() {
 	p.attach(m, parent, false)
 }
 
-// attach adds the steps that point a replica at a parent that has all that the replica has.
+// attach adds the steps that point a replica at a new parent. The parent must have all of the
+// replica's changes.
 func (p *planner) attach(m, parent *topology.Member, optional bool) {
 	if parent.Role != topology.Primary && parent.Address != m.Parent {
 		if m.Receiving() {
@@ -81,7 +82,8 @@ func (p *planner) unfitParent(m, parent *topology.Member) string {
 	return ""
 }
 
-// keepsCommits objects to taking a replica from the primary if commits depend on it.
+// keepsCommits refuses to disconnect a replica that the primary needs to confirm commits, unless the
+// request is forced.
 func (p *planner) keepsCommits(m *topology.Member) {
 	primary := p.Snapshot.Member(p.Plan.Primary)
 	if primary == nil {
@@ -116,12 +118,13 @@ func (c *Cluster) orphans() []*topology.Member {
 	})
 }
 
-// awaitsWrites reports whether a primary is read-only for a reason other than an operator's wish.
+// awaitsWrites reports whether a primary is read-only although no operator asked for that.
 func (c *Cluster) awaitsWrites(primary *topology.Member) bool {
 	return !primary.Writable && (c.State.ReadOnly || c.restartedReadOnly(primary))
 }
 
-// restartedReadOnly reports whether a MySQL primary that accepted writes has restarted since.
+// restartedReadOnly reports whether a MySQL primary has restarted since it was last seen accepting
+// writes.
 func (c *Cluster) restartedReadOnly(primary *topology.Member) bool {
 	was := c.Evidence.Serving
 	return was != nil && primary.Binlog != nil && !primary.Writable && !was.Started.Equal(primary.Started)
@@ -212,7 +215,8 @@ func (p *planner) rejoin() {
 	case m.Role == topology.Replica:
 		p.NoLoss = !foreign && top(p.Snapshot, m) == primary.Address
 	}
-	// openGauss positions do not show divergence, so a primary's counts only on its own timeline.
+	// openGauss positions do not show divergence, so a primary's position is comparable only on its
+	// own timeline.
 	comparable := m.Received.GTIDs != nil || m.Received.Timeline != primary.Received.Timeline
 	if m.Up() && !m.Writable && comparable && primary.Received.Contains(m.Received) {
 		p.NoLoss = true

@@ -102,7 +102,8 @@ type Plan struct {
 	Refusal string `json:"refusal,omitempty"`
 	// Forcible reports that Force would overrule the refusal.
 	Forcible bool `json:"forcible,omitempty"`
-	// State identifies the steps and the risks, so that a confirmed plan is not replaced by another.
+	// State is a fingerprint of the steps and the risks. It ensures that the plan that runs is the one
+	// that the operator confirmed.
 	State string `json:"state,omitempty"`
 }
 
@@ -119,7 +120,7 @@ func (c *Cluster) Plan(r Request) Plan {
 type planner struct {
 	*Cluster
 	Plan
-	impossible bool // the refusal cannot be forced
+	impossible bool // Force cannot override the refusal
 }
 
 func (p *planner) dispatch() {

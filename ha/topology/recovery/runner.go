@@ -17,8 +17,8 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// ErrCancelled makes [Runner.Run] end the job permanently, if it is the cause of the context's
-// cancellation.
+// ErrCancelled is a cancellation cause. If the context of [Runner.Run] is canceled with it, the job
+// ends and cannot be resumed.
 var ErrCancelled = errors.New("cancelled")
 
 // Runner executes jobs. All fields are required, except where noted.
@@ -36,7 +36,8 @@ type Runner struct {
 	Hooks    Hooks
 	// ReconnectTimeout is the time allowed for a replica to reconnect to a primary that is alive.
 	ReconnectTimeout time.Duration
-	// StepTimeout ends a step whose member makes no progress for this long. Copies have no timeout.
+	// StepTimeout is how long a step may go without progress before it is aborted. Steps that copy a
+	// database have no timeout.
 	StepTimeout time.Duration
 }
 
@@ -225,8 +226,8 @@ func (x *execution) Load(context.Context) (plan.Progress, error) {
 	return p, nil
 }
 
-// Save implements [plan.Store]. It stores a step's intent before the step runs. The step's
-// completion is stored with the next intent, because every step can be repeated.
+// Save implements [plan.Store]. It records that a step is about to run. The step's completion is not
+// stored until the next step starts, which is safe because every step can be repeated.
 func (x *execution) Save(_ context.Context, p plan.Progress) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()

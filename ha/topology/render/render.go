@@ -23,7 +23,7 @@ type row struct {
 
 	parent   int // index of the parent's row; -1 for a root
 	depth    int
-	last     bool // among its siblings
+	last     bool // the row is the last among its siblings
 	primary  bool
 	flowing  bool
 	severity topology.Severity

@@ -61,13 +61,13 @@ type Config struct {
 	// Store has the keys of a member's store section. Default: an embedded store of this instance
 	// alone, on 127.0.0.1:7389.
 	Store member.Store `json:"store,omitzero"`
-	// HTTP has the keys of a member's http section. The default of listen is :8010.
+	// HTTP has the keys of a member's http section. The listen key defaults to :8010.
 	HTTP member.HTTP `json:"http,omitzero"`
 	// Log has the keys of a member's log section.
 	Log member.Log `json:"log,omitzero"`
 
 	document *configfile.Document
-	notes    []*configfile.Problem // about an Orchestrator file
+	notes    []*configfile.Problem // notes from converting an Orchestrator file
 }
 
 // Cluster describes one cluster.
@@ -183,7 +183,7 @@ func parts(err error) []error {
 	return nil
 }
 
-// locate gives the problems in the errors of other packages their positions in the file.
+// locate adds file positions to the validation errors from other packages.
 func (c *Config) locate(err error) (list []*configfile.Problem) {
 	for _, one := range parts(err) {
 		key, text := "", one.Error()
@@ -317,7 +317,7 @@ func (c *Config) asMember() *member.Config {
 	e := *cmp.Or(c.Store.Embedded, &member.Embedded{})
 	e.Dir = cmp.Or(e.Dir, filepath.Join(c.dataDir(), "store"))
 	if len(e.Peers) == 0 {
-		m.Name, e.Peers = "monitor", []string{fmt.Sprint("monitor=127.0.0.1:", DefaultStorePort)} // it survives a new host name
+		m.Name, e.Peers = "monitor", []string{fmt.Sprint("monitor=127.0.0.1:", DefaultStorePort)} // a fixed name stays valid if the host is renamed
 	}
 	if c.ownsSecret() {
 		e.Secret = member.Secret{File: filepath.Join(c.dataDir(), "store-secret")}

@@ -24,7 +24,7 @@ import (
 
 // This file reads the configuration file of Orchestrator and Ham4DB. docs/orchestrator.md lists its keys.
 
-// orchestratorKey matches a key that only such a file has.
+// orchestratorKey matches a key that occurs only in Orchestrator and Ham4DB files.
 var orchestratorKey = regexp.MustCompile(`(?i)["'](MySQL(Topology|Orchestrator)\w+|ListenAddress|BackendDB|EnableAdaptor|DiscoverySeeds|InstancePollSeconds|Recover\w+Filters|Raft\w+|P\w+Processes)["']\s*:`) // read-only
 
 // legacyFile is a JSON object whose keys match in any letter case.

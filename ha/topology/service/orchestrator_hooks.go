@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/recovery"
 )
 
-// legacyHookTimeout is generous because Orchestrator has none.
+// legacyHookTimeout is generous because Orchestrator runs hooks without a timeout.
 const legacyHookTimeout = 5 * time.Minute
 
 // convertHooks fills the lists that are empty. Orchestrator runs a graceful takeover as a failover,

@@ -88,8 +88,8 @@ func Open(ctx context.Context, c *Config, launcher control.Launcher) (_ *Service
 	return s, err
 }
 
-// Close closes all connections and stops the store node. A node that the other instances depend
-// on keeps running until they can spare it.
+// Close closes all connections and stops the store node. A node that the other instances depend on
+// keeps running until they have a majority without it.
 func (s *Service) Close() error {
 	var errs []error
 	for _, c := range s.closers {

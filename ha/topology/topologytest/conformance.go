@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 )
 
-// patience bounds each wait and each operation.
+// patience is the timeout for each wait and each operation.
 const patience = 3 * time.Minute
 
 // Cluster is a running, healthy cluster of real servers that a test may change.

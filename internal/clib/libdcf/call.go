@@ -25,12 +25,12 @@ const (
 	OpLastIndex             // N: index
 	OpLeaderIndex           // N: index
 	OpMinApplied            // N: index
-	OpCommitIndex           // X: 1 here, 2 the leader's, 3 the leader's, if it still leads. N: index
+	OpCommitIndex           // X: 1 for this node, 2 for the leader, 3 for the leader with a leadership check. N: index
 	OpNodeIndex             // Node. N: index
 	OpRole                  // Role, Ready, N: term
 	OpClusterInfo           // Buf gets the text, N: its length with a NUL byte
-	OpStreamInfo            // the same
-	OpStatistics            // the same
+	OpStreamInfo            // same fields as OpClusterInfo
+	OpStatistics            // same fields as OpClusterInfo
 	OpConnected             // Node. Ret: 0 if connected
 	OpWorkMode              // X: mode, Y: votes
 	OpPromote               // Node; X: milliseconds to wait

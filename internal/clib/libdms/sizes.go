@@ -14,7 +14,7 @@ type Sizes struct {
 type Answer struct {
 	Total   uint64 // bytes
 	Unknown bool   // the offset of the sizes in its profile is unknown
-	Failed  bool   // the error's number and texts are set
+	Failed  bool   // the estimate failed; the error fields are set
 	Code    int
 	Text    string
 }

@@ -60,7 +60,7 @@ func derive(seed []byte, cluster string, self Peer) (Credentials, error) {
 		serial := sha256.Sum256([]byte(name + " " + self.Host))
 		return &x509.Certificate{
 			SerialNumber: new(big.Int).SetBytes(serial[:16]), Subject: pkix.Name{CommonName: name}, BasicConstraintsValid: true,
-			// A wrong clock must not lock a host out.
+			// The validity period is wide, so that a host with a wrong clock can still connect.
 			NotBefore: time.Unix(0, 0), NotAfter: time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC),
 		}
 	}

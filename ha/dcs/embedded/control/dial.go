@@ -145,7 +145,8 @@ type monitoredConn struct {
 	waiting atomic.Bool
 }
 
-// Write starts the timer. Some HTTP/2 frames get no reply, which only costs a check.
+// Write starts the stall timer. Some HTTP/2 frames get no reply, but that only causes an extra
+// health check.
 func (m *monitoredConn) Write(b []byte) (int, error) {
 	if !m.waiting.Swap(true) {
 		m.stalled.Reset(stallAfter)

@@ -68,7 +68,7 @@ type Node struct {
 // Serves reports whether the node can answer etcd clients.
 func (n *Node) Serves() bool { return n.Healthy && (n.Role == RoleLeader || n.Role == RoleFollower) }
 
-// Report is the state of a whole store.
+// Report describes the state of all nodes of the embedded store.
 type Report struct {
 	Nodes   []Node   `json:"nodes"`
 	Members []Member `json:"members"`          // according to the leader, or else the node with the newest data

@@ -29,9 +29,9 @@ type ScriptError struct {
 // Error returns the output and the status.
 func (e *ScriptError) Error() string { return fmt.Sprintf("%s (exit status %d)", e.Output, e.Exit) }
 
-// prelude starts every script. To any user but its owner, a running server can look stopped, which
-// would pass for a fence. Packages rarely put the programs on PATH, but postmaster.opts records where
-// the server's own are.
+// prelude is the shell code at the start of every script. Scripts must run as the server's owner: to
+// any other user, a running server can look stopped, and so would be mistaken for a fenced one.
+// Packages rarely put the programs on PATH, but postmaster.opts records their directory.
 const prelude = `exec 2>&1; set -e; umask 077; cd /; bin=$1; data=$2; shift 2
 [ ! -e "$data" ] || [ -O "$data" ] || { echo "$data does not belong to the user $(id -un); log in as its owner"; exit 1; }
 [ -n "$bin" ] || [ ! -f "$data/postmaster.opts" ] || bin=$(sed -n 's/ ".*//; s|^\(/.*\)/[^/]*$|\1|p' "$data/postmaster.opts")

@@ -24,8 +24,8 @@ import (
 // ApplicationName identifies the drivers' sessions on a server.
 const ApplicationName = "gausskit:monitor"
 
-// maxAge bounds the life of a connection. An open session proves nothing about new ones, and it
-// delays a smart shutdown.
+// maxAge limits how long a connection is reused. An open session does not show whether the server
+// still accepts new connections, and it delays a smart shutdown.
 const maxAge = 5 * time.Minute
 
 // Pool keeps one idle connection for each address.
@@ -33,7 +33,8 @@ type Pool struct {
 	Credentials topology.Credentials
 	// Configure adapts the configuration of a new connection; it may be nil.
 	Configure func(*pgconn.Config) error
-	// Classify returns the failure for an error of Configure's login methods, or ""; it may be nil.
+	// Classify maps an error from the login methods that Configure sets up to a failure reason, or
+	// returns "". The function may be nil.
 	Classify func(error) topology.Failure
 	// Backoff doubles the pause after each rejected password, for servers that lock accounts.
 	Backoff bool

@@ -127,11 +127,11 @@ func PromotedSync(m topology.Member, p topology.Promotion) string {
 	return fmt.Sprintf("%s %d (%s)", method, sync.Required, strings.Join(names, ", "))
 }
 
-// ManagersQuery lists the sessions by which cluster managers are recognized.
+// ManagersQuery lists the database sessions that reveal the presence of a cluster manager.
 const ManagersQuery = `SELECT DISTINCT application_name FROM pg_stat_activity
 WHERE application_name IN ('gausskit:manager', 'cm_agent') OR application_name LIKE 'Patroni%'`
 
-// ManagerOf returns the manager for the result of ManagersQuery.
+// ManagerOf identifies the cluster manager from the result of ManagersQuery.
 func ManagerOf(sessions Rows) topology.Manager {
 	switch name := sessions.First()["application_name"]; name {
 	case "":
