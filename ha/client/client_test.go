@@ -132,7 +132,7 @@ func TestInterruptedCommitTakesEffectOnce(t *testing.T) {
 	l := newLab(t)
 	opts := client.Options{Table: pgx.Identifier{"public", `odd"; name`}}
 	for n, c := range []struct {
-		fates []fate // the second is that of the commit that resolves the first
+		fates []fate // the second entry applies to the commit that checks the first one's outcome
 		runs  int32
 	}{
 		{nil, 1},

@@ -32,7 +32,7 @@ func TestMemoryStoreKeepsTheContract(t *testing.T) { hatest.TestDCS(t, openMemor
 func ExampleTestDCS() {
 	_ = func(t *testing.T) { // TestMyStore in your package
 		hatest.TestDCS(t, func(t testing.TB) dcs.Store {
-			store := memory.New() // yours
+			store := memory.New() // replace with your store
 			t.Cleanup(func() { store.Close() })
 			return store
 		})

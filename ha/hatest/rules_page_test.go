@@ -23,8 +23,8 @@ var withoutBug = map[string]string{
 	"N4": "leave.go", "N5": "leave.go", "G6": "group_survivor.go",
 }
 
-// decidedIn finds for each rule the files of package ha in which planted bugs break it,
-// those with most bugs first.
+// decidedIn maps each rule to the files of package ha whose planted bugs violate it. The files with
+// the most bugs come first.
 func decidedIn(t *testing.T) map[string][]string {
 	t.Helper()
 	bugs := map[string]map[string]int{}

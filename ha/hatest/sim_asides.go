@@ -16,8 +16,8 @@ func aside(seed, salt uint64) dice { return dice{seed: mix(seed ^ salt)} }
 
 func (d *dice) member(n int) string { return fmt.Sprintf("m%d", 1+d.below(n)) }
 
-// brokenHandOver adds, to some seeds, a switchover whose target misses the end of the WAL because the
-// primary is cut off, followed by a crash of the machine that has that WAL.
+// brokenHandOver adds a failing switchover to some seeds. The primary is cut off, so the target
+// misses the end of the WAL. Then the machine that has that WAL crashes.
 func (g *generator) brokenHandOver(seed uint64) {
 	d := aside(seed, 0x4a)
 	if !d.oneIn(6) {
@@ -37,8 +37,8 @@ func (g *generator) brokenHandOver(seed uint64) {
 	}
 }
 
-// shownSync adds, to some seeds, a change of the synchronous set that the server shows but does not
-// apply, and a crash of the primary once the manager has acted on it.
+// shownSync adds a fault to some seeds: the server reports a new synchronous set but does not apply
+// it. The primary crashes after the manager has acted on that report.
 func (g *generator) shownSync(seed uint64) {
 	d := aside(seed, 0x51)
 	if !d.oneIn(4) || (g.o.NoWatchdog && g.o.Settings.Durability.Quorum) {
@@ -135,8 +135,8 @@ func (g *generator) identityFaults(seed uint64) {
 	}
 }
 
-// impossibleQuorum makes an operator, in some seeds, require more confirmations than are possible, and revert
-// that before the cluster must recover.
+// impossibleQuorum simulates an operator who requires more synchronous standbys than the cluster can
+// provide. It applies to some seeds, and reverts the setting before the cluster must recover.
 func (g *generator) impossibleQuorum(seed uint64) {
 	d := aside(seed, 0x6d)
 	can := g.confirmers(g.o.Members)
@@ -155,9 +155,9 @@ func (g *generator) impossibleQuorum(seed uint64) {
 	g.add(at+d.between(0, 3*time.Second), "sync %d", 1+d.below(can))
 }
 
-// lostConfirmedWAL makes a standby, in some seeds, lose confirmed WAL while the primary is down: before
-// the election, during it, or during the promotion. All other faults have ended by then, because no
-// manager could survive a second loss.
+// lostConfirmedWAL adds a fault to some seeds. A standby loses confirmed WAL while the primary is
+// down: before the election, during it, or during the promotion. All other faults have ended by
+// then, because no manager could survive a second loss.
 func (g *generator) lostConfirmedWAL(seed uint64) {
 	d := aside(seed, 0xf0)
 	if g.o.Shadow || g.o.Source || g.o.Settings.Durability.K == 0 || !d.oneIn(8) {

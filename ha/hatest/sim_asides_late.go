@@ -65,8 +65,8 @@ func (g *generator) earlierFork(d *dice) {
 	g.add(at, "heal")
 }
 
-// childLed promotes a cascade standby by force and then switches over from it, while its former
-// parent learns of both late.
+// childLed promotes a cascade standby by force and then switches over to another member. The
+// standby's former parent learns of both changes late.
 func (g *generator) childLed(d *dice) {
 	child := g.cascadeMember()
 	at := d.between(2*time.Second, 4*time.Second)

@@ -38,7 +38,7 @@ func WithCascades(o Options, theme Theme) Options {
 	for i := range o.Members {
 		name := ha.MemberID(fmt.Sprintf("m%d", i+1))
 		t := o.Tags[name]
-		t.NeverSync = false // two can confirm
+		t.NeverSync = false // leaves two standbys that can confirm commits
 		tags[name] = t
 	}
 	for range n {
@@ -47,7 +47,7 @@ func WithCascades(o Options, theme Theme) Options {
 		t := tags[name]
 		t.Cascade, t.NeverPromote = true, false
 		t.Promotable = d.oneIn(3)
-		if d.oneIn(2) { // may be another cascade standby or the primary, which it must tolerate
+		if d.oneIn(2) { // the preferred parent may even be a cascade standby or the primary
 			if p := ha.MemberID(fmt.Sprintf("m%d", 1+d.below(o.Members))); p != name {
 				t.Parent = p
 			}

@@ -90,8 +90,8 @@ type Options struct {
 	// cluster is a site with its own storage, and the seed determines which one starts as the
 	// standby cluster.
 	Source bool
-	// Untaken applies to a new standby cluster (see Source). Its members start with servers that
-	// another tool has already set up as standbys.
+	// Untaken applies to a new standby cluster (see Source). If it is set, the members start with
+	// servers that another tool has already set up as standbys.
 	Untaken bool
 	// Trace records every event. It accounts for most of the time of a run.
 	Trace bool

@@ -32,8 +32,9 @@ func (c *Cluster) damageWAL(name ha.MemberID, on bool) {
 	}
 }
 
-// damageWALUnseen is damageWAL for damage that the engine's check before a promotion misses.
-// Random schedules do not draw it: a crash before the manager has recorded it loses writes.
+// damageWALUnseen is damageWAL for damage that the engine's check before a promotion misses. Random
+// schedules do not include this fault, because writes are lost if a crash happens before the manager
+// has recorded the damage.
 func (c *Cluster) damageWALUnseen(name ha.MemberID, on bool) {
 	if c.damageWAL(name, on); c.member(name) != nil {
 		c.member(name).db.damage.unseen = on

@@ -69,10 +69,10 @@ func (m *member) drive(a *ha.Action) {
 	took := m.effort(a)
 	if a.Kind == ha.ActPromote && m.backlog > 0 {
 		took += m.backlog
-		m.applied, m.flights[ha.LaneEngine].hangs = c.now+took, true // it makes progress, so it is not aborted
+		m.applied, m.flights[ha.LaneEngine].hangs = c.now+took, true // the action is making progress, so it is not aborted
 	}
 	if a.Kind == ha.ActRejoin && how != 0 && how < FateCrashBefore {
-		how = FateFail // its timeout is a day, so a hang would outlast the run
+		how = FateFail // the action's timeout is a day, so a hang would outlast the simulation
 	}
 	switch how {
 	case FateFail:
@@ -91,7 +91,7 @@ func (m *member) drive(a *ha.Action) {
 		run := m.run
 		c.after(took, func() {
 			if m.strike(how); c.healed && a.Kind == ha.ActRejoin {
-				m.report(a, 0, run, errInterrupted) // its timeout is a day, so a hang would outlast the run
+				m.report(a, 0, run, errInterrupted) // the action's timeout is a day, so a hang would outlast the simulation
 			}
 		})
 		return
@@ -224,7 +224,7 @@ func (m *member) perform(a *ha.Action) error {
 		if db.untaken {
 			db.untaken = false
 			db.served++
-			m.serverGone() // it is restarted
+			m.serverGone() // the server is restarted
 			m.tell("server is taken over")
 		}
 		if a.Kind == ha.ActDetach {

@@ -32,7 +32,7 @@ func ExampleRunSeed() {
 	// Output: broken: <nil>
 }
 
-// A script: commands, and what they lead to.
+// This example plays a script and prints the events that each command causes.
 func ExamplePlay() {
 	story, err := hatest.Play("cluster seed=1\nsettle 10s\nswitchover m2\nsettle 10s\nstatus\n")
 	if err != nil {

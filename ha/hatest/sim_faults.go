@@ -26,7 +26,7 @@ const (
 	numFates
 )
 
-// Fates for watchdogs and fencing devices. The main schedules do not draw them.
+// Fates for watchdogs and fencing devices. The main schedules do not use them.
 const (
 	FateSlow   = numFates + iota // the action takes effect just before its timeout
 	FateDenied                   // the action takes effect but reports failure; devices only
@@ -102,7 +102,7 @@ func (g *guard) renewed(m *member) {
 	}
 	k := &m.machine
 	if k.State == ha.StatePrimary && k.Quorum {
-		*g = guard{} // it does not depend on its lease
+		*g = guard{} // the primary does not depend on its lease
 		return
 	}
 	adopts := k.State == ha.StateStarting && k.Adopted != 0 && k.Taking != 0 // a device is armed before the first term is requested

@@ -7,7 +7,7 @@ package hatest
 // target may be behind, its tags, probes or a downtime may forbid it, and too few other members may
 // have reported. Its promotion may therefore lose acknowledged rows. In quorum mode, a primary that
 // was not outvoted may acknowledge more rows, which are also lost. A request that was refused or
-// never executed excuses nothing, and the next term is checked like any other.
+// never executed does not permit any loss, and the next term is checked like any other.
 
 // givenUp reports whether a server has been writable since before a forced failover.
 func (j *judge) givenUp(m *member) bool { return m.db.term < j.byForce }

@@ -23,7 +23,7 @@ type foreign struct {
 	c       *Cluster
 	on      bool
 	primary *member
-	lostAt  int64 // 0: the primary's server accepts writes
+	lostAt  int64 // when the primary failed; 0 while it accepts writes
 	splits  bool  // it was told to promote a second primary
 	order   int   // counts take-overs
 }
@@ -168,7 +168,7 @@ func doForeign(c *Cluster, args []string) error {
 		return errors.New("there is no other manager")
 	}
 	if c.judge.term != 0 || c.Records().TakeOverRev != 0 {
-		return nil // it was stopped permanently
+		return nil // the other tool was stopped permanently
 	}
 	to := c.member(ha.MemberID(args[1]))
 	if to == nil || to == f.primary {
@@ -294,7 +294,7 @@ func (j *judge) looking() bool { return j.c.opt.Shadow && j.term == 0 }
 func (j *judge) touched(m *member, a *ha.Action) {
 	switch {
 	case j.looking() && a.Kind == ha.ActStop && m.machine.Taking != 0:
-		// R1: the node has requested the first term, has no response, and its lease may have
+		// R1: the node has requested the first term and received no response, so its lease may have
 		// expired.
 	case j.looking():
 		j.fail("S1: %s issues %q while another manager is in charge", m.name, a.Kind)

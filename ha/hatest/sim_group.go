@@ -45,7 +45,7 @@ type group struct {
 const (
 	groupElect = int64(time.Second)
 	groupTick  = int64(100 * time.Millisecond)
-	aloneStep  = 1000 // what minority mode adds to the term
+	aloneStep  = 1000 // minority mode increases the term by this amount
 )
 
 var errNotElected = errors.New("hatest: the group has not elected it")
@@ -240,7 +240,7 @@ func (m *member) append(from *member, term int64, log []record, commit int) (int
 	}
 	m.meet(term)
 	if !m.serves() {
-		return 0, false // it was the leader, and has exited
+		return 0, false // this node was the leader, and has exited
 	}
 	if db.systemID != from.db.systemID {
 		return 0, true // it belongs to another group

@@ -11,7 +11,7 @@ import (
 
 // The rules for a group whose database elects its leader.
 
-// groupJudge holds the state that these rules need.
+// groupJudge holds the state for checking the rules of a group that elects its own leader.
 type groupJudge struct {
 	ackTerm int64 // latest term in which a row was acknowledged, and the member that did so
 	acker   *member
@@ -149,7 +149,7 @@ func (j *judge) diverged(m, from *member, at int) {
 	}
 }
 
-// groupStored is called when the records have changed.
+// groupStored checks the group rules after each change to the records in the store.
 func (j *judge) groupStored(r *ha.Cluster) {
 	g := &j.groups
 	j.regroupAnswered(r)
@@ -207,7 +207,8 @@ func (j *judge) everywhere(survivor ha.MemberID) {
 	}
 }
 
-// maxUnconfirmed is the most records that wait for confirmation in a healthy group.
+// maxUnconfirmed is the maximum number of WAL records that can await confirmation in a healthy
+// group.
 const maxUnconfirmed = 20
 
 // groupSettled is like settled, for a cluster whose database elects its leader.

@@ -207,7 +207,8 @@ func (j *judge) regrouped(ch ha.GroupChange) {
 	}
 }
 
-// regroupAnswered checks that the answer to a finished request is true.
+// regroupAnswered checks that the reported result of a membership change matches what the group
+// actually did.
 func (j *judge) regroupAnswered(r *ha.Cluster) {
 	g := &j.groups
 	old := g.order

@@ -49,8 +49,8 @@ func (g *generator) restores() {
 	}
 }
 
-// older checks a reign with an older term than its predecessor. No majority may still know the
-// newer term, which is possible only after servers were restored.
+// older checks a newly recorded leader whose term is lower than its predecessor's. That is allowed
+// only if no majority remembers the higher term, which can happen only after servers were restored.
 func (j *judge) older(r *ha.Cluster) {
 	lead := j.c.member(r.Reign.Holder)
 	know := 0

@@ -54,10 +54,10 @@ type judge struct {
 	unseen    bool        // the cluster began to follow another without its primary's knowledge
 
 	promotions, switchovers int
-	doubles                 int // excused events with two writable servers
+	doubles                 int // number of events at which two writable servers were permitted
 }
 
-// circumstances are what the store held right before a term was assigned.
+// circumstances describes the state of the store just before a term was assigned.
 type circumstances struct {
 	published ha.LSN // last position that the former primary published
 	free      bool   // no lag limit applies: the failover is forced, or replication is synchronous
@@ -68,8 +68,9 @@ type circumstances struct {
 	list      *ha.FailSafe
 }
 
-// excuse applies to a member whose grant was removed externally. It says until when the server may
-// be writable without the grant, and whether another server may be writable at the same time.
+// excuse is a temporary exemption from the rules for a member whose grant was removed externally. It
+// says until when the server may be writable without the grant, and whether another server may be
+// writable at the same time.
 type excuse struct {
 	until  int64
 	double bool
@@ -91,8 +92,8 @@ func (j *judge) fail(format string, args ...any) {
 	}
 }
 
-// excuseHolder allows a holder whose grant was removed by hand to stay writable until it can have
-// noticed, which is its own deadline at the latest.
+// excuseHolder lets a primary stay writable after its grant was removed by hand, until it has had
+// time to notice. The exemption ends at the primary's lease deadline at the latest.
 func (j *judge) excuseHolder(m *member, double bool) {
 	if m == nil {
 		return
@@ -337,7 +338,7 @@ func (j *judge) becameWritable(m *member, term ha.Term) {
 	if j.bound(m) {
 		j.fail("E2: the server of %s becomes writable despite its fail-safe pledge", m.name)
 	}
-	j.bonds[m.i] = nil // no member relies on them any more
+	j.bonds[m.i] = nil // this member's earlier pledges are no longer needed
 	j.fenced(m, term)
 	j.sourcePromoted(m)
 	if j.given.force && term == j.term {
@@ -395,5 +396,5 @@ func (j *judge) decided(m *member, in *ha.Input, d *ha.Decision) {
 	m.made++
 }
 
-// busyWithin is the shortest time in which a manager may make 64 decisions.
+// busyWithin detects busy loops: a manager must not make 64 decisions in less than this time.
 const busyWithin = 60 * time.Millisecond

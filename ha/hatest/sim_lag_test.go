@@ -34,19 +34,19 @@ func TestStandbyThatLags(t *testing.T) {
 			t.Fatalf("seed %d: %s lags and counts on: %+v", seed, slow, c.Records().Rules)
 		}
 		switch seed % 3 {
-		case 0: // it catches up
+		case 0: // the lagging standby catches up
 			c.SlowReplication(slow, 0)
 			c.Run(time.Minute)
 			if !counts() {
 				t.Errorf("seed %d: %s does not count again: %+v", seed, slow, c.Records().Rules)
 			}
-		case 1: // it is needed
+		case 1: // the lagging standby is needed to confirm commits
 			c.Crash(other)
 			c.Run(time.Minute)
 			if !counts() {
 				t.Errorf("seed %d: nobody is left but %s, and it does not count: %+v", seed, slow, c.Records().Rules)
 			}
-		case 2: // it dies with the primary
+		case 2: // the lagging standby dies together with the primary
 			c.Crash(slow)
 			c.Crash(primary)
 			c.Run(10 * time.Second)

@@ -15,8 +15,8 @@ import (
 )
 
 // TestLeavingBreaksNoRule makes managers leave their servers during all kinds of faults, some
-// without returning. Unlike a killed manager, one that leaves is not excused for two writable
-// servers.
+// without returning. Two writable servers may be tolerated after a manager is killed, but never
+// after one leaves.
 func TestLeavingBreaksNoRule(t *testing.T) {
 	seeds := uint64(150)
 	if testing.Short() {

@@ -28,7 +28,7 @@ type member struct {
 	up         bool      // the machine has power
 	stream     stream
 	ended      endedStream   // the stream that ended last
-	slowNet    time.Duration // WAL arrives this late
+	slowNet    time.Duration // delay of the WAL sent to this member
 	slowIO     int64         // slowdown factor for engine actions; 0 means 1
 	dirty      int64         // time that the next checkpoint or clean shutdown takes to write
 	cleanAt    int64         // when the requested checkpoint finishes
@@ -39,7 +39,7 @@ type member struct {
 	barrier    int           // counts stops and crashes; each aborts all earlier actions
 	detaches   int           // counts detaches
 	modes      int           // counts run mode changes; a newer one supersedes a late one
-	reading    int64         // until then a restarted standby reads its own WAL
+	reading    int64         // time until which a restarted standby reads its own WAL
 	booting    int64         // until then a server that starts as primary reads its own WAL and rejects connections
 	booted     int           // 1 + barrier at that start
 	copying    bool          // a rejoin has begun to replace the data
@@ -52,11 +52,11 @@ type member struct {
 	alive     bool
 	frozen    bool
 	held      []event // events that wait while it is frozen
-	run       int     // counts managers
+	run       int     // number of times that the manager has started
 	clock     clock
 	self      ha.Self
 	machine   ha.Machine
-	decision  ha.Decision // the last one
+	decision  ha.Decision // the most recent decision
 	view      ha.View
 	wakes     uint64 // counts how often the wake-up timer was set
 	flights   [8]flight
@@ -105,7 +105,7 @@ type flight struct {
 	kind      ha.ActionKind
 	began     ha.Instant
 	cancelled bool
-	hangs     bool // it ignores its timeout
+	hangs     bool // the action ignores its timeout
 }
 
 // ends applies the engine's hang limit to an action that has no timeout of its own. A rejoin has no

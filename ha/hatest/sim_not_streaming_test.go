@@ -52,7 +52,7 @@ func TestStandbyThatReceivesNoWAL(t *testing.T) {
 			if counts() {
 				t.Errorf("%s, seed %d: %s counts on: %+v", name, seed, standby, c.Records().Rules)
 			}
-			if seed == 0 { // it comes back
+			if seed == 0 { // the standby receives WAL again
 				harm.undo(c, standby)
 				c.Run(time.Minute)
 				if !counts() {

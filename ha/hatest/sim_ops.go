@@ -158,7 +158,7 @@ func (c *Cluster) attend() {
 	c.after(int64(time.Second), c.attend)
 }
 
-// opsJudge holds the state that the rules about operator requests need.
+// opsJudge holds the state for checking the rules about operator requests.
 type opsJudge struct {
 	skewed    bool // a wall clock was wrong, so times are not checked
 	ordering  ha.OrderKind
@@ -170,7 +170,7 @@ type opsJudge struct {
 // opsCircumstances are the conditions that allowed a term, as the judge sees them.
 type opsCircumstances struct {
 	holder    ha.MemberID // leader of the previous term
-	automatic bool        // a failure ended it, and no successor was requested or approved
+	automatic bool        // the previous term ended in a failure, and no operator requested or approved a successor
 	approve   bool
 	limit     int
 	window    time.Duration

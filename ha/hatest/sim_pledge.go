@@ -102,13 +102,13 @@ func (m *member) pledgesSoFar(a *ha.Action) ha.Outcome {
 	return o
 }
 
-// bond is the simulation's record of a pledge, which outlives the manager.
+// bond is the simulation's record of a pledge. The record survives a restart of the manager.
 type bond struct {
 	until int64
 	to    ha.MemberID
 }
 
-// pledged records a pledge, which is binding from the response on.
+// pledged records a pledge. The pledge is binding as soon as the member responds.
 func (j *judge) pledged(m *member, q *ha.PledgeRequest) {
 	j.bonds[m.i] = append(slices.DeleteFunc(j.bonds[m.i], func(b bond) bool { return b.until <= j.c.now || b.to == q.Holder }),
 		bond{until: j.c.now + m.clock.span(time.Duration(q.For)), to: q.Holder})

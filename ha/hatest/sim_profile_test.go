@@ -82,7 +82,7 @@ func TestProfilesKeepTheirBounds(t *testing.T) {
 }
 
 // pausing repeatedly pauses the machines of the primary and the standbys for some minutes, and
-// returns how many terms that cost.
+// returns how many new terms began as a result.
 func pausing(t *testing.T, o hatest.Options, pause time.Duration) ha.Term {
 	t.Helper()
 	c := hatest.NewCluster(o)

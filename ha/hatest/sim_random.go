@@ -5,9 +5,9 @@ package hatest
 
 import "time"
 
-// Randomness is keyed, not streamed. A number depends on the seed, on its member and purpose, and
-// on how many such numbers were drawn before. Removing one fault from a schedule therefore leaves
-// most other events unchanged.
+// Random numbers are computed from a key instead of being read from one shared sequence. A number
+// depends on the seed, on its member and purpose, and on how many such numbers were drawn before.
+// Removing one fault from a schedule therefore leaves most other events unchanged.
 
 // drawing is the purpose of a random number.
 type drawing uint8
@@ -51,5 +51,5 @@ func (c *Cluster) span(who int, what drawing, lo, hi time.Duration) int64 {
 	return int64(lo) + int64(hi-lo)*int64(min(f, g))>>20
 }
 
-// chance is true in one of n cases.
+// chance returns true with probability 1/n.
 func (c *Cluster) chance(who int, what drawing, n uint64) bool { return c.draw(who, what)%n == 0 }

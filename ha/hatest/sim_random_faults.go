@@ -140,7 +140,7 @@ func (g *generator) manualChanges(at, end time.Duration, m string) {
 		g.add(at, "revoke %s", m)
 	case 2:
 		switch {
-		case g.o.NoWatchdog && g.o.Settings.Durability.Quorum: // lease mode would have its documented gap
+		case g.o.NoWatchdog && g.o.Settings.Durability.Quorum: // without a watchdog, lease mode could have two writable servers
 			g.add(at, "sync %d", g.confirmers(1+g.below(2)))
 		case g.oneIn(3) && !g.o.NoWatchdog:
 			g.add(at, "mode %s", g.pick("lease", "quorum"))

@@ -47,7 +47,7 @@ func (m *member) judgeReform(r *ha.Cluster) {
 	m.sharer.reforming = true
 	served, was := m.db.served, m.db.role
 	took := c.span(m.i, drawEngine, 100*time.Millisecond, 900*time.Millisecond)
-	if c.chance(m.i, drawEngine, 6) { // much has to be recovered
+	if c.chance(m.i, drawEngine, 6) { // a reform with a long recovery
 		took = c.span(m.i, drawEngine, time.Second, c.set.PromoteLimit*3/4)
 	}
 	for _, o := range c.members {

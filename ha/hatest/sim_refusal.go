@@ -36,7 +36,7 @@ func (c *Cluster) TurnAway(name ha.MemberID, on bool) {
 }
 
 // asksRefusal reports whether the member's engine can detect that it is rejected. Three in four
-// can.
+// simulated engines can.
 func (m *member) asksRefusal() bool { return mix(m.c.opt.Seed^0x4ef0^uint64(m.i))%4 != 0 }
 
 // refusals makes healthy servers reject their standbys in some seeds: one server because its access

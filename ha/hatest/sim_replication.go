@@ -72,7 +72,7 @@ func (l *endedStream) seems(up *member) bool {
 }
 
 // hears reports whether the member's engine knows how long each standby has been silent. Three in
-// four do.
+// four simulated engines do.
 func (m *member) hears() bool { return mix(m.c.opt.Seed^0x4ea5^uint64(m.i))%4 != 0 }
 
 // serverGone closes all connections of a server that has exited.
@@ -86,8 +86,8 @@ func (m *member) serverGone() {
 	}
 }
 
-// watches reports whether the member's engine signals the end of a stream immediately. Half of them
-// do.
+// watches reports whether the member's engine signals the end of a stream immediately. Half of the
+// simulated engines do.
 func (m *member) watches() bool { return mix(m.c.opt.Seed^uint64(m.i))%2 == 0 }
 
 // alarm returns the length of silence after which the member's engine signals. Half of the engines

@@ -246,8 +246,8 @@ func TestRequestedRestartWaitsForTheCheckpoint(t *testing.T) {
 	}
 }
 
-// TestRemovedMemberThatComesBackIsKnown covers a manager that was only cut off. Nothing was written
-// meanwhile, so its status has not changed.
+// TestRemovedMemberThatComesBackIsKnown covers a removed member whose manager was only disconnected.
+// Nothing was written in the meantime, so its status has not changed.
 func TestRemovedMemberThatComesBackIsKnown(t *testing.T) {
 	c, primary := restarted(t, hatest.Options{Seed: 1}, "writes off", "run 10s")
 	away := ha.MemberID("m1")

@@ -182,7 +182,7 @@ func (c *Cluster) finish() {
 			c.judge.fail("recovery: %v after all faults ended: %s", bound, c.unsettled())
 			return
 		}
-		// It may not have noticed yet that its lease is gone.
+		// A member may not have noticed yet that its lease has expired.
 		acked := c.Acked()
 		c.Run(2 * time.Second)
 		if c.judge.broken != "" {

@@ -327,7 +327,7 @@ func (g *generator) unfits(seed uint64) {
 	}
 }
 
-// sights gives members false results of pings in some seeds, and withholds WAL from some.
+// sights makes pings return false results in some seeds, and stops some members from receiving WAL.
 func (g *generator) sights(seed uint64) {
 	d := dice{seed: mix(seed ^ 0x51)}
 	if !g.o.Settings.AskPrimary || !d.oneIn(2) {

@@ -15,7 +15,7 @@ import (
 // ha.Settings.AskPrimary).
 type Sight uint8
 
-// The sights. Two of them give false results.
+// The values of Sight. SightBlind and SightRosy give false results.
 const (
 	SightTrue  Sight = iota // the real state
 	SightBlind              // no server responds

@@ -16,7 +16,7 @@ func asking(ask bool) ha.Settings {
 	return ha.Settings{Durability: ha.Durability{K: 1, Quorum: true}, AskPrimary: ask}
 }
 
-// sighted is a settled cluster.
+// sighted returns a healthy, settled cluster for the tests of pings.
 func sighted(t *testing.T, seed uint64, set ha.Settings) *hatest.Cluster {
 	t.Helper()
 	c := hatest.NewCluster(hatest.Options{Seed: seed, Settings: set, ClockDrift: true, WriteEvery: 20 * time.Millisecond})

@@ -17,17 +17,17 @@ func doSource(c *Cluster, args []string) error {
 	}
 	o := &c.other
 	if o.c == nil {
-		return nil // there is none
+		return nil // there is no second cluster
 	}
 	lead := o.servers[o.lead]
 	switch args[0] {
 	case "stop":
 		o.stop()
-	case "promote": // by its operator, who knows where the members' WAL ended
+	case "promote": // promoted by its operator, who knows where the members' WAL ended
 		if r := c.Records(); o.follows && !o.givenUp() && o.hasLogTo(r.Following.End) {
 			o.promote(o.lead, newCluster)
 		}
-	case "seize": // by an operator who cannot see the members' cluster, or ignores it
+	case "seize": // promoted by an operator who cannot see the members' cluster, or ignores it
 		if o.follows && lead.up && !o.givenUpBy(ha.RequestPromote) {
 			o.split = true
 			o.promote(o.lead, newCluster)

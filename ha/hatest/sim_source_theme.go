@@ -68,10 +68,10 @@ func (g *generator) sourceTheme() {
 		case 3:
 			g.add(at, "source cut")
 			g.add(at+g.between(100*time.Millisecond, 4*time.Second), "source reach")
-		case 4, 5: // to the members' cluster, and perhaps too early
+		case 4, 5: // move the writes to the members' cluster, perhaps too early
 			g.add(at, "source stop")
 			g.add(at+g.between(0, 500*time.Millisecond), "promote-cluster")
-		case 6, 7: // to the other one
+		case 6, 7: // move the writes to the other cluster
 			g.add(at, "follow-cluster")
 			at += g.between(0, 2*time.Second)
 			g.add(at, "source promote")

@@ -19,7 +19,7 @@ import (
 // (sim_reform.go) and then is primary. A server that was frozen acts on its old knowledge when it
 // resumes.
 
-// volume is the storage.
+// volume models the storage that all members share.
 type volume struct {
 	knows   [maxMembers]bool // hosts that may write
 	primary int              // 1 + the member that the control file names
@@ -32,7 +32,8 @@ type volume struct {
 	clean     bool // the last primary shut down cleanly
 }
 
-// sharer is what one run of a member's servers knows.
+// sharer holds the in-memory state of a member's servers on shared storage, from their start until
+// they exit.
 type sharer struct {
 	told      bool // it was told that it has the database lock, and has not released it
 	reforming bool
@@ -211,8 +212,8 @@ func (m *member) storageStep() {
 	})
 }
 
-// lookAtMain is the dssserver's part. The owner of its lock writes the volume's metadata, and the
-// first server to ask gets a free lock.
+// lookAtMain simulates the dssserver's periodic check of the DSS lock. The lock's owner writes the
+// volume's metadata, and the first server to ask gets a free lock.
 func (m *member) lookAtMain(r *ha.Cluster) {
 	owner := r.DSS.Holder(ha.LockDSS)
 	switch {

@@ -12,9 +12,9 @@ import (
 
 // The rules for shared storage.
 
-// storageJudge holds the state that these rules need.
+// storageJudge holds the state for checking the shared storage rules.
 type storageJudge struct {
-	versions map[string]uint64 // latest of each list, including deleted lists
+	versions map[string]uint64 // latest version of each instance list, including deleted lists
 	owner    uint32            // owner of the database lock
 	held     bool
 }

@@ -42,7 +42,7 @@ func TestLostStoreCostsNoData(t *testing.T) {
 		command := "wipe-store"
 		if o.Members > 1 {
 			o.Settings.Durability = ha.Durability{K: 1, Quorum: r.IntN(2) == 0}
-			if o.Members < 4 && r.IntN(2) == 0 { // of four, two stale ones could outvote the others
+			if o.Members < 4 && r.IntN(2) == 0 { // with four members, two stale ones could outvote the others
 				command = "restore-store"
 			}
 		}

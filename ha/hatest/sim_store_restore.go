@@ -128,8 +128,8 @@ func (j *judge) checkPostponed(m *member) {
 	}
 }
 
-// startNewRun does what an ha.Node does when the store has gone back: it starts a new run,
-// immediately on a primary, and otherwise when the engine is idle.
+// startNewRun does what an ha.Node does when the store has reverted to an older state: it starts a
+// new run, immediately on a primary, and otherwise when the engine is idle.
 func (m *member) startNewRun() bool {
 	k := &m.machine
 	busy := k.Flights[ha.LaneEngine].ID != 0 || k.Flights[ha.LaneStop].ID != 0

@@ -14,7 +14,7 @@ import (
 func TestSilentPrimaryIsReplacedAtOnce(t *testing.T) {
 	set := asking(false)
 	limit := set.WithDefaults().SuspectAfter * 3 / 2
-	for seed := range uint64(60) { // in three of them two receivers end at the wrong moment
+	for seed := range uint64(60) { // in three of these seeds, two receivers time out at the critical moment
 		c := sighted(t, seed, set)
 		p := c.Primary()
 		c.HangServer(p)

@@ -62,10 +62,10 @@ func difference(want, got string) string {
 	return fmt.Sprintf("%d lines, %d now", len(w), len(g))
 }
 
-// TestSeeds runs random faults. More: go run ./internal/testinfra/cmd/hasim.
+// TestSeeds runs random faults. To run more seeds, use go run ./internal/testinfra/cmd/hasim.
 func TestSeeds(t *testing.T) {
 	seeds := uint64(400)
-	if testing.Short() || raceEnabled { // a seed has one goroutine; TestSeeds of hasim runs more of them, without the detector
+	if testing.Short() || raceEnabled { // each seed is single-threaded; hasim's TestSeeds runs more seeds without the race detector
 		seeds = 60
 	}
 	const parts = 4

@@ -93,7 +93,7 @@ func (c clock) local(at int64) ha.Instant {
 
 // real returns the first virtual time at which the clock shows t or more.
 func (c clock) real(t ha.Instant) int64 {
-	if t > ha.Instant(1e15) { // eleven days: never
+	if t > ha.Instant(1e15) { // more than eleven days counts as never
 		return int64(1e15) * 2
 	}
 	l := int64(t)

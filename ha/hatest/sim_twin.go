@@ -130,14 +130,14 @@ func (t *twin) do(what string) error {
 			t.writes, t.closed = false, true
 			t.c.tell("the other site is stopped in order at %s", t.end())
 		}
-	case "promote": // by its operator, who knows where the members' log ended
+	case "promote": // promoted by its operator, who knows where the members' log ended
 		if r.FollowingRev == 0 || promoting || t.writes || t.down || t.end() < r.Following.End || (!begins(t.log, t.c.volume.log) && !begins(t.c.volume.log, t.log)) {
 			return nil
 		}
 		t.turn(false, true)
 		t.promote()
 		t.c.judge.twinHasAll()
-	case "seize": // by an operator who cannot see the members' cluster, or ignores it
+	case "seize": // promoted by an operator who cannot see the members' cluster, or ignores it
 		if !t.writes && !t.down && !promoting {
 			t.split = true
 			t.turn(true, true)

@@ -35,7 +35,7 @@ func (m *member) driveWatchdog(a *ha.Action) {
 	limit := m.clock.real(m.clock.local(c.now).Add(a.Limit))
 	switch how {
 	case FateSlow:
-		took = max(limit-c.now-int64(time.Millisecond), 0) // clocks round
+		took = max(limit-c.now-int64(time.Millisecond), 0) // allow for clock rounding
 	case FateLate: // no call to a device can be interrupted, so the node waits
 		m.flights[ha.LaneGuard].hangs = true
 		took += (limit - c.now) * 5 / 2
@@ -97,7 +97,7 @@ func (d *device) fed(m *member) {
 	})
 }
 
-// leaveDevice is a node's last action.
+// leaveDevice handles the watchdog device when a node exits.
 func (m *member) leaveDevice() {
 	if m.machine.MayDisarm() {
 		m.device.fires = 0

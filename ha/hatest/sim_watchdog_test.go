@@ -117,7 +117,7 @@ func TestWatchdogInQuorumMode(t *testing.T) {
 }
 
 // TestRequiredWatchdogThatFails checks that a member whose device cannot be armed is not promoted,
-// and another one is. In automatic mode it does not matter.
+// and another one is. In automatic mode the failure does not prevent promotion.
 func TestRequiredWatchdogThatFails(t *testing.T) {
 	for _, required := range []bool{false, true} {
 		c := watchedCluster(t, hatest.Options{DeviceRequired: required, Settings: ha.Settings{TTL: 3 * time.Second}})

@@ -57,8 +57,8 @@ func TestWritesMoveSoon(t *testing.T) {
 	}
 }
 
-// TestWritesStayWithoutStoreAndStandby checks that load balancers are not turned away while the
-// primary's checks for a successor wait for a lost machine.
+// TestWritesStayWithoutStoreAndStandby checks that the primary keeps passing load balancer health
+// checks while it waits for a lost machine to answer its check for a successor.
 func TestWritesStayWithoutStoreAndStandby(t *testing.T) {
 	for seed, ttl := range []time.Duration{2 * time.Second, 5 * time.Second, 30 * time.Second, 2 * time.Second, 5 * time.Second, 30 * time.Second} {
 		var until ha.Instant

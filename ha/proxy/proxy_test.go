@@ -135,7 +135,7 @@ func TestHoldsForwardsAndCuts(t *testing.T) {
 	l.awaitMetric("sent_bytes_total", 1<<20)
 	l.expect(l.dial(route.Read), []byte("b"))
 
-	l.b.Set(2, "b") // a still claims to be the primary
+	l.b.Set(2, "b") // member a still claims to be the primary
 	l.expectClosed(held)
 	l.expect(l.dial(route.Write), []byte("b"))
 }

@@ -114,7 +114,7 @@ func (c *collection) leads(s Snapshot) []string {
 			for _, address := range d.Addresses {
 				follow(address, true)
 				if d.ID != "" {
-					continue // the server knows the replica's port as well as its host
+					continue // the upstream has identified this replica, so no ports are guessed
 				}
 				for port := range ports {
 					follow(net.JoinHostPort(hostOf(address), port), true)

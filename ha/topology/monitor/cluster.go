@@ -79,7 +79,7 @@ func (c *cluster) configured() bool { return len(c.settings.Seeds) > 0 }
 // alias returns the cluster's alias. The caller must hold c.mu.
 func (c *cluster) alias() string { return cmp.Or(c.rec.Alias, c.settings.Alias) }
 
-// recovers reports whether automatic recovery is enabled. It requires c.mu.
+// recovers reports whether automatic recovery is enabled. The caller must hold c.mu.
 func (c *cluster) recovers() bool {
 	if c.rec.Snapshot.Manager != "" {
 		return false
@@ -271,7 +271,7 @@ func (c *cluster) accept(t *term, edits, number int, now topology.Snapshot, err 
 	return current
 }
 
-// setFailure records why no member can be read. It requires c.mu.
+// setFailure records why no member can be read. The caller must hold c.mu.
 func (c *cluster) setFailure(now topology.Snapshot, err error) {
 	failure := ""
 	denied := slices.IndexFunc(now.Members, func(m topology.Member) bool { return m.Failure == topology.Denied })
@@ -286,8 +286,8 @@ func (c *cluster) setFailure(now topology.Snapshot, err error) {
 	c.failure = failure
 }
 
-// report logs the problems that have appeared or disappeared, and runs the detection hooks. It
-// requires c.mu.
+// report logs the problems that have appeared or disappeared, and runs the detection hooks. The
+// caller must hold c.mu.
 func (c *cluster) report(t *term) {
 	isNew := func(p topology.Problem, list []topology.Problem) bool {
 		return !slices.ContainsFunc(list, func(q topology.Problem) bool { return p.Code == q.Code && p.Member == q.Member })

@@ -291,7 +291,8 @@ func TestRestartResumesOrCancelsAFailover(t *testing.T) {
 	}
 }
 
-// The instance still believes in its lease, as after a pause of its process.
+// The deposed instance still assumes that it holds the lease, as it would after its process was
+// paused.
 func TestDeposedInstanceTakesNoFurtherStep(t *testing.T) {
 	inVirtualTime(t, func(b *bench) {
 		b.start(b.store)

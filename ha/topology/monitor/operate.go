@@ -65,7 +65,7 @@ func (c *cluster) recover(t *term) {
 	c.blocked = blocked
 }
 
-// obstacle returns why no operation may run on the cluster, or "". It requires c.mu.
+// obstacle returns why no operation may run on the cluster, or "". The caller must hold c.mu.
 func (c *cluster) obstacle() string {
 	if c.unreadable {
 		return "its record in the store cannot be read"
@@ -73,7 +73,8 @@ func (c *cluster) obstacle() string {
 	return c.duplicate
 }
 
-// allows reports whether the settings and downtimes allow an automatic operation. It requires c.mu.
+// allows reports whether the settings and downtimes allow an automatic operation. The caller must
+// hold c.mu.
 func (c *cluster) allows(input *recovery.Cluster, need recovery.Need, now time.Time) bool {
 	settings := &c.m.cfg.Recovery
 	switch operation := need.Request.Operation; {
@@ -119,7 +120,7 @@ func (c *cluster) coolsUntil(r recovery.Request) time.Time {
 	return until
 }
 
-// begin starts a new operation and returns its ID. It requires c.mu.
+// begin starts a new operation and returns its ID. The caller must hold c.mu.
 func (c *cluster) begin(t *term, input recovery.Cluster, r recovery.Record) string {
 	r.ID, r.Cluster, r.Started = strings.ToLower(rand.Text()[:10])+"@"+c.name, c.name, time.Now()
 	j := recovery.NewJob(r, input)
@@ -241,7 +242,8 @@ func (c *cluster) saveJob(t *term, j *recovery.Job) error {
 	return c.save(t)
 }
 
-// conclude moves a finished job into the history and starts its cool-down. It requires c.mu.
+// conclude moves a finished job into the history and starts its cool-down. The caller must hold
+// c.mu.
 func (c *cluster) conclude(j *recovery.Job) {
 	request, key := j.Plan.Request, coolDownKey(j.Plan.Request)
 	c.rec.Job = nil
@@ -266,7 +268,8 @@ func (c *cluster) conclude(j *recovery.Job) {
 	c.rec.Jobs++
 }
 
-// coolDown returns the time before the automatic operation of a job may run again. It requires c.mu.
+// coolDown returns the time before the automatic operation of a job may run again. The caller must
+// hold c.mu.
 func (c *cluster) coolDown(j *recovery.Job, key string) time.Duration {
 	const verifyPause, firstRetry = 3 * time.Second, time.Second
 	settings, operation := &c.m.cfg.Recovery.CoolDown, j.Plan.Request.Operation

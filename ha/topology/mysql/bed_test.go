@@ -63,7 +63,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// member returns server i as the latest snapshot has it.
+// member returns server i from the latest snapshot.
 func (b *bed) member(i int) topology.Member { return *b.snapshot.Member(b.Servers[i].Address) }
 
 func (b *bed) refresh() { b.snapshot = b.collector.Refresh(b.ctx, b.snapshot) }

@@ -183,7 +183,7 @@ func TestRejoinAndRebuildKeepDivergedData(t *testing.T) {
 	s2.Await("SELECT count(*) FROM t", "0")
 }
 
-// A stop serves as a fence, so it must not succeed if it cannot see the server.
+// Stop is used for fencing, so it must fail if it cannot see the server's process.
 func TestStopFailsWithWrongAccess(t *testing.T) {
 	l := newLab(t)
 	l.discover(l.Primary)

@@ -41,7 +41,8 @@ func TestDeadServers(t *testing.T) {
 	s2.Start()
 	l.expect("dead-primary p")
 
-	// Without memory, the standbys' configuration still leads to the primary.
+	// Even without a previous snapshot, discovery finds the primary through the standbys'
+	// configuration.
 	l.discover(c1)
 	l.expect("dead-primary p")
 }

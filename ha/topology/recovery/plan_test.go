@@ -23,8 +23,8 @@ type sqlOnly struct{ topology.Operator }
 
 func (sqlOnly) Supports(topology.Operation, topology.Member) bool { return true }
 
-// world is the truth about a cluster, of which the planner sees only polls. Server 0 is the primary,
-// and a position is the number of transactions that a server has.
+// world holds the actual state of a cluster. The planner sees that state only through polls. Server
+// 0 is the primary, and a position is the number of transactions that a server has.
 type world struct {
 	gtids   bool
 	sync    topology.Sync
@@ -71,7 +71,7 @@ func (w *world) acknowledges(i int) bool {
 	return i > 0 && w.servers[i].parent == 0 && (len(w.sync.Names) == 0 || slices.Contains(w.sync.Names, name(i)))
 }
 
-// confirm acknowledges what enough replicas have.
+// confirm acknowledges the transactions that enough replicas have received.
 func (w *world) confirm() {
 	var have []int
 	for i, s := range w.servers {
@@ -196,7 +196,7 @@ func stepOf(p recovery.Plan, action recovery.Action) int {
 	return slices.IndexFunc(p.Steps, func(s recovery.Step) bool { return s.Action == action })
 }
 
-// check compares an accepted failover plan with the truth.
+// check compares an accepted failover plan with the actual state of the cluster.
 func (w *world) check(p recovery.Plan) error {
 	elect, promote, fence := stepOf(p, recovery.ActElect), stepOf(p, recovery.ActPromote), stepOf(p, recovery.ActFenceHost)
 	attached := 0
@@ -281,7 +281,7 @@ func TestPlans(t *testing.T) {
 		name    string
 		request recovery.Request
 		prepare func(w *world) // on a primary with two synchronous replicas and a cascade below s1
-		want    string         // in the refusal, or else in the steps
+		want    string         // text expected in the refusal, or in the steps if there is no refusal
 	}{
 		{"furthest replica", failover, func(w *world) { w.servers[0].has, w.servers[2].has = 4096, 4096; w.servers[1].has = 0x5c8; w.kill(0) }, "promote s2:1"},
 		{"preferred replica catches up first", failover, func(w *world) {
