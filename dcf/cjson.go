@@ -22,7 +22,7 @@ type cjson struct {
 type cvalue struct {
 	kind     kind
 	text     string // for a string; truncated at a NUL, as in C
-	number   int32  // for a number: valueint
+	number   int32  // for a number: its integer value (valueint in cJSON)
 	elements []cvalue
 	members  []cmember
 	at       int // where the value begins
@@ -324,6 +324,6 @@ func hex4(s string) rune {
 			return 0
 		}
 	}
-	n, _ := strconv.ParseUint(s, 16, 32) // four digits fit
+	n, _ := strconv.ParseUint(s, 16, 32) // cannot overflow: there are only four digits
 	return rune(n)
 }

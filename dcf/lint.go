@@ -39,7 +39,7 @@ func Lint(text string) Problems {
 	return append(found, transport(text)...)
 }
 
-// explain adds the library's behavior to each problem.
+// explain adds to each problem a description of how the library treats the invalid text.
 func explain(problems Problems, reading Reading) Problems {
 	found := make(Problems, len(problems))
 	for i, p := range problems {
@@ -94,7 +94,7 @@ func reads(n ServerNode, p Problem) string {
 	}
 }
 
-// compare finds where the library reads a valid configuration differently.
+// compare reports where the library and Parse read a valid configuration differently.
 func compare(config Config, reading Reading) Problems {
 	if reading.Outcome == OutcomeRefused {
 		return Problems{{Reason: ReasonServerDiffers, Index: reading.Index, Key: reading.Key, Offset: reading.Offset, Detail: "the library refuses the value here"}}

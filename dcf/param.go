@@ -76,7 +76,7 @@ type Apply uint8
 const (
 	ApplyReload     Apply = iota // at the next reload (SIGHUP)
 	ApplyRestart                 // at the next server restart
-	ApplyFirstStart              // only at the first start; afterwards, change the running group instead
+	ApplyFirstStart              // only at the group's first start; later changes must be made to the running group
 )
 
 var applyNames = [...]string{"reload", "restart", "first-start"}

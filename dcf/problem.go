@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/internal/problem"
 )
 
-// ErrInvalid is matched by every [Problem] and by every error of this package that consists of
+// ErrInvalid matches, with errors.Is, every [Problem] and every error that holds a list of
 // problems.
 var ErrInvalid = errors.New("dcf: invalid value")
 
@@ -74,7 +74,7 @@ const (
 
 	// Reasons that [Mesh.Settings] adds.
 	ReasonBadName     // a member's name is empty or not unique
-	ReasonMemberParam // a per-member or generated parameter is set as a shared one
+	ReasonMemberParam // a per-member or generated parameter is set in Mesh.Params
 
 	// Reasons that [Steps] reports.
 	ReasonNotOnline // the change cannot be applied to a running group
@@ -84,7 +84,7 @@ const (
 	ReasonSameID        // two nodes have the same dcf_node_id
 	ReasonNodeUnseen    // a listed node whose settings were not provided
 	ReasonNotListed     // a node that is not in the other nodes' lists
-	ReasonNodesDiffer   // two lists disagree about a node
+	ReasonNodesDiffer   // two servers describe the same node differently in dcf_config
 	ReasonTextDiffers   // the lists are equivalent but formatted differently
 	ReasonParamDiffers  // a parameter that must be equal on all nodes differs
 	ReasonDCFNotEnabled // enable_dcf is not on

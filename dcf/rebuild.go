@@ -83,7 +83,7 @@ func (r *rebuilder) ids() {
 	}
 }
 
-// lists compares every list with the chosen one, node by node.
+// lists compares each server's node list with the most common list, node by node.
 func (r *rebuilder) lists() {
 	if r.chosen < 0 {
 		return
@@ -148,7 +148,7 @@ func (r *rebuilder) common(p Param) nodeConfig {
 	})]
 }
 
-// mesh assembles the members.
+// mesh builds the resulting Mesh from the servers' settings.
 func (r *rebuilder) mesh() Mesh {
 	var m Mesh
 	if r.chosen < 0 {

@@ -29,7 +29,7 @@ type ServerNode struct {
 	Stream   uint32 // 0..63; 0 is accepted here, although elsewhere it means "no stream"
 	ID       uint32 // 0..255; dcf_start fails on node 0
 	IP       string // any text of up to 63 bytes; a non-numeric address fails later with error 202
-	Port     uint32 // as given; see Listens
+	Port     uint32 // the configured port; Listens returns the port that is actually used
 	Role     Role
 	Weight   uint32 // 0..255; 0 is a voter whose vote has no weight
 	Group    uint32

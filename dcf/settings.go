@@ -274,7 +274,8 @@ func (p Param) same(a, b string) bool {
 	return false
 }
 
-// ApplyOf returns the latest point at which any of the changes takes effect.
+// ApplyOf returns when all of the changes will have taken effect. For example, it returns
+// [ApplyRestart] if one change needs a reload and another needs a restart.
 func ApplyOf(changes []Change) Apply {
 	latest := ApplyReload
 	for _, c := range changes {

@@ -110,13 +110,13 @@ func (s Step) Apply(c Config) Config {
 //
 // Each step must be in effect on all nodes before the next begins. Removing a node crashes the
 // library on nodes that have not yet connected to it, so wait a few seconds after adding a node.
-// The leader can neither leave nor become passive; make another node the leader first. LEADER
-// versus FOLLOWER is only a preference and needs no step.
+// The leader can neither leave nor become passive; make another node the leader first. A change
+// between LEADER and FOLLOWER needs no step, because the configured leader is only a preference.
 //
-// The problems list the changes that a running group cannot apply: changing a weight (a joining
-// node has weight 1), changing to or from LOGGER, making a node passive when too few votes would
-// remain, and exceeding the node limit at an intermediate step. The steps are complete only if
-// there are no problems.
+// The returned problems describe the changes that a running group cannot apply: changing a weight
+// (a joining node has weight 1), changing to or from LOGGER, making a node passive when too few
+// votes would remain, and exceeding the node limit at an intermediate step. The steps are complete
+// only if there are no problems.
 func Steps(from, to Config) ([]Step, Problems) {
 	p := stepPlanner{from: from, to: to, now: from}
 	p.each(to, func(n Node) { p.join(n) })

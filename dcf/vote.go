@@ -88,8 +88,8 @@ func (v Votes) MaxFailures() int {
 	if v.Total < v.Quorum || electable == 0 {
 		return -1
 	}
-	// The quorum is lost soonest if the nodes with the largest weights fail. The candidates run out
-	// soonest if only electable nodes fail.
+	// There are two worst cases: the nodes with the largest weights fail first, so the quorum is
+	// lost, or the electable nodes fail first, so no candidate remains.
 	slices.Sort(weights)
 	slices.Reverse(weights)
 	failures, left := 0, v.Total
@@ -129,7 +129,7 @@ func (v Votes) others(id int) []int {
 // an error if minority mode does not apply: the survivors are still a majority, none of them can
 // lead, or none has a vote.
 //
-// The number gives no protection against the other nodes, which must be fenced first.
+// This number does not prevent the other nodes from electing their own leader, so fence them first.
 func (v Votes) MinorityVotes(survivors ...int) (int, error) {
 	sum := v.Sum(survivors...)
 	names := idList(survivors)
@@ -157,7 +157,8 @@ func (v Votes) CheckMinorityVotes(votes int) error {
 // have a leader at the same time. That can happen if the number is at most half of the votes and
 // the other nodes are not fenced.
 func (v Votes) CanSplit(votes int) bool {
-	// Compute the sums that a subset can have. Its complement has the remaining votes.
+	// Compute every vote total that a subset of the nodes can have. The other nodes hold the
+	// remaining votes.
 	reach := make([]bool, v.Total+1)
 	reach[0] = true
 	for _, n := range v.Voters {

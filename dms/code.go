@@ -76,7 +76,7 @@ type Area uint8
 
 // The areas.
 const (
-	AreaUnknown   Area = iota // not DMS
+	AreaUnknown   Area = iota // not a DMS error number
 	AreaCommon                // messages, memory, parameters
 	AreaData                  // pages and transactions between instances
 	AreaDirectory             // the directory of page and lock owners

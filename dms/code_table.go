@@ -77,11 +77,11 @@ const (
 	CodeReformFail                          Code = 17006 // the reform failed
 	CodeReformInProcess                     Code = 17007 // a reform is in progress
 	CodeReformGetLockFailed                 Code = 17008 // CM's lock could not be acquired, or its owner could not be determined
-	CodeReformLmodeVLDTPanic                Code = 17009 // the directory is inconsistent in a lock's mode
-	CodeReformLSNVLDTPanic                  Code = 17010 // the directory is inconsistent in a page's LSN
+	CodeReformLmodeVLDTPanic                Code = 17009 // the resource directory has an inconsistent lock mode
+	CodeReformLSNVLDTPanic                  Code = 17010 // the resource directory has an inconsistent page LSN
 )
 
-// codeRow names one number.
+// codeRow holds the name and description of one error number.
 type codeRow struct {
 	code       Code
 	name, text string

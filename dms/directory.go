@@ -40,7 +40,7 @@ type Resource struct {
 	LastEDP      int         // instance with the most recent past copy of the page
 	Kind         int         // number of the kind; see [ResourceKind]
 	InRecovery   bool        // unusable until recovery has finished
-	CopyPromote  bool        // a copy became the owner and may have to be written
+	CopyPromote  bool        // a copy of the page was promoted to owner and may have to be written
 	Partition    int         // partition of the directory
 	EDPs         InstanceSet // instances with an older copy of the page
 	LSN          uint64      // LSN of the most recent past copy of the page

@@ -38,7 +38,7 @@ func Lint(text string, r Release) Problems {
 	return append(found, transport(text)...)
 }
 
-// explain adds the server's behavior to each problem.
+// explain adds to each problem a description of how the server treats the invalid text.
 func explain(problems Problems, reading Reading) Problems {
 	found := make(Problems, len(problems))
 	for i, p := range problems {
@@ -73,7 +73,7 @@ func (i Instance) refersTo() ServerInstance {
 	return ServerInstance{ID: uint32(i.ID), IP: i.Addr.Addr().String(), Port: i.Addr.Port()}
 }
 
-// compare finds where the server reads a valid URL differently.
+// compare reports where the server and Parse read a valid URL differently.
 func compare(text string, u URL, reading Reading) Problems {
 	if reading.Outcome != OutcomeInstances || len(reading.Instances) != len(u.Instances) {
 		return Problems{{Reason: ReasonServerDiffers, Index: reading.Index, Key: reading.Key, Offset: reading.Offset, Detail: "the outcome is " + reading.Outcome.String()}}

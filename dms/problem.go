@@ -10,7 +10,7 @@ import (
 	"github.com/gausskit/gausskit/internal/problem"
 )
 
-// ErrInvalid is matched by every [Problem] and by every error of this package that consists of
+// ErrInvalid matches, with errors.Is, every [Problem] and every error that holds a list of
 // problems.
 var ErrInvalid = errors.New("dms: invalid value")
 

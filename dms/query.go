@@ -112,7 +112,8 @@ func intColumn[T any](name string, at func(*T) *int) column[T] {
 	return column[T]{name, func(row *T, s string) error { return assign(at(row))(parseInt(s)) }}
 }
 
-// assign returns a function that stores a value unless there is an error.
+// assign returns a function that takes a value and an error, and stores the value if the error is
+// nil.
 func assign[T any](at *T) func(T, error) error {
 	return func(v T, err error) error {
 		if err == nil {

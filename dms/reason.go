@@ -16,7 +16,7 @@ const (
 	ReasonNotThreeParts                      // an entry that is not id:ip:port
 	ReasonBlankInside                        // a space inside an entry
 	ReasonQuoted                             // a double quote, which the server's splitter would strip
-	ReasonIPv6                               // an IPv6 address: IPv4 only
+	ReasonIPv6                               // an IPv6 address; only IPv4 is supported
 	ReasonBadIP                              // not a numeric IPv4 address; names are refused
 	ReasonNotNumber                          // not decimal digits
 	ReasonLeadingZero                        // a number with a leading zero
@@ -58,14 +58,14 @@ const (
 
 	// Reasons that [Mesh.Settings] adds.
 	ReasonBadName     // a member's name is empty or not unique
-	ReasonMemberParam // a per-member or generated parameter is set as a shared one
+	ReasonMemberParam // a per-member or generated parameter is set in Mesh.Params
 
 	// Conflicts between nodes, found by [Rebuild].
 	ReasonNoSettings    // a node has no ss_interconnect_url and cannot be checked
 	ReasonSameID        // two nodes have the same ss_instance_id
 	ReasonUnseen        // a listed instance whose settings were not provided
 	ReasonNotListed     // an instance that is not in the other nodes' lists
-	ReasonURLsDiffer    // two lists disagree about an instance
+	ReasonURLsDiffer    // two servers describe the same instance differently in their URLs
 	ReasonTextDiffers   // the lists are equivalent but formatted differently (advice)
 	ReasonParamDiffers  // a parameter that must be equal on all nodes differs
 	ReasonParamUneven   // a parameter that should be equal on all nodes differs (advice)

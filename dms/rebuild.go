@@ -156,7 +156,7 @@ func (b *rebuilder) common(p Param) nodeConfig {
 	return b.configs[problem.Most(b.configs, func(x, y nodeConfig) bool { return p.same(text(x), text(y)) })]
 }
 
-// mesh assembles the cluster.
+// mesh builds the resulting Mesh from the servers' settings.
 func (b *rebuilder) mesh() Mesh {
 	var m Mesh
 	if b.chosen < 0 {

@@ -80,7 +80,7 @@ func (r *Release) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// real returns the release that r stands for.
+// real returns the newest known release if r is Newest or out of range, and r otherwise.
 func (r Release) real() Release {
 	if r == Newest || r >= numReleases {
 		return numReleases - 1
@@ -88,5 +88,5 @@ func (r Release) real() Release {
 	return r
 }
 
-// since reports whether r is first or a later release.
+// since reports whether r is the given release or a later one.
 func (r Release) since(first Release) bool { return r.real() >= first }

@@ -42,9 +42,9 @@ type Status uint8
 
 // The statuses.
 const (
-	StatusOut    Status = iota // does not take part
-	StatusJoin                 // is waiting to be admitted by a reform
-	StatusReform               // is being admitted by a reform
+	StatusOut    Status = iota // the instance does not take part in the cluster
+	StatusJoin                 // the instance is waiting for a reform to admit it
+	StatusReform               // a reform is admitting the instance
 	StatusIn                   // the instance is a member
 )
 

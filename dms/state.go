@@ -10,9 +10,9 @@ type NodeState uint8
 // The states.
 const (
 	NodeNormal                 NodeState = iota // no role change is in progress
-	NodeSmartDemoteRequested                    // asked to demote when its clients are gone
-	NodeFastDemoteRequested                     // asked to demote at once
-	NodeExtremeDemoteRequested                  // asked to demote without waiting for anything
+	NodeSmartDemoteRequested                    // the server was asked to demote itself after its clients disconnect
+	NodeFastDemoteRequested                     // the server was asked to demote itself immediately
+	NodeExtremeDemoteRequested                  // the server was asked to demote itself without waiting for anything
 	NodeStandbyWaiting                          // a standby has requested a switchover and is waiting
 	NodePrimaryDemoting                         // the primary is being demoted
 	NodePromoteApproved                         // the primary is demoted and has approved the standby's promotion
@@ -197,8 +197,8 @@ func (b *BuildState) UnmarshalText(text []byte) error {
 	return unmarshalWord(b, buildStateWords, "build state", text)
 }
 
-// PauseState is why on-demand recovery pauses
-// (ss_dms_recovery.h, ondemand_recovery_pause_status_t).
+// PauseState is the reason why on-demand recovery is paused (ss_dms_recovery.h,
+// ondemand_recovery_pause_status_t).
 type PauseState uint8
 
 // The states.

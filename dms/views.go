@@ -104,7 +104,7 @@ func InfoQuery(current bool, r Release) (Query[Fact], error) {
 	}), nil
 }
 
-// PageHolder is an instance that is the master, the owner or a copy holder of a page. It is
+// PageHolder is an instance that is a page's master, owns the page, or holds a copy of it. It is
 // comparable.
 type PageHolder struct {
 	Instance int
@@ -191,7 +191,8 @@ func OnDemandQuery(r Release) (Query[OnDemand], error) {
 	return ask("ondemand_recovery_status()", columns), nil
 }
 
-// TxnCache counts an instance's transaction status lookups by source. It is comparable.
+// TxnCache counts an instance's transaction status lookups, grouped by where the answer was found.
+// It is comparable.
 type TxnCache struct {
 	VarCacheGets  uint64  // lookups answered from the most recently requested transaction
 	HashCacheGets uint64  // lookups answered from the cache (ss_txnstatus_cache_size)

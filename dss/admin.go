@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// Switch makes this instance the master. No release up to 7.0.0-RC2 has the command; on those, the
-// error matches [errors.ErrUnsupported], and [Client.SetMaster] has the same effect. Both servers
+// Switch makes this instance the master. Releases up to and including 7.0.0-RC2 lack this command,
+// and the error then matches [errors.ErrUnsupported]; use [Client.SetMaster] instead. Both servers
 // must be running. If the master is down, release its lock instead. Switch returns the resulting
 // status. If another instance is still the master, which dsscmd does not treat as a failure, the
 // error matches [ErrNotMaster].
@@ -45,7 +45,7 @@ func (c Cmd) StopServer(ctx context.Context) error {
 	return err
 }
 
-// Latches returns the locks that a failed instance left held. It requires 7.0.0-RC1 or later.
+// Latches returns the locks that a failed instance did not release. It requires 7.0.0-RC1 or later.
 func (c Cmd) Latches(ctx context.Context, instance int) (Latches, error) {
 	id, err := instanceArg("query_latch_remain", instance)
 	if err != nil {

@@ -46,8 +46,9 @@ type shared struct {
 	}
 }
 
-// connection is one process running the library. The connection lasts until that process or the DSS
-// server exits. A handle is valid only within one connection.
+// connection represents the link between the DSS server and one process that has loaded the
+// library. The connection lasts until that process or the DSS server exits. A handle is valid only
+// within one connection.
 type connection struct {
 	dsscall.Caller
 	number  uint64
@@ -288,8 +289,9 @@ func (s *shared) classify(l *connection, op, path string, what dsscall.Op, r dss
 	return e, false
 }
 
-// closeReason adds ErrUnreachable to err if the server's socket does not accept connections. In that
-// case some releases of the library exit silently, and others return an error.
+// closeReason adds ErrUnreachable to err if the server's socket does not accept connections. When
+// the server is unreachable, some releases of the library exit silently, and others return an
+// error.
 func (s *shared) closeReason(err error) error {
 	const timeout = 100 * time.Millisecond
 	conn, derr := net.DialTimeout("unix", strings.TrimPrefix(s.cfg.Server, "UDS:"), timeout)

@@ -42,7 +42,7 @@ func parseStatus(b []byte) (Status, error) {
 	if len(b) < statusSize {
 		return Status{}, ErrOutput
 	}
-	if b[4] == 0 { // the state's name, which all later versions fill in
+	if b[4] == 0 { // no state name; only later library versions fill it in
 		return Status{}, fmt.Errorf("the library of openGauss 5.0.0 does not report the status: %w", errors.ErrUnsupported)
 	}
 	number := func(at int) uint32 { return binary.NativeEndian.Uint32(b[at:]) }

@@ -19,7 +19,7 @@ var ErrReplaced = errors.New("dss: the path now refers to a different file")
 // exited.
 type UnfinishedError struct {
 	Op, Path string
-	// Uncertain indicates that the request makes a change and may have taken effect.
+	// Uncertain indicates that the interrupted request may have changed something.
 	Uncertain bool
 	// Ended indicates that the server or the helper exited. Otherwise the request timed out.
 	Ended bool

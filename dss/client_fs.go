@@ -34,7 +34,7 @@ var _ interface {
 	fs.ReadLinkFS
 } = FS{}
 
-// failed returns the kind of error that users of fs.FS expect.
+// failed wraps an error in an *fs.PathError, as users of fs.FS expect.
 func failed(op, name string, err error) error {
 	return &fs.PathError{Op: op, Path: name, Err: err}
 }
@@ -50,7 +50,8 @@ func (f FS) path(op, name string) (string, error) {
 	return "+" + name, nil
 }
 
-// rootInfo describes the root, which DSS does not have.
+// rootInfo describes the synthetic root directory. DSS itself has no directory above the volume
+// groups.
 func rootInfo() FileInfo { return FileInfo{name: ".", kind: TypeDir} }
 
 // Open opens a file or a directory.
@@ -189,7 +190,7 @@ func (e *groupEntry) IsDir() bool { return true }
 // Type returns fs.ModeDir.
 func (e *groupEntry) Type() fs.FileMode { return fs.ModeDir }
 
-// Info queries the server.
+// Info fetches the entry's file information from the server.
 func (e *groupEntry) Info() (fs.FileInfo, error) { return e.f.Lstat(e.name) }
 
 // dirFile is an open directory.

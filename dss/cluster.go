@@ -40,7 +40,7 @@ type clusterLinter struct {
 	found   Problems
 }
 
-// known is a member with the values that could be read from its files.
+// known holds a cluster member and the values that could be read from its configuration files.
 type known struct {
 	Member
 	reader
@@ -100,8 +100,8 @@ func (l *clusterLinter) identity() {
 	}
 }
 
-// lists compares each member's DSS_NODES_LIST with the first valid list, and that list with the
-// actual members.
+// lists compares each member's DSS_NODES_LIST with the first valid list. It also compares the first
+// valid list with the actual members.
 func (l *clusterLinter) lists() {
 	var first *known
 	for i := range l.members {
@@ -169,8 +169,8 @@ func (l *clusterLinter) groups() {
 	}
 }
 
-// params checks each parameter's rule across the members. Invalid values are skipped because they
-// have already been reported.
+// params checks that each parameter is equal or distinct across the members, as its [Rule]
+// requires. Invalid values are skipped because they have already been reported.
 func (l *clusterLinter) params() {
 	for p := range Params(l.target.Release) {
 		reason := ReasonParamDiffers

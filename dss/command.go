@@ -66,7 +66,7 @@ type CommandError struct {
 	ExitCode int    // -1 if the program was killed or did not start
 	Signal   string // the signal that terminated it
 	Line     string // the output line that gives the cause; may be empty
-	// Uncertain indicates that the command makes a change and was interrupted.
+	// Uncertain indicates that the command was interrupted and may have changed something.
 	Uncertain bool
 	Err       error // the cause, such as an [*Error]; may be nil
 }
@@ -173,7 +173,7 @@ func (c Cmd) run(ctx context.Context, does effect, results []int, verb string, a
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("timed out after %s: %w", timeout, context.DeadlineExceeded))
 	defer cancel()
-	if err := ctx.Err(); err != nil { // nothing was started, so nothing is uncertain
+	if err := ctx.Err(); err != nil { // the command was never started, so it had no effect
 		return "", &CommandError{Verb: verb, ExitCode: -1, Err: context.Cause(ctx)}
 	}
 	as, err := command.OwnerOf(c.Home)
@@ -229,7 +229,7 @@ func shorten(line string) string {
 	return line
 }
 
-// client returns the arguments of a verb that talks to the server.
+// client returns the arguments for a dsscmd subcommand that connects to the server.
 func (c Cmd) client(args ...string) []string {
 	if c.Socket != "" {
 		args = append(args, "-U", "UDS:"+c.Socket)
@@ -289,7 +289,7 @@ func output[T any](parse func(string) (T, error)) func(string, error) (T, error)
 	}
 }
 
-// instanceArg checks the number of an instance.
+// instanceArg validates an instance ID for use as a dsscmd argument.
 func instanceArg(verb string, id int) (string, error) {
 	if id < 0 || id >= MaxInstances {
 		return "", NewError(verb, "instance "+itoa(id), CodeInvalid, "instance ids must be from 0 to 63")

@@ -76,8 +76,8 @@
 //
 // A range that was never written reads as zeros, provided that only one Client at a time wrote the
 // file. Gaps that other programs leave expose old volume content, except for whole 8 KiB pages in
-// files whose pages the server tracks ([Client.Mkfile]). Even there, the part of a page before its
-// first write holds old content.
+// files whose pages the server tracks ([Client.Mkfile]). Even in those files, if the first write to
+// a page starts in the middle, the preceding bytes of the page keep their old content.
 //
 // # Not promised
 //

@@ -37,7 +37,7 @@ type Entry struct {
 	Type    FileType
 	Name    string
 	Created time.Time
-	Size    int64 // allocated
+	Size    int64 // allocated size
 	Written int64 // length of the content; -1 if the output omits it
 	// Initialized is the offset up to which the content has been written at least once, or -1 if
 	// the output omits it (option -w 1 includes it).
@@ -84,7 +84,8 @@ func ParseEntries(text string, m Measure, loc *time.Location) ([]Entry, error) {
 func parseEntry(line outputLine, header []string, m Measure, loc *time.Location) (Entry, error) {
 	fields := strings.Fields(line.text)
 	if n := len(header); n > 1 && len(fields) == n && header[n-2] == "fid" && header[n-1] == "node_id" {
-		// The time takes two fields, so one field is missing: the IDs have run together.
+		// The line has one field too few, given that the time takes two. This happens when dsscmd
+		// prints the two IDs without a space between them.
 		header, fields = header[:n-2], fields[:n-1]
 	}
 	if len(fields) < len(header)+1 {

@@ -46,7 +46,7 @@ type Cause struct {
 // library returned.
 type Error struct {
 	Op   string // the operation, such as "mkdir"; may be empty
-	Path string // its object; may be empty
+	Path string // the path that the operation was applied to; may be empty
 	Code Code   // 0 if DSS returned none, as for a closed handle
 	Text string
 	// Earlier holds the errors that DSS reported before this one, oldest first. They are the causes

@@ -40,21 +40,21 @@ type Fenced struct {
 	Volumes      []Reservation // every volume; nil with EntryVolumesOnly
 }
 
-// FenceError reports that an instance could not be proven to be fenced, with the observations of
-// the last uninterrupted attempt. Fencing may nevertheless have taken effect on some or all
-// volumes.
+// FenceError reports that fencing could not be verified. It holds the results of the last attempt
+// that was not interrupted. Fencing may nevertheless have taken effect on some or all volumes.
 type FenceError struct {
 	Victim   int
 	Attempts int
 	Elapsed  time.Duration
-	// Kicked indicates that a kickh succeeded, which is not proof of fencing.
+	// Kicked indicates that "dsscmd kickh" succeeded at least once. This does not prove that the
+	// instance is fenced.
 	Kicked       bool
 	KickErr      error         // error of the last kickh
 	Registration *Registration // the last result of inq_reg; nil if there was none
 	RegErr       error         // error of the last inq_reg
 	Volumes      []Reservation // the last result of "inq -t reg"; nil if there was none
 	VolumesErr   error         // error of the last "inq -t reg"
-	Reason       string        // why the proof is incomplete
+	Reason       string        // why fencing could not be verified
 	Err          error         // why retrying stopped: the context's error, or a permanent error
 }
 
@@ -84,7 +84,7 @@ func (e *FenceError) Unwrap() []error {
 // Fence retries until one attempt verifies all of this, ctx is done, or a permanent error occurs,
 // so ctx should have a deadline. The error is a [*FenceError].
 //
-// The result holds only at that moment. Running reghl on the victim's host removes the fence, and
+// The fence is not permanent. Running reghl on the victim's host removes the fence, and
 // dss_contrl.sh runs reghl when it starts a server. Prevent the victim from rejoining until it has
 // been cleaned. Volumes that are plain files have no reservations and cannot be fenced.
 func (c Cmd) Fence(ctx context.Context, victim int, opts FenceOptions) (Fenced, error) {
@@ -126,11 +126,11 @@ type fencing struct {
 	cmd   Cmd
 	opts  FenceOptions
 	start time.Time
-	self  int        // -1 if unknown
+	self  int        // ID of the local instance; -1 if unknown
 	err   FenceError // what is known so far
 }
 
-// possible rejects requests that kickh would reject or that could not be started.
+// possible returns an error if kickh would reject the request or could not be started.
 func (f *fencing) possible() error {
 	if err := f.cmd.Validate(); err != nil {
 		return err

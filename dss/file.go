@@ -216,7 +216,7 @@ func (f *File) do(ctx context.Context, op string, call dsscall.Call) (dsscall.Re
 // Name returns the path with which the file was opened, or to which it was renamed.
 func (f *File) Name() string { return f.o.path() }
 
-// On returns the file for use with the client of [Client.Pin].
+// On returns a File that accesses the same open file through a pinned client; see [Client.Pin].
 func (f *File) On(c *Client) *File { return &File{c, f.o} }
 
 // Close closes the file. It succeeds even if the server has stopped.

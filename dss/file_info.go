@@ -98,7 +98,7 @@ func (e *dirEntry) IsDir() bool { return e.kind == TypeDir }
 // Type returns the type bits of the entry's mode.
 func (e *dirEntry) Type() fs.FileMode { return FileInfo{kind: e.kind}.Mode().Type() }
 
-// Info queries the server.
+// Info fetches the entry's file information from the server.
 func (e *dirEntry) Info() (fs.FileInfo, error) {
 	info, err := e.c.Lstat(context.Background(), e.dir+"/"+e.name)
 	if err != nil {

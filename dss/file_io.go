@@ -20,7 +20,7 @@ func (f *File) ReadAt(p []byte, offset int64) (int, error) {
 // ReadAtContext is [File.ReadAt] with a context.
 func (f *File) ReadAtContext(ctx context.Context, p []byte, offset int64) (int, error) {
 	const op = "read"
-	if offset < 0 { // the library would report success
+	if offset < 0 { // the library would report success for a negative offset
 		return 0, reject(op, f.Name(), CodeInvalid, "negative offset")
 	}
 	if f.o.access == os.O_WRONLY {
@@ -56,7 +56,7 @@ func (f *File) WriteAt(p []byte, offset int64) (int, error) {
 func (f *File) WriteAtContext(ctx context.Context, p []byte, offset int64) (int, error) {
 	const op = "write"
 	switch {
-	case offset < 0: // the library would write somewhere else
+	case offset < 0: // the library would write at the wrong position
 		return 0, reject(op, f.Name(), CodeInvalid, "negative offset")
 	case offset > maxFile || int64(len(p)) > maxFile-offset:
 		return 0, reject(op, f.Name(), CodeInvalid, "a file must not exceed 8 TiB")
@@ -92,7 +92,8 @@ func writeParts(ctx context.Context, p []byte, offset int64, put func(context.Co
 // file wait for it.
 func (f *File) SetAlignedWrites(on bool) { f.o.aligned.Store(on) }
 
-// modify reads the first and last block that p touches, writes all blocks, and sets the length.
+// modify performs an unaligned write as a read-modify-write. It reads the first and last block that
+// p overlaps, writes whole blocks, and then sets the file's length.
 func (f *File) modify(ctx context.Context, p []byte, offset int64) (int, error) {
 	if f.o.access != os.O_RDWR {
 		return 0, reject("write", f.Name(), CodePermission, "aligned writes require the file to be open for reading and writing")

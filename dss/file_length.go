@@ -66,9 +66,9 @@ func (f *File) putExclusive(ctx context.Context, p []byte, offset int64) error {
 	})
 }
 
-// extend fills the file with zeros up to a length, unless gaps are raw, and then calls the function
-// rest. After a definite failure it restores the old length, which frees the allocated space. The
-// caller must have exclusive access.
+// extend fills the file with zeros up to the given length, unless SetRawGaps has disabled filling,
+// and then calls the rest callback. If the operation is known to have failed, extend restores the
+// old length, which frees the allocated space. The caller must have exclusive access.
 func (f *File) extend(ctx context.Context, op string, to int64, rest func() error) error {
 	before, err := f.length(ctx, op)
 	if errors.Is(err, errors.ErrUnsupported) { // the library's structure layout is unknown
@@ -136,13 +136,13 @@ func (f *File) Truncate(ctx context.Context, length int64) error {
 	switch {
 	case length < 0 || length > maxFile:
 		return reject(op, f.Name(), CodeInvalid, "the length must be between 0 and 8 TiB")
-	case f.o.access == os.O_RDONLY: // the library would allow it
+	case f.o.access == os.O_RDONLY: // the library would truncate even a file opened read-only
 		return reject(op, f.Name(), CodePermission, "the file is open for reading only")
 	}
 	return f.grow(ctx, op, length, func() error { return f.cut(ctx, length) })
 }
 
-// cut sets the length through the library, without filling.
+// cut sets the file's length through the library. It does not fill an added range with zeros.
 func (f *File) cut(ctx context.Context, length int64) error {
 	_, err := f.do(ctx, "truncate", dsscall.Call{Op: dsscall.OpTruncate, X: length})
 	return err

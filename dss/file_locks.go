@@ -15,7 +15,7 @@ import (
 type fileLocks struct {
 	slots     chan struct{} // one element per slot in use
 	exclusive chan struct{} // holds one element while a caller acquires all slots
-	creations []creation    // the file's keys in shared
+	creations []creation    // the keys of this entry in shared.locks
 	users     int           // number of open files
 }
 
@@ -27,7 +27,7 @@ type creation struct {
 	name   string
 }
 
-// locksOf relocks the turns for a file that is being opened. The caller must hold mu.
+// locksOf returns the locks for a file that is being opened. The caller must hold mu.
 func (s *shared) locksOf(info FileInfo) *fileLocks {
 	key := creation{info.created.Unix(), info.name}
 	t := s.mu.locks[key]

@@ -49,8 +49,8 @@ func (h Home) Lint(t Target) Problems {
 	return found
 }
 
-// xlogVG checks that XLOG_VG_ID refers to a volume group. This matters only if the WAL volume is
-// replicated to another cluster, because the default is 1 even with a single volume group.
+// xlogVG checks that XLOG_VG_ID refers to a volume group. The parameter matters only if the WAL
+// volume is replicated to another cluster. Its default is 1 even if there is only one volume group.
 func (h Home) xlogVG(t Target) Problems {
 	r := reader{h.Inst, t.Release}
 	id, s, ok := r.value(nameXlogVG)

@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// now is the target of most tests.
+// now is the lint target that most tests use.
 var now = dss.Target{Release: release.V700RC2} // read-only
 
 func read(tb testing.TB, name string) string {

@@ -137,8 +137,8 @@ func shownKey(name string, split bool) string {
 	return word
 }
 
-// reader reads the values of one file for the rules that relate them. Invalid values are reported
-// separately and skipped by these rules.
+// reader reads parameter values from one file, for the checks that involve several parameters.
+// These checks skip invalid values, which are reported separately.
 type reader struct {
 	c *Inst
 	r release.Release
@@ -156,7 +156,7 @@ func (r reader) value(name string) (v Value, s Setting, ok bool) {
 	return v, s, err == nil
 }
 
-// together checks the rules that relate the parameters of one file.
+// together checks that the parameters of one file are consistent with each other.
 func (l *instLinter) together(c *Inst) {
 	r := reader{c, l.target.Release}
 	add := func(reason Reason, s Setting, text, detail string) {

@@ -70,7 +70,7 @@ func parseNodes(text string) (Nodes, Problems) {
 type nodeParser struct {
 	nodes   Nodes
 	offsets [MaxInstances]int // offset of the entry for each ID
-	seen    uint64            // ids, as bits
+	seen    uint64            // bitmap of the IDs seen so far
 	found   Problems
 }
 

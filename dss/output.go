@@ -81,7 +81,7 @@ type ServerMode uint8
 // The modes of a server.
 const (
 	ModeNormal    ServerMode = iota // not decided yet
-	ModeReadOnly                    // a standby: changes go to the master
+	ModeReadOnly                    // a standby, which forwards changes to the master
 	ModeReadWrite                   // the master; there is at most one
 	numModes
 )

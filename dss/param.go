@@ -76,7 +76,7 @@ type Rule uint8
 const (
 	RuleOwn      Rule = iota // each instance may have its own value
 	RuleEqual                // must be equal, or the cluster does not work
-	RuleAlike                // should be equal, or the cluster works less well
+	RuleAlike                // should be equal; the cluster works with different values, but not as well
 	RuleDistinct             // must differ
 	numRules
 )

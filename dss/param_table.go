@@ -56,7 +56,7 @@ var table = [...]entry{ // read-only
 	{Param: Param{Name: "CLUSTER_RUN_MODE", Kind: KindEnum, Default: "cluster_primary", Values: "cluster_primary|cluster_standby", Rule: RuleEqual}, in: from501, setcfg: fromRC1},
 	{Param: Param{Name: "DELAY_CLEAN_INTERVAL", Kind: KindInt, Unit: UnitSecond, Default: "5", Min: 5, Max: 1000000}, in: fromRC1, setcfg: fromRC1,
 		older: [2]variant{{in: v600rc1 | v600, def: "100", min: 5, max: 1000000}}},
-	// setcfg accepts only 0, because its check compares with the lower limit twice.
+	// setcfg accepts only 0, because its range check uses the lower limit as the upper limit too.
 	{Param: Param{Name: "DELAY_CLEAN_SEARCH_FRAGMENT", Kind: KindInt, Default: "128", Min: 0, Max: 1024}, in: v700rc2, setcfg: v700rc2},
 	{Param: Param{Name: nameOldLockPath, Kind: KindPath, Default: "/tmp"}, in: toRC1},
 	{Param: Param{Name: "DISK_LOCK_INTERVAL", Kind: KindInt, Unit: UnitMillisecond, Default: "100", Min: 1, Max: 600000, Rule: RuleAlike}, in: every},

@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/internal/problem"
 )
 
-// ErrInvalid is matched by every [Problem] and by every error of this package that consists of
+// ErrInvalid matches, with errors.Is, every [Problem] and every error that holds a list of
 // problems.
 var ErrInvalid = errors.New("dss: invalid configuration")
 
@@ -55,7 +55,7 @@ const (
 	ReasonMultipath     // LINUX_MULTIBUS without MPATHPERSIST_DSS_PATH
 	ReasonNoCM          // several instances but no CM library, so none becomes master
 	ReasonSimulation    // DSS_CM_SO_NAME=simulation, which only test builds support
-	ReasonSocketPath    // LSNR_PATH is not DSS_HOME, which tools assume
+	ReasonSocketPath    // LSNR_PATH differs from DSS_HOME, but tools assume that they are equal
 	ReasonIncomplete    // only some of the SSL parameters are set
 
 	// DSS_NODES_LIST.
@@ -89,8 +89,8 @@ const (
 	ReasonNotListed    // an instance is missing from another instance's list
 	ReasonNodesDiffer  // the lists have different entries
 	ReasonTextDiffers  // the lists are equivalent but formatted differently
-	ReasonParamDiffers // must be equal on all instances
-	ReasonParamUnlike  // should be equal on all instances
+	ReasonParamDiffers // a parameter that must be equal on all instances differs
+	ReasonParamUnlike  // a parameter that should be equal on all instances differs
 	ReasonVGsDiffer    // dss_vg_conf.ini differs in content or order
 	ReasonSharedPath   // two instances on one machine use the same directory
 	ReasonShmKey       // two instances on one machine use the same shared memory
@@ -100,7 +100,7 @@ const (
 
 	// Changes to a running server.
 	ReasonReadOnly    // setcfg cannot change the parameter
-	ReasonFewerNodes  // the list must not shrink
+	ReasonFewerNodes  // instances cannot be removed from DSS_NODES_LIST at run time
 	ReasonOnlyDefault // setcfg accepts only one value
 	numReasons
 )

@@ -213,7 +213,7 @@ func column(rest *string, width int) string {
 	return strings.TrimSpace(text[:width])
 }
 
-// Latches is the result of "dsscmd query_latch_remain": the locks that an instance left held.
+// Latches is the result of "dsscmd query_latch_remain": the locks that an instance did not release.
 type Latches struct {
 	Instance int
 	Disk     bool   // a lock on the disk

@@ -140,7 +140,7 @@ func (s *Struct) VGHeader(loc *time.Location) (VGHeader, error) {
 
 // BlockID is the location of a block: its volume, allocation unit, block and item.
 type BlockID struct {
-	ID                      uint64 // all four in one number
+	ID                      uint64 // volume, allocation unit, block and item, packed into one number
 	Volume, AU, Block, Item uint64
 }
 

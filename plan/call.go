@@ -18,8 +18,8 @@ var ErrNoScript = errors.New("plan: the step cannot be written as a shell script
 // Call is an operation that runs inside the program that executes the plan. Use it for work that
 // has no command, such as sending a request to a cluster through its store.
 type Call struct {
-	// What describes the operation in one line. It represents Do when plans are compared, so it
-	// must mention everything that Do depends on.
+	// What describes the operation in one line. Plans are compared by this text, because functions
+	// cannot be compared, so it must mention everything that Do depends on.
 	What string
 	// Do performs the operation. To report progress, it may call the say function from the
 	// goroutine in which Do runs.
@@ -30,7 +30,7 @@ type Call struct {
 // Advance reports the progress of a long operation.
 type Advance struct {
 	Text string        // "12 of 80 GiB copied"; never a secret
-	Part float64       // 0 to 1; 0 if unknown
+	Part float64       // fraction completed, from 0 to 1; 0 if unknown
 	Left time.Duration // remaining time; 0 if unknown
 }
 

@@ -23,8 +23,8 @@ var (
 	ErrRefused = errors.New("plan: not confirmed")
 	// ErrOtherPlan means that the progress in the store belongs to another plan.
 	ErrOtherPlan = errors.New("plan: the saved progress belongs to another plan")
-	// ErrNoWayBack is returned by a [Call] in Undo when the step can no longer be undone and no
-	// part of it was undone. The plan can only be resumed.
+	// ErrNoWayBack means that a step can no longer be undone, so the plan can only be resumed. A
+	// [Call] in Step.Undo returns it, and only if it has not undone any part of the step.
 	ErrNoWayBack = errors.New("plan: the step cannot be undone")
 	// ErrSecret means that a required secret is not available.
 	ErrSecret = errors.New("plan: no such secret")

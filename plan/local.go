@@ -108,8 +108,8 @@ func (s SSH) remote(c Command) string {
 }
 
 // Run implements [Executor]. A failure of ssh itself (exit status 255) is an error, because it is
-// then unknown what ran. To distinguish a program that exits with 255, the program runs in a shell
-// that marks that case.
+// then unknown what ran. The remote program can also exit with 255, so it runs in a wrapper shell
+// that reports this case with a marker.
 func (s SSH) Run(ctx context.Context, host string, c Command) (Result, error) {
 	if host == "" {
 		return Local{}.Run(ctx, "", c)

@@ -30,7 +30,7 @@ type moment int
 
 const (
 	before moment = iota
-	midway        // make-db leaves half of its output
+	midway        // make-db is interrupted after writing half of its output
 	after
 )
 

@@ -73,8 +73,8 @@ func (r *Runner) together(ctx context.Context, steps []Step, l *ledger) error {
 	return errors.Join(errs...)
 }
 
-// serialized returns a copy of the runner whose callbacks are each serialized. Report is not
-// blocked while Confirm waits for the operator.
+// serialized returns a copy of the runner in which each callback is called by only one goroutine at
+// a time. Report is not blocked while Confirm waits for the operator.
 func (r *Runner) serialized() *Runner {
 	one := *r
 	var reports, questions, secrets sync.Mutex

@@ -14,7 +14,8 @@ import (
 // operations, including file contents.
 func (p Plan) String() string { return p.print(false) }
 
-// print returns the plan's text, in the released wording or in the current one.
+// print returns the plan's text, with the descriptions either as they were released or as they are
+// worded now; see [Rewording].
 func (p Plan) print(released bool) string {
 	choose := func(reworded []Rewording) wording {
 		if released {

@@ -17,9 +17,9 @@ import (
 // number of placeholders. Rewordings are applied in order, and each replaces the first occurrence
 // of its phrase.
 //
-// The descriptions are the name and notes of a plan, and a step's Why, its questions and the What
-// of its checks, [Call] operations and [Holds] conditions. Step names, commands and files are not
-// descriptions.
+// The following texts count as descriptions: Plan.Name, Plan.Notes, Step.Why, questions to the
+// operator, and the What field of [Check], [Call] and [Holds]. Step names, commands and files are
+// not descriptions.
 type Rewording struct{ Text, Released string }
 
 const placeholder = "%s"

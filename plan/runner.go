@@ -338,8 +338,8 @@ func (r *Runner) Undo(ctx context.Context) (err error) {
 	return nil
 }
 
-// Settle records the operator's finding for a step whose outcome was unknown ([ErrOutcome]): either
-// the step is done, or it had no effect.
+// Settle resolves a step whose outcome was unknown ([ErrOutcome]). After checking manually, the
+// operator uses it to record either that the step is done or that it had no effect.
 func (r *Runner) Settle(ctx context.Context, step string, done bool) (err error) {
 	p, unlock, err := r.open(ctx)
 	if err != nil {
@@ -364,7 +364,7 @@ type Prospect struct {
 	Step    string
 	Host    string
 	State   State    // the recorded state; empty: not started
-	Found   bool     // not recorded as done, but its postconditions pass
+	Found   bool     // the step is not recorded as done, but its postconditions already pass
 	Missing []string // preconditions that fail now
 	Would   []string // operations that would run
 }

@@ -140,7 +140,7 @@ func exitTest(exits []int) string {
 
 func (s Start) shell(b *script) { b.line("start %s %s", Quote(s.Log), Quote(s.Args...)) }
 
-func (a Ask) shell(*script) {} // the code in frame asks the question
+func (a Ask) shell(*script) {} // the script's preamble (frame) asks the question
 
 func (e Exists) shellTest() string  { return "[ -e " + Quote(e.Path) + " ]" }
 func (m Missing) shellTest() string { return "missing " + Quote(m.Path) }

@@ -40,7 +40,7 @@ type Progress struct {
 	Fingerprint string            `json:"fingerprint"`
 	Steps       map[string]Record `json:"steps"` // by name
 	// Saved counts the saves, so the copy with the higher count is the newer one. It is 0 in
-	// records of earlier versions, which also lack Ended.
+	// records written by earlier versions of this package, which did not write Ended either.
 	Saved uint64 `json:"saved,omitempty"`
 	Ended bool   `json:"ended,omitempty"` // all steps of the plan are done
 }

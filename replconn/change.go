@@ -12,9 +12,9 @@ type Change uint8
 // The kinds of change; the first six are those of ReplConnInfoChangeType in
 // knl_thread.h.
 const (
-	// Unchanged means that nothing is restarted. The text may still differ: if the old text
-	// contains iscascade and the new text is a prefix of it, the server detects no change but uses
-	// the new channel.
+	// Unchanged means that the server detects no change and restarts nothing. The text may still
+	// differ: if the old text contains iscascade and the new text is a prefix of it, the server
+	// detects no change but uses the new channel.
 	Unchanged Change = iota
 	// ChangedAddress is any difference that no other kind covers.
 	ChangedAddress

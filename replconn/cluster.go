@@ -125,8 +125,8 @@ func (r *rebuilding) flags(l link, to int) {
 	}
 }
 
-// firstTo reports whether this member is the first one with a replconninfo link to the peer.
-// Cross-cluster links are ignored.
+// firstTo reports whether this member is the first, in member order, that has a replconninfo
+// channel to the peer. Cross-cluster channels are ignored.
 func (r *rebuilding) firstTo(l link, to int) bool {
 	for i := range l.from {
 		if first, ok := r.links[[2]int{i, to}]; ok && !first.slot.IsCrossCluster() {

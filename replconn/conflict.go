@@ -21,7 +21,7 @@ const (
 	ConflictName        ConflictKind = iota + 1 // a member's name is empty or not unique
 	ConflictEndpoint                            // a member's host or port is missing or invalid
 	ConflictCluster                             // members do not form one cluster, or two with disaster recovery
-	ConflictRecovery                            // both kinds of disaster recovery are used, or two clusters have none
+	ConflictRecovery                            // both kinds of disaster recovery are configured, or there are two clusters but neither kind is
 	ConflictTooMany                             // a member needs more than eight settings of a kind
 	ConflictPort                                // two listeners on the same address and port
 	ConflictInvalid                             // a value does not parse; Err holds the cause

@@ -15,33 +15,36 @@ type Code uint8
 
 // The codes of [Lint].
 const (
-	// CodeProblem: Parse rejects the value. Finding.Reason holds the cause.
+	// CodeProblem means that Parse rejects the value. Finding.Reason holds the cause.
 	CodeProblem Code = iota + 1
-	// CodeRefuses: the reader rejects the whole value.
+	// CodeRefuses means that the [Reader] rejects the whole value.
 	CodeRefuses
-	// CodeRaises: the reader fails with an error while it copies a host.
+	// CodeRaises means that the [Reader] fails with an error while it copies a host.
 	CodeRaises
-	// CodeOverrun: the reader overruns its buffer at a host that is not followed by a space.
+	// CodeOverrun means that a host is not followed by a space, so the [Reader] overruns its
+	// buffer.
 	CodeOverrun
-	// CodeReadsOther: the reader parses a different value for the key.
+	// CodeReadsOther means that the [Reader] and [Parse] get different values for the key.
 	CodeReadsOther
-	// CodeOnlyFirst: the reader uses the first channel and drops the others.
+	// CodeOnlyFirst means that the [Reader] uses the first channel and drops the others.
 	CodeOnlyFirst
-	// CodeOnlyLast: the reader uses the last channel, with the flags of all channels combined.
+	// CodeOnlyLast means that the [Reader] uses the last channel, with the flags of all channels
+	// combined.
 	CodeOnlyLast
-	// CodeIgnored: the reader does not know the key.
+	// CodeIgnored means that the [Reader] does not know the key.
 	CodeIgnored
-	// CodeSpelling: an address is not spelled as the server prints it, so text comparisons fail.
+	// CodeSpelling means that an address is not spelled as the server prints it, so text
+	// comparisons fail.
 	CodeSpelling
-	// CodeHostName: a host name is used where the reader supports only IP addresses.
+	// CodeHostName means that a host name is used where the reader supports only IP addresses.
 	CodeHostName
-	// CodeDropsRest: the reader discards the text after its last field.
+	// CodeDropsRest means that the [Reader] discards all text after the last field that it parses.
 	CodeDropsRest
-	// CodeOneSided: only one of the two heartbeat ports is given.
+	// CodeOneSided means that only one of the two heartbeat ports is given.
 	CodeOneSided
-	// CodeTooLong: the value or its line exceeds the reader's length limit.
+	// CodeTooLong means that the value or its line exceeds the reader's length limit.
 	CodeTooLong
-	// CodeQuoting: the value contains a quote, '\', '#' or a line break.
+	// CodeQuoting means that the value contains a quote, '\', '#' or a line break.
 	CodeQuoting
 )
 
@@ -76,7 +79,7 @@ type Finding struct {
 	Reason Reason // set for CodeProblem
 	Key    string // empty if the finding concerns the whole value
 	Want   string // what Parse reads, if relevant
-	Got    string // what the reader reads, discards or fails on
+	Got    string // the text that Reader parses, discards or rejects
 	Offset int    // position in the text; -1 if there is none
 }
 

@@ -133,7 +133,8 @@ func once(err error) error {
 	return &ParseError{Problems: first}
 }
 
-// channels counts the settings of a kind that a member needs.
+// channels returns how many settings of one kind (replconninfo or cross_cluster_replconninfo) a
+// member needs.
 func (m Mesh) channels(a Member, crossCluster bool) (n int) {
 	for _, b := range m.Members {
 		inside := a.Cluster == b.Cluster

@@ -225,7 +225,7 @@ func TestRebuildListsContradictions(t *testing.T) { // long: a table
 			}
 			got[i].Err = nil
 		}
-		if tt.name == "both kinds of recovery" { // causes many secondary contradictions
+		if tt.name == "both kinds of recovery" { // this case also causes many follow-on conflicts
 			got = got[:min(len(got), 1)]
 		}
 		if !slices.Equal(got, tt.want) {

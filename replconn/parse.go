@@ -264,7 +264,7 @@ var scanned = [...]string{
 	KeyRemoteNodeID, uwalStop, KeyIsCascade, KeyIsCrossRegion, KeySSLMode,
 }
 
-// keyInside returns the first scanned text that s contains, or "".
+// keyInside returns the first string in the scanned list that occurs in s, or "" if none does.
 func keyInside(s string) string {
 	for i := 0; i+len(KeySSLMode) <= len(s); i++ { // the shortest key
 		switch s[i] {

@@ -6,8 +6,8 @@ package replconn
 import "slices"
 
 // place infers the endpoints of members that have no valid settings. A candidate is an endpoint
-// that other members point to but that no member claims. Placing one member may leave a single
-// candidate for the next.
+// that other members point to but that no member claims. Assigning an endpoint to one member
+// removes a candidate, which may make another member's endpoint unambiguous.
 func (r *rebuilding) place() {
 	for {
 		var silent []int
@@ -40,9 +40,10 @@ func (r *rebuilding) place() {
 	}
 }
 
-// sought returns the only unclaimed endpoint that other members point to and that could belong to
-// member i. If crossing is true, it considers links from the other cluster instead of links within
-// the cluster. The alone argument indicates that all other members have an endpoint.
+// sought infers the endpoint of member i. It looks for endpoints that other members point to but
+// that have no known owner, and succeeds if exactly one could belong to member i. If crossing is
+// true, it considers links from the other cluster instead of links within the cluster. The alone
+// argument indicates that all other members have an endpoint.
 func (r *rebuilding) sought(i int, crossing, alone bool) (at Endpoint, ok bool) {
 	for _, l := range r.all {
 		there := l.channel.Remote

@@ -33,7 +33,7 @@ const (
 	ReasonPortRange                      // a port outside 1..65535
 	ReasonNodeIDRange                    // a node id outside 0..2147483647
 	ReasonBadFlag                        // neither "true" nor "false"
-	ReasonBadSSLMode                     // not a mode of the lite build
+	ReasonBadSSLMode                     // not an sslmode value that the lite build supports
 	ReasonKeyInside                      // a host or unknown pair contains a key name that readers would match
 	ReasonBadCharacter                   // a tab, line break, quote, '\', '#' or non-ASCII character
 	ReasonUwalPair                       // only one of remoteuwalhost and remoteuwalport is set

@@ -16,7 +16,7 @@ type Reader uint8
 
 // The readers that [Lint] checks.
 const (
-	// ReaderCareful is [Parse].
+	// ReaderCareful is this package's strict parser, [Parse].
 	ReaderCareful Reader = iota
 	// ReaderServer is the server's parser, see [ParseServer].
 	ReaderServer
@@ -56,7 +56,7 @@ func (r Reader) String() string { return readers.code("Reader", uint8(r)) }
 // MarshalText implements [encoding.TextMarshaler] with the name.
 func (r Reader) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
-// Poll is what the cluster manager gets from replconninfo1.
+// Poll holds the local host and port that the cluster manager reads from replconninfo1.
 type Poll struct {
 	Host string // without zone
 	Port string // unchecked text
@@ -90,7 +90,7 @@ func PollCM(text string) (p Poll, missing string, ok bool) {
 	return p, "", true
 }
 
-// clip truncates text to the window at a character boundary.
+// clip truncates text to at most pollWindow bytes without splitting a character.
 func clip(text string) string {
 	if len(text) <= pollWindow {
 		return text

@@ -155,7 +155,7 @@ func (r *rebuilding) localSide(i int) {
 }
 
 // differ adds a conflict for each field in which two endpoints differ. If bare is true, the
-// endpoint got has only a host and a port.
+// argument named got has only a host and a port.
 func (r *rebuilding) differ(l link, kind ConflictKind, peer int, got, want Endpoint, bare bool) {
 	host, keys := KeyLocalHost, [...]string{KeyLocalPort, KeyLocalHeartbeatPort, KeyLocalService}
 	if kind == ConflictRemote {

@@ -73,8 +73,8 @@ type Effect struct {
 	// change of cross_cluster_replconninfo<n> terminates the senders of replconninfo<n> instead of
 	// the senders of the changed setting, because the server compares only the numbers.
 	SendersEnded []Slot
-	// Kept lists the settings that had a channel and whose senders keep running, even if the
-	// channel was removed.
+	// Kept lists the settings whose WAL senders keep running. Each of them had a channel before the
+	// reload, and is listed even if the reload removes that channel.
 	Kept []Slot
 	// ReceiverRestarted indicates that the WAL receiver is restarted.
 	ReceiverRestarted bool
@@ -178,8 +178,8 @@ func (r *reload) assign(old, new Settings) {
 	}
 }
 
-// becomePrimary is the second half of assign_replconninfo1. The other slots
-// still hold their old channels then.
+// becomePrimary mirrors the second half of the server's assign_replconninfo1. When that hook runs,
+// the other settings still hold their old channels.
 func (r *reload) becomePrimary() {
 	if r.effect.Mode != ModeNormal || r.running.DMS {
 		return

@@ -14,19 +14,20 @@ type Outcome uint8
 
 // The outcomes of a [Reading].
 const (
-	// OutcomeNone: the value is accepted and contains no channel.
+	// OutcomeNone means that the value is accepted and contains no channel.
 	OutcomeNone Outcome = iota
-	// OutcomeChannels: the value is accepted, and the Reading holds its channels.
+	// OutcomeChannels means that the value is accepted, and the Reading holds its channels.
 	OutcomeChannels
-	// OutcomeRefused: the check hook rejects the value. The server does not start with it, a reload
-	// logs a message and keeps the old value, and ALTER SYSTEM fails. gs_ctl finds no channel.
+	// OutcomeRefused means that the server's check hook rejects the value. The server does not
+	// start with it, a reload logs a message and keeps the old value, and ALTER SYSTEM fails.
+	// gs_ctl finds no channel.
 	OutcomeRefused
-	// OutcomeRaised: the value passes the check, then copying an over-long host
+	// OutcomeRaised means that the value passes the check hook, but copying an over-long host
 	// raises an error inside the assign hook. gs_ctl exits with status 1.
 	OutcomeRaised
-	// OutcomeOverrun: a host is not followed by a space, and the scanner reads or writes past the
-	// end of its buffer. Depending on the memory contents, the effect ranges from nothing visible
-	// to a crash.
+	// OutcomeOverrun means that a host is not followed by a space, and the scanner reads or writes
+	// past the end of its buffer. Depending on the memory contents, the effect ranges from nothing
+	// visible to a crash.
 	OutcomeOverrun
 )
 

@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// Check reports all problems in a description. If it returns nil, [Lint] finds no errors in the
-// files that c generates, only warnings that follow from the choices in c. Errors match
+// Check reports all problems in the cluster description. If it returns nil, [Lint] finds no errors
+// in the files that c generates, only warnings that follow from the choices in c. Errors match
 // [ErrInvalid].
 func (c Cluster) Check() error {
 	k := checker{c: c}

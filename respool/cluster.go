@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// ErrInvalid is matched by every error about an invalid description.
+// ErrInvalid matches every error that reports an invalid [Cluster] or [Dual].
 var ErrInvalid = errors.New("respool: invalid description")
 
 // Cluster describes a resource-pooling cluster: several openGauss databases on one shared storage.
@@ -74,7 +74,7 @@ type Group struct {
 	Unit int `json:"unit,omitempty"`
 }
 
-// Storage is how volume groups are locked, STORAGE_MODE.
+// Storage specifies how DSS locks volume groups (parameter STORAGE_MODE).
 type Storage string
 
 // The modes.

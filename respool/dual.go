@@ -49,7 +49,7 @@ type SharedLog struct {
 type side struct {
 	dual    *Dual
 	standby bool
-	fresh   bool // the cluster is being created and does not follow yet
+	fresh   bool // the cluster is being created and does not replicate from the other one yet
 }
 
 // Sides returns the two clusters, set up so that their generated files refer to each other.
@@ -144,7 +144,7 @@ func (s *side) settings(c Cluster, member int) []Setting {
 		add("cross_cluster_replconninfo"+strconv.Itoa(i+1), channel.String())
 	}
 	add("ha_module_debug", "off")
-	if s.dual.Mode == Stream { // commits would wait for the other cluster (syncrep.cpp: SyncRepWaitForLSN)
+	if s.dual.Mode == Stream { // otherwise, commits would wait for the other cluster (syncrep.cpp: SyncRepWaitForLSN)
 		add("synchronous_standby_names", "")
 	}
 	if l := s.dual.Shared; l != nil {

@@ -104,8 +104,8 @@ func isGenerated(name string) bool {
 	}, name)
 }
 
-// Settings returns the parameters of a member's postgresql.conf, those that
-// gs_initdb sets included, in the order in which they are written.
+// Settings returns the parameters of a member's postgresql.conf in the order in which they are
+// written. The result includes the parameters that gs_initdb sets.
 func (c Cluster) Settings(member int) []Setting {
 	m := c.Members[member]
 	settings := []Setting{

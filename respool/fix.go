@@ -167,7 +167,7 @@ func fixSettings(f *conf.File, init dms.Settings, r release.Release, inst *dss.I
 	}
 	set := func(name, want string) {
 		if conf.Known(name).Has(r) && value(name) != want {
-			_ = f.Set(name, want) // a value that cannot be written remains a finding
+			_ = f.Set(name, want) // if the value cannot be written, Lint keeps reporting the problem
 		}
 	}
 	set(dms.ParamEnableDSS, "on")

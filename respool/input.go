@@ -96,7 +96,7 @@ type Volume struct {
 	Group    string // the volume group in its header; empty if none or unknown
 }
 
-// API is a version that library and server must agree on.
+// API holds the API versions of a library and of the server, which must match.
 type API struct {
 	Name            string // "DSS" or "DMS"
 	Library, Server int

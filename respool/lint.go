@@ -175,7 +175,8 @@ func Lint(in Input) Report {
 	return Report{found, unchecked(l.missing)}
 }
 
-// unchecked merges the missing inputs of each rule into one entry.
+// unchecked returns one entry for each rule that could not be fully checked, listing all inputs
+// that the rule lacked.
 func unchecked(missing map[Rule][]string) []Unjudged {
 	var all []Unjudged
 	for r, needs := range missing {

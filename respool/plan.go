@@ -184,8 +184,8 @@ func (m *planBuilder) groups() {
 	for _, g := range c.Groups {
 		// For an empty volume, this command prints the same lines with zeros and no name.
 		header := []string{"dsscmd", "showdisk", "-g", g.Name, "-s", "vg_header"}
-		// cv writes the header first, so only its successful exit proves that the group is
-		// complete.
+		// "dsscmd cv" writes the volume header first, so a header does not prove that the group is
+		// complete. Only a successful exit does.
 		made := path.Join(c.Members[0].DSSHome, "cfg", "made."+g.Name)
 		m.add(0, plan.Step{
 			Name: "volume group " + g.Name,

@@ -18,8 +18,8 @@ import (
 // read-only
 var programs = []string{"gs_initdb", "gs_ctl", "gs_guc", "gaussdb", "dssserver", "dsscmd", "perctrl", "pg_controldata", "gsql", "cm_ctl"}
 
-// rejects returns the severity of an option that appears in older guides. The tools of 7.0.0-RC2
-// are known to fail on it; those of 5.1.0 to 7.0.0-RC1 were not checked.
+// rejects returns the severity with which to report an obsolete option from older guides. The tools
+// of 7.0.0-RC2 are known to reject such options; the tools of 5.1.0 to 7.0.0-RC1 were not checked.
 func (c command) rejects() Severity {
 	if release.Of(release.V700RC2).Has(c.l.in.Release) {
 		return SeverityError
@@ -27,7 +27,7 @@ func (c command) rejects() Severity {
 	return SeverityWarning
 }
 
-// commands checks rule 28.
+// commands checks rule 28: commands use only options that the release's tools accept.
 func (l *linter) commands() {
 	for _, s := range l.sites {
 		started := map[string]int{}

@@ -19,7 +19,7 @@ type link struct {
 	channel replconn.Channel
 }
 
-// cross checks rule 21.
+// cross checks rule 21: the two clusters can connect to each other in both directions.
 func (l *linter) cross() {
 	var links []link
 	for _, n := range l.all() {

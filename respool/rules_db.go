@@ -16,13 +16,13 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// switches checks rule 7.
+// switches checks rule 7: parameters have the values that shared storage requires.
 func (l *linter) switches() {
 	l.fromDMS()
 	l.withConf(l.all())
 }
 
-// names checks rule 8.
+// names checks rule 8: the release knows every parameter and accepts its value.
 func (l *linter) names() {
 	if !l.in.Release.Can(release.SharedStorage) {
 		l.add(SeverityError, nil, nil, at{}, "release "+l.in.Release.String()+" has no shared storage", "use "+release.SharedStorage.Releases().String())
@@ -108,7 +108,7 @@ func isHBALine(line string) bool {
 	return ok && err == nil
 }
 
-// ssl checks rule 9.
+// ssl checks rule 9: all nodes agree on ss_enable_ssl, and have certificates if it is on.
 func (l *linter) ssl() {
 	l.fromDMS()
 	for _, n := range l.withConf(l.all()) {
@@ -123,13 +123,14 @@ func (l *linter) ssl() {
 	}
 }
 
-// alike checks rule 10.
+// alike checks rule 10: all nodes have the same interconnect, message pool, thread and catalog
+// settings.
 func (l *linter) alike() {
 	l.fromDMS()
 	l.withConf(l.all())
 }
 
-// initdb checks rule 24.
+// initdb checks rule 24: the gs_initdb options are valid.
 func (l *linter) initdb() {
 	l.fromDMS()
 	for _, n := range l.with(l.all(), "gs_initdb's command", func(n *nodeView) bool { return n.init.given }) {
@@ -245,7 +246,7 @@ func weakPassword(password, user string) string {
 	return ""
 }
 
-// trust checks rule 25.
+// trust checks rule 25: pg_hba.conf does not trust all addresses.
 func (l *linter) trust() {
 	for _, n := range l.with(l.all(), "pg_hba.conf", func(n *nodeView) bool { return n.hba != nil }) {
 		for i, line := range strings.Split(n.HBA.Text, "\n") {
@@ -269,13 +270,13 @@ func matchesAll(r conf.HBARule) bool {
 	return a == "all" || strings.HasSuffix(a, "/0") || r.Mask == "0.0.0.0"
 }
 
-// onDemand checks rule 26.
+// onDemand checks rule 26: on-demand recovery has more than one parse worker.
 func (l *linter) onDemand() {
 	l.fromDMS()
 	l.withConf(l.all())
 }
 
-// clocks checks rule 27.
+// clocks checks rule 27: the machines' clocks and time zones agree.
 func (l *linter) clocks() {
 	nodes := l.withFacts(l.all(), "Facts.Clock and Facts.Zone", func(f Facts) bool { return !f.Clock.IsZero() })
 	for _, n := range nodes[min(1, len(nodes)):] {

@@ -60,7 +60,7 @@ func (l *linter) part(n *nodeView) string {
 	return n.RunMode
 }
 
-// modes checks rule 20.
+// modes checks rule 20: DSS, the database and CM agree on the run mode and disaster mode.
 func (l *linter) modes() {
 	l.fromDSS()
 	l.fromDMS()
@@ -136,7 +136,7 @@ func (l *linter) dorado(n *nodeView, where at) {
 	}
 	data, log := n.settings[dms.ParamDataVG], n.settings[dms.ParamXLogVG]
 	if data == "" || log == "" {
-		return // rule 6
+		return // reported by rule 6
 	}
 	if data == log {
 		l.bad(n, where, "is dorado, but data and WAL share a volume group, "+log, "move WAL to a separate volume group")
@@ -148,7 +148,7 @@ func (l *linter) dorado(n *nodeView, where at) {
 	}
 	g, ok := n.vgs.Get(log)
 	if !ok {
-		return // rule 6
+		return // reported by rule 6
 	}
 	switch id := l.number(n, "XLOG_VG_ID"); {
 	case g.ID == 0:
@@ -192,7 +192,7 @@ func (l *linter) sameMode() {
 	}
 }
 
-// locks checks rule 22.
+// locks checks rule 22: xlog_lock_file_path is equal within a cluster and differs between clusters.
 func (l *linter) locks() {
 	firsts := map[string]*siteView{}
 	for _, s := range l.sites {
@@ -218,7 +218,7 @@ func (l *linter) locks() {
 	}
 }
 
-// sharedLog checks rule 23.
+// sharedLog checks rule 23: xlog_file_path and xlog_file_size suit the disaster mode.
 func (l *linter) sharedLog() {
 	paths := map[string]bool{}
 	for _, n := range l.withConf(l.all()) {

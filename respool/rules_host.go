@@ -43,7 +43,7 @@ func (l *linter) uses(n *nodeView) []use {
 	return all
 }
 
-// ports checks rule 11.
+// ports checks rule 11: no port is used twice on a host or lies in the ephemeral range.
 func (l *linter) ports() {
 	l.fromDMS()
 	l.withInst(l.withConf(l.all()))
@@ -85,7 +85,7 @@ func (l *linter) ephemeral(u use) {
 	}
 }
 
-// lowPorts checks rule 12.
+// lowPorts checks rule 12: ports are at least 1024, and DSS and DMS use different ports.
 func (l *linter) lowPorts() {
 	l.withInst(l.withConf(l.all()))
 	for _, group := range l.hosts() {
@@ -108,7 +108,8 @@ func (l *linter) lowPorts() {
 	}
 }
 
-// directories checks rule 13.
+// directories checks rule 13: instances on one host share no directory, and sockets are on a local
+// file system.
 func (l *linter) directories() {
 	l.fromDMS()
 	for _, group := range l.hosts() {
@@ -166,7 +167,7 @@ func sorted[V any](m map[string]V) []string {
 	return keys
 }
 
-// versions checks rule 19.
+// versions checks rule 19: the DSS and DMS libraries have the same versions as their servers.
 func (l *linter) versions() {
 	for _, n := range l.withFacts(l.all(), "Facts.APIs", func(f Facts) bool { return len(f.APIs) > 0 }) {
 		for _, a := range n.Facts.APIs {

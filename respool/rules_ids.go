@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// ids checks rule 1.
+// ids checks rule 1: instance IDs are consistent, unique and contiguous.
 func (l *linter) ids() {
 	l.fromDSS()
 	l.fromDMS()
@@ -24,7 +24,7 @@ func (l *linter) ids() {
 		for _, n := range l.withConf(s.nodes) {
 			id, err := n.settings.InstanceID(l.dms)
 			if err != nil {
-				continue // rule 8
+				continue // reported by rule 8
 			}
 			known = append(known, id)
 			if want, given := n.init.option("instance-id"); given && want != strconv.Itoa(id) {
@@ -47,7 +47,7 @@ func (l *linter) ids() {
 	}
 }
 
-// url checks rule 2.
+// url checks rule 2: ss_interconnect_url is valid and the same on all nodes.
 func (l *linter) url() {
 	l.fromDMS()
 	for _, n := range l.withConf(l.all()) {
@@ -66,12 +66,12 @@ func (l *linter) url() {
 	}
 }
 
-// lists checks rule 3.
+// lists checks rule 3: ss_interconnect_url and DSS_NODES_LIST list the same instances.
 func (l *linter) lists() {
 	l.fromDSS()
 	for _, n := range l.withInst(l.withConf(l.all())) {
 		if len(n.url.Instances) == 0 || n.nodes == nil {
-			continue // rules 2 and 4
+			continue // reported by rules 2 and 4
 		}
 		var inURL, inList dms.InstanceSet
 		inURL = n.url.Set()
@@ -90,7 +90,7 @@ func (l *linter) lists() {
 	}
 }
 
-// dssFiles checks rule 4.
+// dssFiles checks rule 4: the DSS configuration files are valid and consistent.
 func (l *linter) dssFiles() {
 	l.fromDSS()
 	l.withInst(l.all())
@@ -116,7 +116,7 @@ func (l *linter) number(n *nodeView, name string) int64 {
 	return v.Int()
 }
 
-// socket checks rule 5.
+// socket checks rule 5: ss_dss_conn_path names the socket in LSNR_PATH.
 func (l *linter) socket() {
 	l.fromDMS()
 	for _, n := range l.withInst(l.withConf(l.all())) {
@@ -142,7 +142,7 @@ func (l *linter) reportedBy(n *nodeView, key string) bool {
 	})
 }
 
-// groupNames checks rule 6.
+// groupNames checks rule 6: the database's volume groups are listed in dss_vg_conf.ini.
 func (l *linter) groupNames() {
 	l.fromDMS()
 	names := []string{dms.ParamVG}

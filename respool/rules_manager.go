@@ -15,7 +15,7 @@ import (
 
 const simulated = "simulation"
 
-// manager checks rule 17.
+// manager checks rule 17: DSS_CM_SO_NAME matches the builds, and the library can be found.
 func (l *linter) manager() {
 	l.fromDSS()
 	for _, n := range l.withInst(l.all()) {
@@ -53,9 +53,9 @@ func (l *linter) manager() {
 	}
 }
 
-// simulation checks rule 18.
+// simulation checks rule 18: the simulated CM's file is configured, writable and valid.
 func (l *linter) simulation() {
-	owner := map[string]*siteView{} // host and path
+	owner := map[string]*siteView{} // keyed by host and path
 	for _, s := range l.sites {
 		if !slices.ContainsFunc(s.nodes, func(n *nodeView) bool {
 			return n.text("DSS_CM_SO_NAME", l) == simulated || n.Simulation.Given() || n.Env["CM_CONFIG_PATH"] != ""

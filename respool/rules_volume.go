@@ -35,9 +35,10 @@ func (l *linter) seen(n *nodeView, each func(dss.VG, Volume)) {
 	}
 }
 
-// volumes checks rule 14.
+// volumes checks rule 14: volumes exist, match across hosts, and have the right owner and volume
+// group.
 func (l *linter) volumes() {
-	identity := map[string]string{} // by site and group: the identity that the first node sees
+	identity := map[string]string{} // the volume identity that the first node sees, keyed by site and group
 	for _, n := range l.all() {
 		if n.vgs != nil {
 			for _, g := range n.vgs.Groups() {
@@ -77,7 +78,7 @@ func (l *linter) volumes() {
 	l.betweenSites()
 }
 
-// betweenSites finds a volume that two clusters of one host use.
+// betweenSites reports a volume that is used by two clusters on the same host.
 func (l *linter) betweenSites() {
 	for _, group := range l.hosts() {
 		owner := map[string]*nodeView{}
@@ -115,7 +116,7 @@ func (l *linter) replicated(a, b *nodeView, g dss.VG) bool {
 // fewGB is the space that a database needs in addition to its tables. Each WAL segment is 1 GiB.
 const fewGB = 4 << 30
 
-// sizes checks rule 15.
+// sizes checks rule 15: volumes are large enough.
 func (l *linter) sizes() {
 	for _, n := range l.all() {
 		l.seen(n, func(g dss.VG, v Volume) {
@@ -131,7 +132,7 @@ func (l *linter) sizes() {
 	}
 }
 
-// storageMode checks rule 16.
+// storageMode checks rule 16: STORAGE_MODE suits the hosts and volumes.
 func (l *linter) storageMode() {
 	l.fromDSS()
 	for _, n := range l.withInst(l.all()) {

@@ -160,8 +160,8 @@ func (l *linter) dmsRepeats(s *siteView, p dms.Problem) bool {
 	})
 }
 
-// reasonText strips the location, which a finding already has, and the trailing code from a
-// problem's text.
+// reasonText returns a problem's message without the leading location and the trailing reason code.
+// A Finding has separate fields for the location.
 func reasonText(text string, places ...string) string {
 	if i := strings.LastIndex(text, " ("); i > 0 && strings.HasSuffix(text, ")") {
 		text = text[:i]
@@ -172,7 +172,7 @@ func reasonText(text string, places ...string) string {
 	return text
 }
 
-// dssFixes holds the suggested fixes for reasons whose text does not imply one.
+// dssFixes holds suggested fixes for the DSS problems whose message does not make the fix obvious.
 //
 // read-only
 var dssFixes = map[dss.Reason]string{
@@ -207,7 +207,7 @@ func dssFix(p dss.Problem) string {
 	return "correct the value"
 }
 
-// dmsFixes holds the suggested fixes for reasons whose text does not imply one.
+// dmsFixes holds suggested fixes for the DMS problems whose message does not make the fix obvious.
 //
 // read-only
 var dmsFixes = map[dms.Reason]string{

@@ -38,8 +38,8 @@ func ready(ctx context.Context, s Site, p Part) error {
 	return nil
 }
 
-// withPreflight extends a check so that it also runs each site's preflight checks for that site's
-// part of the task.
+// withPreflight extends a check so that it also asks each site whether it is ready for its part of
+// the task.
 func withPreflight(c plan.Check, a Site, pa Part, b Site, pb Part) plan.Check {
 	look := c.Look.(plan.Holds)
 	c.Look = plan.Holds{What: look.What, Ask: func(ctx context.Context) (string, error) {
@@ -90,7 +90,7 @@ func isPrimary(s Site) plan.Check {
 		switch {
 		case st.Role == RoleStandby, st.Role == RoleOld:
 			return s.Name() + " is " + st.relation()
-		case st.Role != RoleYielded && !st.Writable: // a site that has already stepped down continues from there
+		case st.Role != RoleYielded && !st.Writable: // if the site has already stepped down, the switchover can continue
 			return "none of its servers accepts writes"
 		}
 		return ""
@@ -206,7 +206,7 @@ func replaced(s, primary Site) func(context.Context) (string, error) {
 func missing(to, from Site) func(context.Context) (string, error) {
 	return func(ctx context.Context) (string, error) {
 		st, err := to.Look(ctx)
-		if err == nil && st.Unfit != "" { // the other site would be fenced for nothing
+		if err == nil && st.Unfit != "" { // no server can take over, so fencing the other site would be pointless
 			err = fmt.Errorf("sdr: %s cannot take over: %s", to.Name(), st.Unfit)
 		}
 		if err == nil {
@@ -218,8 +218,8 @@ func missing(to, from Site) func(context.Context) (string, error) {
 		s := Status{Sites: [2]Seen{{State: st}, seen(ctx, from)}, At: time.Now().Round(0)}
 		new(Monitor).measure(&s, &s.Sites[1], &s.Sites[0])
 		clock := func(t time.Time) string { return t.Local().Format(time.TimeOnly) }
-		// The old site may have written after its last report, so the number is a lower bound,
-		// and zero proves nothing.
+		// The old primary site may have written more WAL after its last report. The computed loss
+		// is therefore a lower bound, and data may be lost even if it is zero.
 		amount := "an unknown amount"
 		if s.RPO.Bytes > 0 {
 			amount = fmt.Sprintf("at least %s", s.RPO.Bytes)
@@ -255,7 +255,8 @@ func missing(to, from Site) func(context.Context) (string, error) {
 	}
 }
 
-// restartWarning explains how to keep machines that cannot be fenced from returning as a primary.
+// restartWarning returns advice for the operator on how to prevent an unfenced machine from
+// restarting its server as a primary.
 func restartWarning(to, from Site) string {
 	text := "Keep the unreachable machines of " + from.Name() + " off the clients' network"
 	if p, ok := to.(Preflight); ok && p.FenceAdvice() != "" { // both sites are operated by the same software

@@ -19,10 +19,10 @@ import (
 // repeated work: each step checks its preconditions against the sites themselves.
 type jointStore struct {
 	stores []siteStore // sorted by name, so that competing processes lock in the same order
-	only   string      // fingerprint of a task that discards the progress of other tasks; otherwise empty
+	only   string      // if set, saved progress is discarded unless it has this fingerprint
 
 	mu   sync.Mutex
-	held []siteStore // locked and reachable
+	held []siteStore // the stores that are reachable and were locked
 }
 
 type siteStore struct {

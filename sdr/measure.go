@@ -18,8 +18,9 @@ type point struct {
 	end wal.LSN
 }
 
-// track is the history of a WAL end position, oldest first. A long track is thinned out instead of
-// truncated, because a standby may be hours behind.
+// track is the history of a WAL end position, oldest first. When the history grows too long,
+// intermediate points are dropped instead of the oldest ones, because a standby may be hours
+// behind.
 type track []point
 
 const maxPoints = 512
@@ -55,8 +56,8 @@ func (t track) safe(at wal.LSN) time.Time {
 	return time.Time{}
 }
 
-// since returns an upper bound on how long ago the WAL grew past the given position. The bound is
-// the time since the last observation in which the WAL ended at or before that position.
+// since returns the maximum age of the WAL that follows the given position. This is the time since
+// the WAL was last seen to end at or before that position.
 func (t track) since(now time.Time, at wal.LSN) time.Duration {
 	i := slices.IndexFunc(t, func(p point) bool { return p.end > at })
 	if i < 0 {
@@ -104,8 +105,9 @@ func (m *Monitor) measure(s *Status, p, standby *Seen) {
 	if m.writer != p.Cluster {
 		m.writer, m.written = p.Cluster, nil
 	}
-	// Only a running primary, or one that has stopped for a switchover, knows where the WAL ends.
-	// Any other position is a lower bound, and says nothing about the time.
+	// Only a running primary, or one that has stopped for a switchover, knows where the WAL ends. A
+	// position from any other source is only a lower bound, and cannot be used to measure the lag
+	// in time.
 	sameHistory := p.Unseen == "" && p.Timeline == standby.Timeline
 	current := sameHistory && p.End != 0 && (p.Writable || p.Role == RoleYielded)
 	if current {

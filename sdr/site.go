@@ -53,7 +53,7 @@ var (
 	ErrTaken = errors.New("sdr: the site has taken over")
 )
 
-// Part is one site's share of a task.
+// Part identifies the work that one of the two sites performs in a task.
 type Part string
 
 // The parts that a site can perform in a task.
@@ -66,7 +66,7 @@ const (
 	PartFence    Part = "fence"    // stop all reachable servers from accepting writes
 	PartSeize    Part = "seize"    // standby: become the primary without the other site's cooperation
 	PartSettle   Part = "settle"   // revert the temporary changes of the task
-	PartDissolve Part = "dissolve" // primary: stop admitting the other site, and forget it
+	PartDissolve Part = "dissolve" // primary: revoke the other site's access and remove the relation
 	PartLeave    Part = "leave"    // standby: stop following, and remain read-only
 )
 
@@ -76,7 +76,7 @@ type Role string
 // The roles.
 const (
 	RoleUnknown Role = ""           // too little is known to determine the role
-	RoleAlone   Role = "alone"      // not in a relation
+	RoleAlone   Role = "alone"      // the site has no disaster recovery partner
 	RolePrimary Role = "primary"    // serves clients' writes
 	RoleStandby Role = "standby"    // receives the other site's WAL
 	RoleYielded Role = "yielded"    // former primary that stopped accepting writes so that the other site can take over
@@ -105,8 +105,9 @@ type State struct {
 	Term     uint64  `json:"term,omitempty"`
 	// Age is an upper bound on how old the position in End was when the site was observed.
 	Age time.Duration `json:"age,omitempty"`
-	// Safe is set for a standby site, which has every commit that the other site acknowledged
-	// before this time. It is based only on what the standby knows, and is zero if unknown.
+	// Safe is the recovery point of a standby site: every commit that the primary site acknowledged
+	// before this time has reached the standby. It is based only on what the standby knows, and is
+	// zero if unknown.
 	Safe time.Time `json:"safe,omitzero"`
 	// Lag is how far a standby is behind the position that the primary reported, and LagTime is how
 	// long it has been behind.

@@ -57,11 +57,12 @@ type TaskStatus struct {
 type Measure struct {
 	Known bool      `json:"known"`
 	Bytes wal.Bytes `json:"bytes"`
-	// Time is an upper bound on the lag in time, that is, on the age of the newest WAL that the
-	// lagging side has reached. In JSON it is in nanoseconds.
+	// Time is an upper bound on how long the lagging side is behind, measured as the age of the
+	// newest WAL that it has reached. In JSON it is in nanoseconds.
 	Time time.Duration `json:"time"`
-	// Least means that the values are lower bounds, because the primary site has been unreachable
-	// for a while, or because this is the first observation and there is no history.
+	// Least is true if the actual lag may be larger than reported. This happens when the primary
+	// site has been unreachable for a while, and on the first observation, which has no history to
+	// compare with.
 	Least bool `json:"least,omitempty"`
 }
 
@@ -84,8 +85,9 @@ type Targets struct {
 	RTO      time.Duration `json:"rto,omitempty"`
 }
 
-// Monitor measures the replication between two sites. Times are derived from earlier observations,
-// so the first observation reports no times. A Monitor is safe for concurrent use.
+// Monitor measures the replication between two sites. It computes the time lag by comparing with
+// earlier observations, so the first observation reports none. A Monitor is safe for concurrent
+// use.
 type Monitor struct {
 	A, B    Site
 	Targets Targets

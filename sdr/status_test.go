@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// told is a site that reports the state that the test sets.
+// told is a fake site whose reported state is set by the test.
 type told struct {
 	sdr.State
 	unseen bool
@@ -63,7 +63,7 @@ func TestMeasures(t *testing.T) {
 		if st = beat(4); st.RPO.Time != 8*time.Second || len(st.Alarms) != 1 || len(remedy.For(st.Alarms[0])) == 0 || !strings.HasPrefix(st.Alarms[0], "RPO is 800 B, 8s, and its target is 5s") {
 			t.Errorf("after 8 s: %+v", st)
 		}
-		s.End = n.End - 100 // it has caught up except for the last second
+		s.End = n.End - 100 // the standby now lacks only the last second of WAL
 		if st = beat(1); st.RPO.Bytes != 200 || st.RPO.Time != 2*time.Second || st.RTO.Bytes != 700 {
 			t.Errorf("caught up: %+v", st)
 		}

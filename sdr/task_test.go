@@ -176,7 +176,8 @@ func TestNothingIsLostBySwitchover(t *testing.T) {
 	}
 }
 
-// TestStandbySiteCannotTakeOver verifies that the primary site is not stopped needlessly.
+// TestStandbySiteCannotTakeOver verifies that the primary site keeps running if the standby site
+// cannot be promoted.
 func TestStandbySiteCannotTakeOver(t *testing.T) {
 	for name, make := range map[string]func(n, s sdr.Site) (sdr.Task, error){
 		"switchover": func(n, s sdr.Site) (sdr.Task, error) { return sdr.Switchover(n, s) },

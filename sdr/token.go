@@ -74,8 +74,8 @@ func (s State) Addresses() []string {
 	return out
 }
 
-// Unknown returns those server addresses of the other site that are missing from this site's
-// record. It returns nil if this site has recorded no addresses for that site.
+// Unknown returns the other site's server addresses that this site has not recorded. It returns nil
+// if this site has recorded no addresses at all for the other site.
 func (s State) Unknown(other State) []string {
 	if len(s.Known) == 0 || s.Partner != other.Cluster {
 		return nil
@@ -88,7 +88,8 @@ func sumOf(text string) string {
 	return hex.EncodeToString(sum[:4])
 }
 
-// maxToken is more than enough for two names and 16 servers.
+// maxToken is the maximum length of a token. It leaves ample room for two site names and 16
+// servers.
 const maxToken = 8 << 10
 
 // ParseToken parses the output of [Token.String]. It ignores newlines and spaces that were added in
@@ -183,7 +184,8 @@ func (t Token) Steps(p Part, other Site) ([]plan.Step, error) {
 	return nil, nil
 }
 
-// Refuse implements [Site]. The token must already contain the refusal.
+// Refuse implements [Site]. It succeeds only if the token shows that the site has already rejected
+// the switchover.
 func (t Token) Refuse(_ context.Context, yielded State) error {
 	switch {
 	case t.State.Writable:

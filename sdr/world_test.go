@@ -120,7 +120,7 @@ func (p *process) deed(halves ...func()) error {
 	return nil
 }
 
-// site is a cluster as one process operates it.
+// site is one process's handle on a simulated cluster.
 type site struct {
 	*process
 	name string
@@ -259,7 +259,7 @@ func (s site) Steps(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
 
 func (s site) Progress() plan.Store { return record{s} }
 
-// record is the progress at a site, written by a process.
+// record is the store in which a process saves task progress at a site.
 type record struct{ site }
 
 func (r record) Lock(ctx context.Context) (func() error, error) {

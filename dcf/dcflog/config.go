@@ -58,7 +58,7 @@ type Config struct {
 	// "dcf_log_level" and "dcf_mem_pool_max_size". Parameters that have their own field above are
 	// rejected.
 	Settings dcf.Settings
-	// TLS encrypts the traffic between nodes. Either all nodes use it or none.
+	// TLS encrypts the traffic between nodes. It must be set on all nodes or on none.
 	TLS *TLS
 
 	// Applied is the index of the last entry that the program has already applied, for each stream.
@@ -255,8 +255,9 @@ type param struct {
 // own holds the library's defaults where they differ from those of an openGauss server.
 var own = map[string]string{"dcf_mem_pool_max_size": "256", "dcf_stg_pool_max_size": "200", "dcf_mec_pool_max_size": "100"} // read-only
 
-// params returns all parameters that have a name in postgresql.conf and no field in Config. They
-// are always set, because values from an earlier node in the process would otherwise persist.
+// params returns all parameters that have a name in postgresql.conf and no field in Config. All of
+// them are passed to the library at every start, because the library would otherwise keep the
+// values of a node that ran earlier in this process.
 func params(s dcf.Settings) []param {
 	var list []param
 	for p := range dcf.Params() {

@@ -96,8 +96,8 @@ const (
 // String returns "error", "warning" or "info".
 func (l LogLevel) String() string { return enum.Name(l, []string{"error", "warning", "info"}) }
 
-// takeEntries receives committed entries from the library and completes the pending writes whose
-// outcome those entries determine. It never waits for the program.
+// takeEntries receives committed entries from the library and uses them to mark pending writes as
+// committed or lost. It never waits for the application's callbacks.
 func (n *Node) takeEntries() {
 	defer n.queue.close()
 	for {
@@ -120,7 +120,7 @@ func (n *Node) takeEntries() {
 	}
 }
 
-// apply delivers entries to the program.
+// apply delivers committed entries to the Events.Entry callback.
 func (n *Node) apply() {
 	for {
 		e, ok := n.queue.take()

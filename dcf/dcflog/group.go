@@ -112,8 +112,8 @@ func hasBadValue(err error) bool {
 	return false
 }
 
-// settled waits until every connected node has applied the current end of the log. Only the leader
-// has this information.
+// settled waits until every connected node has applied all entries that are currently in the log.
+// Only the leader knows the progress of the other nodes.
 func (l *Log) settled(ctx context.Context) error {
 	info, err := l.Info()
 	if err != nil || info.Role != dcf.RoleLeader {
@@ -183,9 +183,10 @@ func (l *Log) StepDown() error {
 	return err
 }
 
-// SetRunMode lets this node decide with the given number of votes (minority mode), or with a
-// majority again (normal mode, votes 0). Minority mode is for a group that has permanently lost its
-// majority. [dcf.Votes.MinorityVotes] computes the number of votes.
+// SetRunMode sets how many votes this node needs for a decision. In minority mode, the given number
+// of votes is enough. In normal mode, a majority is required and votes must be 0. Minority mode is
+// for a group that has permanently lost its majority. [dcf.Votes.MinorityVotes] computes the number
+// of votes.
 //
 // There is no safety check. If the other nodes are running, or return with a majority, there will
 // be two leaders and two logs, so all other nodes must be known to be stopped. Entries that only

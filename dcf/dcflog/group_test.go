@@ -22,7 +22,7 @@ import (
 // patience is the timeout for operations that take seconds with the real library.
 const patience = 60 * time.Second
 
-// machine is the application of a node. It records the events that it receives.
+// machine is the test application that runs on a node. It records the events that it receives.
 type machine struct {
 	mu      sync.Mutex
 	entries []dcflog.Entry

@@ -28,8 +28,9 @@ const (
 	leaderInterval = 20 * time.Millisecond
 )
 
-// rejections is how many unexplained rejections are retried on a leader that reports it is ready.
-// The leader may have become ready between the write and the readiness check.
+// rejections is how many times a write is retried if the library rejects it without a reason
+// although the leader reports that it is ready. The leader may have become ready between the write
+// and the readiness check.
 const rejections = 3
 
 // Write appends an entry to the log and returns its index once a majority has it on disk. From then
@@ -185,8 +186,8 @@ func (l *Log) Barrier(ctx context.Context) (uint64, error) {
 	question := libdcf.Call{Op: libdcf.OpCommitIndex, X: consensus}
 	applied := l.Applied()
 	r, err := l.node.ask("barrier", l.stream, question)
-	// The response may belong to an earlier request. It certainly does if the leader's index is
-	// lower than what this node has applied.
+	// This may be a late response to an earlier request. It must be one if the index that it
+	// reports is lower than the index that this node has already applied.
 	for late := l.node.late.Load(); err == nil && ctx.Err() == nil && (late || r.N != 0 && r.N < applied); late = false {
 		first := r.N
 		r, err = l.node.ask("barrier", l.stream, question)

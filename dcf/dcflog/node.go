@@ -89,7 +89,8 @@ func (n *Node) start() error {
 	}
 	for stream, index := range n.cfg.Applied {
 		n.lib.Skip(stream, index)
-		// Old versions lack this function. They deliver all entries, and Skip filters them.
+		// Old versions of the library lack this function. They also deliver the entries that were
+		// already applied, and Skip filters those out.
 		if r := n.lib.Do(libdcf.Call{Op: libdcf.OpSetApplied, Stream: stream, X: index}); r.Ret != 0 && r.Missing == "" {
 			return problem(n.lib, "start", stream, r, false)
 		}

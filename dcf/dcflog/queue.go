@@ -17,7 +17,7 @@ const maxWaiting = 64 << 20
 // queue holds the entries that the program has not yet received.
 type queue struct {
 	mu       sync.Mutex
-	nonEmpty sync.Cond // L is mu
+	nonEmpty sync.Cond // uses mu as its lock
 	list     []Entry
 	bytes    int
 	limit    int

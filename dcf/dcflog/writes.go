@@ -9,8 +9,8 @@ import (
 )
 
 // writes tracks the pending entries of a stream that this node has passed to the library. Committed
-// entries arrive in log order, so a pending entry is lost if its index or a later one arrives with
-// a different key.
+// entries arrive in log order, so a pending entry is known to be lost when an entry with a
+// different key is committed at the same or a later index.
 type writes struct {
 	mu    sync.Mutex
 	next  uint64 // the last key assigned

@@ -23,8 +23,8 @@ import (
 // its server dies.
 const envVictim = "GAUSSKIT_TEST_VICTIM"
 
-// calls are the calls that a victim process makes after its server dies. They operate on a prepared
-// directory that contains the open file f.
+// calls lists the operations that a child process attempts after its server dies. They use a
+// prepared directory that contains the open file f.
 var calls = map[string]func(ctx context.Context, c *dss.Client, dir string, f *dss.File) error{
 	"mkdir": func(ctx context.Context, c *dss.Client, dir string, _ *dss.File) error { return c.Mkdir(ctx, dir+"/d") },
 	"mkfile": func(ctx context.Context, c *dss.Client, dir string, _ *dss.File) error {

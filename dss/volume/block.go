@@ -100,7 +100,7 @@ func (d *device) readMirrored(n int, off int64, structure string) ([]byte, *Find
 type idSet map[ID][]uint64
 
 // add inserts id and reports whether it is new. perUnit is the number of blocks in an allocation
-// unit, and id's block number must be less than that.
+// unit, and the block number in id must be less than perUnit.
 func (s idSet) add(id ID, perUnit uint32) bool {
 	bits := s[id.unit()]
 	if bits == nil {

@@ -168,8 +168,8 @@ func (c *checker) add(f Finding) {
 	}
 }
 
-// fault reports err, unless the cause is a volume that was not provided. The volumes method reports
-// such a volume once.
+// fault reports err, unless it was caused by a volume that the caller did not provide. Each missing
+// volume is reported once, by checker.volumes.
 func (c *checker) fault(path string, err error) {
 	if err != nil && !errors.Is(err, ErrMissingVolume) {
 		c.add(Finding{Severity: Fault, Path: path, Err: err})
@@ -252,7 +252,7 @@ func (c *checker) volumes() {
 	}
 }
 
-// log looks for unapplied redo and claims the log's units.
+// log checks the redo log for unapplied changes and marks the log's allocation units as in use.
 func (c *checker) log() {
 	r, err := c.g.Redo()
 	if c.g.head.software < 2 || c.g.redo != nil { // otherwise already reported when the group was opened

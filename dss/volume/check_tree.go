@@ -134,9 +134,9 @@ func (c *checker) content(n *Node, path string) {
 	}
 }
 
-// space claims the blocks and units of a file. It returns the number of units and whether all could
-// be read. A block is claimed before it is read, so it is read only once even if many slots point
-// to it.
+// space marks a file's blocks and allocation units as in use. It returns the number of units and
+// whether all could be read. Each block is marked before it is read, so it is read only once even
+// if many slots point to it.
 func (c *checker) space(n *Node, path string) (units int64, whole bool) {
 	entry := c.block(n.Entry, n, indexEntry, n.fieldPlace("entry"), path)
 	if entry == nil {
@@ -165,7 +165,7 @@ func (c *checker) space(n *Node, path string) (units int64, whole bool) {
 	return units, whole
 }
 
-// block claims and reads a file space block. It returns nil on failure.
+// block marks a file space block as in use and reads it. It returns nil on failure.
 func (c *checker) block(id ID, n *Node, index int, at Place, path string) *spaceBlock {
 	_, _, err := c.g.locate(id, sizeSpace, "file space block", at)
 	if err == nil && !c.claim(unitSpace, id, sizeSpace, path, at) {
@@ -182,7 +182,7 @@ func (c *checker) block(id ID, n *Node, index int, at Place, path string) *space
 	return s
 }
 
-// unit claims one allocation unit of a file.
+// unit marks one of a file's allocation units as in use.
 func (c *checker) unit(n *Node, second *spaceBlock, j int, path string) bool {
 	id, at := second.slot(j), second.slotPlace(j)
 	if id.Item()&itemAux != 0 && id < initID && n.Flags&FlagTracked != 0 {

@@ -59,7 +59,8 @@ func (c *checker) claim(kind unitKind, id ID, size int64, path string, at Place)
 	return true
 }
 
-// account counts the units without an owner on the volumes that were provided.
+// account counts the allocated units for which no owner was found. It covers only the volumes that
+// the caller provided.
 func (c *checker) account() {
 	c.done.Units = int64(len(c.units))
 	for i, def := range c.g.volumes.defs {

@@ -30,7 +30,8 @@ type attr struct {
 	size, hwm, free int64
 }
 
-// parseCore parses the core control and validates the values from which all others are computed.
+// parseCore parses the core control structure and validates the fields that later calculations
+// depend on.
 func parseCore(d *device, b []byte, off int64) (*core, error) {
 	list := func(at int) freeList {
 		return freeList{u64(b, at+rootFreeCount), idAt(b, at+rootFreeFirst), idAt(b, at+rootFreeLast)}

@@ -24,11 +24,11 @@ var (
 	ErrUnsupported = errors.New("dss/volume: unsupported software version")
 	// ErrOtherGroup means that a link points to another volume group.
 	ErrOtherGroup = errors.New("dss/volume: link to another volume group")
-	// ErrLinkLoop means that a path needs more than 40 links to be followed.
+	// ErrLinkLoop means that resolving a path would require following more than 40 links.
 	ErrLinkLoop = errors.New("dss/volume: too many links")
 )
 
-// Place is the location of a field of a structure on a volume.
+// Place identifies a location on a volume: an on-disk structure and, optionally, one of its fields.
 type Place struct {
 	Device    string // the name with which the volume was opened
 	Volume    int    // its number in the group; -1 if unknown

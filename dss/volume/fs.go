@@ -54,9 +54,10 @@ func (g *Group) FS() *FS { return &FS{g: g, root: g.root.dir, cache: map[ID]*lis
 // directories. A server leaves them there for a few seconds, or as long as they are open. If the
 // server exits before that, they stay until the next one starts.
 //
-// Deleted files may share a name, so each is named name#fid. The part that truncation removed from
-// a file has a name that ends in _sz, the size and the time. That part can be read up to its
-// allocated size. If it has more than 2041 allocation units, they may be out of order.
+// Deleted files may share a name, so each is named name#fid. When a file is truncated, the removed
+// part appears as a separate file, whose name ends in _sz followed by the size and the time. Such a
+// file can be read up to its allocated size. If it has more than 2041 allocation units, they may be
+// out of order.
 func (g *Group) RecycleFS() (*FS, error) {
 	n, err := g.Recycle()
 	if err != nil {

@@ -119,7 +119,8 @@ func (g *Group) readHeaders(sources []Source) (first *device, err error) {
 }
 
 // readControl reads the control structures from the entry volume and reports all damage in one
-// error. A damaged redo control is only a finding, because reading does not need it.
+// error. Damage to the redo control structure is recorded as a finding instead, because files can
+// be read without it.
 func (g *Group) readControl(d *device) error {
 	var errs []error
 	if err := loadInto(g, d, sizeCore, offCore, "core control", parseCore, &g.core); err != nil {

@@ -103,7 +103,7 @@ const (
 	typeSpace = 1
 	typeAux   = 2
 
-	flagReserved = 0 // written before blocks had flags
+	flagReserved = 0 // found in blocks written before the format had flags
 	flagFree     = 1
 	flagUsed     = 2
 
@@ -130,8 +130,8 @@ const (
 	spaceIDs   = 56
 	spaceSlots = (sizeSpace - spaceIDs) / 8 // 2041
 
-	indexEntry = 0xfffd // DSS_ENTRY_FS_INDEX: the first level has no place in a parent
-	indexNone  = 0xffff // written before blocks had an index
+	indexEntry = 0xfffd // DSS_ENTRY_FS_INDEX: marks a first-level block, which has no parent block
+	indexNone  = 0xffff // found in blocks written before the format had an index
 
 	auxNext   = 32
 	auxOwner  = 40

@@ -39,7 +39,7 @@ type NodeFlags uint32
 
 // The flags of nodes.
 const (
-	FlagSystem       NodeFlags = 1 << iota // .recycle
+	FlagSystem       NodeFlags = 1 << iota // a system node: the .recycle directory
 	FlagDeleted                            // deleted while open, or waiting to be cleaned
 	FlagNormal                             // any other node
 	FlagInvalidSpace                       // a server must reread the file's blocks
@@ -72,9 +72,9 @@ type Node struct {
 	place    Place // location of the block that contains the node
 }
 
-// Length returns the number of readable bytes of a file, which is its written length. A recycled
-// remainder of a truncated file has no written length, so its allocated size is used. The length of
-// directories and links is 0.
+// Length returns the number of readable bytes of a file, which is its written length. Data that
+// truncation moved to the recycle area has no written length, so Length returns its allocated size.
+// The length of directories and links is 0.
 func (n *Node) Length() int64 {
 	switch {
 	case n.Type != RegularFile:

@@ -126,7 +126,7 @@ func (a *auxBlock) written(off, end int64) (int64, bool) {
 
 // extent is a piece of a file inside one allocation unit.
 type extent struct {
-	device *device // nil means zeros
+	device *device // nil if the extent reads as zeros
 	off    int64   // offset in the volume
 	n      int64
 }

@@ -71,7 +71,7 @@ func (r Relation) Connect(t Tool, self netip.Addr, now replconn.Settings) (replc
 		last = inside[n-1].slot.Number()
 	}
 	if last+len(r.Remote.Nodes) > replconn.SlotsPerKind {
-		for i := range inside { // gs_sdr numbers from the last channel, so it never fills a gap
+		for i := range inside { // gs_sdr adds channels after the highest slot in use, and never fills a gap
 			inside[i].slot = replconn.Own(i + 1)
 		}
 		last = len(inside)
@@ -112,7 +112,7 @@ func Disconnect(t Tool, now replconn.Settings) (replconn.Settings, error) {
 	next := cleared(t, now)
 	for _, x := range inside {
 		flags := [2]replconn.Flag{x.channel.IsCascade, x.channel.IsCrossRegion}
-		if flags[1] == replconn.False { // marked by gs_sdr, so iscascade carried no meaning
+		if flags[1] == replconn.False { // gs_sdr set these flags, so iscascade does not indicate a cascade standby
 			flags = [2]replconn.Flag{}
 		}
 		next = next.With(x.slot, x.marked(flags[0], flags[1]))
@@ -129,7 +129,7 @@ func (c Cluster) node(ip netip.Addr) (Node, bool) {
 	return Node{}, false
 }
 
-// entry is a setting with a channel.
+// entry is a replconninfo setting that contains a channel.
 type entry struct {
 	slot    replconn.Slot
 	text    string

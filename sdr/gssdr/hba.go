@@ -54,7 +54,7 @@ func (r Relation) Bar(h *conf.HBA, user, osUser string) error {
 }
 
 // Withdraw removes the rules of [Relation.Admit] and [Relation.Bar] when setting up a relation is
-// abandoned. The previously governing rule applies again.
+// abandoned. Connections between clusters are then authenticated by the same rule as before.
 func (r Relation) Withdraw(h *conf.HBA, user string) {
 	for _, method := range []string{methodPassword, methodReject} {
 		for _, rule := range r.rules(user, method) {

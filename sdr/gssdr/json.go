@@ -56,12 +56,14 @@ func (n jsonNode) near(key string) string {
 	return ""
 }
 
-// maxDepth is deeper than any valid description. The values of ignored keys count, too.
+// maxDepth limits JSON nesting, including in the values of ignored keys. No valid cluster
+// description is nested this deeply.
 const maxDepth = 64
 
 var errDeep = errors.New("nested too deeply")
 
-// Common additions that are not valid JSON.
+// Patterns for comments and trailing commas, which users often add although JSON does not allow
+// them.
 var (
 	comments  = regexp.MustCompile("(?m)^[ \t]*(//|#|```).*$") // read-only
 	lastComma = regexp.MustCompile(`,(\s*[}\]])`)              // read-only
@@ -72,7 +74,8 @@ var (
 func (r *reading) json() (jsonNode, bool) {
 	root, at, err := parseJSON(r.text)
 	if err != nil {
-		// Every significant character keeps its line and column.
+		// The cleanup preserves lines and columns, so error positions still refer to the original
+		// text.
 		typed := lastComma.ReplaceAllString(comments.ReplaceAllString(plaintext.Typed(r.text), ""), " $1")
 		if repaired, _, again := parseJSON(typed); again == nil {
 			r.text = typed

@@ -72,7 +72,8 @@ type value struct {
 	at          int // offset in the text; negative if the value is not from the text
 }
 
-// maxProblems limits the problems listed. More would not help, and each costs a scan of the text.
+// maxProblems limits how many problems an error lists. A longer list would not help, and locating
+// each problem requires a scan of the text.
 const maxProblems = 50
 
 func (r *reading) add(v value, what, fix string) {

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// Keys of the record.
+// JSON keys of the cluster_conf_record file.
 const (
 	keyLocal  = "localClusterConf"
 	keyRemote = "remoteClusterConf"

@@ -135,7 +135,7 @@ func (r *reading) port(v value) uint16 {
 	return 0
 }
 
-// address parses an address, which must not be in seen.
+// address parses an IP address and reports it as a duplicate if it is already in the seen map.
 func (r *reading) address(v value, seen map[netip.Addr]bool) netip.Addr {
 	text := strings.Trim(tidy(v.text), "[]")
 	a, err := netip.ParseAddr(text)

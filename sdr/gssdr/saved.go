@@ -17,8 +17,7 @@ type Setting struct {
 }
 
 // Saved is the content of the file [Names].Saved: the values to restore when the relation ends. The
-// tools only append lines, so the first line for a parameter has its value from before the
-// relation.
+// tools only append lines, so the first line for a parameter holds its original value.
 type Saved []Setting
 
 // ParseSaved parses the file's text, ignoring an incomplete last line. An error matches
@@ -41,7 +40,7 @@ func ParseSaved(text string) (Saved, error) {
 	return all, err
 }
 
-// Get returns the value that a parameter had before the relation.
+// Get returns the value that a parameter had before disaster recovery was set up.
 func (s Saved) Get(name string) (value string, ok bool) {
 	i := slices.IndexFunc(s, func(x Setting) bool { return x.Name == name })
 	if i < 0 {
@@ -99,7 +98,7 @@ func ParseKeep(text string) (Keep, error) {
 	return all, err
 }
 
-// Get returns the value that an instance had before the start.
+// Get returns the wal_keep_segments value that an instance had before the start task raised it.
 func (k Keep) Get(instance int) (segments int, ok bool) {
 	i := slices.IndexFunc(k, func(x Kept) bool { return x.Instance == instance })
 	if i < 0 {

@@ -18,17 +18,17 @@ type Status string
 
 // The statuses. Each failure status is listed after the status that it replaces.
 const (
-	StatusNormal       Status = "normal"        // no relation
-	StatusFullBackup   Status = "full_backup"   // primary: waits for the other cluster's copy
+	StatusNormal       Status = "normal"        // disaster recovery is not set up
+	StatusFullBackup   Status = "full_backup"   // the primary cluster is waiting for the standby cluster to copy its data
 	StatusBackupFail   Status = "backup_fail"   //
-	StatusArchive      Status = "archive"       // primary of a relation
+	StatusArchive      Status = "archive"       // the cluster is the disaster recovery primary
 	StatusArchiveFail  Status = "archive_fail"  // no standby is connected; reported only by a query
-	StatusRestore      Status = "restore"       // standby: is being copied
+	StatusRestore      Status = "restore"       // the standby cluster is copying the primary cluster's data
 	StatusRestoreFail  Status = "restore_fail"  //
-	StatusRecovery     Status = "recovery"      // standby of a relation
+	StatusRecovery     Status = "recovery"      // the cluster is the disaster recovery standby
 	StatusRecoveryFail Status = "recovery_fail" //
-	StatusSwitchover   Status = "switchover"    // either cluster, while the roles change
-	StatusPromote      Status = "promote"       // standby: being promoted by a failover
+	StatusSwitchover   Status = "switchover"    // a switchover is in progress; used by both clusters
+	StatusPromote      Status = "promote"       // a failover is promoting the standby cluster
 	StatusPromoteFail  Status = "promote_fail"  //
 )
 

@@ -16,11 +16,11 @@ import (
 // source rewinds itself to match that source, so a fenced cluster is left without a source. Only
 // the return task sets a source, after the operator has confirmed the task.
 
-// fenceReason is stored with the request. It distinguishes a fenced cluster from one that has
-// left its relation.
+// fenceReason is the reason that is stored with a fencing request. It distinguishes a fenced
+// cluster from one whose disaster recovery relation has ended.
 const fenceReason = "fenced for a failover of sites"
 
-// fenceTries is how many times the primary may change while the site is being fenced.
+// fenceTries limits the attempts to fence a site whose primary keeps changing.
 const fenceTries = 5
 
 func (w work) fence(ctx context.Context, _ func(plan.Advance)) error {
@@ -47,8 +47,9 @@ func (w work) fence(ctx context.Context, _ func(plan.Advance)) error {
 	}
 }
 
-// canHold reports whether the cluster can be a standby without a source. A cluster on shared
-// storage cannot, but it is safe anyway, because its managers never rewind or copy the storage.
+// canHold reports whether the cluster can be a standby without a replication source. A cluster on
+// shared storage cannot, but its data is not at risk, because its managers never rewind or copy the
+// storage.
 func canHold(st *ha.ClusterStatus) bool { return st.Settings.Arbitration != ha.ArbitrationStorage }
 
 // isFenced reports whether the cluster is fenced: it will not elect a primary, and its data will

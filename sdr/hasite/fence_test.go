@@ -193,7 +193,7 @@ func TestYieldedSiteKeepsItsWrites(t *testing.T) {
 	l.await(l.south, func(st ha.ClusterStatus) bool {
 		return !slices.ContainsFunc(st.Members, func(m ha.MemberReport) bool { return !m.Status.Streaming || m.Status.State == ha.StateRebuilding })
 	})
-	for _, name := range l.south.names { // its servers answer, but receive nothing
+	for _, name := range l.south.names { // south's servers respond, but receive no WAL
 		l.abandon(l.south, name)
 		if err := l.servers.Server(name).Detach(t.Context()); err != nil {
 			t.Fatal(err)

@@ -33,7 +33,8 @@ func (l *lab) again(c *cluster, name ha.MemberID) {
 	c.nodes[slices.Index(c.names, name)] = n
 }
 
-// related returns two clusters in a relation, and the primary of the first.
+// related sets up disaster recovery between two clusters. It returns them and the first cluster's
+// primary.
 func related(t *testing.T) (*lab, ha.MemberID) {
 	l := newLab(t)
 	l.run(sdr.Start(l.north, l.south))

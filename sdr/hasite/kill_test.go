@@ -138,7 +138,7 @@ func TestKilledOverClusters(t *testing.T) {
 			if left, err := sdr.Unfinished(t.Context(), from, to); err != nil {
 				t.Fatal(err)
 			} else if left == nil && l.writable(to) {
-				from, to = to, from // it was killed after everything was done and recorded
+				from, to = to, from // the program was killed after the task had finished and been saved
 				continue
 			}
 			task, err := sdr.Switchover(from, to)

@@ -18,8 +18,8 @@ import (
 // which the partner's members are added, removed and moved.
 
 // Learn updates this site's record of the other site's server addresses, and reports whether the
-// record changed. It never changes a relation: each site must already have the other recorded, and
-// both must have the same database.
+// record changed. It never creates or changes a relation: the sites must already be recorded as
+// each other's partners, and must hold copies of the same database.
 func (s *Site) Learn(ctx context.Context, other *Site) (bool, error) {
 	st, err := s.status(ctx)
 	if err != nil {
@@ -61,7 +61,7 @@ func same(a, b []string) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(one string) bool { return !slices.Contains(b, one) })
 }
 
-// learnTries is how many times the cluster may change while the addresses are being recorded.
+// learnTries limits the attempts to record the addresses while the cluster's state keeps changing.
 const learnTries = 20
 
 // learn records the addresses of src, if it is this cluster's partner.
@@ -83,9 +83,9 @@ func (s *Site) learn(ctx context.Context, src ha.Source) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		// A cluster that was promoted in the meantime would take the follow request as a request to
-		// stop accepting writes. The plan is valid only for the current records, so check them once
-		// more.
+		// If the cluster was promoted in the meantime, the follow request would make it stop
+		// accepting writes. The request's plan is valid only for the current records in the store,
+		// so check those records again.
 		again, err := s.status(ctx)
 		if err != nil {
 			return false, err

@@ -29,7 +29,8 @@ type progress struct {
 }
 
 const (
-	// lockTTL is how soon another program can resume a task after this one was killed.
+	// lockTTL is the duration of the lock's lease. If this process is killed, another process can
+	// resume the task after this time.
 	lockTTL = 10 * time.Second
 	// lockTimeout is slightly longer than lockTTL, so that a task can be resumed on the first
 	// attempt immediately after its process was killed.
@@ -92,8 +93,8 @@ func (p *progress) acquire(ctx context.Context, txn dcs.Txn) (dcs.Revision, erro
 			return 0, fmt.Errorf("hasite: lock: %w", u.Err)
 		}
 		if e, held := u.Snapshot.Get(txn.If[0].Key); held {
-			// The holder is this same run, so it is certainly alive. A PID could not prove that,
-			// because in a container the next run has the same PID.
+			// The lock is held by this run of the program, so the holder is alive. Comparing PIDs
+			// would not be enough, because in a container every run can have the same PID.
 			if other := new(holder); json.Unmarshal(e.Value, other) == nil && other.Run == p.run {
 				return 0, busy(e.Value)
 			}

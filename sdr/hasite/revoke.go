@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// revoking returns an action that revokes the other site's access and then calls the function next,
-// which removes the recorded addresses.
+// revoking returns an action that revokes the other site's access and then calls next to remove
+// that site's recorded addresses.
 func (w work) revoking(next func(context.Context, func(plan.Advance)) error) func(context.Context, func(plan.Advance)) error {
 	return func(ctx context.Context, say func(plan.Advance)) error {
 		st, err := w.Look(ctx)

@@ -151,10 +151,10 @@ func unfit(st *ha.ClusterStatus) string {
 	return strings.Join(why, "; ")
 }
 
-// safe returns a time such that the standby cluster has every commit that its source acknowledged
-// before that time. It uses only the main standby's report. The main standby polls the source once
-// per heartbeat, a poll can take [ha.Settings].StoreLimit plus a second, and the report can be
-// another heartbeat old.
+// safe returns the standby cluster's recovery point: every commit that the source acknowledged
+// before this time has reached the standby cluster. It uses only the main standby's report. The
+// main standby polls the source once per heartbeat, a poll can take [ha.Settings].StoreLimit plus a
+// second, and the report can be another heartbeat old.
 func safe(st *ha.ClusterStatus, now time.Time) time.Time {
 	f, set := st.Source, &st.Settings
 	told, look := set.Heartbeat+set.StoreLimit, set.Heartbeat+set.StoreLimit+time.Second

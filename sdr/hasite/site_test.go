@@ -107,7 +107,7 @@ func (l *lab) run(task sdr.Task, err error) []string {
 	ctx, cancel := context.WithTimeout(l.Context(), 3*time.Minute)
 	defer cancel()
 	err = r.Run(ctx)
-	for errors.Is(err, plan.ErrBusy) && ctx.Err() == nil { // its lock expired on a busy machine, so repeat the command as an operator would
+	for errors.Is(err, plan.ErrBusy) && ctx.Err() == nil { // the task's lock expired on a busy machine, so retry as an operator would
 		err = r.Run(ctx)
 	}
 	if err != nil {
@@ -167,7 +167,7 @@ func (l *lab) writable(c *cluster) bool {
 	return slices.ContainsFunc(c.names, func(name ha.MemberID) bool { return l.servers.Server(name).Writable() })
 }
 
-// there is the site that accepts writes.
+// there identifies the site that currently accepts writes.
 func (l *lab) there() *cluster {
 	if l.writable(l.north) {
 		return l.north

@@ -19,7 +19,7 @@ import (
 // settleTime is how long the effect of a request may take to become visible.
 const settleTime = 15 * time.Second
 
-// work builds the steps of one part.
+// work builds the steps for this site's part of a task.
 type work struct {
 	*Site
 	other sdr.Site
@@ -91,8 +91,8 @@ func (w work) postcondition(what string, holds func(sdr.State) bool, also ...fun
 	}}}
 }
 
-// knows names the other site's servers that are not recorded here. It returns "" if there are none
-// or that site is unreachable.
+// knows checks that this site has recorded all of the other site's servers, and returns a message
+// that names the missing ones. It returns "" if none is missing or the other site is unreachable.
 func (w work) knows(ctx context.Context, st sdr.State) string {
 	there, err := w.other.Look(ctx)
 	if err != nil || w.recorded.Load() || len(st.Unknown(there)) == 0 {
@@ -134,10 +134,10 @@ func (w work) follows() plan.Check {
 	}}}
 }
 
-// countStreaming counts the running members that stream the other cluster's WAL. The result why
-// describes what is missing, or is empty.
+// countStreaming counts the running members that stream the other cluster's WAL. It also returns a
+// description of what is still missing, or "" if nothing is.
 func countStreaming(st *ha.ClusterStatus, source string) (have, of int, why string) {
-	var timeline uint32 // of the main standby
+	var timeline uint32 // the main standby's timeline
 	for _, m := range st.Members {
 		if m.Name == st.Primary {
 			timeline = m.Status.Timeline
@@ -187,7 +187,7 @@ func (w work) source(ctx context.Context) (ha.Source, error) {
 		case <-late.C:
 			again.Stop()
 			if len(src.Addresses) > 0 {
-				return src, nil // the other site's standbys lead to its remaining servers
+				return src, nil // the other site's remaining servers can be found through its standbys
 			}
 			return ha.Source{}, fmt.Errorf("hasite: %s does not report the addresses of its servers", w.other.Name())
 		case <-again.C:
@@ -239,7 +239,7 @@ func (w work) awaitLeader(ctx context.Context) {
 	}
 }
 
-// promote requests the promotion of the cluster, unless the function done already returns true.
+// promote requests the promotion of the cluster. It does nothing if the done callback returns true.
 func (w work) promote(ctx context.Context, done func(*ha.ClusterStatus) bool, give func() error) error {
 	if _, err := w.status(ctx); err != nil {
 		return err
@@ -282,8 +282,8 @@ func (w work) join(ctx context.Context, say func(plan.Advance)) error {
 	return w.awaitStreaming(ctx, say)
 }
 
-// follow completes a switchover at the old primary site. Once the other site has taken over with
-// all WAL, a rewind or copy here can lose nothing, so it is allowed.
+// follow completes a switchover at the old primary site. It allows this site's data to be rewound
+// or replaced. No data can be lost, because the other site received all WAL before it took over.
 func (w work) follow(ctx context.Context, say func(plan.Advance)) error {
 	if there, err := w.other.Look(ctx); err == nil && there.Writable && !there.Seized {
 		st, err := w.status(ctx)
@@ -382,7 +382,7 @@ func (w work) seize(ctx context.Context, _ func(plan.Advance)) error {
 	if promoted, err := w.isPromoted(ctx); promoted || err != nil {
 		return err
 	}
-	w.learn(ctx) // needed to detect that site when it returns
+	w.learn(ctx) // the addresses are needed to detect when the other site comes back
 	return w.promote(ctx, func(st *ha.ClusterStatus) bool { return st.Source == nil && st.Writable }, func() error {
 		const why = "failover of sites"
 		_, err := w.admin.PromoteCluster(ctx, ha.PromoteClusterSpec{SourceStopped: true, Reason: why})

@@ -57,9 +57,9 @@ func (s *Site) hasStopFiles(ctx context.Context) (bool, error) {
 	return err == nil && !lacks.Load(), err
 }
 
-// stopCM stops CM and its servers; up is the result of isManaged. CM may be running even if no
-// cm_server responds: without a majority, the cm_servers are silent, but the agents continue to
-// start servers.
+// stopCM stops CM and the servers that it manages. The up argument is the result of isManaged. CM
+// may be running even if no cm_server responds: without a majority, the cm_servers are silent, but
+// the agents continue to start servers.
 func (s *Site) stopCM(ctx context.Context, how string, up bool) error {
 	if !up {
 		// Do not stop CM twice. The second stop would wait for servers that gs_ctl has started in
@@ -90,8 +90,8 @@ func (s *Site) stopCM(ctx context.Context, how string, up bool) error {
 // findCM queries CM, if it is installed.
 const findCM = `command -v cm_ctl >/dev/null || exit 9; exec cm_ctl query`
 
-// cmIsConfigured is a precondition for stopping and starting servers. If CM manages the cluster
-// although the configuration says otherwise, CM restarts the servers that gs_ctl stops.
+// cmIsConfigured is a precondition for stopping and starting servers. It detects a cluster that is
+// managed by CM although Config.HasCM is false. CM would restart the servers that gs_ctl stops.
 func (s *Site) cmIsConfigured() plan.Check {
 	return s.condition("the configuration correctly states whether CM manages "+s.c.Name, func(ctx context.Context) (string, error) {
 		r, err := s.shell(ctx, s.nodes()[0], nil, findCM)

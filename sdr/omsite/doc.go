@@ -32,10 +32,10 @@
 // # Clusters managed by CM
 //
 // With [Config.HasCM], cm_ctl stops and starts the servers in the same order as gs_sdr, and
-// backup_open and agent_backup_open determine their roles. A CM without a majority is as
-// unresponsive as a stopped one, so CM is always stopped unless every responding node has
-// $GAUSSHOME/bin/cluster_manual_start. This was tested with a stand-in for CM, not with a real one,
-// so rehearse a switchover on a test system first.
+// backup_open and agent_backup_open determine their roles. A CM that has lost its majority does not
+// respond, so it cannot be told apart from a stopped CM. The package therefore always stops CM,
+// unless every responding node has $GAUSSHOME/bin/cluster_manual_start. This was tested with a
+// stand-in for CM, not with a real one, so rehearse a switchover on a test system first.
 //
 // # Clusters on shared storage
 //

@@ -16,7 +16,7 @@ import (
 // configured when CM started. Its exit status is always 0.
 type fakeCM struct {
 	runs                 bool
-	headless             bool // its agents run, and no cm_server has a majority
+	headless             bool // CM's agents are running, but no cm_server has a majority
 	store, server, agent string
 }
 

@@ -271,7 +271,7 @@ func TestKilled(t *testing.T) {
 						w.dead, w.stop, w.now = false, nil, w.now+staleAfter+1
 						n, _ := w.sites()
 						if p, err := n.Progress().Load(t.Context()); err == nil && p.Ended {
-							continue // only the lock was left
+							continue // the task had finished except for releasing its lock
 						}
 						if killed != "" && err == nil {
 							t.Fatalf("killed at command %d (%s), and it says that all is done", at, killed)
@@ -351,7 +351,7 @@ func TestTakenBack(t *testing.T) {
 					}
 					n, _ := w.sites()
 					if p, err := n.Progress().Load(t.Context()); err == nil && p.Ended {
-						through++ // only the lock was left
+						through++ // the task had finished except for releasing its lock
 						continue
 					}
 					err := r.Undo(t.Context())

@@ -20,7 +20,7 @@ import (
 const (
 	rolePrimary = "Primary"
 	roleNormal  = "Normal"  // a primary without channels
-	roleUnknown = "Unknown" // like roleNormal, but in a shared-storage cluster that is set up for a second site
+	roleUnknown = "Unknown" // a primary without channels, in a shared-storage cluster that is set up for a second site
 	roleStandby = "Standby"
 	roleMain    = "Main Standby"
 	roleCascade = "Cascade Standby"
@@ -155,8 +155,8 @@ func (s *Site) Look(ctx context.Context) (sdr.State, error) {
 	return st, nil
 }
 
-// deriveRole derives a site's role from its servers' states and the record. A server that could not
-// be observed is never assumed to be stopped.
+// deriveRole derives a site's role from its servers' states and the saved relation record. A server
+// that could not be observed is never assumed to be stopped.
 func deriveRole(st *sdr.State, all []server, r record) {
 	has := func(is func(server) bool) *server {
 		if i := slices.IndexFunc(all, is); i >= 0 {

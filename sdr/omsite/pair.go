@@ -46,7 +46,7 @@ func (s *Site) cluster() gssdr.Cluster {
 	return c
 }
 
-// pair returns both clusters as they are recorded.
+// pair returns the two clusters as the saved relation record describes them.
 func (s *Site) pair(ctx context.Context) (gssdr.Relation, record, error) {
 	r, err := s.load(ctx)
 	if err == nil && len(r.Peers) == 0 {
@@ -132,7 +132,7 @@ func (s *Site) rules(ctx context.Context, n *Node, change func(p gssdr.Relation,
 	return s.reload(ctx, n)
 }
 
-// endRewind removes the rules that only builds need.
+// endRewind removes the pg_hba.conf rules that were added only for gs_ctl build.
 func endRewind(p gssdr.Relation, h *conf.HBA, _, osUser string) error {
 	for _, rule := range p.RewindRules(osUser) {
 		h.Remove(rule)
@@ -140,7 +140,8 @@ func endRewind(p gssdr.Relation, h *conf.HBA, _, osUser string) error {
 	return nil
 }
 
-// remainingBuildRules names the nodes that still have the rules for builds.
+// remainingBuildRules names the nodes whose pg_hba.conf still has the rules that were added for
+// gs_ctl build.
 func (s *Site) remainingBuildRules(ctx context.Context, r record) (string, error) {
 	if len(r.Peers) == 0 {
 		return "", nil

@@ -34,8 +34,8 @@ func (s *Site) Ready(ctx context.Context, p sdr.Part) error {
 	return err
 }
 
-// FenceAdvice implements [sdr.Preflight]. cron starts om_monitor on each node, which starts CM,
-// which elects a primary.
+// FenceAdvice implements [sdr.Preflight]. The advice is needed because a node can restart its
+// server unattended: cron starts om_monitor, om_monitor starts CM, and CM elects a primary.
 func (s *Site) FenceAdvice() string {
 	if !s.c.HasCM {
 		return ""
@@ -43,7 +43,7 @@ func (s *Site) FenceAdvice() string {
 	return "CM will start a primary there when the machines return, unless each has the file $GAUSSHOME/bin/" + stopFile
 }
 
-// findProgram fails with notThere unless $1 is in the PATH.
+// findProgram is a script that exits with status notThere if program $1 is not in the PATH.
 const findProgram = `command -v "$1" >/dev/null || exit 9`
 
 // hasTools checks that the programs that stop and start the servers work on each node.
@@ -94,7 +94,7 @@ func (s *Site) readyToSeize(ctx context.Context) error {
 		return err
 	}
 	if left := len(s.present(ctx)); s.c.HasCM && 2*left <= len(s.c.Nodes) {
-		up, err := s.isManaged(ctx) // two nodes can have a tie-breaker
+		up, err := s.isManaged(ctx) // a two-node CM cluster may have a tie-breaker
 		if err == nil && !up {
 			err = fmt.Errorf("CM has no majority with %d of %d machines, and could not start the cluster again", left, len(s.c.Nodes))
 		}

@@ -38,7 +38,8 @@ type procedures interface {
 	leave() []plan.Step
 }
 
-// procedures returns the implementation for this cluster, under the site's current view.
+// procedures returns the implementation for this kind of cluster. It treats unreachable machines as
+// the site's current [view] specifies.
 func (s *Site) procedures() procedures {
 	if s.c.Storage == "" {
 		return streaming{s}
@@ -46,7 +47,7 @@ func (s *Site) procedures() procedures {
 	return sharedStorage{s}
 }
 
-// part returns the steps of one part.
+// part returns the steps for this site's part of a task.
 func (s *Site) part(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
 	impl := s.procedures()
 	if err := impl.validate(p); err != nil {

@@ -42,7 +42,7 @@ type progress struct {
 
 	mu    sync.Mutex
 	locks map[string]string // lock file by node; empty when unlocked
-	left  []string          // names of own locks that could not be removed
+	left  []string          // lock files that this process created but could not remove
 }
 
 // holder is the content of a lock file, which identifies its owner.
@@ -107,7 +107,7 @@ func (p *progress) Lock(ctx context.Context) (func() error, error) {
 		var errs []error
 		for _, n := range p.s.probeAll(ctx) {
 			err := p.s.remove(ctx, n, path.Join(p.s.runDir(n), name))
-			if err != nil { // retry, because a leftover lock is respected as long as this process runs
+			if err != nil { // retry, because a leftover lock blocks other runs until this process exits
 				err = p.s.remove(ctx, n, path.Join(p.s.runDir(n), name))
 			}
 			if err == nil {
@@ -120,7 +120,7 @@ func (p *progress) Lock(ctx context.Context) (func() error, error) {
 		}
 		return left, errors.Join(errs...)
 	}
-	for _, m := range p.s.machines.of { // a Site may have been idle for months
+	for _, m := range p.s.machines.of { // cached probe results may be months old
 		m.invalidate()
 	}
 	seen, errs, locks := 0, []error(nil), map[string]string{}

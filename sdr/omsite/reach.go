@@ -36,8 +36,8 @@ type machines struct {
 
 type machine struct {
 	probing chan struct{} // holds one element while a probe is running
-	// announced is set if the machine was reachable when the operator was told which machines
-	// cannot be fenced.
+	// announced is set if the machine was still reachable when the operator was shown the list of
+	// machines that cannot be fenced.
 	announced atomic.Bool
 
 	mu   sync.Mutex
@@ -87,7 +87,7 @@ type view struct {
 	eager   bool // probe unreachable machines again soon, to use or stop them if they return
 }
 
-// with returns the same site under another view.
+// with returns a copy of the site that treats unreachable machines as the given view specifies.
 func (s *Site) with(v view) *Site {
 	twin := *s
 	twin.view = v
@@ -136,7 +136,7 @@ func (s *Site) isUnreachable(ctx context.Context, n *Node) bool {
 	return errors.Is(s.reach(ctx, n), errUnreachable)
 }
 
-// skips reports whether the view skips the node.
+// skips reports whether the node is unreachable and the current view allows it to be skipped.
 func (s *Site) skips(ctx context.Context, n *Node) bool {
 	return s.view.partial && s.isUnreachable(ctx, n)
 }
@@ -148,7 +148,7 @@ func (s *Site) probeAll(ctx context.Context) []*Node {
 	return s.nodes()
 }
 
-// present returns the nodes that the view does not skip.
+// present returns all nodes except those that are skipped as unreachable.
 func (s *Site) present(ctx context.Context) (nodes []*Node) {
 	for _, n := range s.probeAll(ctx) {
 		if !s.skips(ctx, n) {
@@ -158,5 +158,5 @@ func (s *Site) present(ctx context.Context) (nodes []*Node) {
 	return nodes
 }
 
-// skipsAnyNode reports whether the view skips any node.
+// skipsAnyNode reports whether any node is skipped as unreachable.
 func (s *Site) skipsAnyNode(ctx context.Context) bool { return len(s.present(ctx)) < len(s.c.Nodes) }

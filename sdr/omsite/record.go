@@ -17,20 +17,21 @@ import (
 )
 
 // The files that this package keeps on the cluster's nodes, under $PGHOST. Unresponsive nodes are
-// skipped as long as half of the nodes respond. The copy with the highest save count wins.
+// skipped as long as half of the nodes respond. If the nodes have different copies of a file, the
+// one with the highest save count is used.
 const (
 	recordDir    = "gausskit_sdr"
 	relationFile = "relation.json"
 	progressFile = "progress.json"
 )
 
-// record is the state of a site's relation, as this package's own steps left it. It is needed
-// because stopped servers cannot be queried.
+// record is the state of a site's disaster recovery relation, which this package's steps save on
+// the nodes. It is needed because stopped servers cannot be queried.
 type record struct {
 	Saved   uint64   `json:"saved"` // number of saves
 	Partner string   `json:"partner,omitempty"`
 	Role    sdr.Role `json:"role,omitempty"`
-	// End and Term are the WAL end and the term at which the site stepped down.
+	// End and Term are the site's final WAL position and its term when it stepped down.
 	End     wal.LSN `json:"end,omitempty"`
 	Term    uint64  `json:"term,omitempty"`
 	Barred  bool    `json:"barred,omitempty"` // a barrier may be in the WAL of the running primary
@@ -43,8 +44,8 @@ type record struct {
 	// Peers are the other site's servers.
 	Peers    []netip.Addr `json:"peers,omitempty"`
 	PeerPort uint16       `json:"peerPort,omitempty"`
-	// Settings holds the postgresql.conf values from before the relation, by node and name. null
-	// means that the parameter was not set.
+	// Settings holds the postgresql.conf values from before disaster recovery was set up, by node
+	// and parameter name. null means that the parameter was not set.
 	Settings map[string]map[string]*string `json:"settings,omitempty"`
 	// Moment holds the original values of settings that a task changed temporarily.
 	Moment map[string]map[string]*string `json:"moment,omitempty"`
@@ -53,7 +54,8 @@ type record struct {
 	Login  *oldLogin                     `json:"login,omitempty"`
 }
 
-// oldLogin is the encrypted hadr_user_info from before the relation, or nil if there was none.
+// oldLogin is the encrypted hadr_user_info from before disaster recovery was set up, or nil if
+// there was none.
 type oldLogin struct {
 	Value *string `json:"value"`
 }
@@ -69,7 +71,7 @@ func (s *Site) enough(answered int, errs []error) error {
 	return errors.Join(append([]error{errTooFewNodes}, errs...)...)
 }
 
-// load reads the newest record.
+// load reads the relation record from the nodes and returns the newest copy.
 func (s *Site) load(ctx context.Context) (newest record, err error) {
 	all, failed := make([]record, len(s.c.Nodes)), make([]error, len(s.c.Nodes))
 	s.each(func(i int, n *Node) {
@@ -98,7 +100,7 @@ func (s *Site) load(ctx context.Context) (newest record, err error) {
 	return s.adopt(ctx)
 }
 
-// updateRecord changes the record.
+// updateRecord modifies the relation record and saves it on the nodes.
 func (s *Site) updateRecord(ctx context.Context, change func(*record) error) error {
 	r, err := s.load(ctx)
 	if err != nil {

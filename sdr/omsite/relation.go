@@ -62,8 +62,8 @@ func (s *Site) recordRelation(other sdr.Site, role sdr.Role) plan.Step {
 				return "", err
 			}
 			all, port, err := find(ctx)
-			// gs_sdr's files are written before the record, so a relation found only in those files
-			// does not count as recorded.
+			// gs_sdr's files are written before this package's own relation record. If only
+			// gs_sdr's files describe the relation, the step is not complete.
 			if r.Saved == 0 || err == nil && !sameRelation(r, other.Name(), role, all, port) {
 				return "the relation is not recorded", nil
 			}
@@ -73,8 +73,8 @@ func (s *Site) recordRelation(other sdr.Site, role sdr.Role) plan.Step {
 	}
 }
 
-// forget removes the relation from the record and from the files of openGauss's tool, which may
-// describe a relation that was never recorded.
+// forget removes the relation from this package's record and from the files of gs_sdr or gs_ddr.
+// Those files may describe a relation even if this package never recorded one.
 func (s *Site) forget(ctx context.Context) error {
 	if s.c.HasCM {
 		if err := s.onReachable(ctx, func(ctx context.Context, n *Node) error { return s.remove(ctx, n, s.toolDir(n)) }); err != nil {

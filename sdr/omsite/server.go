@@ -31,7 +31,7 @@ func (r roles) String() string {
 	return fmt.Sprintf("gs_ctl start -M %s on the leading node, gs_ctl start -M %s on the others", r.one, r.others)
 }
 
-// first returns the node that leads the cluster, or led it last.
+// first returns the node of the cluster's current or most recent leader (primary or main standby).
 func (s *Site) first(ctx context.Context) (*Node, error) {
 	r, err := s.load(ctx)
 	if err != nil {
@@ -87,7 +87,7 @@ func (s *Site) areAll(ctx context.Context, as roles) (string, error) {
 	return strings.Join(wrong, "; "), nil
 }
 
-// allDown names the servers that are still running.
+// allDown checks that all servers are stopped, and names any that are still running.
 func (s *Site) allDown(ctx context.Context) (string, error) {
 	return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
 		down, err := s.isDown(ctx, n)

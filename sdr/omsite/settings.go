@@ -41,7 +41,8 @@ func settingIn(text, name string) *string {
 func same(a, b *string) bool { return a == b || a != nil && b != nil && *a == *b }
 
 // set changes a node's settings with gs_guc and reloads its server. A nil value removes a setting.
-// The original values are recorded first, unless they were recorded earlier.
+// Before a setting is changed for the first time, its original value is saved in the relation
+// record.
 func (s *Site) set(ctx context.Context, n *Node, where func(*record) *map[string]map[string]*string, changes map[string]*string) error {
 	text, err := s.configuration(ctx, n)
 	if err != nil {

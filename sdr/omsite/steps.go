@@ -101,7 +101,7 @@ func (s *Site) condition(what string, why func(context.Context) (string, error))
 	return c
 }
 
-// on runs f on a node, unless the view skips it.
+// on runs f on a node, unless the node is skipped as unreachable.
 func (s *Site) on(ctx context.Context, n *Node, f func(context.Context, *Node) error) error {
 	if s.skips(ctx, n) {
 		return nil
@@ -144,7 +144,7 @@ func (s *Site) forEach(describe func(*Node) string, f func(context.Context, *Nod
 	return ops
 }
 
-// every names the nodes on which a condition fails.
+// every checks a condition on each node, and names the nodes on which it fails.
 func (s *Site) every(ctx context.Context, why func(context.Context, *Node) (string, error)) (string, error) {
 	missing := make([]string, len(s.c.Nodes))
 	err := s.onEach(ctx, func(ctx context.Context, n *Node) error {
@@ -160,7 +160,7 @@ func (s *Site) every(ctx context.Context, why func(context.Context, *Node) (stri
 	return strings.Join(slices.DeleteFunc(missing, func(text string) bool { return text == "" }), "; "), nil
 }
 
-// recordStep returns a step that changes the record and can undo the change.
+// recordStep returns an undoable step that modifies the relation record.
 func (s *Site) recordStep(name, why string, is func(record) bool, change, back func(*record) error) plan.Step {
 	return plan.Step{Name: name, Why: why,
 		Do: []plan.Op{do("write "+relationFile+" on all nodes", func(ctx context.Context) error { return s.updateRecord(ctx, change) })},

@@ -223,8 +223,9 @@ func (s sharedStorage) hasMode(m runMode) plan.Check {
 	})
 }
 
-// isMode names the files that have a different run mode. The result that CM's tools report for a
-// change is unreliable, because it covers only the last node.
+// isMode checks the run mode in the configuration files, and names the files in which it is wrong.
+// The result that CM's tools report for a change is unreliable, because it covers only the last
+// node.
 func (s sharedStorage) isMode(ctx context.Context, m runMode) (string, error) {
 	if s.c.HasCM {
 		for _, kind := range []string{"--agent", "--server"} {

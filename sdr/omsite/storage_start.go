@@ -32,7 +32,8 @@ func (sharedStorage) validate(sdr.Part) error { return nil }
 // mayTakeOver returns nil, because a failover starts the servers itself.
 func (sharedStorage) mayTakeOver(context.Context) error { return nil }
 
-// mayRefuse returns an error once the array's replication pair has been changed.
+// mayRefuse returns an error if it is too late to reject a switchover, because the storage array's
+// replication pair has already been changed.
 func (s sharedStorage) mayRefuse(ctx context.Context) error {
 	if changed, err := s.pairChanged(ctx); err != nil || changed {
 		return cmp.Or(err, s.errPairChanged())
@@ -151,7 +152,8 @@ func (s sharedStorage) admitMain(other sdr.Site) plan.Step {
 	}
 }
 
-// withdrawMain reverts admitMain, if the other site is recorded.
+// withdrawMain removes the access that admitMain granted. It does nothing if the relation record
+// names no other site.
 func (s sharedStorage) withdrawMain(ctx context.Context, n *Node) error {
 	if r, err := s.load(ctx); err != nil || len(r.Peers) == 0 {
 		return err
@@ -301,7 +303,7 @@ func (s sharedStorage) restartAs(ctx context.Context, m runMode) error {
 	return s.start(ctx, m)
 }
 
-// restoreStandalone restores the cluster to its state before the relation.
+// restoreStandalone restores the cluster to its state before disaster recovery was set up.
 func (s sharedStorage) restoreStandalone(ctx context.Context) error {
 	if err := s.stop(ctx, stopFast); err != nil {
 		return err

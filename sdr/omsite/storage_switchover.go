@@ -132,8 +132,8 @@ func (s sharedStorage) take(other sdr.Site) []plan.Step {
 }
 
 // hasApplied checks that this site has replayed all WAL from the site that stepped down and is
-// allowed to take over. It returns the reason if the check fails. The result main is the server
-// that has the WAL.
+// allowed to take over. It returns the reason if the check fails. It also returns the server that
+// has the WAL.
 func (s sharedStorage) hasApplied(ctx context.Context, other sdr.Site) (main, why string, err error) {
 	end, why, err := s.yieldedEnd(ctx, other)
 	if err != nil || why != "" {
@@ -170,7 +170,7 @@ func (s sharedStorage) promote(other sdr.Site) []plan.Step {
 			Undo: []plan.Op{do("verify that no server accepts writes", func(ctx context.Context) error {
 				for _, v := range s.servers(ctx) {
 					switch {
-					case v.err != nil: // it may be the primary
+					case v.err != nil: // the server that did not respond may be the primary
 						return v.err
 					case v.isWritable():
 						return fmt.Errorf("%w: %s accepts writes", sdr.ErrTaken, v.node.Name)
@@ -259,9 +259,10 @@ func (s sharedStorage) seize(other sdr.Site) []plan.Step {
 	return append(append(steps, step), s.promote(other)...)
 }
 
-// dissolve stops admitting the other site and forgets it. A server trusts only the main
-// standbys in its own channels. The run mode and ss_disaster_mode are left unchanged, because
-// changing them requires a restart of all servers and they have no effect without channels.
+// dissolve revokes the other site's access and removes that site from the relation record. A server
+// trusts only the main standbys in its own channels. The run mode and ss_disaster_mode are left
+// unchanged, because changing them requires a restart of all servers and they have no effect
+// without channels.
 func (s sharedStorage) dissolve() []plan.Step {
 	return []plan.Step{
 		{Name: "channels", Why: "a server trusts every peer that its channels name",

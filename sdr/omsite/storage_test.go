@@ -230,7 +230,7 @@ func (s *storageSite) servers() (all []server) {
 	return all
 }
 
-// begins makes CM start a cluster that is in no relation.
+// begins makes CM start a standalone cluster.
 func (s *storageSite) begins() {
 	s.t.Helper()
 	s.cm = newRealCM(s)

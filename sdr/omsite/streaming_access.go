@@ -81,7 +81,8 @@ func (s streaming) admitStep(other sdr.Site) plan.Step {
 	}
 }
 
-// isAdmitted names the nodes on which a rule is missing or is not first.
+// isAdmitted checks the pg_hba.conf rules for the other site, and names the nodes on which a rule
+// is missing or does not come first.
 func (s streaming) isAdmitted(ctx context.Context) (string, error) {
 	p, r, err := s.pair(ctx)
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 // agent_backup_open in cm_agent.conf, which determines the mode in which servers start. The store
 // can be written only while CM is running, and is read when CM starts.
 
-// backupMode returns the value for all three settings.
+// backupMode returns the value for backup_open and agent_backup_open.
 func backupMode(as roles) string {
 	if as == asStandby {
 		return "2"
@@ -89,7 +89,7 @@ func (s streaming) stopManaged(ctx context.Context, next roles) error {
 	if err := s.stopCM(ctx, stopImmediate, up); err != nil {
 		return err
 	}
-	return s.onEach(ctx, s.stopNow) // servers that gs_ctl started
+	return s.onEach(ctx, s.stopNow) // also stop the servers that gs_ctl started outside CM
 }
 
 // setFileMode writes backup_open and agent_backup_open on all nodes.

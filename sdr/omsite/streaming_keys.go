@@ -115,7 +115,7 @@ func (s streaming) fetchKeys(other sdr.Site) plan.Step {
 	step.Why += "; gs_ctl receives the password as an argument and erases it immediately"
 	step.Do = []plan.Op{do(first.Name+": gs_ctl build -b copy_secure_files -M standby -D "+plan.Quote(first.Dir)+
 		" -U <user> -P <password> -C 'localhost=... remotehost=<a server of "+other.Name()+"> ...', and write the keys to $GAUSSHOME/bin on all nodes", s.copySecureFiles)}
-	return step // existing keys prove nothing, so there is no postcondition
+	return step // existing keys may not match the other site's, so there is no postcondition
 }
 
 // passPassword reads a password from standard input and runs a program with it as the last

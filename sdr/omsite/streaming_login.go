@@ -145,9 +145,9 @@ func (s streaming) restoreLogin(ctx context.Context) error {
 	return s.updateRecord(ctx, func(r *record) error { r.Login = nil; return nil })
 }
 
-// reachesItself names the servers that could not be a main standby. A main standby reads the login
-// from its own database over a connection to local_bind_address; if that fails, it stays in
-// "Connecting..." forever.
+// reachesItself checks that each server can connect to itself, and names those that cannot. A main
+// standby reads the login from its own database over a connection to local_bind_address; if that
+// fails, it stays in "Connecting..." forever.
 func (s streaming) reachesItself(ctx context.Context) (string, error) {
 	return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
 		text, err := s.configuration(ctx, n)

@@ -135,7 +135,7 @@ func (s streaming) setMaintenance(ctx context.Context, on bool) error {
 
 func beforeTask(r *record) *map[string]map[string]*string { return &r.Moment }
 
-// hasSettings names a parameter that does not have the wanted value.
+// hasSettings checks that parameters have the wanted values, and names one that does not.
 func (s streaming) hasSettings(ctx context.Context, n *Node, want map[string]*string) (string, error) {
 	text, err := s.configuration(ctx, n)
 	if err != nil {

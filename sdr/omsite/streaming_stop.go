@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// dissolve stops admitting the other site and forgets it. Removing the channels would not end the
-// stream; only a pg_hba.conf rule keeps a main standby out.
+// dissolve revokes the other site's access and removes that site from the relation record. Removing
+// the channels would not end the stream; only a pg_hba.conf rule keeps a main standby out.
 func (s streaming) dissolve() []plan.Step {
 	return []plan.Step{
 		s.rejectStep(),
@@ -78,8 +78,8 @@ func (s streaming) endStream(ctx context.Context) error {
 	})
 }
 
-// leave stops following. The servers keep their data and accept no writes. Each waits for a primary
-// in its own cluster, and gs_ctl failover can promote it.
+// leave stops replication from the other site. The servers keep their data and accept no writes.
+// Each waits for a primary in its own cluster, and gs_ctl failover can promote it.
 func (s streaming) leave() []plan.Step {
 	if s.c.HasCM {
 		return s.leaveManaged()

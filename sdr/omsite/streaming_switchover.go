@@ -222,8 +222,7 @@ func (s streaming) take(other sdr.Site) []plan.Step {
 }
 
 // hasAllWAL checks that this site has all WAL from the site that stepped down and is allowed to
-// take over. It returns the reason if the check fails. The result main is the server that has the
-// WAL.
+// take over. It returns the reason if the check fails. It also returns the server that has the WAL.
 func (s streaming) hasAllWAL(ctx context.Context, other sdr.Site) (main, why string, err error) {
 	end, why, err := s.yieldedEnd(ctx, other)
 	if err != nil || why != "" {
@@ -250,7 +249,7 @@ func (s streaming) promote() []plan.Step {
 	back := do("gs_ctl stop -m immediate on all, then "+asStandby.String(), func(ctx context.Context) error {
 		for _, v := range s.servers(ctx) {
 			switch {
-			case v.err != nil: // it may be the primary
+			case v.err != nil: // the server that did not respond may be the primary
 				return v.err
 			case v.isWritable():
 				return fmt.Errorf("%w: %s accepts writes", sdr.ErrTaken, v.node.Name)

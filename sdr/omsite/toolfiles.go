@@ -69,7 +69,7 @@ func (s *Site) toolFilesMatch(ctx context.Context, r record) bool {
 }
 
 // adopt reads a relation that gs_sdr created, and returns the zero record if there is none. The
-// tool does not name the clusters.
+// files of gs_sdr contain no cluster names.
 func (s *Site) adopt(ctx context.Context) (r record, err error) {
 	if !s.c.HasCM || s.c.Partner == "" {
 		return r, nil
