@@ -113,7 +113,7 @@ func (c Config) Validate() error {
 		return err
 	}
 	if !got.Equal(c) {
-		return fmt.Errorf("%w: %s does not read back as the same configuration", ErrInvalid, quoteShort(c.String()))
+		return fmt.Errorf("%w: %s would be parsed as a different configuration", ErrInvalid, quoteShort(c.String()))
 	}
 	return c.Check().Err()
 }

@@ -90,7 +90,7 @@ func ExampleVotes_MinorityVotes() {
 	fmt.Println(err)
 	// Output:
 	// 2 <nil> - can split: true
-	// dcf: minority votes: survivors [1 4 5] have 3 of 5 votes, a majority: leave the group in normal mode
+	// dcf: minority mode is not needed: the surviving nodes [1 4 5] have 3 of 5 votes, which is a majority; leave the group in normal mode
 }
 
 // This example generates the settings of every server from a list of members.

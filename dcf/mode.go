@@ -80,7 +80,7 @@ func (m ElectionMode) Setting() string { return fmt.Sprint(uint8(m)) }
 // MarshalText implements [encoding.TextMarshaler] with the name.
 func (m RunMode) MarshalText() ([]byte, error) {
 	if int(m) >= len(runModeNames) {
-		return nil, fmt.Errorf("dcf: marshal run mode: %s is not a mode", m)
+		return nil, fmt.Errorf("dcf: marshal run mode: %s is not a valid mode", m)
 	}
 	return []byte(m.String()), nil
 }
@@ -88,7 +88,7 @@ func (m RunMode) MarshalText() ([]byte, error) {
 // MarshalText implements [encoding.TextMarshaler] with the name.
 func (m ElectionMode) MarshalText() ([]byte, error) {
 	if int(m) >= len(electionModeNames) {
-		return nil, fmt.Errorf("dcf: marshal election mode: %s is not a mode", m)
+		return nil, fmt.Errorf("dcf: marshal election mode: %s is not a valid mode", m)
 	}
 	return []byte(m.String()), nil
 }

@@ -61,7 +61,7 @@ func (r Role) IsElectable() bool { return r.IsVoter() && r != RoleLogger }
 // role.
 func (r Role) MarshalText() ([]byte, error) {
 	if int(r) >= len(roleNames) {
-		return nil, fmt.Errorf("dcf: marshal role: %s is not a role", r)
+		return nil, fmt.Errorf("dcf: marshal role: %s is not a valid role", r)
 	}
 	return []byte(r.String()), nil
 }

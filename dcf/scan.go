@@ -172,7 +172,7 @@ func (sc *scanner) object(each func(member)) bool {
 
 func (sc *scanner) enter(open byte) bool {
 	if sc.depth++; sc.depth > maxDepth {
-		return sc.fail("nested too deep")
+		return sc.fail("the value is nested too deeply")
 	}
 	return sc.take(open)
 }
@@ -223,12 +223,12 @@ func (sc *scanner) escape() bool {
 			}
 		}
 		if sc.s[sc.i+1:sc.i+5] == "0000" {
-			return sc.fail("a string must not contain a NUL, which terminates it in C")
+			return sc.fail("a string must not contain a NUL byte, because C code would treat it as the end of the string")
 		}
 		sc.i += 5
 		return true
 	}
-	return sc.fail("unknown escape")
+	return sc.fail("unknown escape sequence")
 }
 
 func isHex(c byte) bool {

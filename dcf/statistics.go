@@ -32,12 +32,12 @@ func ParseStatistics(text string) ([]Statistic, error) {
 		return nil, badInfo("statistics", err)
 	}
 	if all.Items == nil {
-		return nil, badInfo("statistics", errors.New("want statistics_info"))
+		return nil, badInfo("statistics", errors.New("the key statistics_info is missing"))
 	}
 	list := make([]Statistic, 0, len(all.Items))
 	for i, item := range all.Items {
 		if len(item) != 1 {
-			return nil, badInfo("statistics", fmt.Errorf("element %d has %d names, want one", i, len(item)))
+			return nil, badInfo("statistics", fmt.Errorf("element %d has %d keys, want exactly one", i, len(item)))
 		}
 		for name, s := range item {
 			if s == nil {

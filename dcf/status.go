@@ -106,7 +106,7 @@ func ParseStreamInfo(text string) (StreamInfo, error) {
 	}
 	for _, name := range requiredInfo {
 		if v, ok := all[name]; !ok || string(v) == "null" {
-			return StreamInfo{}, badInfo("stream info", fmt.Errorf("member %q is missing", name))
+			return StreamInfo{}, badInfo("stream info", fmt.Errorf("JSON key %q is missing", name))
 		}
 	}
 	var w wireInfo
@@ -124,7 +124,7 @@ func ParseStreamInfo(text string) (StreamInfo, error) {
 	for name := range all {
 		// encoding/json matches "ROLE" to "role", so reject names that it may have confused.
 		if slices.ContainsFunc(knownInfo[:], func(m string) bool { return strings.EqualFold(m, name) }) {
-			return StreamInfo{}, badInfo("stream info", fmt.Errorf("member %q differs in case from the library's spelling", name))
+			return StreamInfo{}, badInfo("stream info", fmt.Errorf("JSON key %q differs in letter case from the key that the library writes", name))
 		}
 		s.Extra = all
 	}
@@ -204,14 +204,14 @@ func ParseClusterInfo(text string) (ClusterInfo, error) {
 	}
 	for name := range all {
 		if name != "local_node_id" && name != "stream_list" {
-			return ClusterInfo{}, badInfo("cluster info", fmt.Errorf("unknown member %q", name))
+			return ClusterInfo{}, badInfo("cluster info", fmt.Errorf("unknown JSON key %q", name))
 		}
 	}
 	if err := json.Unmarshal([]byte(text), &w); err != nil {
 		return ClusterInfo{}, badInfo("cluster info", err)
 	}
 	if w.LocalNodeID == nil || w.Streams == nil {
-		return ClusterInfo{}, badInfo("cluster info", fmt.Errorf("want local_node_id and stream_list"))
+		return ClusterInfo{}, badInfo("cluster info", fmt.Errorf("the keys local_node_id and stream_list are required"))
 	}
 	c := ClusterInfo{LocalNodeID: *w.LocalNodeID}
 	for i, stream := range w.Streams {

@@ -29,7 +29,7 @@ func TestSteps(t *testing.T) {
 			[]string{"change node 2: group 2, priority 9"}, nil},
 		{"gain before loss", "F1 F1 F1 P1", "P1 F1 F1 F1", nil, []string{"change node 4: role FOLLOWER", "change node 1: role PASSIVE"}, nil},
 		{"too few votes", "F1 F1 F1", "F1 F1 P1", nil, nil,
-			[]string{"element 2: role: \"\\\"PASSIVE\\\"\": this change cannot be applied to a running group: dcf: cannot make node 3 passive: the group has 3 votes, more than 3 are needed (not-online)"}},
+			[]string{"element 2: role: \"\\\"PASSIVE\\\"\": this change cannot be applied to a running group: dcf: cannot make node 3 passive: the group has only 3 votes, but needs more than 3 (not-online)"}},
 		{"leader is a preference", "F1 F1 F1", "F1 F1 F1", func(c *dcf.Config) { c.Nodes[2].Role = dcf.RoleLeader }, nil, nil},
 		{"another address", "F1 F1 F1 F1", "F1 F1 F1 F1", func(c *dcf.Config) { c.Nodes[1].Addr = addr("10.0.0.99:1"); c.Nodes[1].Group = 3 },
 			[]string{"remove node 2", "add node 2 at 10.0.0.99:1 as PASSIVE", "change node 2: role FOLLOWER, group 3"}, nil},

@@ -135,11 +135,11 @@ func (v Votes) MinorityVotes(survivors ...int) (int, error) {
 	names := idList(survivors)
 	switch {
 	case sum == 0:
-		return 0, fmt.Errorf("dcf: minority votes: none of the survivors %s has a vote", names)
+		return 0, fmt.Errorf("dcf: cannot use minority mode: none of the surviving nodes %s has a vote", names)
 	case v.IsMajority(survivors...):
-		return 0, fmt.Errorf("dcf: minority votes: survivors %s have %d of %d votes, a majority: leave the group in normal mode", names, sum, v.Total)
+		return 0, fmt.Errorf("dcf: minority mode is not needed: the surviving nodes %s have %d of %d votes, which is a majority; leave the group in normal mode", names, sum, v.Total)
 	case !slices.ContainsFunc(v.Voters, func(n Node) bool { return n.Role.IsElectable() && slices.Contains(survivors, n.ID) }):
-		return 0, fmt.Errorf("dcf: minority votes: none of the survivors %s can become leader", names)
+		return 0, fmt.Errorf("dcf: cannot use minority mode: none of the surviving nodes %s can become leader", names)
 	}
 	return sum, nil
 }
@@ -148,7 +148,7 @@ func (v Votes) MinorityVotes(survivors ...int) (int, error) {
 // [RunMinority]: 1 up to the sum of all weights (elc_stream_set_work_mode in elc_stream.c).
 func (v Votes) CheckMinorityVotes(votes int) error {
 	if votes < 1 || votes > v.Total {
-		return fmt.Errorf("dcf: minority votes: %d is not between 1 and %d, the sum of all weights", votes, v.Total)
+		return fmt.Errorf("dcf: invalid number of votes for minority mode: %d is not between 1 and %d (the sum of all weights)", votes, v.Total)
 	}
 	return nil
 }
@@ -183,10 +183,10 @@ func (v Votes) CanBecomePassive(id int) error {
 		return fmt.Errorf("dcf: cannot make node %d passive: it is not a voting node", id)
 	}
 	if v.Voters[i].Role == RoleLogger {
-		return fmt.Errorf("dcf: cannot make node %d passive: it is a LOGGER, only a FOLLOWER can change", id)
+		return fmt.Errorf("dcf: cannot make node %d passive: it is a LOGGER, and only a FOLLOWER can become passive", id)
 	}
 	if v.Total <= MinVoters {
-		return fmt.Errorf("dcf: cannot make node %d passive: the group has %d votes, more than %d are needed", id, v.Total, MinVoters)
+		return fmt.Errorf("dcf: cannot make node %d passive: the group has only %d votes, but needs more than %d", id, v.Total, MinVoters)
 	}
 	return nil
 }

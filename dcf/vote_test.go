@@ -185,9 +185,9 @@ func TestMinorityVotes(t *testing.T) {
 		{"F1 F1 F1", []int{3}, 1, ""},
 		{"F1 F1 F1 F1 F1", []int{2, 5}, 2, ""},
 		{"F2 F1 F1 F1", []int{2, 4}, 2, ""},
-		{"F1 F1 F1", []int{1, 2}, 0, "a majority: leave the group in normal mode"},
+		{"F1 F1 F1", []int{1, 2}, 0, "a majority; leave the group in normal mode"},
 		{"F1 F1 L1", []int{3}, 0, "can become leader"},
-		{"F1 F1 F1 P1", []int{4}, 0, "none of the survivors [4] has a vote"},
+		{"F1 F1 F1 P1", []int{4}, 0, "none of the surviving nodes [4] has a vote"},
 		{"F1 F1 F1", nil, 0, "has a vote"},
 	}
 	for _, tt := range tests {

@@ -49,7 +49,7 @@ func ReadControl(r io.ReaderAt) (Control, error) {
 		if err == nil || errors.Is(err, io.EOF) {
 			err = io.ErrUnexpectedEOF
 		}
-		return Control{}, fmt.Errorf("dms: read reform page of the control file at %d: %w", ControlOffset, err)
+		return Control{}, fmt.Errorf("dms: cannot read the reform page at offset %d of the control file: %w", ControlOffset, err)
 	}
 	return ParseControl(b)
 }
@@ -76,7 +76,7 @@ func ReadControlPair(control, backup io.ReaderAt) (c Control, fromBackup bool, e
 // for an invalid value.
 func ParseControl(page []byte) (Control, error) {
 	if len(page) < oldControlLength {
-		return Control{}, fmt.Errorf("%w: reform page: %d bytes, want at least %d", ErrFormat, len(page), controlLength)
+		return Control{}, fmt.Errorf("%w: reform page has %d bytes, want at least %d", ErrFormat, len(page), controlLength)
 	}
 	u32 := func(at int) uint32 { return binary.LittleEndian.Uint32(page[at:]) }
 	stable := func(at int) InstanceSet { return InstanceSet(binary.LittleEndian.Uint64(page[at:])) }
@@ -104,11 +104,11 @@ func castagnoli(b []byte) uint32 { return crc32.Checksum(b, crc32.MakeTable(crc3
 func (c Control) check() error {
 	switch {
 	case c.Version != controlVersion:
-		return fmt.Errorf("%w: reform page: layout %d: want %d", ErrFormat, c.Version, controlVersion)
+		return fmt.Errorf("%w: reform page has layout %d, want %d", ErrFormat, c.Version, controlVersion)
 	case !clusterStateWords.has(int(c.State)):
-		return fmt.Errorf("%w: reform page: cluster status %d: want 0 to 2", ErrFormat, c.State)
+		return fmt.Errorf("%w: reform page has cluster status %d, want 0 to 2", ErrFormat, c.State)
 	case !runModeWords.has(int(c.RunMode)):
-		return fmt.Errorf("%w: reform page: run mode %d: want 0 or 1", ErrFormat, c.RunMode)
+		return fmt.Errorf("%w: reform page has run mode %d, want 0 or 1", ErrFormat, c.RunMode)
 	}
 	return nil
 }

@@ -237,7 +237,7 @@ func parseFacts(text []byte) ([]Fact, error) {
 		}
 		s, ok := value.(string)
 		if !ok {
-			return nil, fmt.Errorf("%v: want a string for a value", name)
+			return nil, fmt.Errorf("%v: the value must be a string", name)
 		}
 		facts = append(facts, Fact{fmt.Sprint(name), s})
 	}
@@ -271,7 +271,7 @@ func (i Info) MarshalJSON() ([]byte, error) {
 		name, err1 := json.Marshal(f.Name)
 		value, err2 := json.Marshal(f.Value)
 		if err := errors.Join(err1, err2); err != nil {
-			return nil, fmt.Errorf("dms: marshal reform info: %w", err)
+			return nil, fmt.Errorf("dms: cannot marshal reform info: %w", err)
 		}
 		b = append(append(append(b, name...), ':'), value...)
 	}

@@ -65,7 +65,7 @@ func (r Release) String() string { return enum.Name(r, releaseNames[:]) }
 // MarshalText implements [encoding.TextMarshaler] with the version.
 func (r Release) MarshalText() ([]byte, error) {
 	if r >= numReleases {
-		return nil, fmt.Errorf("dms: marshal release: %s is not a release", r)
+		return nil, fmt.Errorf("dms: marshal release: %s is not a known release", r)
 	}
 	return []byte(r.String()), nil
 }

@@ -110,7 +110,7 @@ func ParseJudgement(line string) (Judgement, bool, error) {
 		}
 		key, value, _ := strings.Cut(field, ":")
 		if err := j.set(key, value); err != nil {
-			return Judgement{}, true, fmt.Errorf("dms: read judgement: field %s: %w", key, err)
+			return Judgement{}, true, fmt.Errorf("dms: cannot read judgement: field %s: %w", key, err)
 		}
 	}
 	return j, true, nil

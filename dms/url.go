@@ -91,7 +91,7 @@ func (u URL) Validate(r Release) error {
 		return err
 	}
 	if !got.Equal(u) {
-		return fmt.Errorf("%w: %s does not read back as the same instances", ErrInvalid, quoteShort(u.String()))
+		return fmt.Errorf("%w: %s would be parsed as a different list of instances", ErrInvalid, quoteShort(u.String()))
 	}
 	return u.Check(r).Err()
 }

@@ -111,7 +111,7 @@ func OpenInProcess(ctx context.Context, load Loader, cfg ClientConfig) (*Client,
 		return nil, err
 	}
 	if load == nil {
-		return nil, errors.New("dss: OpenInProcess: no loader")
+		return nil, errors.New("dss: OpenInProcess: a loader is required")
 	}
 	c, err := newClient(cfg)
 	if err != nil {

@@ -130,33 +130,33 @@ func (c ClientConfig) withDefaults(inProcess bool) (ClientConfig, error) {
 	case c.Server != "" && (!ok || !filepath.IsAbs(socket)):
 		bad("Server", "want UDS: and an absolute path, not %q", c.Server)
 	case len(socket) > MaxSocketPath:
-		bad("Server", "the path has %d bytes; the maximum is %d", len(socket), MaxSocketPath)
+		bad("Server", "the path is %d bytes long; the maximum is %d", len(socket), MaxSocketPath)
 	}
 	if !inProcess && c.Helper.Path == "" {
-		bad("Helper", "missing: call dssapi.Helper first in main, or name a program that does")
+		bad("Helper", "missing: call dssapi.Helper at the start of main, or specify a program that calls it")
 	}
 	if c.Threads < 1 || c.Threads > maxThreads {
-		bad("Threads", "%d is not from 1 to %d", c.Threads, maxThreads)
+		bad("Threads", "%d is not between 1 and %d", c.Threads, maxThreads)
 	}
 	for _, d := range [...]struct {
 		name string
 		d    time.Duration
 	}{{"Timeout", c.Timeout}, {"ConnectTimeout", c.ConnectTimeout}, {"StartTimeout", c.StartTimeout}} {
 		if d.d < time.Millisecond {
-			bad(d.name, "%v is below 1ms", d.d)
+			bad(d.name, "%v is shorter than 1ms", d.d)
 		}
 	}
 	if c.ConnectTimeout > 24*time.Hour {
-		bad("ConnectTimeout", "%v is above 24h", c.ConnectTimeout)
+		bad("ConnectTimeout", "%v is longer than 24h", c.ConnectTimeout)
 	}
 	for _, field := range [...]struct{ name, value string }{{"Server", c.Server}, {"Library", c.Library}, {"LogHome", c.LogHome}} {
 		if strings.Contains(field.value, "\x00") {
-			bad(field.name, "has a zero byte")
+			bad(field.name, "contains a NUL byte")
 		}
 	}
 	for _, name := range c.VolumeGroups {
 		if name == "" || strings.ContainsAny(name, "+/\x00") {
-			bad("VolumeGroups", "%q is not a name", name)
+			bad("VolumeGroups", "%q is not a valid name", name)
 		}
 	}
 	return c, errors.Join(errs...)

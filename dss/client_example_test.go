@@ -18,8 +18,8 @@ func ExampleOpen() {
 	fmt.Println(err)
 	// Output:
 	// dss: ClientConfig.Server: want UDS: and an absolute path, not "/opt/omm/dss/.dss_unix_d_socket"
-	// dss: ClientConfig.Helper: missing: call dssapi.Helper first in main, or name a program that does
-	// dss: ClientConfig.Threads: 1000 is not from 1 to 256
+	// dss: ClientConfig.Helper: missing: call dssapi.Helper at the start of main, or specify a program that calls it
+	// dss: ClientConfig.Threads: 1000 is not between 1 and 256
 }
 
 // The error of an interrupted request reports whether the request may have taken effect.

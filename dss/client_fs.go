@@ -113,7 +113,7 @@ func (f FS) ReadDir(name string) ([]fs.DirEntry, error) {
 	}
 	if path == "" {
 		if len(f.groups) == 0 {
-			return nil, failed(op, name, errors.New("the library cannot list volume groups, and ClientConfig.VolumeGroups names none"))
+			return nil, failed(op, name, errors.New("the library cannot list volume groups, and ClientConfig.VolumeGroups is empty"))
 		}
 		entries := make([]fs.DirEntry, len(f.groups))
 		for i, g := range f.groups {

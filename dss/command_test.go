@@ -243,7 +243,7 @@ func TestVerbsOfReleases(t *testing.T) {
 		err  func(dss.Cmd) error
 		want string // "" if the command is run
 	}{
-		{release.V311, func(c dss.Cmd) error { return second(c.Status(ctx)) }, "dsscmd of 3.1.1 lacks this command, which was added in 5.0.0"},
+		{release.V311, func(c dss.Cmd) error { return second(c.Status(ctx)) }, "dsscmd in 3.1.1 does not have this command, which was added in 5.0.0"},
 		{release.V500, func(c dss.Cmd) error { return second(c.Status(ctx)) }, ""},
 		{release.V311, func(c dss.Cmd) error { return c.CleanLocks(ctx) }, "was added in 5.0.0"},
 		{release.V500, func(c dss.Cmd) error { return second(c.CallStats(ctx)) }, "was added in 5.0.1"},

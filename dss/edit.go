@@ -73,7 +73,7 @@ func EditVGs(ctx context.Context, path string, change func(*VGs) error) error {
 func replace(ctx context.Context, path string, change func(current string) (string, error)) (err error) {
 	defer func() {
 		if err != nil && !strings.HasPrefix(err.Error(), "dss: ") {
-			err = fmt.Errorf("dss: edit %s: %w", path, err)
+			err = fmt.Errorf("dss: cannot edit %s: %w", path, err)
 		}
 	}()
 	target, err := filepath.EvalSymlinks(path)

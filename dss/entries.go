@@ -121,7 +121,7 @@ func parseEntry(line outputLine, header []string, m Measure, loc *time.Location)
 		}
 	}
 	if r.bad {
-		return Entry{}, line.bad("ls", "want type, time, sizes, name and numbers")
+		return Entry{}, line.bad("ls", "want a line with a type, time, sizes, name and numbers")
 	}
 	return e, nil
 }

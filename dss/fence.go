@@ -17,7 +17,7 @@ import (
 
 // ErrNotFenced is matched by every [FenceError]. It means that the instance may still be able to
 // write.
-var ErrNotFenced = errors.New("dss: not proven to be fenced")
+var ErrNotFenced = errors.New("dss: cannot confirm that the instance is fenced")
 
 // DefaultFenceInterval is the pause between two attempts of [Cmd.Fence].
 const DefaultFenceInterval = 500 * time.Millisecond

@@ -94,7 +94,7 @@ func TestUnverifiableFence(t *testing.T) {
 			unfenced.Attempts < 2 || unfenced.Kicked != test.kicked || unfenced.Reason != test.reason {
 			t.Errorf("%s: %v", name, err)
 		}
-		if err != nil && !strings.HasPrefix(err.Error(), "dss: not proven to be fenced: instance 1, after ") {
+		if err != nil && !strings.HasPrefix(err.Error(), "dss: cannot confirm that the instance is fenced: instance 1, after ") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -253,7 +253,7 @@ func (p Param) path(text string, bad func(Reason, string)) {
 		bad(ReasonPathLength, "at most "+strconv.Itoa(limit)+" bytes")
 	}
 	if socket := SocketPath(text); p.Name == nameSocketDir && len(text) <= limit && len(socket) > MaxSocketPath {
-		bad(ReasonPathLength, fmt.Sprintf("%s would have %d bytes, a socket's path has at most %d", SocketName, len(socket), MaxSocketPath))
+		bad(ReasonPathLength, fmt.Sprintf("%s would be %d bytes long, but a socket path is limited to %d", SocketName, len(socket), MaxSocketPath))
 	}
 }
 

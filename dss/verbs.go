@@ -28,9 +28,9 @@ func checkVerb(verb string, r release.Release) error {
 	if !known || r == release.Unknown || r.Can(needs) {
 		return nil
 	}
-	reason := fmt.Errorf("dsscmd of %s lacks this command: %w", r, errors.ErrUnsupported)
+	reason := fmt.Errorf("dsscmd in %s does not have this command: %w", r, errors.ErrUnsupported)
 	for first := range needs.Releases().All() {
-		reason = fmt.Errorf("dsscmd of %s lacks this command, which was added in %s: %w", r, first, errors.ErrUnsupported)
+		reason = fmt.Errorf("dsscmd in %s does not have this command, which was added in %s: %w", r, first, errors.ErrUnsupported)
 		break
 	}
 	return &CommandError{Verb: verb, ExitCode: -1, Err: reason}

@@ -67,7 +67,7 @@ func parseSpaceTable(lines []outputLine, m Measure) ([]Space, error) {
 		if len(fields) == len(header)-1 && at[0] == 0 && at[1] == 1 {
 			name, count, ok := mergedColumns(fields[0])
 			if !ok {
-				return nil, line.bad("lsvg", "name and volume_count run together; use the detailed form")
+				return nil, line.bad("lsvg", "the name and volume_count columns cannot be told apart; use the detailed output format")
 			}
 			fields = slices.Insert(fields[1:], 0, name, count)
 		}

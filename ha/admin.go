@@ -188,7 +188,7 @@ type MemberReport struct {
 func (a *Admin) load(ctx context.Context) (*Cluster, error) {
 	s, err := a.store.Load(ctx, a.keys.State())
 	if err != nil {
-		return nil, fmt.Errorf("ha: read records of %s: %w", a.cluster, err)
+		return nil, fmt.Errorf("ha: cannot read records of %s: %w", a.cluster, err)
 	}
 	return a.keys.Decode(s)
 }
@@ -306,7 +306,7 @@ func (a *Admin) AwaitPrimary(ctx context.Context) (ClusterStatus, error) {
 			last = " (" + strings.Join(alarms, "; ") + ")"
 		}
 	}
-	return ClusterStatus{}, fmt.Errorf("ha: wait for a primary of %s%s: %w", a.cluster, last, context.Cause(ctx))
+	return ClusterStatus{}, fmt.Errorf("ha: while waiting for a primary of %s%s: %w", a.cluster, last, context.Cause(ctx))
 }
 
 // Plan returns what a request would do now, without executing it.
@@ -354,7 +354,7 @@ func (a *Admin) Apply(ctx context.Context, p Plan) (Answer, error) {
 		return Answer{}, &RefusedError{Order: p.Order.Kind, Why: fmt.Sprintf("the store has no cluster %q", a.cluster)}
 	}
 	if stateHash(c) != p.State {
-		return Answer{}, fmt.Errorf("ha: apply %s to %s: %w", p.Order.Kind, a.cluster, ErrPlanStale)
+		return Answer{}, fmt.Errorf("ha: cannot apply %s to %s: %w", p.Order.Kind, a.cluster, ErrPlanStale)
 	}
 	if p.Order.Kind == OrderRunMode && p.Order.Mode == RunNormal && c.Minority.Step != MinorityHold {
 		return a.awaitNormal(ctx, c.Minority.ID)
@@ -362,9 +362,9 @@ func (a *Admin) Apply(ctx context.Context, p Plan) (Answer, error) {
 	by := Issue{ID: rand.Text(), Actor: a.actor, Wall: time.Now().UnixNano()}
 	if _, err := a.commit(ctx, p.Txn(a.keys, c, by)); err != nil {
 		if errors.Is(err, dcs.ErrConflict) {
-			return Answer{}, fmt.Errorf("ha: apply %s to %s: %w", p.Order.Kind, a.cluster, ErrPlanStale)
+			return Answer{}, fmt.Errorf("ha: cannot apply %s to %s: %w", p.Order.Kind, a.cluster, ErrPlanStale)
 		}
-		return Answer{}, fmt.Errorf("ha: apply %s to %s: %w", p.Order.Kind, a.cluster, err)
+		return Answer{}, fmt.Errorf("ha: cannot apply %s to %s: %w", p.Order.Kind, a.cluster, err)
 	}
 	if !p.Order.At.IsZero() {
 		return Answer{ID: by.ID, Code: AnswerScheduled, Term: c.Reign.Term, Primary: c.Grant.Holder}, nil

@@ -382,15 +382,15 @@ func (t *Tags) validate(name MemberID) []error {
 		}
 	}
 	bad(t.Parent != "" && !t.Cascade, "Parent %q: needs Tags.Cascade", t.Parent)
-	bad(t.Parent == name && name != "", "Parent %q: is the member itself", t.Parent)
+	bad(t.Parent == name && name != "", "Parent %q: a member cannot be its own parent", t.Parent)
 	if t.Parent != "" {
 		if err := t.Parent.Validate(); err != nil {
 			bad(true, "Parent: %w", err)
 		}
 	}
-	bad(t.Promotable && !t.Cascade, "Promotable: needs Tags.Cascade; other members may be promoted unless they are tagged NeverPromote")
-	bad(t.Promotable && t.NeverPromote, "Promotable: contradicts NeverPromote")
-	bad(t.Preferred && t.Cascade, "Preferred: a cascade standby is promoted only when no other member can be")
+	bad(t.Promotable && !t.Cascade, "Promotable: applies only with Tags.Cascade; members without that tag can always be promoted unless they are tagged NeverPromote")
+	bad(t.Promotable && t.NeverPromote, "Promotable: cannot be combined with NeverPromote")
+	bad(t.Preferred && t.Cascade, "Preferred: not allowed on a cascade standby, which is promoted only as a last resort")
 	return errs
 }
 

@@ -204,9 +204,9 @@ func TestRequestsToCascadeStandbys(t *testing.T) {
 func TestInvalidCascadeTags(t *testing.T) {
 	l := newLab(t)
 	tests := map[string]ha.Tags{
-		`Tags.Parent "m2": needs Tags.Cascade`: {Parent: "m2"}, `Tags.Parent "m1": is the member itself`: {Cascade: true, Parent: "m1"},
-		"Tags.Parent: ": {Cascade: true, Parent: "no name"}, "Tags.Promotable: needs Tags.Cascade": {Promotable: true},
-		"Tags.Promotable: contradicts NeverPromote": {Cascade: true, Promotable: true, NeverPromote: true}, "Tags.Preferred: ": {Cascade: true, Preferred: true},
+		`Tags.Parent "m2": needs Tags.Cascade`: {Parent: "m2"}, `Tags.Parent "m1": a member cannot be its own parent`: {Cascade: true, Parent: "m1"},
+		"Tags.Parent: ": {Cascade: true, Parent: "no name"}, "Tags.Promotable: applies only with Tags.Cascade": {Promotable: true},
+		"Tags.Promotable: cannot be combined with NeverPromote": {Cascade: true, Promotable: true, NeverPromote: true}, "Tags.Preferred: ": {Cascade: true, Preferred: true},
 	}
 	for want, tags := range tests {
 		cfg := l.config("m1")

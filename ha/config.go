@@ -115,15 +115,15 @@ func (c *Config) Validate() error {
 	}
 	errs = append(errs, c.Tags.validate(c.Name)...)
 	bad(c.WatchdogMode > WatchdogOff, "WatchdogMode %d: no such mode", c.WatchdogMode)
-	bad(c.WatchdogMode == WatchdogRequired && c.Watchdog == nil, "WatchdogMode required: Watchdog is missing")
+	bad(c.WatchdogMode == WatchdogRequired && c.Watchdog == nil, "WatchdogMode is set to required, but Watchdog is missing")
 	if f := c.Settings.Fencing; c.Fencer == nil {
-		bad(f == FenceStorage || f == FenceDevice, "settings: Fencing %v: Fencer is missing", f)
+		bad(f == FenceStorage || f == FenceDevice, "settings: Fencing is set to %v, but Fencer is missing", f)
 	} else {
 		l := c.Fencer.Level()
 		bad(l != FenceStorage && l != FenceDevice, "Fencer: its level is %v, want storage or device", l)
-		bad(f > l && f != FenceStopped, "settings: Fencing %v: the Fencer guarantees only %v", f, l)
+		bad(f > l && f != FenceStopped, "settings: Fencing is set to %v, but the Fencer guarantees only %v", f, l)
 	}
-	bad((c.Pledges == nil) != (c.ManagerAddress == ""), "Pledges, ManagerAddress: set both or neither")
+	bad((c.Pledges == nil) != (c.ManagerAddress == ""), "Pledges and ManagerAddress must be set together")
 	bad(len(c.ManagerAddress) > maxManagerAddress, "ManagerAddress: longer than %d bytes", maxManagerAddress)
 	errs = append(errs, validateProbes(c.Probes)...)
 	if err := c.Settings.Validate(); err != nil {
@@ -134,14 +134,14 @@ func (c *Config) Validate() error {
 	}
 	if c.Settings.Arbitration == ArbitrationDCF {
 		_, ok := c.Engine.(GroupMember)
-		bad(c.Engine != nil && !ok, "settings: Arbitration dcf: the engine does not support it")
-		bad(c.Shadow, "Shadow: not allowed with Arbitration dcf, where the database elects its leader; start the managers without it")
+		bad(c.Engine != nil && !ok, "settings: Arbitration dcf: the engine does not support this mode")
+		bad(c.Shadow, "Shadow: not allowed with Arbitration dcf, where the database elects its leader; start the managers without Shadow")
 		bad(c.Watchdog != nil && c.WatchdogMode != WatchdogOff, "Watchdog: not allowed with Arbitration dcf, where writes do not depend on a lease")
 	}
 	if c.Settings.Arbitration == ArbitrationStorage {
 		_, ok := c.Engine.(StorageMember)
-		bad(c.Engine != nil && !ok, "settings: Arbitration shared storage: the engine does not support it")
-		bad(c.Shadow, "Shadow: not allowed with Arbitration shared storage; start the managers without it")
+		bad(c.Engine != nil && !ok, "settings: Arbitration shared storage: the engine does not support this mode")
+		bad(c.Shadow, "Shadow: not allowed with Arbitration shared storage; start the managers without Shadow")
 		bad(c.Watchdog != nil && c.WatchdogMode != WatchdogOff, "Watchdog: not allowed with Arbitration shared storage, where writes do not depend on a lease")
 	}
 	if c.Source != nil {

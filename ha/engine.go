@@ -153,9 +153,9 @@ type (
 var (
 	// ErrNeedsRejoin means that the data is broken or ahead of its upstream, so only Rejoin can
 	// turn it into a standby.
-	ErrNeedsRejoin = errors.New("ha: engine: data needs a rejoin")
+	ErrNeedsRejoin = errors.New("ha: engine: the data directory needs a rejoin")
 	// ErrWrongMode means that the server is running in a different mode than requested.
-	ErrWrongMode = errors.New("ha: engine: server runs in another mode")
+	ErrWrongMode = errors.New("ha: engine: the server is running in a different mode than requested")
 	// ErrDataExists means that the data directory is not empty.
 	ErrDataExists = errors.New("ha: engine: data directory is not empty")
 	// ErrWouldNotStart means that the server is running but would fail to restart.

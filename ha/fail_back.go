@@ -86,7 +86,7 @@ type failBackText struct {
 	Window string       `json:"window,omitempty"`
 }
 
-var errWindow = errors.New("want a window such as \"02:00-04:30\"")
+var errWindow = errors.New("want a time window such as \"02:00-04:30\"")
 
 // MarshalJSON writes {"mode":"preferred","after":"10m0s","window":"02:00-04:30"}.
 func (f FailBack) MarshalJSON() ([]byte, error) {

@@ -73,12 +73,12 @@ type FenceInfo struct {
 func (n *Node) askFencer(ctx context.Context, a Action) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			err = fmt.Errorf("ha: fence %s: it panicked: %v", a.To, r)
+			err = fmt.Errorf("ha: cannot fence %s: the Fencer panicked: %v", a.To, r)
 		}
 	}()
 	info := FenceInfo{Cluster: n.cfg.Cluster, Member: n.cfg.Name, Term: a.Term, Old: a.To, Address: a.Upstream.Address}
 	if err := n.cfg.Fencer.Fence(ctx, info); err != nil {
-		return fmt.Errorf("ha: fence %s: %w", a.To, err)
+		return fmt.Errorf("ha: cannot fence %s: %w", a.To, err)
 	}
 	return ctx.Err() // a late success does not count
 }

@@ -208,11 +208,11 @@ func TestFencerCountsWhereDatabasesElect(t *testing.T) {
 
 func TestFencingConfig(t *testing.T) {
 	for want, c := range map[string]ha.Config{
-		"Fencing device: Fencer is missing":        {Settings: ha.Settings{Fencing: ha.FenceDevice}},
-		"Fencing locked out: needs":                {Settings: ha.Settings{Fencing: ha.FenceLockedOut}},
-		"Fencing watchdog: not allowed with":       {Settings: ha.Settings{Fencing: ha.FenceWatchdog, Durability: ha.Durability{K: 1, Quorum: true}}},
-		"Fencing 9: no such level":                 {Settings: ha.Settings{Fencing: 9}},
-		"Fencer: its level is lease, want storage": {Fencer: weakFencer{}},
+		"Fencing is set to device, but Fencer is missing": {Settings: ha.Settings{Fencing: ha.FenceDevice}},
+		"Fencing locked out: needs":                       {Settings: ha.Settings{Fencing: ha.FenceLockedOut}},
+		"Fencing watchdog: not allowed with":              {Settings: ha.Settings{Fencing: ha.FenceWatchdog, Durability: ha.Durability{K: 1, Quorum: true}}},
+		"Fencing 9: no such level":                        {Settings: ha.Settings{Fencing: 9}},
+		"Fencer: its level is lease, want storage":        {Fencer: weakFencer{}},
 	} {
 		if err := c.Validate(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("no %q in: %v", want, err)

@@ -43,7 +43,7 @@ func (p *Plan) planFollow(c *Cluster) {
 	case o.Hold:
 		p.planHold(c)
 	case c.FollowingRev != 0 && c.Following.Rival.Address != "" && !o.Force:
-		p.refuse("this cluster is superseded, and following discards its writes that %s lacks; use force to accept that", name)
+		p.refuse("this cluster has been superseded; following %s would discard the writes that exist only here; use force to accept that", name)
 	case c.FollowingRev != 0 && c.Following.held():
 		p.Steps = []string{fmt.Sprintf("the main standby connects to %v, which is cluster %s", o.Source.Addresses, name)}
 		p.Risk = "WAL of this cluster that " + name + " lacks is discarded"

@@ -29,7 +29,7 @@ func (a *Admin) RefuseHandOver(ctx context.Context, end LSN) error {
 				return err
 			}
 			if ctx.Err() != nil {
-				return fmt.Errorf("ha: refuse to take over: a %s is in progress: %w", c.Request.Kind, context.Cause(ctx))
+				return fmt.Errorf("ha: cannot reject the switchover: a %s is in progress: %w", c.Request.Kind, context.Cause(ctx))
 			}
 			continue
 		case c.Following.Refused == end:
@@ -43,7 +43,7 @@ func (a *Admin) RefuseHandOver(ctx context.Context, end LSN) error {
 		})
 		if !errors.Is(err, dcs.ErrConflict) || try == replans {
 			if err != nil {
-				err = fmt.Errorf("ha: refuse to take over: %w", err)
+				err = fmt.Errorf("ha: cannot reject the switchover: %w", err)
 			}
 			return err
 		}

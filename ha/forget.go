@@ -17,7 +17,7 @@ import (
 func Clusters(ctx context.Context, store dcs.Store) ([]string, error) {
 	names, err := dcs.Names(ctx, store, "")
 	if err != nil {
-		return nil, fmt.Errorf("ha: list clusters: %w", err)
+		return nil, fmt.Errorf("ha: cannot list clusters: %w", err)
 	}
 	var out []string
 	for _, name := range names {
@@ -27,12 +27,12 @@ func Clusters(ctx context.Context, store dcs.Store) ([]string, error) {
 		k := KeysOf(name)
 		parts, err := dcs.Names(ctx, store, k.all())
 		if err != nil {
-			return nil, fmt.Errorf("ha: list clusters: %w", err)
+			return nil, fmt.Errorf("ha: cannot list clusters: %w", err)
 		}
 		var state []string
 		if slices.Contains(parts, "state") {
 			if state, err = stateKeys(ctx, store, k); err != nil {
-				return nil, fmt.Errorf("ha: list clusters: %w", err)
+				return nil, fmt.Errorf("ha: cannot list clusters: %w", err)
 			}
 		}
 		if len(state) > 0 || slices.Contains(parts, "history") {
@@ -98,7 +98,7 @@ func (a *Admin) leftovers(ctx context.Context) (dcs.Snapshot, error) {
 	}
 	s, err := a.store.Load(ctx, a.keys.all())
 	if err != nil {
-		return s, fmt.Errorf("ha: read records of %s: %w", a.cluster, err)
+		return s, fmt.Errorf("ha: cannot read records of %s: %w", a.cluster, err)
 	}
 	s.Entries = slices.DeleteFunc(slices.Clone(s.Entries), func(e dcs.Entry) bool { return e.Key == a.keys.forgotten() })
 	return s, nil
@@ -111,7 +111,7 @@ func (a *Admin) voidSaved(ctx context.Context, txn *dcs.Txn, c *Cluster) error {
 	}
 	s, err := a.store.Load(ctx, a.keys.forgotten())
 	if err != nil {
-		return fmt.Errorf("ha: read records of %s: %w", a.cluster, err)
+		return fmt.Errorf("ha: cannot read records of %s: %w", a.cluster, err)
 	}
 	was := a.keys.salvage(s)
 	forgotten := append(was.Forgotten, c.Identity.SystemID)
@@ -187,7 +187,7 @@ func (a *Admin) forget(ctx context.Context, p Plan) (Answer, error) {
 	}
 	now := forgetPlan(a.keys, all, p.Order)
 	if now.State != p.State {
-		return Answer{}, fmt.Errorf("ha: apply %s to %s: %w", p.Order.Kind, a.cluster, ErrPlanStale)
+		return Answer{}, fmt.Errorf("ha: cannot apply %s to %s: %w", p.Order.Kind, a.cluster, ErrPlanStale)
 	}
 	if now.Refused != "" {
 		return Answer{}, &RefusedError{Order: OrderForget, Why: now.Refused}
@@ -215,7 +215,7 @@ func (a *Admin) forget(ctx context.Context, p Plan) (Answer, error) {
 		err = a.sweep(ctx, all.Revision, gone)
 	}
 	if err != nil {
-		return Answer{}, fmt.Errorf("ha: apply %s to %s: %w", p.Order.Kind, a.cluster, err)
+		return Answer{}, fmt.Errorf("ha: cannot apply %s to %s: %w", p.Order.Kind, a.cluster, err)
 	}
 	return Answer{Code: AnswerDone}, nil
 }

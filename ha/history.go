@@ -66,7 +66,7 @@ func (a *Admin) History(ctx context.Context) ([]TermEntry, error) {
 func (k Keys) loadTerms(ctx context.Context, store dcs.Store) ([]TermEntry, error) {
 	s, err := store.Load(ctx, k.History())
 	if err != nil {
-		return nil, fmt.Errorf("ha: read history of %s: %w", k.cluster, err)
+		return nil, fmt.Errorf("ha: cannot read history of %s: %w", k.cluster, err)
 	}
 	out := make([]TermEntry, 0, len(s.Entries))
 	var newest Term

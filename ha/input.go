@@ -488,7 +488,7 @@ type Record struct {
 
 // ErrReplay is wrapped by the error for a record whose input leads to a different decision. The
 // error names the fields that differ.
-var ErrReplay = errors.New("ha: replay differs from the record")
+var ErrReplay = errors.New("ha: the replayed decision differs from the recorded one")
 
 // Replay runs [Decide] on the record's input and compares the result with the recorded decision,
 // byte for byte as JSON. A custom [Policy] is not serialized, so set Input.Policy first.

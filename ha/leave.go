@@ -46,7 +46,9 @@ const (
 // Leave waits until no operation on the server is in progress. After any error other than
 // [ErrClosed], the node continues as before; Close always shuts it down.
 func (n *Node) Leave(ctx context.Context) error {
-	failed := func(err error) error { return fmt.Errorf("ha: leave the server of %s: %w", n.cfg.Name, err) }
+	failed := func(err error) error {
+		return fmt.Errorf("ha: cannot leave the server of %s running: %w", n.cfg.Name, err)
+	}
 	l := &leaver{refuse: make(chan error, 1)}
 	select {
 	case n.leaves <- l:

@@ -92,7 +92,7 @@ type MemberID string
 // Validate returns an error if the name is not a valid [MemberID].
 func (m MemberID) Validate() error {
 	if !validName(string(m)) {
-		return fmt.Errorf("%q: want 1 to 63 of a-z, 0-9, '-' and '_', a letter or digit first", string(m))
+		return fmt.Errorf("%q: want 1 to 63 characters from a-z, 0-9, '-' and '_', starting with a letter or digit", string(m))
 	}
 	return nil
 }

@@ -110,7 +110,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	n.log = n.log.With(zap.String("cluster", cfg.Cluster), zap.String("member", string(cfg.Name)))
 	n.self = selfOf(&cfg)
 	if err := n.takeData(ctx); err != nil {
-		return nil, fmt.Errorf("ha: start %s of %s: %w", cfg.Name, cfg.Cluster, err)
+		return nil, fmt.Errorf("ha: cannot start %s of %s: %w", cfg.Name, cfg.Cluster, err)
 	}
 	n.probes = newProber(cfg.Probes)
 	n.view.Health = n.probes.health()
@@ -164,7 +164,7 @@ func (n *Node) Close(ctx context.Context) error {
 		<-n.done
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		return errors.Join(fmt.Errorf("ha: close %s: %w", n.cfg.Name, context.Cause(ctx)), n.mu.endErr)
+		return errors.Join(fmt.Errorf("ha: cannot close %s: %w", n.cfg.Name, context.Cause(ctx)), n.mu.endErr)
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()

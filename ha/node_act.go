@@ -167,7 +167,7 @@ var errVeto = errors.New("ha: vetoed by the hook")
 func (n *Node) askHook(ctx context.Context, a Action) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			err = fmt.Errorf("%w: it panicked: %v", errVeto, r)
+			err = fmt.Errorf("%w: the hook panicked: %v", errVeto, r)
 		}
 	}()
 	info := HookInfo{Phase: a.Hook, Cluster: n.cfg.Cluster, Member: n.cfg.Name, Term: a.Term, To: a.To}
@@ -224,5 +224,5 @@ func (n *Node) emergencyStop() error {
 			return nil
 		}
 	}
-	return fmt.Errorf("ha: emergency stop of %s: %w", n.cfg.Name, err)
+	return fmt.Errorf("ha: emergency stop of %s failed: %w", n.cfg.Name, err)
 }

@@ -30,7 +30,7 @@ type pledgeCall struct {
 // becoming primary.
 func (n *Node) Pledge(ctx context.Context, q PledgeRequest) (PledgeAnswer, error) {
 	failed := func(err error) (PledgeAnswer, error) {
-		return PledgeAnswer{}, fmt.Errorf("ha: ask %s for a pledge: %w", n.cfg.Name, err)
+		return PledgeAnswer{}, fmt.Errorf("ha: cannot get a fail-safe pledge from %s: %w", n.cfg.Name, err)
 	}
 	c := &pledgeCall{ask: q, answer: make(chan PledgeAnswer, 1)}
 	select {

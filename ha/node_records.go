@@ -71,11 +71,11 @@ func (f *savedFile) validate() error {
 	}
 	c := f.Records
 	if c == nil || c.Identity.SystemID == "" || c.Reign.Term == 0 {
-		return fmt.Errorf("no database or term for cluster %q", f.Cluster)
+		return fmt.Errorf("the saved records have no database ID or term for cluster %q", f.Cluster)
 	}
 	for i := range c.Members {
 		if name := c.Members[i].Name; !validName(string(name)) || (i > 0 && c.Members[i-1].Name >= name) {
-			return fmt.Errorf("invalid or misplaced member %q", name)
+			return fmt.Errorf("member name %q is invalid or out of order", name)
 		}
 	}
 	return c.Settings.Validate()

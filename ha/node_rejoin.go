@@ -125,7 +125,7 @@ func (e *holdError) Unwrap() error { return ErrDataAtRisk }
 func (k Keys) withSavedWAL(ctx context.Context, store dcs.Store, terms []TermEntry) ([]TermEntry, error) {
 	snapshot, err := store.Load(ctx, k.savedWAL())
 	if err != nil {
-		return nil, fmt.Errorf("ha: read saved WAL of %s: %w", k.cluster, err)
+		return nil, fmt.Errorf("ha: cannot read saved WAL of %s: %w", k.cluster, err)
 	}
 	for _, e := range snapshot.Entries {
 		var list []SavedWAL

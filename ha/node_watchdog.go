@@ -83,7 +83,7 @@ func (g *GuardState) UnmarshalText(text []byte) error { return unmarshalName(g, 
 
 // errFeedLate means that the deadline for arming or feeding has passed. Doing it now could let the
 // device fire after the lease has expired.
-var errFeedLate = errors.New("ha: watchdog: too late to arm or feed")
+var errFeedLate = errors.New("ha: cannot arm or reset the watchdog: too little time remains before the deadline")
 
 // askWatchdog arms, feeds or disarms the device. It checks both the context and the node's clock,
 // because only the latter counts time spent suspended.

@@ -77,7 +77,7 @@ func (a *Admin) SetPartner(ctx context.Context, spec PartnerSpec) error {
 // has set up for them. Recording a partner or a source restores their access.
 func (a *Admin) RevokeAccess(ctx context.Context, addresses []string) error {
 	if _, err := a.store.Commit(ctx, dcs.Txn{Then: []dcs.Op{{Key: a.keys.revoked(), Value: encode(addresses)}}}); err != nil {
-		return fmt.Errorf("ha: revoke access: %w", err)
+		return fmt.Errorf("ha: cannot revoke access: %w", err)
 	}
 	return nil
 }

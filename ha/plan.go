@@ -297,7 +297,7 @@ func (p *Plan) planConfig(c *Cluster) {
 	if next.FailSafe && !old.FailSafe && len(c.Members) > 1 {
 		for i := range c.Members {
 			if m := &c.Members[i]; m.Status.Peer == "" {
-				p.refuse("FailSafe: the manager of %s cannot be contacted by the other members, or is an older release that could no longer read the settings; give it an address, or upgrade it", m.Name)
+				p.refuse("FailSafe: the manager of %s cannot be contacted by the other members, or is an older release that could no longer read the settings; configure an address for that manager, or upgrade it", m.Name)
 				return
 			}
 		}

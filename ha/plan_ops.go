@@ -205,7 +205,7 @@ func (p *Plan) planDowntime(c *Cluster) {
 		p.Refused = "a downtime needs a reason"
 		return
 	case m.Down() && !o.Force:
-		p.refuse("%s is already in downtime, by %s: %s", m.Name, m.Downtime.By, m.Downtime.Reason)
+		p.refuse("%s is already in downtime, set by %s: %s", m.Name, m.Downtime.By, m.Downtime.Reason)
 		return
 	}
 	p.Steps = []string{
@@ -238,7 +238,7 @@ func (p *Plan) downtimeRisk(c *Cluster, m *Member) {
 	}
 	switch {
 	case sync < k && !p.Order.Force:
-		p.refuse("writes would be blocked: %d standbys must confirm them, and without %s only %d can", k, m.Name, sync)
+		p.refuse("writes would be blocked: %d standbys must confirm them, but without %s only %d would be available", k, m.Name, sync)
 	case sync < k:
 		p.Risk = fmt.Sprintf("writes are blocked until the downtime ends: %d standbys must confirm them, and only %d can", k, sync)
 	case able == 0:

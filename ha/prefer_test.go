@@ -264,8 +264,8 @@ func TestSettingsOfCandidates(t *testing.T) {
 		`{"failBack":{"mode":"preferred","after":"10m0s","window":"22:30-04:00"},"maxLagTime":"20s","restartLimit":"-1ns"}`: "",
 		`{"durability":{"k":1,"spread":true},"failBack":{"mode":"needed"}}`:                                                 "",
 		`{"failBack":{"mode":"often"}}`:                            "failBack: ",
-		`{"failBack":{"mode":"preferred","window":"2-4"}}`:         "want a window such as",
-		`{"failBack":{"mode":"preferred","window":"02:00-25:00"}}`: "want a window such as",
+		`{"failBack":{"mode":"preferred","window":"2-4"}}`:         "want a time window such as",
+		`{"failBack":{"mode":"preferred","window":"02:00-25:00"}}`: "want a time window such as",
 		`{"failBack":{"mode":"preferred","when":"now"}}`:           `unknown field "when"`,
 	} {
 		var s ha.Settings

@@ -162,7 +162,7 @@ func TestProbeConfig(t *testing.T) {
 	}}
 	err := cfg.Validate()
 	for _, want := range []string{
-		`Probes: 9, at most 8`, `Probes[1] "a": name is already in use`, `Probes[2] "B c": name is not 1 to 16`, `Probes[3] "d": Check: missing`,
+		`Probes: 9 are configured, but at most 8`, `Probes[1] "a": name is already in use`, `Probes[2] "B c": name must be 1 to 16`, `Probes[3] "d": Check: missing`,
 		`Probes[4] "e": Every 1ms: below 10ms`, `Probes[5] "f": Uses 8`, `Probes[6] "g": Limit -1ns`,
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {

@@ -189,7 +189,7 @@ func (s *Settings) UnmarshalJSON(text []byte) error {
 		delete(raw, f.key)
 	}
 	for _, key := range slices.Sorted(maps.Keys(raw)) {
-		bad(key, errors.New("not a setting"))
+		bad(key, errors.New("unknown setting"))
 	}
 	if len(errs) > 0 {
 		return errors.Join(errs...)

@@ -115,8 +115,8 @@ func TestSettingsJSON(t *testing.T) {
 		t.Errorf("null is not as good as left out: %+v, %v", back, err)
 	}
 	for text, want := range map[string]string{
-		`{"tll":"5s"}`:             `tll: not a setting`,
-		`{"TTL":"5s"}`:             `TTL: not a setting`,
+		`{"tll":"5s"}`:             `tll: unknown setting`,
+		`{"TTL":"5s"}`:             `TTL: unknown setting`,
 		`{"ttl":5}`:                `ttl: want a duration such as "5s"`,
 		`{"ttl":"5"}`:              `ttl: time: missing unit`,
 		`{"failoverLimit":"3"}`:    `failoverLimit: `,
@@ -127,7 +127,7 @@ func TestSettingsJSON(t *testing.T) {
 		`{"approve":"yes"}`:        `approve: want true or false, not a JSON string`,
 		`{"durability":{"k":"1"}}`: `durability: k: want a whole number, not a JSON string`,
 		`{"durability":2}`:         `durability: want an object, not a JSON number`,
-		`{"tll":"5s","ttl":5}`:     "ttl: want a duration such as \"5s\", not 5\nha: parse settings: tll: not a setting",
+		`{"tll":"5s","ttl":5}`:     "ttl: want a duration such as \"5s\", not 5\nha: parse settings: tll: unknown setting",
 		`{"durability":{"q":1}}`:   `durability: `,
 		`[]`:                       `ha: parse settings: want an object, not a JSON array`,
 		`"5s"`:                     `ha: parse settings`,

@@ -287,7 +287,7 @@ type shadowStore struct {
 // Commit refuses transactions that change anything else.
 func (s shadowStore) Commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) {
 	if !shadowTxn(s.keys, s.name, txn) {
-		return 0, fmt.Errorf("%w: change other members' records", errShadow)
+		return 0, fmt.Errorf("%w: cannot change other members' records", errShadow)
 	}
 	return s.Store.Commit(ctx, txn)
 }

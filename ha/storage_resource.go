@@ -182,9 +182,9 @@ func (r *Resource) Put(x ResourceInstance) error {
 	i, known := r.find(x.ID)
 	switch {
 	case x.Status > ResourceOffline:
-		return fmt.Errorf("instance %d: %v: want unknown, online or offline", x.ID, x.Status)
+		return fmt.Errorf("instance %d has the invalid state %v: want unknown, online or offline", x.ID, x.Status)
 	case !known && len(r.Instances) >= MaxInstances:
-		return fmt.Errorf("instance %d: the list already has %d instances", x.ID, MaxInstances)
+		return fmt.Errorf("cannot add instance %d: the list already has %d instances", x.ID, MaxInstances)
 	case known:
 		x.Since = r.Instances[i].Since // Seal updates it if another field has changed
 		r.Instances[i] = x

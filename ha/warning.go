@@ -93,7 +93,7 @@ func (w Warnings) MarshalJSON() ([]byte, error) {
 func (w *Warnings) UnmarshalJSON(text []byte) error {
 	var list []Warning
 	if err := json.Unmarshal(text, &list); err != nil {
-		return fmt.Errorf("ha: read warnings: %w", err)
+		return fmt.Errorf("ha: cannot read warnings: %w", err)
 	}
 	*w = warningsOf(list)
 	return nil

@@ -249,7 +249,7 @@ func TestWatchdogArmedTooLate(t *testing.T) {
 		dogs, give := kennel(l, ha.WatchdogRequired)
 		l.members(1, give, func(*ha.Config) { dogs["m1"].slow = true })
 		l.pass(10 * time.Second)
-		if s := l.nodes["m1"].Status(); s.Writable || !strings.Contains(s.Problem, "too late to arm") {
+		if s := l.nodes["m1"].Status(); s.Writable || !strings.Contains(s.Problem, "cannot arm or reset the watchdog") {
 			t.Errorf("status %+v", s)
 		}
 		if got := dogs["m1"].said(); !strings.Contains(got, "arm, disarm") || dogs["m1"].bites() != 0 {
@@ -260,7 +260,7 @@ func TestWatchdogArmedTooLate(t *testing.T) {
 
 func TestWatchdogConfig(t *testing.T) {
 	bad := ha.Config{WatchdogMode: ha.WatchdogRequired}
-	if err := bad.Validate(); err == nil || !strings.Contains(err.Error(), "WatchdogMode required: Watchdog is missing") {
+	if err := bad.Validate(); err == nil || !strings.Contains(err.Error(), "WatchdogMode is set to required, but Watchdog is missing") {
 		t.Error(err)
 	}
 }

@@ -48,7 +48,7 @@ func run(ctx context.Context, cmd command.Cmd) (Result, error) {
 		return result, nil
 	}
 	if err != nil {
-		return result, fmt.Errorf("plan: run %s: %w", filepath.Base(cmd.Path), err)
+		return result, fmt.Errorf("plan: cannot run %s: %w", filepath.Base(cmd.Path), err)
 	}
 	return result, nil
 }

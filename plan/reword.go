@@ -26,7 +26,7 @@ const placeholder = "%s"
 
 func (r Rewording) check() error {
 	if strings.ReplaceAll(r.Text, placeholder, "") == "" || strings.Count(r.Text, placeholder) != strings.Count(r.Released, placeholder) {
-		return fmt.Errorf("%q: Text must contain a phrase, and as many placeholders as Released", r.Text)
+		return fmt.Errorf("%q: Text must contain more than just placeholders, and must have the same number of placeholders as Released", r.Text)
 	}
 	return nil
 }

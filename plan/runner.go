@@ -125,7 +125,7 @@ func (r *Runner) open(ctx context.Context) (p Progress, unlock func() error, err
 	}
 	p, err = r.Store.Load(ctx)
 	if err == nil && p.Fingerprint != "" && p.Fingerprint != r.Plan.Fingerprint() {
-		err = fmt.Errorf("%w: the progress is for %s (%s), but this plan is %s (%s)", ErrOtherPlan, p.Plan, p.Fingerprint, r.Plan.Name, r.Plan.Fingerprint())
+		err = fmt.Errorf("%w: the saved progress is for %s (%s), but this plan is %s (%s)", ErrOtherPlan, p.Plan, p.Fingerprint, r.Plan.Name, r.Plan.Fingerprint())
 	}
 	if err != nil {
 		return p, nil, errors.Join(err, unlock())
@@ -351,7 +351,7 @@ func (r *Runner) Settle(ctx context.Context, step string, done bool) (err error)
 		return fmt.Errorf("plan: settle %q: no such step", step)
 	}
 	if state := p.Steps[step].State; state != StateBegun {
-		return fmt.Errorf("plan: cannot settle step %q: its state is %q, not begun", step, state)
+		return fmt.Errorf("plan: cannot settle step %q: its state is %q, but only a step in state begun can be settled", step, state)
 	}
 	if done {
 		return r.save(ctx, &ledger{Progress: p}, r.Plan.Steps[i], Record{State: StateDone})

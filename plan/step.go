@@ -268,14 +268,14 @@ func (s Step) check() []error {
 			}
 			add(where, op.check())
 			if _, ask := op.(question); ask && (where == "Undo" || i > 0) {
-				add(where, errors.New("ask: only the first operation of Do can ask a question"))
+				add(where, errors.New("ask: only the first operation in the Do field can ask a question"))
 			}
 			if run, _ := op.(Run); run.Secret != "" {
 				secrets++
 			}
 		}
 		if secrets > 1 || secrets > 0 && where == "Undo" {
-			add(where, errors.New("at most one secret is allowed in Do, and none in Undo"))
+			add(where, errors.New("the Do field may use at most one secret, and the Undo field may use none"))
 		}
 	}
 	checks := func(where string, list []Check) {
@@ -284,7 +284,7 @@ func (s Step) check() []error {
 			case !isLine(c.What):
 				add(where, errors.New("the field What must be a single non-empty line"))
 			case c.Look == nil:
-				add(where, fmt.Errorf("%s: Look is required", c.What))
+				add(where, fmt.Errorf("%s: the field Look is required", c.What))
 			default:
 				add(where, c.Look.check())
 			}

@@ -70,7 +70,7 @@ type FileStore struct{ Path string }
 func (f FileStore) Lock(ctx context.Context) (func() error, error) {
 	lock, err := os.OpenFile(f.Path+".lock", os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("plan: lock progress: %w", err)
+		return nil, fmt.Errorf("plan: cannot lock progress: %w", err)
 	}
 	// A newly forked child of this process can still hold the lock of an earlier run. The child
 	// releases the lock when it calls exec, so wait briefly.
@@ -81,7 +81,7 @@ func (f FileStore) Lock(ctx context.Context) (func() error, error) {
 		if errors.Is(err, filelock.ErrHeld) {
 			return nil, fmt.Errorf("%w: %s.lock is locked", ErrBusy, f.Path)
 		}
-		return nil, fmt.Errorf("plan: lock progress: %w", err)
+		return nil, fmt.Errorf("plan: cannot lock progress: %w", err)
 	}
 	return lock.Close, nil
 }
@@ -93,11 +93,11 @@ func (f FileStore) Load(context.Context) (Progress, error) {
 		return Progress{}, nil
 	}
 	if err != nil {
-		return Progress{}, fmt.Errorf("plan: load progress: %w", err)
+		return Progress{}, fmt.Errorf("plan: cannot load progress: %w", err)
 	}
 	p, err := ParseProgress(text)
 	if err != nil {
-		return Progress{}, fmt.Errorf("plan: load progress %s: %w", f.Path, err)
+		return Progress{}, fmt.Errorf("plan: cannot load progress %s: %w", f.Path, err)
 	}
 	return p, nil
 }
@@ -109,7 +109,7 @@ func (f FileStore) Save(_ context.Context, p Progress) error {
 		err = atomicfile.Write(f.Path, append(text, '\n'), 0o600, atomicfile.Owner{})
 	}
 	if err != nil {
-		return fmt.Errorf("plan: save progress: %w", err)
+		return fmt.Errorf("plan: cannot save progress: %w", err)
 	}
 	return nil
 }
@@ -118,10 +118,10 @@ func (f FileStore) Save(_ context.Context, p Progress) error {
 func ParseProgress(text []byte) (Progress, error) {
 	var p Progress
 	if err := json.Unmarshal(text, &p); err != nil {
-		return Progress{}, fmt.Errorf("plan: read progress: %w", err)
+		return Progress{}, fmt.Errorf("plan: cannot read progress: %w", err)
 	}
 	if p.Fingerprint == "" {
-		return Progress{}, errors.New("plan: read progress: no fingerprint")
+		return Progress{}, errors.New("plan: the saved progress has no fingerprint")
 	}
 	for name, r := range p.Steps {
 		if r.State != StateBegun && r.State != StateDone && r.State != StateUndoing {

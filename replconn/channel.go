@@ -160,7 +160,7 @@ func (c *Channel) UnmarshalText(text []byte) error {
 		return err
 	}
 	if len(v.Channels) != 1 {
-		return fmt.Errorf("%w: %d channels, want one", ErrInvalid, len(v.Channels))
+		return fmt.Errorf("%w: found %d channels, want one", ErrInvalid, len(v.Channels))
 	}
 	*c = v.Channels[0]
 	return nil

@@ -58,7 +58,7 @@ func (s Settings) MarshalJSON() ([]byte, error) { return json.Marshal(s.Map()) }
 func (s *Settings) UnmarshalJSON(data []byte) error {
 	var texts map[Slot]string
 	if err := json.Unmarshal(data, &texts); err != nil {
-		return fmt.Errorf("replconn: read settings: %w", err)
+		return fmt.Errorf("replconn: cannot read settings: %w", err)
 	}
 	*s = Settings{}
 	for slot, text := range texts {

@@ -74,7 +74,7 @@ func (v Value) Validate() error {
 	}
 	if !got.Equal(v) {
 		// This happens, for example, if the extras contain a known key or a Flag is out of range.
-		return fmt.Errorf("%w: %q does not read back as the same value", ErrInvalid, text)
+		return fmt.Errorf("%w: %q would be parsed as a different value", ErrInvalid, text)
 	}
 	return nil
 }

@@ -64,13 +64,13 @@ func (k *checker) path(field, p string) {
 func (k *checker) basics() {
 	c := k.c
 	if c.Name == "" || strings.ContainsAny(c.Name, "\n\r") {
-		k.bad("Name", "want one line")
+		k.bad("Name", "must be a single line")
 	}
 	if !dss.HasDSS(c.Release) || !c.Release.Can(release.SharedStorage) {
 		k.bad("Release", "%s has no shared storage", c.Release)
 	}
 	if len(c.Members) == 0 {
-		k.bad("Members", "want at least one")
+		k.bad("Members", "at least one is required")
 	}
 	k.path("Install.Home", c.Install.Home)
 	k.path("Install.Logs", c.Install.Logs)
@@ -79,7 +79,7 @@ func (k *checker) basics() {
 		k.bad("Install.User", "%q: want letters, digits and '_'", c.Install.User)
 	}
 	if !isPlain(c.Install.OS) || c.Install.OS == "root" {
-		k.bad("Install.OS", "%q: want a user that is not root", c.Install.OS)
+		k.bad("Install.OS", "%q: want a user other than root", c.Install.OS)
 	}
 	for _, o := range c.Install.Init {
 		if name, _, _ := strings.Cut(o, "="); isPasswordOption(name) {
@@ -147,7 +147,7 @@ func (k *checker) groups() {
 		k.bad("Log", "%q is not a volume group in Groups", c.Log)
 	}
 	if c.log() != c.Data && !conf.Known("ss_dss_xlog_vg_name").Has(c.Release) {
-		k.bad("Log", "release %s has one group for data and log", c.Release)
+		k.bad("Log", "release %s uses a single volume group for both data and WAL", c.Release)
 	}
 	if c.storage() == StorageDisk {
 		k.path("LockDir", c.LockDir)
@@ -190,14 +190,14 @@ func (k *checker) params() {
 		case strings.ToLower(name) != name || name == "":
 			k.bad("Params", "%q: want the name in lower case", name)
 		case isGenerated(name):
-			k.bad("Params", "%s: is generated from the description and cannot be set here", name)
+			k.bad("Params", "%s: is generated from the cluster description and cannot be set here", name)
 		case strings.ContainsAny(value, "'\\#\n\r\x00"):
 			k.bad("Params", "%s: gs_guc corrupts quotes, backslashes and '#' in a value", name)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(k.c.DSSParams)) {
 		if slices.Contains(generatedDSS(), strings.ToUpper(name)) {
-			k.bad("DSSParams", "%s: is generated from the description and cannot be set here", name)
+			k.bad("DSSParams", "%s: is generated from the cluster description and cannot be set here", name)
 		}
 	}
 }

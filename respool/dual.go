@@ -182,7 +182,7 @@ func (d Dual) Check() error {
 	case d.Mode == Stream && !known(dms.ParamDisasterMode) && !known("ss_stream_cluster"):
 		bad("Mode", "release %s does not support %s", r, Stream)
 	case !r.Can(release.CrossClusterBuild):
-		bad("Mode", "release %s cannot build across clusters", r)
+		bad("Mode", "release %s cannot build one cluster from another", r)
 	case d.Mode == Dorado && !oldStyle && (d.Primary.log() == d.Primary.Data || d.Standby.log() == d.Standby.Data):
 		bad("Mode", "%s replicates the WAL volume group, which must be separate from the data group", Dorado)
 	}

@@ -163,7 +163,7 @@ func ReadNode(fsys fs.FS, n Node) (Node, error) {
 		case err == nil:
 			*to = File{name, string(text)}
 		case !errors.Is(err, fs.ErrNotExist):
-			errs = append(errs, fmt.Errorf("respool: read files of %s: %w", n.Name, err))
+			errs = append(errs, fmt.Errorf("respool: cannot read files of %s: %w", n.Name, err))
 		}
 	}
 	if n.DSSHome != "" {

@@ -35,7 +35,7 @@ func (c Cluster) Plan() (plan.Plan, error) {
 		return plan.Plan{}, err
 	}
 	if c.Manager.Kind == ManagerNodes && !c.Release.Can(release.DSSMaintain) {
-		return plan.Plan{}, fmt.Errorf("%w: Manager.Kind: in release %s dssserver cannot become master without CM, and the %s start only after the plan", ErrInvalid, c.Release, ManagerNodes)
+		return plan.Plan{}, fmt.Errorf("%w: Manager.Kind: in release %s dssserver cannot become master without CM, and the %s are started only after the plan has finished", ErrInvalid, c.Release, ManagerNodes)
 	}
 	m := planBuilder{c: c}
 	m.notes()

@@ -200,7 +200,7 @@ func TestCheckRefuses(t *testing.T) {
 		"LockDir":                                func(c *respool.Cluster) { c.LockDir = "" },
 		"TLS.CA":                                 func(c *respool.Cluster) { c.TLS = &respool.TLS{} },
 		"rule 16":                                func(c *respool.Cluster) { c.Members[1].Host, c.Members[1].Addr = "h9", netip.MustParseAddr("10.0.0.9") },
-		"one group for":                          func(c *respool.Cluster) { c.Release = release.V500 },
+		"a single volume group for":              func(c *respool.Cluster) { c.Release = release.V500 },
 		"rule 4, error": func(c *respool.Cluster) {
 			c.Storage, c.Groups = "TAPE", []respool.Group{{Name: "data", Volume: "/v"}}
 			c.Log = ""

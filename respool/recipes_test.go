@@ -188,7 +188,7 @@ func TestRecipeB(t *testing.T) {
 	for s := range in.Sites {
 		gucAt(s, "ss_disaster_mode", "dorado")(t, &in)
 	}
-	mustFind(t, in, []string{"xlog_file_path: is set in mode dorado"})
+	mustFind(t, in, []string{"xlog_file_path: is set, but dorado mode"})
 	// The settings are valid for the release that the guide was written for.
 	old := respool.Input{Release: release.V500, Sites: recipeB(t)}
 	for _, rule := range []respool.Rule{21, 22, 23} {

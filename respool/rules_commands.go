@@ -100,7 +100,7 @@ func (c command) check(started map[string]int) {
 		}
 	case "gs_initdb":
 		if _, ok := c.flag("-X"); ok && slices.Contains(c.args, "--enable-dss") {
-			c.bad("--enable-dss refuses -X", "remove -X")
+			c.bad("-X cannot be used with --enable-dss", "remove -X")
 		}
 	default:
 		if like := alike(name); like != "" {
@@ -119,7 +119,7 @@ func (c command) gsCtl(verb string, started map[string]int) {
 		if n := c.dual(dir); n != nil && verb == "start" {
 			c.bad("starts "+n.Name+" without -z: the server treats its cluster as standalone", "use gaussdb -D "+dir+" -z "+c.l.wantedPart(n))
 		} else if mode, ok := c.flag("-M"); ok && c.l.in.Release.Can(release.RunModeFlag) {
-			c.warn("-M "+mode+" is not needed: the role comes from the reform", "remove it")
+			c.warn("-M "+mode+" is not needed: the DMS reform assigns the role", "remove it")
 		}
 	case "stop":
 		delete(started, dir)
@@ -174,7 +174,7 @@ func (c command) start(dir string, started map[string]int) {
 				return
 			}
 		}
-		c.warn(reason, "remove the line; the first is line "+strconv.Itoa(first))
+		c.warn(reason, "remove the line; the first occurrence is on line "+strconv.Itoa(first))
 		return
 	}
 	started[dir] = c.where.line

@@ -187,7 +187,7 @@ func (l *linter) initOptions(n *nodeView, where at) {
 		l.bad(n, where, fmt.Sprintf("--dms_url has %d characters, but gs_initdb accepts at most %d", len(url), limit), "use shorter addresses or fewer instances, and add the others later")
 	}
 	if _, ok := i.option("xlogdir"); ok {
-		l.bad(n, where, "--enable-dss refuses -X", "remove -X")
+		l.bad(n, where, "-X cannot be used with --enable-dss", "remove -X")
 	}
 	if dir, ok := i.option("pgdata"); ok && n.DataDir != "" && dir != n.DataDir {
 		l.warn(n, where, "-D is "+dir+", but the data directory is "+n.DataDir, "use the same path in both")

@@ -229,7 +229,7 @@ func (l *linter) sharedLog() {
 		where := n.guc("xlog_file_path")
 		mode, _ := l.disaster(n)
 		if mode == string(Dorado) && hasLogGroup(l.in.Release) {
-			l.warn(n, where, "is set in mode dorado, which keeps its own record in the WAL volume group: a thread copies WAL needlessly", "leave it unset")
+			l.warn(n, where, "is set, but dorado mode already keeps its own record in the WAL volume group, so a thread copies WAL needlessly", "leave it unset")
 		}
 		paths[file] = true
 		if len(paths) > 1 {

@@ -53,7 +53,7 @@ func (l *linter) ports() {
 			for _, u := range l.uses(n) {
 				if o, taken := owner[u.port]; taken && (o.node != n || o.what != u.what) {
 					if !(o.kind != u.kind && o.kind != "db" && u.kind != "db") { // rule 12
-						l.bad(n, u.where, fmt.Sprintf("%s listens on %d, as does %s of %s", u.what, u.port, o.what, o.node.label(n)), "give each its own port")
+						l.bad(n, u.where, fmt.Sprintf("%s listens on %d, as does %s of %s", u.what, u.port, o.what, o.node.label(n)), "give each service its own port")
 					}
 				} else {
 					owner[u.port] = u
@@ -131,7 +131,7 @@ func (l *linter) directories() {
 				add(n.text("LOG_HOME", l), n.ini("LOG_HOME"))
 			}
 			if n.DataDir != "" && n.DataDir == n.DSSHome {
-				l.bad(n, at{key: "data directory"}, n.DataDir+" is also DSS_HOME", "give each its own directory")
+				l.bad(n, at{key: "data directory"}, n.DataDir+" is also DSS_HOME", "use separate directories")
 			}
 			for _, dir := range sorted(mine) {
 				if o, taken := owner[dir]; taken {

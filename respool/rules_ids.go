@@ -83,8 +83,8 @@ func (l *linter) lists() {
 		}
 		for _, i := range n.url.Instances {
 			if o, ok := n.nodes.Get(i.ID); ok && o.Addr.Addr() != i.Addr.Addr() {
-				l.warn(n, n.ini("DSS_NODES_LIST"), fmt.Sprintf("instance %d is at %s, but in ss_interconnect_url at %s", i.ID, o.Addr.Addr(), i.Addr.Addr()),
-					"check that both are the same machine")
+				l.warn(n, n.ini("DSS_NODES_LIST"), fmt.Sprintf("instance %d is at %s, but ss_interconnect_url lists it at %s", i.ID, o.Addr.Addr(), i.Addr.Addr()),
+					"check that both addresses belong to the same machine")
 			}
 		}
 	}
@@ -100,7 +100,7 @@ func (l *linter) dssFiles() {
 		for i, n := range group {
 			for _, o := range group[:i] {
 				if n.site != o.site && n.id >= 0 && n.id == o.id && n.inst != nil && o.inst != nil && l.number(n, "_SHM_KEY") == l.number(o, "_SHM_KEY") {
-					l.bad(n, n.ini("_SHM_KEY"), fmt.Sprintf("instance %d of cluster %s on this host has the same key: they would corrupt each other's memory", o.id, o.site.Name),
+					l.bad(n, n.ini("_SHM_KEY"), fmt.Sprintf("instance %d of cluster %s on this host has the same shared memory key, so the two instances would corrupt each other's memory", o.id, o.site.Name),
 						"give one of them another _SHM_KEY")
 				}
 			}

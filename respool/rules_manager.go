@@ -44,7 +44,7 @@ func (l *linter) manager() {
 		case library == simulated && f.DMSTest != nil && !*f.DMSTest:
 			l.bad(n, where, "is simulation, but libdms.so uses CM: DSS and the database would follow different managers", "build DMS for tests (DMSTest), or use CM for both")
 		case library != "" && library != simulated && f.DMSTest != nil && *f.DMSTest:
-			l.bad(n, where, "is "+library+", but libdms.so is a test build and reads the simulation's file", "build DMS without DMSTest, or simulate both")
+			l.bad(n, where, "is "+library+", but libdms.so is a test build and reads the simulation's file", "build DMS without DMSTest, or use the simulated CM for both DSS and DMS")
 		}
 		if library != "" && library != simulated && f.Libraries != nil &&
 			!slices.ContainsFunc(f.Libraries, func(p string) bool { return path.Base(p) == path.Base(library) }) {
@@ -90,7 +90,7 @@ func (l *linter) simulationEnv(n *nodeView) {
 	where := at{key: "CM_CONFIG_PATH"}
 	switch p := n.Env["CM_CONFIG_PATH"]; {
 	case p == "":
-		l.bad(n, where, "is not exported: the servers assume that all instances are online and that 0 is the primary", "export it to dssserver and gaussdb")
+		l.bad(n, where, "is not exported: the servers assume that all instances are online and that instance 0 is the primary", "export it to dssserver and gaussdb")
 	case n.Simulation.Given() && path.Clean(p) != path.Clean(n.Simulation.Path):
 		l.bad(n, where, "is "+p+", but the file is "+n.Simulation.Path, "name the same file")
 	}

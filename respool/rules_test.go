@@ -300,7 +300,7 @@ func ruleCases() []ruleCase {
 		{rule: 24, name: "weak password", do: initOption("-U gauss", "-U gauss -w Pasword", 0), want: "gs_initdb refuses it"},
 		{rule: 24, name: "the user's name", do: initOption("-U gauss", "-U Gauss_01 -w 10_ssuaG", 0), want: "is the user name or its reverse"},
 		{rule: 24, name: "a password for all to see", do: initOption("-U gauss", "-U gauss -w Strong@123", 0), want: "pass it with --pwfile", warn: true},
-		{rule: 24, name: "-X", do: initOption("-I 0", "-I 0 -X /wal", 0), want: "refuses -X"},
+		{rule: 24, name: "-X", do: initOption("-I 0", "-I 0 -X /wal", 0), want: "-X cannot be used"},
 		{rule: 24, name: "vgname", do: initOption("--vgname=+data,+log", "--vgname=data", 0), want: "use +data or"},
 		{rule: 24, name: "misspelt", do: initOption("gs_initdb", "gs_inidb", 0), want: "use gs_initdb"},
 		{rule: 24, name: "a word too many", do: initOption("-U gauss", "-U gauss Strong@123 -pStrong@123", 0), want: "an argument does not belong to any option"},

@@ -54,7 +54,7 @@ func (l *linter) volumes() {
 				return
 			}
 			if v.Owner != "" && n.Facts.User != "" && v.Owner != n.Facts.User {
-				l.bad(n, n.groupAt(g), g.Path+" belongs to "+v.Owner+", but the servers run as "+n.Facts.User, "chown it")
+				l.bad(n, n.groupAt(g), g.Path+" belongs to "+v.Owner+", but the servers run as "+n.Facts.User, "change its owner with chown")
 			}
 			if v.Group != "" && v.Group != g.Name {
 				l.bad(n, n.groupAt(g), g.Path+" is a volume of group "+v.Group, "use another volume, or use the name of that group")
@@ -69,7 +69,7 @@ func (l *linter) volumes() {
 			inNode[v.Identity] = g.Name
 			key := n.site.Name + "\x00" + g.Name
 			if first, ok := identity[key]; ok && first != v.Identity {
-				l.bad(n, n.groupAt(g), fmt.Sprintf("%s is device %s, but %s on another node", g.Path, v.Identity, first), "use the same device on all hosts; names below /dev differ between them")
+				l.bad(n, n.groupAt(g), fmt.Sprintf("%s is device %s, but %s on another node", g.Path, v.Identity, first), "use the same device on all hosts; its name under /dev can differ from host to host")
 			} else if !ok {
 				identity[key] = v.Identity
 			}
@@ -144,9 +144,9 @@ func (l *linter) storageMode() {
 			switch {
 			case !v.Exists:
 			case !v.Block:
-				l.bad(n, n.ini("STORAGE_MODE"), fmt.Sprintf("is %s, but %s is a plain file, which cannot be fenced", mode, g.Path), "use a block device, or DISK on one host")
+				l.bad(n, n.ini("STORAGE_MODE"), fmt.Sprintf("is %s, but %s is a plain file, which cannot be fenced", mode, g.Path), "use a block device, or use mode DISK if all instances are on one host")
 			case !v.Reserves:
-				l.bad(n, n.ini("STORAGE_MODE"), fmt.Sprintf("is %s, but %s does not support reservations: kickh cannot fence", mode, g.Path), "use a device with SCSI-3 persistent reservations")
+				l.bad(n, n.ini("STORAGE_MODE"), fmt.Sprintf("is %s, but %s does not support reservations, so dsscmd kickh cannot fence a host", mode, g.Path), "use a device with SCSI-3 persistent reservations")
 			}
 		})
 	}

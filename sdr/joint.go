@@ -62,9 +62,9 @@ func (j *jointStore) Lock(ctx context.Context) (func() error, error) {
 		case err == nil:
 			held, unlocks = append(held, p), append(unlocks, u)
 		case errors.Is(err, plan.ErrBusy) || ctx.Err() != nil:
-			return nil, errors.Join(fmt.Errorf("sdr: lock %s: %w", p.site, err), unlock())
+			return nil, errors.Join(fmt.Errorf("sdr: cannot lock %s: %w", p.site, err), unlock())
 		default:
-			lost = append(lost, fmt.Errorf("sdr: lock %s: %w", p.site, err))
+			lost = append(lost, fmt.Errorf("sdr: cannot lock %s: %w", p.site, err))
 		}
 	}
 	if len(held) == 0 {

@@ -21,7 +21,7 @@ func (p *program) runModeCommand() *cobra.Command {
 	force := false
 	cmd := &cobra.Command{
 		Use:   "run-mode minority [MEMBER] | normal",
-		Short: "DCF: run on one member after losing the majority, or return to normal",
+		Short: "DCF: let one member run alone after the majority is lost, or return to normal mode",
 		Long: "Recover a DCF group that has lost its majority. In minority mode, one member accepts writes alone: the named\n" +
 			"one, or by default the one with the most WAL. List the members on lost hosts in --stopped; gausskit cannot\n" +
 			"verify that their servers are stopped. \"run-mode normal\" cancels a request for minority mode, or waits\n" +
@@ -31,7 +31,7 @@ func (p *program) runModeCommand() *cobra.Command {
 		ValidArgs: []string{ha.RunMinority.String(), ha.RunNormal.String()},
 	}
 	cmd.Flags().StringSliceVar(&stopped, "stopped", nil, "`members` whose managers are down and whose servers you know to be stopped")
-	cmd.Flags().BoolVar(&force, "force", false, "allow a member with less WAL than another, or replace the member that is in minority mode; this loses writes")
+	cmd.Flags().BoolVar(&force, "force", false, "proceed even if the member has less WAL than another, or another member is already in minority mode; writes will be lost")
 	return p.requestCommand(cmd, 0, func(args []string, reason string) (ha.Order, error) {
 		spec := ha.RunModeSpec{Force: force, Reason: reason, Stopped: membersOf(stopped)}
 		if err := spec.Mode.UnmarshalText([]byte(args[0])); err != nil {
@@ -71,7 +71,7 @@ func (p *program) groupCommand() *cobra.Command {
 		kinds := map[string]ha.ChangeKind{"join": ha.NodeJoins, "leave": ha.NodeLeaves, "role": ha.NodeRole}
 		change.Kind, change.Member = kinds[args[0]], ha.MemberID(member)
 		if change.Kind == 0 {
-			return ha.Order{}, usage(fmt.Errorf("%q: want join, leave or role", args[0]))
+			return ha.Order{}, usage(fmt.Errorf("unknown action %q: want join, leave or role", args[0]))
 		}
 		if err := change.Role.UnmarshalText([]byte(role)); role != "" && err != nil {
 			return ha.Order{}, usage(fmt.Errorf("--role %q: want passive, follower or logger", role))
@@ -91,7 +91,7 @@ func (p *program) takeOverCommand() *cobra.Command {
 		Example: "  gausskit take-over patroni",
 		Args:    count(1, 1, "the name of the other manager"),
 	}
-	cmd.Flags().StringSliceVar(&without, "without", nil, "`members` that the take-over does not wait for; you must ensure that their servers accept no writes")
+	cmd.Flags().StringSliceVar(&without, "without", nil, "do not wait for these `members`; you must make sure that their servers accept no writes")
 	return p.requestCommand(cmd, changeTimeout, func(args []string, reason string) (ha.Order, error) {
 		spec.Manager, spec.Without, spec.Reason = args[0], membersOf(without), reason
 		return spec.Order(), nil
@@ -108,7 +108,7 @@ func (p *program) followCommand() *cobra.Command {
 		Example: "  gausskit follow-cluster orders-b 10.1.0.1:5432 10.1.0.2:5432",
 		Args:    count(2, 17, "a cluster and the addresses of its servers"),
 	}
-	cmd.Flags().BoolVar(&spec.Force, "force", false, "follow even if the other cluster is already writable, unreachable or far behind; data that it lacks is discarded")
+	cmd.Flags().BoolVar(&spec.Force, "force", false, "follow even if the other cluster is already writable, unreachable or far behind; local data that the other cluster lacks is discarded")
 	return p.requestCommand(cmd, changeTimeout, func(args []string, reason string) (ha.Order, error) {
 		spec.Source, spec.Reason = ha.Source{Cluster: args[0], Addresses: args[1:]}, reason
 		if err := spec.Source.Validate(); err != nil {
@@ -155,8 +155,8 @@ func (p *program) promoteClusterCommand() *cobra.Command {
 		Args: noArguments,
 	}
 	cmd.Flags().BoolVar(&spec.SourceStopped, "source-stopped", false, "confirm that no server of the source cluster accepts writes or will do so later")
-	cmd.Flags().StringVar(&upTo, "up-to", "", "wait for the source cluster's WAL up to this `LSN`, which follow-cluster printed")
-	cmd.Flags().BoolVar(&spec.Force, "force", false, "promote regardless of the source cluster's state and of missing WAL")
+	cmd.Flags().StringVar(&upTo, "up-to", "", "wait until the source cluster's WAL has been received up to this `LSN` (printed by follow-cluster)")
+	cmd.Flags().BoolVar(&spec.Force, "force", false, "promote regardless of the source cluster's state, even if WAL is missing")
 	return p.requestCommand(cmd, changeTimeout, func(_ []string, reason string) (ha.Order, error) {
 		spec.Reason = reason
 		if upTo != "" {

@@ -41,7 +41,7 @@ func (p *program) discoverCommand() *cobra.Command {
 	var flags discoverFlags
 	cmd := &cobra.Command{
 		Use:   "discover ADDRESS...",
-		Short: "Show the tree and the problems of any PostgreSQL, openGauss, MySQL or MariaDB cluster",
+		Short: "Show the topology and problems of any PostgreSQL, openGauss, MySQL or MariaDB cluster",
 		Long: "Find a cluster from the address (host:port) of any member, and show its replication tree and its problems.\n" +
 			"The command changes nothing, and needs no configuration, store or agent. The password comes from\n" +
 			"--password-file, PGPASSWORD or ~/.pgpass, or for MySQL from MYSQL_PWD or ~/.my.cnf. -o also accepts mermaid\n" +
@@ -57,7 +57,7 @@ func (p *program) discoverCommand() *cobra.Command {
 	cmd.Flags().StringVarP(&flags.user, "user", "U", "", "database user `name` (default: $PGUSER, the user in ~/.my.cnf, or your login)")
 	cmd.Flags().StringVar(&flags.passwordFile, "password-file", "", "`file` that contains only the password")
 	cmd.Flags().StringSliceVar(&flags.networks, "allow", nil, "connect to discovered servers only in these `networks`, such as 10.1.0.0/16 (default: private networks)")
-	cmd.Flags().StringSliceVar(&flags.ports, "ports", nil, "`ports` to try for PostgreSQL standbys that do not use their upstream's port, such as 5433-5435")
+	cmd.Flags().StringSliceVar(&flags.ports, "ports", nil, "`ports` to try for PostgreSQL standbys that listen on a different port than their upstream, such as 5433-5435")
 	cmd.Flags().DurationVar(&flags.timeout, "timeout", 1500*time.Millisecond, "how long to wait for each server")
 	cmd.Flags().BoolVar(&flags.check, "check", false, "exit with code 7 if there is a warning or a critical problem")
 	return cmd
@@ -147,7 +147,7 @@ func (p *program) seedAddresses(arguments []string) ([][]string, error) {
 		var addresses []string
 		for _, host := range hosts {
 			if _, err := strconv.ParseUint(host, 10, 16); err == nil {
-				return nil, fmt.Errorf("%s is not a host: write the address as host:%[1]s", host)
+				return nil, fmt.Errorf("%s is not a host: use the form host:%[1]s", host)
 			}
 			address, err := topology.ParseAddress(host, port)
 			if err != nil {
@@ -226,7 +226,7 @@ func readPasswordFile(path string) (string, error) {
 	}
 	password := strings.Trim(text, "\r\n")
 	if password == "" || strings.ContainsAny(password, "\r\n") {
-		return "", fmt.Errorf("%s must have one line with only the password; for a file in the format of .pgpass, set PGPASSFILE", path)
+		return "", fmt.Errorf("%s must contain only the password, on one line; for a file in the format of .pgpass, set PGPASSFILE", path)
 	}
 	return password, nil
 }

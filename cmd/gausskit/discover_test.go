@@ -60,7 +60,7 @@ func TestDiscoverExplainsMistakes(t *testing.T) {
 	}
 	runDiscover(t, exitUsage, "needs the address")
 	runDiscover(t, exitUsage, "without a scheme", "postgres://u:s3cret@"+closed)
-	runDiscover(t, exitUsage, "write the address as host:5432", "127.0.0.1", "5432")
+	runDiscover(t, exitUsage, "use the form host:5432", "127.0.0.1", "5432")
 	runDiscover(t, exitUsage, "mermaid or svg", closed, "-o", "png")
 	runDiscover(t, exitUsage, "want an IP address or a network", closed, "--allow", "10.0.0")
 	runDiscover(t, exitUsage, "at most 100", closed, "--ports", "1-65535")

@@ -93,9 +93,9 @@ func (p *program) editConfigCommand() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringArrayVar(&sets, "set", nil, "`name=value` to change without an editor; can be repeated")
+	cmd.Flags().StringArrayVar(&sets, "set", nil, "change a setting, given as `name=value`, without opening an editor; can be repeated")
 	cmd.Flags().StringVar(&file, "file", "", "`file` with all settings, in the format of show-config; - reads standard input")
-	cmd.Flags().IntVar(&undo, "undo", 0, "undo this `change` and all later ones; gausskit history --settings lists the numbers")
+	cmd.Flags().IntVar(&undo, "undo", 0, "undo the `change` with this number and all later changes; see gausskit history --settings for the numbers")
 	f.add(cmd, readTimeout)
 	return cmd
 }
@@ -110,7 +110,7 @@ func (p *program) settings(ctx context.Context, store dcs.Store) (ha.Settings, e
 	keys := ha.KeysOf(p.options.cluster)
 	records, err := store.Load(ctx, keys.State())
 	if err != nil {
-		return ha.Settings{}, fmt.Errorf("read settings of %s: %w", p.options.cluster, err)
+		return ha.Settings{}, fmt.Errorf("cannot read settings of %s: %w", p.options.cluster, err)
 	}
 	c, err := keys.Decode(records)
 	if err != nil {
@@ -224,7 +224,7 @@ func (p *program) editSettings(before ha.Settings) (after ha.Settings, err error
 			edit.Stdin = in
 		}
 		if err := edit.Run(); err != nil {
-			return before, fmt.Errorf("edit the settings with %s: %w", cmp.Or(editor, "vi"), err)
+			return before, fmt.Errorf("editor %s failed: %w", cmp.Or(editor, "vi"), err)
 		}
 		text, err := os.ReadFile(f.Name())
 		if err != nil {

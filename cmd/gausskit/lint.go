@@ -196,7 +196,7 @@ func (l *linter) directory(dir, member string) {
 	}
 	main := filepath.Join(dir, "postgresql.conf")
 	if _, err := os.Stat(main); err != nil {
-		l.unread = append(l.unread, fmt.Errorf("%s has neither postgresql.conf nor cfg/dss_inst.ini", dir))
+		l.unread = append(l.unread, fmt.Errorf("%s contains neither postgresql.conf nor cfg/dss_inst.ini", dir))
 		return
 	}
 	l.file(main, member)

@@ -26,7 +26,7 @@ func (p *program) reinitCommand() *cobra.Command {
 		Short: "Discard a standby's data and copy it again",
 		Args:  count(1, 1, "one member"),
 	}
-	cmd.Flags().BoolVar(&force, "force", false, "proceed even if too few other members have the writes that this one confirmed; if its data belongs to another database, move the data aside")
+	cmd.Flags().BoolVar(&force, "force", false, "proceed even if too few other members have the writes that this member confirmed; if it holds a different database, that data is moved aside")
 	return p.requestCommand(cmd, ha.DefaultReinitOrder, func(args []string, reason string) (ha.Order, error) {
 		m, err := memberOf(args)
 		return ha.Order{Kind: ha.OrderReinit, Member: m, Force: force, Reason: reason}, err
@@ -41,7 +41,7 @@ func (p *program) removeCommand() *cobra.Command {
 		Long:  "Remove a member that will not return. It also loses its vote in the embedded store. To remove a whole cluster, use gausskit forget.",
 		Args:  count(1, 1, "one member"),
 	}
-	cmd.Flags().BoolVar(&force, "force", false, "remove even a required synchronous standby or the last primary; its writes may be lost")
+	cmd.Flags().BoolVar(&force, "force", false, "remove the member even if it is a required synchronous standby or the last primary; writes may be lost")
 	return p.alsoRemovesVote(p.requestCommand(cmd, readTimeout, func(args []string, reason string) (ha.Order, error) {
 		m, err := memberOf(args)
 		return ha.Order{Kind: ha.OrderRemove, Member: m, Force: force, Reason: reason}, err
@@ -60,7 +60,7 @@ func (p *program) downtimeCommand() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&until, "until", "", "end automatically at this `time`: "+whenHelp)
 	cmd.Flags().BoolVar(&end, "end", false, "end the downtime")
-	cmd.Flags().BoolVar(&force, "force", false, "proceed even if commits block without this member, or replace an existing downtime")
+	cmd.Flags().BoolVar(&force, "force", false, "proceed even if commits would block without this member; also replaces any existing downtime")
 	return p.requestCommand(cmd, readTimeout, func(args []string, reason string) (ha.Order, error) {
 		m, err := memberOf(args)
 		if end && (until != "" || force) {

@@ -33,13 +33,13 @@ func (p *program) monitorCommand() *cobra.Command {
 		Use:   "monitor",
 		Short: "Monitor and recover clusters that gausskit does not run",
 		Long: "Run the monitor: poll PostgreSQL, openGauss, MySQL and MariaDB clusters, report their problems, and recover those\n" +
-			"for which that is enabled. The subcommands send requests to the running monitor through its store.\n\n" +
+			"that have recovery enabled. The subcommands send requests to the running monitor through its store.\n\n" +
 			"-c names the monitor's configuration file ($GAUSSKIT_MONITOR_CONFIG, default " + service.DefaultFile + ").\n" +
 			"SIGHUP reopens the log file. docs/monitor.md is the manual.",
 		Example: "  gausskit monitor -c monitor.yaml\n  gausskit monitor --check -c monitor.yaml\n  gausskit monitor status orders",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				return usage(fmt.Errorf("unknown command %q; the commands are listed by --help", args[0]))
+				return usage(fmt.Errorf("unknown command %q; use --help to list the commands", args[0]))
 			}
 			return nil
 		},
@@ -122,7 +122,7 @@ func (p *program) asksMonitor(cmd *cobra.Command, least, most int, run func(ctx 
 		if p.options.output != outputTable && p.options.output != outputJSON {
 			return usage(fmt.Errorf("-o %q: want table or json", p.options.output))
 		} else if p.options.cluster != "" {
-			return usage(fmt.Errorf("the cluster is an argument here, not a flag: %s", cmd.UseLine()))
+			return usage(fmt.Errorf("pass the cluster name as an argument, not as a flag: %s", cmd.UseLine()))
 		}
 		cfg, err := p.monitorStore()
 		if err != nil {
@@ -163,7 +163,7 @@ func monitorError(err error) error {
 	case errors.Is(err, monitor.ErrInvalid), errors.Is(err, member.ErrConfig):
 		return usage(err)
 	case errors.Is(err, monitor.ErrNotFound):
-		return &codedError{exitRefused, fmt.Errorf("%w\ngausskit monitor list shows the clusters, and gausskit monitor status CLUSTER their members", err)}
+		return &codedError{exitRefused, fmt.Errorf("%w\ngausskit monitor list shows the clusters, and gausskit monitor status CLUSTER shows their members", err)}
 	case errors.Is(err, monitor.ErrRefused), errors.Is(err, monitor.ErrStale):
 		return &codedError{exitRefused, err}
 	case errors.Is(err, monitor.ErrNotActive), errors.Is(err, dcs.ErrUnavailable), errors.Is(err, dcs.ErrDenied):

@@ -41,7 +41,7 @@ func (p *program) monitorOperations() []*cobra.Command {
 				return p.operateMonitored(ctx, client, args[0], request, f)
 			})
 		f.add(cmd, 0)
-		cmd.Flags().BoolVar(&request.Force, "force", false, "accept the risks that would otherwise cause the request to be refused")
+		cmd.Flags().BoolVar(&request.Force, "force", false, "proceed despite risks that would normally cause the request to be refused")
 		if o.to != "" {
 			cmd.Flags().StringVar(&request.To, "to", "", "`address` of "+o.to)
 		}
@@ -135,7 +135,7 @@ func (p *program) monitorEdits() []*cobra.Command {
 			return p.showAs(map[string]bool{"done": true}, run(ctx, client, args), func() { fmt.Fprintln(p.out, "done") })
 		})
 	}
-	add := p.asksMonitor(&cobra.Command{Use: "add ADDRESS", Short: "Monitor the cluster of a server (host:port)"}, 1, 1,
+	add := p.asksMonitor(&cobra.Command{Use: "add ADDRESS", Short: "Start monitoring the cluster that a server (host:port) belongs to"}, 1, 1,
 		func(ctx context.Context, client *monitor.Client, args []string) error {
 			cluster, err := client.Discover(ctx, args[0], name)
 			return p.showAs(map[string]string{"cluster": cluster}, err, func() { fmt.Fprintf(p.out, "%s belongs to cluster %s\n", plain(args[0]), plain(cluster)) })
@@ -154,7 +154,7 @@ func (p *program) monitorEdits() []*cobra.Command {
 	})
 	downtime.Flags().StringVar(&until, "until", "", "`time` at which the downtime ends: "+whenHelp)
 	downtime.Flags().BoolVar(&end, "end", false, "end the downtime")
-	ack := edit("ack CLUSTER", "Acknowledge the past operations, and end their cool-downs", 1, 1, func(ctx context.Context, client *monitor.Client, args []string) error {
+	ack := edit("ack CLUSTER", "Acknowledge past operations and end their cool-down periods", 1, 1, func(ctx context.Context, client *monitor.Client, args []string) error {
 		return client.Acknowledge(ctx, args[0], reason)
 	})
 	for _, cmd := range []*cobra.Command{downtime, ack} {
@@ -162,7 +162,7 @@ func (p *program) monitorEdits() []*cobra.Command {
 	}
 	return []*cobra.Command{
 		add, downtime, ack, p.monitorSetCommand(edit),
-		edit("forget CLUSTER [MEMBER]", "Forget a member that has left, or a cluster", 1, 2, func(ctx context.Context, client *monitor.Client, args []string) error {
+		edit("forget CLUSTER [MEMBER]", "Stop monitoring a cluster, or a member that has left its cluster", 1, 2, func(ctx context.Context, client *monitor.Client, args []string) error {
 			return client.Forget(ctx, args[0], args[1])
 		}),
 		edit("cancel CLUSTER", "Interrupt the running operation, unless it changes the primary", 1, 1, func(ctx context.Context, client *monitor.Client, args []string) error {

@@ -28,7 +28,7 @@ func (p *program) monitorViews() []*cobra.Command {
 			return p.showAs(records, err, func() { p.writeOperations(records, steps) })
 		})
 	history.Flags().BoolVar(&steps, "steps", false, "show each operation's steps and risks")
-	audit := p.asksMonitor(&cobra.Command{Use: "audit [CLUSTER]", Short: "List the detections, operations and changes of settings"}, 0, 1,
+	audit := p.asksMonitor(&cobra.Command{Use: "audit [CLUSTER]", Short: "List detected problems, operations and setting changes"}, 0, 1,
 		func(ctx context.Context, client *monitor.Client, args []string) error {
 			events, err := client.Audit(ctx, args[0], limit)
 			return p.showAs(events, err, func() {
@@ -43,8 +43,8 @@ func (p *program) monitorViews() []*cobra.Command {
 		cmd.Flags().IntVar(&limit, "last", 20, "show this `number` of entries; 0 shows all")
 	}
 	return []*cobra.Command{
-		p.asksMonitor(&cobra.Command{Use: "list", Short: "List the monitored clusters, worst first"}, 0, 0, p.listMonitored),
-		p.asksMonitor(&cobra.Command{Use: "status CLUSTER", Short: "Show a cluster's tree and problems, and whether it can fail over"}, 1, 1,
+		p.asksMonitor(&cobra.Command{Use: "list", Short: "List the monitored clusters, least healthy first"}, 0, 0, p.listMonitored),
+		p.asksMonitor(&cobra.Command{Use: "status CLUSTER", Short: "Show a cluster's topology and problems, and whether it can fail over"}, 1, 1,
 			func(ctx context.Context, client *monitor.Client, args []string) error {
 				c, err := client.Show(ctx, args[0])
 				if err != nil || p.options.output == outputJSON {

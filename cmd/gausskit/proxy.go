@@ -63,11 +63,11 @@ func (p *program) proxyCommand() *cobra.Command {
 	f.StringVar(&o.write, "write", "127.0.0.1:5000", "listen `address` for connections to the primary, or off")
 	f.StringVar(&o.read, "read", "127.0.0.1:5001", "listen `address` for connections to the standbys, or off")
 	f.StringVar(&o.http, "http", "off", "listen `address` for /metrics and /health, or off")
-	f.StringVar(&o.maxLag, "max-lag", "", "send no reads to a standby that is not streaming or is more than this `size` behind")
+	f.StringVar(&o.maxLag, "max-lag", "", "do not send reads to a standby that is not streaming or lags by more than this `size`")
 	f.BoolVar(&o.Route.ReadFromPrimary, "read-from-primary", false, "send reads to the primary while no standby qualifies")
 	f.IntVar(&o.MaxConnections, "max-connections", proxy.DefaultMaxConnections, "maximum `number` of open and waiting connections per port")
 	f.DurationVar(&o.Wait, "wait", proxy.DefaultWait, "how long a new connection waits for a server")
-	f.DurationVar(&o.Route.TCPTimeout, "tcp-timeout", route.DefaultTCPTimeout, "close a connection whose server has acknowledged no packet for this long")
+	f.DurationVar(&o.Route.TCPTimeout, "tcp-timeout", route.DefaultTCPTimeout, "close a connection if the server has not acknowledged any packet for this long")
 	f.StringVar(&o.managerCA, "manager-ca", "", "connect to the managers with https, and verify them with the CA certificates in this PEM `file`")
 	return cmd
 }
@@ -82,9 +82,9 @@ func (o *proxyOptions) complete(args []string) error {
 	case len(o.Route.Members) == 0:
 		return errors.New("list the hosts of all members, as in: gausskit proxy db1 db2 db3")
 	case o.write == "off" && o.read == "off":
-		return errors.New("--write and --read are both off")
+		return errors.New("--write and --read cannot both be off")
 	case o.write == "" || o.read == "" || o.http == "":
-		return errors.New("--write, --read and --http need host:port, or off")
+		return errors.New("--write, --read and --http must each be host:port or off")
 	case o.MaxConnections < 1 || o.Wait <= 0:
 		return errors.New("--max-connections and --wait must be greater than 0")
 	}

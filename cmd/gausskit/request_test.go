@@ -145,7 +145,7 @@ func TestSettingsAreEdited(t *testing.T) {
 	l.run("edit-config", "--set", "ttl=", "-y", "--reason", "the default will do").wants(t, exitDone, "TTL: 8s -> 5s")
 	l.run("history", "--settings").wants(t, exitDone, "change 1", "change 2", "the default will do", "TTL: 5s -> 8s")
 	l.run("edit-config", "--undo", "1", "-y").wants(t, exitDone, "restore the settings from before change 1")
-	l.run("edit-config", "--set", "tll=8s", "-y").wants(t, exitUsage, "tll: not a setting")
+	l.run("edit-config", "--set", "tll=8s", "-y").wants(t, exitUsage, "tll: unknown setting")
 	l.run("edit-config", "--set", "ttl=-8s", "-y").wants(t, exitUsage, "TTL")
 	l.run("edit-config").wants(t, exitUsage, "use --set or --file")
 
@@ -155,7 +155,7 @@ func TestSettingsAreEdited(t *testing.T) {
 	l.env["EDITOR"] = "sed -i 's/spread/sprad/'"
 	l.answer("n\n", "edit-config", "-y").wants(t, exitRefused, "sprad", "Edit them again? [Y/n]", "nothing was changed")
 	l.env["EDITOR"] = "false"
-	l.run("edit-config", "-y").wants(t, exitError, "edit the settings with false")
+	l.run("edit-config", "-y").wants(t, exitError, "editor false failed")
 
 	shown := l.run("show-config")
 	shown.wants(t, exitDone, "spread: true", "# ttl: 5s")

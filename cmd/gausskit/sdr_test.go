@@ -274,7 +274,7 @@ func TestSDRMistakes(t *testing.T) {
 		"start -m standby" + toSouth:      `-m "standby": want primary or disaster_standby`,
 		"-t begin" + toSouth:              `-t "begin": want start, stop, switchover, failover or query`,
 		"query --time-out=soon":           `--time-out "soon": want seconds, such as 1200, or a duration, such as 20m`,
-		"query --lost --token x":          "use only one of",
+		"query --lost --token x":          "these options are mutually exclusive",
 		"switchover -m primary --token x": "invalid token",
 	} {
 		if a := l.sdr("", args); a.code != exitUsage || !strings.Contains(a.errOut, want) {

@@ -44,7 +44,7 @@ func (p *program) withSites(ctx context.Context, cmd *cobra.Command, f *siteFlag
 		}
 	}
 	if given > 1 {
-		return usage(errors.New("use only one of: --partner-xml; --partner-config or --partner-etcd; --token; --lost"))
+		return usage(errors.New("these options are mutually exclusive: --partner-xml, --partner-config (or --partner-etcd), --token and --lost"))
 	}
 	if f.xml == "" {
 		return p.withMembers(ctx, cmd, f, ask)

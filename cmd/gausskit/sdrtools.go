@@ -68,7 +68,7 @@ func (p *program) toolSites(ctx context.Context, f *siteFlags) (local, other sdr
 		return nil, nil, err
 	}
 	if (ours.DSSHome == "") != (theirs.DSSHome == "") {
-		return nil, nil, usage(fmt.Errorf("only one of %s and %s is on shared storage (enable_dss): want both or none", ours.Name, theirs.Name))
+		return nil, nil, usage(fmt.Errorf("only one of %s and %s is on shared storage (enable_dss): either both or neither must use it", ours.Name, theirs.Name))
 	}
 	if err := disambiguate(&ours, &theirs); err != nil {
 		return nil, nil, usage(fmt.Errorf("%s and %s: %w", f.xml, f.theirXML, err))
@@ -88,7 +88,7 @@ func disambiguate(a, b *gssdr.Installation) error {
 			return o.SSHIP == s.SSHIP && cmp.Or(o.SSHPort, 22) == cmp.Or(s.SSHPort, 22)
 		}
 		if slices.ContainsFunc(b.Servers, same) {
-			return fmt.Errorf("both list the host %s, but each site needs its own hosts (sshIp1, or else backIp1)", s.SSHIP)
+			return fmt.Errorf("both XML files list the host %s (in sshIp1 or backIp1), but the two sites cannot share a host", s.SSHIP)
 		}
 	}
 	if a.Name == b.Name {

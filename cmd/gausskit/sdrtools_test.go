@@ -94,7 +94,7 @@ func TestSitesWithTheSameNames(t *testing.T) {
 	if told := strings.Join(exec.told, "\n"); !strings.Contains(a.errOut, "from north-192.168.0.1 to north-192.168.1.1") || !strings.Contains(told, "192.168.1.2 ") {
 		t.Errorf("%v\n%s", a, told)
 	}
-	if a := l.tools(exec, "query", "-X", north, "--partner-xml", north); a.code != exitUsage || !strings.Contains(a.errOut, "both list the host 192.168.0.1") {
+	if a := l.tools(exec, "query", "-X", north, "--partner-xml", north); a.code != exitUsage || !strings.Contains(a.errOut, "both XML files list the host 192.168.0.1") {
 		t.Errorf("one file for both sites: %v", a)
 	}
 }
@@ -150,7 +150,7 @@ result:
 	for args, want := range map[string]string{
 		"query --disaster_type san -X " + north:                                `--disaster_type "san": want dorado or stream`,
 		"query --disaster_type dorado -X " + other:                             "does not set enable_dss",
-		"query --disaster_type dorado -X " + north + " --partner-xml " + other: "want both or none",
+		"query --disaster_type dorado -X " + north + " --partner-xml " + other: "either both or neither must use it",
 	} {
 		if a := l.tools(exec, strings.Fields(args)...); a.code != exitUsage || !strings.Contains(a.errOut, want) {
 			t.Errorf("%s: want %q:\n%v", args, want, a)
@@ -167,11 +167,11 @@ func TestToolSitesMistakes(t *testing.T) {
 		"start -m standby -X " + north:                      `-m "standby": want primary or disaster_standby`,
 		"-t begin -X " + north:                              `-t "begin": want start, stop, switchover, failover or query`,
 		"query --time-out=soon -X " + north:                 `--time-out "soon": want seconds, such as 1200, or a duration, such as 20m`,
-		"query --lost --token x -X " + north:                "use only one of",
+		"query --lost --token x -X " + north:                "these options are mutually exclusive",
 		"query --token x -X " + north:                       "invalid token",
 		"query --partner south -X " + north:                 "cannot reach south",
 		"start -m primary -W Secret_4U -X " + north:         "a password on the command line is visible",
-		"query --partner-xml " + south + " --lost -X north": "use only one of",
+		"query --partner-xml " + south + " --lost -X north": "these options are mutually exclusive",
 	} {
 		a := l.tools(new(away), strings.Fields(args)...)
 		if a.code != exitUsage || !strings.Contains(a.errOut, want) || strings.Contains(a.errOut, "Secret_4U") {

@@ -39,7 +39,7 @@ func (p *program) withNodes(cmd *cobra.Command, f func(context.Context, *control
 		return err
 	}
 	if p.embedded == nil {
-		return usage(errors.New("this command is for the embedded store: give -c with the file of a member that uses it; for an external etcd, use etcdctl"))
+		return usage(errors.New("this command works only with the embedded store: pass -c with the configuration file of a member that uses it; for an external etcd, use etcdctl"))
 	}
 	cfg, err := p.embedded.EmbeddedConfig()
 	if err != nil {
@@ -213,7 +213,7 @@ func (p *program) storeRecoverCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&on, "on", "", "`member` whose node becomes the only voter (default: the one with the newest data)")
-	cmd.Flags().StringVar(&from, "from", "", "snapshot `file` to use instead of that node's data")
+	cmd.Flags().StringVar(&from, "from", "", "restore from this snapshot `file` instead of the chosen node's data")
 	cmd.Flags().BoolVarP(&f.yes, "yes", "y", false, "do not ask for confirmation")
 	cmd.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "show the plan and its risk without changing anything")
 	cmd.Flags().DurationVar(&f.limit, "timeout", time.Minute, "how long to wait for the new store; 0 waits forever")
@@ -228,7 +228,7 @@ func readSnapshot(path string) ([]byte, error) {
 	if info, err := os.Stat(path); err != nil {
 		return nil, err
 	} else if !info.Mode().IsRegular() || info.Size() > control.MaxSnapshot {
-		return nil, fmt.Errorf("%s: a snapshot is a regular file of at most %v", path, ha.Bytes(control.MaxSnapshot))
+		return nil, fmt.Errorf("%s: a snapshot must be a regular file of at most %v", path, ha.Bytes(control.MaxSnapshot))
 	}
 	data, err := os.ReadFile(path)
 	if err != nil {
@@ -242,7 +242,7 @@ func readSnapshot(path string) ([]byte, error) {
 
 func recoveryTarget(r *control.Report, named, local string, hasSnapshot bool) (*control.Node, error) {
 	if r.Leader != "" {
-		return nil, refusedf("the store has a majority, and %s leads it; to drop a lost member, run gausskit remove MEMBER", r.Leader)
+		return nil, refusedf("the store still has a majority, with %s as its leader; to drop a lost member, run gausskit remove MEMBER", r.Leader)
 	}
 	if newest := r.Newest(); newest != nil {
 		named = cmp.Or(named, newest.Name)

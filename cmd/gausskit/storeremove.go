@@ -49,7 +49,7 @@ func (p *program) alsoRemovesVote(cmd *cobra.Command) *cobra.Command {
 				return err
 			}
 			if err := removeNode(ctx, client, string(name)); err != nil {
-				return &codedError{exitFailed, fmt.Errorf("%s still has its vote in the store; run the command again: %w", name, err)}
+				return &codedError{exitFailed, fmt.Errorf("%s is still a voting member of the store; run the command again: %w", name, err)}
 			}
 			_, err = fmt.Fprintf(p.errOut, "Removed %s from the store. Delete it from store.embedded.peers in the other members' files.\n", name)
 			return err

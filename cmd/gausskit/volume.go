@@ -61,7 +61,7 @@ func (f *volumeFlags) groups() ([]dss.VG, error) {
 	}
 	groups := vgs.Groups()
 	if len(groups) == 0 {
-		return nil, fmt.Errorf("%s names no volume group", dss.VGsPath(home))
+		return nil, fmt.Errorf("%s does not list any volume group", dss.VGsPath(home))
 	}
 	return groups, nil
 }
@@ -95,7 +95,7 @@ func (f *volumeFlags) open(name string) (*volume.Group, string, error) {
 		}
 		known = append(known, "+"+vg.Name)
 	}
-	return nil, rest, usage(fmt.Errorf("%q names no volume group: want one of %s, such as %s/base", name, strings.Join(known, ", "), known[0]))
+	return nil, rest, usage(fmt.Errorf("%q does not name a volume group: want one of %s, such as %s/base", name, strings.Join(known, ", "), known[0]))
 }
 
 // with opens the volume group that a name refers to, reports the group's problems, and runs a
@@ -137,7 +137,7 @@ func (f *volumeFlags) listCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "list [+GROUP/PATH]",
 		Aliases: []string{"ls"},
-		Short:   "List a directory of a group",
+		Short:   "List a directory of a volume group",
 		Args:    count(0, 1, "at most one path"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return f.with(cmd, argument(args), func(ctx context.Context, g *volume.Group, name string) error {

@@ -39,7 +39,7 @@ type volumeInfo struct {
 func (f *volumeFlags) infoCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "info [+GROUP]",
-		Short: "Show a group, its volumes and its space",
+		Short: "Show a volume group, its volumes and its space usage",
 		Args:  count(0, 1, "at most one group"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return f.with(cmd, groupOf(args), func(_ context.Context, g *volume.Group, _ string) error {
@@ -91,7 +91,7 @@ func (p *program) writeGroup(g *groupInfo) error {
 func (f *volumeFlags) checkCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "check [+GROUP]",
-		Short: "Check a group for corruption",
+		Short: "Check a volume group for corruption",
 		Args:  count(0, 1, "at most one group"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return f.with(cmd, groupOf(args), func(ctx context.Context, g *volume.Group, _ string) error {
@@ -119,7 +119,7 @@ func (f *volumeFlags) checkCommand() *cobra.Command {
 func (f *volumeFlags) copyCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "copy +GROUP/PATH TO",
-		Short: "Copy a file or a directory out of a group",
+		Short: "Copy a file or a directory out of a volume group",
 		Long:  "Copy a file, or a directory recursively, to a path that does not exist yet. Use - for standard output.",
 		Args:  count(2, 2, "a path in a group and a destination"),
 		RunE: func(cmd *cobra.Command, args []string) error {

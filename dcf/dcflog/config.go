@@ -203,7 +203,7 @@ func private(path string) error {
 	case !info.Mode().IsRegular():
 		return &fs.PathError{Op: "check", Path: path, Err: errors.New("not a file")}
 	case info.Mode().Perm()&0o177 != 0:
-		return &fs.PathError{Op: "check", Path: path, Err: fmt.Errorf("mode %v, want 0600 or less", info.Mode().Perm())}
+		return &fs.PathError{Op: "check", Path: path, Err: fmt.Errorf("the file has mode %v, want 0600 or stricter", info.Mode().Perm())}
 	}
 	return nil
 }

@@ -49,7 +49,7 @@ func left(ctx context.Context, limit time.Duration) uint64 {
 // effect, so check Info.
 func (l *Log) ChangeGroup(ctx context.Context, step dcf.Step) error {
 	if stream := max(step.Node.Stream, dcf.ServerStream); stream != l.stream {
-		return fmt.Errorf("dcflog: change group: stream %d: the step is for stream %d", l.stream, stream)
+		return fmt.Errorf("dcflog: cannot change the group of stream %d: the step belongs to stream %d", l.stream, stream)
 	}
 	c := libdcf.Call{Node: step.Node.ID}
 	leaderOnly := true
@@ -237,7 +237,7 @@ func (l *Log) SetPriority(ctx context.Context, priority uint64) error {
 // the delay.
 func (l *Log) Pause(node int, d time.Duration) error {
 	if d < 0 || d > MaxPause {
-		return fmt.Errorf("dcflog: pause: stream %d: %v is not from 0 to %v", l.stream, d, MaxPause)
+		return fmt.Errorf("dcflog: cannot pause stream %d: the duration %v is not between 0 and %v", l.stream, d, MaxPause)
 	}
 	_, err := l.node.call("pause", l.stream, true, libdcf.Call{Op: libdcf.OpPause, Node: node, X: uint64(d.Microseconds())})
 	return err

@@ -76,7 +76,7 @@ func (l *Log) Forward(ctx context.Context, data []byte) (uint64, error) {
 	if role, _, err := l.Role(); err != nil {
 		return 0, err
 	} else if role == dcf.RoleLogger {
-		return 0, fmt.Errorf("dcflog: forward: stream %d: this node is a logger: %w", l.stream, errors.ErrUnsupported)
+		return 0, fmt.Errorf("dcflog: cannot forward on stream %d, because this node is a logger: %w", l.stream, errors.ErrUnsupported)
 	}
 	w := l.writes.begin(true)
 	r, err := l.node.ask("forward", l.stream, libdcf.Call{Op: libdcf.OpForward, X: w.key, Buf: data})

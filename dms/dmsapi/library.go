@@ -59,11 +59,11 @@ func (l *Library) Memory(s Sizing) (int64, error) {
 	case err != nil:
 		return 0, fmt.Errorf("dmsapi: memory: %w", err)
 	case a.Unknown:
-		return 0, fmt.Errorf("dmsapi: memory: the structures of %s, version %d, are not known: %w", l.Path(), l.Version(), errors.ErrUnsupported)
+		return 0, fmt.Errorf("dmsapi: cannot compute the memory size: the struct layouts of %s, version %d, are unknown: %w", l.Path(), l.Version(), errors.ErrUnsupported)
 	case a.Failed:
 		return 0, fmt.Errorf("dmsapi: memory: %w", dms.ParseError(dms.Code(a.Code), a.Text))
 	case a.Total > math.MaxInt64:
-		return 0, fmt.Errorf("dmsapi: memory: the library reports an implausible %d bytes", a.Total)
+		return 0, fmt.Errorf("dmsapi: the library reports an implausible memory size of %d bytes", a.Total)
 	}
 	return int64(a.Total), nil
 }

@@ -248,7 +248,7 @@ func (c *checker) volumes() {
 		}
 	}
 	if inUse != g.core.count {
-		c.warn("", entry.corrupt(offCore, "core control", "volume_count", "is %d, but the volume control has %d", g.core.count, inUse))
+		c.warn("", entry.corrupt(offCore, "core control", "volume_count", "is %d, but the volume control block has %d", g.core.count, inUse))
 	}
 }
 

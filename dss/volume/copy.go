@@ -20,7 +20,7 @@ import (
 // copied. No partial files are left behind.
 func (f *FS) CopyOut(ctx context.Context, name, to string) (files int, err error) {
 	if _, err := os.Lstat(to); !errors.Is(err, fs.ErrNotExist) {
-		return 0, errors.Join(err, fmt.Errorf("copy to %s: %w", to, fs.ErrExist))
+		return 0, errors.Join(err, fmt.Errorf("cannot copy to %s: %w", to, fs.ErrExist))
 	}
 	var left []error
 	err = fs.WalkDir(f, name, func(at string, d fs.DirEntry, err error) error {

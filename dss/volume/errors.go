@@ -15,7 +15,7 @@ var (
 	// ErrCorrupt is wrapped by every [*CorruptError].
 	ErrCorrupt = errors.New("dss/volume: corrupt")
 	// ErrNotVolume means that there is no volume header, or that the volume has left its group.
-	ErrNotVolume = errors.New("dss/volume: not a volume of a volume group")
+	ErrNotVolume = errors.New("dss/volume: not a DSS volume")
 	// ErrNoEntry means that the entry volume, which holds the group's metadata, was not provided.
 	ErrNoEntry = errors.New("dss/volume: the entry volume of the group is missing")
 	// ErrMissingVolume means that data is on a volume of the group that was not provided.

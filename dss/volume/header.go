@@ -42,7 +42,7 @@ func readHeader(d *device) (header, *Finding, error) {
 		backup:   u32(b, headBackup),
 	}
 	if t := u32(b, headType); t != typeEntry && t != typeOrdinary {
-		return bad("type", "is %#x, neither an entry volume nor an ordinary volume", t)
+		return bad("type", "is %#x, which marks neither an entry volume nor an ordinary volume", t)
 	}
 	if u32(b, headValid) != validMark {
 		return header{}, nil, &ReadError{d.place(off, "volume header", "valid_flag"), ErrNotVolume}
@@ -60,7 +60,7 @@ func readHeader(d *device) (header, *Finding, error) {
 		return bad("entry_volume_name", "is not NUL-terminated")
 	}
 	if h.group, ok = text(b[headGroup : headGroup+nameSize]); !ok || !validName(h.group) {
-		return bad("vg_name", "is %q, not a name", h.group)
+		return bad("vg_name", "is %q, which is not a valid name", h.group)
 	}
 	return h, note, nil
 }

@@ -25,7 +25,7 @@ func OpenFiles(names ...string) (*Group, error) {
 		s, f, err := openFile(name)
 		if err != nil {
 			closeAll()
-			return nil, fmt.Errorf("dss/volume: open volume: %w", err)
+			return nil, fmt.Errorf("dss/volume: cannot open volume: %w", err)
 		}
 		sources, files = append(sources, s), append(files, f)
 	}
@@ -56,7 +56,7 @@ func OpenGroup(entry string) (*Group, error) {
 		return g, nil
 	}
 	if err := g.Close(); err != nil {
-		return nil, fmt.Errorf("dss/volume: close %s: %w", entry, err)
+		return nil, fmt.Errorf("dss/volume: cannot close %s: %w", entry, err)
 	}
 	return OpenFiles(names...)
 }

@@ -73,7 +73,7 @@ func parseRedoControl(d *device, b []byte, off int64) (*redoControl, error) {
 		return bad("count", "is %d, want 1 to %d", count, redoAreas)
 	}
 	if index >= count {
-		return bad("redo_index", "is %d of %d", index, count)
+		return bad("redo_index", "is %d, but there are only %d redo areas", index, count)
 	}
 	c := &redoControl{
 		version: u64(b, redoVersion), lsn: u64(b, redoLSN), index: int(index),
@@ -88,7 +88,7 @@ func parseRedoControl(d *device, b []byte, off int64) (*redoControl, error) {
 	}
 	at := u64(b, redoOffset)
 	if at%sizeUnit != 0 || at >= uint64(c.areas[index].size) {
-		return bad("offset", "is %d, which does not fit in an area of %d", at, c.areas[index].size)
+		return bad("offset", "is %d, which is not a valid offset in a redo area of %d bytes", at, c.areas[index].size)
 	}
 	c.offset = int64(at)
 	return c, nil

@@ -72,7 +72,7 @@ func parseVolumes(d *device, b []byte, off int64) (*volumeControl, error) {
 		}
 		var ok bool
 		if def.path, ok = text(b[at+defName : at+defName+pathSize]); !ok || def.path == "" {
-			return bad("name", "is %q, which is not a path", def.path)
+			return bad("name", "is %q, which is not a valid path", def.path)
 		}
 		v.defs[i] = def
 	}

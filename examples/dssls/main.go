@@ -88,7 +88,7 @@ func parse(args []string, out, errs io.Writer) (*options, error) {
 	flags.BoolVar(&o.long, "l", false, "use the long format: type, allocated and written bytes, time, file number and link target")
 	flags.BoolVar(&o.recursive, "R", false, "list directories recursively")
 	flags.BoolVar(&o.recycle, "recycle", false, "list or copy deleted files instead; they are shown as name#number")
-	flags.BoolVar(&o.info, "info", false, "show the group, its volumes, its space and its redo log")
+	flags.BoolVar(&o.info, "info", false, "show the volume group, its volumes, its space usage and its redo log")
 	flags.BoolVar(&o.check, "check", false, "check all metadata")
 	flags.StringVar(&o.copy, "copy", "", "copy this `file` or directory out of the group")
 	flags.StringVar(&o.to, "to", "", "destination of -copy: a `path` that does not exist yet, or - for standard output")

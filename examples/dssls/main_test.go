@@ -216,7 +216,7 @@ func TestUsageErrors(t *testing.T) {
 		{[]string{"-recycle", "-check", "v"}, 2, "-recycle applies only to listing"},
 		{[]string{"-group", "v", "w"}, 2, "only the entry volume"},
 		{[]string{"nowhere.img"}, 1, "nowhere.img: no such file"},
-		{[]string{"main_test.go"}, 1, "main_test.go at 0: volume header: not a volume"},
+		{[]string{"main_test.go"}, 1, "main_test.go at 0: volume header: not a DSS volume"},
 	} {
 		_, errs, code := dssls(t, nil, test.args...)
 		if code != test.code || !strings.Contains(errs, test.want) || !strings.HasPrefix(errs, "dssls: ") {

@@ -127,7 +127,7 @@ func (b *bench) measureCluster(ctx context.Context, m mode, done int) (_ int, er
 		stop()
 		writing.Wait()
 		if cerr := t.system.close(); cerr != nil {
-			err = fmt.Errorf("clean up: %w", cerr)
+			err = fmt.Errorf("cannot clean up: %w", cerr)
 		}
 		if b.opts.keep {
 			b.say(m, "data and logs are in %s", dir)
@@ -138,7 +138,7 @@ func (b *bench) measureCluster(ctx context.Context, m mode, done int) (_ int, er
 	opening, cancel := context.WithTimeoutCause(ctx, foundLimit, fmt.Errorf("not done within %v", foundLimit))
 	defer cancel()
 	if err := t.system.open(opening); err != nil {
-		return done, fmt.Errorf("start the cluster: %w", err)
+		return done, fmt.Errorf("cannot start the cluster: %w", err)
 	}
 	if err := t.startWriters(stopped, &writing); err != nil {
 		return done, err
@@ -237,7 +237,7 @@ func (r *trial) repeat(ctx context.Context, f fault, i int) error {
 
 // awaitWhole waits until all members have their expected roles and the application can write.
 func (r *trial) awaitWhole(ctx context.Context) error {
-	limited, cancel := context.WithTimeoutCause(ctx, settleLimit, fmt.Errorf("not recovered within %v", settleLimit))
+	limited, cancel := context.WithTimeoutCause(ctx, settleLimit, fmt.Errorf("the cluster did not recover within %v", settleLimit))
 	defer cancel()
 	err := r.system.settle(limited)
 	if err == nil {
@@ -271,7 +271,7 @@ func (r *trial) enter(ctx context.Context, f fault, i int, old node, gap time.Du
 	}
 	rows, err := rowsOf(ctx, now)
 	if err != nil {
-		return fmt.Errorf("read the rows of %s: %w", now.Name(), err)
+		return fmt.Errorf("cannot read the rows of %s: %w", now.Name(), err)
 	}
 	s := sample{
 		gap: gap, taken: now.Name() != old.Name(),

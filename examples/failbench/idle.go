@@ -46,7 +46,7 @@ func (b *bench) measureIdle(ctx context.Context, m mode) (err error) {
 	opening, cancel := context.WithTimeoutCause(ctx, foundLimit, fmt.Errorf("not done within %v", foundLimit))
 	defer cancel()
 	if err := g.open(opening); err != nil {
-		return fmt.Errorf("start the cluster: %w", err)
+		return fmt.Errorf("cannot start the cluster: %w", err)
 	}
 	testbed.Wait(ctx, calmDown)
 	from, began, err := g.busy()

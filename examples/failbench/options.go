@@ -35,14 +35,14 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	var withPatroni bool
 	f := flag.NewFlagSet("failbench", flag.ContinueOnError)
 	f.SetOutput(io.Discard) // errors are printed once, by the caller
-	f.StringVar(&servers, "engine", onPostgres.String(), "`postgres or opengauss`; opengauss uses $GAUSSHOME, or a simulator if that is unset")
+	f.StringVar(&servers, "engine", onPostgres.String(), "database engine, `postgres or opengauss`; opengauss uses $GAUSSHOME, or a simulator if that is unset")
 	f.IntVar(&o.n, "n", 5, "number of repetitions of each fault in each mode")
-	f.DurationVar(&o.ttl, "ttl", ha.DefaultTTL, "time to live of gausskit's leases, 1s to 60s; Patroni has its own")
-	f.DurationVar(&o.hold, "hold", 20*time.Second, "duration of an etcd outage, and minimum duration of a manager outage that causes no failover")
+	f.DurationVar(&o.ttl, "ttl", ha.DefaultTTL, "time to live of gausskit's leases, 1s to 60s; does not apply to Patroni")
+	f.DurationVar(&o.hold, "hold", 20*time.Second, "how long etcd stays down; also the minimum time that a manager stays down if no failover happens")
 	f.DurationVar(&o.idle, "idle", 0, "inject no faults, and measure the CPU use of an idle cluster for this long; 1s to 1h, Linux only")
-	f.BoolVar(&o.atOnce, "at-once", false, "fail over as soon as a server has crashed (Settings.RestartLimit), for servers that are slow to start")
-	f.StringVar(&faults, "faults", "", "`faults`, separated by commas; default "+strings.Join(names(defaultFaults()), ",")+"; also "+nothing.String())
-	f.StringVar(&modes, "modes", "", "`modes`, separated by commas; default "+strings.Join(names(defaultModes()), ",")+"; all: "+strings.Join(names(allModes()), ","))
+	f.BoolVar(&o.atOnce, "at-once", false, "fail over immediately after a server crash instead of restarting the server (Settings.RestartLimit); useful if servers start slowly")
+	f.StringVar(&faults, "faults", "", "comma-separated `faults` to inject; default "+strings.Join(names(defaultFaults()), ",")+"; also available: "+nothing.String())
+	f.StringVar(&modes, "modes", "", "comma-separated `modes` to measure; default "+strings.Join(names(defaultModes()), ",")+"; available: "+strings.Join(names(allModes()), ","))
 	f.BoolVar(&withPatroni, "patroni", false, "also measure Patroni, if it is installed, in the modes patroni and patroni-fast")
 	f.BoolVar(&o.keep, "keep", false, "keep data and logs, and print their location")
 	f.BoolVar(&o.json, "json", false, "print JSON instead of tables, including each individual outage")
@@ -89,10 +89,10 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	}
 	for _, m := range o.modes {
 		if m.patroni() && o.engine != onPostgres {
-			return o, fmt.Errorf("mode %s: Patroni runs PostgreSQL, not -engine %s", m, o.engine)
+			return o, fmt.Errorf("mode %s: Patroni supports only PostgreSQL, not -engine %s", m, o.engine)
 		}
 		if m.patroni() && o.idle != 0 {
-			return o, fmt.Errorf("mode %s: -idle measures gausskit's managers", m)
+			return o, fmt.Errorf("mode %s cannot be used with -idle, which measures only gausskit's managers", m)
 		}
 		if m.patroni() {
 			continue

@@ -137,7 +137,7 @@ func (p *patroni) settle(ctx context.Context) error {
 			return nil
 		}
 		if testbed.Wait(ctx, 100*time.Millisecond); ctx.Err() != nil {
-			return fmt.Errorf("wait for a stable cluster: %w: %w", context.Cause(ctx), why)
+			return fmt.Errorf("the cluster did not become stable: %w: %w", context.Cause(ctx), why)
 		}
 	}
 }
@@ -171,7 +171,7 @@ func (p *patroni) unsettled(ctx context.Context) error {
 		case recovers != (n.Name() != leader):
 			return fmt.Errorf("%s does not have the expected role", n.Name())
 		case !recovers && (streaming < len(p.nodes)-1 || synchronous == 0):
-			return fmt.Errorf("%d members stream, %d synchronously", streaming, synchronous)
+			return fmt.Errorf("%d members are streaming, %d of them synchronously", streaming, synchronous)
 		}
 	}
 	return nil

@@ -69,7 +69,7 @@ func (m *patroniNode) start(context.Context) error {
 		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: uint32(u.uid), Gid: uint32(u.gid)}
 	}
 	if err := cmd.Start(); err != nil {
-		return fmt.Errorf("start the manager of %s: %w", m.name, err)
+		return fmt.Errorf("cannot start the manager of %s: %w", m.name, err)
 	}
 	meant, done := make(chan struct{}), make(chan struct{})
 	m.manager, m.meant, m.done = cmd, meant, done

@@ -40,8 +40,8 @@ func main() {
 	flag.StringVar(&o.name, "name", "", "name of this member")
 	flag.StringVar(&o.address, "address", "127.0.0.1:5432", "host:port at which other members reach this member's server")
 	flag.StringVar(&o.data, "data", "", "data directory, an absolute path")
-	flag.StringVar(&o.password, "password", "", "file with the replication password, the same for all members")
-	flag.StringVar(&o.health, "health", "127.0.0.1:8008", "host:port for the load balancer's checks")
+	flag.StringVar(&o.password, "password", "", "file that contains the replication password, which must be the same on all members")
+	flag.StringVar(&o.health, "health", "127.0.0.1:8008", "host:port on which to serve health checks for a load balancer")
 	flag.Parse()
 	if flag.NArg() == 0 && (o.name == "" || o.data == "" || o.password == "") {
 		fmt.Fprintln(os.Stderr, "member: want -name, -data and -password to run a member, or a command: status, switchover [MEMBER]")

@@ -27,7 +27,7 @@ func main() {
 	seeds := flag.Uint64("seeds", 500, "how many random fault schedules to run")
 	flag.Parse()
 	if flag.NArg() > 0 || *seeds == 0 {
-		fmt.Fprintln(os.Stderr, "ownpolicy: want only flags, and at least one seed")
+		fmt.Fprintln(os.Stderr, "ownpolicy: positional arguments are not allowed, and at least one seed is required")
 		os.Exit(2)
 	}
 	if err := run(os.Stdout, *seeds); err != nil {
@@ -63,7 +63,7 @@ func story(out io.Writer) error {
 	c.Crash("m1")
 	c.Run(15 * time.Second)
 	if c.Primary() != "m3" {
-		return fmt.Errorf("%q is primary after the crash of m1: the policy wants m3", c.Primary())
+		return fmt.Errorf("%q is primary after the crash of m1, but the policy should have chosen m3", c.Primary())
 	}
 	fmt.Fprintln(out, "m1 crashed; the default policy takes m2, which has priority; ours took m3, which is at home")
 

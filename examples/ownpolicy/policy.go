@@ -43,7 +43,7 @@ func failed(c ha.Candidate) int {
 }
 
 // errReports is shown to an operator who requests a switchover to the reporting member.
-var errReports = errors.New("m3 serves reports: choose another member")
+var errReports = errors.New("m3 is reserved for reporting: choose another member")
 
 // spareReports is an [ha.Hook] that vetoes switchovers to the reporting member. The old primary's
 // manager calls it before stopping anything.

@@ -84,7 +84,7 @@ func show(ctx context.Context, opts options, t *timeline) (r *result, err error)
 			err = fmt.Errorf("panic: %v", p)
 		}
 		if cerr := s.close(); cerr != nil {
-			err = errors.Join(err, fmt.Errorf("clean up: %w", cerr))
+			err = errors.Join(err, fmt.Errorf("cannot clean up: %w", cerr))
 		}
 		r.Engine, r.Dir, r.Seconds = s.engine, s.dir, t.now().Seconds()
 	}()

@@ -267,7 +267,7 @@ func TestBadFlags(t *testing.T) {
 		{"-engine oracle", `-engine "oracle": want postgres, opengauss or sim`},
 		{"-durability eventually", `-durability "eventually": want sync or async`},
 		{"-mode majority", `-mode "majority": want quorum or lease`},
-		{"-mode quorum -durability async", "-mode quorum: requires synchronous standbys, so it cannot be used with -durability async"},
+		{"-mode quorum -durability async", "-mode quorum requires synchronous standbys, so it cannot be used with -durability async"},
 		{"-ttl 10ms", "-ttl 10ms: want 1s to 20s"},
 		{"-ttl 1h", "-ttl 1h0m0s: want 1s to 20s"},
 		{"-ttl soon", `invalid value "soon" for flag -ttl`},

@@ -27,8 +27,8 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	var mode, durability string
 	f := flag.NewFlagSet("quickstart", flag.ContinueOnError)
 	f.SetOutput(io.Discard) // errors are printed once, by the caller
-	f.StringVar(&o.engine, "engine", "", "`postgres, opengauss or sim`; opengauss uses $GAUSSHOME, or a simulator if that is unset; default postgres where its server programs are found, else sim")
-	f.StringVar(&mode, "mode", "", "`quorum or lease`: whether the synchronous standbys decide who is primary, or the lease in etcd; default quorum, lease with -durability async")
+	f.StringVar(&o.engine, "engine", "", "database engine: `postgres, opengauss or sim` (default: postgres if installed, otherwise sim); opengauss uses $GAUSSHOME, or a simulator if that is unset")
+	f.StringVar(&mode, "mode", "", "how the primary is chosen, `quorum or lease`: by the synchronous standbys or by a lease in etcd (default: quorum, or lease with -durability async)")
 	f.StringVar(&durability, "durability", "sync", "`sync or async`: whether a write waits for one standby before it is acknowledged")
 	f.DurationVar(&o.settings.TTL, "ttl", ha.DefaultTTL, "time to live of the primary's lease, 1s to 20s")
 	f.BoolVar(&o.keep, "keep", false, "keep data and logs, and print their location")
@@ -80,7 +80,7 @@ func durabilityOf(mode, durability string) (d ha.Durability, err error) {
 	case modeLease:
 	case modeQuorum:
 		if d.K == 0 {
-			return d, errors.New("-mode quorum: requires synchronous standbys, so it cannot be used with -durability async")
+			return d, errors.New("-mode quorum requires synchronous standbys, so it cannot be used with -durability async")
 		}
 		d.Quorum = true
 	default:

@@ -46,7 +46,7 @@ func (w *walker) freezeManager(ctx context.Context) error {
 	}
 	testbed.Wait(ctx, hold)
 	if _, err = w.cluster.Status.Await(ctx, func(st *ha.ClusterStatus) bool { return !alive(st, m.Name()) }); err != nil {
-		return errors.Join(fmt.Errorf("wait for the end of %s's session: %w", m.Name(), err), thaw())
+		return errors.Join(fmt.Errorf("while waiting for the session of %s to end: %w", m.Name(), err), thaw())
 	}
 	w.t.say(kindNote, "the lease of %s has expired; its server stays primary because its standbys still follow it", m.Name())
 	w.t.say(kindFault, "SIGCONT of the manager of %s", m.Name())

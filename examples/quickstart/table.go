@@ -122,7 +122,7 @@ func (r *result) print(w io.Writer) {
 			fmt.Fprintf(w, format, s.Event, gap(s.Gap), gap(s.Limit), fmt.Sprint(s.Acknowledged), fmt.Sprint(s.Lost), fmt.Sprint(s.Writable), fmt.Sprint(s.Acking))
 		}
 		fmt.Fprintf(w, format, "all", "", "", fmt.Sprint(r.Acknowledged), fmt.Sprint(r.Lost), fmt.Sprint(r.Writable), fmt.Sprint(r.Acking))
-		fmt.Fprintf(w, "\n\"at most\" is the bound that Config.Bound works out from the settings. The servers were asked %d times\nwhether they accept writes.\n", r.Asked)
+		fmt.Fprintf(w, "\n\"at most\" is the bound that Config.Bound computes from the settings. The servers were asked %d times\nwhether they accept writes.\n", r.Asked)
 		if r.Mode == modeQuorum {
 			fmt.Fprint(w, "A former primary may be writable for a moment, but gets no confirmations: it acknowledges nothing.\n")
 		}
@@ -138,7 +138,7 @@ func (r *result) print(w io.Writer) {
 	case r.Stopped:
 		fmt.Fprintf(w, "\nINTERRUPTED after %.1f s\n", r.Seconds)
 	case !r.Good && r.Dir == "":
-		fmt.Fprintf(w, "\nFAILED after %.1f s: %s\nWith -keep the logs of managers and servers stay.\n", r.Seconds, r.Problem)
+		fmt.Fprintf(w, "\nFAILED after %.1f s: %s\nUse -keep to preserve the manager and server logs.\n", r.Seconds, r.Problem)
 	case !r.Good:
 		fmt.Fprintf(w, "\nFAILED after %.1f s: %s\n", r.Seconds, r.Problem)
 	case r.Lost > 0:

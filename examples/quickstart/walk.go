@@ -138,7 +138,7 @@ func (w *walker) check(ctx context.Context, st step) error {
 		acked := w.ledger.Snapshot()
 		rows, err := w.rows(ctx)
 		if err != nil {
-			return fmt.Errorf("read the rows of the primary: %w", err)
+			return fmt.Errorf("cannot read the rows of the primary: %w", err)
 		}
 		o.Lost = len(w.ledger.Compare(acked, rows))
 	}
@@ -306,7 +306,7 @@ func (w *walker) pause(ctx context.Context) error {
 		return err
 	}
 	if after.Term != before.Term || after.Primary != before.Primary {
-		return fmt.Errorf("the pause did not hold: %s in term %d became %s in term %d", before.Primary, before.Term, after.Primary, after.Term)
+		return fmt.Errorf("the primary or term changed during the pause, from %s in term %d to %s in term %d", before.Primary, before.Term, after.Primary, after.Term)
 	}
 	w.t.say(kindNote, "still term %d, still %s, still no server that accepts writes", after.Term, after.Primary)
 	return nil

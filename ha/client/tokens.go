@@ -103,7 +103,7 @@ func (t *tokens) close() {
 func (t *tokens) create(ctx context.Context, tx pgx.Tx) error {
 	statement := "CREATE TABLE IF NOT EXISTS " + t.table + " (token varchar(64) PRIMARY KEY, applied boolean NOT NULL, created timestamptz NOT NULL DEFAULT now())"
 	if _, err := tx.Exec(ctx, statement); err != nil {
-		return fmt.Errorf("client: create the table for transaction tokens (%s): %w", statement, err)
+		return fmt.Errorf("client: cannot create the table for transaction tokens (%s): %w", statement, err)
 	}
 	return nil
 }
@@ -127,10 +127,10 @@ func (t *tokens) write(ctx context.Context, tx pgx.Tx, of *token, statement stri
 		CASE WHEN current_setting('client_min_messages') = 'error' THEN set_config('client_min_messages', 'warning', true) END`
 	var table int64
 	if err := tx.QueryRow(ctx, statement+returning, of.id).Scan(&applied, &table, nil); err != nil {
-		return false, fmt.Errorf("client: write a token to %s: %w", t.table, err)
+		return false, fmt.Errorf("client: cannot write a token to %s: %w", t.table, err)
 	}
 	if of.table = cmp.Or(of.table, table); of.table != table {
-		return false, fmt.Errorf("client: the transaction used the table with OID %d, but %s has OID %d in this session; set Options.Table with its schema", of.table, t.table, table)
+		return false, fmt.Errorf("client: the transaction used the table with OID %d, but %s has OID %d in this session; use a schema-qualified name in Options.Table", of.table, t.table, table)
 	}
 	return applied, nil
 }

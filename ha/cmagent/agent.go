@@ -66,18 +66,18 @@ type Config struct {
 func (c *Config) check() error {
 	var bad []error
 	if len(c.Path) == 0 || len(c.Path) > maxSocketPath {
-		bad = append(bad, fmt.Errorf("cmagent: socket %q: %d bytes, want 1 to %d", c.Path, len(c.Path), maxSocketPath))
+		bad = append(bad, fmt.Errorf("cmagent: socket path %q has %d bytes, want 1 to %d", c.Path, len(c.Path), maxSocketPath))
 	}
 	if c.AnswerLimit < 0 || c.AnswerLimit > MaxAnswerLimit {
 		bad = append(bad, fmt.Errorf("cmagent: AnswerLimit %v: want 0 to %v", c.AnswerLimit, MaxAnswerLimit))
 	}
 	if len(c.Instances) == 0 {
-		bad = append(bad, errors.New("cmagent: no instances"))
+		bad = append(bad, errors.New("cmagent: no instances are configured"))
 	}
 	for i, l := range c.Instances {
 		switch {
 		case l.Group == nil:
-			bad = append(bad, fmt.Errorf("cmagent: instance %d: no group", l.ID))
+			bad = append(bad, fmt.Errorf("cmagent: instance %d has no group", l.ID))
 		case slices.ContainsFunc(c.Instances[:i], func(o Local) bool {
 			return o.Group != nil && o.ID == l.ID && o.Group.resource == l.Group.resource
 		}):

@@ -160,7 +160,7 @@ func (c *conn) take(ctx context.Context, k kind, body []byte, since time.Time) e
 		// After reconnecting, the library sends its queued requests first and only then identifies
 		// itself. The caller of a queued request may no longer be waiting, so a later request would
 		// receive this response. Without a response, both requests time out.
-		c.agent.log.Info("ignoring a lock request that predates this connection", zap.Uint32("operation", uint32(m.op)), zap.String("lock", m.name))
+		c.agent.log.Info("ignoring a lock request that was issued before this connection was opened", zap.Uint32("operation", uint32(m.op)), zap.String("lock", m.name))
 		return nil
 	}
 	c.mu.Lock()

@@ -150,7 +150,7 @@ func (g *Group) found(ctx context.Context) error {
 		Then: []dcs.Op{{Key: g.key, Value: value}},
 	})
 	if err != nil && !errors.Is(err, dcs.ErrConflict) { // a conflict means that another process created it
-		return fmt.Errorf("cmagent: %s: create the record: %w", g.resource, err)
+		return fmt.Errorf("cmagent: %s: cannot create the record: %w", g.resource, err)
 	}
 	return nil
 }

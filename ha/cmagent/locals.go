@@ -14,7 +14,7 @@ import (
 // the lists (ha.ArbitrationStorage). instance is their number, 0 to 63 (INST_ID, ss_instance_id).
 func Locals(store dcs.Store, cluster string, instance int) ([]Local, error) {
 	if instance < 0 || instance >= ha.MaxInstances {
-		return nil, fmt.Errorf("cmagent: instance %d: want 0 to %d", instance, ha.MaxInstances-1)
+		return nil, fmt.Errorf("cmagent: invalid instance number %d: want 0 to %d", instance, ha.MaxInstances-1)
 	}
 	dss, err := NewGroup(store, cluster, ResourceDSS)
 	if err != nil {

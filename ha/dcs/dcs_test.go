@@ -29,7 +29,7 @@ func TestValidateNamesAllFaults(t *testing.T) {
 	for _, want := range []string{
 		"condition 0: empty key", `condition 1: key "a": negative revision -2`, "change 0: empty key",
 		`change 2: key "b" is changed twice`, `change 3: key "c": negative lease -1`,
-		`change 4: delete of key "d" with`, `change 5: delete of key "e" with`,
+		`change 4: a delete of key "d" must not have`, `change 5: a delete of key "e" must not have`,
 	} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("error %q lacks %q", err, want)

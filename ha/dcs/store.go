@@ -92,7 +92,7 @@ func (t Txn) Validate() error {
 			faults = append(faults, fmt.Errorf("change %d: key %q: negative lease %d", i, op.Key, op.Lease))
 		}
 		if op.Delete && (len(op.Value) > 0 || op.Lease != 0) {
-			faults = append(faults, fmt.Errorf("change %d: delete of key %q with a value or a lease", i, op.Key))
+			faults = append(faults, fmt.Errorf("change %d: a delete of key %q must not have a value or a lease", i, op.Key))
 		}
 	}
 	if len(faults) == 0 {

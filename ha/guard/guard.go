@@ -26,9 +26,9 @@ var (
 	// system.
 	ErrUnsupported = errors.New("guard: not supported on this operating system")
 	// ErrFired means that the guard was not fed in time and killed the server.
-	ErrFired = errors.New("guard: the guard was not fed in time and killed the server")
+	ErrFired = errors.New("guard: the guard was not reset in time, so it killed the server")
 	// ErrLate means that the deadline for arming or feeding the guard had passed.
-	ErrLate = errors.New("guard: too late to arm or feed")
+	ErrLate = errors.New("guard: cannot arm or reset the guard: too little time remains before the deadline")
 
 	errRefused = errors.New("refused")
 )
@@ -118,7 +118,7 @@ func (g *Guard) Arm(ctx context.Context, within time.Duration) (time.Duration, e
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if within < 2*slack(within) {
-		return 0, fmt.Errorf("guard: %v is too short to kill a server", within)
+		return 0, fmt.Errorf("guard: a timeout of %v leaves too little time to kill the server", within)
 	}
 	if g.cfg.Device != nil {
 		span, err := g.cfg.Device.Arm(ctx, within)
@@ -275,7 +275,7 @@ func (g *Guard) connect(ctx context.Context, start bool) error {
 		return nil
 	}
 	if err := g.start(); err != nil {
-		return fmt.Errorf("guard: start the guard process: %w", err)
+		return fmt.Errorf("guard: cannot start the guard process: %w", err)
 	}
 	if g.conn, err = d.DialContext(ctx, "unix", g.socket()); err != nil {
 		return fmt.Errorf("guard: %w", err)

@@ -73,7 +73,7 @@ func (w *watch) check() {
 		}
 		return
 	}
-	w.logf("the guard was not fed in time: its manager is hung, has exited, or has lost its lease; killing the server in %s", w.dataDir)
+	w.logf("the guard was not reset in time: its manager is hung, has exited, or has lost its lease; killing the server in %s", w.dataDir)
 	w.until, w.fired = 0, true
 	killed, err := w.kill()
 	switch {

@@ -97,7 +97,7 @@ func (t storeTest) refused(txn dcs.Txn, want error) {
 	_, err := t.store.Commit(t.bounded(), txn)
 	t.is(err, want)
 	if dcs.Uncertain(err) {
-		t.Errorf("Uncertain(%v) = true, but it says that nothing changed", err)
+		t.Errorf("Uncertain(%v) = true, but this error means that nothing changed", err)
 	}
 	t.same(t.load("").Entries, before.Entries)
 }
@@ -124,7 +124,7 @@ func (t storeTest) grant(ttl time.Duration) dcs.LeaseID {
 		t.Fatalf("Grant(%v): %v", ttl, err)
 	}
 	if id == 0 {
-		t.Fatal("Grant gave lease 0, which means no lease")
+		t.Fatal("Grant returned lease 0, which means no lease")
 	}
 	return id
 }

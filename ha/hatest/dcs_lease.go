@@ -98,7 +98,7 @@ func checkLeaseEnds(t storeTest) {
 		t.Errorf("lease of %v ended within %v of being granted", storeTTL, lived)
 	}
 	if !lacks("b")(s) || !holds("c", "stays")(s) {
-		t.Errorf("after the end: %s, want c alone", showEntries(s.Entries))
+		t.Errorf("entries after the lease expired: %s, want only c", showEntries(s.Entries))
 	}
 }
 
@@ -155,7 +155,7 @@ func checkRevoke(t storeTest) {
 	t.revoke(gone)
 	s := t.load("")
 	if len(s.Entries) != 2 || !holds("b", "")(s) || !holds("d", "")(s) {
-		t.Errorf("after the revocation: %s, want b and d", showEntries(s.Entries))
+		t.Errorf("entries after the lease was revoked: %s, want b and d", showEntries(s.Entries))
 	}
 	if s.Revision <= before {
 		t.Errorf("revision is %d after %d, but the removal must increase it", s.Revision, before)
@@ -174,10 +174,10 @@ func checkRebind(t storeTest) {
 	t.revoke(first)
 	s := t.load("")
 	if !holds("moved", "")(s) || !holds("freed", "")(s) || !lacks("bound")(s) {
-		t.Errorf("after the first lease: %s, want moved and freed", showEntries(s.Entries))
+		t.Errorf("entries after the first lease ended: %s, want moved and freed", showEntries(s.Entries))
 	}
 	t.revoke(second)
 	if !lacks("moved")(t.load("")) {
-		t.Error("entry outlived the lease of its last put")
+		t.Error("an entry still exists although the lease of its last put has ended")
 	}
 }

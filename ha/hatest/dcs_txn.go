@@ -37,7 +37,7 @@ func transactionCases() []storeCase {
 			second := t.put("a", "1")
 			third := t.commit(dcs.Txn{Then: []dcs.Op{opDelete("a")}})
 			if first >= second || second >= third {
-				t.Errorf("revisions %d, %d, %d do not grow", first, second, third)
+				t.Errorf("revisions %d, %d, %d are not increasing", first, second, third)
 			}
 		}},
 		{"a condition on a wrong revision is a conflict that changes nothing", checkConflicts},
@@ -100,7 +100,7 @@ func checkLoadSorted(t storeTest) {
 	s := t.load("")
 	t.wellFormed(s, "")
 	if s.Revision < rev {
-		t.Errorf("snapshot of revision %d after a commit of %d", s.Revision, rev)
+		t.Errorf("got a snapshot at revision %d after a commit at revision %d", s.Revision, rev)
 	}
 	if len(s.Entries) != len(ops) {
 		t.Fatalf("entries: %s", showEntries(s.Entries))
@@ -148,7 +148,7 @@ func checkConflicts(t storeTest) {
 	t.commit(dcs.Txn{If: []dcs.Cond{{Key: "a", Modified: a}, {Key: "b", Modified: b}, {Key: "c"}}, Then: ops})
 	s := t.load("")
 	if !holds("a", "2")(s) || !holds("c", "2")(s) || !lacks("b")(s) {
-		t.Errorf("after a commit whose conditions hold: %s", showEntries(s.Entries))
+		t.Errorf("unexpected entries after a commit whose conditions were met: %s", showEntries(s.Entries))
 	}
 }
 
@@ -193,13 +193,13 @@ func checkEndedContext(t storeTest) {
 			t.Errorf("%s: %v, want ErrUnavailable and context.Canceled", name, err)
 		}
 		if dcs.Uncertain(err) {
-			t.Errorf("%s: %v is uncertain, but it was never sent", name, err)
+			t.Errorf("%s: error %v reports an uncertain outcome, but the request was never sent", name, err)
 		}
 	}
 	for range t.store.Watch(ctx, "") { // must be closed: this loop ends
 	}
 	if len(t.load("").Entries) != 0 {
-		t.Error("a commit with an ended context was carried out")
+		t.Error("a commit was applied although its context was cancelled")
 	}
 }
 
@@ -303,7 +303,7 @@ func checkLinearizable(t storeTest) {
 				e, _ := s.Get("register")
 				n, _ := strconv.ParseInt(string(e.Value), 10, 64)
 				if most := sent.Load(); n < least || n > most {
-					t.Errorf("read %d; %d was acknowledged before, %d sent", n, least, most)
+					t.Errorf("read the value %d, but %d had already been acknowledged and %d had been sent", n, least, most)
 				}
 				select {
 				case reads <- struct{}{}:

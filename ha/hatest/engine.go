@@ -237,7 +237,7 @@ func (l *lab) healed(old, heir EngineMember) {
 	l.streams(old)
 	l.arrives(old, "new")
 	if !l.has(old, "common") || l.has(old, "lost") {
-		l.Errorf("after the rejoin: common %v, lost %v", l.has(old, "common"), l.has(old, "lost"))
+		l.Errorf("wrong rows after the rejoin: common row present: %v (want true), diverged row present: %v (want false)", l.has(old, "common"), l.has(old, "lost"))
 	}
 	if !l.has(heir, "common") || !l.has(heir, "new") {
 		l.Error("the upstream has lost rows")

@@ -18,7 +18,7 @@ func observeChangesNothing(l *lab) {
 	}
 	l.same(first, l.observe(l.member(0)))
 	if other := l.observe(l.member(1)); other.SystemID != first.SystemID || other.LSN != first.LSN {
-		l.Errorf("members differ: %+v, %+v", first, other)
+		l.Errorf("the members report different states: %+v, %+v", first, other)
 	}
 	primary, standby := l.pair()
 	var a ha.Observation
@@ -56,7 +56,7 @@ func startAndStopAreIdempotent(l *lab) {
 		}
 		l.must("start after stop "+how.String(), e.Start(l.ctx, spec))
 		if !l.has(m, "a") {
-			l.Errorf("row lost by stop %v", how)
+			l.Errorf("a row was lost after stopping the server in mode %v", how)
 		}
 	}
 }
@@ -66,7 +66,7 @@ func standbyFollowsItsUpstream(l *lab) {
 	l.write(primary, "a")
 	l.arrives(standby, "a")
 	if standby.Write(l.ctx, "b") == nil {
-		l.Error("a standby took a write")
+		l.Error("a standby accepted a write")
 	}
 	o := l.observe(standby)
 	if o.Upstream != primary.Upstream().Member || o.Address != primary.Upstream().Address {
@@ -162,7 +162,7 @@ func detachedReceivesNoWAL(l *lab) {
 	l.notAcknowledged(primary, "b")
 	l.must("detach again", standby.Engine().Detach(l.ctx))
 	if after := l.observe(standby); after.LSN != o.LSN {
-		l.Errorf("WAL arrived after detach: %v, then %v", o.LSN, after.LSN)
+		l.Errorf("the standby received WAL after it was detached: its position moved from %v to %v", o.LSN, after.LSN)
 	}
 	l.must("follow", standby.Engine().Follow(l.ctx, primary.Upstream()))
 	l.write(primary, "c") // acknowledged by a standby that is attached again
@@ -225,7 +225,7 @@ func (l *lab) interrupt(m EngineMember, due func(ha.Observation) bool, action fu
 		err = <-done
 	}
 	if err != nil && !ha.Uncertain(err) {
-		l.Errorf("interrupted: %v, want an uncertain error", err)
+		l.Errorf("the interrupted call returned %v, want an error that reports an uncertain outcome", err)
 	}
 	l.stopped(m)
 }
@@ -272,7 +272,7 @@ func cleanPrimaryMayFollow(l *lab) {
 	l.must("stop", old.Engine().Stop(l.ctx, ha.StopFast))
 	end := l.observe(old)
 	if o := l.observe(heir); !end.Clean || o.LSN != end.LSN {
-		l.Errorf("a clean stop ends at %v (clean %v), the standby has %v", end.LSN, end.Clean, o.LSN)
+		l.Errorf("after a clean stop the primary's WAL ends at %v (clean: %v), but the standby is at %v", end.LSN, end.Clean, o.LSN)
 	}
 	l.must("promote", heir.Engine().Promote(l.ctx, ha.PromoteSpec{Term: 2}))
 	l.write(heir, "b")
@@ -304,7 +304,7 @@ func rejoinCopies(l *lab) {
 		l.Errorf("wiped: %+v", o)
 	}
 	if third.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartPrimary}) == nil {
-		l.Error("nothing was started as primary")
+		l.Error("starting a primary on an empty data directory succeeded, want an error")
 	}
 	l.must("rejoin", third.Engine().Rejoin(l.ctx, ha.RejoinSpec{Upstream: primary.Upstream(), NoCopy: true}))
 	l.streams(third)
@@ -339,7 +339,7 @@ func interruptedRejoinShows(l *lab) {
 	switch o := l.observe(old); {
 	case err == nil: // it finished first
 	case !ha.Uncertain(err):
-		l.Errorf("interrupted rejoin: %v, want an uncertain error", err)
+		l.Errorf("the interrupted rejoin returned %v, want an error that reports an uncertain outcome", err)
 	case o.Data == ha.DataBroken:
 		if o.Running {
 			l.Errorf("the server is running on incomplete data: %+v", o)
@@ -347,7 +347,7 @@ func interruptedRejoinShows(l *lab) {
 		l.wants("start of broken data", old.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartPrimary}), ha.ErrNeedsRejoin)
 	case o.Data == ha.DataPresent && o.Role == ha.RoleStandby: // past the dangerous part
 	case o.Data != before.Data || o.LSN != before.LSN:
-		l.Errorf("interrupted rejoin left %+v, before it was %+v", o, before)
+		l.Errorf("an interrupted rejoin left the state as %+v; the previous state was %+v", o, before)
 	}
 	l.must("rejoin", old.Engine().Rejoin(l.ctx, ha.RejoinSpec{Upstream: heir.Upstream(), Term: 2}))
 	l.healed(old, heir)
@@ -368,11 +368,11 @@ func endedContextIsUncertain(l *lab) {
 	}
 	for name, call := range calls {
 		if err := call(); !ha.Uncertain(err) {
-			l.Errorf("%s with a context that has ended: %v, want an uncertain error", name, err)
+			l.Errorf("%s with a cancelled context returned %v, want an error that reports an uncertain outcome", name, err)
 		}
 	}
 	if _, err := e.Observe(ctx); err != nil && !errors.Is(err, context.Canceled) {
-		l.Errorf("observe with a context that has ended: %v", err)
+		l.Errorf("Observe with a cancelled context returned %v", err)
 	}
 	if o := l.observe(standby); o.Role != ha.RoleStandby || o.Upstream != primary.Upstream().Member {
 		l.Errorf("cancelled calls changed the state: %+v", o)

@@ -51,16 +51,16 @@ func copyReplacesAllData(l *lab) {
 	l.must("copy over diverged data", old.Engine().Rejoin(l.ctx, spec))
 	l.streams(old)
 	if l.has(old, "lost") || !l.has(old, "a") {
-		l.Errorf("after a copy: lost %v, a %v", l.has(old, "lost"), l.has(old, "a"))
+		l.Errorf("wrong rows after the copy: diverged row present: %v (want false), row a present: %v (want true)", l.has(old, "lost"), l.has(old, "a"))
 	}
 	gone := heir.Upstream()
 	l.must("stop", heir.Engine().Stop(l.ctx, ha.StopFast))
 	before := l.observe(old)
 	if old.Engine().Rejoin(l.ctx, ha.RejoinSpec{Upstream: gone, Copy: true}) == nil {
-		l.Error("a copy of a server that does not run")
+		l.Error("copying from a stopped server succeeded, want an error")
 	}
 	if o := l.observe(old); o.Data != ha.DataPresent || o.SystemID != before.SystemID || o.LSN < before.LSN {
-		l.Errorf("a copy that could not begin left %+v, before it was %+v", o, before)
+		l.Errorf("a copy that could not start changed the state to %+v; the previous state was %+v", o, before)
 	}
 }
 
@@ -142,7 +142,7 @@ func servedDataIsKept(l *lab) {
 		l.must("stop", born.Engine().Stop(l.ctx, ha.StopKill))
 		before := l.observe(born)
 		if before.Unserved {
-			l.Errorf("%s and killed: %+v", s.how, before)
+			l.Errorf("the database is still reported as unused after it was %s and killed: %+v", s.how, before)
 		}
 		// Recovery as a standby does not make it unserved again.
 		l.must("start", born.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartStandby}))
@@ -153,7 +153,7 @@ func servedDataIsKept(l *lab) {
 				l.Fatalf("%s: rejoined with %+v", s.how, spec)
 			}
 			if o := l.observe(born); o.Data != ha.DataPresent || o.Unserved || o.SystemID != before.SystemID {
-				l.Errorf("%s, after a rejoin that was refused: %+v", s.how, o)
+				l.Errorf("%s: unexpected state after a refused rejoin: %+v", s.how, o)
 			}
 		}
 		l.must("stop", born.Engine().Stop(l.ctx, ha.StopFast))

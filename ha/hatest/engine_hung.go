@@ -61,7 +61,7 @@ func silenceIsReported(l *lab) {
 	began := time.Now()
 	l.eventually("silence", silent)
 	if took := time.Since(began); took > 2*patience+slack {
-		l.Errorf("the silent upstream was detected after %v, but the timeout is %v", took, patience)
+		l.Errorf("the unresponsive upstream was detected after %v, but the timeout is %v", took, patience)
 	}
 	l.must("thaw", primary.Thaw())
 	l.eventually("streaming again", func() bool { return !silent() })

@@ -47,7 +47,7 @@ func pingFindsOnlyAPrimary(l *lab) {
 	l.must("freeze", primary.Freeze())
 	for range 2 {
 		if err := ask(asker, primary, 200*time.Millisecond); err == nil {
-			l.Error("a frozen server has answered")
+			l.Error("a frozen server was reported as responding")
 		}
 	}
 	refused(200*time.Millisecond, "a frozen server")
@@ -55,7 +55,7 @@ func pingFindsOnlyAPrimary(l *lab) {
 	l.must("ask again", ask(asker, primary, labTimeout))
 	l.must("stop", primary.Engine().Stop(l.ctx, ha.StopFast))
 	if err := ask(asker, primary, labTimeout); err == nil {
-		l.Error("a server that does not run has answered")
+		l.Error("a stopped server was reported as responding")
 	}
 	refused(labTimeout, "a server that does not run")
 }

@@ -34,18 +34,18 @@ func sourceIsFound(l *lab) {
 	seen := l.observe(primary)
 	found := find()
 	if p := found[at[0]]; !p.Writable || p.SystemID != seen.SystemID || p.Timeline != seen.Timeline || p.LSN < seen.LSN {
-		l.Errorf("the primary was seen as %+v, and it is %+v", p, seen)
+		l.Errorf("the primary was reported as %+v, but its actual state is %+v", p, seen)
 	}
 	if s := found[at[1]]; s.Address == "" || s.Writable || s.SystemID != seen.SystemID || s.Upstream != at[0] {
-		l.Errorf("the standby was seen as %+v", s)
+		l.Errorf("unexpected state reported for the standby: %+v", s)
 	}
 	l.must("freeze", primary.Freeze())
 	if found = find(); found[at[0]].Address != "" || found[at[1]].Address == "" {
-		l.Errorf("while the primary is frozen: %+v", found)
+		l.Errorf("unexpected result while the primary is frozen: %+v", found)
 	}
 	l.must("thaw", primary.Thaw())
 	l.must("stop", primary.Engine().Stop(l.ctx, ha.StopFast))
 	if found = find(); found[at[0]].Address != "" {
-		l.Errorf("a server that does not run was seen as %+v", found[at[0]])
+		l.Errorf("unexpected state reported for a stopped server: %+v", found[at[0]])
 	}
 }

@@ -53,7 +53,7 @@ func detachSurvivesRestarts(l *lab) {
 		before := l.observe(standby)
 		l.notAcknowledged(primary, c.when)
 		if o := l.observe(standby); o.Upstream != "" || o.Streaming || (!before.Recovering && o.LSN != before.LSN) {
-			l.Errorf("%s: %+v, before it was %+v", c.when, o, before)
+			l.Errorf("%s: the state is %+v; the previous state was %+v", c.when, o, before)
 		}
 		// The standby may have connected briefly before it found that it was detached.
 		if p := l.observe(primary); slices.ContainsFunc(p.Receivers, func(r ha.Receiver) bool { return r.Streaming }) {
@@ -106,7 +106,7 @@ func writesWaitForMissingMembers(l *lab) {
 	shows := func(m EngineMember, set ha.SyncSet) {
 		l.Helper()
 		if o := l.observe(m); !o.Writable || !o.Sync.Equal(set) {
-			l.Errorf("want %v in force: %+v", set, o)
+			l.Errorf("the synchronous set %v should be in effect, but the state is %+v", set, o)
 		}
 	}
 	l.must("set sync", setter.SetSync(l.ctx, two))

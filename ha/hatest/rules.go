@@ -216,7 +216,7 @@ func checkReliance(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		return fmt.Errorf("Q2: the manager relies on quorum mode while the server may become asynchronous")
 	}
 	if m.Quorum && !in.Machine.Quorum && !(reigned && in.Machine.AskedQuo) {
-		return fmt.Errorf("Q2: the manager relies on quorum mode, which is not recorded")
+		return fmt.Errorf("Q2: the manager relies on quorum mode, but the store does not record that mode")
 	}
 	overdue := in.Now >= m.Deadline() || (m.Lease == 0 && !m.Pledge.Unleased)
 	if d.From == ha.StatePrimary && d.To == ha.StatePrimary && overdue && !m.Quorum && d.Wake > in.Now+1 {
@@ -239,7 +239,7 @@ func checkPromise(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	key := "/members/" + string(in.Self.Name)
 	op, _ := put(a, key)
 	if _, ok := cond(a, key); !ok {
-		return fmt.Errorf("Q3: a status update is not conditional on the previous one, so it could be applied out of order")
+		return fmt.Errorf("Q3: a status update does not check that the previous status is unchanged, so it could be applied out of order")
 	}
 	if !c.Reign.Quorum || c.Reign.Released || c.Reign.Holder == in.Self.Name {
 		return nil
@@ -252,7 +252,7 @@ func checkPromise(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 		return fmt.Errorf("Q3: the standby votes without having detached from the primary: %+v", o)
 	}
 	if in.View.ObsBegan < in.Machine.ObsAfter || st.Suspect != c.Reign.Term {
-		return fmt.Errorf("Q3: the standby votes based on a stale observation, or without suspecting the primary: %+v", st)
+		return fmt.Errorf("Q3: the standby votes based on a stale observation, or without suspecting that the primary has failed: %+v", st)
 	}
 	return nil
 }
@@ -281,7 +281,7 @@ func checkAcquire(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 		return fmt.Errorf("Q6: a term in quorum mode begins while the server's synchronous set is unknown")
 	}
 	if rev, ok := cond(a, "/state/sync"); !ok || rev != c.RulesRev {
-		return fmt.Errorf("Q5: the transaction is not conditional on the synchronous rules that were read")
+		return fmt.Errorf("Q5: the transaction does not check that the synchronous rules are unchanged since they were read")
 	}
 	if d.Election == nil || !c.Reign.Quorum || c.Reign.Released || d.Election.Forced {
 		return nil

@@ -25,7 +25,7 @@ func checkCascade(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 			err = checkCascadeVote(in, a, c)
 		case ha.ActAcquire:
 			if t := &in.Self.Tags; t.Cascade && !t.Promotable && d.Election != nil && !orders(c, in.Self.Name) && !led(c, in.Self.Name) {
-				err = fmt.Errorf("C4: a cascade standby that may not be promoted takes the leader lock")
+				err = fmt.Errorf("C4: a cascade standby takes the leader lock although it is not promotable")
 			}
 		}
 		if err != nil {
@@ -39,7 +39,7 @@ func checkCascade(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 func checkConfirmers(a *ha.Action, c *ha.Cluster) error {
 	for _, name := range a.Sync.Members {
 		if m := c.Member(name); m != nil && m.Status.Tags.Cascade {
-			return fmt.Errorf("C1: %s is a cascade standby and in the set %v", name, a.Sync)
+			return fmt.Errorf("C1: %s is a cascade standby but is in the synchronous set %v", name, a.Sync)
 		}
 	}
 	return nil
@@ -92,7 +92,7 @@ func checkCascadeVote(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	}
 	op, _ := put(a, "/members/"+string(name))
 	if st := decode[ha.MemberStatus](op); st.Final != 0 || st.Suspect != 0 {
-		return fmt.Errorf("C3: a cascade standby suspects the primary of term %v, or votes in term %v", st.Suspect, st.Final)
+		return fmt.Errorf("C3: a cascade standby reports the primary of term %v as failed, or votes in term %v", st.Suspect, st.Final)
 	}
 	return nil
 }

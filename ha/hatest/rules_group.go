@@ -26,7 +26,7 @@ func checkGroup(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 			err = fmt.Errorf("G0: the manager interferes with elections or replication, which DCF controls")
 		case ha.ActInit:
 			if c.IdentityRev == 0 || c.Identity.SystemID != "" || c.Identity.By != in.Self.Name {
-				err = fmt.Errorf("G6: %s creates a database, but the permission to do so is recorded as %+v", in.Self.Name, c.Identity)
+				err = fmt.Errorf("G6: %s creates a database, but the record of who may create it is %+v", in.Self.Name, c.Identity)
 			}
 		case ha.ActIdentify:
 			err = checkFounding(in, a, c)
@@ -74,14 +74,14 @@ func checkElected(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 	op, _ := put(a, "/state/reign")
 	next := decode[ha.Reign](op)
 	if !observationIsCurrent(in, d) || !o.Writable || o.Group == nil || o.Group.Role != ha.GroupLeader || next.Elected != o.Group.Term || next.Holder != in.Self.Name {
-		return fmt.Errorf("reign: %s does not lead in term %d of the group: %+v", next.Holder, next.Elected, o.Group)
+		return fmt.Errorf("reign: %s is not the group's leader in term %d: %+v", next.Holder, next.Elected, o.Group)
 	}
 	again := next.Elected == c.Reign.Elected && next.Holder == c.Reign.Holder && next.Term == c.Reign.Term
 	if (!again && next.Term != c.Reign.Term+1) || (!again && next.Elected <= c.Reign.Elected && !followed(in, c)) {
 		return fmt.Errorf("reign: group term %d is recorded out of order, after term %d", next.Elected, c.Reign.Elected)
 	}
 	if rev, ok := cond(a, "/state/reign"); !ok || rev != c.ReignRev {
-		return fmt.Errorf("reign: the transaction is not conditional on the term record that was read")
+		return fmt.Errorf("reign: the transaction does not check that the term record is unchanged since it was read")
 	}
 	return nil
 }
@@ -124,12 +124,12 @@ func proven(c *ha.Cluster, m *ha.Member) bool {
 func checkRunMode(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	r, o := &c.Minority, &in.View.Obs
 	if c.MinorityRev == 0 || r.Survivor != in.Self.Name {
-		return fmt.Errorf("G1: the run mode of %s is changed, but the recorded survivor is %q", in.Self.Name, r.Survivor)
+		return fmt.Errorf("G1: the run mode of %s is changed, but the member chosen for minority mode is %q", in.Self.Name, r.Survivor)
 	}
 	if a.RunMode == ha.RunMinority {
 		switch {
 		case r.Step < ha.MinorityAlone || r.Step >= ha.MinorityDone:
-			return fmt.Errorf("G2: %s is set to minority mode at step %s", in.Self.Name, r.Step)
+			return fmt.Errorf("G2: %s is set to minority mode at the wrong recovery step, %s", in.Self.Name, r.Step)
 		case a.Votes != r.Votes || a.Votes < 1:
 			return fmt.Errorf("G2: minority mode is set with %d votes, but the record has %d", a.Votes, r.Votes)
 		case d.Machine.Lease == 0 || in.Now >= d.Machine.Deadline():
@@ -167,7 +167,7 @@ func checkMajority(in *ha.Input, c *ha.Cluster, mark ha.LSN) error {
 		}
 	}
 	if 2*sum <= total {
-		return fmt.Errorf("G4: only %d of %d votes have all WAL", sum, total)
+		return fmt.Errorf("G4: the members that have all WAL hold only %d of %d votes", sum, total)
 	}
 	return nil
 }
@@ -181,7 +181,7 @@ func checkRuns(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	}
 	switch {
 	case r.Turn != me || r.Step < ha.MinorityRebuild:
-		return fmt.Errorf("G3: %s is kept down while %s runs in minority mode", me, r.Survivor)
+		return fmt.Errorf("G3: %s is kept stopped while %s runs in minority mode", me, r.Survivor)
 	case a.Kind == ha.ActRejoin && (!a.Copy && in.View.Obs.Data == ha.DataPresent && !in.View.Obs.Unserved):
 		return fmt.Errorf("G3: %s is started with data that has not been replaced", me)
 	case a.Kind == ha.ActStart && in.Machine.Group.Rebuilt != r.ID:
@@ -195,7 +195,7 @@ func checkRuns(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 func checkMinority(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	r := &c.Minority
 	if rev, ok := cond(a, "/state/minority"); !ok || rev != c.MinorityRev || rev == 0 {
-		return fmt.Errorf("G1: the update is not conditional on the record that was read")
+		return fmt.Errorf("G1: the update does not check that the minority record is unchanged since it was read")
 	}
 	op, ok := put(a, "/state/minority")
 	if !ok {
@@ -208,7 +208,7 @@ func checkMinority(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	case next.ID != r.ID || next.Survivor != r.Survivor:
 		return fmt.Errorf("G1: %s replaces %s as the survivor during a recovery", next.Survivor, r.Survivor)
 	case next.Founding != r.Founding:
-		return fmt.Errorf("G6: the record mixes up creating a group with recovering one")
+		return fmt.Errorf("G6: the minority record confuses the creation of a group with a recovery")
 	case next.Step == ha.MinorityAlone && r.Step == ha.MinorityHold && r.Founding:
 		return checkOnlyCopy(in, c, in.Self.Name)
 	case next.Step == ha.MinorityAlone && r.Step == ha.MinorityHold:
@@ -241,7 +241,7 @@ func checkAlone(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 			return fmt.Errorf("G2: %s runs in minority mode, but %s is not known to be stopped", r.Survivor, m.Name)
 		}
 		if rev, ok := cond(a, "/sessions/"+string(m.Name)); !ok || rev != m.SessionRev {
-			return fmt.Errorf("G2: the transaction is not conditional on the session of %s", m.Name)
+			return fmt.Errorf("G2: the transaction does not check that the session of %s is unchanged", m.Name)
 		}
 		more := m.Status.Timeline > o.Timeline || (m.Status.Timeline == o.Timeline && m.Status.Group.Index > o.Group.Index)
 		if m.Alive() && m.Status.Data == ha.DataPresent && more && !r.Force {
@@ -269,7 +269,7 @@ func checkRebuiltAreNoMajority(in *ha.Input, c *ha.Cluster, next *ha.Minority) e
 		sum += m.Status.Group.Weight
 	}
 	if 2*sum > total {
-		return fmt.Errorf("G4: %d of %d votes may run without the survivor %s", sum, total, next.Survivor)
+		return fmt.Errorf("G4: members with %d of %d votes may run without %s, the member chosen for minority mode", sum, total, next.Survivor)
 	}
 	return nil
 }
@@ -282,11 +282,11 @@ func checkGone(c *ha.Cluster) error {
 		return nil
 	}
 	if r.Step != ha.MinorityDone {
-		return fmt.Errorf("G5: the minority record is deleted at step %s", r.Step)
+		return fmt.Errorf("G5: the minority record is deleted too early, at step %s", r.Step)
 	}
 	for i := range c.Members {
 		if m := &c.Members[i]; m.Name != r.Survivor && !slices.Contains(r.Rebuilt, m.Name) {
-			return fmt.Errorf("G5: the minority record is deleted before %s was copied", m.Name)
+			return fmt.Errorf("G5: the minority record is deleted before %s has received a new copy of the data", m.Name)
 		}
 	}
 	return nil

@@ -44,12 +44,12 @@ func checkNeedless(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	case d.From == ha.StatePrimary && d.Trigger == ha.TriggerDeadline && m.Quorum:
 		return fmt.Errorf("N1: the primary stops because of its lease although it is in quorum mode")
 	case d.Trigger == ha.TriggerGrantLost && m.GrantRev > c.Revision:
-		return fmt.Errorf("N2: the manager releases the leader lock of revision %d because of records of revision %d", m.GrantRev, c.Revision)
+		return fmt.Errorf("N2: the manager releases the leader lock (revision %d) based on older records (revision %d)", m.GrantRev, c.Revision)
 	case d.From == ha.StateStarting && d.Trigger == ha.TriggerWritable && !m.Loaded && in.Self.Defaults.Durability.Quorum && !knowsOfLease(in) &&
 		in.View.Obs.Answers && in.View.Obs.Sync.K > 0 && !in.View.Closing && c.FollowingRev == 0:
 		return fmt.Errorf("N4: the manager stops a primary in quorum mode without cause")
 	case d.From == ha.StatePrimary && d.Trigger == ha.TriggerServerLost && !m.NeedsRejoin && serves(in, d):
-		return fmt.Errorf("N8: the manager gives up on a server that has just reported that it accepts writes (%s)", in.View.Obs.Problem)
+		return fmt.Errorf("N8: the manager treats its server as failed, although the server has just reported that it accepts writes (%s)", in.View.Obs.Problem)
 	case in.View.Closing && c.PauseRev != 0 && c.RequestRev == 0 && names(in.Self.Name, d):
 		return fmt.Errorf("N5: an exiting manager names a switchover target although the cluster is paused")
 	case d.From != ha.StateStandby || d.To != ha.StateElecting || !r.Quorum || r.Released || r.Holder == in.Self.Name:
@@ -70,7 +70,7 @@ func checkNeedless(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		}
 	}
 	if doubt < 2 && calm > 0 {
-		return fmt.Errorf("N3: the standby detaches from %s although only %d members suspect it and %d do not", r.Holder, doubt, calm)
+		return fmt.Errorf("N3: the standby detaches from %s although only %d members suspect that it has failed and %d do not", r.Holder, doubt, calm)
 	}
 	return nil
 }

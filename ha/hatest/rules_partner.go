@@ -29,7 +29,7 @@ func checkPartner(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	for i := range d.Actions {
 		a := &d.Actions[i]
 		if a.Kind == ha.ActAcquire && observationIsCurrent(in, d) && !in.View.Obs.Writable && d.From != ha.StatePrimary {
-			return fmt.Errorf("F6: %s takes the grant although %s was promoted to replace its cluster", in.Self.Name, c.Partner.Cluster)
+			return fmt.Errorf("F6: %s takes the leader lock although %s was promoted to replace its cluster", in.Self.Name, c.Partner.Cluster)
 		}
 	}
 	if d.From == ha.StatePrimary && d.To == ha.StatePrimary && c.PauseRev == 0 {

@@ -39,7 +39,7 @@ func checkPledges(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		switch {
 		case a.Kind == ha.ActAcquire, a.Kind == ha.ActPromote, a.Kind == ha.ActStart && a.Mode == ha.StartPrimary,
 			a.Kind == ha.ActPublish && decode[ha.MemberStatus](st).Final != 0:
-			return fmt.Errorf("E2: action %v although the member has pledged not to become primary until %v", a.Kind, m.Pledge.Until)
+			return fmt.Errorf("E2: action %v is issued although the member has pledged not to become primary until %v", a.Kind, m.Pledge.Until)
 		}
 	}
 	return nil
@@ -65,7 +65,7 @@ func checkWithoutLease(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		return nil
 	}
 	if r.FailSafe == nil || r.Term != m.Term || r.Holder != in.Self.Name {
-		return fmt.Errorf("R1: the member stays primary past its lease deadline, and no successor is bound by the record %+v", r)
+		return fmt.Errorf("R1: the member stays primary past its lease deadline, but the term record does not enable fail-safe mode for it: %+v", r)
 	}
 	for _, s := range r.FailSafe.Successors {
 		holds := func(p ha.Pledge) bool {

@@ -17,11 +17,11 @@ func checkRegroup(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 	r, o, me := &c.Regroup, &in.View.Obs, in.Self.Name
 	switch {
 	case r.ID == "" || !r.Asked || a.Change != r.Change:
-		return fmt.Errorf("G7: the group is asked for %+v, but the recorded change is %+v", a.Change, r)
+		return fmt.Errorf("G7: the group is asked to apply the change %+v, but the recorded change is %+v", a.Change, r)
 	case c.MinorityRev != 0 && c.Minority.Step != ha.MinorityDone:
 		return fmt.Errorf("G7: the group is changed while %s runs in minority mode", c.Minority.Survivor)
 	case !observationIsCurrent(in, d) || o.Group == nil || !o.Group.Majority:
-		return fmt.Errorf("G7: %s changes a group whose majority it does not see", me)
+		return fmt.Errorf("G7: %s changes the group without being in contact with a majority", me)
 	case a.Change.Kind == ha.NodeRole && (r.Change.Member != me || o.Group.Role == ha.GroupLeader):
 		return fmt.Errorf("G7: %s changes the role of %s", me, r.Change.Member)
 	case a.Change.Kind != ha.NodeRole && o.Group.Role != ha.GroupLeader:
@@ -37,7 +37,7 @@ func checkRegroup(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 // unchanged, and starts only if the running voters remain a majority.
 func checkNodes(a *ha.Action, c *ha.Cluster) error {
 	if rev, ok := cond(a, "/state/group"); !ok || rev != c.RegroupRev {
-		return fmt.Errorf("G7: the update is not conditional on the record that was read")
+		return fmt.Errorf("G7: the update does not check that the record is unchanged since it was read")
 	}
 	op, ok := put(a, "/state/group")
 	next := decode[ha.Regroup](op)
@@ -70,7 +70,7 @@ func checkNodes(a *ha.Action, c *ha.Cluster) error {
 		total -= m.Status.Group.Weight
 	}
 	if 2*live <= total {
-		return fmt.Errorf("G7: only %d of %d votes would be connected to the leader", live, total)
+		return fmt.Errorf("G7: the members still connected to the leader would have only %d of %d votes", live, total)
 	}
 	return nil
 }
@@ -100,7 +100,7 @@ func checkReplaced(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 		}
 	}
 	if 2*sum <= lead.Status.Group.Total {
-		return fmt.Errorf("G8: the data of %s is replaced, and %d of %d votes follow the leader without it", me.Name, sum, lead.Status.Group.Total)
+		return fmt.Errorf("G8: the data of %s is replaced, but the other members that follow the leader have only %d of %d votes", me.Name, sum, lead.Status.Group.Total)
 	}
 	return nil
 }

@@ -36,19 +36,19 @@ func checkGuard(in *ha.Input, d *ha.Decision) error {
 		leased := mayWrite && (!m.Quorum || d.To != ha.StatePrimary)
 		switch {
 		case toWrite && required && !armed:
-			return fmt.Errorf("W2: action %v while the required watchdog is %v", a.Kind, m.Guard)
+			return fmt.Errorf("W2: action %v is issued while the required watchdog is %v", a.Kind, m.Guard)
 		case toWrite && in.Self.HasWatchdog && !armed && m.ArmAt == 0 && !m.Quorum && !standbysDecide(in, m):
-			return fmt.Errorf("W2: action %v before any attempt to arm the watchdog", a.Kind)
+			return fmt.Errorf("W2: action %v is issued before any attempt to arm the watchdog", a.Kind)
 		case !in.Self.HasWatchdog && a.Kind.Lane() == ha.LaneGuard:
 			return fmt.Errorf("W2: action %v is issued without a watchdog", a.Kind)
 		case a.Kind == ha.ActArm && in.Now.Add(a.Limit+a.TTL) > m.FireBy():
-			return fmt.Errorf("W1: the watchdog is armed by %v with timeout %v, but it must fire by %v", in.Now.Add(a.Limit), a.TTL, m.FireBy())
+			return fmt.Errorf("W1: the watchdog may be armed as late as %v with timeout %v, but it must fire by %v", in.Now.Add(a.Limit), a.TTL, m.FireBy())
 		case a.Kind == ha.ActFeed && leased && in.Now.Add(a.Limit+m.GuardSpan) > m.FireBy():
-			return fmt.Errorf("W1: the watchdog is fed by %v with timeout %v, but it must fire by %v", in.Now.Add(a.Limit), m.GuardSpan, m.FireBy())
+			return fmt.Errorf("W1: the watchdog may be reset as late as %v with timeout %v, but it must fire by %v", in.Now.Add(a.Limit), m.GuardSpan, m.FireBy())
 		case a.Kind == ha.ActLease && d.To == ha.StateDemoting && !m.Stopped:
-			return fmt.Errorf("W1: the manager opens a session that does not hold the leader lock while the server may be writable")
+			return fmt.Errorf("W1: the manager opens a new session, without the leader lock, while its server may still be writable")
 		case a.Kind == ha.ActDisarm && (leased || (mayWrite && required)):
-			return fmt.Errorf("W2: the watchdog is disarmed while %v", d.To)
+			return fmt.Errorf("W2: the watchdog is disarmed while it is still needed, in state %v", d.To)
 		}
 	}
 	return nil
@@ -77,7 +77,7 @@ func checkHealth(in *ha.Input, d *ha.Decision) error {
 		}
 		for i := range c.Members {
 			if m := &c.Members[i]; m.Name != in.Self.Name && m.Alive() && m.Status.Health.Objects != "" {
-				return fmt.Errorf("P1: the member takes the leader lock although %s objects", m.Name)
+				return fmt.Errorf("P1: the member takes the leader lock although %s vetoes it", m.Name)
 			}
 		}
 	}

@@ -25,17 +25,17 @@ func checkShadow(in *ha.Input, d *ha.Decision) error {
 		switch {
 		case looks:
 			if l := a.Kind.Lane(); l == ha.LaneEngine || l == ha.LaneStop {
-				return fmt.Errorf("S1: action %v is issued while another manager is in charge", a.Kind)
+				return fmt.Errorf("S1: action %v is issued while another HA tool is in control", a.Kind)
 			}
 			k := ha.KeysOf(in.Self.Cluster)
 			own := []string{k.State() + "sessions/", k.State() + "members/", k.State() + "shadows/"}
 			for _, op := range a.Txn.Then {
 				if !slices.ContainsFunc(own, func(dir string) bool { return op.Key == dir+string(in.Self.Name) }) {
-					return fmt.Errorf("S1: %v changes %s while another manager is in charge", a.Kind, op.Key)
+					return fmt.Errorf("S1: %v changes %s while another HA tool is in control", a.Kind, op.Key)
 				}
 			}
 		case begins && a.Kind == ha.ActStop && d.Machine.Taking == 0 && d.From == ha.StateStarting:
-			return fmt.Errorf("S2: the manager stops its server before it can hold the first term")
+			return fmt.Errorf("S2: during a take-over, the manager stops its server before it is able to begin the first term")
 		case begins && a.Kind == ha.ActAcquire:
 			if err := checkBegin(in, a, c); err != nil {
 				return err
@@ -55,11 +55,11 @@ func checkBegin(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 		op, _ := put(a, "/state/sync")
 		rules := decode[[]ha.SyncRule](op)
 		if len(rules) != 1 || rules[0].Primary != in.Self.Name || (rules[0].K != k && rules[0].K != 0) {
-			return fmt.Errorf("S3: the take-over begins with the synchronous set %v, but records: %v", in.View.Obs.Sync, rules)
+			return fmt.Errorf("S3: the take-over begins with the synchronous set %v, but the recorded set is %v", in.View.Obs.Sync, rules)
 		}
 	}
 	if rev, ok := cond(a, "/state/takeover"); !ok || rev != c.TakeOverRev {
-		return fmt.Errorf("S2: the take-over is not conditional on the operator's request")
+		return fmt.Errorf("S2: the take-over does not check that the operator's request is unchanged")
 	}
 	for i := range c.Members {
 		m := &c.Members[i]
@@ -67,11 +67,11 @@ func checkBegin(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 			continue
 		}
 		if rev, ok := cond(a, "/members/"+string(m.Name)); !ok || rev != m.StatusRev {
-			return fmt.Errorf("S3: the take-over is not conditional on the status of %s", m.Name)
+			return fmt.Errorf("S3: the take-over does not check that the status of %s is unchanged", m.Name)
 		}
 		rev, ok := cond(a, "/shadows/"+string(m.Name))
 		if !ok || rev != m.ShadowRev || (m.SessionRev != 0 && (m.Shadow.Saw != c.TakeOver.ID || m.Shadow.Writes)) {
-			return fmt.Errorf("S3: the take-over begins before %s has observed its server following the request: %+v", m.Name, m.Shadow)
+			return fmt.Errorf("S3: the take-over begins although %s has not checked its server since the request: %+v", m.Name, m.Shadow)
 		}
 		if m.SessionRev != 0 && m.Status.Instance == m.Session.Instance && m.Status.Writable {
 			return fmt.Errorf("S3: the take-over begins while the server of %s accepts writes", m.Name)

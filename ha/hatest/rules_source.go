@@ -30,14 +30,14 @@ func checkSource(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 			return fmt.Errorf("%w (%v)", err, a.Kind)
 		}
 		if a.Upstream.As != "" && (c.FollowingRev == 0 || d.To != ha.StateMainStandby) {
-			return fmt.Errorf("F4: %s attaches to another cluster while %v (%v)", in.Self.Name, d.To, a.Kind)
+			return fmt.Errorf("F4: %s attaches to another cluster while in state %v (%v)", in.Self.Name, d.To, a.Kind)
 		}
 	}
 	if c.FollowingRev == 0 || in.View.Cluster.Settings.Arbitration != ha.ArbitrationGrant || in.Self.Shadow {
 		return nil
 	}
 	if d.From != d.To && (d.To == ha.StatePromoting || d.To == ha.StatePrimary) {
-		return fmt.Errorf("F1: %s is %v in a standby cluster", in.Self.Name, d.To)
+		return fmt.Errorf("F1: %s is in state %v, which is not allowed in a standby cluster", in.Self.Name, d.To)
 	}
 	if o := &in.View.Obs; observationIsCurrent(in, d) && o.Writable && (d.To == ha.StateStandby || d.To == ha.StateElecting || d.To == ha.StateMainStandby || d.To == ha.StateRebuilding) &&
 		(c.Identity.SystemID == "" || o.SystemID == c.Identity.SystemID) {
@@ -83,7 +83,7 @@ func checkFollowing(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) e
 	}
 	q, o := &c.Request, &in.View.Obs
 	if rev, ok := cond(a, "/state/following"); !ok || rev != c.FollowingRev {
-		return fmt.Errorf("F2: the transaction is not conditional on the record that was read")
+		return fmt.Errorf("F2: the transaction does not check that the record is unchanged since it was read")
 	}
 	if a.Kind == ha.ActIdentify && c.Identity.SystemID == "" {
 		return nil // a new cluster
@@ -101,7 +101,7 @@ func checkFollowing(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) e
 	}
 	if !a.Txn.Then[i].Delete {
 		if q.Kind != ha.RequestFollow || !observationIsCurrent(in, d) || o.Running || !o.Clean || decode[ha.Following](a.Txn.Then[i]).End != o.LSN {
-			return fmt.Errorf("F2: the cluster follows another before its own WAL has a final position: %+v", o)
+			return fmt.Errorf("F2: the cluster starts following another cluster before the end of its own WAL is known: %+v", o)
 		}
 		return nil
 	}

@@ -86,18 +86,18 @@ func ended(in *ha.Input, k ha.ActionKind) bool {
 // read, and that a member keeps its entry and its locks for as long as it may still act.
 func checkLists(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	if rev, ok := cond(a, "/resources/"+ha.ResourceDMS); !ok || rev != c.DMSRev {
-		return fmt.Errorf("M3: the transaction is not conditional on the member list that was read")
+		return fmt.Errorf("M3: the transaction does not check that the member list is unchanged since it was read")
 	}
 	next := c.DMS
 	if op, ok := put(a, "/resources/"+ha.ResourceDMS); ok {
 		next = decode[ha.Resource](op)
 	}
 	if c.DMSRev == 0 && len(next.Instances) > 0 {
-		return fmt.Errorf("M3: the transaction requires only that the member list is absent, which can be true more than once")
+		return fmt.Errorf("M3: the transaction checks only that no member list exists, so it would miss a list that was created and deleted in between")
 	}
 	if x, was := next.Of(in.Self.Name), c.DMS.Of(in.Self.Name); x != nil && (was == nil || *x != *was) &&
 		x.Member && x.Status == ha.ResourceOffline && x != next.Holder(ha.LockReformer) {
-		return fmt.Errorf("M6: every reform waits for %s, which is only starting", x.Name)
+		return fmt.Errorf("M6: every reform waits for %s, which is still starting", x.Name)
 	}
 	for i := range c.DMS.Instances {
 		if x := &c.DMS.Instances[i]; next.Instance(x.ID) == nil {
@@ -118,15 +118,15 @@ func checkLists(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error
 func checkDropped(in *ha.Input, d *ha.Decision, a *ha.Action, x *ha.ResourceInstance) error {
 	if x.Name == in.Self.Name {
 		if !observationIsCurrent(in, d) || in.View.Obs.Running || (!in.Machine.Stopped && !stopped(in)) {
-			return fmt.Errorf("M1: %s leaves the list without having been observed as stopped", x.Name)
+			return fmt.Errorf("M1: %s is removed from the member list without having been observed as stopped", x.Name)
 		}
 		return nil
 	}
 	if !x.Fencing || d.Machine.Storage.Proof != x.Since {
-		return fmt.Errorf("M1: %s is dropped without proof that it was fenced after it was marked", x.Name)
+		return fmt.Errorf("M1: %s is removed from the member list without proof that it was fenced after being marked for fencing", x.Name)
 	}
 	if rev, ok := cond(a, "/sessions/"+string(x.Name)); !ok || rev != 0 {
-		return fmt.Errorf("M1: %s is dropped without checking whether its manager has returned", x.Name)
+		return fmt.Errorf("M1: %s is removed from the member list without checking whether its manager has returned", x.Name)
 	}
 	return nil
 }
@@ -153,7 +153,7 @@ func checkOwner(in *ha.Input, a *ha.Action, c *ha.Cluster, next *ha.Resource) er
 	switch {
 	case is != nil && (was == nil || was.ID != is.ID):
 		if was != nil && next.Instance(was.ID) != nil {
-			return fmt.Errorf("M4: the lock is taken from %s, which stays on the list", was.Name)
+			return fmt.Errorf("M4: the lock is taken from %s, which is still in the member list", was.Name)
 		}
 		if is.Name != in.Self.Name || is.Fencing || is.Status != ha.ResourceOnline || c.PauseRev != 0 {
 			return fmt.Errorf("M4: the lock is given to the ineligible member %s: %+v", is.Name, is)
@@ -171,7 +171,7 @@ func checkOwner(in *ha.Input, a *ha.Action, c *ha.Cluster, next *ha.Resource) er
 // while none of its servers is running or starting.
 func checkAllHalted(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	if op, ok := put(a, "/resources/"+ha.ResourceDMS); !ok || len(decode[ha.Resource](op).Instances) > 0 {
-		return fmt.Errorf("F8: the kind of the cluster changes while members are on the list")
+		return fmt.Errorf("F8: the cluster switches between primary and standby while its member list is not empty")
 	}
 	for i := range c.Members {
 		m := &c.Members[i]
@@ -179,7 +179,7 @@ func checkAllHalted(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 			continue // a late start cannot be for a primary cluster
 		}
 		if rev, ok := cond(a, "/members/"+string(m.Name)); !ok || rev != m.StatusRev || (m.Known && m.Status.Halted != c.Request.ID) {
-			return fmt.Errorf("F8: the cluster follows another, and %s has not said that its servers are stopped", m.Name)
+			return fmt.Errorf("F8: the cluster starts following another cluster before %s has reported that its servers are stopped", m.Name)
 		}
 	}
 	return nil

@@ -53,20 +53,20 @@ func checkSuspicion(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 			tells = true
 			told = decode[ha.MemberStatus](op).Suspect == r.Term
 			if told && silent < shortest {
-				return fmt.Errorf("V1: the standby suspects %s after a silence of only %v", r.Holder, silent)
+				return fmt.Errorf("V1: the standby suspects that %s has failed after only %v without a response", r.Holder, silent)
 			}
 			if told && refused < shortest {
-				return fmt.Errorf("N7: the standby suspects %s, whose server rejected it only %v earlier", r.Holder, refused)
+				return fmt.Errorf("N7: the standby suspects that %s has failed, although that server responded with a rejection only %v earlier", r.Holder, refused)
 			}
 			if told && silent < least {
-				return fmt.Errorf("N6: the standby suspects %s after a silence of %v, although that server is restarting and should be given %v", r.Holder, silent, least)
+				return fmt.Errorf("N6: the standby suspects that %s has failed after %v without a response, although that server is restarting and should be given %v", r.Holder, silent, least)
 			}
 		}
 	}
 	judges := o.Data == ha.DataPresent && o.Answers && !o.Writable && !hasNoVote(in, c)
 	free := m.Flights[ha.LaneStore].ID == 0 && m.StoreAt <= in.Now && m.SessionRev != 0 && m.Lease != 0 && m.Loaded
 	if judges && (tells || free) && !told && min(silent, refused) > most {
-		return fmt.Errorf("V2: the standby does not suspect %s after a silence of %v", r.Holder, silent)
+		return fmt.Errorf("V2: the standby still does not suspect that %s has failed after %v without a response", r.Holder, silent)
 	}
 	return nil
 }

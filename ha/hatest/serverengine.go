@@ -277,7 +277,7 @@ func (v *Server) Notify(ctx context.Context) <-chan struct{} {
 // FindSource implements ha.SourceFinder.
 func (v *Server) FindSource(ctx context.Context, addresses []string) ([]ha.Peer, error) {
 	if err := ctx.Err(); err != nil {
-		return nil, fmt.Errorf("hatest: find source for %s: %w", v.name, err)
+		return nil, fmt.Errorf("hatest: cannot find source for %s: %w", v.name, err)
 	}
 	v.set.mu.Lock()
 	defer v.set.mu.Unlock()

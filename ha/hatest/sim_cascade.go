@@ -119,7 +119,7 @@ func (j *judge) follows(m *member) {
 			return
 		}
 		if at = at.stream.up; at == m {
-			j.fail("C2: %s streams from itself, by way of %s", m.name, m.stream.up.name)
+			j.fail("C2: replication cycle: %s streams from itself through %s", m.name, m.stream.up.name)
 			return
 		}
 	}

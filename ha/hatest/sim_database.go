@@ -162,7 +162,7 @@ func (db *database) promote(spec ha.PromoteSpec, timeline uint32) error {
 		return errUntaken
 	case db.unfit != "":
 		db.crash()
-		return fmt.Errorf("hatest: the server has ended: %s", db.unfit)
+		return fmt.Errorf("hatest: the server has exited: %s", db.unfit)
 	}
 	db.role, db.sync, db.term, db.unserved = ha.RolePrimary, spec.Sync, spec.Term, false
 	db.flushed = db.write(0, ownRecord, timeline)

@@ -15,7 +15,7 @@ import (
 var (
 	errNoData      = errors.New("hatest: no database in the directory")
 	errUntaken     = errors.New("hatest: another tool has set the server up for a standby cluster")
-	errNotRunning  = errors.New("hatest: server does not run or answer")
+	errNotRunning  = errors.New("hatest: server is not running or not responding")
 	errInterrupted = errors.New("hatest: interrupted")
 	errNoUpstream  = errors.New("hatest: upstream cannot be reached")
 	errAlien       = errors.New("hatest: data of another database")
@@ -76,7 +76,7 @@ func (m *member) drive(a *ha.Action) {
 	}
 	switch how {
 	case FateFail:
-		m.later(took, func() { m.finish(a, failed(errors.New("told to fail"))) })
+		m.later(took, func() { m.finish(a, failed(errors.New("simulated failure"))) })
 		return
 	case FateLost:
 		if a.Kind == ha.ActSetSync {
@@ -134,7 +134,7 @@ func (m *member) drive(a *ha.Action) {
 			err = &endedError{err} // the server had received the command, and its progress is unknown
 		}
 		if how == FateDenied {
-			err = errors.New("it says that it failed")
+			err = errors.New("simulated failure after the operation took effect")
 		}
 		m.report(a, how, run, err)
 	})

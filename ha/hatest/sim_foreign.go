@@ -297,9 +297,9 @@ func (j *judge) touched(m *member, a *ha.Action) {
 		// R1: the node has requested the first term and received no response, so its lease may have
 		// expired.
 	case j.looking():
-		j.fail("S1: %s issues %q while another manager is in charge", m.name, a.Kind)
+		j.fail("S1: %s issues %q while another HA tool is in control", m.name, a.Kind)
 	case m.machine.Adopted != 0 && m.writable() && (a.Kind == ha.ActStart || a.Kind == ha.ActPromote || a.Kind == ha.ActRejoin || a.Kind == ha.ActFollow || a.Kind == ha.ActDetach):
-		j.fail("S4: %s issues %q while it takes its running server over", m.name, a.Kind)
+		j.fail("S4: %s issues %q while taking over its running server", m.name, a.Kind)
 	}
 }
 
@@ -316,7 +316,7 @@ func (j *judge) recorded(m *member, txn *dcs.Txn, r *ha.Cluster) {
 		kind, of, _ := strings.Cut(key, "/")
 		own := of == string(m.name) && (kind == "sessions" || kind == "members" || kind == "shadows")
 		if !own && !ordered {
-			j.fail("S1: %s changes %s while another manager is in charge", m.name, key)
+			j.fail("S1: %s changes %s while another HA tool is in control", m.name, key)
 		}
 	}
 }

@@ -48,7 +48,7 @@ const (
 	aloneStep  = 1000 // minority mode increases the term by this amount
 )
 
-var errNotElected = errors.New("hatest: the group has not elected it")
+var errNotElected = errors.New("hatest: the group has not elected this member")
 
 // watchGroup runs each node of a group periodically.
 func (c *Cluster) watchGroup() {

@@ -55,7 +55,7 @@ func (j *judge) groupCheck() {
 			return
 		}
 		if j.groups.stale[m.i] {
-			j.fail("G3: the server of %s is running with data that predates another member's minority mode", m.name)
+			j.fail("G3: the server of %s is running with data from before another member entered minority mode", m.name)
 			return
 		}
 	}
@@ -73,7 +73,7 @@ func (j *judge) runMode(m *member, a *ha.Action) {
 		rec = rec.Before
 	}
 	if rec.Survivor != m.name || rec.Step < ha.MinorityAlone || rec.Step >= ha.MinorityDone {
-		j.fail("G1: %s is set to minority mode, but the recorded survivor is %q (%s)", m.name, rec.Survivor, rec.Step)
+		j.fail("G1: %s is set to minority mode, but the member chosen for minority mode is %q (%s)", m.name, rec.Survivor, rec.Step)
 	}
 }
 
@@ -128,7 +128,7 @@ func (j *judge) groupLed(m *member) {
 	case !rec.Minority.Force && j.better(m):
 		j.fail("survivor: %d acknowledged rows are missing on %s, and another running member has more WAL", lost, m.name)
 	case rec.Minority.Step > ha.MinorityAlone:
-		j.fail("durability: %d acknowledged rows are missing on the survivor %s after it has written", lost, m.name)
+		j.fail("durability: %d acknowledged rows are missing on the survivor %s after it has accepted new writes", lost, m.name)
 	}
 }
 
@@ -145,7 +145,7 @@ func (j *judge) better(m *member) bool {
 // them.
 func (j *judge) diverged(m, from *member, at int) {
 	if !j.groups.wrong {
-		j.fail("G10: %s had applied records that are missing from the WAL of %s, from record %d on", m.name, from.name, at+1)
+		j.fail("G10: %s had applied records that are missing from the WAL of %s, starting at record %d", m.name, from.name, at+1)
 	}
 }
 
@@ -169,12 +169,12 @@ func (j *judge) groupStored(r *ha.Cluster) {
 		j.c.tell("minority: the record is gone")
 	}
 	if id == "" && (g.step == ha.MinorityAlone || g.step == ha.MinorityRebuild || g.step == ha.MinorityReturn) {
-		j.fail("G5: the minority record is deleted at step %s", g.step)
+		j.fail("G5: the minority record is deleted too early, at step %s", g.step)
 	}
 	if id == "" && g.step == ha.MinorityDone && !g.wrong {
 		for _, m := range j.c.members {
 			if x := r.Member(m.name); x != nil && !slices.Contains(r.Regroup.Outside, m.name) && g.stale[m.i] {
-				j.fail("G5: the minority record is deleted before %s was copied", m.name)
+				j.fail("G5: the minority record is deleted before %s has received a new copy of the data", m.name)
 			}
 		}
 	}
@@ -201,7 +201,7 @@ func (j *judge) everywhere(survivor ha.MemberID) {
 	}
 	for row := range j.c.writer.rows {
 		if r := &j.c.writer.rows[row]; r.acked && !r.lost && copies[row] < by.quorum() {
-			j.fail("G4: row %d is on %d members when normal mode resumes", row, copies[row])
+			j.fail("G4: row %d is on only %d members when normal mode resumes", row, copies[row])
 			return
 		}
 	}

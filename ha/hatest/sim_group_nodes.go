@@ -203,7 +203,7 @@ func (j *judge) regrouped(ch ha.GroupChange) {
 	if r := &j.c.store.records().Regroup; r.ID != "" {
 		g.regrouped = r.ID
 	} else if g.denied.ID != "" && g.denied.Change == ch {
-		j.fail("G7: the group applies the change of %s, which was reported as not applied", ch.Member)
+		j.fail("G7: the group applies the change to %s, which was reported as not applied", ch.Member)
 	}
 }
 
@@ -217,7 +217,7 @@ func (j *judge) regroupAnswered(r *ha.Cluster) {
 	}
 	i := slices.IndexFunc(r.Answers, func(a ha.Answer) bool { return a.ID == old.ID })
 	if i < 0 {
-		j.fail("G7: an order to change the group has ended without an answer")
+		j.fail("G7: a request to change the group ended without a result")
 		return
 	}
 	ch := &old.Change
@@ -239,13 +239,13 @@ func (j *judge) regroupAnswered(r *ha.Cluster) {
 				}
 			}
 			if n < m.quorum() {
-				j.fail("G7: the change of %s is reported as done, but only %d of %d votes have it", o.name, n, m.quorum())
+				j.fail("G7: the change to %s is reported as done, but the members that have it hold only %d of %d votes", o.name, n, m.quorum())
 			}
 		}
 	case ha.AnswerRefused, ha.AnswerFailed:
 		g.denied = old
 		if g.regrouped == old.ID {
-			j.fail("G7: the change of %s is reported as not applied (%s), but the group applied it", ch.Member, a.Why)
+			j.fail("G7: the change to %s is reported as not applied (%s), but the group applied it", ch.Member, a.Why)
 		}
 	}
 }

@@ -139,7 +139,7 @@ func (j *judge) stored() {
 		j.stray = r.Grant.Term
 	}
 	if j.given.forbidden && !elects && j.grant.Holder != "" && r.Grant.Holder != j.grant.Holder {
-		j.fail("pause: %s took the grant from %s during a pause", r.Grant.Holder, j.grant.Holder)
+		j.fail("pause: %s took the leader lock from %s during a pause", r.Grant.Holder, j.grant.Holder)
 	}
 	j.grant, j.term = r.Grant, r.Grant.Term
 	if e, ok := j.c.store.tree.Load(j.c.keys.State() + "grant").Get(j.c.keys.State() + "grant"); ok {
@@ -293,7 +293,7 @@ func (j *judge) checkHoldsGrant(m *member) {
 		return
 	}
 	if j.c.store.time() > end {
-		j.fail("R1: the server of %s accepts writes %v after the end of its lease", m.name, j.c.store.time()-end)
+		j.fail("R1: the server of %s accepts writes %v after its lease expired", m.name, j.c.store.time()-end)
 	}
 }
 
@@ -316,12 +316,12 @@ func (j *judge) ordered(m *member, a *ha.Action) {
 		return // another member was faster, so this server cannot acknowledge anything
 	}
 	if term, holder := j.newest(); a.Term != term || holder != m.name {
-		j.fail("R4: %s is made writable in term %d; the newest is %d of %s", m.name, a.Term, term, holder)
+		j.fail("R4: %s is made writable in term %d, but the latest term is %d, held by %s", m.name, a.Term, term, holder)
 		return
 	}
 	limit := 2 * int64(j.c.set.StoreLimit) * 102 / 100
 	if m.readTerm != a.Term || j.c.now-m.readAt > limit {
-		j.fail("R3: %s is made writable in term %d without a recent read that confirms its leader lock", m.name, a.Term)
+		j.fail("R3: %s is made writable in term %d without having recently confirmed that it holds the leader lock", m.name, a.Term)
 	}
 }
 
@@ -351,7 +351,7 @@ func (j *judge) becameWritable(m *member, term ha.Term) {
 	}
 	if !j.byQuorum() && term < j.term && j.holder != string(m.name) {
 		if j.c.now >= j.excused[m.i].until {
-			j.fail("R4: the server of %s accepts writes in term %d; the newest is %d", m.name, term, j.term)
+			j.fail("R4: the server of %s accepts writes in term %d, but the latest term is %d", m.name, term, j.term)
 		}
 		return // excused: its lease was revoked by hand, and it is not a new primary
 	}
@@ -366,7 +366,7 @@ func term(m *member) ha.Term { return m.db.term }
 // twice checks that the same input gives the same decision.
 func (j *judge) twice(m *member, in *ha.Input, d *ha.Decision) {
 	if again := ha.Decide(in); !reflect.DeepEqual(d, &again) {
-		j.fail("determinism: two decisions of %s for one input differ", m.name)
+		j.fail("determinism: %s made two different decisions for the same input", m.name)
 	}
 }
 

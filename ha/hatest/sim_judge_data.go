@@ -42,7 +42,7 @@ func (j *judge) durable(m *member) {
 		return
 	}
 	if lost > 0 && j.given.safe {
-		j.fail("verdict: %d acknowledged rows are missing on %s, but the recorded synchronous rules guarantee them", lost, m.name)
+		j.fail("verdict: %d acknowledged rows are missing on %s, but the recorded synchronous rules guarantee that none are lost", lost, m.name)
 		return
 	}
 	if lost > 0 && r.Reign.Term == term(m) && r.Reign.Loss.Kind == ha.LossSafe {

@@ -207,7 +207,7 @@ func (j *judge) granted(r *ha.Cluster) {
 		return
 	}
 	if slices.Contains(g.down, r.Grant.Holder) && !j.given.force {
-		j.fail("downtime: %s took the grant while in downtime", r.Grant.Holder)
+		j.fail("downtime: %s took the leader lock while in downtime", r.Grant.Holder)
 	}
 	if !g.automatic {
 		return
@@ -229,7 +229,7 @@ func (j *judge) granted(r *ha.Cluster) {
 		j.fail("flapping: the failover of term %d is not recorded", r.Grant.Term)
 	}
 	if len(r.Failovers) > 2*ha.KeptFailovers { // as many automatic ones as others
-		j.fail("flapping: %d failovers are recorded", len(r.Failovers))
+		j.fail("flapping: %d failovers are recorded, more than the store should keep", len(r.Failovers))
 	}
 }
 

@@ -142,7 +142,7 @@ func (j *judge) runsOnPledges(m *member) bool {
 			continue
 		}
 		if !slices.ContainsFunc(j.bonds[o.i], func(b bond) bool { return b.until >= j.c.now && b.to == m.name }) {
-			j.fail("E1: the server of %s accepts writes without a lease, and %s has not pledged", m.name, o.name)
+			j.fail("E1: the server of %s accepts writes without a lease, but %s has not pledged to remain a standby", m.name, o.name)
 		}
 	}
 	return true

@@ -118,7 +118,7 @@ func RunSchedule(o Options, s Schedule) Report {
 		o.NodeHook = func(context.Context, ha.HookInfo) error {
 			asked++
 			if !healed && mix(o.Seed^asked)%4 == 0 {
-				return errors.New("not now")
+				return errors.New("simulated veto by the hook")
 			}
 			return nil
 		}
@@ -179,7 +179,7 @@ func (c *Cluster) finish() {
 	}
 	for end := c.now + int64(bound); ; {
 		if !c.Settle(time.Duration(end - c.now)) {
-			c.judge.fail("recovery: %v after all faults ended: %s", bound, c.unsettled())
+			c.judge.fail("recovery: the cluster is still unhealthy %v after all faults ended: %s", bound, c.unsettled())
 			return
 		}
 		// A member may not have noticed yet that its lease has expired.

@@ -52,7 +52,7 @@ func (c *Cluster) switchBack(bound time.Duration) {
 			return
 		}
 		if !c.Settle(bound) {
-			c.judge.fail("recovery: the standby cluster has not settled in %v: %s", bound, c.unsettled())
+			c.judge.fail("recovery: the standby cluster did not become stable within %v: %s", bound, c.unsettled())
 			return
 		}
 		if !c.allFit() { // an operator who sees that no member may be promoted does not request it
@@ -87,7 +87,7 @@ func (c *Cluster) resolveSplit(bound time.Duration) bool {
 			// this case.
 			p := ha.StatusOf("", c.Records()).Partner
 			if p == nil || !p.Status.Writable || p.Newer {
-				c.judge.fail("F6: both clusters accept writes, and see each other: %s", c.unsettled())
+				c.judge.fail("F6: both clusters accept writes although they can reach each other: %s", c.unsettled())
 				return false
 			}
 			o.stop()

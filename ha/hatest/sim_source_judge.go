@@ -77,7 +77,7 @@ func (j *judge) sourceStored(r *ha.Cluster) {
 		j.fail("F2: the cluster is promoted without an operator's request")
 	}
 	if r.GrantRev == 0 || r.Grant.Holder != was.Grant.Holder {
-		j.fail("F2: the cluster is promoted, and %q is not the main standby", r.Grant.Holder)
+		j.fail("F2: the cluster is promoted, but %q is not the main standby", r.Grant.Holder)
 	}
 	j.promotes = &was.Request
 }
@@ -92,6 +92,6 @@ func (j *judge) sourcePromoted(m *member) {
 	q := j.promotes
 	j.promotes = nil
 	if !q.Force && q.UpTo != 0 && o.stopped && (m.db.flushed < o.end || m.db.log[o.end-1] != o.last) {
-		j.fail("F3: %s was promoted at %s and lacks rows of the source, which ended at %s", m.name, m.db.end(), o.last.end)
+		j.fail("F3: %s was promoted at %s and is missing rows from the source cluster, whose WAL ended at %s", m.name, m.db.end(), o.last.end)
 	}
 }

@@ -57,9 +57,9 @@ const (
 )
 
 var (
-	errFenced    = errors.New("hatest: the storage does not know this host")
+	errFenced    = errors.New("hatest: this host is not registered with the storage")
 	errKick      = errors.New("hatest: the host is still registered at the storage")
-	errNoReform  = errors.New("hatest: the primary cannot be asked, or a reform is due")
+	errNoReform  = errors.New("hatest: the primary is unreachable, or a reform is pending")
 	errNoStorage = errors.New("hatest: the storage is unreachable")
 )
 

@@ -44,7 +44,7 @@ func (j *judge) storageCheck() {
 		}
 		if m.sharer.main {
 			if main != nil {
-				j.fail("M7: the storage's servers of %s and %s both write the volume's metadata", main.name, m.name)
+				j.fail("M7: the storage servers of %s and %s both write the volume's metadata", main.name, m.name)
 				return
 			}
 			main = m

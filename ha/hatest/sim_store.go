@@ -41,7 +41,7 @@ func (s *store) records() *ha.Cluster {
 	if rev := s.tree.Revision(); s.decoded == nil || s.decoded.Revision != rev {
 		next, err := s.c.keys.DecodeAfter(s.decoded, s.tree.Load(s.c.keys.State()))
 		if err != nil {
-			s.c.judge.fail("records: cannot be read: %v", err)
+			s.c.judge.fail("records: the cluster's records cannot be parsed: %v", err)
 			return s.decoded
 		}
 		s.decoded = next
@@ -134,7 +134,7 @@ func (m *member) ask(a *ha.Action) {
 	switch how {
 	case FateFail:
 		m.later(back, func() {
-			m.finish(a, ha.Outcome{Result: ha.ResultFailed, Fault: ha.FaultUnavailable, Detail: "told to fail"})
+			m.finish(a, ha.Outcome{Result: ha.ResultFailed, Fault: ha.FaultUnavailable, Detail: "simulated failure"})
 		})
 		return
 	case FateLost:

@@ -145,7 +145,7 @@ func (t *twin) do(what string) error {
 		}
 	case "take": // by an operator who knows that all servers here are lost, and prevents two writers
 		if slices.ContainsFunc(t.c.members, func(m *member) bool { return m.db.running }) {
-			return errors.New("want all servers to be down")
+			return errors.New("this command requires all servers to be stopped")
 		}
 		t.turn(true, true)
 		t.promote()
@@ -161,7 +161,7 @@ func (t *twin) do(what string) error {
 		t.cut = what == "cut"
 	case "tool":
 		if slices.ContainsFunc(t.c.members, func(m *member) bool { return m.db.running }) {
-			return errors.New("want all servers to be down")
+			return errors.New("this command requires all servers to be stopped")
 		}
 		t.tool, t.c.volume.following = true, true
 	default:
@@ -218,7 +218,7 @@ func (t *twin) switchBack(bound time.Duration) {
 			return
 		}
 		if !c.Settle(bound) {
-			c.judge.fail("recovery: the standby cluster has not settled in %v: %s", bound, c.unsettled())
+			c.judge.fail("recovery: the standby cluster did not become stable within %v: %s", bound, c.unsettled())
 			return
 		}
 		_ = t.do("stop")
@@ -273,7 +273,7 @@ func (j *judge) twinStored(r *ha.Cluster) {
 		return
 	}
 	if v, t := &j.c.volume, &j.c.twin; !was.Request.Force && was.Request.UpTo != 0 && t.closed && !begins(t.log, v.log) {
-		j.fail("F3: the cluster is promoted at %s without rows of the other site, which ended at %s", j.c.members[0].end(), t.end())
+		j.fail("F3: the cluster is promoted at %s but is missing rows from the other site, whose WAL ended at %s", j.c.members[0].end(), t.end())
 	}
 }
 

@@ -40,7 +40,7 @@ func (m *member) driveWatchdog(a *ha.Action) {
 		m.flights[ha.LaneGuard].hangs = true
 		took += (limit - c.now) * 5 / 2
 	case FateFail:
-		m.later(took, func() { m.finish(a, failed(errors.New("told to fail"))) })
+		m.later(took, func() { m.finish(a, failed(errors.New("simulated failure"))) })
 		return
 	case FateLost:
 		return
@@ -55,7 +55,7 @@ func (m *member) driveWatchdog(a *ha.Action) {
 		}
 		o := ha.Outcome{Result: ha.ResultDone}
 		if how == FateDenied {
-			o = failed(errors.New("it says that it failed"))
+			o = failed(errors.New("simulated failure after the operation took effect"))
 		}
 		switch a.Kind {
 		case ha.ActArm:
@@ -144,7 +144,7 @@ func (j *judge) fenced(m *member, term ha.Term) {
 	}
 	for _, x := range j.c.members {
 		if x != m && x.writable() && j.c.now >= j.excused[x.i].until {
-			j.fail("L1: %s becomes writable in term %d, and %s still is", m.name, term, x.name)
+			j.fail("L1: %s becomes writable in term %d while %s is still writable", m.name, term, x.name)
 		}
 	}
 }

@@ -172,7 +172,7 @@ func TestConfig(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
-		"Node, Store", "Clients[0].Name: missing", "Clients[0]: Token or Certificate", "Clients[1].Token: want 16", "Clients[2].Token: want 16", "Clients[2].Name: the same as that of Clients[1]",
+		"either Node or Store", "Clients[0].Name: missing", "Clients[0]: Token or Certificate", "Clients[1].Token: want 16", "Clients[2].Token: want 16", "Clients[2].Name: the same as that of Clients[1]",
 		"Clients[3].Name", "Clients[4].Certificate: the same", `Hosts[0] "a:1"`, "OrderWait",
 	} {
 		if !strings.Contains(err.Error(), want) {

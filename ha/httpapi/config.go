@@ -99,7 +99,7 @@ func (c *Config) Validate() error {
 			errs = append(errs, fmt.Errorf(format, args...))
 		}
 	}
-	bad(c.Node == nil && c.Store == nil, "Node, Store: both are missing")
+	bad(c.Node == nil && c.Store == nil, "either Node or Store is required")
 	access := c.access()
 	errs = append(errs, access.Check()...)
 	bad(c.OrderWait < 0, "OrderWait %v: negative", c.OrderWait)

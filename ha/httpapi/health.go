@@ -89,7 +89,7 @@ func readLimits(rawQuery string) (limits, error) {
 		case name == "lag":
 			lag, ok := parseLag(value)
 			if !ok {
-				return l, fmt.Errorf("lag=%s: want a number of bytes, or one with kB, MB, GB or TB", value)
+				return l, fmt.Errorf("lag=%s: want a number of bytes, optionally followed by kB, MB, GB or TB", value)
 			}
 			l.lag, l.hasLag = lag, true
 		case name == "mode" && (value == "apply" || value == "write"):

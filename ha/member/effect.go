@@ -127,6 +127,6 @@ func (m *Member) warnAboutSetup(hasData bool) {
 
 func (m *Member) logWarnings(warnings []*Problem) {
 	for _, w := range warnings {
-		m.log.Warn("the configuration has a possible mistake", zap.Error(w))
+		m.log.Warn("the configuration may contain a mistake", zap.Error(w))
 	}
 }

@@ -170,7 +170,7 @@ name: m3
 		t.Fatalf("got %v", err)
 	}
 	want := []string{
-		"1:1: cluster: \"or ders\": want 1 to 63 of",
+		"1:1: cluster: \"or ders\": want 1 to 63 characters from",
 		"3:1: adress: no such key; did you mean address?",
 		"4:1: dataDir: \"var/lib/orders/m1\": want an absolute path",
 		"6:3: store.endpoint: no such key; did you mean endpoints?",

@@ -134,7 +134,7 @@ func (m *Member) askSuccessors() error {
 		_, err := m.asker.AskPledge(ctx, ha.PledgeRequest{Member: next.Member, Claim: next.Claim, Address: s.Members[i].Status.Peer})
 		cancel()
 		if err != nil {
-			return fmt.Errorf("cannot ask %s: %w", next.Member, err)
+			return fmt.Errorf("cannot send a fail-safe request to %s: %w", next.Member, err)
 		}
 	}
 	return nil

@@ -37,7 +37,7 @@ func (s Secret) IsZero() bool { return s == Secret{} }
 func (s Secret) Read() (string, error) {
 	switch {
 	case s.File != "" && s.Env != "":
-		return "", errors.New("want a file or a variable, not both")
+		return "", errors.New("specify either a file or an environment variable, not both")
 	case s.File != "":
 		text, err := readFile(s.File, maxFile)
 		if err != nil {
@@ -55,7 +55,7 @@ func (s Secret) Read() (string, error) {
 	case s.Env != "":
 		text := os.Getenv(s.Env)
 		if text == "" {
-			return "", fmt.Errorf("the variable %s is not set", s.Env)
+			return "", fmt.Errorf("the environment variable %s is not set", s.Env)
 		}
 		return text, nil
 	}

@@ -95,7 +95,7 @@ func RunFileWith(ctx context.Context, path string, helpers Helpers) error {
 	return err
 }
 
-var errAgain = errors.New("a second signal requested an immediate exit")
+var errAgain = errors.New("exiting immediately because a second signal was received")
 
 func (m *Member) reloadFile(ctx context.Context, path string) {
 	next, err := Load(path)

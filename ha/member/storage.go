@@ -111,7 +111,7 @@ func (m *Member) serveAgent(store dcs.Store) error {
 	c := m.Config()
 	data, err := os.Stat(c.DataDir)
 	if err != nil {
-		return fmt.Errorf("an instance on shared storage must exist before its manager starts: %w", err)
+		return fmt.Errorf("on shared storage, the database instance must be created before its manager starts: %w", err)
 	}
 	locals, err := cmagent.Locals(store, c.Cluster, e.cfg.Instance)
 	if err != nil {

@@ -90,7 +90,7 @@ func (k *checker) add(wrong bool, key, format string, args ...any) {
 func (c *Config) problems() []*Problem {
 	k := &checker{c: c}
 	for key, s := range c.secrets() {
-		k.add(s.File != "" && s.Env != "", key, "want a file or a variable, not both")
+		k.add(s.File != "" && s.Env != "", key, "specify either a file or an environment variable, not both")
 		k.add(s.File != "" && !filepath.IsAbs(s.File), key, "%q: want an absolute path", s.File)
 	}
 	if c.Witness {

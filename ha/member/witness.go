@@ -43,7 +43,7 @@ func runWitness(ctx context.Context, cfg Config, path string, signals <-chan os.
 	}
 	defer func() { err = errors.Join(err, log.Close()) }()
 	for _, w := range cfg.Warnings() {
-		log.Warn("the configuration has a possible mistake", zap.Error(w))
+		log.Warn("the configuration may contain a mistake", zap.Error(w))
 	}
 	node, err := cfg.launchStore(ctx, log.Logger)
 	if err != nil {

@@ -256,7 +256,7 @@ func (p *clusterParser) field(name, value string) error {
 	case "pausing":
 		p.s.IsPaused = yes
 	case "node", "instance_id":
-		return fmt.Errorf("%w: cluster status: one block per node, as \"cm_ctl query -v\" and \"gs_om -t status --all\" print it, is not supported: "+
+		return fmt.Errorf("%w: cluster status: the per-node format of \"cm_ctl query -v\" and \"gs_om -t status --all\" is not supported: "+
 			"add -C to cm_ctl, or use \"gs_om -t status --detail\"", ErrFormat)
 	default:
 		p.s.Extra = append(p.s.Extra, Field{name, value})
@@ -360,7 +360,7 @@ func (p *clusterParser) datanode(w words) (d Datanode, err error) {
 		d.Detail, state = state[i+1:len(state)-1], state[:i]
 	}
 	if slices.ContainsFunc(strings.Fields(state), func(s string) bool { return strings.Trim(s, "0123456789") == "" }) {
-		return d, errors.New("another datanode follows the state: separate datanodes with | or a newline")
+		return d, errors.New("found a second datanode directly after the state column: separate datanodes with | or a newline")
 	}
 	d.State = DBState(strings.TrimSpace(state))
 	return d, nil

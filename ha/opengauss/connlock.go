@@ -249,7 +249,7 @@ func (c *Client) forbid(ctx context.Context, between func(context.Context), wake
 					break
 				}
 				if _, err := c.rows(ctx, "SELECT pg_reload_conf()"); err != nil && ctx.Err() == nil {
-					return fmt.Errorf("opengauss: wake up recovery: %w", err)
+					return fmt.Errorf("opengauss: cannot wake up recovery: %w", err)
 				}
 			}
 		default: // a server without channels does not report its lock

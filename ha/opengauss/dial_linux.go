@@ -51,7 +51,7 @@ func dialAs(ctx context.Context, uid int, path string) (net.Conn, error) {
 func becomeThread(uid int) error {
 	const keep = ^uintptr(0)
 	if _, _, errno := syscall.RawSyscall(syscall.SYS_SETRESUID, keep, uintptr(uid), keep); errno != 0 {
-		return fmt.Errorf("switch to uid %d: %w", uid, errno)
+		return fmt.Errorf("cannot switch to uid %d: %w", uid, errno)
 	}
 	return nil
 }

@@ -112,7 +112,7 @@ func (e *Engine) isExpected(ctx context.Context, up ha.Upstream) error {
 	all, err := c.rows(ctx, "SELECT setting FROM pg_settings WHERE name LIKE '%replconninfo%'")
 	e.noteRefusal(up, cfg, err)
 	if err != nil {
-		return fmt.Errorf("check whether %s admits this member: %w", up.Address, err)
+		return fmt.Errorf("cannot check whether %s accepts connections from this member: %w", up.Address, err)
 	}
 	for _, rows := range all {
 		for _, row := range rows {
@@ -121,7 +121,7 @@ func (e *Engine) isExpected(ctx context.Context, up ha.Upstream) error {
 			}
 		}
 	}
-	return fmt.Errorf("%s has no replication channel to %s: start the managers of that cluster first, with this member in Config.OtherCluster", up.Address, e.cfg.Host)
+	return fmt.Errorf("%s has no replication channel to %s: start the managers of that cluster first, with this member listed in Config.OtherCluster", up.Address, e.cfg.Host)
 }
 
 // mayChange returns nil if the engine may promote a running server or change its upstream. A main
@@ -131,7 +131,7 @@ func mayChange(s HAState) error {
 	case ha.RoleStandby, ha.RoleCascade:
 		return nil
 	case ha.RoleMainStandby:
-		return fmt.Errorf("%w: %w: its role is %s", ErrStandbyCluster, ha.ErrWrongMode, FormatRole(s.Role))
+		return fmt.Errorf("%w: %w: the server's role is %s", ErrStandbyCluster, ha.ErrWrongMode, FormatRole(s.Role))
 	}
-	return fmt.Errorf("%w: its role is %s", ha.ErrWrongMode, FormatRole(s.Role))
+	return fmt.Errorf("%w: the server's role is %s", ha.ErrWrongMode, FormatRole(s.Role))
 }

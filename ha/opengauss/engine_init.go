@@ -128,11 +128,11 @@ func (e *Engine) createUser(ctx context.Context) error {
 		return nil
 	}
 	if err == nil {
-		err = errors.New("the user does not exist afterwards")
+		err = errors.New("the user still does not exist after the command to create it")
 	}
 	// The server may echo the statement, including the password.
 	why := strings.ReplaceAll(whyFailed(string(out.Stderr)+string(out.Stdout)), string(e.cfg.Password), "***")
-	return fmt.Errorf("opengauss: create user %s: %w: %s", name, err, why)
+	return fmt.Errorf("opengauss: cannot create user %s: %w: %s", name, err, why)
 }
 
 // setUp runs the scripts of Config.Setup in the same way as createUser.

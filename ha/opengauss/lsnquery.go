@@ -24,7 +24,7 @@ func ParseLSNQuery(output string) (LSNQuery, error) {
 	line, report, ended := strings.Cut(strings.TrimLeft(answer, " \t\r\n"), "\n")
 	text, isMax := strings.CutPrefix(strings.TrimSpace(line), "MAX_LSN: ")
 	if !ok || !ended || !isMax {
-		return LSNQuery{}, fmt.Errorf("%w: gs_ctl query -L: no MAX_LSN", ErrFormat)
+		return LSNQuery{}, fmt.Errorf("%w: gs_ctl query -L: the output has no MAX_LSN", ErrFormat)
 	}
 	lsn, err := ha.ParseLSN(text)
 	if err != nil {

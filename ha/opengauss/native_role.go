@@ -92,7 +92,7 @@ func (n *Native) Switchover(ctx context.Context, term ha.Term, extreme bool) err
 		if r, err := n.client.Receiver(ctx); err != nil {
 			return err
 		} else if r == nil {
-			return v.refuse("no upstream is connected: the server would drop the request")
+			return v.refuse("the server is not connected to an upstream, so it would ignore the request")
 		}
 	}
 	mode := uint32(demoteFast)

@@ -76,9 +76,9 @@ func (e *Engine) revoke(ctx context.Context, addresses []string) error {
 		return errors.Join(err, e.mark(revokedMarker, before))
 	}
 	if next == "" {
-		e.log.Info("restored the access of the other cluster")
+		e.log.Info("restored the other cluster's access to this server")
 	} else {
-		e.log.Info("revoked the access of the other cluster; gausskit sdr start or gausskit partner restores it", zap.Strings("servers", revoked))
+		e.log.Info("revoked the other cluster's access to this server; run gausskit sdr start or gausskit partner to restore it", zap.Strings("servers", revoked))
 	}
 	return nil
 }

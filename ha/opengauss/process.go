@@ -17,7 +17,7 @@ import (
 )
 
 // errAstray means that the server is running, but its directory has moved.
-var errAstray = errors.New("its server is still running in a directory that was moved or mounted over")
+var errAstray = errors.New("its server is still running in a directory that has since been moved or hidden by a mount")
 
 // serverRecord is a file in the run directory that identifies the server for the next manager, in
 // case the data directory has moved by then.
@@ -36,7 +36,7 @@ func (e *Engine) find() (server, error) {
 	}
 	srv, err := findServer(e.cfg.DataDir)
 	if err != nil {
-		return server{}, fmt.Errorf("check whether a server is running: %w", err)
+		return server{}, fmt.Errorf("cannot check whether a server is running: %w", err)
 	}
 	srv.pid, srv.astray, srv.others, err = e.server.Lost(dir, srv.pid, srv.others, serverProgram)
 	return srv, err

@@ -41,7 +41,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 		return err
 	}
 	if spec.Copy && spec.NoCopy {
-		return errors.New("a copy is both requested and forbidden")
+		return errors.New("conflicting options: a full copy is both requested and forbidden")
 	}
 	if ctx.Err() != nil {
 		return ended(ctx, "the rejoin")
@@ -103,11 +103,11 @@ func (e *Engine) rejoinServed(ctx context.Context, spec ha.RejoinSpec) error {
 	case err != nil:
 		return err
 	case fits == misfit && s.Detail.Rebuild() == RebuildSystemID && spec.GivenUp != "" && !spec.NoCopy && e.hasSystem(ctx, spec.GivenUp):
-		return e.copy(ctx, spec, errors.New("its database was abandoned in favor of the upstream's"))
+		return e.copy(ctx, spec, errors.New("the local database was abandoned in favor of the upstream's database"))
 	case fits == misfit && s.Detail.Rebuild() == RebuildSystemID:
-		return fmt.Errorf("%w: its database differs from that of upstream %s: %s", ErrForeignData, up.Member, s.Detail)
+		return fmt.Errorf("%w: the local database differs from that of upstream %s: %s", ErrForeignData, up.Member, s.Detail)
 	case fits == unknownFit && spec.Copy && e.isKnownSystem(ctx):
-		return e.copy(ctx, spec, fmt.Errorf("a copy was requested, and the upstream is not sending WAL: %s, %s", s.State, s.Detail))
+		return e.copy(ctx, spec, fmt.Errorf("a copy was requested, but the upstream is not sending WAL: %s, %s", s.State, s.Detail))
 	case fits == unknownFit:
 		return fmt.Errorf("upstream %s at %s is not sending WAL: %s, %s", up.Member, up.Address, s.State, s.Detail)
 	case spec.Copy:
@@ -159,13 +159,13 @@ func (e *Engine) rejoinUnserved(ctx context.Context, spec ha.RejoinSpec) error {
 			return err
 		}
 	}
-	return e.copyUnless(ctx, spec, errors.New("it contains a separately initialized database that was never used"))
+	return e.copyUnless(ctx, spec, errors.New("the data directory contains a separately initialized database that was never used"))
 }
 
 // copyUnless makes a full copy, unless copies are forbidden.
 func (e *Engine) copyUnless(ctx context.Context, spec ha.RejoinSpec, why error) error {
 	if spec.NoCopy {
-		return fmt.Errorf("%w: %w, and a copy is forbidden", ha.ErrNeedsRejoin, why)
+		return fmt.Errorf("%w: %w, and a full copy is not allowed", ha.ErrNeedsRejoin, why)
 	}
 	return e.copy(ctx, spec, why)
 }

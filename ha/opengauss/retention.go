@@ -137,7 +137,7 @@ func (e *Engine) keepChannelFlags(ctx context.Context, keep []ha.MemberID, slots
 		if err != nil {
 			return err
 		}
-		e.log.Info("changed the channels for which the primary retains WAL", zap.Any("channels", changes))
+		e.log.Info("changed the set of replication channels for which the primary retains WAL", zap.Any("channels", changes))
 		return e.reload(ctx, changes, slices.Collect(maps.Keys(changes)))
 	})
 }

@@ -86,7 +86,7 @@ func (e *SharedEngine) openGroup(params ...string) (*volume.Group, error) {
 		}
 		g, ok := groups.Get(strings.TrimPrefix(s.Value, "+"))
 		if !ok {
-			return nil, fmt.Errorf("%s: volume group %s, named by %s, does not exist", name, s.Value, param)
+			return nil, fmt.Errorf("%s: volume group %s (set in %s) does not exist", name, s.Value, param)
 		}
 		return volume.OpenGroup(g.Path)
 	}

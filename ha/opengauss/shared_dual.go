@@ -117,7 +117,7 @@ func (e *SharedEngine) tellDSS(copied bool) error {
 	}
 	if s, _ := inst.Get(name); strings.EqualFold(s.Value, string(runStandby)) != copied {
 		if !copied && !ours {
-			return fmt.Errorf("%s has %s %s, which no manager set: another tool configured this storage to follow another cluster. Set Config.Source so that the managers take over, or set %s if the storage does not follow one", file, name, s.Value, runPrimary)
+			return fmt.Errorf("%s has %s %s, which was not set by a manager: another tool configured this storage to follow another cluster. To let the managers take over, set Config.Source. If the storage does not follow another cluster, set %s", file, name, s.Value, runPrimary)
 		}
 		err := atomicfile.Edit(file, func(text string) (string, error) {
 			inst := dss.ParseInst(file, text)

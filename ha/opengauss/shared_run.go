@@ -73,12 +73,12 @@ func (e *SharedEngine) prepare() error {
 	log := valueOf(env, "GAUSSLOG")
 	for _, dir := range []string{log, filepath.Join(log, "cm"), filepath.Join(log, "cm", "cm_client")} {
 		if err := e.db.makeDir(dir); err != nil {
-			return fmt.Errorf("prepare the log of the CM client library: %w", err)
+			return fmt.Errorf("cannot prepare the log of the CM client library: %w", err)
 		}
 	}
 	socket := filepath.Join(valueOf(env, "GAUSSHOME"), "bin", "agent.socket") // cmagent.SocketPath
 	if ok, err := engine.Exists(socket); !ok {
-		return errors.Join(fmt.Errorf("no agent is listening on %s, where gaussdb and dssserver learn which instance is primary: see package ha/cmagent", socket), err)
+		return errors.Join(fmt.Errorf("no agent is listening on %s; gaussdb and dssserver need the agent to find out which instance is primary (see package ha/cmagent)", socket), err)
 	}
 	return nil
 }

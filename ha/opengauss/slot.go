@@ -107,7 +107,7 @@ func (c *Client) DropSlot(ctx context.Context, name string) error {
 	if name == "" || len(name) > 63 || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789_?.-") != "" {
 		return fmt.Errorf("opengauss: drop slot %q: the name must have at most 63 characters from a-z, 0-9, _, ?, . and -", name)
 	}
-	fail := func(err error) error { return fmt.Errorf("opengauss: drop slot %s: %w", name, err) }
+	fail := func(err error) error { return fmt.Errorf("opengauss: cannot drop slot %s: %w", name, err) }
 	slots, err := c.Slots(ctx)
 	if err != nil {
 		return fail(err)

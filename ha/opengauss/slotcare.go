@@ -42,7 +42,7 @@ func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 		err = e.revoke(ctx, spec.Revoked)
 	}
 	if err != nil {
-		return fmt.Errorf("opengauss: maintain slots: %w", err)
+		return fmt.Errorf("opengauss: cannot maintain slots: %w", err)
 	}
 	slots, err := e.client.Slots(ctx)
 	if err != nil {
@@ -55,7 +55,7 @@ func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 	}
 	cross, err := e.unusedCrossSlots(ctx, slots, spec)
 	if err != nil {
-		return fmt.Errorf("opengauss: maintain slots: %w", err)
+		return fmt.Errorf("opengauss: cannot maintain slots: %w", err)
 	}
 	slots = slices.DeleteFunc(slots, func(s Slot) bool {
 		return s.Active || s.Kind != "physical" || !slices.Contains(owners, s.Name) || slices.Contains(spec.Keep, ha.MemberID(s.Name))

@@ -166,7 +166,7 @@ func (e *Engine) askSource(ctx context.Context, address string) (ha.Peer, ha.Rol
 	s, err := c.State(ctx)
 	e.noteRefusal(up, cfg, err)
 	if refusesSession(err) && e.refused.isNews(address) {
-		e.log.Warn("a server of the other cluster rejects the login: its members need this cluster's addresses in replication.otherCluster, and the same user and password",
+		e.log.Warn("a server of the other cluster rejects the login: that cluster's members must list this cluster's addresses in replication.otherCluster and use the same user and password",
 			zap.String("address", address), zap.Error(err))
 	}
 	if err != nil {

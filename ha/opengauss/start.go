@@ -213,7 +213,7 @@ func (e *Engine) relock(ctx context.Context, up ha.Upstream, mode ha.StartMode) 
 		err = e.client.disableConn(ctx, lock)
 	}
 	if err != nil {
-		e.log.Info("the standby may contact another upstream first", zap.Error(err))
+		e.log.Info("cannot restrict the standby to its upstream, so it may connect to another server first", zap.Error(err))
 	}
 }
 

@@ -35,7 +35,7 @@ func (e *Engine) SetSync(ctx context.Context, set ha.SyncSet) error {
 
 func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	if e.cfg.DCF {
-		return errors.New("in DCF mode the group decides which nodes commits wait for")
+		return errors.New("in DCF mode, the group itself decides which nodes must confirm a commit")
 	}
 	names, err := formatSync(set)
 	if err != nil {
@@ -47,7 +47,7 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	}
 	switch {
 	case !e.leads(s.Role):
-		return fmt.Errorf("%w: its role is %s", ha.ErrWrongMode, FormatRole(s.Role))
+		return fmt.Errorf("%w: the server's role is %s", ha.ErrWrongMode, FormatRole(s.Role))
 	case s.Role == ha.RoleNormal && set.K > 0:
 		return errors.New("a server without peers cannot have synchronous standbys")
 	}

@@ -64,7 +64,7 @@ func ParseSyncNames(value string) (ha.SyncSet, error) {
 		err = errors.New("a name appears twice")
 	}
 	if n := len(members) + guards; err == nil && k > n {
-		err = fmt.Errorf("cannot require %d of %d names", k, n)
+		err = fmt.Errorf("cannot require %d synchronous standbys from a list of %d", k, n)
 	}
 	if err != nil {
 		return ha.SyncSet{}, fmt.Errorf("%w: synchronous_standby_names %q: %w", ErrFormat, value, err)

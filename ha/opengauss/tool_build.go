@@ -96,7 +96,7 @@ func (t *Tool) buildArguments(o BuildOptions) ([]string, error) {
 	word, ok := buildWords[o.Mode]
 	switch {
 	case o.Mode == BuildCopySecureFiles:
-		return nil, fmt.Errorf("%w: gs_ctl build -b copy_secure_files accepts it only with -P; use Native.CopySecureFiles", ErrPasswordArgument)
+		return nil, fmt.Errorf("%w: gs_ctl build -b copy_secure_files accepts the password only with -P; use Native.CopySecureFiles", ErrPasswordArgument)
 	case !ok:
 		return nil, fmt.Errorf("opengauss: build mode %v cannot be requested", o.Mode)
 	case o.As != ha.RoleStandby && o.As != ha.RoleCascade && o.As != ha.RoleMainStandby:
@@ -118,7 +118,7 @@ func (t *Tool) buildArguments(o BuildOptions) ([]string, error) {
 	if o.From != nil {
 		// gs_ctl would then only copy WAL, without rewinding (DoIncBuild).
 		if o.Mode == BuildAuto || o.Mode == BuildIncremental || o.Mode == BuildCrossClusterIncremental {
-			return nil, fmt.Errorf("%w: build %s from a given channel: gs_ctl would not rewind; put the channel in the configuration instead", ErrUnsupported, word)
+			return nil, fmt.Errorf("%w: build mode %s cannot use an explicit channel, because gs_ctl would skip the rewind; put the channel in the configuration instead", ErrUnsupported, word)
 		}
 		v := replconn.ValueOf(*o.From)
 		if err := v.Validate(); err != nil {
@@ -164,10 +164,10 @@ func (t *Tool) refusePrimary(ctx context.Context) error {
 	}
 	d, err := t.ControlData(ctx)
 	if err != nil {
-		return fmt.Errorf("%w: its control file cannot be read: %w", ErrWouldDestroy, err)
+		return fmt.Errorf("%w: the control file cannot be read: %w", ErrWouldDestroy, err)
 	}
 	if !d.State.isStandby() {
-		return fmt.Errorf("%w: its control file says %q", ErrWouldDestroy, d.State)
+		return fmt.Errorf("%w: the control file reports the state %q", ErrWouldDestroy, d.State)
 	}
 	return nil
 }

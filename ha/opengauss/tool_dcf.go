@@ -53,7 +53,7 @@ func (t *Tool) AddMember(ctx context.Context, m DCFMember) (Result, error) {
 		return Result{Command: CommandMember}, err
 	}
 	if m.Role == dcf.RoleLogger {
-		return Result{Command: CommandMember}, fmt.Errorf("%w: gs_ctl member adds passive nodes only", ErrUnsupported)
+		return Result{Command: CommandMember}, fmt.Errorf("%w: gs_ctl member can add only passive nodes", ErrUnsupported)
 	}
 	return t.do(ctx, CommandMember, "-O", "add", "-u", strconv.Itoa(m.ID), "-i", m.Addr.String(), "-e", strconv.Itoa(int(m.Port)))
 }

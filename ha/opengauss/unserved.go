@@ -71,7 +71,7 @@ func (e *Engine) aboutToLaunch(ctx context.Context, d duty, mode ha.StartMode) e
 	if mode == ha.StartStandby && d.upstream.Address == "" && !e.cfg.DCF && e.unserved(ctx) {
 		return nil
 	}
-	e.log.Info("the new database is about to be used", zap.String("data", e.cfg.DataDir))
+	e.log.Info("marking the new database as in use", zap.String("data", e.cfg.DataDir))
 	return e.aboutToServe()
 }
 

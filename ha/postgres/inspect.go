@@ -98,10 +98,10 @@ func (e *Engine) readActivity(ctx context.Context, conn *pgx.Conn) (found engine
 		}
 	)
 	if err := conn.QueryRow(ctx, activityQuery).Scan(&archives, &found.ArchiveFailing, &normal, &slotsText, &found.WaitingCommit, &clients, &allowed); err != nil {
-		return found, fmt.Errorf("read archiver, slots and sessions: %w", err)
+		return found, fmt.Errorf("cannot read the state of the archiver, slots and sessions: %w", err)
 	}
 	if err := json.Unmarshal([]byte(slotsText), &slots); err != nil {
-		return found, fmt.Errorf("read slots: %w", err)
+		return found, fmt.Errorf("cannot read slots: %w", err)
 	}
 	for _, s := range slots {
 		found.Slots = append(found.Slots, engine.SlotUse{Name: s.Name, Active: s.Active, Held: ha.Bytes(s.Held)})
@@ -124,7 +124,7 @@ func readRefusal(ctx context.Context, conn *pgx.Conn) (string, error) {
 	switch {
 	case hasCode(err, lockNotAvailable):
 	case err != nil:
-		return "", fmt.Errorf("check whether writes are rejected: %w", err)
+		return "", fmt.Errorf("cannot check whether writes are rejected: %w", err)
 	case len(row) == 2 && row[1] == "t":
 		return "the server has run out of transaction IDs and rejects writes to prevent wraparound; run VACUUM in all databases", nil
 	case len(row) == 2 && row[0] == "t":

@@ -122,7 +122,7 @@ func (e *Engine) holdSubscribers(ctx context.Context, v *slotView, spec ha.SlotS
 		if err := e.writeRole(d); err != nil {
 			return err
 		}
-		e.log.Info("changed the standbys that logical subscribers wait for", zap.String("from", v.waitsFor), zap.String("to", want))
+		e.log.Info("changed the list of standbys that logical subscribers wait for", zap.String("from", v.waitsFor), zap.String("to", want))
 		return postmaster.Signal(srv.pid, sigReload)
 	})
 }

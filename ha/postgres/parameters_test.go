@@ -92,12 +92,12 @@ func TestParametersChangeUnderWrites(t *testing.T) {
 	before, err := os.ReadFile(file)
 	must(t, err)
 	for want, bad := range map[string]map[string]string{
-		`unrecognized configuration parameter "work_men"`:     {"work_men": "7MB"},
-		`invalid value for parameter "work_mem": "seven"`:     {"work_mem": "seven"},
-		"primary_conninfo is managed by the engine":           {"primary_conninfo": "host=elsewhere"},
-		"max_connections 3: 3 of them are reserved":           {"max_connections": "3"},
-		"max_connections 30: 40 of them are reserved":         {"max_connections": "30", "superuser_reserved_connections": "40"},
-		`"Work Mem" is not a valid lower-case parameter name`: {"Work Mem": "7MB"},
+		`unrecognized configuration parameter "work_men"`:            {"work_men": "7MB"},
+		`invalid value for parameter "work_mem": "seven"`:            {"work_mem": "seven"},
+		"primary_conninfo is managed by the engine":                  {"primary_conninfo": "host=elsewhere"},
+		"max_connections 3 is too low: 3 connections are reserved":   {"max_connections": "3"},
+		"max_connections 30 is too low: 40 connections are reserved": {"max_connections": "30", "superuser_reserved_connections": "40"},
+		`"Work Mem" is not a valid lower-case parameter name`:        {"Work Mem": "7MB"},
 	} {
 		if _, err := m.engine.SetParameters(ctx, m.with(bad)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: %v, want %q", bad, err, want)

@@ -51,7 +51,7 @@ func TestExcessPermissionsAreRemoved(t *testing.T) {
 		wantMode(t, filepath.Join(m.cfg.DataDir, "server.key"), 0o600)
 	}
 	wantMode(t, standby.cfg.DataDir+".run", 0o750)
-	if logs.FilterMessage("removed surplus permissions").FilterField(zap.String("path", standby.cfg.DataDir)).Len() != 1 {
+	if logs.FilterMessage("restricted file permissions that were too broad").FilterField(zap.String("path", standby.cfg.DataDir)).Len() != 1 {
 		t.Errorf("log: %v", logs.All())
 	}
 }

@@ -69,7 +69,7 @@ func (ps *processes) find() (server, error) {
 	var srv server
 	if dir != nil {
 		if srv, err = ps.findIn(dir); err != nil {
-			return server{}, fmt.Errorf("check for a running server: %w", err)
+			return server{}, fmt.Errorf("cannot check for a running server: %w", err)
 		}
 	}
 	srv.pid, srv.displaced, srv.others, err = ps.seen.Lost(dir, srv.pid, srv.others, serverPrograms()...)
@@ -98,7 +98,7 @@ func (ps *processes) findIn(dir os.FileInfo) (server, error) {
 }
 
 // errDisplaced means that the server is running but its directory has been moved or mounted over.
-var errDisplaced = errors.New("its server still runs, but in a directory that was moved away or mounted over")
+var errDisplaced = errors.New("its server is still running in a directory that has since been moved or hidden by a mount")
 
 // serverRecord is a file in the run directory that identifies the server to the next manager, in
 // case the data directory is moved in the meantime.
@@ -192,7 +192,7 @@ func (ps *processes) removeLockFiles() error {
 		err = atomicfile.Remove(lock)
 	}
 	if err = errors.Join(err, atomicfile.Remove(ps.dir.Path(pgdata.PidFileName))); err != nil {
-		ps.log.Warn("cannot remove the lock files of an exited server", zap.Error(err))
+		ps.log.Warn("cannot remove the lock files left by a server that has exited", zap.Error(err))
 	}
 	return nil
 }

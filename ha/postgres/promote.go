@@ -215,7 +215,7 @@ func (e *Engine) awaitSetting(ctx context.Context, name, want string, with func(
 			return false, uncertain(err)
 		case name == pgconf.SyncNames && filepath.Base(file) == pgconf.AutoFile && e.conf.AutoSetting(name) == want: // see PinSync
 		case got != want && filepath.Base(file) != pgdata.ManagedFile && time.Since(began) > settled:
-			err := fmt.Errorf("setting %s is %q from %s, not %q", name, got, file, want)
+			err := fmt.Errorf("setting %s is %q (set in %s), but should be %q", name, got, file, want)
 			if filepath.Base(file) == pgconf.AutoFile { // the error reports the override; the next attempt succeeds
 				err = errors.Join(err, e.conf.ClearAuto(pgconf.RoleSettings{}))
 			}

@@ -59,7 +59,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	switch {
 	case err != nil && spec.Copy && ctx.Err() == nil:
 		// The data can be neither identified nor started, and the caller has chosen to discard it.
-		e.log.Warn("cannot read the control file; copying as requested", zap.Error(err))
+		e.log.Warn("cannot read the control file; making a full copy as requested", zap.Error(err))
 	case err != nil:
 		return err
 	case c.SystemID == log.SystemID:
@@ -68,7 +68,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	case e.control.Unserved(ctx):
 		return e.copyAll(ctx, spec, fmt.Errorf("the data directory holds a different, newly created database (%s) that no client has written to", c.SystemID))
 	default:
-		return fmt.Errorf("%w: its system identifier is %s, but upstream %s has %s", ErrForeignData, c.SystemID, spec.Upstream.Member, log.SystemID)
+		return fmt.Errorf("%w: the local system identifier is %s, but upstream %s has %s", ErrForeignData, c.SystemID, spec.Upstream.Member, log.SystemID)
 	}
 	if spec.Copy {
 		return e.copyAll(ctx, spec, errors.New("a copy was requested"))
@@ -275,7 +275,7 @@ func (pc *peerClient) awaitRewindable(ctx context.Context, up ha.Upstream, tli u
 		return "", err
 	}
 	if standby && !pc.programs.caps().rewindStandby {
-		return "", fmt.Errorf("pg_rewind of release %d cannot read from a standby", pc.programs.bin().Major)
+		return "", fmt.Errorf("pg_rewind in PostgreSQL %d cannot read from a standby", pc.programs.bin().Major)
 	}
 	return conn.Config().Database, poll(ctx, "the upstream's checkpoint after its promotion", func() (bool, error) {
 		var at uint32

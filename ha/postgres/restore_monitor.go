@@ -23,7 +23,7 @@ import (
 // the primary, would therefore block all writes.
 
 // errRestoreHangs means that the archive is not responding to a standby that is being promoted.
-var errRestoreHangs = errors.New("restore_command does not return")
+var errRestoreHangs = errors.New("restore_command is hanging")
 
 // restoreMonitor monitors the restore command that the startup process runs.
 type restoreMonitor struct {

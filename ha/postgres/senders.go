@@ -49,7 +49,7 @@ func (e *Engine) clients(ctx context.Context, srv server) []client {
 		return err
 	})
 	if err != nil {
-		e.log.Info("cannot read which standbys receive WAL", zap.Error(err))
+		e.log.Info("cannot determine which standbys receive WAL", zap.Error(err))
 		return e.procs.nonMembers()
 	}
 	return found

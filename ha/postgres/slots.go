@@ -208,7 +208,7 @@ func (k *slotKeeper) maintain(ctx context.Context, up ha.Upstream) {
 	full := hasCode(err, codeNoSlot)
 	k.noteFull(up.Address, full)
 	if full {
-		k.log.Warn("the upstream has no free replication slot for this member; raise max_replication_slots there. Until this server restarts, the upstream does not retain WAL for it while it is disconnected",
+		k.log.Warn("the upstream has no free replication slot for this member; raise max_replication_slots there. Until this server is restarted, the upstream will not retain WAL for it during a disconnection",
 			zap.String("upstream", string(up.Member)), zap.Error(err))
 		return // a slot created later would not be used
 	}
@@ -374,7 +374,7 @@ func (k *slotKeeper) limitRetention() {
 				}
 				look, cancel := context.WithTimeout(ctx, every)
 				if err := k.dropOversized(look, maxSlotWAL); err != nil {
-					k.log.Info("cannot limit the WAL that slots keep", zap.Error(err))
+					k.log.Info("cannot limit the amount of WAL that replication slots retain", zap.Error(err))
 				}
 				cancel()
 			}

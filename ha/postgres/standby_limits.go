@@ -117,7 +117,7 @@ func (e *Engine) limitArgs(ctx context.Context, mode ha.StartMode) []string {
 			return options
 		}
 		if has, err := strconv.Atoi(strings.TrimSpace(out)); err == nil && has < c.Limits[i] {
-			e.log.Warn("raising a setting to the primary's value, which recovery requires",
+			e.log.Warn("raising a setting to match the primary, because recovery requires at least the primary's value",
 				zap.String("setting", r.Name), zap.Int("from", has), zap.Int("to", c.Limits[i]))
 			options = append(options, "-c", fmt.Sprintf("%s=%d", r.Name, c.Limits[i]))
 		}

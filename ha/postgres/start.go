@@ -144,12 +144,12 @@ func (e *Engine) mayFollow(ctx context.Context, left ha.Role, up ha.Upstream) er
 		if ctx.Err() != nil {
 			return ended(ctx, "the upstream")
 		}
-		e.log.Info("cannot compare the WAL with the upstream's before the start", zap.Error(err))
+		e.log.Info("cannot compare the local WAL with the upstream's WAL before starting the server", zap.Error(err))
 		return nil
 	}
 	switch {
 	case log.SystemID != c.SystemID:
-		return fmt.Errorf("%w: its system identifier is %s, but upstream %s has %s", ErrForeignData, c.SystemID, up.Member, log.SystemID)
+		return fmt.Errorf("%w: the local system identifier is %s, but upstream %s has %s", ErrForeignData, c.SystemID, up.Member, log.SystemID)
 	case left == ha.RoleStandby && (mine.TLI == log.TLI || log.Has(mine)):
 		return nil
 	case left != ha.RoleStandby && !clean:

@@ -88,6 +88,6 @@ func (e *Engine) repairFiles(d pgconf.RoleSettings) (repaired bool, err error) {
 	if level := e.conf.CommitLevel(); d.Sync != "" && pgconf.WeakLevel(level) {
 		e.gap.Suspect("the configuration files had synchronous_commit = " + level)
 	}
-	e.log.Warn("restoring the manager's settings in configuration files that were changed", zap.Strings("files", damaged))
+	e.log.Warn("configuration files were modified; restoring the manager's settings in them", zap.Strings("files", damaged))
 	return true, e.writeFiles(d)
 }

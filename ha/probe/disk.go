@@ -61,9 +61,9 @@ func Disk(cfg DiskConfig) (ha.Probe, error) {
 	}
 	bad(!filepath.IsAbs(cfg.Dir), "Dir %q: want an absolute path", cfg.Dir)
 	bad(cfg.Slow < 0, "Slow %v: must not be negative", cfg.Slow)
-	bad(cfg.Dead < cfg.Slow, "Dead %v: below Slow %v", cfg.Dead, cfg.Slow)
+	bad(cfg.Dead < cfg.Slow, "Dead %v: must not be less than Slow %v", cfg.Dead, cfg.Slow)
 	bad(cfg.SuspectFree > 100, "SuspectFree %v: above 100 percent", cfg.SuspectFree)
-	bad(cfg.DeadFree > cfg.SuspectFree, "DeadFree %v: above SuspectFree %v", cfg.DeadFree, cfg.SuspectFree)
+	bad(cfg.DeadFree > cfg.SuspectFree, "DeadFree %v: must not be greater than SuspectFree %v", cfg.DeadFree, cfg.SuspectFree)
 	if errs != nil {
 		return ha.Probe{}, fmt.Errorf("%w: %w", ErrDisk, errors.Join(errs...))
 	}

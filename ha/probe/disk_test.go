@@ -80,11 +80,11 @@ func TestRealDisk(t *testing.T) {
 
 func TestDiskConfig(t *testing.T) {
 	for want, cfg := range map[string]probe.DiskConfig{
-		"absolute path":     {Dir: "data"},
-		"below Slow":        {Dir: "/d", Slow: time.Second, Dead: time.Millisecond},
-		"above SuspectFree": {Dir: "/d", SuspectFree: 1, DeadFree: 2},
-		"above 100":         {Dir: "/d", SuspectFree: 101},
-		"Slow -1s":          {Dir: "/d", Slow: -time.Second},
+		"absolute path":            {Dir: "data"},
+		"less than Slow":           {Dir: "/d", Slow: time.Second, Dead: time.Millisecond},
+		"greater than SuspectFree": {Dir: "/d", SuspectFree: 1, DeadFree: 2},
+		"above 100":                {Dir: "/d", SuspectFree: 101},
+		"Slow -1s":                 {Dir: "/d", Slow: -time.Second},
 	} {
 		if _, err := probe.Disk(cfg); !errors.Is(err, probe.ErrDisk) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want ...%s...", err, want)

@@ -63,7 +63,7 @@ func New(cfg Config) (*Proxy, error) {
 	cfg.Route.Changed = func(s route.Status) {
 		switch s.Primary {
 		case primary:
-			log.Info("the standbys for reads have changed", zap.Strings("standbys", s.Standbys))
+			log.Info("the set of standbys that serve reads has changed", zap.Strings("standbys", s.Standbys))
 		case "":
 			log.Info("holding new connections until there is a primary", zap.String("reason", s.Problem))
 		default:
@@ -106,7 +106,7 @@ func (p *Proxy) Serve(ctx context.Context, l net.Listener, purpose route.Purpose
 			sessions.Go(func() { p.forward(ctx, client, purpose) })
 		case ctx.Err() != nil:
 		case errors.Is(err, net.ErrClosed):
-			return fmt.Errorf("proxy: serve %s: %w", l.Addr(), err)
+			return fmt.Errorf("proxy: cannot serve %s: %w", l.Addr(), err)
 		default: // for example, the process has no free file descriptor
 			p.drops.Error("cannot accept a connection", zap.Error(err))
 			select {

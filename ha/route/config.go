@@ -64,7 +64,7 @@ func (c *Config) members() ([]Member, error) {
 		case seen[m.Address]:
 			problems = append(problems, fmt.Errorf("member %d: %s is listed twice", i+1, m.Address))
 		case seen[m.Manager]:
-			problems = append(problems, fmt.Errorf("member %d: another member also has the manager %s; members on one host need explicit manager addresses", i+1, m.Manager))
+			problems = append(problems, fmt.Errorf("member %d: another member has the same manager address %s; members on the same host need explicit manager addresses", i+1, m.Manager))
 		}
 		members[i], seen[m.Address], seen[m.Manager] = m, true, true
 	}
@@ -82,7 +82,7 @@ func (m Member) complete(secure bool) (_ Member, err error) {
 	case !isURL:
 		scheme, address = "http", m.Manager
 	case scheme == "http" && secure:
-		return m, errors.New("manager: http would ignore the TLS settings; use https")
+		return m, errors.New("manager: an http URL would ignore the TLS settings; use https")
 	case scheme != "http" && scheme != "https":
 		return m, errors.New("manager: want host:port, or an http or https URL")
 	}

@@ -79,7 +79,7 @@ func (r *Router) fetch(url string, known Report, version string) (Report, string
 	case resp.StatusCode == http.StatusNotModified:
 		return known, version, nil
 	case resp.StatusCode == http.StatusNotFound:
-		err = errors.New("it does not serve " + Path + "; check the port, or upgrade gausskit on that member")
+		err = errors.New("the manager does not serve " + Path + "; check the port, or upgrade gausskit on that member")
 	case resp.StatusCode != http.StatusOK:
 		err = fmt.Errorf("status %d: %.100q", resp.StatusCode, body)
 	case json.Unmarshal(body, &report) != nil || report.Member == "":

@@ -42,7 +42,7 @@ func (t *Target) Dial(ctx context.Context, dial DialFunc) (net.Conn, error) {
 	socket, err := dial(ctx, "tcp", t.Address)
 	switch {
 	case err != nil && t.life.Err() != nil:
-		return nil, fmt.Errorf("connect to %s: %w", t.Address, context.Cause(t.life))
+		return nil, fmt.Errorf("cannot connect to %s: %w", t.Address, context.Cause(t.life))
 	case err != nil:
 		return nil, err
 	}
@@ -53,7 +53,7 @@ func (t *Target) Dial(ctx context.Context, dial DialFunc) (net.Conn, error) {
 		every := max(t.timeout/(probes+1), time.Second)
 		err := errors.Join(tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: every, Interval: every, Count: probes}), setUserTimeout(tcp, t.timeout))
 		if err != nil {
-			return nil, fmt.Errorf("route: set the timeouts of the connection to %s: %w", t.Address, errors.Join(err, socket.Close()))
+			return nil, fmt.Errorf("route: cannot set the timeouts of the connection to %s: %w", t.Address, errors.Join(err, socket.Close()))
 		}
 	}
 	return &conn{socket, context.AfterFunc(t.life, func() { abort(socket) })}, nil

@@ -64,7 +64,7 @@ func (c *Collector) detect(ctx context.Context, address string) (Member, error) 
 		m, err := d.Probe(ctx, address)
 		if denied != nil && err != nil {
 			if FailureOf(err) == Denied && err.Error() != denied.Error() {
-				denied = &ProbeError{Denied, fmt.Errorf("as PostgreSQL: %w; as openGauss: %w", err, denied)}
+				denied = &ProbeError{Denied, fmt.Errorf("cannot connect as PostgreSQL: %w; or as openGauss: %w", err, denied)}
 			}
 			break
 		}

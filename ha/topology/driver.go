@@ -69,7 +69,7 @@ type allowedKey struct{}
 
 var (
 	errNotAllowed = errors.New("the address is outside the allowed networks")
-	errMoved      = errors.New("its previous address now reaches another member")
+	errMoved      = errors.New("this member's previous address now belongs to another member")
 )
 
 // Dial opens a TCP connection. During a collection it connects only to the allowed networks. The

@@ -64,7 +64,7 @@ type handle interface {
 func New(cfg Config) (*Device, error) {
 	path := cmp.Or(cfg.Path, DefaultPath)
 	if !supported {
-		return nil, fmt.Errorf("watchdog: use %s: %w", path, ErrUnsupported)
+		return nil, fmt.Errorf("watchdog: cannot use %s: %w", path, ErrUnsupported)
 	}
 	if !filepath.IsAbs(path) {
 		return nil, fmt.Errorf("watchdog: invalid path %q: want an absolute path such as %s", path, DefaultPath)
@@ -89,10 +89,10 @@ func (d *Device) Arm(ctx context.Context, within time.Duration) (time.Duration, 
 	}
 	seconds := int(within / time.Second)
 	if seconds < 1 {
-		return 0, fmt.Errorf("watchdog: arm %s: within %v: %w", d.path, within, ErrTooShort)
+		return 0, fmt.Errorf("watchdog: cannot arm %s to fire within %v: %w", d.path, within, ErrTooShort)
 	}
 	if err := withTimeout(ctx); err != nil {
-		return 0, fmt.Errorf("watchdog: arm %s: %w", d.path, err)
+		return 0, fmt.Errorf("watchdog: cannot arm %s: %w", d.path, err)
 	}
 	d.stopFeeding()
 	if d.h == nil {
@@ -107,7 +107,7 @@ func (d *Device) Arm(ctx context.Context, within time.Duration) (time.Duration, 
 		err = withTimeout(ctx) // the caller is no longer waiting
 	}
 	if err != nil {
-		return 0, errors.Join(fmt.Errorf("watchdog: arm %s: %w", d.path, err), d.disarm())
+		return 0, errors.Join(fmt.Errorf("watchdog: cannot arm %s: %w", d.path, err), d.disarm())
 	}
 	return span, nil
 }
@@ -137,10 +137,10 @@ func (d *Device) Feed(ctx context.Context) error {
 		return ErrNotArmed
 	}
 	if err := withTimeout(ctx); err != nil {
-		return fmt.Errorf("watchdog: feed %s: %w", d.path, err)
+		return fmt.Errorf("watchdog: cannot reset %s: %w", d.path, err)
 	}
 	if err := d.h.KeepAlive(); err != nil {
-		return fmt.Errorf("watchdog: feed %s: %w", d.path, err)
+		return fmt.Errorf("watchdog: cannot reset %s: %w", d.path, err)
 	}
 	return nil
 }
@@ -171,10 +171,10 @@ func (d *Device) Disarm(ctx context.Context) error {
 		return nil // opening it would arm it
 	}
 	if err := withTimeout(ctx); err != nil {
-		return fmt.Errorf("watchdog: disarm %s: %w", d.path, err)
+		return fmt.Errorf("watchdog: cannot disarm %s: %w", d.path, err)
 	}
 	if err := d.disarm(); err != nil {
-		return fmt.Errorf("watchdog: disarm %s: %w", d.path, err)
+		return fmt.Errorf("watchdog: cannot disarm %s: %w", d.path, err)
 	}
 	return nil
 }
@@ -266,7 +266,7 @@ type Info struct {
 // not exist or the kernel does not describe it.
 func (d *Device) Info() (Info, error) {
 	if _, err := os.Stat(d.sys); err != nil {
-		return Info{}, fmt.Errorf("watchdog: describe %s: %w", d.path, err)
+		return Info{}, fmt.Errorf("watchdog: cannot describe %s: %w", d.path, err)
 	}
 	return Info{Identity: d.describes("identity"), Active: d.active(), NoWayOut: d.describes("nowayout") == "1"}, nil
 }

@@ -28,7 +28,7 @@ type Library struct {
 // includes the linker's message.
 func Open(name string) (*Library, error) {
 	if name == "" {
-		return nil, errors.New("clib: open library: no name")
+		return nil, errors.New("clib: open library: the name is empty")
 	}
 	if strings.ContainsRune(name, 0) {
 		return nil, fmt.Errorf("clib: open library %q: name has a NUL byte", name)

@@ -64,7 +64,7 @@ func OwnerOf(dir string) (*User, error) {
 	}
 	u, err := user.LookupId(strconv.Itoa(owner.UID))
 	if err != nil {
-		return nil, fmt.Errorf("owner of %s: %w", dir, err)
+		return nil, fmt.Errorf("cannot determine the owner of %s: %w", dir, err)
 	}
 	return AsUser(u)
 }

@@ -19,7 +19,7 @@ const readTimeout = 5 * time.Second
 // ErrTooLarge means that a file exceeds the limit of [ReadFile].
 var ErrTooLarge = errors.New("file is too large")
 
-var errReadTimeout = errors.New("timed out: a pipe without a writer, or a hung file system")
+var errReadTimeout = errors.New("timed out: the file may be a pipe without a writer, or on a hung file system")
 
 // ReadFile reads a file that the configuration names. Whatever the path leads to, it
 // returns within readTimeout and reads at most limit bytes. Pipes work, because shells and

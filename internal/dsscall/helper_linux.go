@@ -134,7 +134,7 @@ func (h *Helper) start(command Command, files []*os.File) error {
 	h.cmd.Stderr = output
 	h.cmd.WaitDelay = time.Second // a process started by the library could keep stderr open
 	if err := h.cmd.Start(); err != nil {
-		return fmt.Errorf("dsscall: start the helper %s: %w", command.Path, err)
+		return fmt.Errorf("dsscall: cannot start the helper %s: %w", command.Path, err)
 	}
 	h.PID = h.cmd.Process.Pid
 	for _, c := range h.all {

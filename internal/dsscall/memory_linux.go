@@ -34,7 +34,7 @@ func newMemory(size int) (*os.File, []byte, error) {
 	f := os.NewFile(fd, "memory of the DSS helper")
 	if err := f.Truncate(int64(size)); err != nil {
 		f.Close()
-		return nil, nil, fmt.Errorf("dsscall: allocate shared memory of %d bytes: %w", size, err)
+		return nil, nil, fmt.Errorf("dsscall: cannot allocate shared memory of %d bytes: %w", size, err)
 	}
 	b, err := mapMemory(int(fd), size)
 	if err != nil {
@@ -47,7 +47,7 @@ func newMemory(size int) (*os.File, []byte, error) {
 func mapMemory(fd, size int) ([]byte, error) {
 	b, err := syscall.Mmap(fd, 0, size, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
 	if err != nil {
-		return nil, fmt.Errorf("dsscall: map shared memory of %d bytes: %w", size, err)
+		return nil, fmt.Errorf("dsscall: cannot map shared memory of %d bytes: %w", size, err)
 	}
 	return b, nil
 }
@@ -77,12 +77,12 @@ func share(memory []byte, s Settings, i int) (slot, boxes []byte) {
 func socketPair(kind int) (ours, theirs *os.File, err error) {
 	fds, err := syscall.Socketpair(syscall.AF_UNIX, kind|syscall.SOCK_CLOEXEC, 0)
 	if err != nil {
-		return nil, nil, fmt.Errorf("dsscall: socket pair: %w", err)
+		return nil, nil, fmt.Errorf("dsscall: cannot create a socket pair: %w", err)
 	}
 	if err := syscall.SetNonblock(fds[0], true); err != nil {
 		syscall.Close(fds[0])
 		syscall.Close(fds[1])
-		return nil, nil, fmt.Errorf("dsscall: socket pair: %w", err)
+		return nil, nil, fmt.Errorf("dsscall: cannot create a socket pair: %w", err)
 	}
 	return os.NewFile(uintptr(fds[0]), "DSS helper"), os.NewFile(uintptr(fds[1]), "DSS helper"), nil
 }

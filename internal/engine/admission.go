@@ -83,7 +83,7 @@ func (a *Admission) Check(now time.Time, server int, run func(func(context.Conte
 	if !first.failsFor(now, admissionTimeout) || !second.failsFor(now, secondLoginDelay) {
 		return nil
 	}
-	return cmp.Or(first.err, errors.New("a login gets no answer"))
+	return cmp.Or(first.err, errors.New("the server does not respond to login attempts"))
 }
 
 // ErrUnreachable means that the server accepts connections at none of its addresses. The try

@@ -48,7 +48,7 @@ func (r Restricter) File(path string, surplus fs.FileMode) error {
 	if err := f.Chmod(to); err != nil {
 		return fmt.Errorf("cannot change the mode of %s from %04o to %04o: %w", path, from, to, err)
 	}
-	r.Log.Warn("removed surplus permissions", zap.String("path", path),
+	r.Log.Warn("restricted file permissions that were too broad", zap.String("path", path),
 		zap.String("from", fmt.Sprintf("%04o", from)), zap.String("to", fmt.Sprintf("%04o", to)))
 	return nil
 }
@@ -78,7 +78,7 @@ func (r Restricter) Tree(dir string, surplus fs.FileMode) error {
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("cannot remove surplus permissions in %s: %w", dir, err)
+		return fmt.Errorf("cannot restrict overly broad permissions in %s: %w", dir, err)
 	}
 	return r.File(dir, surplus)
 }

@@ -41,7 +41,7 @@ func (s *Seen) Lost(dir os.FileInfo, pid int, others []int, programs ...string) 
 	}
 	lost, err := s.last.Astray(dir, programs...)
 	if err != nil {
-		return 0, false, nil, fmt.Errorf("check for a server that is still running in a moved data directory: %w", err)
+		return 0, false, nil, fmt.Errorf("cannot check whether a server is still running in a moved data directory: %w", err)
 	}
 	if pid == 0 && len(lost) > 0 {
 		pid, astray, lost = lost[0], true, lost[1:]
@@ -53,7 +53,7 @@ func (s *Seen) Lost(dir os.FileInfo, pid int, others []int, programs ...string) 
 func (s *Seen) Blind(why error, programs ...string) (pid int, others []int, err error) {
 	s.recall()
 	if pid, others, err = s.last.Blind(why, programs...); err != nil {
-		err = fmt.Errorf("check for a running server: %w", err)
+		err = fmt.Errorf("cannot check for a running server: %w", err)
 	}
 	return pid, others, err
 }

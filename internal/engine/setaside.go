@@ -20,7 +20,7 @@ import (
 // It deletes nothing. See [ha.DataMover].
 func SetAside(dataDir, runDir string, owner atomicfile.Owner, log *zap.Logger) error {
 	fail := func(err error) error {
-		return fmt.Errorf("%w: cannot move the contents of %s to %s: %w; move or delete them yourself, and the member copies the primary's data",
+		return fmt.Errorf("%w: cannot move the contents of %s to %s: %w; move or delete them yourself; the member will then copy the primary's data",
 			ha.ErrCannotCopy, dataDir, runDir, err)
 	}
 	entries, err := os.ReadDir(dataDir)
@@ -43,7 +43,7 @@ func SetAside(dataDir, runDir string, owner atomicfile.Owner, log *zap.Logger) e
 			return fail(err)
 		}
 	}
-	log.Warn("moved data that is not this cluster's out of the data directory; delete it when you no longer need it",
+	log.Warn("the data directory held data that does not belong to this cluster; it was moved aside, and you can delete it when you no longer need it",
 		zap.String("from", dataDir), zap.String("to", aside))
 	return errors.Join(atomicfile.SyncDir(aside), atomicfile.SyncDir(runDir), atomicfile.SyncDir(dataDir))
 }

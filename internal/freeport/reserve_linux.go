@@ -14,12 +14,12 @@ import (
 func reserve(port int) (release func(), err error) {
 	fd, err := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_DGRAM|syscall.SOCK_CLOEXEC, 0)
 	if err != nil {
-		return nil, fmt.Errorf("create a socket: %w", err)
+		return nil, fmt.Errorf("cannot create a socket: %w", err)
 	}
 	release = func() { _ = syscall.Close(fd) }
 	if err := syscall.Bind(fd, &syscall.SockaddrUnix{Name: fmt.Sprintf("@gausskit-test-port-%d", port)}); err != nil {
 		release()
-		return nil, fmt.Errorf("reserve port %d: %w", port, err)
+		return nil, fmt.Errorf("cannot reserve port %d: %w", port, err)
 	}
 	return release, nil
 }

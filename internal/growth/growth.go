@@ -89,7 +89,7 @@ func WatchAll(ctx context.Context, dirs []string, quiet time.Duration, report fu
 				}
 			case began.Sub(since) >= quiet:
 				timer.Stop()
-				cancel(fmt.Errorf("%w below %s for %v", ErrStalled, strings.Join(dirs, " and "), quiet))
+				cancel(fmt.Errorf("%w under %s for %v", ErrStalled, strings.Join(dirs, " and "), quiet))
 				return
 			}
 			select {

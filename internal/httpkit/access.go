@@ -61,7 +61,7 @@ func (a *Access) Check() []error {
 		names[client.Name], tokens[client.Token], certificates[client.Certificate] = i, i, i
 	}
 	for i, host := range a.Hosts {
-		bad(host == "" || strings.ContainsAny(host, ":/ *"), "Hosts[%d] %q: want a name without port", i, host)
+		bad(host == "" || strings.ContainsAny(host, ":/ *"), "Hosts[%d] %q: want a host name without a port", i, host)
 	}
 	return errs
 }

@@ -65,7 +65,7 @@ func checkValue(dec *json.Decoder, depth int) error {
 		return err
 	}
 	if depth == MaxDepth {
-		return errors.New("it is nested too deeply")
+		return errors.New("the JSON is nested too deeply")
 	}
 	for seen := map[string]bool{}; dec.More(); {
 		if token == json.Delim('{') {

@@ -70,7 +70,7 @@ func (h *leaseHeap) Pop() any {
 // error is dcs.ErrInvalid.
 func (t *Tree) Grant(ttl, now time.Duration) (dcs.LeaseID, error) {
 	if ttl <= 0 {
-		return 0, fmt.Errorf("dcs: grant: ttl %v: want more than 0: %w", ttl, dcs.ErrInvalid)
+		return 0, fmt.Errorf("dcs: grant: ttl %v: must be positive: %w", ttl, dcs.ErrInvalid)
 	}
 	t.Expire(now)
 	t.lastLease++
@@ -87,7 +87,7 @@ func (t *Tree) KeepAlive(id dcs.LeaseID, now time.Duration) error {
 	t.Expire(now)
 	l := t.leases[id]
 	if l == nil || l.deadline <= now {
-		return fmt.Errorf("dcs: keep alive lease %d: %w", id, dcs.ErrLeaseNotFound)
+		return fmt.Errorf("dcs: cannot keep alive lease %d: %w", id, dcs.ErrLeaseNotFound)
 	}
 	t.renew(l, now)
 	heap.Fix(&t.queue, l.index)
@@ -157,7 +157,7 @@ func (t *Tree) end(l *lease) {
 func (t *Tree) LeaseAge(id dcs.LeaseID, now time.Duration) (time.Duration, error) {
 	l := t.leases[id]
 	if l == nil || l.deadline <= now {
-		return 0, fmt.Errorf("dcs: age of lease %d: %w", id, dcs.ErrLeaseNotFound)
+		return 0, fmt.Errorf("dcs: cannot get the age of lease %d: %w", id, dcs.ErrLeaseNotFound)
 	}
 	return max(l.ttl-(l.deadline-now), 0), nil
 }

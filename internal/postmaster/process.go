@@ -21,7 +21,7 @@ func Signal(pid int, sig syscall.Signal) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("signal %v to process %d: %w", sig, pid, err)
+		return fmt.Errorf("cannot send signal %v to process %d: %w", sig, pid, err)
 	}
 	return nil
 }

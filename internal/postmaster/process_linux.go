@@ -180,7 +180,7 @@ func EndsAreTold() bool {
 func SignalThread(pid, tid int, sig syscall.Signal) error {
 	_, _, errno := syscall.RawSyscall(syscall.SYS_TGKILL, uintptr(pid), uintptr(tid), uintptr(sig))
 	if errno != 0 && errno != syscall.ESRCH {
-		return fmt.Errorf("signal %v to thread %d of process %d: %w", sig, tid, pid, errno)
+		return fmt.Errorf("cannot send signal %v to thread %d of process %d: %w", sig, tid, pid, errno)
 	}
 	return nil
 }

@@ -66,7 +66,7 @@ func (e *Executor) Run(ctx context.Context, host string, c plan.Command) (plan.R
 		return plan.Local{}.Run(ctx, "", c)
 	}
 	fail := func(err error) error {
-		return fmt.Errorf("sshexec: run %s on %s: %w", path.Base(c.Args[0]), host, err)
+		return fmt.Errorf("sshexec: cannot run %s on %s: %w", path.Base(c.Args[0]), host, err)
 	}
 	m, err := e.machine(host)
 	if err != nil {

@@ -170,7 +170,7 @@ func TestWrongMachine(t *testing.T) {
 	other, _ := start(t)
 	for name, tt := range map[string]struct{ line, want string }{
 		"unknown":    {knownhosts.Line([]string{"192.0.2.1"}, s.host), "the host key is not in "},
-		"another":    {knownhosts.Line([]string{s.address}, other.host), "this is another machine or it was reinstalled; see "},
+		"another":    {knownhosts.Line([]string{s.address}, other.host), "the host was replaced or reinstalled; see "},
 		"same as me": {knownhosts.Line([]string{s.address}, s.host), ""},
 	} {
 		file := filepath.Join(t.TempDir(), "known")

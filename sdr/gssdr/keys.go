@@ -58,7 +58,7 @@ type Keys struct {
 func NewKeys(random io.Reader) (Keys, error) {
 	var chance [4 * block]byte
 	if _, err := io.ReadFull(random, chance[:]); err != nil {
-		return Keys{}, fmt.Errorf("gssdr: generate keys: %w", err)
+		return Keys{}, fmt.Errorf("gssdr: cannot generate keys: %w", err)
 	}
 	secret, salt, iv, seed := chance[:block], chance[block:2*block], chance[2*block:3*block], chance[3*block:]
 	key := []byte(base64.StdEncoding.EncodeToString(append(bytes.Clone(seed), 0)))[:keyLetters]
@@ -123,7 +123,7 @@ func (k Keys) Seal(l Login, random io.Reader) (string, error) {
 	}
 	iv := make([]byte, block)
 	if _, err := io.ReadFull(random, iv); err != nil {
-		return "", fmt.Errorf("gssdr: encrypt the login: %w", err)
+		return "", fmt.Errorf("gssdr: cannot encrypt the login: %w", err)
 	}
 	secret := k.rand[:block]
 	sealed, err := encrypt(k.key, secret, iv, []byte(l.Name+"|"+l.password))
@@ -161,7 +161,7 @@ const padding = 0x80
 func blockMode(password, salt []byte) (cipher.Block, error) {
 	key, err := pbkdf2.Key(sha256.New, string(password), salt, rounds, block)
 	if err != nil {
-		return nil, fmt.Errorf("gssdr: derive a key: %w", err)
+		return nil, fmt.Errorf("gssdr: cannot derive a key: %w", err)
 	}
 	return aes.NewCipher(key)
 }

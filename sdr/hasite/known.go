@@ -96,11 +96,11 @@ func (s *Site) learn(ctx context.Context, src ha.Source) (bool, error) {
 				return true, nil
 			}
 			if !errors.Is(err, ha.ErrPlanStale) {
-				return false, fmt.Errorf("hasite: update the addresses of %s: %w", src.Cluster, err)
+				return false, fmt.Errorf("hasite: cannot update the addresses of %s: %w", src.Cluster, err)
 			}
 		}
 		if try == learnTries {
-			return false, fmt.Errorf("hasite: update the addresses of %s: %s keeps changing: %w", src.Cluster, s.cluster, ha.ErrPlanStale)
+			return false, fmt.Errorf("hasite: cannot update the addresses of %s: %s keeps changing: %w", src.Cluster, s.cluster, ha.ErrPlanStale)
 		}
 	}
 }

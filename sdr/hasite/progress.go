@@ -150,7 +150,7 @@ func (p *progress) Load(ctx context.Context) (plan.Progress, error) {
 	key := p.prefix + "progress"
 	all, err := p.store.Load(ctx, key)
 	if err != nil {
-		return plan.Progress{}, fmt.Errorf("hasite: load progress: %w", err)
+		return plan.Progress{}, fmt.Errorf("hasite: cannot load progress: %w", err)
 	}
 	e, ok := all.Get(key)
 	if !ok {
@@ -164,7 +164,7 @@ func (p *progress) Load(ctx context.Context) (plan.Progress, error) {
 func (p *progress) Save(ctx context.Context, now plan.Progress) error {
 	text, err := json.Marshal(now)
 	if err != nil {
-		return fmt.Errorf("hasite: save progress: %w", err)
+		return fmt.Errorf("hasite: cannot save progress: %w", err)
 	}
 	p.mu.Lock()
 	lock := p.lock
@@ -190,7 +190,7 @@ func (p *progress) Save(ctx context.Context, now plan.Progress) error {
 		return fmt.Errorf("%w: the lock has expired", plan.ErrBusy)
 	}
 	if err != nil {
-		return fmt.Errorf("hasite: save progress: %w", err)
+		return fmt.Errorf("hasite: cannot save progress: %w", err)
 	}
 	return nil
 }

@@ -318,7 +318,7 @@ func (w work) awaitStreaming(ctx context.Context, say func(plan.Advance)) error 
 			say(plan.Advance{Text: why, Part: float64(have) / float64(max(of, 1))})
 		}
 	}
-	return fmt.Errorf("hasite: wait until %s follows %s: %w", w.cluster, w.other.Name(), context.Cause(ctx))
+	return fmt.Errorf("hasite: while waiting for %s to follow %s: %w", w.cluster, w.other.Name(), context.Cause(ctx))
 }
 
 // yield stops writes for a switchover. The cluster follows the other one from then on.
@@ -364,7 +364,7 @@ func (w work) take(ctx context.Context, _ func(plan.Advance)) error {
 	}
 	st, err := w.other.Look(ctx)
 	if err != nil {
-		return fmt.Errorf("hasite: get the end of the WAL of %s: %w", w.other.Name(), err)
+		return fmt.Errorf("hasite: cannot get the end of the WAL of %s: %w", w.other.Name(), err)
 	}
 	if st.Role != sdr.RoleYielded || st.End == 0 {
 		return fmt.Errorf("hasite: %s has not stepped down: its role is %q", w.other.Name(), st.Role)

@@ -175,7 +175,7 @@ func TestFailoverToCMWithoutAMajority(t *testing.T) {
 	onManaged(t, func(t *testing.T, w *fake) {
 		w.powerOff("s2")
 		w.cm["south"].headless = true
-		w.wantRefusal(failover, "CM has no majority with 1 of 2 machines")
+		w.wantRefusal(failover, "1 of 2 machines are not a majority")
 	})
 }
 

@@ -96,7 +96,7 @@ func (s *Site) readyToSeize(ctx context.Context) error {
 	if left := len(s.present(ctx)); s.c.HasCM && 2*left <= len(s.c.Nodes) {
 		up, err := s.isManaged(ctx) // a two-node CM cluster may have a tie-breaker
 		if err == nil && !up {
-			err = fmt.Errorf("CM has no majority with %d of %d machines, and could not start the cluster again", left, len(s.c.Nodes))
+			err = fmt.Errorf("CM would be unable to restart the cluster, because %d of %d machines are not a majority", left, len(s.c.Nodes))
 		}
 		return err
 	}

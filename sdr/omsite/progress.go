@@ -144,7 +144,7 @@ func (p *progress) Lock(ctx context.Context) (func() error, error) {
 			}
 			if !l.isStale(me) && !p.hasLeft(l.name) {
 				_, err := release(context.WithoutCancel(ctx))
-				return nil, errors.Join(fmt.Errorf("%w: %s has %s, %d seconds old", plan.ErrBusy, n.Name, path.Join(p.s.runDir(n), l.name), l.age), err)
+				return nil, errors.Join(fmt.Errorf("%w: %s has the lock file %s, which is %d seconds old", plan.ErrBusy, n.Name, path.Join(p.s.runDir(n), l.name), l.age), err)
 			}
 			if err := p.s.remove(ctx, n, path.Join(p.s.runDir(n), l.name)); err != nil {
 				errs = append(errs, err)
@@ -272,7 +272,7 @@ func (p *progress) Load(ctx context.Context) (newest plan.Progress, err error) {
 		}
 	}
 	if err := p.s.enough(seen, errs); err != nil {
-		return plan.Progress{}, fmt.Errorf("%s: load progress: %w", p.s.c.Name, err)
+		return plan.Progress{}, fmt.Errorf("%s: cannot load progress: %w", p.s.c.Name, err)
 	}
 	return newest, nil
 }
@@ -302,7 +302,7 @@ func (p *progress) Save(ctx context.Context, new plan.Progress) error {
 		}
 	}
 	if err := p.s.enough(done, errs); err != nil {
-		return fmt.Errorf("%s: save progress: %w", p.s.c.Name, err)
+		return fmt.Errorf("%s: cannot save progress: %w", p.s.c.Name, err)
 	}
 	return nil
 }

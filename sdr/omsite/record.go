@@ -104,7 +104,7 @@ func (s *Site) load(ctx context.Context) (newest record, err error) {
 func (s *Site) updateRecord(ctx context.Context, change func(*record) error) error {
 	r, err := s.load(ctx)
 	if err != nil {
-		return fmt.Errorf("%s: read the relation record: %w", s.c.Name, err)
+		return fmt.Errorf("%s: cannot read the disaster recovery record: %w", s.c.Name, err)
 	}
 	old := r
 	if err := change(&r); err != nil {
@@ -123,7 +123,7 @@ func (s *Site) updateRecord(ctx context.Context, change func(*record) error) err
 	s.each(func(i int, n *Node) { failed[i] = s.write(ctx, n, path.Join(s.files(n), relationFile), text) })
 	errs := slices.DeleteFunc(failed, func(err error) bool { return err == nil })
 	if err := s.enough(len(s.c.Nodes)-len(errs), errs); err != nil {
-		return fmt.Errorf("%s: write the relation record: %w", s.c.Name, err)
+		return fmt.Errorf("%s: cannot write the disaster recovery record: %w", s.c.Name, err)
 	}
 	return nil
 }

@@ -45,7 +45,7 @@ func (s *Site) first(ctx context.Context) (*Node, error) {
 	if r.Main == "" {
 		return s.nodes()[0], nil
 	}
-	return nil, errors.New("the last leading server is no longer part of the cluster: " + r.Main)
+	return nil, errors.New("the most recent primary or main standby is no longer part of the cluster: " + r.Main)
 }
 
 // recordLeader records the leading server, if there is one.

@@ -71,7 +71,7 @@ func (n *node) leaveOnRequest(ctx context.Context) {
 func (n *node) handOver(ctx context.Context, s *etcdserver.EtcdServer, r *control.Report) error {
 	to := successor(n.self.Name, r)
 	if to == nil {
-		return rejection{errors.New("no other voter is healthy")}
+		return rejection{errors.New("no other voting node of the store is healthy")}
 	}
 	id, err := types.IDFromString(to.ID)
 	if err != nil {

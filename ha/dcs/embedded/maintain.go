@@ -80,7 +80,7 @@ func (n *node) maintain(ctx context.Context, s *etcdserver.EtcdServer) {
 			errs = append(errs, compact(ctx, s), n.lead(ctx, s, &report))
 		}
 		if err := errors.Join(errs...); err != nil && ctx.Err() == nil {
-			n.log.Warn("maintenance failed", zap.Error(err))
+			n.log.Warn("store maintenance failed", zap.Error(err))
 			if errors.Is(err, os.ErrNotExist) { // the data directory was deleted
 				n.exit()
 			}
@@ -141,7 +141,7 @@ func (n *node) lead(ctx context.Context, s *etcdserver.EtcdServer, r *control.Re
 		n.changes.Lock()
 		defer n.changes.Unlock()
 		if _, err = s.PromoteMember(ctx, uint64(id)); err == nil {
-			n.log.Info("promoted a learner to voter", zap.String("member", m.Name))
+			n.log.Info("promoted a store node from learner to voter", zap.String("member", m.Name))
 		}
 		return err
 	}

@@ -209,7 +209,7 @@ func (n *node) startEtcd(ctx context.Context, how step, leader *control.Node) (*
 	// A joining etcd takes its ID from the first peer that answers, which may lag behind.
 	if how == stepJoin && s.MemberID().String() != id.ID {
 		s.HardStop()
-		return nil, fmt.Errorf("a peer still listed this node as %s instead of %s", s.MemberID(), id.ID)
+		return nil, fmt.Errorf("a peer still listed this node under ID %s instead of its new ID %s", s.MemberID(), id.ID)
 	}
 	if err := n.save(func(id *identity) { id.ID, id.StoreID = s.MemberID().String(), s.Cluster().ID().String() }); err != nil {
 		s.HardStop()

@@ -103,7 +103,7 @@ func (n *node) asLeader(change func(context.Context, *etcdserver.EtcdServer, []b
 		n.changes.Lock()
 		defer n.changes.Unlock()
 		if self := n.status(); !self.Healthy || self.Role != control.RoleLeader {
-			return nil, rejection{errors.New("it is not the leader")}
+			return nil, rejection{errors.New("this node is not the leader")}
 		}
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
@@ -142,7 +142,7 @@ func (n *node) admit(ctx context.Context, s *etcdserver.EtcdServer, body []byte)
 		RaftAttributes: membership.RaftAttributes{PeerURLs: []string{raftURL(peer)}, IsLearner: true},
 		Attributes:     membership.Attributes{Name: peer.Name},
 	}
-	n.log.Info("adding a learner", zap.Stringer("peer", peer), zap.Stringer("id", learner.ID))
+	n.log.Info("adding a node to the store as a learner", zap.Stringer("peer", peer), zap.Stringer("id", learner.ID))
 	_, err := s.AddMember(ctx, learner)
 	wake(n.joined)
 	return err
@@ -177,7 +177,7 @@ func (n *node) remove(ctx context.Context, s *etcdserver.EtcdServer, m control.M
 		report := n.inspect(ctx)
 		return errors.Join(rejection{fmt.Errorf("%s was the store's leader: try again", m.Name)}, n.handOver(ctx, s, &report))
 	}
-	n.log.Info("removing a member", zap.String("member", m.Name), zap.String("id", m.ID))
+	n.log.Info("removing a node from the store", zap.String("member", m.Name), zap.String("id", m.ID))
 	_, err = s.RemoveMember(ctx, uint64(id))
 	return err
 }

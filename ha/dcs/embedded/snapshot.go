@@ -44,7 +44,7 @@ func (n *node) snapshot(s *etcdserver.EtcdServer) ([]byte, error) {
 			return nil, err
 		}
 	} else if !n.status().HasData {
-		return nil, rejection{errors.New("it has no data")}
+		return nil, rejection{errors.New("this node has no data")}
 	} else if file, err := os.ReadFile(datadir.ToBackendFileName(n.dir.data())); err != nil {
 		return nil, err
 	} else {
@@ -101,7 +101,7 @@ func (n *node) snapshotIfDue(s *etcdserver.EtcdServer) error {
 func (n *node) recoverStore(ctx context.Context, data []byte) error {
 	report := n.inspect(ctx)
 	if report.Leader != "" {
-		return rejection{fmt.Errorf("the store has a majority, and %s leads it", report.Leader)}
+		return rejection{fmt.Errorf("the store still has a majority, with %s as its leader", report.Leader)}
 	}
 	n.changes.Lock()
 	defer n.changes.Unlock()

@@ -164,7 +164,7 @@ func verifyCertificate(creds control.Credentials, host string) error {
 		_, err := pair.Leaf.Verify(options)
 		var invalid x509.CertificateInvalidError
 		if errors.As(err, &invalid) && invalid.Reason == x509.IncompatibleUsage {
-			return errors.New("it must allow both serverAuth and clientAuth")
+			return errors.New("the certificate must allow both serverAuth and clientAuth")
 		} else if err != nil && invalid.Reason != x509.Expired {
 			return err
 		}
@@ -177,7 +177,7 @@ func (s *supervisor) check(ctx context.Context) error {
 	failure := s.reap()
 	pid, fingerprint, err := s.dir.holder()
 	if pid == 0 {
-		problem := cmp.Or(failure, err, errors.New("its process is not running"))
+		problem := cmp.Or(failure, err, errors.New("the node's process is not running"))
 		s.update(control.Node{Peer: s.self, Role: control.RoleUnreachable, Problem: problem.Error()})
 		if failure != nil || err != nil || s.child != 0 || time.Since(s.started) < time.Second {
 			return cmp.Or(failure, err)
@@ -202,7 +202,7 @@ func (s *supervisor) check(ctx context.Context) error {
 	if status.Problem != control.NoAnswer {
 		s.responded = time.Now()
 	} else if time.Since(s.responded) > hungAfter {
-		return errors.Join(fmt.Errorf("it did not answer for %v and was killed", hungAfter), syscall.Kill(pid, syscall.SIGKILL))
+		return errors.Join(fmt.Errorf("the node's process did not respond for %v and was killed", hungAfter), syscall.Kill(pid, syscall.SIGKILL))
 	}
 	s.avoidPrimary(ctx, &status)
 	return nil
@@ -289,7 +289,7 @@ func (s *supervisor) reap() error {
 	}
 	s.child = 0
 	if state.Signaled() {
-		return fmt.Errorf("its process was terminated by a signal: %v", state.Signal())
+		return fmt.Errorf("the node's process was terminated by a signal: %v", state.Signal())
 	}
 	if state.ExitStatus() == 0 {
 		return nil
@@ -302,7 +302,7 @@ func (s *supervisor) reap() error {
 			}
 		}
 	}
-	return fmt.Errorf("its process exited with status %d; see %s", state.ExitStatus(), s.dir.log())
+	return fmt.Errorf("the node's process exited with status %d; see %s", state.ExitStatus(), s.dir.log())
 }
 
 // report logs an error, unless it is a repetition.
@@ -348,7 +348,7 @@ func (s *supervisor) avoidPrimary(ctx context.Context, status *control.Node) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	if err := s.client.HandOver(ctx, s.self); err != nil {
-		s.log.Debug("cannot move the store's leader off the primary's host", zap.Error(err))
+		s.log.Debug("cannot move the store's leadership away from the primary's host", zap.Error(err))
 	}
 }
 
@@ -398,7 +398,7 @@ func (s *supervisor) Stop(ctx context.Context) error {
 		if asked == 0 { // the process has not locked the directory yet
 			return syscall.Kill(s.child, syscall.SIGKILL)
 		}
-		s.log.Warn("the store node keeps running, because the majority depends on it; it exits when another voter is back or all members have stopped", zap.Int("pid", asked))
+		s.log.Warn("the store node keeps running, because the store would lose its majority without it; it will exit when another voter returns or all members have stopped", zap.Int("pid", asked))
 		return nil
 	}
 }

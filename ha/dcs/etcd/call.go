@@ -142,4 +142,4 @@ func pause(ctx context.Context, pauses *backoff.ExponentialBackOff) bool {
 }
 
 // errEmpty reports a response that lacks a required part.
-func errEmpty(what string) error { return fmt.Errorf("etcd: response without %s", what) }
+func errEmpty(what string) error { return fmt.Errorf("etcd: the response is missing %s", what) }

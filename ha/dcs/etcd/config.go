@@ -140,7 +140,7 @@ func checkEndpoint(endpoint string) (string, error) {
 		case u.Scheme != "http" && u.Scheme != "https":
 			return "", fmt.Errorf("scheme %q: want http or https", u.Scheme)
 		case u.User != nil:
-			return "", fmt.Errorf("the address of %q contains a user name: use User and Password", u.Host)
+			return "", fmt.Errorf("the address of %q contains a user name: set the User and Password fields instead", u.Host)
 		case u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.Fragment != "":
 			return "", fmt.Errorf("%q: want scheme, host and port only", endpoint)
 		}

@@ -226,7 +226,7 @@ func names(ops []dcs.Op) string {
 // the response is lost, an empty lease remains until it expires.
 func (s *Store) Grant(ctx context.Context, ttl time.Duration) (dcs.LeaseID, error) {
 	if ttl <= 0 {
-		return 0, fmt.Errorf("dcs: grant: ttl %v: want more than 0: %w", ttl, dcs.ErrInvalid)
+		return 0, fmt.Errorf("dcs: grant: ttl %v: must be positive: %w", ttl, dcs.ErrInvalid)
 	}
 	seconds := int64(ttl / time.Second)
 	if ttl%time.Second != 0 {

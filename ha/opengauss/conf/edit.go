@@ -108,7 +108,7 @@ func (f *File) check() error {
 func replace(ctx context.Context, path string, change func(current string) (string, error)) (err error) {
 	defer func() {
 		if err != nil && !strings.HasPrefix(err.Error(), "conf: ") {
-			err = fmt.Errorf("conf: write %s: %w", path, err)
+			err = fmt.Errorf("conf: cannot write %s: %w", path, err)
 		}
 	}()
 	target, err := filepath.EvalSymlinks(path)
@@ -129,7 +129,7 @@ func replace(ctx context.Context, path string, change func(current string) (stri
 	defer func() { err = errors.Join(err, unlock()) }()
 	err = atomicfile.Edit(target, func(current string) (string, error) {
 		if current == "" && wasInterrupted(target) {
-			return "", fmt.Errorf("%w: %s is empty and its backup is not: a tool was interrupted", ErrChanged, path)
+			return "", fmt.Errorf("%w: %s is empty but its backup is not; a tool was interrupted while writing the file", ErrChanged, path)
 		}
 		return change(current)
 	})

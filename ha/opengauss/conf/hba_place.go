@@ -41,7 +41,7 @@ func (h *HBA) line(rule HBARule) (string, error) {
 	text := rule.String()
 	back, active, err := ParseHBARule(text)
 	if err == nil && (!active || !back.equal(rule)) {
-		err = errors.New("the server would read it differently than intended")
+		err = errors.New("the server would read the rule differently than intended")
 	}
 	if err != nil {
 		return "", fmt.Errorf("%w: %s: rule %q: %w", ErrInvalid, h.name, text, err)

@@ -96,7 +96,7 @@ func hbaFields(tokens []HBAToken) ([][]HBAToken, error) {
 	for _, t := range tokens {
 		if t.is(",") {
 			if glue || len(fields) == 0 {
-				return nil, errors.New("a comma without a word before it")
+				return nil, errors.New("a word is missing before a comma")
 			}
 			glue = true
 			continue
@@ -109,7 +109,7 @@ func hbaFields(tokens []HBAToken) ([][]HBAToken, error) {
 		glue = false
 	}
 	if glue {
-		return nil, errors.New("a comma without a word after it")
+		return nil, errors.New("a word is missing after a comma")
 	}
 	return fields, nil
 }

@@ -120,7 +120,7 @@ type Settings map[string]string
 func (s Settings) Value(name string) (Value, error) {
 	p, ok := ParamByName(name)
 	if !ok {
-		return Value{}, fmt.Errorf("%w: %s: not in the table of parameters", ErrInvalid, name)
+		return Value{}, fmt.Errorf("%w: %s: unknown parameter", ErrInvalid, name)
 	}
 	text, ok := s[p.Name]
 	if !ok {

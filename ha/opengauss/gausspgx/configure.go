@@ -188,7 +188,7 @@ func (f *startupFilter) Write(p []byte) (int, error) {
 		}
 		f.left = int(binary.BigEndian.Uint32(f.header)) - 8
 		if version := binary.BigEndian.Uint32(f.header[4:]); version>>16 != 3 || f.left < 0 {
-			return 0, fmt.Errorf("gausspgx: pgx sent %x where its startup message was expected", f.header)
+			return 0, fmt.Errorf("gausspgx: pgx sent %x instead of a startup message", f.header)
 		}
 	}
 	n := min(f.left, len(p))

@@ -14,11 +14,11 @@ import (
 // Reasons for a failed connection attempt in the startup phase. pgx wraps them, so use errors.Is
 // and errors.As. The comments name the types that hold the details.
 var (
-	ErrWrongPassword = errors.New("gausspgx: wrong password or no such user")                    // WrongPasswordError
-	ErrServerProof   = errors.New("gausspgx: the server did not prove that it is genuine")       // ServerProofError
-	ErrDowngrade     = errors.New("gausspgx: the server requested a method that is not allowed") // DowngradeError
-	ErrCut           = errors.New("gausspgx: connection cut before it was ready")                // CutError
-	ErrChallenge     = errors.New("gausspgx: unacceptable authentication request")               // ChallengeError
+	ErrWrongPassword = errors.New("gausspgx: wrong password or no such user")                                    // WrongPasswordError
+	ErrServerProof   = errors.New("gausspgx: the server did not prove its identity")                             // ServerProofError
+	ErrDowngrade     = errors.New("gausspgx: the server requested an authentication method that is not allowed") // DowngradeError
+	ErrCut           = errors.New("gausspgx: the connection was closed before it was ready")                     // CutError
+	ErrChallenge     = errors.New("gausspgx: unacceptable authentication request")                               // ChallengeError
 	ErrNoPassword    = errors.New("gausspgx: the server requires a password, but none was given")
 )
 

@@ -98,11 +98,11 @@ func (o Options) merge(cfg *pgconn.Config) (Options, error) {
 	text, inString := cfg.RuntimeParams[keyMethods]
 	switch {
 	case inString && o.Methods != nil:
-		return o, fmt.Errorf("gausspgx: %s in the connection string and Options.Methods: set only one of them", keyMethods)
+		return o, fmt.Errorf("gausspgx: cannot set both the connection parameter %s and Options.Methods", keyMethods)
 	case inString && cfg.RequireAuth != "":
-		return o, fmt.Errorf("gausspgx: %s and require_auth in the connection string: set only one of them", keyMethods)
+		return o, fmt.Errorf("gausspgx: cannot set both the connection parameters %s and require_auth", keyMethods)
 	case o.Methods != nil && cfg.RequireAuth != "":
-		return o, errors.New("gausspgx: require_auth in the connection string and Options.Methods: set only one of them")
+		return o, errors.New("gausspgx: cannot set both the connection parameter require_auth and Options.Methods")
 	case inString:
 		o.Methods = []Method{}
 		for name := range strings.SplitSeq(text, ",") {
@@ -148,7 +148,7 @@ func (o Options) check() (rules, error) {
 	if o.Methods == nil {
 		r.allowed = DefaultMethods()
 	} else if len(o.Methods) == 0 {
-		problems = append(problems, errors.New("gausspgx: Options.Methods is empty: no login could succeed; use nil for the default"))
+		problems = append(problems, errors.New("gausspgx: Options.Methods is empty, so no login could succeed; use nil for the default"))
 	}
 	for _, m := range r.allowed {
 		switch m {
@@ -167,7 +167,7 @@ func (o Options) check() (rules, error) {
 		{"Iterations", &r.iterations, max(DefaultIterations, o.MinIterations)},
 	} {
 		if *f.value < 0 {
-			problems = append(problems, fmt.Errorf("gausspgx: Options.%s is %d: want a positive number, or 0 for %d", f.name, *f.value, f.def))
+			problems = append(problems, fmt.Errorf("gausspgx: Options.%s is %d: want a positive number, or 0 for the default of %d", f.name, *f.value, f.def))
 		}
 		if *f.value == 0 {
 			*f.value = f.def
@@ -176,7 +176,7 @@ func (o Options) check() (rules, error) {
 	if r.minIterations > r.maxIterations {
 		problems = append(problems, fmt.Errorf("gausspgx: Options.MinIterations is %d, above MaxIterations (%d)", r.minIterations, r.maxIterations))
 	} else if o.Iterations >= 0 && (r.iterations < r.minIterations || r.iterations > r.maxIterations) {
-		problems = append(problems, fmt.Errorf("gausspgx: Options.Iterations is %d: want MinIterations (%d) to MaxIterations (%d)", r.iterations, r.minIterations, r.maxIterations))
+		problems = append(problems, fmt.Errorf("gausspgx: Options.Iterations is %d: want a value between MinIterations (%d) and MaxIterations (%d)", r.iterations, r.minIterations, r.maxIterations))
 	}
 	return r, errors.Join(problems...)
 }

@@ -28,14 +28,14 @@ func TestOptionsAreChecked(t *testing.T) {
 		{opts: gausspgx.Options{Methods: []gausspgx.Method{"md5-sha256", "sha-256"}, MinIterations: -1, MaxIterations: -2},
 			want: []string{`"md5-sha256"`, `"sha-256"`, "MinIterations is -1", "MaxIterations is -2"}},
 		{opts: gausspgx.Options{MinIterations: 5000, MaxIterations: 4000}, want: []string{"MinIterations is 5000, above MaxIterations (4000)"}},
-		{opts: gausspgx.Options{Iterations: 1000}, want: []string{"Iterations is 1000: want MinIterations (2048) to MaxIterations (1000000)"}},
+		{opts: gausspgx.Options{Iterations: 1000}, want: []string{"Iterations is 1000: want a value between MinIterations (2048) and MaxIterations (1000000)"}},
 		{opts: gausspgx.Options{MaxIterations: 5000}, want: []string{"Iterations is 10000: want"}},
 		{dsn: "gauss_auth=sha256,,md5", want: []string{`method ""`}},
 		{dsn: "gauss_auth=", want: []string{`method ""`}},
 		{dsn: "gauss_server_proof=yes", want: []string{"want require or off"}},
-		{dsn: "gauss_auth=sha256", opts: allow(gausspgx.MethodMD5), want: []string{"set only one of them"}},
-		{dsn: "gauss_auth=sha256 require_auth=md5", want: []string{"set only one of them"}},
-		{dsn: "require_auth=md5", opts: allow(gausspgx.MethodMD5), want: []string{"set only one of them"}},
+		{dsn: "gauss_auth=sha256", opts: allow(gausspgx.MethodMD5), want: []string{"cannot set both"}},
+		{dsn: "gauss_auth=sha256 require_auth=md5", want: []string{"cannot set both"}},
+		{dsn: "require_auth=md5", opts: allow(gausspgx.MethodMD5), want: []string{"cannot set both"}},
 	}
 	for _, test := range tests {
 		cfg, err := pgconn.ParseConfig("host=h user=u " + test.dsn)

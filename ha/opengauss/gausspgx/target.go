@@ -75,7 +75,7 @@ func isStandby(ctx context.Context, conn *pgconn.PgConn) (standby, known bool, e
 		return false, true, err
 	}
 	if len(results) != 1 || len(results[0].Rows) != 1 || len(results[0].Rows[0]) != 2 {
-		return false, true, errors.New("gausspgx: the server's answer about its role is not one row of two columns")
+		return false, true, errors.New("gausspgx: unexpected result of the server role query: want one row with two columns")
 	}
 	recovery, role := string(results[0].Rows[0][0]), string(results[0].Rows[0][1])
 	switch role {

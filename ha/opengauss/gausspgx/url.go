@@ -18,7 +18,7 @@ import (
 var (
 	errKeyword = errors.New(`gausspgx: connection string: neither a URL ("postgres://...") nor a list of keyword=value: a keyword is not a valid parameter name`)
 	errEscape  = errors.New("gausspgx: connection string: failed to parse as URL: these characters must be percent-encoded in the user name, password and database name: / %2F, ? %3F, % %25, @ %40, & %26, blank %20")
-	errForeign = errors.New("gausspgx: connection string: found a keyword of another driver; use host, port, user, password and dbname, in lower case, and separate the pairs with spaces")
+	errForeign = errors.New("gausspgx: connection string: found a keyword that belongs to another driver; use host, port, user, password and dbname, in lower case, and separate the pairs with spaces")
 	errHost    = errors.New("gausspgx: connection string: a host contains @, =, ;, a URL, a space or an invisible character; separate pairs with ordinary spaces, and use '' for an empty value")
 	errInside  = errors.New("gausspgx: connection string: credentials appear in the value of another keyword; use either a URL or space-separated pairs, and use '' for an empty value")
 )

@@ -207,7 +207,7 @@ func (c *cluster) poll(ctx context.Context, answeringOnly bool) {
 	if c.accept(t, edits, number, now, err) && t != nil {
 		c.recover(t)
 		if err := c.save(t); err != nil && t.ctx.Err() == nil {
-			c.log.Debug("cannot save the record; retrying at the next poll", zap.Error(err))
+			c.log.Debug("cannot save the cluster's record; retrying at the next poll", zap.Error(err))
 		}
 	}
 	c.m.notify(func(s *Status) {

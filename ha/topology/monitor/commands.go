@@ -265,7 +265,7 @@ func (c *cluster) apply(cmd *command) error {
 		}
 		c.cancel(fmt.Errorf("%w by %s", recovery.ErrCancelled, cmd.Actor))
 	default:
-		return fmt.Errorf("%w: the active instance does not know the command %.40q", ErrInvalid, cmd.Kind)
+		return fmt.Errorf("%w: the active monitor does not support the command %.40q", ErrInvalid, cmd.Kind)
 	}
 	return nil
 }
@@ -282,9 +282,9 @@ func (c *cluster) forget(cmd *command) error {
 	case m == nil:
 		c.rec = record{Name: c.name, Version: c.rec.Version, Events: c.rec.Events, Jobs: c.rec.Jobs, Forgotten: true}
 	case slices.ContainsFunc(c.settings.Seeds, func(seed string) bool { return s.Member(seed) == m }):
-		return fmt.Errorf("%w: %s is a seed in the configuration file; remove it there first", ErrRefused, m.Address)
+		return fmt.Errorf("%w: %s is a seed address in the configuration file; remove it there first", ErrRefused, m.Address)
 	case m.Receiving() && m.Parent != "", slices.ContainsFunc(s.Children(m.Address), (*topology.Member).Up):
-		return fmt.Errorf("%w: %s is still part of the replication tree, and would be found again", ErrRefused, m.Address)
+		return fmt.Errorf("%w: %s is still part of the replication tree, and would be discovered again", ErrRefused, m.Address)
 	case len(s.Members) == 1:
 		return fmt.Errorf("%w: %s is the only member; forget the cluster instead", ErrRefused, m.Address)
 	default:
@@ -316,7 +316,7 @@ func (c *cluster) edit(cmd *command) error {
 	override, known := map[Switch]*bool{On: new(true), Off: new(false), AsConfigured: nil, "": c.rec.Recover}[e.Recovery]
 	switch {
 	case len(changes) > 0 && cmd.Member == "":
-		return fmt.Errorf("%w: a zone, a promotion rule or a tag needs a member", ErrInvalid)
+		return fmt.Errorf("%w: specify a member to set a zone, a promotion rule or a tag", ErrInvalid)
 	case len(traits.Tags) > maxTags:
 		return fmt.Errorf("%w: a member can have at most %d tags", ErrInvalid, maxTags)
 	case !known:

@@ -70,7 +70,7 @@ func (c *cluster) planDelegated(ctx context.Context, admin *ha.Admin, r recovery
 func (c *cluster) delegate(ctx context.Context, actor string, r recovery.Request) error {
 	admin := c.m.cfg.Admins[c.name]
 	if admin == nil {
-		return fmt.Errorf("this instance has no access to the store of cluster %s", c.name)
+		return fmt.Errorf("this monitor instance has no access to the store of cluster %s", c.name)
 	}
 	p, theirs, err := c.planDelegated(ctx, admin, r)
 	if err != nil {

@@ -130,7 +130,7 @@ func (m *Monitor) reportStore(leader Instance, err error) {
 	case err != nil && before.StoreError == "":
 		m.log.Warn("cannot use the store; polling continues, but no operation can run", zap.Error(err))
 	case err == nil && leader != before.Leader && leader.Name != "":
-		m.log.Info("the active instance has changed", zap.String("active", leader.Name))
+		m.log.Info("the active monitor instance has changed", zap.String("active", leader.Name))
 	case text == before.StoreError && leader == before.Leader:
 		return
 	}
@@ -197,7 +197,7 @@ func (m *Monitor) lead(t *term) {
 	m.mu.Unlock()
 	m.notify(nil)
 	if !stopping {
-		m.log.Warn("this instance is no longer active", zap.Error(context.Cause(t.ctx)))
+		m.log.Warn("this monitor instance is no longer active", zap.Error(context.Cause(t.ctx)))
 	}
 	t.mu.Lock()
 	t.closed = true

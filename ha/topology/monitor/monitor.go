@@ -176,7 +176,7 @@ func (m *Monitor) discoverSeeds(t *term) {
 		pending = slices.DeleteFunc(pending, func(seed string) bool {
 			_, err := m.discover(t.ctx, t, command{Actor: m.cfg.Name, Member: seed})
 			if err != nil && first && t.ctx.Err() == nil {
-				m.log.Warn("cannot discover a seed; retrying", zap.String("seed", seed), zap.Error(err))
+				m.log.Warn("cannot discover a cluster from its seed address; retrying", zap.String("seed", seed), zap.Error(err))
 			}
 			return err == nil
 		})

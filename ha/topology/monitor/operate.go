@@ -52,7 +52,7 @@ func (c *cluster) recover(t *term) {
 		case c.cancel == nil:
 			c.begin(t, input, recovery.Record{Actor: c.m.cfg.Name, Automatic: true, Cause: need.Cause, Plan: plan})
 		case preempts(plan.Request, c.running.Plan.Request):
-			c.cancel(fmt.Errorf("%w: a %s is more urgent", recovery.ErrCancelled, operation))
+			c.cancel(fmt.Errorf("%w: a more urgent operation (%s) has to run", recovery.ErrCancelled, operation))
 		}
 		break
 	}
@@ -198,7 +198,7 @@ func (c *cluster) launch(t *term, j *recovery.Job) bool {
 		err := runner.Run(ctx, j)
 		cancel(nil)
 		if err != nil {
-			c.log.Warn("the operation was interrupted; the active instance will resume it", zap.String("id", j.ID), zap.Error(err))
+			c.log.Warn("the operation was interrupted; the active monitor instance will resume it", zap.String("id", j.ID), zap.Error(err))
 		}
 		c.mu.Lock()
 		c.cancel, c.barrier = nil, c.polls

@@ -163,7 +163,7 @@ func (h *Handler) answer(of route, w http.ResponseWriter, r *http.Request) (any,
 		return nil, err
 	}
 	if of.changes && r.Method == http.MethodHead { // a pattern for GET also matches HEAD
-		return nil, httpkit.Errorf(httpkit.CodeMethod, "use GET", "a HEAD request may not change anything")
+		return nil, httpkit.Errorf(httpkit.CodeMethod, "use GET", "a HEAD request cannot be used to make changes")
 	}
 	if of.changes {
 		if err := httpkit.CheckQuery(r, of.params...); err != nil {

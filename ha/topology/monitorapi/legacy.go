@@ -165,7 +165,7 @@ func (h *Handler) subject(r *request) (subject, error) {
 	c, err := h.findCluster(r.cluster() + address) // a path has only one of them
 	s := subject{Cluster: &c, member: c.Snapshot.Member(address), to: to}
 	if address != "" && s.member == nil {
-		return s, httpkit.Errorf(httpkit.CodeFailed, "discover it first", "unknown instance %s", address)
+		return s, httpkit.Errorf(httpkit.CodeFailed, "discover the instance first", "unknown instance %s", address)
 	} else if err != nil {
 		return s, httpkit.Errorf(httpkit.CodeFailed, "/api/clusters-info lists the clusters", "%v", err)
 	}
@@ -188,7 +188,7 @@ func (h *Handler) findCluster(hint string) (monitor.Cluster, error) {
 		}
 	}
 	if len(found) > 1 {
-		return c, fmt.Errorf("host %s has members of %d clusters", hint, len(found))
+		return c, fmt.Errorf("host %s runs members of %d different clusters", hint, len(found))
 	} else if len(found) == 0 {
 		return c, err
 	}

@@ -53,7 +53,7 @@ func parseSimpleDuration(text string) (time.Duration, error) {
 	unit := map[string]time.Duration{"s": time.Second, "m": time.Minute, "h": time.Hour, "d": day, "w": 7 * day}[text[len(number):]]
 	n, err := strconv.ParseUint(number, 10, 32)
 	if err != nil || n == 0 || unit == 0 || time.Duration(n) > 3650*day/unit {
-		return 0, httpkit.Errorf(httpkit.CodeInvalid, "use a number and one of s, m, h, d and w, up to 10 years", "invalid duration %.60q", text)
+		return 0, httpkit.Errorf(httpkit.CodeInvalid, "use a number followed by s, m, h, d or w, up to 10 years", "invalid duration %.60q", text)
 	}
 	return time.Duration(n) * unit, nil
 }
@@ -191,7 +191,7 @@ func (h *Handler) legacyRelocateReplicas(r *request) (any, error) {
 		}
 		moved, err := r.move(s, *replica)
 		if err != nil {
-			return nil, httpkit.Errorf(httpkit.CodeFailed, "repeat the request to move the others", "cannot move %s after moving %d replicas: %v", replica.Address, len(all), err)
+			return nil, httpkit.Errorf(httpkit.CodeFailed, "repeat the request to move the remaining replicas", "cannot move %s after moving %d replicas: %v", replica.Address, len(all), err)
 		}
 		all = append(all, moved)
 	}
@@ -220,7 +220,7 @@ func (h *Handler) legacyRecover(r *request) (any, error) {
 	if failed != s.Primary {
 		request.Operation = recovery.Repair
 		if s.to != "" || len(s.Snapshot.Children(failed)) == 0 {
-			return nil, httpkit.Errorf(httpkit.CodeRefused, "name a primary, or an intermediate replica without a candidate", "%s is not the primary", failed)
+			return nil, httpkit.Errorf(httpkit.CodeRefused, "specify a primary, or specify an intermediate replica and omit the candidate", "%s is not the primary", failed)
 		}
 	}
 	record, err := r.run(s.Name, request)

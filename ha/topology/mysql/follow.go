@@ -153,9 +153,9 @@ func (o *operation) awaitSource(ctx context.Context, source *operation) error {
 		}
 		switch {
 		case source.channel() == nil:
-			return false, fmt.Errorf("%w: it has %s, which %s lacks", topology.ErrNeedsRebuild, extra, source.address)
+			return false, fmt.Errorf("%w: the server has transactions %s, which %s lacks", topology.ErrNeedsRebuild, extra, source.address)
 		case !receiverRuns(source.channel()) || time.Now().After(deadline):
-			return false, fmt.Errorf("it has %s, which %s is not receiving", extra, source.address)
+			return false, fmt.Errorf("the server has transactions %s, which %s is not receiving", extra, source.address)
 		}
 		return false, nil
 	})
@@ -195,7 +195,7 @@ func (o *operation) repoint(ctx context.Context, source *operation) error {
 		}
 		options += o.byGTID()
 	} else if !applierRuns(o.channel()) {
-		return fmt.Errorf("the applier has stopped: %s", threadError(o.channel(), "sql"))
+		return fmt.Errorf("the replication applier has stopped: %s", threadError(o.channel(), "sql"))
 	}
 	endpoint, err := o.endpoint(source)
 	if err != nil {

@@ -130,7 +130,7 @@ func (d *Driver) Rejoin(ctx context.Context, m, parent topology.Member) error {
 		}
 		return d.inspect(ctx, parent, func(source *operation) error {
 			if source.channel() == nil && !o.received.IsZero() && !source.applied.Contains(o.received) {
-				return fmt.Errorf("%w: it has %s, which %s lacks", topology.ErrNeedsRebuild, o.received.GTIDs.Subtract(*source.applied.GTIDs), parent.Address)
+				return fmt.Errorf("%w: the server has transactions %s, which %s lacks", topology.ErrNeedsRebuild, o.received.GTIDs.Subtract(*source.applied.GTIDs), parent.Address)
 			}
 			return nil
 		})
@@ -145,7 +145,7 @@ func (d *Driver) Rejoin(ctx context.Context, m, parent topology.Member) error {
 // restarted: by its supervisor, such as systemd, or else by Config.StartCommand.
 func (d *Driver) Rebuild(ctx context.Context, m, parent topology.Member) error {
 	if !d.Supports(topology.OpRebuild, m) {
-		return describe("rebuild", m, fmt.Errorf("%w: it needs GTIDs, and MySQL 8.0.17 or later or a rebuild command", errors.ErrUnsupported))
+		return describe("rebuild", m, fmt.Errorf("%w: a rebuild needs GTIDs, and either MySQL 8.0.17 or later or a rebuild command", errors.ErrUnsupported))
 	}
 	if d.canRun(d.config.RebuildCommand) {
 		return d.rebuildByCommand(ctx, m, parent)
@@ -207,7 +207,7 @@ func (d *Driver) rebuildByCommand(ctx context.Context, m, parent topology.Member
 
 func (o *operation) clone(ctx context.Context, donor *operation) error {
 	if o.id() == donor.id() {
-		return errors.New("it cannot be its own donor")
+		return errors.New("a server cannot be cloned from itself")
 	}
 	for _, s := range []*operation{o, donor} {
 		plugin, err := s.row(ctx, "SELECT plugin_status FROM information_schema.plugins WHERE plugin_name = 'clone'")

@@ -49,7 +49,7 @@ func TestMistakesChangeNothingAndRevealNoPassword(t *testing.T) {
 		wantError(b.t, b.driver.Follow(b.ctx, b.member(1), b.member(1)), "the same server_id")
 		stale := b.member(1)
 		stale.Address = b.Servers[0].Address
-		wantError(b.t, b.driver.Fence(b.ctx, stale), "another server answers")
+		wantError(b.t, b.driver.Fence(b.ctx, stale), "a different server is now running")
 		reader := newDriver(b.t, configFor(mysqltest.Reader))
 		wantError(b.t, reader.Fence(b.ctx, b.member(0)), "Access denied")
 		_, err := reader.Detach(b.ctx, b.member(1))

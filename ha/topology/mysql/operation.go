@@ -85,11 +85,11 @@ func (d *Driver) inspectAny(ctx context.Context, m topology.Member, f func(*oper
 		case r.channelsDenied:
 			return fmt.Errorf("a privilege is missing on %s: GRANT %s TO %s", m.Address, r.missing[0], s.account)
 		case len(r.channels) > 1:
-			return fmt.Errorf("%w: %s has %d sources", errors.ErrUnsupported, m.Address, len(r.channels))
+			return fmt.Errorf("%w: %s has %d replication sources", errors.ErrUnsupported, m.Address, len(r.channels))
 		case r.variables["group_replication_group_name"] != "" || m.Group != nil:
 			return fmt.Errorf("%w: %s belongs to a group that elects its own primary", errors.ErrUnsupported, m.Address)
 		case m.ID != "" && m.ID != r.id():
-			return fmt.Errorf("another server answers at %s: %s instead of %s", m.Address, r.id(), m.ID)
+			return fmt.Errorf("a different server is now running at %s: found %s instead of %s", m.Address, r.id(), m.ID)
 		}
 		if r.mariaDB {
 			d.withServer(m.Address, func(srv *server) {

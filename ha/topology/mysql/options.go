@@ -151,7 +151,7 @@ func (o options) parse(text string, include func(directive, target string) error
 				err = errors.New("invalid group header; expected [client]")
 			}
 		case group == "":
-			err = errors.New("an option comes before any group; add the line [client] above it")
+			err = errors.New("an option appears before the first group header; add the line [client] above it")
 		case slices.Contains(clientGroups, group):
 			err = o.set(line)
 		}

@@ -47,7 +47,7 @@ func TestOptionFile(t *testing.T) {
 
 func TestOptionFileErrorsNameTheLineAndHideThePassword(t *testing.T) {
 	for text, want := range map[string]string{
-		"password=hunter2":                   "line 1: an option comes before any group",
+		"password=hunter2":                   "line 1: an option appears before the first group header",
 		"[client\npassword=hunter2":          "line 1: invalid group header",
 		"[client]\n\npassword: hunter2":      "line 3: expected name = value",
 		"[client]\npassword＝hunter2":         "line 2: expected name = value",

@@ -47,7 +47,7 @@ func (d *Driver) Promote(ctx context.Context, m topology.Member, p topology.Prom
 			return err
 		}
 		if o.channel() != nil {
-			return errors.New("it still has a source")
+			return errors.New("the server still has a replication source")
 		}
 		return nil
 	})

@@ -62,7 +62,7 @@ func (o *operation) stopReceiver(ctx context.Context) error {
 		return err
 	}
 	if receiverRuns(o.channel()) {
-		return errors.New("another session has started the receiver again")
+		return errors.New("another session has restarted the replication receiver thread")
 	}
 	return nil
 }
@@ -103,7 +103,7 @@ func (o *operation) apply(ctx context.Context, p topology.Position) error {
 	case done():
 		return nil
 	case !receiverRuns(c) && !o.received.IsZero() && !o.received.Contains(p):
-		return fmt.Errorf("it is not receiving, and lacks %s", p.GTIDs.Subtract(*o.received.GTIDs))
+		return fmt.Errorf("the replica is not receiving from its source, and lacks %s", p.GTIDs.Subtract(*o.received.GTIDs))
 	case applierRuns(c):
 		return o.awaitApplier(ctx, done)
 	case o.mariaDB && !receiverRuns(c) && connectsByGTID(c):
@@ -118,7 +118,7 @@ func (o *operation) apply(ctx context.Context, p topology.Position) error {
 func (o *operation) awaitApplier(ctx context.Context, done func() bool) error {
 	return o.await(ctx, func() (bool, error) {
 		if !done() && !applierRuns(o.channel()) {
-			return false, fmt.Errorf("the applier has stopped: %s", cmp.Or(threadError(o.channel(), "sql"), "no error"))
+			return false, fmt.Errorf("the replication applier has stopped: %s", cmp.Or(threadError(o.channel(), "sql"), "no error"))
 		}
 		return done(), nil
 	})

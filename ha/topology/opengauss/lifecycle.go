@@ -78,7 +78,7 @@ func (d *Driver) Stop(ctx context.Context, m topology.Member) error {
 // the given parent.
 func (d *Driver) below(ctx context.Context, m, parent topology.Member) (string, error) {
 	if m.Address == parent.Address {
-		return "", errors.New("the parent is the same server")
+		return "", errors.New("a server cannot be its own upstream")
 	}
 	source, err := d.Probe(ctx, parent.Address)
 	if err != nil {

@@ -115,7 +115,7 @@ func (s *session) detach(ctx context.Context) error {
 // WaitApplied implements [topology.Operator].
 func (d *Driver) WaitApplied(ctx context.Context, m topology.Member, p topology.Position) error {
 	if p.LSN == 0 {
-		return pgsql.Failed(errors.New("the position is unknown"), "wait for", m)
+		return pgsql.Failed(errors.New("the WAL position is unknown"), "wait for", m)
 	}
 	err := d.on(ctx, m, func(s *session) error {
 		return pgsql.Poll(ctx, "replay to reach "+p.String(), func() (bool, error) {
@@ -215,7 +215,7 @@ func (d *Driver) follow(ctx context.Context, m, parent topology.Member) error {
 		channels := s.state.channels()
 		at := slices.IndexFunc(channels, func(c channel) bool { return c.address == parent.Address || slices.Contains(parent.Aliases, c.address) })
 		if at < 0 {
-			return fmt.Errorf("no replconninfo setting leads to %s", parent.Address)
+			return fmt.Errorf("no replconninfo setting points to %s", parent.Address)
 		}
 		// The need for a rebuild may refer to the previous parent, and only a restart clears it.
 		restart = isCascade(s.now) != (mode == "cascade_standby") || s.now.NeedsRebuild != ""
@@ -356,7 +356,7 @@ func (d *Driver) switchover(ctx context.Context, primary, target topology.Member
 	}
 	if now.Role != topology.Primary {
 		if !d.Supports(topology.OpPromote, now) || isCascade(now) || !now.Receiving() {
-			return errors.New("it must be a streaming standby of the primary, with access to its host")
+			return errors.New("the server must be a streaming standby of the primary, and its host must be accessible")
 		}
 		promotion := topology.Promotion{Sync: primary.Sync, Former: primary}
 		if err := d.set(ctx, target, "synchronous_standby_names", pgsql.PromotedSync(target, promotion)); err != nil {

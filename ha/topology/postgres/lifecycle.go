@@ -120,10 +120,10 @@ var notInSlotName = regexp.MustCompile(`[^a-z0-9_]`) // read-only
 
 func (d *Driver) prepare(ctx context.Context, m, parent topology.Member) (src source, err error) {
 	if !pgsql.HasHost(d.hosts, m) {
-		return src, fmt.Errorf("%w: it needs access to the host and a known data directory", errors.ErrUnsupported)
+		return src, fmt.Errorf("%w: the operation needs access to the host and a known data directory", errors.ErrUnsupported)
 	}
 	if m.Address == parent.Address {
-		return src, errors.New("the parent is the same server")
+		return src, errors.New("a server cannot be its own upstream")
 	}
 	cfg, err := d.pool.Config(parent.Address)
 	if err != nil {
@@ -199,7 +199,7 @@ func (d *Driver) rejoin(ctx context.Context, m, parent topology.Member) error {
 		return err
 	}
 	if id := controlField(control, "Database system identifier"); id != src.member.SystemID {
-		return fmt.Errorf("%w: its system identifier %s is not the parent's", topology.ErrNeedsRebuild, id)
+		return fmt.Errorf("%w: the server's system identifier %s differs from the upstream's", topology.ErrNeedsRebuild, id)
 	}
 	if stoppedBeforeFork(control, src.member.Received) {
 		_, err = d.run(ctx, m, "keep; follow", src.settings)

@@ -206,9 +206,9 @@ func (d *Driver) WaitApplied(ctx context.Context, m topology.Member, p topology.
 	err := d.on(ctx, m, func(s session) error {
 		switch order := s.now.Received.Compare(p); {
 		case p.LSN == 0:
-			return errors.New("the position is unknown")
+			return errors.New("the WAL position is unknown")
 		case order == topology.Diverged, s.now.Role == topology.Primary && order == topology.Behind:
-			return fmt.Errorf("the server is at %s and cannot reach %s", s.now.Received, p)
+			return fmt.Errorf("the server is at WAL position %s and cannot reach %s", s.now.Received, p)
 		case s.now.Role == topology.Primary:
 			return nil
 		}
@@ -279,11 +279,11 @@ func (d *Driver) Follow(ctx context.Context, m, parent topology.Member) error {
 		var source topology.Member
 		err = d.on(ctx, parent, func(p session) error {
 			if source = p.now; source.ID == s.now.ID {
-				return errors.New("the parent is the same server")
+				return errors.New("a server cannot be its own upstream")
 			}
 			// An incomplete last record that the new primary discarded does not count as divergence.
 			if s.now.Applied.Compare(source.Received) == topology.Diverged {
-				return fmt.Errorf("%w: it is at %s, which is not in the history of %s", topology.ErrNeedsRebuild, s.now.Applied, parent.Address)
+				return fmt.Errorf("%w: the server is at %s, which is not in the timeline history of %s", topology.ErrNeedsRebuild, s.now.Applied, parent.Address)
 			}
 			if len(conninfo) == 0 {
 				if conninfo, err = d.replicationLogin(ctx, p, m, parent); err != nil {

@@ -104,7 +104,7 @@ func (x *execution) actOnHost(ctx context.Context, s Step, m, parent topology.Me
 		if !s.Copy {
 			return err
 		}
-		x.log(fmt.Sprintf("copy %s instead (%v)", parent.Address, err), nil)
+		x.log(fmt.Sprintf("falling back to a full copy from %s (%v)", parent.Address, err), nil)
 	}
 	return x.then(host.Rebuild(ctx, m, parent), settled)
 }
@@ -187,7 +187,7 @@ func (x *execution) catchUp(ctx context.Context, m, parent topology.Member) erro
 
 func (x *execution) fence(ctx context.Context, m topology.Member) error {
 	if now := x.Probe(ctx, m); isReplica(&now) {
-		return errors.New("it has become a replica")
+		return errors.New("the server has become a replica")
 	}
 	return x.then(x.Operator.Fence(ctx, m), func(j *Job) {
 		j.Cursor.Found.Fenced = j.Cursor.Found.Fenced || m.Address == j.Plan.Primary
@@ -217,13 +217,13 @@ func (x *execution) detach(ctx context.Context, s Step, m topology.Member) error
 	case now.Down():
 		return errors.New(now.Error)
 	case isPrimary(&now):
-		return errors.New("it has become a primary")
+		return errors.New("the server has become a primary")
 	case now.Receiving() && x.followsOther(&now, s):
-		return errors.New("it now follows " + now.Upstream.Address)
+		return errors.New("the server now follows " + now.Upstream.Address)
 	}
 	position, err := x.Operator.Detach(ctx, m)
 	if err == nil && !s.Position.IsZero() && !position.Contains(s.Position) {
-		return fmt.Errorf("it has %v instead of %v", position, s.Position)
+		return fmt.Errorf("the server is at position %v instead of %v", position, s.Position)
 	}
 	return x.then(err, func(j *Job) { put(&j.Cursor.Found.Positions, m.Address, position) })
 }
@@ -270,7 +270,7 @@ func (x *execution) promote(ctx context.Context, s Step, m topology.Member) erro
 
 func (x *execution) follow(ctx context.Context, m, parent topology.Member) error {
 	if now := x.Probe(ctx, m); isPrimary(&now) && m.Role != topology.Primary {
-		return errors.New("it has become a primary")
+		return errors.New("the server has become a primary")
 	}
 	return x.then(x.Operator.Follow(ctx, m, parent), func(j *Job) {
 		// A replica that catches up from another before its promotion is still cut off from the primary.

@@ -105,7 +105,7 @@ func (h *Hooks) Run(ctx context.Context, moment Moment, j *Job) error {
 
 func (h Hook) run(ctx context.Context, env []string) error {
 	if len(h.Run) == 0 {
-		return errors.New("a hook has no program")
+		return errors.New("no program is configured for a hook")
 	}
 	timeout := cmp.Or(h.Timeout, DefaultHookTimeout)
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("timed out after %v", timeout))

@@ -132,7 +132,7 @@ func (p *planner) dispatch() {
 		build()
 		return
 	}
-	p.refuse("%q is not an operation", p.Request.Operation)
+	p.refuse("%q is not a known operation", p.Request.Operation)
 }
 
 // resolve replaces aliases in the request with the members' addresses.
@@ -203,7 +203,7 @@ func (p *planner) risk(format string, args ...any) {
 // need refuses the request if the driver cannot perform an operation on a member.
 func (p *planner) need(op topology.Operation, m *topology.Member) {
 	if !p.supports(op, m) {
-		p.refuse("the %s driver cannot %s %s with its configuration; operations that run a program on the host need ssh", p.Snapshot.Kind, op, m.Address)
+		p.refuse("the %s driver cannot %s %s as currently configured; operations that run a program on the host need ssh", p.Snapshot.Kind, op, m.Address)
 	}
 }
 

@@ -120,13 +120,13 @@ func (x *execution) incomplete() error {
 // by hand in the meantime, so fences and positions from before the interruption prove nothing.
 func (x *execution) resume(ctx context.Context) error {
 	j := x.job
-	x.log("resume after an interruption", nil)
+	x.log("resuming after an interruption", nil)
 	operation := j.Plan.Request.Operation
 	if !operation.ChangesPrimary() || j.Promoted() {
 		return nil
 	}
 	if slices.ContainsFunc(j.Plan.Steps, func(s Step) bool { return s.Action == ActDelegate }) {
-		return errors.New("the request may have reached the cluster's manager; its status shows the result")
+		return errors.New("the request may have reached the cluster's manager; check that manager's status for the result")
 	}
 	if j.State.Promoting != "" && isPrimary(new(x.Probe(ctx, x.member(j.State.Promoting)))) {
 		return nil
@@ -189,7 +189,7 @@ func (x *execution) elect(ctx context.Context) error {
 		}
 	}
 	result.State, j.Plan = j.Plan.State, result
-	x.log(fmt.Sprintf("chose %s, which has received %v", result.Target, found.Positions[result.Target]), nil)
+	x.log(fmt.Sprintf("chose %s as the new primary; it has received %v", result.Target, found.Positions[result.Target]), nil)
 	j.enter(stagePromote, result.Steps[len(j.Cursor.Steps)+1:])
 	return nil
 }

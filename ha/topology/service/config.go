@@ -218,7 +218,7 @@ func (c *Config) problems() []*configfile.Problem {
 	}
 	for key, s := range c.secrets() {
 		paths[key] = s.File
-		add(s.File != "" && s.Env != "", key, "want a file or a variable, not both")
+		add(s.File != "" && s.Env != "", key, "specify either a file or an environment variable, not both")
 	}
 	for key, path := range paths {
 		add(path != "" && !filepath.IsAbs(path), key, "%q: want an absolute path", path)

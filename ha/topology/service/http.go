@@ -48,9 +48,9 @@ func (c *Config) Listen(ctx context.Context, m *monitor.Monitor, log *zap.Logger
 	if err != nil {
 		return nil, fmt.Errorf("cannot serve HTTP; check http.listen: %w", err)
 	}
-	log.Info("serving the page, the API and the metrics", zap.Stringer("address", l.Addr()), zap.Bool("tls", secure != nil))
+	log.Info("serving the web page, the API and the metrics", zap.Stringer("address", l.Addr()), zap.Bool("tls", secure != nil))
 	if len(cfg.Clients) == 0 && !cfg.OpenRead {
-		log.Warn("the page and the API reject every request: add a client to http.clients, or set http.openRead")
+		log.Warn("the web page and the API reject every request: add a client to http.clients, or set http.openRead")
 	}
 	return func(ctx context.Context) error { return api.Serve(ctx, l, secure) }, nil
 }

@@ -59,7 +59,7 @@ func Open(ctx context.Context, c *Config, launcher control.Launcher) (_ *Service
 		}
 	}()
 	for _, warning := range c.Warnings() {
-		s.Log.Warn("the configuration has a possible mistake", zap.Error(warning))
+		s.Log.Warn("the configuration may contain a mistake", zap.Error(warning))
 	}
 	cfg := monitor.Config{
 		Settings: c.settings(), Name: c.InstanceName(), Logger: s.Log.Logger,
@@ -112,7 +112,7 @@ func (c *Config) StoreConfig() (etcd.Config, error) {
 	m := c.asMember()
 	if c.ownsSecret() {
 		if _, err := m.Store.Embedded.Secret.Read(); errors.Is(err, fs.ErrNotExist) {
-			return etcd.Config{}, fmt.Errorf("%w: gausskit monitor has not run with the data directory %s", monitor.ErrNotActive, c.dataDir())
+			return etcd.Config{}, fmt.Errorf("%w: gausskit monitor has never been run with the data directory %s", monitor.ErrNotActive, c.dataDir())
 		} else if err != nil {
 			return etcd.Config{}, fmt.Errorf("%w; run this command as the monitor's user", err)
 		}

@@ -230,7 +230,7 @@ func (s *suite) detachAndFollow(operator topology.Operator, primary string) {
 		s.Fatalf("after Detach at %s: parent %q, received %s, link %+v", final, m.Parent, m.Received, m.Upstream)
 	}
 	if order := m.Received.Compare(s.member(primary).Received); order != topology.Behind {
-		s.Errorf("the detached replica is %s, want behind", order)
+		s.Errorf("the detached replica's position is %s, but it should be behind", order)
 	}
 	s.follow(operator, replicas[0], primary)
 	s.awaitRows(replicas[0])

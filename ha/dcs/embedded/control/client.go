@@ -77,7 +77,7 @@ func (c *Client) Status(ctx context.Context, p Peer) Node {
 	var n Node
 	err := c.call(ctx, http.MethodGet, p, PathStatus, nil, &n)
 	if err == nil && (n.Name != p.Name || n.Cluster != c.cfg.Cluster) {
-		err = fmt.Errorf("%s is node %s of cluster %s", p.ClientAddress(), n.Name, n.Cluster)
+		err = fmt.Errorf("the address %s belongs to a different store node: %s of cluster %s", p.ClientAddress(), n.Name, n.Cluster)
 	}
 	if err != nil {
 		return Node{Peer: p, Role: RoleUnreachable, Problem: explain(err)}

@@ -86,7 +86,7 @@ func (p Peer) Validate() error {
 	case err == nil && (ip.IsUnspecified() || ip.Zone() != ""):
 		return errors.New("the host must be an address that the other nodes can connect to")
 	case p.Port < 1 || p.Port > lastPort:
-		return fmt.Errorf("the port must be 1 to %d: a node also uses the next two", lastPort)
+		return fmt.Errorf("the port must be 1 to %d, because a node also uses the next two ports", lastPort)
 	}
 	return nil
 }
@@ -166,7 +166,7 @@ func (c *Config) ListenHost() string {
 // ValidatePeers reports all problems of a list of peers.
 func ValidatePeers(peers []Peer) error {
 	if len(peers) == 0 || len(peers) > MaxPeers {
-		return fmt.Errorf("%d peers: want 1 to %d", len(peers), MaxPeers)
+		return fmt.Errorf("%d peers are listed, want 1 to %d", len(peers), MaxPeers)
 	}
 	var errs []error
 	for i, p := range peers {
@@ -177,7 +177,7 @@ func ValidatePeers(peers []Peer) error {
 			if o.Name == p.Name {
 				errs = append(errs, fmt.Errorf("%s is listed twice", p.Name))
 			} else if o.Host == p.Host && max(o.Port-p.Port, p.Port-o.Port) < ports {
-				errs = append(errs, fmt.Errorf("%s and %s overlap: a node uses three consecutive ports", o, p))
+				errs = append(errs, fmt.Errorf("the ports of %s and %s overlap: each node uses three consecutive ports", o, p))
 			}
 		}
 	}

@@ -137,7 +137,7 @@ func (c *Config) TLS() (*tls.Config, error) {
 	}
 	pair, err := tls.X509KeyPair(creds.Cert, creds.Key)
 	if err != nil {
-		return nil, fmt.Errorf("cannot use %s with %s: %w", c.Certificates.Cert, c.Certificates.Key, err)
+		return nil, fmt.Errorf("cannot use certificate %s with key %s: %w", c.Certificates.Cert, c.Certificates.Key, err)
 	}
 	files := c.Certificates
 	var last atomic.Pointer[tls.Certificate]

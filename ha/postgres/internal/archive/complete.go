@@ -45,7 +45,7 @@ func (ar *Archive) Complete() {
 				return
 			}
 			if err != nil && ctx.Err() == nil {
-				ar.log.Warn("cannot complete the archive after the promotion; a restore may stop at the last change of primary", zap.Error(err))
+				ar.log.Warn("cannot add the missing files to the WAL archive after the promotion; a restore may stop at the last change of primary", zap.Error(err))
 			}
 			wait = min(2*wait, limit)
 		}
@@ -109,7 +109,7 @@ func (ar *Archive) skipRefusedPartial(ctx context.Context) (waits bool, err erro
 	if err != nil || !slices.Contains(names, refused) {
 		return true, err
 	}
-	ar.log.Warn("skipping a partial WAL segment that the archive refuses; restores do not need it", zap.String("file", refused))
+	ar.log.Warn("skipping a partial WAL segment that the archive rejected; restores do not need it", zap.String("file", refused))
 	if err := os.Rename(ar.dir.StatusFile(refused, ".ready"), ar.dir.StatusFile(refused, ".done")); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return true, err
 	}

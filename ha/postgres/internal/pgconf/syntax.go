@@ -63,7 +63,7 @@ func parseLine(line string) (name, value string, err error) {
 		end++
 	}
 	if end == 0 {
-		return "", "", fmt.Errorf("want the name of a setting, not %q", line)
+		return "", "", fmt.Errorf("want a setting name, not %q", line)
 	}
 	name = strings.ToLower(line[:end])
 	rest := strings.TrimLeft(line[end:], " \t\f\v")

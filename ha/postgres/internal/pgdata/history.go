@@ -109,7 +109,7 @@ func (d *Dir) CheckSameTimeline(upstream UpstreamWAL, timeline uint32) error {
 		return err
 	}
 	if upstream.reuses(timeline, history) {
-		return fmt.Errorf("its timeline %d and the upstream's have different histories", timeline)
+		return fmt.Errorf("timeline %d has different histories on this member and on the upstream", timeline)
 	}
 	return nil
 }

@@ -66,7 +66,7 @@ func (d *Dir) groupReads() bool {
 func (d *Dir) CheckOwner(path string, info fs.FileInfo) error {
 	st, ok := info.Sys().(*syscall.Stat_t)
 	if ok && int(st.Uid) != d.Owner.UID {
-		return fmt.Errorf("%w: %s belongs to uid %d, the server runs as %s (uid %d)", ErrPermission, path, st.Uid, d.UserName, d.Owner.UID)
+		return fmt.Errorf("%w: %s belongs to uid %d, but the server runs as %s (uid %d)", ErrPermission, path, st.Uid, d.UserName, d.Owner.UID)
 	}
 	return nil
 }

@@ -72,7 +72,7 @@ func (d *Dir) ReserveTablespaces(wanted []string) ([]string, error) {
 		case err != nil:
 			return nil, err
 		case user != "":
-			return nil, fmt.Errorf("%w: the upstream has a tablespace in %s, which is in use here by the server in %s", ErrForeignData, dir, user)
+			return nil, fmt.Errorf("%w: the upstream has a tablespace in %s, but on this host that directory is in use by the server in %s", ErrForeignData, dir, user)
 		case !empty && !cut:
 			return nil, fmt.Errorf("%w: the upstream has a tablespace in %s, but that directory is not empty on this host; empty it if its contents are not needed", ErrForeignData, dir)
 		}

@@ -42,7 +42,7 @@ PATH=${bin:+$bin:}$PATH; export PATH
 // failure. It has the data directory in $data, the programs on PATH, and args as its arguments.
 func Script(ctx context.Context, hosts topology.Hosts, m topology.Member, script string, stdin []byte, args ...string) (string, error) {
 	if !HasHost(hosts, m) {
-		return "", fmt.Errorf("%w: it needs access to the host and a known data directory", errors.ErrUnsupported)
+		return "", fmt.Errorf("%w: the operation needs access to the host and a known data directory", errors.ErrUnsupported)
 	}
 	host, _, err := net.SplitHostPort(m.Address)
 	if err != nil {

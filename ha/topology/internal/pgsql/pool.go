@@ -274,7 +274,7 @@ func (c *watchedConn) Read(b []byte) (int, error) {
 		directTLS := b[0] == 0x16
 		if !tls && !startup && !directTLS && b[0] != 'E' {
 			c.attempt.foreign.Store(true)
-			return 0, errors.New("unexpected greeting")
+			return 0, errors.New("unexpected greeting from the server")
 		}
 	}
 	return n, err
