@@ -38,8 +38,8 @@ func (r release) pick(mysql, mariaDB string) string {
 
 func (r release) statusSchema() string { return r.pick("performance_schema", "information_schema") }
 
-// oldWords are the keywords of MariaDB and older MySQL releases. read-only: a Replacer is safe for
-// concurrent use.
+// oldWords are the keywords of MariaDB and older MySQL releases.
+// read-only: a Replacer is safe for concurrent use.
 var oldWords = strings.NewReplacer("SHOW REPLICAS", "SHOW SLAVE HOSTS", "REPLICATION SOURCE", "MASTER", "REPLICA", "SLAVE", "SOURCE_", "MASTER_")
 
 // sql takes a replication statement written in the syntax of MySQL 8.0.23 and later, translates its
