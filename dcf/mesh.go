@@ -15,14 +15,14 @@ import (
 // Member is one server of a DCF cluster. It is comparable.
 type Member struct {
 	Name     string // unique display name of the server; not part of any setting
-	Node     Node   // its entry in dcf_config, in the server's stream
+	Node     Node   // the member's entry in the dcf_config stream that the server uses
 	DataPath string // dcf_data_path; absolute and not shared with another server
 	LogPath  string // dcf_log_path, absolute
 }
 
 // Mesh is a whole DCF cluster, with both the shared and the per-server settings.
 type Mesh struct {
-	Members []Member // in the order in which dcf_config lists them
+	Members []Member // in the same order as in dcf_config
 	Params  Settings // parameters common to all servers, excluding dcf_config and the local parameters
 }
 

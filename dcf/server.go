@@ -20,7 +20,7 @@ var outcomes = [...]string{"nodes", "refused", "empty"}
 // String returns the outcome's code, for example "refused".
 func (o Outcome) String() string { return enum.Name(o, outcomes[:]) }
 
-// MarshalText implements [encoding.TextMarshaler] with the code.
+// MarshalText implements [encoding.TextMarshaler] by returning the result of [Outcome.String].
 func (o Outcome) MarshalText() ([]byte, error) { return []byte(o.String()), nil }
 
 // ServerNode is a node as the library stores it (dcf_node_t in md_defs.h), with almost no
@@ -45,7 +45,7 @@ type Reading struct {
 	Outcome Outcome
 	Nodes   []ServerNode // the nodes read, in order; for OutcomeRefused, those before the error
 	Index   int          // element at which the value was refused; -1 for the value as a whole
-	Key     string       // key at which it was refused; may be empty
+	Key     string       // key at which the value was refused; may be empty
 	Offset  int          // byte offset at which the value was refused or parsing ended
 }
 

@@ -22,7 +22,7 @@ func Changes(old, new Settings, r Release) []Change {
 	return changes
 }
 
-// ApplyOf returns when all of the changes will have taken effect. For example, it returns
+// ApplyOf returns what is needed for all of the changes to take effect. For example, it returns
 // [ApplyRestart] if one change needs a reload and another needs a restart.
 func ApplyOf(changes []Change) Apply {
 	latest := ApplyReload

@@ -56,7 +56,8 @@ func (ps Problems) Is(target error) bool { return target == ErrInvalid && len(ps
 // Unwrap returns the individual problems.
 func (ps Problems) Unwrap() []error { return problem.Errors(ps) }
 
-// Err returns the problems other than advice as an error, or nil if there are none.
+// Err returns the problems as an error, leaving out those that are only advice. It returns nil if
+// none remain.
 func (ps Problems) Err() error {
 	if hard := ps.filter(false); len(hard) > 0 {
 		return hard

@@ -30,8 +30,8 @@ func SetOf(ids ...int) InstanceSet {
 	return s
 }
 
-// ParseBitmap reads a set as the library and pg_controldata print it, as one
-// decimal number.
+// ParseBitmap parses a set written as a single decimal number, the format that libdms and
+// pg_controldata print.
 func ParseBitmap(text string) (InstanceSet, error) {
 	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {

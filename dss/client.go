@@ -154,8 +154,8 @@ func (c *Client) connect(ctx context.Context) (*Client, error) {
 }
 
 // Close closes the client and stops its helper process, releasing all its resources. Calls in
-// progress are interrupted, or waited for if the library runs in process. Files that are still open
-// are closed and listed in the error, which is a [*LeakError].
+// progress are interrupted; if the library is loaded into this process, Close waits for them
+// instead. Files that are still open are closed and listed in the error, which is a [*LeakError].
 func (c *Client) Close() error {
 	if c.pinned != nil {
 		return nil // a pinned client does not own the connection
@@ -310,9 +310,10 @@ func (e *missingError) Error() string { return "the library has no function " + 
 func (e *missingError) Is(target error) bool { return target == errors.ErrUnsupported }
 
 // Pin runs f with a client that has a dedicated library thread. If the library runs in process, f
-// runs on that thread and its calls need no handover. Those calls ignore their context and return
-// when the library does, and their buffers should be aligned ([AlignedBuffer]). The client must not
-// be used by other goroutines or after f has returned. To use an open file with it, call [File.On].
+// runs on that thread and calls the library directly, without switching threads. Those calls ignore
+// their context and return when the library does, and their buffers should be aligned
+// ([AlignedBuffer]). The client must not be used by other goroutines or after f has returned. To
+// use an open file with it, call [File.On].
 func (c *Client) Pin(ctx context.Context, f func(*Client) error) error {
 	l, err := c.currentConnection(ctx)
 	if err != nil {

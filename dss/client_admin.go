@@ -116,15 +116,16 @@ func (c *Client) SetConfig(ctx context.Context, name, value string, scope Scope)
 	return err
 }
 
-// SetLogLevel sets the library's log level in its current process, as the bits of _LOG_LEVEL. 0
-// disables logging. A helper that starts later uses the configured level again.
+// SetLogLevel sets the library's log level in its current process, using the same bit mask as
+// _LOG_LEVEL. A mask of 0 disables logging. A helper that starts later uses the configured level
+// again.
 func (c *Client) SetLogLevel(ctx context.Context, bits uint32) error {
 	_, err := c.do(ctx, "set log level", "", dsscall.Call{Op: dsscall.OpLogLevel, X: int64(bits)})
 	return err
 }
 
-// callEvents lists the events that dss_get_time_stat counts, in its order (g_dss_stat_events in
-// dss_stats.c).
+// callEvents lists the events that dss_get_time_stat counts, in the order that the function reports
+// them (g_dss_stat_events in dss_stats.c).
 var callEvents = [...]string{
 	"DSS Pread", "DSS Pwrite", "DSS Fread", "DSS Fwrite", "DSS Pread Sync Metadata", "DSS Pwrite Sync Metadata",
 	"DSS Pread Disk", "DSS Pwrite Disk", "DSS File Open", "DSS Stat", "Find File Node On Server",

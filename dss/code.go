@@ -197,7 +197,7 @@ func (c Code) Text() string {
 	return ""
 }
 
-// String returns number and name, "2190 ERR_DSS_FILE_NOT_EXIST" for instance.
+// String returns the code's number and name, such as "2190 ERR_DSS_FILE_NOT_EXIST".
 func (c Code) String() string {
 	if name := c.Name(); name != "" {
 		return strconv.Itoa(int(c)) + " " + name

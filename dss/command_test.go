@@ -233,8 +233,8 @@ func TestFailedMasterSwitch(t *testing.T) {
 	}
 }
 
-// TestVerbsOfReleases verifies that a command that the release lacks is not run, and that a command
-// that dsscmd does not recognize also yields ErrUnsupported.
+// TestVerbsOfReleases checks two cases that yield ErrUnsupported: the release lacks the command, so
+// it is not run at all, or dsscmd runs but does not recognize the command.
 func TestVerbsOfReleases(t *testing.T) {
 	cmd := newStandIn(t, map[string]string{"getstatus": says(t, "getstatus")})
 	ctx := t.Context()

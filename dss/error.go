@@ -57,11 +57,11 @@ type Error struct {
 	Remote *Error
 }
 
-// NewError builds an error from the result of dss_get_error or dsscmd. code is the number of the
-// first error, and text is its message followed by one line of the form "ERR-02403, text" for each
-// later error. The last error is the newest and provides Code and Text. If one of the errors
-// reports a lost connection, that error is used instead, because the library then continues without
-// a response and reports spurious errors.
+// NewError builds an error from the result of dss_get_error or dsscmd. The code argument is the
+// number of the first error. The text argument is that error's message, followed by one line of the
+// form "ERR-02403, text" for each later error. The last error is the newest and provides Code and
+// Text. If one of the errors reports a lost connection, that error is used instead, because the
+// library then continues without a response and reports spurious errors.
 func NewError(op, path string, code Code, text string) *Error {
 	chain := []Cause{{Code: code}}
 	for line := range strings.SplitSeq(text, "\n") {
@@ -133,7 +133,7 @@ func osError(text string) (int, string, bool) {
 	return n, message, true
 }
 
-// Error returns operation, object, number and text.
+// Error returns a message with the operation, the path, and the error's number and text.
 func (e *Error) Error() string {
 	var b strings.Builder
 	b.WriteString("dss: ")

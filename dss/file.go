@@ -21,7 +21,7 @@ import (
 const maxFile = 8 << 40
 
 // File is an open file. It is safe for concurrent use. Any offset and length is allowed, but
-// multiples of 512 are fastest, as are multiples of 8192 for read offsets.
+// multiples of 512 are fastest. For reads, the fastest offsets are multiples of 8192.
 //
 // A file stays open across a server restart: the next call reopens it by its path. If the path then
 // refers to a different file, the error is [ErrReplaced]. Each File has its own offset for Read,
@@ -145,7 +145,7 @@ func (f *File) first(ctx context.Context) error {
 	return nil
 }
 
-// openIn opens a handle in the given connection. The caller must hold the lock in the open field or
+// openIn opens a handle in the given connection. The caller must hold the mutex named "open" or
 // have exclusive access to the file.
 func (f *File) openIn(ctx context.Context, l *connection, path string) (err error, again bool) {
 	r, err := l.Call(ctx, dsscall.Call{Op: dsscall.OpOpen, A: path, Flags: int32(f.o.access)})

@@ -95,7 +95,8 @@ func (f *File) extend(ctx context.Context, op string, to int64, rest func() erro
 	return errors.Join(err, f.cut(ctx, before))
 }
 
-// fill writes zeros from the end of the file up to a length, and returns how far it got.
+// fill writes zeros from the end of the file up to the given length, and returns the offset that it
+// reached.
 func (f *File) fill(ctx context.Context, op string, end, to int64) (int64, error) {
 	if end >= to {
 		return end, nil

@@ -21,7 +21,8 @@ func InstPath(home string) string { return filepath.Join(home, "cfg", "dss_inst.
 // VGsPath returns the path of dss_vg_conf.ini below a DSS_HOME.
 func VGsPath(home string) string { return filepath.Join(home, "cfg", "dss_vg_conf.ini") }
 
-// OpenHome reads both files of a DSS_HOME. The error joins the errors of both.
+// OpenHome reads dss_inst.ini and dss_vg_conf.ini from a DSS_HOME. If both fail, their errors are
+// joined.
 func OpenHome(dir string) (Home, error) {
 	inst, err := OpenInst(InstPath(dir))
 	vgs, err2 := OpenVGs(VGsPath(dir))
@@ -31,7 +32,8 @@ func OpenHome(dir string) (Home, error) {
 	return Home{dir, inst, vgs}, nil
 }
 
-// Lint reports the problems in each file and between the two. If t.Home is empty, h.Dir is used.
+// Lint reports the problems in dss_inst.ini and dss_vg_conf.ini, and any conflicts between the two
+// files. If t.Home is empty, h.Dir is used.
 func (h Home) Lint(t Target) Problems {
 	if t.Home == "" {
 		t.Home = h.Dir

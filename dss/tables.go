@@ -73,7 +73,7 @@ func ParseClients(text string) ([]ClientProcess, error) {
 
 // CallStat is one line of "dsscmd ts": the timing statistics for one kind of call.
 type CallStat struct {
-	Event               string // "DSS Pread"
+	Event               string // the kind of call, such as "DSS Pread"
 	Count               uint64
 	Total, Average, Max time.Duration // printed in microseconds
 }

@@ -17,7 +17,7 @@ const (
 	ActConfirm                // reread the records as the last check of the grant before a promotion (R3)
 	ActOpenSession            // bind this member's name to the lease
 	ActIdentify               // claim the right to create the cluster's database, or record its identity
-	ActAcquire                // acquire the leader lock for the next term, if it is free or this member held it before a restart
+	ActAcquire                // acquire the leader lock for the next term; the lock must be free, or still be this member's from before a restart
 	ActRelease                // release the grant
 	ActReign                  // record that the promotion is done, and where the WAL forked
 	ActSyncRules              // record which synchronous sets an election must honour
@@ -30,7 +30,7 @@ const (
 	ActPromote                // make the standby the primary
 	ActFollow                 // change the standby's upstream
 	ActDetach                 // disconnect the standby from its upstream
-	ActRejoin                 // make the data a standby of the primary
+	ActRejoin                 // rewind or copy the data so that the server can follow the primary
 	ActSetSync                // change the active synchronous set
 	ActCheckpoint             // write a checkpoint, to shorten the next shutdown or to give an idle DCF group WAL to confirm
 	ActHook                   // call the user's hook
@@ -75,9 +75,10 @@ func (k *ActionKind) UnmarshalText(text []byte) error { return unmarshalName(k, 
 // Lane is one of a manager's workers. Each executes one action at a time.
 type Lane uint8
 
-// The lanes. Renewals have their own lane so that no other request can delay them. A stop must get
-// past a busy engine, and the watchdog must be fed while anything else hangs. Requests to the
-// primary's server and to other managers are separate because they may hang themselves.
+// The lanes. Renewals have their own lane so that no other request can delay them. Stopping the
+// server must not wait for a busy engine, and the watchdog must be reset even if another action
+// hangs. Requests to the primary's server and to other managers are separate because they may hang
+// themselves.
 const (
 	LaneRenew Lane = iota
 	LaneStore

@@ -36,7 +36,7 @@ type Config struct {
 	// does not close it.
 	Store dcs.Store
 
-	// Tags describe this member as a candidate.
+	// Tags describe this member as a candidate for promotion.
 	Tags Tags
 	// Settings are the initial settings of a new cluster. They apply only if this is its first
 	// manager; otherwise the settings in the store take precedence.
@@ -49,8 +49,8 @@ type Config struct {
 
 	// Shadow enables shadow mode, in which another HA tool is in charge. The manager observes and
 	// reports what it would do, but does not act until [Admin.TakeOver]; see the package
-	// documentation. Remove Shadow after the take-over: a manager that starts with it does nothing
-	// until it has read from the store that the cluster was taken over.
+	// documentation. Remove Shadow after the take-over: a manager that starts with Shadow set does
+	// nothing until it has read from the store that the cluster was taken over.
 	Shadow bool
 	// NoInit prevents the manager from creating a database. It waits for a member that has one.
 	NoInit bool
@@ -69,9 +69,9 @@ type Config struct {
 	// Probes are custom health checks, at most MaxProbes.
 	Probes []Probe
 
-	// Pledges requests pledges from the other managers while the store is unreachable.
-	// ManagerAddress is this manager's address, in the format that the other managers' Pledges
-	// implementation expects. Settings.FailSafe requires both fields on all members; see also
+	// Pledges is used to request fail-safe pledges from the other managers while the store is
+	// unreachable. ManagerAddress is this manager's address, in the format that the other managers'
+	// Pledges implementation expects. Settings.FailSafe requires both fields on all members; see also
 	// [Node.Pledge].
 	Pledges        PledgeAsker
 	ManagerAddress string
@@ -90,7 +90,7 @@ type Config struct {
 // ErrConfig is wrapped by the error for an invalid configuration, which lists all violations.
 var ErrConfig = errors.New("ha: invalid configuration")
 
-// Validate returns all violations at once, joined, or nil.
+// Validate returns one error that joins all violations, or nil if the configuration is valid.
 func (c *Config) Validate() error {
 	var errs []error
 	bad := func(wrong bool, format string, args ...any) {
@@ -177,7 +177,7 @@ type Bound struct {
 	Switchover Phases `json:"switchover"`
 }
 
-// Phases are the parts of a bound.
+// Phases breaks one of the worst-case times in a [Bound] down by phase.
 type Phases struct {
 	Detect  time.Duration `json:"detect"`  // until the fault is detected
 	Decide  time.Duration `json:"decide"`  // until the grant is taken and confirmed
@@ -225,10 +225,10 @@ func (s Settings) Bound() Bound {
 // the store may differ; see Admin.Status.
 func (c *Config) Bound() Bound { return c.Settings.Bound() }
 
-// Hook is called before a promotion, on the member about to be promoted, and before a switchover,
-// on the primary about to stop. An error or a timeout is a veto. The hook must return soon after
-// ctx is done. With ArbitrationDCF, a switchover calls the target's hook, and a promotion calls
-// none because the database has already elected its leader.
+// Hook is called before a role change. For a promotion, it runs on the member about to be promoted.
+// For a switchover, it runs on the primary about to stop. An error or a timeout is a veto. The hook
+// must return soon after ctx is done. With ArbitrationDCF, a switchover calls the target's hook,
+// and a promotion calls none because the database has already elected its leader.
 type Hook func(ctx context.Context, info HookInfo) error
 
 // HookInfo describes the operation that a hook may veto.

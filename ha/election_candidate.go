@@ -31,7 +31,8 @@ type Candidate struct {
 
 // Policy compares two eligible candidates, and returns a negative number if a is preferred. With
 // synchronous replication it sees only members that have all acknowledged writes. With asynchronous
-// replication it may trade data against preference, within the lag limit.
+// replication it may prefer a member that has less data, as long as that member is within the lag
+// limit.
 type Policy func(a, b Candidate) int
 
 // DefaultPolicy ranks candidates by these criteria, in order: no recently failed promotion, higher
@@ -72,7 +73,7 @@ func (m *Member) candidate(c *Cluster) Candidate {
 	}
 }
 
-// candidate adds the member's history as primary.
+// candidate describes a member as a candidate, including its past failures as primary.
 func (e elector) candidate(m *Member) Candidate {
 	c := m.candidate(e.c)
 	if old := e.c.Member(e.c.Reign.lastPrimary()); old != nil {
@@ -88,8 +89,8 @@ func (e elector) candidate(m *Member) Candidate {
 // failed reports whether the latest term ended with a failed promotion of name.
 func (e elector) failed(name MemberID) bool { return e.c.Reign.Failed && e.c.Reign.Holder == name }
 
-// repeated is the number of crashes or hangs as primary that start a cool-down. A single one may be
-// bad luck. A failed promotion starts its cool-down immediately.
+// repeated is how many times a member must crash or hang as primary before its cool-down starts. A
+// single failure may be bad luck. A failed promotion starts its cool-down immediately.
 const repeated = 2
 
 // cooling reports whether a member's recent failures rank it behind the others. Only failures as

@@ -30,7 +30,7 @@ type needs struct {
 	data   bool // it has a complete database of its own
 	probes bool // no health probe may veto the promotion
 	server bool // its server reports that it could become primary
-	states uint // bit set of allowed states; 0 allows any that is not excluded anyway
+	states uint // bit set of allowed states; 0 adds no restriction
 }
 
 var neededFor = [numPurposes]needs{ // read-only
@@ -48,11 +48,11 @@ type fitness struct {
 	purpose purpose
 	force   bool // a forced request overrides tags, downtime, probes and the server's report
 	named   bool // the request names this member; required for a non-promotable cascade standby
-	last    bool // it is the last primary and no other is eligible; its return is not a promotion
+	last    bool // the member was the last primary and no other is eligible; resuming that role is not a promotion
 }
 
-// judge returns ReasonEligible or the first reason against the member. Reasons that need an
-// operator come before transient ones.
+// judge returns ReasonEligible or the first reason why the member is not eligible. Reasons that
+// need an operator come before transient ones.
 func (f fitness) judge(c *Cluster, m *Member) Reason {
 	if m == nil {
 		return ReasonNotThere
@@ -110,9 +110,9 @@ func (m *Member) against(c *Cluster, view *Observation) Reason {
 // couldLead reports whether a member could become primary now, according to its status.
 func (m *Member) couldLead(c *Cluster) bool { return fitness{}.judge(c, m) == ReasonEligible }
 
-// abstains reports whether a member reports no final position in an election, because it could not
-// be primary and no rule relies on it. It may have unconfirmed WAL that the others lack, and
-// reporting that position would make them ineligible.
+// abstains reports whether a member withholds its final position from an election. A member does so
+// if it cannot become primary and no synchronous rule relies on it. Such a member may have
+// unconfirmed WAL that the others lack, and reporting its position would make them ineligible.
 func (m *Member) abstains(c *Cluster) bool {
 	return confirming(c.Rules) && !c.countsOn(m.Name) && !c.forcedOn(m.Name) && !m.couldLead(c)
 }
@@ -164,9 +164,9 @@ func (d grantArbiter) unfit() bool {
 	return d.unguarded() || (d.in.View.Health.Lost != "" && !d.c.Paused() && d.hasSuccessor())
 }
 
-// hasSuccessor reports whether another member could take over immediately: it is fit and has the
-// WAL, and the other members can account for all acknowledged writes without this server, which may
-// not come back.
+// hasSuccessor reports whether another member could take over immediately. That member must be fit
+// and have the WAL. In addition, the other members must be able to account for all acknowledged
+// writes without this server, which may not come back.
 func (d grantArbiter) hasSuccessor() bool {
 	view := &d.in.View.Obs
 	if d.in.View.Health.Objects != "" || !rulesHold(d.c.Rules, d.c.Members, func(m *Member) bool { return m.Name != d.in.Self.Name && d.couldFixPosition(m) }) {
@@ -211,7 +211,7 @@ func objected(c *Cluster, name MemberID) bool {
 // Reason explains why a member is, or is not, chosen for promotion.
 type Reason uint8
 
-// The reasons, one for each member of an election.
+// The possible reasons. An election assigns one to each member.
 const (
 	ReasonChosen       Reason = iota + 1 // the best candidate
 	ReasonEligible                       // could be promoted; another is better
@@ -220,7 +220,7 @@ const (
 	ReasonNoData                         // it has no complete database
 	ReasonForeign                        // its data belongs to another database
 	ReasonNeverPromote                   // it is tagged never to be promoted
-	ReasonLag                            // further behind than allowed
+	ReasonLag                            // its replication lag exceeds the limit
 	ReasonBehindSeen                     // it lacks acknowledged WAL that another member has
 	ReasonReserved                       // the grant is reserved for another member
 	ReasonIsPrimary                      // the member already holds the leader lock
@@ -235,12 +235,12 @@ const (
 	ReasonCascade                        // cascade standby that may not be promoted
 	ReasonCascadeLast                    // cascade standby that is promoted only when no other member can be
 	ReasonStrayed                        // not known to have followed the primary that was taken over from another HA tool
-	ReasonNoVote                         // its group cannot elect it: a logger, passive, or without a vote
-	ReasonMinority                       // a member of its group runs alone
+	ReasonNoVote                         // its group cannot elect it because it is a logger, is passive, or has no vote
+	ReasonMinority                       // a member of its DCF group runs in minority mode
 	ReasonNotRunning                     // its server is not running
 	ReasonServerUnfit                    // its server reports that it could not become primary
-	ReasonNotJoined                      // its server waits for its first reform, see ArbitrationStorage
-	ReasonUnlisted                       // it joined after the last primary listed its successors; see Settings.FailSafe
+	ReasonNotJoined                      // its server is still waiting for its first reform; see ArbitrationStorage
+	ReasonUnlisted                       // the member joined after the last primary listed its successors; see Settings.FailSafe
 )
 
 var reasonTexts = [...]string{ // read-only
@@ -291,7 +291,7 @@ func recorded(verdicts []Verdict) []Verdict {
 	out := slices.Clone(verdicts)
 	for i := range out {
 		if newer(out[i]) {
-			out[i].Reason = ReasonUnfit // Why has the details
+			out[i].Reason = ReasonUnfit // the Why field has the details
 		}
 	}
 	return out

@@ -92,8 +92,8 @@ func TestFencer(t *testing.T) {
 	})
 }
 
-// TestFencerThatFails checks that no member is promoted until fencing succeeds, and that a failed
-// attempt does not make the next one forget which member to fence.
+// TestFencerThatFails checks that no member is promoted until fencing succeeds, and that a retry
+// after a failed attempt still fences the same member.
 func TestFencerThatFails(t *testing.T) {
 	for name, fail := range map[string]func(context.Context, ha.FenceInfo) error{
 		"error": func(context.Context, ha.FenceInfo) error { return errors.New("no route to the switch") },
@@ -195,8 +195,9 @@ func TestFencingLevels(t *testing.T) {
 	}
 }
 
-// TestFencerCountsWhereDatabasesElect covers volumes that cannot fence and a lost majority, where
-// no member can take over without the fencer. No message may advise removing it.
+// TestFencerCountsWhereDatabasesElect covers two cases in which no member can take over without the
+// fencer: volumes that do not support fencing, and a lost majority. No message may advise removing
+// the fencer.
 func TestFencerCountsWhereDatabasesElect(t *testing.T) {
 	for _, a := range []ha.Arbitration{ha.ArbitrationDCF, ha.ArbitrationStorage} {
 		c := ha.Config{Fencer: weakFencer{}, Policy: ha.DefaultPolicy}

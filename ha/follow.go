@@ -127,8 +127,8 @@ func (m *Member) runsAsMainStandby() bool {
 	return m.Alive() && m.Status.State == StateMainStandby && m.Status.Data == DataPresent && m.Status.Running
 }
 
-// mainUpstream returns a standby's upstream: the main standby, unless this member has WAL that the
-// main standby lacks and may have the only copy.
+// mainUpstream returns a standby's upstream, which is normally the main standby. The exception is a
+// member that may hold the only copy of WAL that the main standby lacks.
 func (d grantArbiter) mainUpstream() Upstream {
 	if d.m.NeedsRejoin || !d.mayAttach() {
 		return Upstream{}
@@ -148,7 +148,7 @@ func (d sourceArbiter) cannotFollowMain() bool {
 		return false
 	}
 	if s := &lead.Status; o.LSN > s.LSN && o.Timeline >= s.Timeline && s.LSN < s.Source.LSN {
-		return false // it is ahead of a main standby that is still catching up
+		return false // this member is ahead of a main standby that is still catching up
 	}
 	return d.reached(d.notStreamingSince().Add(d.set.RejoinAfter))
 }
@@ -167,7 +167,7 @@ func (d sourceArbiter) learn() {
 	}
 }
 
-// mainFree reports whether there is no main standby, and this member could be it.
+// mainFree reports whether there is no main standby, and this member could take that role.
 func (d sourceArbiter) mainFree() bool {
 	ready := d.m.SessionRev != 0 && d.m.Loaded && !d.in.View.Closing && d.in.View.ObsKnown
 	suitable := d.in.Self.CanSeek && (!d.otherDatabase() || d.givenUp())
@@ -263,9 +263,9 @@ const mostLinked = 8
 // followLinks finds the other cluster's primary if the recorded addresses do not include it, because
 // that cluster has added a server or changed an address. Its standbys report their upstreams. A
 // server discovered this way counts only if it is a primary and is not this cluster's own primary.
-// The other cluster may know that server under a different address, so the two are distinguished by
-// timeline, which is unique to each promotion. The result next lists the addresses to query in
-// addition to the recorded ones.
+// The other cluster may know this cluster's primary under a different address, so the two primaries
+// are distinguished by timeline, which is unique to each promotion. The second result lists the
+// addresses to query in addition to the recorded ones.
 func (d *decider) followLinks(peers []Peer, systemID string) (known []Peer, next []string) {
 	s := &d.m.Links
 	linked := func(p Peer) bool { return slices.Contains(s.Found, p.Address) }
@@ -316,7 +316,7 @@ func (d *decider) absorbSeek(o *Outcome) {
 		return
 	}
 	if s.Best, s.Far, s.Alien = choosePeer(peers, id, obs); !s.Best.Writable && !beside {
-		every /= 4 // poll faster, so that its next primary does not have to wait
+		every /= 4 // poll faster, so that the other cluster's next primary does not have to wait
 	}
 	s.LookedAt, s.AskAt = o.Began, d.now.Add(every)
 	if s.Best.Writable {
@@ -332,9 +332,9 @@ func (d *decider) absorbSeek(o *Outcome) {
 
 // choosePeer selects the server to follow: the primary, or the one on the latest timeline if there
 // are several. Without a primary it selects a standby that has WAL that this member lacks, so that
-// nothing is left behind there and two clusters that follow each other converge. The result far is
-// the responding server of this database with the most WAL on the latest timeline. The result alien
-// is true if only servers of other databases responded.
+// nothing is left behind there and two clusters that follow each other converge. The second result,
+// far, is the responding server of this database with the most WAL on the latest timeline. The
+// third result, alien, is true if only servers of other databases responded.
 func choosePeer(peers []Peer, systemID string, o *Observation) (best, far Peer, alien bool) {
 	for _, p := range peers {
 		if systemID != "" && p.SystemID != systemID {
@@ -348,7 +348,7 @@ func choosePeer(peers []Peer, systemID string, o *Observation) (best, far Peer, 
 			continue
 		}
 		c := cmp.Or(-cmpBool(best.Writable, p.Writable), cmp.Compare(p.Timeline, best.Timeline))
-		winsTie := p.Address == o.Address || (best.Address != o.Address && p.LSN > best.LSN) // the current upstream, then the most WAL
+		winsTie := p.Address == o.Address || (best.Address != o.Address && p.LSN > best.LSN) // prefer the current upstream, then the peer with the most WAL
 		if best.Address == "" || c > 0 || (c == 0 && winsTie) {
 			best = p
 		}
@@ -369,7 +369,8 @@ func (d sourceArbiter) sourceStatus() SourceStatus {
 	return st
 }
 
-// problem returns a main standby's problem for operators, if any.
+// problem returns the problem that a main standby should report to operators, or "" if there is
+// none.
 func (d sourceArbiter) problem() string {
 	s := &d.m.Source
 	switch {

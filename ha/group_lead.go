@@ -5,7 +5,7 @@ package ha
 
 import "fmt"
 
-// A switchover in a group: the target's manager asks the group to elect its member. The leader's
+// A switchover in a group: the target's manager asks the group to elect the target. The leader's
 // manager answers requests that make no progress.
 
 func (d databaseArbiter) enter(s State, _ Trigger) {
@@ -115,7 +115,7 @@ func judgeLead(c *Cluster, m *Member, force bool) Reason {
 	return ReasonEligible
 }
 
-// bestLead chooses the target of a switchover that names none.
+// bestLead chooses the new leader when a switchover request has no target.
 func bestLead(c *Cluster, force bool) (MemberID, Reason) {
 	best, reason := (*Member)(nil), ReasonNotThere
 	for i := range c.Members {

@@ -14,30 +14,30 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// TermEntry is the history entry for one term: the reign as its holder last recorded it, and how
-// the term began.
+// TermEntry is the history entry for one term. It holds the last [Reign] record that the term's
+// primary wrote, and describes how the term began.
 type TermEntry struct {
 	Reign
-	// LSN is where the holder's WAL ended when the term began.
+	// LSN is where the new primary's WAL ended when the term began.
 	LSN LSN `json:"lsn"`
-	// Candidates holds the holder's verdict on each member when it took the grant. It is empty if
-	// there was no election, as after a manager's restart.
+	// Candidates records how the new primary assessed each member at the time it acquired the leader
+	// lock. It is empty if there was no election, as after a manager's restart.
 	Candidates []Verdict `json:"candidates,omitempty"`
 	// Forced is true for a failover that skipped the checks that protect data.
 	Forced bool `json:"forced,omitempty"`
-	// Phases are the durations of the steps of the change of primary.
+	// Phases records how long each step took when the primary changed.
 	Phases TermPhases `json:"phases,omitzero"`
-	// SavedWAL describes WAL that some members had but that is not part of this term's history. They
-	// saved it before they were rewound or copied.
+	// SavedWAL describes WAL that some members had but that is not part of this term's history. Those
+	// members saved the WAL before their data was rewound or copied.
 	SavedWAL []SavedWAL `json:"savedWal,omitempty"`
 }
 
 // TermPhases are the phases of a change of primary, as seen by the new primary's manager on its
-// monotonic clock. A phase that it did not see is 0.
+// monotonic clock. The duration is 0 for a phase that the manager did not observe.
 type TermPhases struct {
-	// Detected is the time from the last sign of life of the former primary's server until an
-	// election was possible. It may be too long by one observation interval: a heartbeat, or a
-	// fifth of SuspectAfter in quorum mode.
+	// Detected is the time from when the former primary's server was last seen alive until an
+	// election was possible. It may be overestimated by up to one observation interval: a heartbeat,
+	// or a fifth of SuspectAfter in quorum mode.
 	Detected time.Duration `json:"detected"`
 	// Decided is the time from the end of the Detected phase until this manager held the grant.
 	Decided time.Duration `json:"decided"`

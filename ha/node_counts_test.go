@@ -74,8 +74,8 @@ func TestEndedNodeHangs(t *testing.T) {
 	})
 }
 
-// TestRequestIsRecorded checks that a caller whose context expires during a request gets its ID,
-// and can wait for it again.
+// TestRequestIsRecorded checks that if the context expires during a request, the caller still gets
+// the request's ID and can use it to wait for the answer again.
 func TestRequestIsRecorded(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(2)

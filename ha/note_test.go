@@ -93,8 +93,8 @@ func TestChangeToLeaseModeIsRemembered(t *testing.T) {
 	}
 }
 
-// TestNoteCostsAnotherManagerNothing checks that a note for another cluster, or for a take-over
-// that the records do not show, stops no server (S1).
+// TestNoteCostsAnotherManagerNothing checks that no server is stopped because of an irrelevant
+// note: one for another cluster, or one for a take-over that the records do not show (S1).
 func TestNoteCostsAnotherManagerNothing(t *testing.T) {
 	t.Run("another cluster's", func(t *testing.T) {
 		inLab(t, func(l *lab) {

@@ -27,7 +27,7 @@ func failedOver(now int64, n int) func(*ha.Cluster) {
 	}
 }
 
-// failed adds a failure of a member as primary, the given time ago.
+// failed records that a member failed as primary. The ago argument is the time since the failure.
 func failed(now int64, name ha.MemberID, how ha.Failure, ago time.Duration) func(*ha.Cluster) {
 	return func(c *ha.Cluster) {
 		c.FailoversRev = 60
@@ -58,8 +58,8 @@ func setting(change func(*ha.Settings)) func(*ha.Cluster) {
 
 const randomWall = int64(1_000_000) * int64(time.Second)
 
-// withOps adds operator controls, with times around now, to every other random input. It has its
-// own random source, so the rest is unchanged.
+// withOps adds operator controls to half of the random inputs, with times close to the current
+// time. It uses its own random source, so that the rest of the input is unaffected.
 func withOps(in *ha.Input, c *ha.Cluster) {
 	r := rand.New(rand.NewPCG(in.Machine.Seq, uint64(in.View.ObsBegan)^uint64(in.Machine.Since)))
 	if r.IntN(2) == 0 {
@@ -215,7 +215,7 @@ func TestPausesAndDowntimesExpire(t *testing.T) {
 		in    *ha.Input
 		until time.Duration // from now; 0 for never
 		want  string
-		wake  time.Duration // at the latest
+		wake  time.Duration // latest time at which the manager must wake up
 	}{
 		{"of the primary, now", idlePrimary(), -1, "expire", 0},
 		{"of the primary, soon", idlePrimary(), 100 * time.Millisecond, "", 100 * time.Millisecond},
@@ -451,9 +451,10 @@ func TestPlansOfOperators(t *testing.T) {
 	}
 }
 
-// TestRemovalKeepsRulesConservative checks that after a forced removal, an election that proceeds
-// has every write that was not only on the removed member, such as a write that two of three
-// standbys confirmed. If a write may have been only on that member, the rules show that.
+// TestRemovalKeepsRulesConservative checks elections after a member was removed by force. The
+// winner must have every write that also reached another member, such as a write that two of three
+// standbys confirmed. If a write may have existed only on the removed member, the synchronous rules
+// must show that.
 func TestRemovalKeepsRulesConservative(t *testing.T) {
 	for n := 2; n <= 4; n++ {
 		for k := 1; k <= n; k++ {
@@ -501,7 +502,7 @@ func count(set int) (n int) {
 	return n
 }
 
-// The plan of a pause that expires.
+// This example shows the plan for a pause with an end time.
 func ExampleOrder() {
 	cluster := &ha.Cluster{GrantRev: 5, Grant: ha.Grant{Holder: "m1", Term: 1}, Reign: ha.Reign{Term: 1, Holder: "m1"}}
 	plan := ha.MakePlan("orders", cluster, ha.Order{
@@ -516,7 +517,7 @@ func ExampleOrder() {
 }
 
 // TestPauseReattachesDetachedMembers covers a pause, such as an automatic one, that aborts an
-// election in a quorum term. The standbys that had detached must reattach to the holder. Standbys
+// election in a quorum term. The standbys that had detached must reattach to the primary. Standbys
 // that an operator detached stay detached.
 func TestPauseReattachesDetachedMembers(t *testing.T) {
 	for _, c := range []struct {

@@ -25,7 +25,8 @@ func failSafe(c *ha.Cluster) {
 	c.Reign.FailSafe, c.Reign.Barrier = list, "x"
 }
 
-// cutOff returns a primary whose last renewal was sent the given time ago.
+// cutOff returns a primary that has lost contact with the store. The argument is the time since it
+// sent its last lease renewal.
 func cutOff(since time.Duration) *ha.Input {
 	in := idlePrimary()
 	failSafe(in.View.Cluster)
@@ -34,7 +35,8 @@ func cutOff(since time.Duration) *ha.Input {
 	return in
 }
 
-// pledged gives a primary the pledges of some members, each requested the given time ago.
+// pledged gives a primary the pledges of some members. The ago argument is the time since the
+// pledges were requested.
 func pledged(in *ha.Input, ago time.Duration, from ...ha.MemberID) *ha.Input {
 	for _, name := range from {
 		in.Machine.Pledge.Got = append(in.Machine.Pledge.Got, ha.Pledge{
@@ -66,8 +68,8 @@ func inFailSafe(r *rand.Rand, in *ha.Input) {
 	}
 }
 
-// TestPrimaryRunsOnPledges checks that a primary outlives its lease as long as all other members
-// have pledged for at least the lease's margin.
+// TestPrimaryRunsOnPledges checks that a primary keeps running after its lease expires, as long as
+// all other members have pledged for at least the lease's margin.
 func TestPrimaryRunsOnPledges(t *testing.T) {
 	for name, c := range map[string]struct {
 		in   *ha.Input
@@ -131,7 +133,8 @@ func TestPrimaryRequestsPledgesInTime(t *testing.T) {
 	}
 }
 
-// TestPledgeConditions checks a member's responses, and that a pledge binds it.
+// TestPledgeConditions checks how a member responds to requests for a pledge. It also checks that
+// the member honours a pledge that it has given.
 func TestPledgeConditions(t *testing.T) {
 	ask := func(change func(*ha.PledgeRequest, *ha.Input)) (*ha.Input, ha.Decision) {
 		in := idleStandby()
@@ -168,7 +171,7 @@ func TestPledgeConditions(t *testing.T) {
 }
 
 // TestPledgeBinds checks that a member does not take the grant if it has pledged, if an earlier run
-// of its manager may have pledged, or if it is not listed.
+// of its manager may have pledged, or if the last primary did not list it as a successor.
 func TestPledgeBinds(t *testing.T) {
 	takes := func(change func(*ha.Input)) bool {
 		in := election()
@@ -225,8 +228,8 @@ func TestOlderReleasesCannotReadTheList(t *testing.T) {
 	t.Error("the primary names no successors")
 }
 
-// TestFailSafeNeedsAllManagers guards against older managers, which could no longer read the
-// settings.
+// TestFailSafeNeedsAllManagers checks that fail-safe mode cannot be enabled while older managers
+// are running, because they would be unable to read the settings.
 func TestFailSafeNeedsAllManagers(t *testing.T) {
 	c := led(3)
 	failSafe(c)

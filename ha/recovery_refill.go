@@ -11,9 +11,10 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// A starting manager compares the store with the records that it saved (Self.Saved) before it
-// publishes or does anything else, and writes them back when the store lacks them. A manager starts
-// a new run when it sees that the store has reverted to older records or was refilled.
+// Before a starting manager publishes or does anything else, it compares the store with the records
+// that it saved (Self.Saved). If the store lacks those records, the manager writes them back. A
+// manager starts a new run when it sees that the store has reverted to older records or was
+// refilled.
 
 // SaveMemory is the part of a [Machine] that says which records were last saved to disk.
 type SaveMemory struct {
@@ -33,8 +34,8 @@ func (d *decider) noteSave() {
 	}
 	was := d.m.Saved
 	now := SaveMemory{Mark: c.mark(), Status: me.StatusRev, State: me.Status.State, At: d.now}
-	// A recent revision of its own status lets a member recognize a snapshot in which
-	// nothing else differs.
+	// Save the revision of this member's own status from time to time. The member can then detect that
+	// the store was restored from a snapshot, even if no other record differs.
 	refresh := now.Status != was.Status && d.now >= was.At.Add(d.set.TTL)
 	if now.Mark != was.Mark || now.State != was.State || refresh {
 		d.m.Saved = now
@@ -165,7 +166,8 @@ func (c *Cluster) refilledFromOlder(saved *Cluster) bool {
 		cmp.Compare(c.Recovery.Count, saved.recoveries()), cmp.Compare(c.Recovery.Revision, int64(saved.Revision))) < 0
 }
 
-// recoveries is how often the store had been refilled when these records were read.
+// recoveries returns the number of times that the store had been refilled when these records were
+// read.
 func (c *Cluster) recoveries() int {
 	if c.RecoveryRev == 0 {
 		return 0
@@ -198,8 +200,9 @@ func (d *decider) recoverStore() {
 	}
 }
 
-// startsLater reports whether a stopped server in a DCF group or on shared storage waits for the
-// other members: their records may say that it must stay down, or who has to be fenced.
+// startsLater reports whether a stopped server in a DCF group or on shared storage must wait for
+// the other members before it starts. Their records may show that this server must stay down, or
+// that a member must be fenced.
 func (d *decider) startsLater() bool {
 	return d.set.Arbitration != ArbitrationGrant && !d.in.View.Obs.Running && d.c.awaitsMembers()
 }
@@ -224,7 +227,7 @@ func (d *decider) afterRecovery(t Trigger) Trigger {
 }
 
 // missedStoreCheck reports whether this manager had to stop a writable server before it could
-// refill the store or record its database, and so has to start again.
+// refill the store or record its database. In that case the manager must restart its run.
 func (d *decider) missedStoreCheck() bool {
 	if d.m.State != StateStandby || d.set.Arbitration != ArbitrationGrant {
 		return false
@@ -335,7 +338,7 @@ func (d *decider) nextRecovery(reign *Reign) Recovery {
 }
 
 // refillMembers returns the changes that restore the saved list of members, and adds their
-// conditions to txn. After a fork it keeps the members that only the store knows.
+// conditions to txn. After a fork it keeps members that are in the store but not in the saved list.
 func (d *decider) refillMembers(txn *dcs.Txn, forked bool) []dcs.Op {
 	c, s, k := d.c, d.saved(), d.keys()
 	var ops []dcs.Op
@@ -372,7 +375,7 @@ func (d *decider) refillMembers(txn *dcs.Txn, forked bool) []dcs.Op {
 	return ops
 }
 
-// timesForgotten is how often a cluster with this database was forgotten.
+// timesForgotten returns the number of times that a cluster with this database was forgotten.
 func (c *Cluster) timesForgotten(systemID string) int {
 	n := 0
 	for _, id := range c.Forgotten {

@@ -54,13 +54,14 @@ type Request struct {
 	Force bool   `json:"force,omitempty"`
 	Term  Term   `json:"term"` // term in which the request was submitted
 	By    string `json:"by"`
-	// Cause is stored in the resulting reign. If it is empty, the kind is used.
+	// Cause is stored in the [Reign] record of the resulting term. If it is empty, the request's kind
+	// is used.
 	Cause string `json:"cause,omitempty"`
 	Why   string `json:"why,omitempty"`
 	Wall  int64  `json:"wall"` // Unix nanoseconds by the requester's clock
 
 	// NotBefore is the time of a scheduled switchover, in Unix nanoseconds. From is the member that
-	// was primary when it was scheduled.
+	// was primary when the switchover was scheduled.
 	NotBefore int64    `json:"notBefore,omitempty"`
 	From      MemberID `json:"from,omitempty"`
 
@@ -93,7 +94,7 @@ const (
 	AnswerRefused                         // nothing was changed
 	AnswerFailed                          // the request was started but did not succeed
 	AnswerScheduled                       // the request is scheduled; a final answer follows
-	AnswerCancelled                       // the request was cancelled before its time
+	AnswerCancelled                       // the request was cancelled before its scheduled time
 	AnswerUncertain                       // the request was started and its result is unknown; it may still take effect
 )
 
@@ -149,7 +150,8 @@ func (c *Cluster) answer(k Keys, txn *dcs.Txn, answers ...Answer) {
 	txn.Then = append(txn.Then, dcs.Op{Key: k.answers(), Value: encode(all[max(0, len(all)-keptAnswers):])})
 }
 
-// end extends a transaction to delete a request, if it is unchanged, and store its answer.
+// end extends a transaction so that it deletes a request and stores the answer, provided that the
+// request is unchanged.
 func (c *Cluster) end(k Keys, txn *dcs.Txn, order dcs.Cond, a Answer) {
 	txn.If = append(txn.If, order)
 	txn.Then = append(txn.Then, dcs.Op{Key: order.Key, Delete: true})
@@ -159,7 +161,8 @@ func (c *Cluster) end(k Keys, txn *dcs.Txn, order dcs.Cond, a Answer) {
 // Failure is why a primary was lost.
 type Failure uint8
 
-// The failures. Each kind has a cool-down of its own in [Settings], or none.
+// The kinds of failure. Some kinds have their own cool-down in [Settings]; the others have no
+// cool-down.
 const (
 	FailureNone      Failure = iota
 	FailureNode              // the primary's manager was lost, with or without its server
@@ -182,7 +185,7 @@ func (f Failure) MarshalText() ([]byte, error) { return marshalName(f, failureNa
 // UnmarshalText parses the text that String returns.
 func (f *Failure) UnmarshalText(text []byte) error { return unmarshalName(f, failureNames[:], text) }
 
-// Failover records a change of primary that a failure caused.
+// Failover records a change of primary caused by a failure.
 type Failover struct {
 	Term    Term     `json:"term"` // the term that the failover began
 	From    MemberID `json:"from"`
@@ -191,7 +194,7 @@ type Failover struct {
 	// Automatic is true if no operator requested or approved the failover. Only automatic failovers
 	// count towards Settings.FailoverLimit.
 	Automatic bool  `json:"automatic,omitempty"`
-	Wall      int64 `json:"wall"` // Unix nanoseconds by the new holder's clock
+	Wall      int64 `json:"wall"` // Unix nanoseconds by the new primary's clock
 }
 
 // KeptFailovers is the number of automatic failovers that the store keeps, and therefore the
@@ -199,7 +202,8 @@ type Failover struct {
 const KeptFailovers = 16
 
 // remember appends a failover to the log. If the log is full, it drops an entry of the same kind,
-// so that requested failovers do not evict those that the limit counts.
+// so that requested failovers do not evict the automatic failovers that count towards the failover
+// limit.
 func remember(log []Failover, f Failover) []Failover {
 	log = append(slices.Clone(log), f)
 	var same []int
@@ -280,7 +284,7 @@ type Downtime struct {
 // Down reports whether the member is in downtime.
 func (m *Member) Down() bool { return m.DowntimeRev != 0 }
 
-// Approval allows the automatic failover that begins a term.
+// Approval is an operator's permission for the automatic failover that would begin a given term.
 type Approval struct {
 	Term Term   `json:"term"`
 	By   string `json:"by"`

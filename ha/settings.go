@@ -21,8 +21,8 @@ type Settings struct {
 	// wait for the lease to expire before they replace a lost primary. etcd rounds it up to whole
 	// seconds, and to at least two. An existing session keeps its old value. Default 5 s.
 	TTL time.Duration
-	// Margin is how long before its lease could expire a primary starts to stop its server. It must
-	// cover the shutdown and clock drift. Default TTL/5.
+	// Margin is a safety margin: a primary starts to stop its server this long before its lease could
+	// expire. The margin must cover the shutdown and clock drift. Default TTL/5.
 	Margin time.Duration
 	// Heartbeat is the interval at which an idle manager renews its lease and checks its server.
 	// Default TTL/3.
@@ -95,10 +95,9 @@ type Settings struct {
 	//
 	// A fencing device is a [Fencer] that proves the level.
 	Fencing FenceLevel
-	// MaxLag is the furthest that a member may be behind the primary's last known position and
-	// still be promoted with asynchronous replication. A synchronous standby that stays further
-	// behind is removed from the synchronous set, provided that enough others keep up. Default 16
-	// MiB.
+	// MaxLag limits promotion with asynchronous replication: a member can be promoted only if it is at
+	// most this far behind the primary's last known position. A synchronous standby that stays further
+	// behind is removed from the synchronous set, provided that enough others keep up. Default 16 MiB.
 	MaxLag Bytes
 	// MaxLagTime is the longest that a member may have been behind and still be promoted with
 	// asynchronous replication. It is measured from when the member last had all WAL that the
@@ -121,12 +120,12 @@ type Settings struct {
 	// PromoteCoolDown is the period after a failed promotion during which that member is promoted
 	// only as a last resort. Default 2 min.
 	PromoteCoolDown time.Duration
-	// CrashCoolDown is the period during which a member is promoted only as a last resort, after
-	// its server has twice within FailoverWindow crashed as primary and failed to restart in place.
-	// Default 10 min.
+	// CrashCoolDown applies to a member whose server, twice within FailoverWindow, has crashed as
+	// primary and failed to restart in place. For this period, the member is promoted only as a last
+	// resort. Default 10 min.
 	CrashCoolDown time.Duration
-	// HangCoolDown is the period during which a member is promoted only as a last resort, after its
-	// server has twice within FailoverWindow hung as primary. Default 10 min.
+	// HangCoolDown applies to a member whose server has hung as primary twice within FailoverWindow.
+	// For this period, the member is promoted only as a last resort. Default 10 min.
 	HangCoolDown time.Duration
 	// Approve makes each automatic failover wait for an operator's approval (gausskit approve).
 	// Requested changes and the return of the last primary need no approval. Default false.
@@ -143,9 +142,9 @@ type Durability struct {
 	// that are streaming. With 0, replication is asynchronous, and a failover can lose up to about
 	// MaxLag of acknowledged WAL. Default 0.
 	K int
-	// Quorum enables quorum mode, in which the synchronous standbys decide whether the primary has
-	// failed, instead of its lease. The primary then keeps running during a store outage, and a
-	// failover does not wait for a lease to expire. Default false.
+	// Quorum enables quorum mode, in which the synchronous standbys, rather than the expiry of a
+	// lease, determine whether the primary has failed. The primary then keeps running during a store
+	// outage, and a failover does not wait for a lease to expire. Default false.
 	Quorum bool
 	// Degrade is how long commits may block for lack of standbys before they are acknowledged with
 	// fewer confirmations, or with none. The required number is restored automatically as standbys
@@ -155,8 +154,9 @@ type Durability struct {
 	// A standby counts when its manager is running and its server is streaming, within MaxLag. A
 	// later failover does not lose writes that standbys confirmed. Writes that were acknowledged
 	// without confirmation are only as safe as with asynchronous replication. Until enough standbys
-	// have them, that is shown by the status, by [Events.DurabilityChanged] and by a [SyncRule]
-	// with K of 0. In quorum mode the lease decides during that time.
+	// have those writes, the reduced durability is reported by the status, by
+	// [Events.DurabilityChanged] and by a [SyncRule] with K of 0. In quorum mode a failover depends on
+	// the lease during that time, as in lease mode.
 	Degrade time.Duration
 	// Spread requires commits to be confirmed by standbys in a different zone (tags.zone) than the
 	// primary's. While too few members in other known zones are streaming, the remaining standbys
@@ -305,8 +305,8 @@ const MaxLimit = 30 * 24 * time.Hour
 // MaxTTL is the maximum time to live of a lease.
 const MaxTTL = time.Hour
 
-// Validate checks the settings with their defaults filled in and returns all
-// violations, joined.
+// Validate checks the settings with their defaults filled in and returns one error that joins all
+// violations.
 func (s Settings) Validate() error {
 	var found faults
 	one, two := s, s

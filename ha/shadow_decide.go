@@ -10,7 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Shadow is a shadow node's memory. Each decision creates a new value.
+// Shadow is the state that a node in shadow mode keeps between decisions. Each decision creates a
+// new value.
 type Shadow struct {
 	Machine Machine `json:"machine"` // state of the simulated active manager
 
@@ -22,7 +23,7 @@ type Shadow struct {
 	Timeline uint32       `json:"timeline,omitempty"` // its timeline
 	Due      Would        `json:"due,omitzero"`       // a promotion that has become due since Primary was last seen
 	DueAt    Instant      `json:"dueAt,omitempty"`
-	DueRev   dcs.Revision `json:"dueRev,omitempty"` // revision of the primary's status at that time
+	DueRev   dcs.Revision `json:"dueRev,omitempty"` // revision of the primary's status when the promotion became due
 
 	Split   MemberID `json:"split,omitempty"` // a second member that accepts writes
 	SplitAt Instant  `json:"splitAt,omitempty"`
@@ -71,7 +72,7 @@ func (d shadowArbiter) duty() {
 }
 
 // witness observes the server again after a take-over request and publishes the result, because the
-// stopped HA tool may have made another server writable just before.
+// previous HA tool may have made another server writable just before it was stopped.
 func (d shadowArbiter) witness(s *Shadow) {
 	if d.c.TakeOverRev == 0 {
 		s.Order = ""
@@ -86,7 +87,8 @@ func (d shadowArbiter) witness(s *Shadow) {
 		d.observeBy(d.now)
 	default:
 		o := &d.in.View.Obs
-		// Unless its data is a standby's, an unresponsive server may be a frozen primary.
+		// An unresponsive server may be a frozen primary, unless its data directory shows that it is a
+		// standby.
 		s.Record.Saw, s.Record.Writes = s.Order, o.Writable || (o.Running && !o.Answers && o.Role != RoleStandby)
 	}
 }
@@ -108,8 +110,8 @@ func (d shadowArbiter) memory() Shadow {
 	return s
 }
 
-// pretendRounds limits the simulated decisions in a row: an action that is assumed to be done may
-// lead to another.
+// pretendRounds limits the number of consecutive simulated decisions. Several may be needed,
+// because each simulated action can lead to another.
 const pretendRounds = 6
 
 // pretend runs the ordinary decision on the overlay.
@@ -327,9 +329,9 @@ func (d shadowArbiter) compare(s *Shadow) {
 	d.noteSplit(s, p)
 }
 
-// isBack reports whether the primary has recovered after another member's promotion was due: no
-// member would promote any longer, and the primary has either published a status since or kept its
-// session for a TTL.
+// isBack reports whether the primary has recovered after another member's promotion became due. Two
+// conditions must hold. First, no member still intends to promote itself. Second, the primary has
+// since published a status or kept its session for a TTL.
 func (d shadowArbiter) isBack(s *Shadow, p *Member) bool {
 	if s.Due.Kind == WouldNothing || s.Primary != p.Name || d.due(s, p).Kind != WouldNothing {
 		return false

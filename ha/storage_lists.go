@@ -12,11 +12,11 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// The members of the shared storage, and the owner of the database lock. A member is removed from
-// the list either by its own manager, after its server has stopped, or by another manager in three
-// steps, each recorded before the next. First it is marked, which hides the ownership of its locks.
-// Then its host is fenced, and that is verified. Finally it is removed, if nothing has changed
-// since it was marked.
+// This file manages the list of members on the shared storage, and the owner of the database lock.
+// A member is removed from the list either by its own manager, after its server has stopped, or by
+// another manager in three steps, each recorded before the next. First the member is marked, which
+// hides the ownership of its locks. Then its host is fenced, and the fencing is verified. Finally
+// the member is removed, if nothing has changed since it was marked.
 
 // lists holds the new values of both records.
 type lists struct{ dss, dms Resource }
@@ -27,8 +27,8 @@ func (d storageArbiter) lists() *lists {
 	return l
 }
 
-// put sets an instance in both lists. The shares argument says whether the instance's database is in
-// the working set, for which reforms wait.
+// put sets an instance in both lists. The shares argument says whether the instance's database is
+// in the working set. A reform waits for all databases in that set.
 func (l *lists) put(name MemberID, instance uint32, status ResourceStatus, shares, fencing bool) error {
 	x := ResourceInstance{
 		Node: instance + 1, CMInstance: 20001 + instance, ID: instance, Member: true, Status: status, Name: name, Fencing: fencing,
@@ -75,9 +75,10 @@ func (d storageArbiter) commitLists(l *lists, txn dcs.Txn) {
 	d.commit(ActResources, txn)
 }
 
-// foundLists creates each missing record as an empty one, so that changes can be conditional on its
-// revision. Absence is not a safe condition, because a record is absent again after it is deleted.
-// Two changes that were conditional on its absence could both succeed with the same version.
+// foundLists creates an empty record for each missing list, so that changes can be conditional on
+// its revision. Absence is not a safe condition, because a record is absent again after it is
+// deleted. Two changes that were conditional on its absence could both succeed with the same
+// version.
 func (d storageArbiter) foundLists() []dcs.Op {
 	var ops []dcs.Op
 	k := d.keys()
@@ -91,8 +92,8 @@ func (d storageArbiter) foundLists() []dcs.Op {
 }
 
 // register registers this member on the list with a new version, as stopped (offline) or running
-// (online). While it is stopped, reforms proceed without it unless it holds the lock, and another
-// dssserver may become master.
+// (online). While the member is stopped, reforms proceed without it unless it holds the lock, and
+// another dssserver may become master.
 func (d storageArbiter) register(status ResourceStatus) {
 	at := d.in.View.Obs.Storage
 	if at == nil || at.Instance < 0 || at.Instance >= MaxInstances {
@@ -256,9 +257,9 @@ func (d storageArbiter) nextStorageTerm(cause string) Reign {
 	return next
 }
 
-// recordStorageTerm records that the database has made this member its primary. It uses the term that
-// began when a manager gave it the lock, or a new term if the servers handed the lock over
-// themselves.
+// recordStorageTerm records that the database has made this member its primary. If a manager gave
+// this member the lock, the term that began then is used. If the servers handed the lock over
+// themselves, a new term begins.
 func (d storageArbiter) recordStorageTerm() {
 	r, s, k := d.c.Reign, d.in.Self, d.keys()
 	own := r.Holder == s.Name && !r.Released
@@ -339,11 +340,12 @@ func judgeSharing(c *Cluster, m *Member, force bool) Reason {
 	return ReasonEligible
 }
 
-// How long a server on shared storage may be unresponsive. A started server accepts no connections
-// until its first reform has finished. That reform waits for the other servers and may have much to
-// recover; stopping one server meanwhile makes it fail, and all waiting servers then exit. Later
-// reforms also block connections for a while. Silence therefore counts only after the first
-// response, and silence that a reform explains has the same timeout as a promotion.
+// The following code determines how long a server on shared storage may be unresponsive. A started
+// server accepts no connections until its first reform has finished. That reform waits for the
+// other servers and may have much to recover; stopping one server meanwhile makes the reform fail,
+// and all waiting servers then exit. Later reforms also block connections for a while. A server is
+// therefore treated as hung only if it has responded at least once. If a reform explains its
+// silence, the promotion timeout applies.
 
 // learn tracks the events that the database server may be waiting for.
 func (d storageArbiter) learn() {
@@ -396,7 +398,7 @@ func (d storageArbiter) silentTooLong() bool {
 			return false
 		}
 	}
-	if !s.Answered || s.Chosen != 0 || since < s.Stirred.Add(d.reformLimit()) { // Chosen: its own reform is due
+	if !s.Answered || s.Chosen != 0 || since < s.Stirred.Add(d.reformLimit()) { // if Chosen is set, this member's own reform is due
 		end := d.reformed(since)
 		since = max(since, s.Stirred)
 		limit = end.Sub(since)
@@ -404,8 +406,9 @@ func (d storageArbiter) silentTooLong() bool {
 	return d.lasts(since, limit)
 }
 
-// reformed returns the deadline for the reforms that a server has awaited since the given time. One
-// may be in progress when the lists change, and the next starts after it.
+// reformed returns the deadline for the reforms that a server has awaited since the given time.
+// There can be two: one reform may be in progress when the lists change, and the next starts only
+// when that one has finished.
 func (d storageArbiter) reformed(since Instant) Instant {
 	end := max(since, d.m.Storage.Stirred).Add(d.reformLimit())
 	if d.m.Storage.Answered {
@@ -422,9 +425,9 @@ func (d storageArbiter) reformOverdue() bool {
 	return s.Chosen != 0 && (d.others() || d.follows()) && d.reached(d.reformed(s.Chosen))
 }
 
-// blockingMember returns a lost member that no running member can remove, and that keeps all servers from
-// starting because it holds the storage lock or the database lock. It returns nil for a while after
-// fencing that member has failed.
+// blockingMember returns a lost member that prevents all servers from starting: it holds the
+// storage lock or the database lock, and no running member can remove it. After a failed attempt to
+// fence that member, the result is nil for a while.
 func (d storageArbiter) blockingMember() *ResourceInstance {
 	s := &d.m.Storage
 	if d.c.Paused() || d.inDowntime() || !d.leaseSure() || d.others() {

@@ -11,11 +11,11 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Standby clusters on their own shared storage (docs/second-site.md). A starting database writes to
-// a shared file whether it belongs to a primary or a standby cluster, and the next reform uses that
-// value. Hence F8: while the record "following" exists, no database on the storage is started as
-// part of a primary cluster. The record is created or deleted only while no database is running or
-// starting:
+// Standby clusters on their own shared storage (docs/second-site.md). At startup, a database
+// records in a shared file whether it belongs to a primary or a standby cluster, and the next
+// reform uses that value. Hence F8: while the record "following" exists, no database on the storage
+// is started as part of a primary cluster. The record is created or deleted only while no database
+// is running or starting:
 //
 //  1. The leader validates the request and records that (Request.Agreed). From then on, no
 //     member registers or starts its server.
@@ -28,16 +28,16 @@ import (
 //     conditional on the list and on each member's status.
 //
 // A start requires a list entry that is newer than the last stop. Registering is conditional on the
-// list, and thus on the record, so a registered member knows in which mode to start. A member that
-// another one has removed may still be starting on a host that was frozen, but it has not reported
-// that it has halted.
+// list, and thus on the record, so a registered member knows in which mode to start. If a member
+// was removed by another member while its host was frozen, its server may still be starting. In
+// that case, however, the member has not reported that it has halted.
 
 // StorageFollower is a [StorageMember] that can run its servers as part of a standby cluster. For
 // such an engine:
 //
-//   - Start starts the servers for a primary cluster, and StartFollowing for a standby cluster. The
-//     owner of the database lock is then the main standby (Observation.Role): it applies the other
-//     cluster's WAL and accepts no writes.
+//   - Start is used in a primary cluster, and StartFollowing in a standby cluster. In a standby
+//     cluster, the owner of the database lock is the main standby (Observation.Role): it applies
+//     the other cluster's WAL and accepts no writes.
 //   - Observation.LSN is the end of the WAL on the storage. It is exact, and Clean is true,
 //     if the database was shut down cleanly and no member is running it.
 type StorageFollower interface {
@@ -79,9 +79,9 @@ func (d storageArbiter) halted() bool {
 	return d.m.State == StateJoining && d.c.turning() && d.serverStopped() && d.place() == nil
 }
 
-// unhalted returns another member that may have a running or starting server, or "". For a promotion
-// of the cluster, removed members do not count, because even if they start late, they do not start
-// as part of a primary cluster.
+// unhalted returns the name of another member whose server may be running or starting, or "" if
+// there is none. For a promotion of the cluster, removed members do not count, because even if they
+// start late, they do not start as part of a primary cluster.
 func (d storageArbiter) unhalted() MemberID {
 	me := d.in.Self.Name
 	for _, list := range []*Resource{&d.c.DMS, &d.c.DSS} {
@@ -101,7 +101,8 @@ func (d storageArbiter) unhalted() MemberID {
 	return ""
 }
 
-// runsInWrongRole reports whether the server is running for the wrong kind of cluster.
+// runsInWrongRole reports whether the server is running in primary cluster mode when it should be
+// in standby cluster mode, or vice versa.
 func (d storageArbiter) runsInWrongRole() bool {
 	o := &d.in.View.Obs
 	wrongRole := (d.follows() && o.Writable) || (!d.follows() && o.Role == RoleMainStandby)
@@ -109,16 +110,16 @@ func (d storageArbiter) runsInWrongRole() bool {
 }
 
 // madeMainStandby reports whether a reform has made this member the main standby, although its server
-// was started for a primary cluster, and that is not recorded yet. Another tool would stop all
-// servers first, so the cause must be a late start by one of these managers.
+// was started for a primary cluster. The result is false once this has been recorded. Another tool
+// would stop all servers first, so the cause must be a late start by one of these managers.
 func (d storageArbiter) madeMainStandby() bool {
 	r := &d.c.Reign
 	startedAsPrimary := !d.follows() && !r.Main && (d.m.Storage.Begun || r.Promoted)
 	return d.runsInWrongRole() && startedAsPrimary && d.grantMine() && d.leaseSure()
 }
 
-// recordMadeMainStandby ends the term and records it as a main standby's term, so that all servers
-// may be restarted.
+// recordMadeMainStandby ends the term and records that its leader was a main standby, so that all
+// servers may be restarted.
 func (d storageArbiter) recordMadeMainStandby() {
 	if !d.storeReady() {
 		return
@@ -128,7 +129,7 @@ func (d storageArbiter) recordMadeMainStandby() {
 	d.commit(ActRelease, dcs.Txn{If: d.grantConds(), Then: []dcs.Op{{Key: k.reign(), Value: encode(r)}, {Key: k.grant(), Delete: true}}})
 }
 
-// followsByOther reports whether another tool has made this the storage of a standby cluster.
+// followsByOther reports whether another tool has configured this storage for a standby cluster.
 // Starting a server for a primary cluster would undo that. After these managers have stopped their
 // own main standby, the storage stays marked as a standby cluster's until the first server of the
 // primary cluster has started.
@@ -139,8 +140,8 @@ func (d storageArbiter) followsByOther() bool {
 func (a *Attachment) follows() bool { return a != nil && a.Follows }
 
 // wouldBeFirst reports whether this would be the first running server of a cluster whose partner
-// may be accepting writes in its place (F7). This mode cannot tell which of the two was promoted
-// later, so servers that are already running continue, with an alarm.
+// may be accepting writes in its place (F7). On shared storage, the managers cannot tell which of
+// the two clusters was promoted later, so servers that are already running continue, with an alarm.
 func (d storageArbiter) wouldBeFirst() bool {
 	return d.watchesPartner() && !d.c.promoting() && !d.othersRun()
 }
@@ -214,7 +215,8 @@ func (d storageArbiter) againstTurn(q *Request, progress requestProgress, src *S
 }
 
 // cannotFollow returns a member that keeps a cluster on shared storage from following another, or
-// "". Its manager is not running, or cannot start its server for a standby cluster.
+// "" if there is none. A member does so if its manager is not running or cannot start the server in
+// standby cluster mode.
 func (c *Cluster) cannotFollow() MemberID {
 	for i := range c.Members {
 		if m := &c.Members[i]; (m.Known || m.Alive()) && !(m.Alive() && m.Status.CanFollow) {
@@ -258,8 +260,8 @@ func (d storageArbiter) dutyTurning() {
 	}
 }
 
-// endLateTurn fails the request if any server does not stop in time. All are then restarted as
-// before.
+// endLateTurn fails the request if any server does not stop in time. All servers are then restarted
+// in their previous mode.
 func (d storageArbiter) endLateTurn(late Instant) {
 	name := d.unhalted()
 	if name == "" {
@@ -312,7 +314,7 @@ func (d storageArbiter) turn() {
 }
 
 // followBarrier stops managers of older releases from starting servers on the storage of a standby
-// cluster. They would start them for a primary cluster.
+// cluster. Those managers would start the servers in primary cluster mode.
 const followBarrier = "this cluster on shared storage follows another one, which this release cannot"
 
 // nameCause sets the cause of a term in a standby cluster, or after its promotion.

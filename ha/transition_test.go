@@ -93,8 +93,8 @@ func TestNoDeadEnd(t *testing.T) {
 	}
 }
 
-// TestWayToPrimary checks what the safety argument relies on: a node becomes primary only through
-// promoting, and leaves both states only through demoting.
+// TestWayToPrimary checks what the safety argument relies on: a node becomes primary only by way of
+// the state "promoting", and can leave "promoting" or "primary" only by way of "demoting".
 func TestWayToPrimary(t *testing.T) {
 	for _, s := range ha.States() {
 		for _, tr := range ha.Triggers() {

@@ -11,7 +11,7 @@ type LSN = wal.LSN
 // Bytes is a number of bytes, such as a lag limit: 16 * ha.MiB. See [wal.Bytes].
 type Bytes = wal.Bytes
 
-// Sizes for writing limits.
+// Size units for expressing limits, as in 16 * MiB.
 const (
 	KiB = wal.KiB
 	MiB = wal.MiB

@@ -106,7 +106,8 @@ func TestWarningsKeepTheMostSevere(t *testing.T) {
 	}
 }
 
-// FuzzWarnings checks that any code and text give one short line that survives the store unchanged.
+// FuzzWarnings checks that, for any code and text, the resulting warning is one short line and is
+// unchanged by a round trip through the store.
 func FuzzWarnings(f *testing.F) {
 	f.Add("archive-failing", "line\n\tone\x1b[31m", int64(1))
 	f.Add("a\tb\n", strings.Repeat("ü ", 900), int64(0))

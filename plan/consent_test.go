@@ -12,7 +12,7 @@ import (
 )
 
 // TestConsentShowsTheFacts verifies that the question includes the current facts without changing
-// the plan, and a finished plan is recorded as such.
+// the plan. It also verifies that the completion of a plan is recorded.
 func TestConsentShowsTheFacts(t *testing.T) {
 	lost := "1 MB would be lost"
 	p := plan.Plan{Name: "give up", Steps: []plan.Step{
@@ -53,8 +53,8 @@ func TestConsentShowsTheFacts(t *testing.T) {
 	}
 }
 
-// TestNoWayBack verifies that a step that can no longer be undone keeps its state, and the plan can
-// be resumed.
+// TestNoWayBack covers a step that can no longer be undone. The step must keep its state, and the
+// plan must remain resumable.
 func TestNoWayBack(t *testing.T) {
 	done, calls := false, 0
 	set := func(context.Context, func(plan.Advance)) error { done, calls = true, calls+1; return nil }

@@ -16,8 +16,9 @@ import (
 
 var errCut = errors.New("connection lost")
 
-// memory is an executor with one in-memory machine, which has files by path and the programs of the
-// sample plan. It can fail before, during or after the effect of a call.
+// memory is an executor that simulates one machine in memory. It stores files by path and
+// implements the programs that the sample plan runs. It can fail before, during or after the effect
+// of a call.
 type memory struct {
 	files  map[string]string // directories end in a slash
 	calls  int

@@ -62,8 +62,8 @@ var ErrBusy = errors.New("plan: another process is running the plan")
 // lockTimeout is how long Lock waits for the lock.
 const lockTimeout = 300 * time.Millisecond
 
-// FileStore saves progress in the file at Path, which is replaced atomically, and locks a file next
-// to it (".lock"). Neither file contains secrets.
+// FileStore saves progress in the file at Path, which is replaced atomically. For locking it uses a
+// second file, with the suffix ".lock". Neither file contains secrets.
 type FileStore struct{ Path string }
 
 // Lock implements [Store].

@@ -19,7 +19,8 @@ const (
 	CodeProblem Code = iota + 1
 	// CodeRefuses means that the [Reader] rejects the whole value.
 	CodeRefuses
-	// CodeRaises means that the [Reader] fails with an error while it copies a host.
+	// CodeRaises means that the [Reader] fails with an error while it copies the value of a host
+	// field.
 	CodeRaises
 	// CodeOverrun means that a host is not followed by a space, so the [Reader] overruns its
 	// buffer.
@@ -68,7 +69,7 @@ var codes = labels{ // read-only
 // String returns the code, for example "reads-other".
 func (c Code) String() string { return codes.code("Code", uint8(c)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the code.
+// MarshalText implements [encoding.TextMarshaler] by returning the result of [Code.String].
 func (c Code) MarshalText() ([]byte, error) { return []byte(c.String()), nil }
 
 // Finding is one result of [Lint]. It is comparable.

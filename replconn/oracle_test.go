@@ -171,9 +171,9 @@ func TestRandomTextsAreReadAsDocumented(t *testing.T) {
 	}
 }
 
-// changeAgreesWithOracle compares the kind of change of replconninfo2 with the oracle's result. The
-// argument first is the value of replconninfo1. The comparison applies only if the server accepts
-// all three values.
+// changeAgreesWithOracle compares how this package and the oracle classify a change to
+// replconninfo2. The argument named "first" is the value of replconninfo1. The comparison applies
+// only if the server accepts all three values.
 func changeAgreesWithOracle(t testing.TB, before, after, first string) {
 	t.Helper()
 	if strings.IndexByte(before+after+first, 0) >= 0 || before == after {

@@ -256,9 +256,9 @@ func (p *parser) extraAllowed(c *Channel, key, value string, keyAt, valueAt int)
 	return true
 }
 
-// scanned lists the strings that the server searches for anywhere in a channel or treats as the end
-// of a host. localhost is omitted: the canonical form begins with that key, so a later "localhost"
-// is never mistaken for it.
+// scanned lists the strings that are special to the server: it either searches for them anywhere in
+// a channel, or treats them as the end of a host. localhost is omitted: the canonical form begins
+// with that key, so a later "localhost" is never mistaken for it.
 var scanned = [...]string{
 	KeyLocalPort, KeyLocalHeartbeatPort, KeyRemoteHost, KeyRemotePort, KeyRemoteHeartbeatPort,
 	KeyRemoteNodeID, uwalStop, KeyIsCascade, KeyIsCrossRegion, KeySSLMode,

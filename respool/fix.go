@@ -18,9 +18,9 @@ import (
 // corrected input and the findings that were resolved. Lint the result to see what remains. The
 // argument is not modified.
 //
-// Mend renames parameters, replaces parameters that the release does not know with their current
-// equivalent or removes them, moves pg_hba.conf lines out of postgresql.conf, and corrects node
-// lists. It makes ss_instance_id, ss_dss_conn_path and XLOG_VG_ID consistent with the other files,
+// Mend renames parameters, moves pg_hba.conf lines out of postgresql.conf, and corrects node lists.
+// A parameter that the release does not know is replaced with its current equivalent, or removed.
+// Mend also makes ss_instance_id, ss_dss_conn_path and XLOG_VG_ID consistent with the other files,
 // sets the switches that shared storage requires, and removes rejected options from commands.
 func Mend(in Input) (Input, []Finding) {
 	before := Lint(in)

@@ -20,7 +20,7 @@ import (
 // known facts. Rules whose input is missing are listed in the report as not checked.
 type Input struct {
 	Release release.Release
-	Sites   []Site // one, or two clusters
+	Sites   []Site // the clusters to check: either one or two
 }
 
 // Site is the actual state of one cluster.
@@ -76,10 +76,10 @@ type Facts struct {
 	User      string            // the operating system user that runs the servers
 	Network   []string          // directories that are on network file systems
 	Libraries []string          // libraries that the dynamic loader finds, such as libclient.so
-	DSSTest   *bool             // "DSSTEST ON" in dsscmd -v
-	DMSTest   *bool             // libdms.so reads the simulation's file
+	DSSTest   *bool             // whether "dsscmd -v" prints "DSSTEST ON"
+	DMSTest   *bool             // whether libdms.so reads the CM simulation file
 	APIs      []API
-	Writable  *bool         // the simulation's file can be written
+	Writable  *bool         // whether the CM simulation file is writable
 	Clock     time.Time     // the machine's clock, adjusted to the same instant on all machines
 	Zone      string        // TimeZone
 	Drift     time.Duration // the uncertainty of Clock; 0 means one second
@@ -107,7 +107,7 @@ const defaultHBA = "local   all             all                                 
 	"host    all             all             127.0.0.1/32            trust\n" +
 	"host    all             all             ::1/128                 trust\n"
 
-// Site returns the files that a description generates, as input for [Lint].
+// Site returns the files generated from this cluster description, as input for [Lint].
 func (c Cluster) Site() Site {
 	test := c.Manager.Kind == ManagerSimulation || c.Manager.Kind == ManagerNone
 	site := Site{Name: c.Name, Test: &test}
@@ -150,8 +150,9 @@ func hostOf(m Member) string {
 }
 
 // ReadNode reads a member's files from fsys, which is the root directory of its machine or a copy
-// of it. n provides the name, host and directories, and n.Env locates the simulated CM's file.
-// Missing files are skipped. The error covers files that exist but cannot be read.
+// of it. The argument n provides the name, host and directories, and n.Env locates the simulated
+// CM's file. Missing files are skipped. An error is returned for files that exist but cannot be
+// read.
 func ReadNode(fsys fs.FS, n Node) (Node, error) {
 	var errs []error
 	read := func(to *File, name string) {

@@ -30,7 +30,7 @@ func (s Severity) String() string {
 	return fmt.Sprintf("Severity(%d)", uint8(s))
 }
 
-// MarshalText implements [encoding.TextMarshaler] with the name.
+// MarshalText implements [encoding.TextMarshaler] by returning the severity's name.
 func (s Severity) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
 // Rule is the number of a rule. [Rules] returns the descriptions.
@@ -80,8 +80,8 @@ type Unjudged struct {
 
 // Report is what [Lint] found.
 type Report struct {
-	Findings []Finding  // by rule, then in the order of sites, nodes and lines
-	Unjudged []Unjudged // by rule
+	Findings []Finding  // sorted by rule, then by site, node and line
+	Unjudged []Unjudged // sorted by rule
 }
 
 // Of returns the findings of a rule.

@@ -29,7 +29,7 @@ const (
 // Plan returns the steps that create and start the cluster on hosts that have only openGauss
 // installed: directories, volumes, configuration, volume groups, dssservers, databases and checks.
 // With [ManagerNodes] it creates everything but leaves it stopped, which requires a release whose
-// dssserver can run without CM. The error is that of [Cluster.Check], or matches [ErrInvalid].
+// dssserver can run without CM. An error either comes from [Cluster.Check] or matches [ErrInvalid].
 func (c Cluster) Plan() (plan.Plan, error) {
 	if err := c.Check(); err != nil {
 		return plan.Plan{}, err

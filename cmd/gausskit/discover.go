@@ -124,7 +124,8 @@ func discoverAdvice(err error) error {
 	return errors.New(advice)
 }
 
-// seedAddresses returns the lists of addresses to try in turn. There are several if a port is missing.
+// seedAddresses returns the lists of addresses to try in turn. There are several lists if an
+// argument has no port.
 func (p *program) seedAddresses(arguments []string) ([][]string, error) {
 	var hosts []string
 	for _, argument := range arguments {

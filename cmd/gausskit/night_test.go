@@ -26,7 +26,7 @@ func TestAtNight(t *testing.T) {
 	cancel()
 	for name, node := range l.nodes {
 		if name != now.Primary {
-			_ = node.Close(ended) // at once
+			_ = node.Close(ended) // the context is done, so this stops the node immediately
 		}
 	}
 	l.eventually(func(s *ha.ClusterStatus) bool { return len(s.Alarms()) > 1 })

@@ -17,7 +17,7 @@ type header struct {
 	backup   uint32 // backup level; 0 means only the first MiB of the entry volume
 }
 
-// readHeader reads and checks the header of a volume, using the backup copy if the primary is
+// readHeader reads and checks the header of a volume, using the backup copy if the main copy is
 // damaged. Only an entry volume has a backup copy.
 func readHeader(d *device) (header, *Finding, error) {
 	b, note, err := d.readMirrored(sizeUnit, offHeader, "volume header")

@@ -38,10 +38,10 @@ func (id ID) AU() uint64 { return uint64(id>>10) & (1<<34 - 1) }
 // Block returns the number of the block in its allocation unit.
 func (id ID) Block() uint32 { return uint32(id>>44) & (1<<17 - 1) }
 
-// Item returns the item in the block, 0 to 7.
+// Item returns the index of the item within its block, from 0 to 7.
 func (id ID) Item() uint8 { return uint8(id >> 61) }
 
-// String returns the number and its parts, "none" for [NoID].
+// String returns the ID's numeric value and its components, or "none" for [NoID].
 func (id ID) String() string {
 	switch id {
 	case NoID:

@@ -59,7 +59,7 @@ type Node struct {
 	FID       uint64 // the file's number; unlike an ID, it is never reused
 	Created   time.Time
 	Updated   time.Time
-	Allocated int64  // whole allocation units
+	Allocated int64  // allocated size in bytes; a multiple of the allocation unit
 	Written   int64  // the length of a file
 	Inited    int64  // all bytes of a tracked file below this offset were written
 	Version   uint64 // increases when the file is truncated
@@ -72,9 +72,9 @@ type Node struct {
 	place    Place // location of the block that contains the node
 }
 
-// Length returns the number of readable bytes of a file, which is its written length. Data that
-// truncation moved to the recycle area has no written length, so Length returns its allocated size.
-// The length of directories and links is 0.
+// Length returns the number of readable bytes of a file, which is its written length. Data moved to
+// the recycle area by a truncation has no written length, so Length returns its allocated size. The
+// length of directories and links is 0.
 func (n *Node) Length() int64 {
 	switch {
 	case n.Type != RegularFile:
@@ -119,7 +119,8 @@ func validNameChar(c byte) bool {
 	return c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || strings.IndexByte("-_.", c) >= 0
 }
 
-// parseNode parses node id from b, which is 256 bytes of the block at place.
+// parseNode parses the node with the given ID from its 256 bytes, b. The place argument locates the
+// block that contains the node.
 func parseNode(b []byte, id ID, place Place) (*Node, error) {
 	n := &Node{
 		ID: idAt(b, nodeID), Parent: idAt(b, nodeParent), Next: idAt(b, nodeNext), Prev: idAt(b, nodePrev),

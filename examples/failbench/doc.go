@@ -34,9 +34,10 @@
 // fault.
 //
 // After each repetition, failbench checks that every acknowledged row is present. Each member also
-// has a pinned client, like a forgotten client of a former primary. A row that a server
-// acknowledges after another member's server has acknowledged one is counted under "two". Lease
-// mode gives no guarantee if a manager is killed or frozen (see package ha); quorum mode does.
+// has a pinned client, like a forgotten client of a former primary. If the former primary
+// acknowledges a row after another member's server has started to acknowledge rows, that row is
+// counted in the column "two". Lease mode gives no guarantee if a manager is killed or frozen (see
+// package ha); quorum mode does.
 //
 // # Patroni
 //

@@ -11,22 +11,22 @@
 // its locks in the same transaction, and a version never identifies two different lists. An [Agent]
 // serves the groups of one host at $GAUSSHOME/bin/agent.socket.
 //
-// If the store does not respond in time, the agent responds with "timeout", which makes both users
-// of the library keep their current role. It responds with "no owner" only if the store says so, so
-// the side of a partition without quorum never frees a lock.
+// If the store does not respond in time, the agent responds with "timeout", which makes both
+// dssserver and gaussdb keep their current roles. It responds with "no owner" only if the store
+// says so, so the side of a partition without quorum never frees a lock.
 //
 // An instance leaves the list only through [Group.Expel], which fences it first. During fencing the
 // list shows it as offline, and no reform starts while a member is offline. The caller chooses how
 // to fence; dss.Cmd.Fence, for example, evicts a host from the storage and verifies that it is
 // unregistered.
 //
-// A program that maintains the lists without package ha's nodes must respect how the servers use
-// them. No database can start next to a dssserver whose master, the owner of "dss cm lock", is
-// dead, so remove a dead instance from the "dss" list before starting another. A database accepts
-// no connections until its first reform has finished, and no reform starts while a member is
-// offline, so add a starting database to "dms_res" only once its server appears in [Agent.Clients].
-// CM's library writes its log to $GAUSSLOG/cm/cm_client and creates only the last directory of that
-// path.
+// A program that maintains the lists itself, instead of leaving that to package ha, must respect
+// how the servers use the lists. A database cannot start while the DSS master (the owner of "dss cm
+// lock") is dead, so remove a dead instance from the "dss" list before starting another instance. A
+// database accepts no connections until its first reform has finished, and no reform starts while a
+// member is offline, so add a starting database to "dms_res" only once its server appears in
+// [Agent.Clients]. CM's library writes its log to $GAUSSLOG/cm/cm_client and creates only the last
+// directory of that path.
 //
 // Development builds of DSS and DMS read a file instead of querying CM. [SimFile] maintains that
 // file.

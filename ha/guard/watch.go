@@ -32,8 +32,8 @@ type watch struct {
 // programs returns the process names of a server.
 func programs() []string { return []string{"postgres", "postmaster", "gaussdb"} }
 
-// take executes a manager's request, unless a later manager has sent one. A request from a dead or
-// frozen manager can arrive last.
+// take executes a manager's request, unless a newer manager has already sent a request. This check
+// is needed because a request from a dead or frozen manager can arrive late.
 func (w *watch) take(from int, m message) answer {
 	if from < w.manager {
 		return answer{Error: "another manager has taken this guard over"}

@@ -72,8 +72,8 @@ func (s *faultyStore) KeepAlive(ctx context.Context, id dcs.LeaseID) error {
 }
 func (s *faultyStore) Revoke(ctx context.Context, id dcs.LeaseID) error { return s.revoke(ctx, id) }
 
-// relay returns a Watch that hands each update of the real one to f, which may
-// send what it likes.
+// relay returns a Watch function that passes each update from the real watch to f. The function f
+// decides what to send in its place.
 func relay(s *faultyStore, f func(out chan<- dcs.Update, u dcs.Update)) func(context.Context, string) <-chan dcs.Update {
 	return func(ctx context.Context, prefix string) <-chan dcs.Update {
 		out := make(chan dcs.Update, 1)
@@ -289,7 +289,7 @@ func watchFaults() []fault {
 	}
 }
 
-// inFaultyRun is set for the child process in which tests are to fail.
+// inFaultyRun is set for the child process in which tests are expected to fail.
 const inFaultyRun = "GAUSSKIT_FAULTY_STORES"
 
 // TestFaultyStores runs one case on each planted bug. It fails by design, and runs only in the

@@ -48,8 +48,8 @@ type EngineMember interface {
 	Wipe() error
 }
 
-// SlowWriter is an EngineMember that can run a long-running write. For other members, TestEngine
-// skips the tests of statements that are in progress during a change.
+// SlowWriter is an EngineMember that can run a long-running write. If a member does not implement
+// it, TestEngine skips the tests of statements that are in progress during a change.
 type SlowWriter interface {
 	// BeginWrite starts a statement that stores key durably and then keeps running for the duration
 	// d. It returns once the statement is running. The wait function returns the outcome, which is
@@ -215,7 +215,7 @@ func (l *lab) stopped(m EngineMember) {
 	}
 }
 
-// diverge turns member 0 into a crashed primary with an acknowledged write that its successor,
+// diverge turns member 0 into a crashed primary. It has acknowledged a write that its successor,
 // member 1, never received.
 func (l *lab) diverge() (old, heir EngineMember) {
 	l.Helper()

@@ -337,7 +337,7 @@ func interruptedRejoinShows(l *lab) {
 		err = <-done
 	}
 	switch o := l.observe(old); {
-	case err == nil: // it finished first
+	case err == nil: // the rejoin finished before it was interrupted
 	case !ha.Uncertain(err):
 		l.Errorf("the interrupted rejoin returned %v, want an error that reports an uncertain outcome", err)
 	case o.Data == ha.DataBroken:

@@ -9,7 +9,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Conformance tests for which data an engine may discard.
+// Conformance tests that check which data an engine may discard.
 
 // copyReplacesAllData checks that a requested copy replaces all old data, even if following would have
 // been enough, and that a rejoin cannot both require and forbid a copy.
@@ -84,7 +84,8 @@ func (l *lab) createUnserved() (born, primary EngineMember) {
 }
 
 // unservedIsReplaced checks that a database created by Init is reported as unserved until a client
-// could have written to it, and is discarded if the cluster has chosen another one.
+// could have written to it, and that an unserved database is discarded if the cluster has chosen a
+// different one.
 func unservedIsReplaced(l *lab) {
 	born, primary := l.createUnserved()
 	unserved := func(when string) {
@@ -98,7 +99,7 @@ func unservedIsReplaced(l *lab) {
 	if l.must("observe", err); !twin.Unserved {
 		l.Errorf("another manager observes an unexpected state: %+v", twin)
 	}
-	// It may have been a candidate before another member founded the cluster.
+	// This member may have been a candidate before another member founded the cluster.
 	for _, how := range []ha.StopMode{ha.StopFast, ha.StopKill} {
 		l.must("start", born.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartStandby}))
 		l.must("detach", born.Engine().Detach(l.ctx))
@@ -116,8 +117,8 @@ func unservedIsReplaced(l *lab) {
 	}
 }
 
-// servedDataIsKept checks that the engine never replaces a different database that may have been written
-// to, even if it was a primary only briefly.
+// servedDataIsKept checks that the engine never replaces an unrelated database that clients may
+// have written to, even if its server was primary only briefly.
 func servedDataIsKept(l *lab) {
 	born, primary := l.createUnserved()
 	serve := []struct {
@@ -144,7 +145,7 @@ func servedDataIsKept(l *lab) {
 		if before.Unserved {
 			l.Errorf("the database is still reported as unused after it was %s and killed: %+v", s.how, before)
 		}
-		// Recovery as a standby does not make it unserved again.
+		// Recovery as a standby must not restore the data's "unserved" status.
 		l.must("start", born.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartStandby}))
 		l.must("stop", born.Engine().Stop(l.ctx, ha.StopFast))
 		for _, spec := range []ha.RejoinSpec{{}, {Copy: true}, {NoCopy: true}} {
@@ -160,8 +161,8 @@ func servedDataIsKept(l *lab) {
 	}
 }
 
-// noteIsKept checks that a member's next manager reads the note that the previous one saved,
-// whatever happened to the data, and that a copy of the data does not include the note.
+// noteIsKept checks that a saved note survives a restart of the manager, whatever happened to the
+// data. It also checks that a copy of the data does not include the note.
 func noteIsKept(l *lab) {
 	primary, standby := l.pair()
 	if _, ok := primary.Engine().(ha.NoteKeeper); !ok {

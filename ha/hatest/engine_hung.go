@@ -39,8 +39,9 @@ func observeOfAFrozenServerReturns(l *lab) {
 	l.stopped(m)
 }
 
-// silenceIsReported checks that a standby reports a hung upstream, whose connections stay open, at about
-// the configured timeout, and never reports a running upstream, however idle.
+// silenceIsReported checks that a standby detects a hung upstream whose connections stay open, and
+// reports it after about the configured timeout. An upstream that is merely idle must never be
+// reported.
 func silenceIsReported(l *lab) {
 	const patience = 1200 * time.Millisecond // a standby pings after half this time, and a busy machine responds late
 	primary, standby := l.pair()
@@ -67,8 +68,8 @@ func silenceIsReported(l *lab) {
 	l.eventually("streaming again", func() bool { return !silent() })
 }
 
-// restartedKnowsItsEnd checks that a standby that crashed and is restarted without an upstream
-// reports Recovering until it shows all WAL that it has confirmed.
+// restartedKnowsItsEnd restarts a crashed standby without an upstream. The standby must report
+// Recovering until its reported position covers all WAL that it confirmed before the crash.
 func restartedKnowsItsEnd(l *lab) {
 	primary, standby := l.member(0), l.member(1)
 	l.startPrimary(primary, ha.SyncSet{K: 1, Members: []ha.MemberID{standby.Upstream().Member}})

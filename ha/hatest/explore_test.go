@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestExplore tries every single deviation at the first events of each scenario. "make explore"
-// tries more, and pairs.
+// TestExplore tries each possible deviation, one at a time, at the first events of each scenario.
+// "make explore" covers more events and also tries pairs of deviations.
 func TestExplore(t *testing.T) {
 	window := 10
 	switch {

@@ -112,9 +112,9 @@ func checkLists(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error
 	return checkOwner(in, a, c, &next)
 }
 
-// checkDropped checks who removes a member from the list. Its own node may do so after observing
-// that the server has stopped. Another node needs proof that the host was marked and then fenced,
-// and must not have heard from the member since.
+// checkDropped checks who removes a member from the list. The member's own node may do so after
+// observing that the server has stopped. Another node needs proof that the host was marked and then
+// fenced, and must not have heard from the member since.
 func checkDropped(in *ha.Input, d *ha.Decision, a *ha.Action, x *ha.ResourceInstance) error {
 	if x.Name == in.Self.Name {
 		if !observationIsCurrent(in, d) || in.View.Obs.Running || (!in.Machine.Stopped && !stopped(in)) {
@@ -176,7 +176,7 @@ func checkAllHalted(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	for i := range c.Members {
 		m := &c.Members[i]
 		if m.Name == in.Self.Name || c.FollowingRev != 0 {
-			continue // a late start cannot be for a primary cluster
+			continue // even if this member starts late, it will not start in primary cluster mode
 		}
 		if rev, ok := cond(a, "/members/"+string(m.Name)); !ok || rev != m.StatusRev || (m.Known && m.Status.Halted != c.Request.ID) {
 			return fmt.Errorf("F8: the cluster starts following another cluster before %s has reported that its servers are stopped", m.Name)

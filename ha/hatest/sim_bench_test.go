@@ -9,7 +9,7 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// BenchmarkSeed is one random cluster with its schedule of faults, from start
+// BenchmarkSeed simulates one random cluster with its schedule of faults, from start
 // to recovery.
 func BenchmarkSeed(b *testing.B) {
 	seed := uint64(0)

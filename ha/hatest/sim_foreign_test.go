@@ -11,8 +11,9 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestTakeOverLeavesNoGap checks that writes continue while nodes take over a healthy cluster, for
-// any synchronous set and names of the other tool, and any requested settings.
+// TestTakeOverLeavesNoGap checks that writes continue while nodes take over a healthy cluster. This
+// must hold whichever synchronous set and standby names the other tool uses, and whichever settings
+// are requested.
 func TestTakeOverLeavesNoGap(t *testing.T) {
 	const bound = 600 * time.Millisecond
 	longest := time.Duration(0)

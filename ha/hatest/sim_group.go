@@ -11,20 +11,21 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// A group whose database elects its own leader (Options.Group). It has terms, votes from a majority
-// of reachable nodes, and a log that is committed when a majority has it. An election is a single
-// event. Log entries and their confirmations take time and can be lost. Minority mode has no
-// safeguards, like the real one: a node in that mode needs only its own vote. A leader that is
-// deposed or loses its majority exits.
+// This file simulates a group whose database elects its own leader (Options.Group). The group has
+// terms, votes from a majority of reachable nodes, and a log that is committed when a majority has
+// it. An election is a single event. Log entries and their confirmations take time and can be lost.
+// Minority mode has no safeguards, like the real one: a node in that mode needs only its own vote.
+// A leader that is deposed or loses its majority exits.
 
 // group is one node of the group: its persistent state, and what the current run of its server
 // knows.
 type group struct {
 	term   int64
 	voted  int // 1 + the index of the member that this node voted for in that term
-	commit int // records that it knows to be committed, and has applied
-	// rosters list the group's nodes; see roleOf. The starved field is 1 + the index of a member.
-	// This node accepts no WAL from that member until its own record count exceeds the lacks field.
+	commit int // number of records that this node knows are committed and has applied
+	// rosters list the group's nodes; see roleOf. The field "starved" identifies a member, as its
+	// index plus 1. This node accepts no WAL from that member until the node has more records than the
+	// count in the field "lacks".
 	rosters []roster
 	starved int
 	lacks   int
@@ -125,7 +126,7 @@ func (m *member) meet(term int64) {
 	}
 }
 
-// behindOf reports whether a log ends before another one.
+// behindOf reports whether the log of m ends before the log of o.
 func (m *member) behindOf(o *member) bool {
 	a, b := m.db, o.db
 	if x, y := a.timelineAt(a.flushed), b.timelineAt(b.flushed); x != y {
@@ -249,7 +250,7 @@ func (m *member) append(from *member, term int64, log []record, commit int) (int
 		if db.flushed <= g.lacks {
 			return 0, true
 		}
-		g.starved = 0 // it has received what the leader removed
+		g.starved = 0 // the node has now received the records that the leader had removed
 	}
 	lo, hi := 0, min(len(log), db.flushed)
 	for lo < hi { // the logs share a prefix
@@ -397,7 +398,7 @@ func (m *member) observeGroup(o *ha.Observation) {
 	}
 	c, g := m.c, &m.group
 	out := &ha.Group{Node: m.i + 1, Role: g.role, Term: ha.Term(g.term), Leader: g.leader, Index: uint64(m.db.flushed)}
-	if !o.Answers { // its configured role
+	if !o.Answers { // an unresponsive server is reported with its configured role
 		out.Role = ha.GroupFollower
 	}
 	if own := m.roleOf(m); out.Role == ha.GroupFollower && own != ha.GroupUnknown {

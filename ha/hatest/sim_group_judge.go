@@ -25,7 +25,7 @@ type groupJudge struct {
 	step  ha.MinorityStep
 	id    string
 
-	order     ha.Regroup // in progress
+	order     ha.Regroup // the membership change that is in progress
 	regrouped string     // the last change that the group applied
 	denied    ha.Regroup // a request that was answered as not executed
 }
@@ -79,9 +79,9 @@ func (j *judge) runMode(m *member, a *ha.Action) {
 
 // groupAcknowledges is called before a client is told that its row is committed. Once a newer
 // leader has acknowledged a row, an older one may acknowledge only rows that the newer one has too,
-// because its conflicting rows will be removed. A hung leader may learn late that a majority has
-// its row. Some of that majority voted for the newer leader, which therefore has the row. A leader
-// that was given up causes no loss; see decidesAlone.
+// because the older leader's conflicting rows will be removed. A hung leader may learn late that a
+// majority has its row. At least one node of that majority voted for the newer leader, which
+// therefore has the row. A leader that was given up causes no loss; see decidesAlone.
 func (j *judge) groupAcknowledges(m *member, row int32) {
 	g := &j.groups
 	if m.group.term < g.ackTerm && m != g.acker && !g.wrong && !slices.ContainsFunc(g.acker.db.log, func(r record) bool { return r.row == row }) {
@@ -93,8 +93,8 @@ func (j *judge) groupAcknowledges(m *member, row int32) {
 }
 
 // decidesAlone is called when one member is to run in minority mode. All others are stopped
-// permanently and their data is replaced by the survivor's, so none of them can override its writes
-// with a newer term.
+// permanently and their data is replaced by the survivor's, so none of them can override the
+// survivor's writes with a newer term.
 func (j *judge) decidesAlone(r *ha.Minority) {
 	g := &j.groups
 	for _, m := range j.c.members {
@@ -132,7 +132,8 @@ func (j *judge) groupLed(m *member) {
 	}
 }
 
-// better reports whether a member whose node has long been running has more WAL than the survivor.
+// better reports whether another member has more WAL than the survivor. Only members whose running
+// node has reported their current WAL position are considered.
 func (j *judge) better(m *member) bool {
 	return slices.ContainsFunc(j.c.members, func(o *member) bool {
 		x := j.c.Records().Member(o.name)
@@ -141,8 +142,8 @@ func (j *judge) better(m *member) bool {
 	})
 }
 
-// diverged is called when a leader's log removes committed records from a member that has applied
-// them.
+// diverged is called when a member must discard records that it has already committed and applied,
+// because they conflict with the leader's log.
 func (j *judge) diverged(m, from *member, at int) {
 	if !j.groups.wrong {
 		j.fail("G10: %s had applied records that are missing from the WAL of %s, starting at record %d", m.name, from.name, at+1)
@@ -229,7 +230,7 @@ func (c *Cluster) groupSettled() bool {
 		return false
 	}
 	if p.db.flushed-p.group.commit > maxUnconfirmed {
-		return false // it has writes that no majority has
+		return false // some writes have not reached a majority yet
 	}
 	for _, m := range c.members {
 		if slices.Contains(outside, m.name) {

@@ -28,8 +28,8 @@ func groupOptions(o Options, seed uint64) Options {
 	return o
 }
 
-// groupTheme removes leaders and majorities. Operators request minority and normal mode at good and
-// bad moments, sometimes two at once.
+// groupTheme makes the DCF group lose its leader or its majority. Operators request minority and
+// normal mode at good and bad moments, sometimes two at once.
 func (g *generator) groupTheme() {
 	at := g.between(500*time.Millisecond, 3*time.Second)
 	for range 1 + g.below(3) {
@@ -58,15 +58,15 @@ func (g *generator) groupTheme() {
 	g.restores()
 }
 
-// groupNodes makes nodes join, leave, change roles and stop receiving WAL in some seeds. It has its
-// own random source.
+// groupNodes makes nodes join, leave, change roles and stop receiving WAL. It applies only to some
+// seeds, and has its own random source.
 func (g *generator) groupNodes() {
 	d := aside(g.o.Seed, 0x60d)
 	if d.oneIn(2) {
 		return
 	}
 	at := d.between(2*time.Second, 5*time.Second)
-	if c := aside(g.o.Seed, 0xc4ec); c.oneIn(4) { // the checkpoint that a change of an idle group needs
+	if c := aside(g.o.Seed, 0xc4ec); c.oneIn(4) { // an idle group needs a checkpoint before its nodes can change
 		g.add(at, "fail all checkpoint %s", Fate(1+c.below(int(numFates)-1)))
 	}
 	for range 1 + d.below(5) {
@@ -97,7 +97,7 @@ func (g *generator) groupNodes() {
 	}
 }
 
-// groupLoss removes a majority, or only the leader.
+// groupLoss takes down either a majority of the group or only its leader.
 func (g *generator) groupLoss(at *time.Duration) {
 	lose := g.o.Members / 2
 	if !g.oneIn(3) {
@@ -193,8 +193,8 @@ func (g *generator) groupFault() {
 	}
 }
 
-// doMinority requests minority mode for one member. An honest operator confirms as stopped only the
-// members whose server and node are both down. A dishonest one confirms all members.
+// doMinority requests minority mode for one member. An honest operator declares a member stopped
+// only if its server and node are both down. A dishonest operator declares all members stopped.
 func doMinority(c *Cluster, args []string) error {
 	o := ha.Order{Kind: ha.OrderRunMode, Mode: ha.RunMinority, Reason: "lost"}
 	if args[0] != "best" && args[0] != "" {

@@ -228,12 +228,12 @@ func (j *judge) granted(r *ha.Cluster) {
 	if len(r.Failovers) == 0 || r.Failovers[len(r.Failovers)-1].Term != r.Grant.Term {
 		j.fail("flapping: the failover of term %d is not recorded", r.Grant.Term)
 	}
-	if len(r.Failovers) > 2*ha.KeptFailovers { // as many automatic ones as others
+	if len(r.Failovers) > 2*ha.KeptFailovers { // the limit applies separately to automatic and other failovers
 		j.fail("flapping: %d failovers are recorded, more than the store should keep", len(r.Failovers))
 	}
 }
 
-// operated checks changes to operator controls, and traces those that nodes have made.
+// operated checks changes to operator controls, and adds the changes made by nodes to the trace.
 func (j *judge) operated(r *ha.Cluster) {
 	j.withdrawn(r)
 	old := j.ops.former

@@ -143,12 +143,13 @@ const (
 	ThemeTail                 // an isolated primary keeps writing, and returns when its successor crashes
 	ThemeLease                // requests and responses are slow or lost while leases expire
 	ThemeGrant                // operators delete grants, revoke leases and send requests while roles change
-	ThemeHand                 // operator requests while members lag and observations are stale
-	ThemeCut                  // servers lose contact while managers freeze and the store is intermittent
+	ThemeHand                 // operators send requests while members lag and observations are stale
+	ThemeCut                  // servers lose contact, managers freeze, and the store fails intermittently
 	ThemeOps                  // pauses, downtimes, schedules, approvals and limits while members crash
 	ThemeCascade              // parents of cascade standbys crash, lag, are cut off, promoted or rebuilt
 	numThemes
-	// ThemeShadow has the nodes observe alongside another manager and then take over.
+	// ThemeShadow selects scenarios in which the nodes first run in shadow mode alongside another
+	// manager, and then take over the cluster.
 	ThemeShadow = numThemes
 	// ThemeDCF lets the database run its own elections. Leaders and majorities are lost, and
 	// operators request minority and normal mode.
@@ -307,8 +308,8 @@ func (g *generator) probes(seed uint64) {
 	}
 }
 
-// unfits makes servers report in some seeds that they could not become primary, and then loses or
-// moves the primary.
+// unfits makes servers report that they are unfit for promotion, and then causes a failover or a
+// switchover. It does so only for some seeds.
 func (g *generator) unfits(seed uint64) {
 	d := dice{seed: mix(seed ^ 0xf17)}
 	if !d.oneIn(4) {
@@ -327,7 +328,8 @@ func (g *generator) unfits(seed uint64) {
 	}
 }
 
-// sights makes pings return false results in some seeds, and stops some members from receiving WAL.
+// sights makes pings return wrong results and stops some members from receiving WAL. It applies
+// only to some seeds.
 func (g *generator) sights(seed uint64) {
 	d := dice{seed: mix(seed ^ 0x51)}
 	if !g.o.Settings.AskPrimary || !d.oneIn(2) {

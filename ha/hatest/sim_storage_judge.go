@@ -61,7 +61,8 @@ func (j *judge) ruled(m *member) {
 }
 
 // silenced checks that a server waiting for a reform is given the full promotion timeout. Until
-// then, being silent or not being primary is no reason to stop it.
+// that timeout expires, the server must not be stopped for being unresponsive or for not yet being
+// primary.
 func (j *judge) silenced(m *member, in *ha.Input, d *ha.Decision) {
 	o, s := &in.View.Obs, &m.sharer
 	if d.Trigger != ha.TriggerOutside || d.From == ha.StateStarting || d.From == ha.StateJoining || !m.serves() || (s.joined && j.c.now >= s.answers) || !o.Running || o.Storage.Fenced {
@@ -113,7 +114,8 @@ func (j *judge) storageStored(r *ha.Cluster) {
 	s.owner, s.held = owner, held
 }
 
-// moved is called when a member has lost the lock. It must no longer be primary, or must be fenced.
+// moved is called when a member has lost the lock. That member must either have stopped being
+// primary or be fenced.
 func (j *judge) moved(owner uint32) {
 	i := int(owner - ha.DMSOffset)
 	if i < 0 || i >= len(j.c.members) {

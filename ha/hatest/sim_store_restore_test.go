@@ -13,8 +13,9 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// restoredStore is a cluster whose store is backed up, whose roles then change, and whose store is
-// then lost and restored. Members may be down at that time, and return in any order.
+// restoredStore returns a cluster that goes through three steps: its store is backed up, its roles
+// change, and the store is then lost and restored from the backup. Members may be down at that
+// time, and return in any order.
 func restoredStore(seed uint64, trace bool) *hatest.Cluster {
 	r := rand.New(rand.NewPCG(seed, 0))
 	pick := func(words ...string) string { return words[r.IntN(len(words))] }

@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// Engine controls a member's database. It is a [*postgres.Engine] or an [*opengauss.Engine], or on
-// shared storage wraps an [*opengauss.SharedEngine].
+// Engine controls a member's database. It is a [*postgres.Engine] or an [*opengauss.Engine]. On
+// shared storage, it is a wrapper around an [*opengauss.SharedEngine].
 type Engine interface {
 	ha.Engine
 	// SetParameters changes the running server's parameters, and returns those that need a restart.
@@ -74,7 +74,8 @@ func NewEngine(c *Config, log *zap.Logger) (Engine, error) {
 	return e, nil
 }
 
-// machineProblems maps an engine's errors about this host to the keys of the file.
+// machineProblems maps an engine's errors about this host to the corresponding keys of the
+// configuration file.
 func (c *Config) machineProblems(err error) error {
 	k := &checker{c: c}
 	k.take(err, engineKeys)

@@ -114,9 +114,9 @@ var (
 	_ Stopper = (*watchdog.Device)(nil)
 )
 
-// NewWatchdog returns the watchdog for a configuration: the guard if [Config].Guard is set, the
-// host's device if one is configured, both, or nil. A platform without guard support is an error
-// only if the watchdog mode is "required".
+// NewWatchdog returns the watchdog for a configuration. It uses the guard if [Config].Guard is set,
+// and the host's watchdog device if one is configured. It can use both, and is nil if neither is
+// configured. A platform without guard support is an error only if the watchdog mode is "required".
 func NewWatchdog(c *Config, log *zap.Logger) (Stopper, error) {
 	if c.Watchdog.Mode == ha.WatchdogOff || c.Settings.Arbitration != ha.ArbitrationGrant {
 		return nil, nil

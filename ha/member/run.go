@@ -52,8 +52,9 @@ type closer interface{ Close() error }
 // unavailable. ctx applies only to the startup. Start fails for an invalid configuration, with an
 // error that matches [ErrConfig], or for a problem on the host, such as a missing directory.
 //
-// If a server is running that no manager has run before, Start leaves it alone and waits until it
-// can query both that server and etcd. For a standby it also waits for the primary's manager.
+// If the server is already running and has never been managed, Start leaves it alone and waits
+// until both the server and etcd can be queried. If that server is a standby, Start also waits for
+// the primary's manager.
 func Start(ctx context.Context, cfg Config) (*Member, error) { return start(ctx, ctx, cfg) }
 
 // start implements Start. The wait for an adoption ends when adoptCtx is done.
@@ -237,7 +238,7 @@ func Run(ctx context.Context, cfg Config) error {
 	return m.Wait(ctx)
 }
 
-// Wait does what [Run] does after starting the member.
+// Wait is like [Run], but for a member that has already been started.
 func (m *Member) Wait(ctx context.Context) error {
 	select {
 	case <-ctx.Done():

@@ -60,7 +60,8 @@ func (c *Config) etcdConfig(s *Store, key string) (etcd.Config, error) {
 	return cfg, errors.Join(err, terr)
 }
 
-// client reads the files. The returned configuration rereads the certificate for each connection.
+// client builds a TLS client configuration from the configured files. The returned configuration
+// rereads the certificate for each connection.
 func (t *TLS) client() (*tls.Config, error) {
 	out := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: t.ServerName}
 	if t.CA != "" {

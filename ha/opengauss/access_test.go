@@ -16,7 +16,7 @@ import (
 
 // TestAccess verifies that client authentication rules are applied at startup, can be changed while
 // the server runs, and keep their order. Rules that are removed from the configuration are deleted,
-// also by a later manager.
+// even if the manager was restarted in between.
 func TestAccess(t *testing.T) {
 	m := newMembers(t, 1)[0]
 	ctx := t.Context()

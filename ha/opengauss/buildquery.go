@@ -17,15 +17,15 @@ import (
 // BuildState is the state of a build, which copies a server's data.
 type BuildState string
 
-// The states.
+// The states of a build.
 const (
 	BuildFailed    BuildState = "Build failed" // the last build failed, or none was ever attempted
 	BuildRunning   BuildState = "Building"
 	BuildCompleted BuildState = "Build completed" // the last build succeeded; the state persists
 )
 
-// BuildQuery is the output of "gs_ctl querybuild". It is read from files, so the role is accurate
-// only while the server is running.
+// BuildQuery is the output of "gs_ctl querybuild". The tool reads this information from files, so
+// the role is accurate only while the server is running.
 type BuildQuery struct {
 	Role     ha.Role
 	Channels int // configured channels

@@ -12,8 +12,9 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// TestFollowersOfTheSwitchoverTarget verifies that a member that follows a standby about to be promoted becomes
-// an ordinary standby of the new primary without a restart.
+// TestFollowersOfTheSwitchoverTarget covers a member that follows a standby just before that
+// standby is promoted. The member must become an ordinary standby of the new primary without a
+// restart.
 func TestFollowersOfTheSwitchoverTarget(t *testing.T) {
 	c := newMembers(t, 3)
 	c.pair(t)
@@ -102,9 +103,9 @@ func TestCopyOfACascadeStandbyStaysAtHome(t *testing.T) {
 	}
 }
 
-// TestSourceIsUnreachable verifies that a main standby that waits for the other cluster's next primary is
-// not mistaken for a promotion candidate. Its follower remains a cascade standby and is not
-// restarted.
+// TestSourceIsUnreachable covers a main standby that is waiting for the other cluster's next
+// primary. It must not be mistaken for a promotion candidate. Its follower remains a cascade
+// standby and is not restarted.
 func TestSourceIsUnreachable(t *testing.T) {
 	c := newMembers(t, 3)
 	ctx := t.Context()

@@ -20,8 +20,8 @@ const (
 )
 
 // String formats the tables like "cm_ctl query -Cv", with the columns that have values: addresses
-// (-i), ports (-p), paths (-d) and zones (-z ALL). The servers of one group share a line. Without
-// tables it uses the format of "gs_om -t status".
+// (-i), ports (-p), paths (-d) and zones (-z ALL). The servers of one group share a line. If the
+// status has no tables, String uses the format of "gs_om -t status".
 func (s ClusterStatus) String() string {
 	var b strings.Builder
 	if len(s.CMServers)+len(s.ETCD)+len(s.Resources)+len(s.Datanodes) == 0 {
@@ -64,7 +64,7 @@ func (s ClusterStatus) fields(b *strings.Builder) {
 	}
 }
 
-// widest returns the length of the longest text. The least argument is the minimum result.
+// widest returns the length of the longest text, or the given minimum if that is greater.
 func widest[T any](list []T, least int, text func(T) string) int {
 	w := least
 	for _, v := range list {

@@ -16,7 +16,7 @@ import (
 // ClusterState is the state of a whole cluster as CM and OM report it.
 type ClusterState string
 
-// The states.
+// The states that a cluster can report.
 const (
 	ClusterStateNormal         ClusterState = "Normal"
 	ClusterStateDegraded       ClusterState = "Degraded"    // a member is unhealthy
@@ -113,9 +113,10 @@ const (
 	tableDatanode = "Datanode State"
 )
 
-// ParseClusterStatus parses the output. It recognizes columns by their content, because the tools
-// compute their widths. The error wraps [ErrFormat] if the cluster state is missing or a table line
-// is incomplete. The block format of "cm_ctl query -v" without -C is rejected.
+// ParseClusterStatus parses the cluster status that cm_ctl or gs_om prints. It recognizes columns
+// by their content, because the column widths vary. The error wraps [ErrFormat] if the cluster
+// state is missing or a table line is incomplete. The block format of "cm_ctl query -v" without -C
+// is rejected.
 //
 // Source: CM's ctl_query.cpp and ctl_query_base.cpp; DbClusterInfo.py of OM.
 func ParseClusterStatus(output string) (ClusterStatus, error) {

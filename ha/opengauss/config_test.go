@@ -74,7 +74,7 @@ func TestConfigNamesEveryProblem(t *testing.T) {
 	}
 }
 
-// TestParametersFollowTheRelease verifies that a parameter that the release does not know is
+// TestParametersFollowTheRelease verifies that a parameter unknown to the release is
 // rejected before anything is written, because the server would not start with it.
 func TestParametersFollowTheRelease(t *testing.T) {
 	shared.prepare(t)

@@ -21,8 +21,8 @@ import (
 // ConnMode restricts the upstreams from which a standby may stream.
 type ConnMode int32
 
-// The modes, with the server's numbers (knl_instance.h: connection_mode). CM's
-// messages count from 1.
+// The connection modes, numbered as in the server (knl_instance.h: connection_mode). CM's
+// messages number them from 1 instead.
 const (
 	ConnAny       ConnMode = iota // the standby tries all its channels in turn
 	ConnOnly                      // only one upstream; CM calls it lock2
@@ -49,7 +49,7 @@ type ConnLock struct {
 	Port uint16     // the upstream's HA port, as in a channel's "remoteport"
 }
 
-// ConnLockFile is the name of the file in the data directory.
+// ConnLockFile is the name of the connection lock file in the data directory.
 const ConnLockFile = "disable_conn_file"
 
 // The layout of the file: int32 mode, char[64] host, int32 port.
@@ -69,8 +69,8 @@ func (l ConnLock) check() error {
 	return nil
 }
 
-// ParseConnLock parses the file's content. A file of the wrong length terminates every receiver
-// that reads it. Errors wrap [ErrFormat].
+// ParseConnLock parses the content of [ConnLockFile]. If the file has the wrong length, any WAL
+// receiver that reads it exits. Errors wrap [ErrFormat].
 func ParseConnLock(b []byte) (ConnLock, error) {
 	if len(b) != connLockSize {
 		return ConnLock{}, fmt.Errorf("%w: %s: %d bytes, want %d", ErrFormat, ConnLockFile, len(b), connLockSize)
@@ -226,7 +226,7 @@ func (c *Client) forbid(ctx context.Context, between func(context.Context), wake
 		mostWakes = 8
 	)
 	wakes := 0
-	var hungUp, woken, undone time.Time // undone: when redo was last seen not to be done
+	var hungUp, woken, undone time.Time // undone: when redo was last seen still in progress
 	for {
 		asked := time.Now()
 		s, err := c.ConnLock(ctx)

@@ -109,8 +109,8 @@ func (g *managed) join(i int) {
 	g.status("four votes", func(s ha.ClusterStatus) bool { return s.Members[i].Status.Group.Total == 4 })
 }
 
-// starve replaces the last record that a follower knows to be committed, so that its log matches no
-// leader's. It then waits until the follower has been copied again.
+// starve replaces the last record that a follower knows to be committed, so that the follower's log
+// cannot match the log of any leader. It then waits until the follower has been copied again.
 func (g *managed) starve(i int) {
 	t := g.t
 	t.Helper()

@@ -20,9 +20,9 @@ import (
 // ErrStandbyCluster means that the member belongs to a disaster recovery standby cluster that
 // gs_sdr or gs_ddr set up. That cluster's main standby streams from another cluster's primary, and
 // its other members are cascade standbys. A manager that knows only one cluster neither promotes
-// such a member nor changes its upstream, because both clusters could end up with a primary. If the
-// records say that the managed cluster follows the other one, the manager adopts the members of a
-// streaming standby cluster; see [ha.Upstream].TakeOver.
+// such a member nor changes its upstream, because both clusters could end up with a primary.
+// However, if the store records that the managed cluster follows the other one, the manager does
+// adopt the members of a streaming standby cluster; see [ha.Upstream].TakeOver.
 var ErrStandbyCluster = errors.New("opengauss: the server belongs to a disaster recovery standby cluster")
 
 // runModes are the parameters that assign a member to the primary or standby cluster, for streaming
@@ -78,9 +78,9 @@ func (e *Engine) ofOtherTool(s HAState) (bool, error) {
 func (e *Engine) TakesOver() bool { return true }
 
 // takeIn converts a server that gs_sdr set up into an ordinary standby. The server gets this
-// engine's channels and the given upstream, and loses the run mode line. That requires a restart,
-// and nothing is changed before then. The WAL that the server has received is kept, because the
-// previous upstream wrote the same WAL.
+// engine's channels and the given upstream, and its run mode setting is removed. This requires a
+// restart, and nothing is changed before that restart. The WAL that the server has received is
+// kept, because the previous upstream wrote the same WAL.
 func (e *Engine) takeIn(ctx context.Context, up ha.Upstream, s HAState) error {
 	if err := e.refuseStandbyCluster(up); err != nil {
 		return err

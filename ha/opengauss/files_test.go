@@ -146,9 +146,9 @@ func FuzzParseSyncNames(f *testing.F) {
 	})
 }
 
-// TestReadRecord reads the last checkpoint record of a real server, at 0/7039F18, after which
-// pg_rewind found nothing at 0/7039FB8. It also reads records that cross page and segment
-// boundaries.
+// TestReadRecord reads the last checkpoint record of a real server, at 0/7039F18. On that server,
+// pg_rewind found no further record at 0/7039FB8. The test also reads records that cross page and
+// segment boundaries.
 func TestReadRecord(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "pg_xlog"), 0o700); err != nil {

@@ -11,10 +11,10 @@ import (
 
 // GucResult is the result of running gs_guc.
 //
-// Done and Requested refer only to the file. gs_guc does not check whether the server accepts or
-// has applied a value. A value that the server rejects stays in the file and can prevent it from
-// starting, and a parameter that needs a restart is reported like any other. Query the server to be
-// sure.
+// The outcomes [Done] and [Requested] confirm only that the configuration file was updated. gs_guc
+// does not check whether the server accepts or has applied a value. A value that the server rejects
+// stays in the file and can prevent it from starting, and a parameter that needs a restart is
+// reported like any other. Query the server to be sure.
 type GucResult struct {
 	ExitCode int
 	// Outcome is Done for "gs_guc set" and "gs_guc check", Requested for "gs_guc reload" ("server
@@ -22,10 +22,10 @@ type GucResult struct {
 	// still been changed.
 	Outcome  Outcome
 	Line     string      // the line that determined the outcome
-	Changes  []GucChange // lines of files that were written
+	Changes  []GucChange // the lines that gs_guc wrote
 	Values   []GucValue  // what "gs_guc check" found
 	Total    int         // number of instances or, for "gs_guc check", of values
-	Failed   int         // how many of Total failed
+	Failed   int         // number of failures, out of Total
 	Notices  []string    // what cluster_guc.conf says about the parameter, without "NOTICE:"
 	Warnings []string
 	Errors   []string
@@ -50,8 +50,8 @@ type GucValue struct {
 // HasChanged reports whether a file was written, regardless of the outcome.
 func (r GucResult) HasChanged() bool { return len(r.Changes) > 0 }
 
-// Err is nil for Done, Already and Requested, and a [*CommandError] for the
-// others.
+// Err returns nil if the outcome is [Done], [Already] or [Requested], and a [*CommandError]
+// otherwise.
 func (r GucResult) Err() error {
 	return Result{Command: CommandGuc, ExitCode: r.ExitCode, Outcome: r.Outcome, Line: r.Line}.Err()
 }
@@ -90,8 +90,8 @@ func ReadGuc(exit int, output string) GucResult {
 	return r
 }
 
-// plainBesideQuotes normalizes a line except for its quoted value, because unusual whitespace there
-// is really in the file.
+// plainBesideQuotes normalizes a line except for its quoted value, because any unusual whitespace
+// in that value is part of the configuration file.
 func plainBesideQuotes(line string) string {
 	from, to := strings.Index(line, "='"), strings.LastIndexByte(line, '\'')
 	if from < 0 {
@@ -168,7 +168,7 @@ func (r *GucResult) settle(output string, success, failure, signaled bool) {
 	switch {
 	case has("command is running, init_log failed"), has("could not lock file or directory"), has("the last signal is now,waiting"):
 		r.Outcome = Busy
-	case (success || r.Total > 0 && len(r.Values) > 0) && r.ExitCode == 0 && r.Failed == 0: // check prints no "Success"
+	case (success || r.Total > 0 && len(r.Values) > 0) && r.ExitCode == 0 && r.Failed == 0: // "gs_guc check" prints no "Success"
 		r.Outcome = Done
 		if signaled {
 			r.Outcome = Requested

@@ -57,7 +57,7 @@ func (l *lastSeen) recall(pid int, o *ha.Observation) bool {
 	o.Repeated = true
 	o.Receivers = engine.Aged(l.obs.Receivers, l.age.Since())
 	if o.Role == ha.RoleStandby && o.Group == nil && o.Storage == nil {
-		o.Recovering = true // it may have confirmed more WAL since, so an election must not use this position
+		o.Recovering = true // the server may have confirmed more WAL since then, so an election must not use this position
 	}
 	return true
 }

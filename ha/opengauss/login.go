@@ -45,8 +45,8 @@ func (e *Engine) user() string {
 // The rest of 127.0.0.0/8, apart from 127.0.0.1, does not count as local.
 func isLoopback(host string) bool { return host == "127.0.0.1" || host == "::1" }
 
-// ConnString returns a connection string for this member's server as the
-// engines' user, without its password; see Config.User.
+// ConnString returns a connection string for connecting to this member's server as the database
+// user that the engines use. The string omits the password; see Config.User.
 func (e *Engine) ConnString(database string) string {
 	host := e.cfg.RunDir
 	if e.cfg.Password != "" {

@@ -47,7 +47,7 @@ func (n *Native) Failover(ctx context.Context, term ha.Term) error {
 	}
 	again := request
 	if want[0] == ha.RoleStandby {
-		again = nil // a second request would promote it once more
+		again = nil // a second request would promote the server a second time
 	}
 	err = request()
 	if err == nil {
@@ -68,8 +68,8 @@ const (
 
 // Switchover swaps the roles of a standby and its primary, or of a cascade standby and its standby,
 // and returns when this server has its new role. Both servers must be running. If extreme is true,
-// the other server steps down without a checkpoint. If ctx is done first, the request is withdrawn
-// if the release supports that, but the request may still have taken effect.
+// the other server steps down without a checkpoint. If ctx is done first, Switchover withdraws the
+// request on releases that support this, but the request may already have taken effect.
 //
 // The server silently drops the request if no upstream is connected, so Switchover rejects that
 // case.
@@ -129,8 +129,8 @@ func (n *Native) Switchover(ctx context.Context, term ha.Term, extreme bool) err
 	return errors.Join(uncertain(err), terr)
 }
 
-// awaitSwitchover waits for the role. With DCF it also watches for the group's response, which
-// arrives first if it is a rejection.
+// awaitSwitchover waits until the server has one of the wanted roles. With DCF it also watches for
+// the group's response, so that a rejection ends the wait early.
 func (v *visit) awaitSwitchover(ctx context.Context, want []ha.Role) error {
 	if !v.dcf {
 		return v.await(ctx, nil, want...)

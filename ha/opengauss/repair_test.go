@@ -69,8 +69,8 @@ func TestSurplusPermissionsAreRemoved(t *testing.T) {
 	}
 }
 
-// TestSlotOfARemovedMemberIsDropped verifies that the slot is dropped, also by a later manager. The
-// slot of a standby that was never a member is kept.
+// TestSlotOfARemovedMemberIsDropped verifies that the slot is dropped, even if the manager was
+// restarted in between. The slot of a standby that was never a member is kept.
 func TestSlotOfARemovedMemberIsDropped(t *testing.T) {
 	c, ctx := streamingMembers(t, 3), t.Context()
 	_, client := c[0].native()

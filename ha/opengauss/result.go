@@ -14,7 +14,7 @@ import (
 // Command is a command of gs_ctl.
 type Command string
 
-// The commands of gs_ctl whose results [ReadResult] knows.
+// The gs_ctl commands whose output [ReadResult] can parse.
 const (
 	CommandStart            Command = "start"
 	CommandStop             Command = "stop"
@@ -114,8 +114,8 @@ func (r Result) IsUncertain() bool {
 	return r.Command.changes() && (r.Outcome == Unclear || r.Outcome == TimedOut)
 }
 
-// Err is nil for Done, Already and Requested, and a [*CommandError] for the
-// others.
+// Err returns nil if the outcome is [Done], [Already] or [Requested], and a [*CommandError]
+// otherwise.
 func (r Result) Err() error {
 	if r.Outcome >= numOutcomes || outcomeErrors[r.Outcome] == nil {
 		return nil
@@ -128,10 +128,11 @@ type CommandError struct {
 	Command  Command
 	ExitCode int // can be 0; -1 if a signal terminated the tool or no tool was run
 	Outcome  Outcome
-	Line     string // the decisive line of its output
+	Line     string // the output line that determined the outcome
 }
 
-// Error returns the command, the outcome, the exit code and the decisive line.
+// Error returns the command, the outcome, the exit code and the output line that determined the
+// outcome.
 func (e *CommandError) Error() string {
 	tool := "gs_ctl " + string(e.Command)
 	switch e.Command {

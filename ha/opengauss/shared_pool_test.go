@@ -91,7 +91,7 @@ func (c *sharers) describe(members int, user string) respool.Cluster {
 	return pool
 }
 
-// carryOut runs a plan, and calls the sure function when a step needs confirmation.
+// carryOut runs a plan, and calls the callback named "sure" when a step needs confirmation.
 func carryOut(t *testing.T, p plan.Plan, as *command.User, sure func()) {
 	t.Helper()
 	runner := plan.Runner{

@@ -38,8 +38,8 @@ type ToolConfig struct {
 	DataDir string
 	// Run runs the programs. Use Installation.Run, or a function that runs them remotely.
 	Run Runner
-	// Release determines which options are used. release.Unknown has no capabilities; use ReadRelease
-	// to find the release.
+	// Release determines which options are used. With release.Unknown, no release-specific feature is
+	// available; use ReadRelease to find the release.
 	Release release.Release
 	// Log is the output file of a server that the tool starts (option -l). Default /dev/null,
 	// because the server has its own log.

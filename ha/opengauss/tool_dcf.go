@@ -85,8 +85,7 @@ func (t *Tool) ChangeRole(ctx context.Context, to dcf.Role, limit time.Duration)
 	return t.do(ctx, CommandChangeRole, "-R", word, "-t", seconds(ctx, limit))
 }
 
-// ChangeElection sets this node's group and priority in elections, each 0 or
-// more.
+// ChangeElection sets this node's election group and election priority. Both must be 0 or greater.
 func (t *Tool) ChangeElection(ctx context.Context, group, priority int, limit time.Duration) (Result, error) {
 	if group < 0 || priority < 0 {
 		return Result{Command: CommandChangeRole}, fmt.Errorf("opengauss: DCF group %d, priority %d: want 0 or more", group, priority)
@@ -97,11 +96,11 @@ func (t *Tool) ChangeElection(ctx context.Context, group, priority int, limit ti
 	return t.do(ctx, CommandChangeRole, "-O", "change", "-G", strconv.Itoa(group), "--priority="+strconv.Itoa(priority), "-t", seconds(ctx, limit))
 }
 
-// SetRunMode sets how this node elects a leader. In minority mode, the given number of votes, which
-// must be above 0, is enough. In normal mode, a majority is required and votes must be 0. There is
-// no safeguard: two nodes in minority mode are two leaders, and a follower of a healthy group
-// deposes the leader when it is set to minority mode. A node exits if it is set to normal mode
-// while it has no majority.
+// SetRunMode sets how this node elects a leader. In minority mode, the votes argument is the number
+// of votes needed to win, and must be above 0. In normal mode, a majority is required and votes
+// must be 0. There is no safeguard: two nodes in minority mode both become leaders, and setting a
+// follower of a healthy group to minority mode deposes the current leader. A node exits if it is
+// set to normal mode while it has no majority.
 func (t *Tool) SetRunMode(ctx context.Context, mode dcf.RunMode, votes int, limit time.Duration) (Result, error) {
 	if err := checkRunMode(mode, votes); err != nil {
 		return Result{Command: CommandSetRunMode}, err

@@ -17,8 +17,9 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// unservedMarker exists in the run directory as long as the database that Init created cannot have
-// been written to. It is outside the data directory, which builds and operators copy as a whole.
+// unservedMarker exists in the run directory from the time Init creates a database until that
+// database could first be written to. The marker is outside the data directory, which builds and
+// operators copy as a whole.
 const unservedMarker = "unserved"
 
 // markUnserved writes the marker. Init calls it before it marks the data as complete.
@@ -62,8 +63,9 @@ func (d ControlData) bornAs(b engine.Birth) bool {
 // upstream.
 func (e *Engine) aboutToServe() error { return e.unmark(unservedMarker) }
 
-// aboutToLaunch removes the marker before any start, except a start as a detached standby on data
-// that is still as Init left it. A member of a DCF group can be elected as soon as it runs.
+// aboutToLaunch removes the marker before the server starts. The marker is kept only if the server
+// starts as a detached standby and its data is unchanged since Init. A member of a DCF group can be
+// elected as soon as it runs.
 func (e *Engine) aboutToLaunch(ctx context.Context, d duty, mode ha.StartMode) error {
 	if _, err := os.Lstat(e.runPath(unservedMarker)); errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -75,8 +77,9 @@ func (e *Engine) aboutToLaunch(ctx context.Context, d duty, mode ha.StartMode) e
 	return e.aboutToServe()
 }
 
-// spare restores unservedMarker after new data has tried to follow an upstream that has a different
-// database. No WAL can have arrived from such an upstream. It also detaches the standby.
+// spare restores unservedMarker after a standby with a newly created database has tried to follow
+// an upstream that has a different database. No WAL can have arrived from such an upstream. The
+// function also detaches the standby.
 func (e *Engine) spare(ctx context.Context) error {
 	if err := e.follow(ctx, ha.Upstream{}); err != nil {
 		return err
@@ -84,11 +87,12 @@ func (e *Engine) spare(ctx context.Context) error {
 	return e.markUnserved(ctx)
 }
 
-// systemMarker holds the identifier of the database that was last found to match an upstream's,
-// because this member streamed from it or was copied from it.
+// systemMarker holds the identifier of the database that this member was last known to share with
+// an upstream. Streaming from an upstream or being copied from it proves that the databases match.
 const systemMarker = "system"
 
-// rememberSystem records the identifier of data that is known to match an upstream's.
+// rememberSystem records the data's system identifier, once that is known to match the upstream's
+// identifier.
 func (e *Engine) rememberSystem(ctx context.Context) error {
 	id, err := e.systemID(ctx)
 	if err != nil {
@@ -101,7 +105,7 @@ func (e *Engine) rememberSystem(ctx context.Context) error {
 }
 
 // knowSystem calls rememberSystem in the background for a streaming standby, once per server
-// process. At startup the upstream may have been too busy to give a verdict.
+// process. At startup the upstream may have been too busy to confirm that it has the same database.
 func (e *Engine) knowSystem(pid int) {
 	if e.known.Swap(int64(pid)) == int64(pid) || e.background.Err() != nil {
 		return
@@ -119,8 +123,8 @@ func (e *Engine) hasSystem(ctx context.Context, systemID string) bool {
 	return err == nil && id == systemID
 }
 
-// isKnownSystem reports whether the data, in whatever state, belongs to the database that was last
-// found to match an upstream's.
+// isKnownSystem reports whether the data, in whatever state, belongs to the database that this
+// member was last known to share with an upstream.
 func (e *Engine) isKnownSystem(ctx context.Context) bool {
 	known, ok := e.isMarked(systemMarker)
 	id, err := e.systemID(ctx)

@@ -90,8 +90,8 @@ type roleCheck struct {
 	busy  bool
 }
 
-// due reports whether the caller must run a check now and then call done. The every argument is the
-// interval between checks. If it is 0, checks repeat until one succeeds.
+// due reports whether the caller must run a check now and then call done. The argument named
+// "every" is the interval between checks. If it is 0, checks repeat until one succeeds.
 func (w *roleCheck) due(pid int, every time.Duration) (first, due bool) {
 	w.Lock()
 	defer w.Unlock()

@@ -75,8 +75,9 @@ func (m *member) fill(ctx context.Context, t testing.TB, key string, n int) {
 	}
 }
 
-// TestUnarchivedWALOfALostPrimary verifies that the WAL is archived before the data follows another
-// server, is rewound or is replaced, even if the archive returns only later.
+// TestUnarchivedWALOfALostPrimary verifies that the WAL is archived before the former primary
+// follows another server or has its data rewound or replaced, even if the archive is unavailable at
+// first.
 func TestUnarchivedWALOfALostPrimary(t *testing.T) {
 	for _, c := range []struct {
 		name     string
@@ -202,9 +203,9 @@ func TestPlaceholdersThatWereNeverArchived(t *testing.T) {
 	}
 }
 
-// TestWALIsArchivedThroughALibrary covers an archive library, with which only the server itself can
-// archive the remaining WAL. The server must do so before it follows another server, or later as a
-// primary.
+// TestWALIsArchivedThroughALibrary covers archiving through an archive library. In that setup, only
+// the server itself can archive the remaining WAL. The server must do so before it follows another
+// server, or later as a primary.
 func TestWALIsArchivedThroughALibrary(t *testing.T) {
 	needPostgres(t)
 	bin, err := postgres.FindBinaries(t.Context())

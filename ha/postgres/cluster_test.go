@@ -60,8 +60,8 @@ func TestMain(m *testing.M) {
 const testPassword = postgres.Secret(`p:a\ss'wo rd`)
 
 // everyday lists the tests with real servers that "make test" also runs: routine operations, a
-// failover, a new user's first steps, and one case of each known fault that takes at most a few
-// seconds.
+// failover, a new user's first steps, and one case for each known fault, provided that the case
+// takes at most a few seconds.
 func everyday() []string {
 	const law = "TestEngineConformance/"
 	return []string{

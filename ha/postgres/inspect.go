@@ -34,7 +34,7 @@ FROM pg_stat_get_activity(NULL)`
 // are read-only in every application database; "postgres" counts only if there is no other
 // database. reset_val is the server's default unless a setting for this session's role or database
 // hides it. The second column is true if transaction IDs have run out, which the server declares 3
-// million before the wraparound (1 million before release 14).
+// million transactions before the wraparound (1 million before release 14).
 const refusalQuery = `SET LOCAL lock_timeout = '50ms';
 WITH s AS (SELECT setdatabase AS db, setrole AS role, split_part(c, '=', 2)::bool AS value
     FROM pg_db_role_setting, unnest(setconfig) c WHERE c LIKE 'default\_transaction\_read\_only=%'),
@@ -116,8 +116,8 @@ func (e *Engine) readActivity(ctx context.Context, conn *pgx.Conn) (found engine
 	return found, nil
 }
 
-// readRefusal returns why a primary rejects writes, or "" if it does not or the catalogs
-// are locked.
+// readRefusal returns why a primary rejects writes, or "" if the primary accepts writes or its
+// catalogs are locked.
 func readRefusal(ctx context.Context, conn *pgx.Conn) (string, error) {
 	const lockNotAvailable = "55P03"
 	row, err := runCommand(ctx, conn.PgConn(), refusalQuery)

@@ -22,8 +22,8 @@ func hasWarning(o ha.Observation, code ha.AlarmCode, part string) bool {
 }
 
 // TestReadOnlyDefaultRefusesWrites verifies that writes count as rejected if the read-only default
-// applies to the server or to all application databases, but not if it applies to only one of
-// several.
+// applies to the whole server or to all application databases. A default that affects only one of
+// several databases does not count.
 func TestReadOnlyDefaultRefusesWrites(t *testing.T) {
 	longtest.Skip(t, "each step waits for an inspection")
 	ctx, m := newPrimary(t)

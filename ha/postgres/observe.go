@@ -280,9 +280,9 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 }
 
 // foreignUpstream extracts the upstream's address from a primary_conninfo that the engine did not
-// write. It also returns the name that this server uses there, if that differs from the member
-// name: application_name, else cluster_name, else walreceiver (libpqrcv_connect in
-// libpqwalreceiver.c).
+// write. It also returns the name that this server reports to the upstream, if that differs from
+// the member name. The name is application_name if set, otherwise cluster_name if set, otherwise
+// "walreceiver" (libpqrcv_connect in libpqwalreceiver.c).
 func (e *Engine) foreignUpstream(conninfo, cluster string) (address string, alias ha.MemberID, problem string) {
 	params, err := parseConninfo(conninfo)
 	if err != nil {

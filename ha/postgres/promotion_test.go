@@ -20,7 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// heirOf creates a standby that has applied a row from a lost primary.
+// heirOf creates a standby that has applied a row, and whose primary has since been lost.
 func heirOf(ctx context.Context, t testing.TB, parameters map[string]string) (old, heir *member) {
 	t.Helper()
 	needPostgres(t)
@@ -41,8 +41,8 @@ func heirOf(ctx context.Context, t testing.TB, parameters map[string]string) (ol
 }
 
 // TestInterruptedPromotionLeavesStartableData covers the case in which the server exits before it
-// has started its new timeline. The placeholders for skipped timelines must not keep it from
-// reading its own WAL, whichever manager wrote them.
+// has started its new timeline. The placeholders for skipped timelines must not keep the server
+// from reading its own WAL, regardless of which manager wrote the placeholders.
 func TestInterruptedPromotionLeavesStartableData(t *testing.T) {
 	ctx := testContext(t)
 	old, heir := heirOf(ctx, t, nil)

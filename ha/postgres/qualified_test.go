@@ -19,7 +19,8 @@ type plainEngine struct{ hostEngine }
 func (plainEngine) QualifiesNames() bool { return false }
 
 // TestQualifiedNamesInARollingUpgrade replaces one manager at a time, in an upgrade and a
-// downgrade. After each step both standbys count, under the name that both sides support.
+// downgrade. After each step both standbys must count as synchronous, under a name that the old and
+// new releases both support.
 func TestQualifiedNamesInARollingUpgrade(t *testing.T) {
 	upgraded := map[ha.MemberID]bool{}
 	c := newQuorumCluster(t, func(cfg *ha.Config) {
@@ -51,8 +52,9 @@ func TestQualifiedNamesInARollingUpgrade(t *testing.T) {
 	}
 }
 
-// TestClientThatCountsAsAMemberIsReported: with plain names the server also counts other clients as
-// synchronous standbys. The engine does not count them, and reports that commits are unconfirmed.
+// TestClientThatCountsAsAMemberIsReported covers unqualified standby names, with which the server
+// can count a non-member client as a synchronous standby. The engine must not count that client,
+// and must report that commits are unconfirmed.
 func TestClientThatCountsAsAMemberIsReported(t *testing.T) {
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)

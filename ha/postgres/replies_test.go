@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// TestPrimaryKnowsHowLongStandbysAreSilent: the server shows a standby as streaming even after it
-// has stopped replying. Even with an idle primary, a standby replies once per second.
+// TestPrimaryKnowsHowLongStandbysAreSilent checks that the primary reports how long each standby
+// has been silent. The server itself shows a standby as streaming even after it has stopped
+// replying. Even with an idle primary, a standby replies once per second.
 func TestPrimaryKnowsHowLongStandbysAreSilent(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -36,6 +37,6 @@ func TestPrimaryKnowsHowLongStandbysAreSilent(t *testing.T) {
 	receiver, err := strconv.Atoi(standby.ask(ctx, t, "SELECT pid::text FROM pg_stat_wal_receiver"))
 	must(t, err)
 	must(t, syscall.Kill(receiver, syscall.SIGSTOP))
-	t.Cleanup(func() { _ = syscall.Kill(receiver, syscall.SIGCONT) }) // it may have ended
+	t.Cleanup(func() { _ = syscall.Kill(receiver, syscall.SIGCONT) }) // the receiver may already have exited
 	eventually(ctx, t, func() bool { s, streams := silent(); return streams && s > 2*time.Second })
 }

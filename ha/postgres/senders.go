@@ -25,15 +25,15 @@ type client struct {
 	Slot        string
 }
 
-// clientsQuery finds the clients: they use a logical slot, or report no replay position, like
-// programs that only store WAL.
+// clientsQuery finds the replication clients that are not standbys. Such a client either uses a
+// logical slot or, like a program that only stores WAL, reports no replay position.
 const clientsQuery = `
 SELECT r.pid, coalesce(r.application_name, ''), coalesce(s.slot_name, '') FROM pg_stat_replication r
   LEFT JOIN pg_replication_slots s ON s.active_pid = r.pid
 WHERE s.slot_type = 'logical' OR r.replay_lsn IS NULL AND r.state <> 'startup'`
 
 // clients returns the WAL senders that a clean shutdown need not wait for. If the server is too
-// busy to answer quickly, they are identified by their user name instead.
+// busy to answer quickly, the senders are identified by their user name instead.
 func (e *Engine) clients(ctx context.Context, srv server) []client {
 	const timeout = 500 * time.Millisecond
 	ctx, cancel := context.WithTimeout(ctx, timeout)
@@ -154,10 +154,10 @@ func (ps *processes) terminateClients(ctx context.Context, clients []client) {
 	}
 }
 
-// terminateArchiver terminates the archiver when it is all that delays a shutdown. In a clean
-// shutdown the archiver processes every pending file, so a hung archive blocks the shutdown forever
-// while clients cannot write. The remaining files are archived later, at the next start as primary
-// or by archiveRemaining.
+// terminateArchiver terminates the archiver when it is the only process that still delays a
+// shutdown. In a clean shutdown the archiver processes every pending file, so a hung archive blocks
+// the shutdown forever while clients cannot write. The remaining files are archived later, at the
+// next start as primary or by archiveRemaining.
 func (ps *processes) terminateArchiver() {
 	dir, err := os.Stat(ps.cfg.DataDir)
 	if err != nil {

@@ -24,7 +24,7 @@ type slot struct {
 	Name      string
 	Logical   bool
 	Active    bool
-	Streaming bool // its standby has caught up
+	Streaming bool // the slot's standby has caught up
 	Failover  bool // standbys synchronize this slot (since PostgreSQL 17)
 	Synced    bool // this slot is a synchronized copy of a failover slot
 	Invalid   bool
@@ -64,8 +64,8 @@ type slotState struct {
 }
 
 // KeepSlots implements [ha.SlotKeeper]. It drops a member's slot when two calls in a row
-// have found it idle and not needed, so a slot that was just created survives a late
-// update from the store. It also looks after logical slots; see the package comment.
+// have found it idle and not needed, so a new slot is not dropped just because an update from the
+// store is late. KeepSlots also manages logical slots; see the package comment.
 func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 	srv, err := e.procs.running()
 	if err != nil {

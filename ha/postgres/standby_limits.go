@@ -75,8 +75,8 @@ func (e *Engine) reportLimits(ctx context.Context, srv server, a observationRow,
 // After this time, presumably no other candidate exists.
 const pausedReplayGrace = 15 * time.Second
 
-// checkReplay reports why a standby cannot be promoted now. A standby whose settings are too low
-// needs a restart, which raises them.
+// checkReplay reports why a standby cannot be promoted now. If the standby's settings are too low
+// for its WAL, it must be restarted so that the engine can raise them.
 func (e *Engine) checkReplay(ctx context.Context, a observationRow, o *ha.Observation) {
 	alone := e.local.detachedFor(a)
 	switch {

@@ -14,7 +14,8 @@ import (
 )
 
 // watchStream monitors a WAL receiver that was observed streaming. It records in o whether the
-// receiver's exit will be reported, and after how much silence an alarm is raised.
+// receiver's exit will be reported, and how long the stream may be silent before an alarm is
+// raised.
 func (e *Engine) watchStream(srv server, a *observationRow, o *ha.Observation) {
 	if id, heard := e.stream.Watched(); !heard || id != a.receiver && !postmaster.EndsAreTold() {
 		return

@@ -30,7 +30,7 @@ func TestEndOfTheStreamIsReported(t *testing.T) {
 	}
 	listening, stop := context.WithCancel(ctx)
 	poke := standby.engine.Notify(listening)
-	for range 2 { // the second receiver as well as the first
+	for range 2 { // check both the first and the second receiver
 		eventually(ctx, t, func() bool { o := standby.observe(ctx, t); return o.Streaming && o.Watched })
 		select {
 		case <-poke: // discard an earlier notification

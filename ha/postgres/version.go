@@ -72,8 +72,8 @@ func knownDefect(version string) string {
 	return fmt.Sprintf("PostgreSQL %d.%d may acknowledge commits right after a start without a standby: install %d.%d or later", major, minor, major, least)
 }
 
-// capabilitiesOf returns the capabilities of a major version, taken from the last table entry that
-// is not newer.
+// capabilitiesOf returns the capabilities of a major version, taken from the latest table entry for
+// that version or an older one.
 func capabilitiesOf(major int) (capabilities, error) {
 	if major < oldestMajor {
 		return capabilities{}, fmt.Errorf("PostgreSQL %d is too old: want %d or later", major, oldestMajor)

@@ -22,7 +22,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/routetest"
 )
 
-// lab is a proxy in front of the members a and b, whose servers send their name and then echo.
+// lab is a proxy in front of the members a and b, whose servers send their name and then echo their
+// input.
 type lab struct {
 	*testing.T
 	a, b     *routetest.Manager
@@ -127,7 +128,7 @@ func TestHoldsForwardsAndCuts(t *testing.T) {
 	l := newLab(t, proxy.Config{})
 	held, data := l.dial(route.Write), make([]byte, 1<<20)
 	rand.Read(data)
-	l.workers.Go(func() { _, _ = held.Write(data) }) // the echo is checked
+	l.workers.Go(func() { _, _ = held.Write(data) }) // a failed write is detected when the echo is checked
 	l.awaitMetric("waiting_connections", 1)
 	l.a.Set(1, "a")
 	l.b.Set(1, "a")

@@ -55,7 +55,8 @@ func (n *network) Probe(ctx context.Context, address string) (Member, error) {
 	return Member{}, ctx.Err()
 }
 
-// add creates a server on host name, port 1. It streams from the server at upstream, unless that is "".
+// add creates a server with the given host name and port 1. If the upstream argument is not empty,
+// the new server streams from that server.
 func (n *network) add(name, upstream string) *Member {
 	m := &Member{ID: name, Name: name, SystemID: "1", Kind: PostgreSQL, Role: Primary, Writable: true, Received: Position{LSN: 1}}
 	if upstream != "" {
@@ -264,7 +265,7 @@ func TestFreshTransactionsAreNotErrant(t *testing.T) {
 	})
 }
 
-// dialing reports its peer, and records which addresses it could connect to.
+// dialing is a test driver that reports its peer and records which addresses it could connect to.
 type dialing struct {
 	kind      Kind
 	peer      string

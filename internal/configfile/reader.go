@@ -32,7 +32,8 @@ type reader struct {
 	left   int      // remaining node budget; one alias can expand to many nodes
 }
 
-// Limits on the work that a file can cause, however its aliases and merge keys expand.
+// These limits bound the work of parsing a file, no matter how far its aliases and merge keys
+// expand.
 const (
 	bytesPerNode = 64  // a long text counts as several nodes
 	maxMerges    = 32  // nesting depth of merge keys
@@ -153,14 +154,14 @@ func loose(name string) string {
 	}, name))
 }
 
-// pairs yields the entries of a mapping, and the entries of merged mappings (<<) that it does not
-// override.
+// pairs yields the entries of a mapping, including entries merged in with << unless the mapping
+// overrides them.
 func (r *reader) pairs(n *yaml.Node, key string, take func(name, value *yaml.Node)) {
 	r.merge(n, key, nil, map[string]bool{}, take)
 }
 
-// merge does the work of reader.pairs for a merged mapping. The outer argument lists the mappings
-// that it is merged into, and the taken argument has the keys that take precedence.
+// merge does the work of reader.pairs for a merged mapping. The argument "outer" lists the mappings
+// that this mapping is merged into, and "taken" holds the keys that take precedence.
 func (r *reader) merge(n *yaml.Node, key string, outer []*yaml.Node, taken map[string]bool, take func(name, value *yaml.Node)) {
 	switch {
 	case n == nil:
@@ -418,7 +419,7 @@ func wanted(v reflect.Value) string {
 	return "a single value"
 }
 
-// text returns the value of a scalar without the spaces that do not belong to it.
+// text returns the value of a scalar with insignificant surrounding spaces removed.
 func (r *reader) text(n *yaml.Node, key string) string {
 	trimmed := strings.TrimSpace(n.Value)
 	if quoted := n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0; !quoted || trimmed == n.Value {

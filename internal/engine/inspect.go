@@ -19,7 +19,7 @@ import (
 const (
 	inspectInterval = 1500 * time.Millisecond
 	inspectTimeout  = 5 * time.Second
-	// inspectValid is how long a result is reported when later inspections fail.
+	// inspectValid is how long the last successful result stays in use if later inspections fail.
 	inspectValid = time.Minute
 
 	// How long one WAL file may stay at the head of the archive queue. The first limit applies if
@@ -28,7 +28,7 @@ const (
 	archiveFailsAfter  = 5 * time.Second
 	archiveStallsAfter = 2 * time.Minute
 
-	// activeSlotFactor is how many times more WAL a slot may hold while it is being read.
+	// activeSlotFactor multiplies the limit on retained WAL for a slot that is being read.
 	activeSlotFactor = 4
 )
 
@@ -156,7 +156,7 @@ func readyFiles(statusDir string) []string {
 	return ready
 }
 
-// slotsWarning returns the most WAL that a slot holds, and the text of the warning about
+// slotsWarning returns the largest amount of WAL held by any slot, and a warning that lists
 // the slots that hold more than is normal.
 func slotsWarning(slots []SlotUse, normal ha.Bytes) (most ha.Bytes, text string) {
 	const maxNamed = 4

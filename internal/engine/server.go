@@ -31,9 +31,10 @@ type Seen struct {
 	recalled sync.Once
 }
 
-// Lost adds previously seen servers to the processes found in the data directory dir, which is nil
-// if it does not exist. It returns the server's process ID (0 if none) and any other processes. The
-// astray result means that the server's directory is no longer the data directory.
+// Lost adds previously seen servers to the processes found in the data directory dir. The argument
+// is nil if that directory does not exist. Lost returns the server's process ID (0 if none) and any
+// other processes. The astray result means that the server's directory is no longer the data
+// directory.
 func (s *Seen) Lost(dir os.FileInfo, pid int, others []int, programs ...string) (_ int, astray bool, _ []int, err error) {
 	s.recall()
 	if pid != 0 && dir != nil {

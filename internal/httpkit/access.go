@@ -16,7 +16,7 @@ type Access struct {
 	Hosts    []string // domain names accepted in the Host header of requests without a token
 	// MemberPath is the only path that a Member client may use.
 	MemberPath string
-	// Basic also accepts a token as the password of HTTP basic authentication.
+	// Basic, if true, also allows a token to be sent as the password of HTTP basic authentication.
 	Basic bool
 }
 

@@ -29,7 +29,7 @@ const (
 const bodyAdvice = "compare the body with the documentation of this path"
 
 // CheckQuery rejects a query that has an unknown or repeated parameter. A request that changes
-// something must not run with part of it ignored.
+// something must not run if any of its parameters would be ignored.
 func CheckQuery(r *http.Request, allowed ...string) error {
 	advice := "remove the query: this request has no parameters"
 	if len(allowed) > 0 {

@@ -34,7 +34,7 @@ type Child struct {
 		sync.Mutex
 		pid   int
 		ended bool
-		err   error // how it failed
+		err   error // the child's failure, if any
 	}
 }
 
@@ -45,7 +45,7 @@ func (c *Child) Started(pid int) {
 	c.mu.pid, c.mu.ended, c.mu.err = pid, false, nil
 }
 
-// Reap reports whether the child has exited, and how it failed.
+// Reap reports whether the child has exited, and returns an error if the child failed.
 func (c *Child) Reap(name string) (ended bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

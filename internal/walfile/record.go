@@ -54,7 +54,7 @@ type status uint8
 const (
 	complete   status = iota
 	invalid           // damaged, or never written
-	unfinished        // intact up to the limit, and continues after it
+	unfinished        // the record is intact up to the limit, but extends beyond it
 	abandoned         // cut off by a crash; the WAL legitimately continues at record.end
 )
 

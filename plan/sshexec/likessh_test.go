@@ -55,8 +55,8 @@ func TestKnownHostsAsSSHReadsThem(t *testing.T) {
 	}
 }
 
-// TestLowMaxSessions verifies that a program waits if the server declines its session, and that the
-// program already running is not affected.
+// TestLowMaxSessions verifies that a second program waits if the SSH server refuses to open another
+// session, and that the program already running is not affected.
 func TestLowMaxSessions(t *testing.T) {
 	s, c := start(t)
 	s.maxSessions.Store(1)

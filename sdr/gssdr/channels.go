@@ -12,8 +12,8 @@ import (
 )
 
 // Mesh returns the servers of both clusters, named by their addresses, and the channels between
-// them. Its settings are those that the tool gives each server: replconninfo1 to 8 for gs_sdr, and
-// cross_cluster_replconninfo1 to 8 for gs_ddr.
+// them. The mesh uses the same parameters that the tool sets on each server: replconninfo1 to 8 for
+// gs_sdr, and cross_cluster_replconninfo1 to 8 for gs_ddr.
 func (r Relation) Mesh(t Tool) (replconn.Mesh, error) {
 	if err := r.Check(); err != nil {
 		return replconn.Mesh{}, err
@@ -46,8 +46,8 @@ func (c Cluster) endpoint(t Tool, ip netip.Addr) replconn.Endpoint {
 // Connect returns the settings that a server of the local cluster needs for the relation. The
 // argument self is one of the server's addresses, and the argument now holds the server's current
 // settings. Channels inside the cluster are marked as such and otherwise preserved, including
-// fields unknown to this package. Channels to the other cluster follow them and replace those of
-// any earlier relation.
+// fields unknown to this package. The channels to the other cluster are listed next, and replace
+// the channels of any earlier relation.
 func (r Relation) Connect(t Tool, self netip.Addr, now replconn.Settings) (replconn.Settings, error) {
 	if err := r.Check(); err != nil {
 		return now, err
@@ -102,8 +102,9 @@ func (r Relation) Connect(t Tool, self netip.Addr, now replconn.Settings) (replc
 }
 
 // Disconnect returns the settings that a server needs when the relation ends: the channels to the
-// other cluster are removed, and the local ones are unmarked. This neither closes an existing
-// connection nor prevents the other cluster from reconnecting; see [Relation.Bar].
+// other cluster are removed, and the channels within the cluster lose the mark that
+// [Relation.Connect] added. This neither closes an existing connection nor prevents the other
+// cluster from reconnecting; see [Relation.Bar].
 func Disconnect(t Tool, now replconn.Settings) (replconn.Settings, error) {
 	inside, _, err := channels(t, now)
 	if err != nil {

@@ -65,8 +65,9 @@ func (x Installation) Env(user string) []string {
 // firstInstance is the number of a cluster's first database server.
 const firstInstance = 6001
 
-// ParseInstallation reads the XML file that was used to install a centralized cluster. The PARAMs
-// of [ParseXML] are optional. name is used in messages. The error is an [*InputError].
+// ParseInstallation reads the XML file that was used to install a centralized cluster. The PARAM
+// elements that [ParseXML] reads are optional here. The name argument is used in messages. The
+// error is an [*InputError].
 func ParseInstallation(name string, text []byte) (Installation, error) {
 	in := reading{file: name}
 	cluster, devices, ok := in.xml(text)

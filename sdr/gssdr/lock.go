@@ -101,7 +101,7 @@ const LockSettles = time.Minute
 // IsStale reports whether the run that created the lock exited without removing it, for example
 // because it was killed. The running argument specifies whether a process of the tool is running on
 // the machine that has the file. Do not call IsStale if that machine cannot be inspected. The
-// result why is a human-readable explanation.
+// second result is a human-readable explanation.
 func (l Lock) IsStale(now time.Time, running bool) (stale bool, why string) {
 	at, known := l.Run.Time()
 	age := now.Sub(at).Round(time.Second)

@@ -59,7 +59,8 @@ func printable(s string) bool {
 // Password returns the password in clear text.
 func (l Login) Password() string { return l.password }
 
-// Format prints the name and asterisks for every verb.
+// Format prints the name, with asterisks in place of the password, regardless of the formatting
+// verb.
 func (l Login) Format(f fmt.State, _ rune) {
 	_, _ = io.WriteString(f, l.Name+"|***") // fmt does not report write errors
 }

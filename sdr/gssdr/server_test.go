@@ -15,7 +15,8 @@ import (
 )
 
 // TestConnectMakesTheMesh verifies that a cluster installed by the tools gets the settings of the
-// two-cluster mesh, for each server and each tool, and they can be removed again.
+// two-cluster mesh, for each server and each tool. It also verifies that those settings can be
+// removed again.
 func TestConnectMakesTheMesh(t *testing.T) {
 	for _, tool := range []gssdr.Tool{gssdr.SDR, gssdr.DDR} {
 		for local := 1; local <= 4; local++ {
@@ -49,7 +50,7 @@ func TestConnectMakesTheMesh(t *testing.T) {
 	}
 }
 
-// TestConnectLikeGsSDR compares with an entry that gs_sdr created.
+// TestConnectLikeGsSDR compares the result of Connect with an entry that gs_sdr created.
 func TestConnectLikeGsSDR(t *testing.T) {
 	theirs := strings.TrimSpace(golden(t, "replconninfo_hadr.txt"))
 	before, _, _ := strings.Cut(theirs, " iscascade")

@@ -69,11 +69,11 @@ func (s Status) Failed() bool { return strings.HasSuffix(string(s), "_fail") }
 // 50%, 70%, 80% and 100%. An empty Percent means that there is no value.
 type Percent string
 
-// PercentOf converts a number from 0 to 100.
+// PercentOf returns n as a [Percent], clamped to the range 0 to 100.
 func PercentOf(n int) Percent { return Percent(strconv.Itoa(min(max(n, 0), 100)) + "%") }
 
-// ParsePercent reads the text of the files [Names].Failover and Switchover. Empty text is
-// the empty Percent. The error matches [ErrInvalid].
+// ParsePercent reads the content of the progress files that [Names].Failover and [Names].Switchover
+// name. Empty text yields an empty Percent. The error matches [ErrInvalid].
 func ParsePercent(text string) (Percent, error) {
 	p := Percent(strings.TrimSpace(text))
 	if _, ok := p.Number(); !ok && p != "" {

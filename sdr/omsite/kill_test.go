@@ -125,7 +125,7 @@ func (w *fake) ends() string {
 		fmt.Fprintf(&b, "%s runs=%t %s %s maintained=%t barred=%t %+v\n", name, h.runs, h.role, h.detail, h.maintained, h.barred, h.dss)
 		for _, file := range slices.Sorted(maps.Keys(h.files)) {
 			text := h.files[file]
-			if strings.Contains(file, recordDir) || strings.HasPrefix(file, "/app/bin/hadr.key") { // keys stay
+			if strings.Contains(file, recordDir) || strings.HasPrefix(file, "/app/bin/hadr.key") { // the key files are left in place
 				continue
 			}
 			if file == dualInst { // equivalent to a missing line
@@ -186,8 +186,8 @@ func (w *fake) missing() (n int) {
 
 var everyCommand = flag.Bool("every-command", false, "TestKilled and TestTakenBack try each command of a task, not one of so many")
 
-// simulate runs a test on a copy of a world with a simulated clock. Renewing a lock is also a
-// command, so this keeps the command numbers stable on a slow machine.
+// simulate runs a test on a copy of the fake hosts, with a simulated clock. Lock renewals count as
+// commands, so with a real clock a slow machine would number the commands differently.
 func (w *fake) simulate(t *testing.T, test func(*testing.T, *fake)) {
 	synctest.Test(t, func(t *testing.T) {
 		c := w.copy(t)
@@ -337,7 +337,8 @@ func TestTakenBack(t *testing.T) {
 					w := from.copy(t)
 					failed := ""
 					w.fail = func(args []string) bool {
-						// The first case is the stop of a server, which can always be undone.
+						// The first case fails the command that stops a server. The task can always be undone at that
+						// point.
 						if w.count != at && (at > 0 || !slices.Contains(args, "stop")) {
 							return false
 						}
@@ -407,7 +408,7 @@ func TestClusterOfCM(t *testing.T) {
 }
 
 // TestRelationOfGsSdr verifies that a relation that exists only in gs_sdr's files is detected,
-// continued and ended, and the remaining files match those that the tool would leave.
+// continued and ended. The files left afterwards must match those that the tool would leave.
 func TestRelationOfGsSdr(t *testing.T) {
 	t.Parallel()
 	w := newFake(t)

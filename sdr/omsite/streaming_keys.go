@@ -118,8 +118,8 @@ func (s streaming) fetchKeys(other sdr.Site) plan.Step {
 	return step // existing keys may not match the other site's, so there is no postcondition
 }
 
-// passPassword reads a password from standard input and runs a program with it as the last
-// argument.
+// passPassword reads a password from standard input and runs a program with the password as the
+// last argument.
 const passPassword = `IFS= read -r password; exec "$@" -P "$password"`
 
 // copySecureFiles fetches the keys from a server of the other site. The password is passed to a

@@ -361,7 +361,7 @@ func (s streaming) notifyPrimary(ctx context.Context, n *Node, term uint64) erro
 	return err
 }
 
-// follow makes the site that stepped down the standby of the other.
+// follow returns the steps that turn the former primary site into a standby of the other site.
 func (s streaming) follow(other sdr.Site) []plan.Step {
 	is := func(r record) bool { return r.Role == sdr.RoleStandby }
 	return []plan.Step{

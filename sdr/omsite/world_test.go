@@ -21,7 +21,7 @@ import (
 	"github.com/gausskit/gausskit/sdr/omsite"
 )
 
-// home is the installation that all tests share: that of $GAUSSHOME, or a simulated one.
+// home is the installation that all tests share: the one in $GAUSSHOME, or a simulated one.
 var (
 	home   string
 	isReal bool
@@ -101,7 +101,7 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-// there runs programs on the hosts of a cluster's members.
+// there is an executor that runs programs on the hosts of a cluster's members.
 type there map[string]string
 
 func hostsOf(c *regions.Cluster) plan.Executor {

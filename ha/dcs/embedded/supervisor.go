@@ -33,7 +33,7 @@ const (
 	// hungAfter is how long a node may leave its control port unanswered before it is killed.
 	hungAfter = time.Minute
 	// settleTime delays moving the store's leader off a new primary's host, because the move
-	// holds up writes to the store and the promotion needs several.
+	// briefly blocks writes to the store, and the promotion needs several such writes.
 	settleTime = 3 * time.Second
 	// leaveTimeout is how long Stop waits for a node that the majority may depend on.
 	leaveTimeout = 6 * time.Second
@@ -69,12 +69,12 @@ type supervisor struct {
 
 	mu           sync.Mutex
 	status       control.Node
-	primarySince time.Time // zero on other hosts
+	primarySince time.Time // zero unless this host runs the primary
 }
 
 // Launch starts the node of cfg.Name, or takes over the one that runs in cfg.Dir. A running node
-// with a different configuration or program is restarted when the other nodes have a majority
-// without it.
+// with a different configuration or program is restarted as soon as the other nodes can keep a
+// majority during the restart.
 //
 // If a node without data cannot start, for example because a port is in use, Launch returns an
 // error. If the node has data, the start is retried in the background, so that the manager can
@@ -275,7 +275,7 @@ func (s *supervisor) spawn() error {
 		return err
 	}
 	s.child = cmd.Process.Pid
-	return cmd.Process.Release() // reap polls, because no goroutine may wait for it after Detach
+	return cmd.Process.Release() // s.reap polls for the exit, because no goroutine may be left waiting after Detach
 }
 
 // reap collects a child that has exited, and returns why it failed.

@@ -57,8 +57,8 @@ func (s *Store) do(ctx context.Context, op string, again repeatable, attempt fun
 	}
 }
 
-// attempts returns how often a request is tried. It allows for each etcd member in turn being
-// leaderless or about to stop.
+// attempts returns the maximum number of attempts for a request. There are enough attempts even if
+// each etcd member fails once because it has no leader or is about to stop.
 func (s *Store) attempts() int { return 1 + len(s.endpoints) }
 
 // join returns a context that is done when ctx is done or the store is closed.

@@ -15,7 +15,7 @@ import (
 
 // Store is an in-memory dcs.Store. Create it with [New].
 type Store struct {
-	start time.Time // its monotonic reading is time zero for the tree
+	start time.Time // the tree measures time from this instant, on the monotonic clock
 
 	mu struct {
 		sync.Mutex
@@ -120,9 +120,9 @@ func (s *Store) do(ctx context.Context, op string, f func(*kvtree.Tree, time.Dur
 	return err
 }
 
-// armLocked schedules expire for the next lease expiry. It does not reset the timer after a
-// renewal, even though the timer then fires too early: renewals are frequent, and one needless
-// check per time to live is cheap.
+// armLocked sets the timer to call s.expire when the next lease expires. It does not reset the
+// timer after a renewal, even though the timer then fires too early: renewals are frequent, and one
+// needless check per time to live is cheap.
 func (s *Store) armLocked(now time.Duration) {
 	at, ok := s.mu.tree.NextExpiry()
 	if !ok || s.mu.armed && s.mu.at <= at {

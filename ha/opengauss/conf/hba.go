@@ -35,12 +35,12 @@ type HBARule struct {
 	Databases []HBAToken // names, all, sameuser, samerole, samegroup, replication
 	Users     []HBAToken // names, all, +group
 	Address   HBAToken   // IP/length, IP, host name, .suffix, samehost, samenet or all; empty for type local
-	Mask      string     // follows an IP address without a prefix length
+	Mask      string     // netmask, used if Address is an IP address without a prefix length
 	Method    string     // trust, reject, md5, sha256, sm3, cert, gss ...
 	Options   []HBAToken // name=value
 }
 
-// HBAToken is a word. A quoted keyword is treated as an ordinary name.
+// HBAToken is one word of a pg_hba.conf rule. A quoted keyword is treated as an ordinary name.
 type HBAToken struct {
 	Text   string
 	Quoted bool
@@ -60,8 +60,9 @@ func (t HBAToken) is(keyword string) bool { return !t.Quoted && t.Text == keywor
 // maxToken is the maximum length of a word (MAX_TOKEN in hba.cpp).
 const maxToken = 255
 
-// ParseHBA parses a file. name is used in messages. An invalid line does not affect the parsing of
-// the others; [HBA.Err] reports it. The server rejects the whole file if any line is invalid.
+// ParseHBA parses the text of a pg_hba.conf. The name argument is used in messages. An invalid line
+// does not affect the parsing of the others; [HBA.Err] reports it. The server rejects the whole
+// file if any line is invalid.
 func ParseHBA(name, text string) *HBA {
 	h := &HBA{name: name, origin: text}
 	for t := range strings.Lines(text) {
@@ -89,8 +90,9 @@ func (h *HBA) String() string {
 	return b.String()
 }
 
-// Err joins a [*SyntaxError] for every line that the server would reject or misread, such as a
-// comma after a space or an unterminated quote. A file without any rule is also an error.
+// Err returns a joined error with one [*SyntaxError] for every line that the server would reject or
+// misread, such as a comma after a space or an unterminated quote. A file without any rule is also
+// an error.
 func (h *HBA) Err() error {
 	var errs []error
 	for i, l := range h.lines {

@@ -95,8 +95,8 @@ func (l *linter) value(s Setting, ln *line) {
 		return
 	}
 	if _, described := ParamByName(s.Name); !described && l.release != l.release.Like() {
-		// A newer server may accept the value, and a fatal problem would prevent the engine from
-		// starting it.
+		// A newer server may accept the value, and a fatal problem would prevent the engine from starting
+		// that server.
 		l.add(s.File, s.Line, s.Name, ReasonUnlisted, fmt.Sprintf("%s; %s is newer than these tables", trimInvalid(err), l.release))
 		return
 	}

@@ -38,7 +38,7 @@ type WrongPasswordError struct {
 	Err    *pgconn.PgError // the server's error, SQLSTATE 28P01
 }
 
-// Error names the user and the method and quotes the server.
+// Error returns the user name, the authentication method and the server's message.
 func (e *WrongPasswordError) Error() string {
 	return fmt.Sprintf("gausspgx: user %q: wrong password or no such user (%s): %v", e.User, e.Method, e.Err)
 }
@@ -47,7 +47,8 @@ func (e *WrongPasswordError) Error() string {
 func (e *WrongPasswordError) Unwrap() []error { return []error{ErrWrongPassword, e.Err} }
 
 // ServerProofError reports that the server did not prove that it knows the user's password,
-// although Options.ServerProof requires it. Nothing was sent that helps to guess the password.
+// although Options.ServerProof requires it. The client sent nothing that would help the server
+// guess the password.
 type ServerProofError struct {
 	User   string
 	Method Method
@@ -57,7 +58,7 @@ type ServerProofError struct {
 	Wrong bool
 }
 
-// Error names the user, the method and the possible causes.
+// Error returns a message that includes the user, the method and the possible causes.
 func (e *ServerProofError) Error() string {
 	if !e.Wrong {
 		return fmt.Sprintf("gausspgx: user %q: the server chose method %s, which does not prove that the server knows the password: %s", e.User, e.Method, adviceSHA256)
@@ -77,7 +78,7 @@ type DowngradeError struct {
 	Advice  string // what to change on the server
 }
 
-// Error names the user, the methods and the advice.
+// Error returns a message that includes the user, the methods and the advice.
 func (e *DowngradeError) Error() string {
 	names := make([]string, len(e.Allowed))
 	for i, m := range e.Allowed {
@@ -112,9 +113,9 @@ func (e *CutError) Unwrap() []error { return []error{ErrCut, e.Err} }
 // SafeToRetry reports to pgconn.SafeToRetry that no query has been sent yet.
 func (e *CutError) SafeToRetry() bool { return true }
 
-// ChallengeError reports that an authentication request, or the message received in its place, is
-// malformed, requests too few or too many iterations, or requests something that this package does
-// not support.
+// ChallengeError reports that an authentication request, or a message sent instead of one, is
+// unacceptable. It may be malformed, ask for too few or too many iterations, or ask for something
+// that this package does not support.
 type ChallengeError struct {
 	Method  Method // "" if unknown
 	Problem string

@@ -11,13 +11,13 @@ import (
 
 // RefusedError reports that the server rejected the session for a reason specific to openGauss, and
 // gives advice. It wraps the server's error, which determines whether pgx tries the next host.
-// Rejections that PostgreSQL also has are returned as pgx reports them.
+// Rejections that are not specific to openGauss are returned as pgx reports them.
 type RefusedError struct {
 	Advice string
 	Err    *pgconn.PgError // the server's error
 }
 
-// Error quotes the server and gives the advice.
+// Error returns the server's message followed by the advice.
 func (e *RefusedError) Error() string { return "gausspgx: " + e.Err.Error() + ": " + e.Advice }
 
 // Unwrap returns the server's error.

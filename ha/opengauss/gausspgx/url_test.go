@@ -91,8 +91,8 @@ func TestConnectionStringsAreUnderstoodOrRefused(t *testing.T) {
 	}
 }
 
-// TestPasswordCannotChangeTheHost verifies that a URL whose password contains any three special
-// characters either resolves to the host that it names or is rejected.
+// TestPasswordCannotChangeTheHost tries URLs with every combination of three special characters in
+// the password. Each URL must either resolve to the intended host or be rejected.
 func TestPasswordCannotChangeTheHost(t *testing.T) {
 	odd := []string{"", "@", "/", "?", "#", ":", "=", "&", ","}
 	for i := range len(odd) * len(odd) * len(odd) {

@@ -46,8 +46,8 @@ const (
 	numDescribed
 )
 
-// The releases that are newer than the tables. [Release.Like] returns the release that each is
-// treated as.
+// The releases that are newer than the tables. [Release.Like] returns the known release that is
+// used in place of each.
 const (
 	V505    = numDescribed + iota // 5.0.5
 	V511                          // 5.1.1
@@ -66,9 +66,10 @@ var names = [numReleases]string{
 // like holds the result of Like for the releases from V505 on.
 var like = [numReleases - numDescribed]Release{V503, V510, V602, V700RC2, V700RC2}
 
-// Like returns the release whose table entries apply to r. That is r itself or, if r is newer than
-// the tables, its closest predecessor in them. Capabilities and parameters that r added are
-// therefore unknown. [Release.Can] and [Set.Has] call Like automatically.
+// Like returns the release whose table entries apply to r. This is normally r itself. If r is newer
+// than the tables, it is the closest earlier release that the tables describe. Capabilities and
+// parameters that r added are therefore unknown. [Release.Can] and [Set.Has] call Like
+// automatically.
 func (r Release) Like() Release {
 	if r >= numDescribed && r < numReleases {
 		return like[r-numDescribed]

@@ -147,7 +147,7 @@ func newest[T any](ctx context.Context, c *Client, prefix, cluster string, limit
 	if err != nil || len(list) > 0 {
 		return list, err
 	}
-	r, err := c.call(ctx, command{Kind: "find", Cluster: cluster}) // it may be an alias
+	r, err := c.call(ctx, command{Kind: "find", Cluster: cluster}) // the given name may be an alias
 	if err != nil {
 		return nil, err
 	}

@@ -28,7 +28,7 @@ type servers struct {
 type server struct {
 	parent, cluster          string
 	failure                  topology.Failure
-	detached, fenced, linked bool // linked: it has not noticed that its parent is silent
+	detached, fenced, linked bool // linked: the server has not noticed that its parent is silent
 	required                 int
 	position                 topology.Position
 }
@@ -73,7 +73,8 @@ func (d *servers) intercept(before func(ctx context.Context, call string) error)
 func (d *servers) Kinds() []topology.Kind { return []topology.Kind{topology.PostgreSQL} }
 func (d *servers) Close() error           { return nil }
 
-// firewalled is a server that only the monitor cannot reach.
+// firewalled marks a server that is unreachable from the monitor but reachable from the other
+// servers.
 const firewalled topology.Failure = "firewalled"
 
 func (d *servers) Probe(ctx context.Context, address string) (topology.Member, error) {

@@ -58,7 +58,7 @@ type Handler struct {
 
 // Time limits of a request.
 const (
-	maxWait        = time.Minute              // for an operation to end
+	maxWait        = time.Minute              // longest wait for an operation to finish
 	requestTimeout = maxWait + 30*time.Second // also covers planning and the store
 )
 

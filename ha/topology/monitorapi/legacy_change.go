@@ -80,7 +80,7 @@ func (h *Handler) legacyEndDowntime(r *request) (any, error) {
 	}
 	err = r.client.EndDowntime(r.Context(), s.Name, s.member.Address)
 	if errors.Is(err, monitor.ErrRefused) && downtimeOf(s.Cluster, s.member.Address) == nil {
-		err = nil // scripts end a downtime that has already expired
+		err = nil // scripts may try to end a downtime that has already expired
 	}
 	return succeeded(keyOf(s.member.Address), "Downtime ended: %s", s.member.Address), err
 }
@@ -139,8 +139,8 @@ func (h *Handler) legacyAcknowledge(r *request) (any, error) {
 	return succeeded(clusterName(s.Cluster), "Acknowledged the recoveries of %s", s.Name), err
 }
 
-// run starts an operation and waits for it. It is an error if the operation is still running
-// afterwards, unless it is a rebuild.
+// run starts an operation and waits for it. If the wait ends before the operation does, run returns
+// an error, except for a rebuild.
 func (r *request) run(cluster string, request recovery.Request) (recovery.Record, error) {
 	id, err := r.client.Start(r.Context(), cluster, request, "")
 	if err != nil {
@@ -163,7 +163,8 @@ func (r *request) run(cluster string, request recovery.Request) (recovery.Record
 	return record, err
 }
 
-// move returns the moved replica with its new parent, which the last poll may not have seen.
+// move moves a replica and returns it with its new parent, even if the last poll does not show the
+// change yet.
 func (r *request) move(s subject, replica topology.Member) (instance, error) {
 	record, err := r.run(s.Name, recovery.Request{Operation: recovery.Move, Member: replica.Address, To: s.to})
 	replica.Parent = record.Plan.Target
@@ -227,7 +228,8 @@ func (h *Handler) legacyRecover(r *request) (any, error) {
 	return executed(record), err
 }
 
-// justRecovered reports whether an operation of the last minute has done what the request asks for.
+// justRecovered reports whether the request was already carried out by an operation within the last
+// minute.
 func justRecovered(last *recovery.Record, s subject) bool {
 	recent := last.Outcome == recovery.Done && time.Since(last.Ended) < time.Minute && last.Plan.Request.Operation != recovery.Switchover
 	return recent && failedMember(last) == s.member.Address && cmp.Or(s.to, last.Plan.Target) == last.Plan.Target

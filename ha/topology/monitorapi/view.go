@@ -30,7 +30,7 @@ type List struct {
 type Summary struct {
 	monitor.Summary
 	Addresses []string           `json:"addresses"`
-	Problems  []topology.Code    `json:"problems"`       // worst first, each once
+	Problems  []topology.Code    `json:"problems"`       // worst first, without duplicates
 	Tags      []string           `json:"tags,omitempty"` // the tags of all members, as name=value
 	Running   recovery.Operation `json:"running,omitempty"`
 	Downtime  bool               `json:"downtime,omitempty"` // the whole cluster is in downtime
@@ -106,7 +106,7 @@ func (h *Handler) detail(c monitor.Cluster) Cluster {
 	return out
 }
 
-// synchronous reports whether the member's parent is up and counts its acknowledgements.
+// synchronous reports whether the member's parent is up and counts the member's acknowledgements.
 func synchronous(s topology.Snapshot, m *topology.Member) bool {
 	parent := s.Member(m.Parent)
 	if parent == nil || !parent.Up() || !m.Receiving() {
@@ -134,7 +134,8 @@ func lagTime(m *topology.Member) (lag time.Duration, known bool) {
 	return m.Upstream.Lag, true
 }
 
-// downtimeOf returns the downtime of a member, or of the cluster if member is empty, or nil.
+// downtimeOf returns the downtime of a member, or of the cluster if member is empty. It returns nil
+// if there is no downtime.
 func downtimeOf(c *monitor.Cluster, member string) *monitor.Downtime {
 	if i := slices.IndexFunc(c.Downtimes, func(d monitor.Downtime) bool { return d.Member == member }); i >= 0 {
 		return &c.Downtimes[i]

@@ -19,7 +19,8 @@ import (
 // twoReplicasAndCascade is a primary, two replicas, and a cascade below the first.
 func twoReplicasAndCascade() mysqltest.Options { return mysqltest.Options{Parents: []int{0, 0, 1}} }
 
-// provoke runs a statement on some servers, expects problems, and undoes it.
+// provoke runs a statement on some servers, checks for the expected problems, and then reverts the
+// statement's effect.
 func (b *bed) provoke(servers []int, do, undo, want string) {
 	b.t.Helper()
 	for _, step := range [][2]string{{do, want}, {undo, ""}} {

@@ -98,7 +98,7 @@ func (d *Driver) readPurged(ctx context.Context, address string, r *reading, f *
 		if err != nil {
 			return err
 		}
-		// If the server has logged nothing, all that it has came from a backup.
+		// If the server has logged nothing, all of its data came from a backup.
 		start := r.gtids["replicated"]
 		for _, file := range files {
 			events, err := s.query(ctx, "SHOW BINLOG EVENTS IN "+quote(file["log_name"])+" LIMIT 6")

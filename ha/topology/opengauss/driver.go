@@ -42,7 +42,8 @@ func New(cfg Config) *Driver {
 }
 
 func configure(cfg *pgconn.Config) error {
-	// A session without a name shows the server's own application_name, which it uses as a standby.
+	// If a session sets no application_name, it shows the server's own value, which is the name that
+	// the server uses as a standby.
 	delete(cfg.RuntimeParams, "application_name")
 	return gausspgx.Configure(cfg, gausspgx.Options{Methods: append(gausspgx.DefaultMethods(), gausspgx.MethodMD5)})
 }

@@ -62,7 +62,7 @@ func (l *lab) ctx() context.Context {
 	return ctx
 }
 
-// discover starts from one server and may try the ports of all.
+// discover runs discovery from the given server, allowing it to try the ports of all servers.
 func (l *lab) discover(from *pgtest.Server) {
 	l.t.Helper()
 	l.collector = &topology.Collector{Drivers: []topology.Driver{l.driver}, Ports: l.Ports()}

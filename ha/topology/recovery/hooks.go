@@ -74,7 +74,7 @@ const (
 
 func (m Moment) vetoes() bool { return m == BeforeFailover || m == BeforeSwitchover || m == FenceHost }
 
-// ByMoment returns the lists that are not empty.
+// ByMoment returns the non-empty lists of hooks, keyed by the moment at which they run.
 func (h *Hooks) ByMoment() map[Moment][]Hook {
 	all := map[Moment][]Hook{
 		Detection: h.Detection, BeforeFailover: h.BeforeFailover, BeforeSwitchover: h.BeforeSwitchover, FenceHost: h.Fence,
@@ -132,7 +132,8 @@ func (h Hook) run(ctx context.Context, env []string) error {
 // addresses that it reports, and scripts often expand variables without quotes.
 var unsafeInName = regexp.MustCompile(`[^\pL\pN_.:,@%/\[\]-]`) // read-only
 
-// environment returns the variables of a hook, under Orchestrator's names where it has one.
+// environment returns the environment variables for a hook. Variables that Orchestrator also sets
+// have the same names as in Orchestrator.
 func (j *Job) environment(moment Moment) []string {
 	c, r := &j.Before, j.Plan.Request
 	failed := cmp.Or(r.Member, j.Plan.Primary)

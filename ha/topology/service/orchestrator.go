@@ -55,7 +55,7 @@ func (f *legacyFile) problemAt(offset int, key, format string, args ...any) *con
 	return &configfile.Problem{File: f.name, Line: line, Column: column, Key: fmt.Sprintf("%.100s", key), Text: fmt.Sprintf(format, args...)}
 }
 
-// split finds the keys, or returns the syntax error.
+// split splits the file into its keys. It returns a problem if the syntax is invalid.
 func (f *legacyFile) split() *configfile.Problem {
 	var all map[string]json.RawMessage
 	if err := json.Unmarshal([]byte(f.text), &all); err != nil || all == nil {

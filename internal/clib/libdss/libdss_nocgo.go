@@ -10,5 +10,5 @@ import (
 	"github.com/gausskit/gausskit/internal/dsscall"
 )
 
-// Load fails without cgo and on systems other than Linux, which DSS does not support.
+// Load always fails in this build: the DSS library requires cgo and Linux.
 func Load(dsscall.Settings) (dsscall.Library, string, error) { return nil, "", clib.ErrNoCgo }

@@ -5,6 +5,6 @@
 // and the behavior of the real library in a process without a database.
 //
 // It reports a version, keeps an error per thread, and returns the memory sizes that were measured
-// on the real library. It needs libm but does not link it. Functions that only a database may call
-// abort.
+// on the real library. It needs libm but does not link it. It aborts on a call to any function that
+// is reserved for a database.
 package dmsstub

@@ -59,8 +59,9 @@ func (s *store) start() {
 	s.c.await("etcd", func() error { _, err := s.ctl("", "get", "probe"); return err })
 }
 
-// extendsLeases reports whether etcd still lists managers that died while it was down: it gives
-// every stored lease a full TTL when it starts. Status reads only the store, so it cannot know.
+// extendsLeases reports whether etcd still lists managers that died while etcd was down. At
+// startup, etcd gives every stored lease a full TTL. The status is read only from the store, so it
+// still shows those managers as running.
 func (s *store) extendsLeases() bool {
 	const startup = 4 * time.Second // election, and the extension by one election timeout
 	return time.Since(time.Unix(0, s.started.Load())) < ttl+startup

@@ -17,11 +17,11 @@ import (
 // protect the same rule, the bug must remove both.
 type Mutation struct {
 	Name  string
-	Theme int // theme of the schedules that search for it; see hatest.Theme
+	Theme int // theme of the schedules that search for the bug; see hatest.Theme
 	// Mode is the mode of the simulated clusters: "lease", "quorum", or empty for either.
 	Mode string
-	// First is the first seed of the search; 0 means 1. For a bug that is rarely triggered, it is
-	// shortly before a seed that is known to fail.
+	// First is the first seed of the search; 0 means 1. For a bug that is rarely triggered, First is
+	// set just below a seed that is known to fail.
 	First uint64
 	// Play names a transcript in ha/hatest/testdata that is run instead of seeds, for a bug that
 	// random schedules rarely trigger; see hatest.PlayedRule.

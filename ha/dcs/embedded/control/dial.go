@@ -21,7 +21,8 @@ import (
 const (
 	// checkInterval is how often the node behind a connection is checked.
 	checkInterval = 3 * time.Second
-	// stallAfter is how long a node may be silent after a request before it is checked at once.
+	// stallAfter is how long a node may be silent after a request before an immediate health check is
+	// triggered.
 	stallAfter = 300 * time.Millisecond
 	// checkTimeout is how long a check may take before another node is preferred.
 	checkTimeout = 700 * time.Millisecond
@@ -30,8 +31,8 @@ const (
 )
 
 // StoreConfig returns the settings for [etcd.Dial] and [etcd.Open]. The connection goes to one
-// healthy voter, that of this host if possible, and moves when the voter fails. etcd's client would
-// rotate through all nodes instead, and wait for a timeout on each dead node.
+// healthy voter, preferably the one on this host, and switches to another if that voter fails.
+// etcd's client would rotate through all nodes instead, and wait for a timeout on each dead node.
 func (c *Client) StoreConfig() etcd.Config {
 	first, ok := c.cfg.Self()
 	if !ok {
@@ -141,7 +142,7 @@ type monitoredConn struct {
 	net.Conn
 	end     context.CancelFunc
 	monitor sync.WaitGroup
-	stalled *time.Timer // runs from the first write after a read
+	stalled *time.Timer // started by the first write that follows a read
 	waiting atomic.Bool
 }
 

@@ -30,13 +30,13 @@ type Member struct {
 	Generation uint64 `json:"generation,omitempty"`
 }
 
-// Node is what a node reports about itself.
+// Node is the status that a node of the embedded store reports about itself.
 type Node struct {
 	Peer
 	Cluster string `json:"cluster,omitempty"`
 	Peers   []Peer `json:"peers,omitempty"` // as configured on the node
 	Role    Role   `json:"role"`
-	// Healthy means that the node completed a linearizable read within the last seconds.
+	// Healthy means that the node completed a linearizable read within the last few seconds.
 	Healthy bool `json:"healthy"`
 	// Problem says why the node is not healthy.
 	Problem string `json:"problem,omitempty"`
@@ -60,7 +60,7 @@ type Node struct {
 
 	Revision     int64     `json:"revision,omitempty"`
 	Size         int64     `json:"size,omitempty"`      // size of the database file, in bytes
-	SizeInUse    int64     `json:"sizeInUse,omitempty"` // without free pages
+	SizeInUse    int64     `json:"sizeInUse,omitempty"` // database size, excluding free pages
 	Quota        int64     `json:"quota,omitempty"`
 	LastSnapshot time.Time `json:"lastSnapshot,omitzero"`
 }
@@ -75,7 +75,8 @@ type Report struct {
 	Leader  string   `json:"leader,omitempty"` // empty while the store has no majority
 	Voters  int      `json:"voters"`
 	Healthy int      `json:"healthy"` // voters that serve clients
-	// Problems are sentences for an operator; there are none when all is well.
+	// Problems describes each problem in a sentence for the operator. It is empty if the store is
+	// healthy.
 	Problems []string `json:"problems,omitempty"`
 }
 

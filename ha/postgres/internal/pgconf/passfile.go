@@ -78,8 +78,8 @@ func passFields(line string) []string {
 	return fields
 }
 
-// PassFileEntry returns the password of user for all hosts, ports and
-// databases in a password file.
+// PassFileEntry returns the given user's password from the password file entry that matches all
+// hosts, ports and databases.
 func PassFileEntry(text, user string) (string, bool) {
 	for line := range strings.Lines(text) {
 		f := passFields(strings.TrimRight(line, "\r\n"))

@@ -14,9 +14,9 @@ import (
 )
 
 // The settings that make commits wait are kept both in gausskit.conf and in postgresql.auto.conf.
-// The server reads the latter last, and without an include line. Overwriting one file therefore
-// cannot turn synchronous replication off. Only an explicit value in postgresql.auto.conf can do
-// so, and only until the primary's files are repaired.
+// The server reads postgresql.auto.conf last, and needs no include line to find it. Overwriting one
+// file therefore cannot turn synchronous replication off. Only an explicit value in
+// postgresql.auto.conf can do so, and only until the primary's files are repaired.
 
 // The settings that make commits wait.
 const (

@@ -30,8 +30,8 @@ import (
 // member. A separate process can be killed and frozen.
 const managerVariable = "GAUSSKIT_TESTBED_MANAGER"
 
-// stopWord on standard input asks a manager to shut down gracefully. EOF without it means that the
-// testbed has died.
+// stopWord is written to a manager's standard input to request a graceful shutdown. EOF without
+// this word means that the testbed has died.
 const stopWord = "stop"
 
 // StopLimit is the timeout for a graceful shutdown of a manager and its server.

@@ -45,7 +45,7 @@ func (d *duties) begin(in map[ha.MemberID][]*testbed.Interval, m ha.MemberID) fu
 	}
 }
 
-// holes holds the periods in which a member's server may have been writable without a lease,
+// holes returns the periods in which a member's server may have been writable without a lease,
 // because its manager could not stop it.
 func (d *duties) holes(m ha.MemberID, opts *options) []testbed.Interval {
 	d.mu.Lock()
@@ -70,9 +70,10 @@ func (d *duties) holes(m ha.MemberID, opts *options) []testbed.Interval {
 const guardLate = 200 * time.Millisecond
 
 // holes computes the periods in which a server may have been writable without a lease. A lease that
-// was renewed until the fault began cannot expire before lead has passed, so the server may accept
-// writes until then. A manager that returns before its deadline stops the server in time. A manager
-// that returns later needs a moment to detect the expiry and stop the server.
+// was renewed until the fault began cannot expire until the duration in the variable "lead" has
+// passed, so the server may accept writes until then. A manager that returns before its deadline
+// stops the server in time. A manager that returns later needs a moment to detect the expiry and
+// stop the server.
 func holes(absent, deaf []testbed.Interval, set ha.Settings) []testbed.Interval {
 	set = set.WithDefaults()
 	lead := set.TTL - set.Heartbeat - set.StoreLimit
@@ -91,7 +92,7 @@ func holes(absent, deaf []testbed.Interval, set ha.Settings) []testbed.Interval 
 	return merge(out, 0)
 }
 
-// merge joins intervals whose distance does not exceed the argument near.
+// merge joins intervals that are separated by no more than the given duration.
 func merge(all []testbed.Interval, near time.Duration) []testbed.Interval {
 	slices.SortFunc(all, func(a, b testbed.Interval) int { return int(a.From - b.From) })
 	var out []testbed.Interval

@@ -29,7 +29,7 @@ type stage struct {
 	ledger  *testbed.Ledger
 	watcher *testbed.Watcher
 	app     *testbed.Writer   // connects through the proxies to whichever server accepts writes
-	loyal   []*testbed.Writer // each stays with one member
+	loyal   []*testbed.Writer // writers that each stay with one member
 	// registers is used only in quorum mode.
 	registers *registers
 
@@ -119,7 +119,7 @@ func (s *stage) open(bin postgres.Binaries) error {
 	return s.startWriters()
 }
 
-// startWriters starts the application and the three loyal clients.
+// startWriters starts the application and the three clients that each stay with one member.
 func (s *stage) startWriters() (err error) {
 	writing, stop := context.WithCancel(s.ctx)
 	s.stopWriting = stop

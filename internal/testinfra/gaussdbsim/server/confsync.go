@@ -136,7 +136,8 @@ func (r *receiver) takeConf(theirs []byte) {
 	s.post(s.reload) // the real server sends itself SIGHUP
 }
 
-// adopt writes a file with the upstream's lines and the member-specific ones.
+// adopt writes a file that combines the upstream's configuration with this server's member-specific
+// lines.
 func (c *config) adopt(theirs []byte) error {
 	lock, err := lockConf(c.path)
 	if err != nil {

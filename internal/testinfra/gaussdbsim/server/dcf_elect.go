@@ -301,8 +301,8 @@ func (c *consensus) rule() {
 
 // setRunMode sets minority or normal mode, and reports whether the library accepts it. The node
 // holds an election only when its leader times out. The first election in minority mode skips the
-// terms that others may have used, unless the mode was set twice before it (DCF, elc_msg_proc.c:
-// elc_set_candidate_term).
+// terms that others may have used, unless the mode was set twice before that election (DCF,
+// elc_msg_proc.c: elc_set_candidate_term).
 func (c *consensus) setRunMode(minority bool, votes int) bool {
 	c.mu.Lock()
 	voters := 0

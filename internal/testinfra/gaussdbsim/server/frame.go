@@ -26,12 +26,12 @@ const (
 	FrameLog      = 'W' // 8 bytes position, then records
 	FrameAlive    = 'K' // Alive
 	FrameDemand   = 'S' // from a standby: asks the upstream to step down
-	FrameCancel   = 'C' // from a standby: withdraws that request
+	FrameCancel   = 'C' // from a standby: withdraws a FrameDemand
 	FrameApprove  = 'P' // to a standby: promote
 	FrameReject   = 'R' // to a standby: the request failed
 	FrameAskConf  = 'Q' // from a standby: send the configuration
 	FrameConf     = 'G' // to a standby: postgresql.conf
-	FrameBarrier  = 'B' // to a main standby: Position of the last record; echoed once it has that record
+	FrameBarrier  = 'B' // to a main standby: Position of the last record; the standby echoes the frame once it has that record
 )
 
 // Identity describes a server.
@@ -45,7 +45,7 @@ type Identity struct {
 	DCF      bool
 	Control  string            // output of pg_controldata
 	HBA      string            // pg_hba.conf, which a full build copies
-	Secure   map[string][]byte `json:",omitempty"` // gs_secure_files, likewise
+	Secure   map[string][]byte `json:",omitempty"` // the contents of gs_secure_files
 }
 
 // Position is a position in the WAL.

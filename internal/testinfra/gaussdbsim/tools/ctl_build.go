@@ -32,7 +32,7 @@ type builder struct {
 	rd       *bufio.Reader
 	source   server.Identity
 	port     int
-	standbys bool // from a standby
+	standbys bool // the build copies from a standby
 }
 
 // message is an error with the real program's text.

@@ -25,7 +25,7 @@ import (
 // connectTime is how long gs_ctl waits for an answer.
 const connectTime = 5 * time.Second
 
-// connect opens a tool session on the database port plus one.
+// connect opens a tool session on the port that follows the database port.
 func (c *ctl) connect(ctx context.Context) (*pgconn.PgConn, error) {
 	p, err := c.dir.ReadPID()
 	if err != nil {
