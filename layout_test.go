@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// The architecture as a test: allowed imports, pure files and coding rules. The checks themselves,
-// with tests that plant a violation of each, are in internal/testinfra/layout.
+// These tests enforce the architecture: allowed imports, pure files and coding rules. The checks
+// themselves, with tests that plant a violation of each, are in internal/testinfra/layout.
 
 package gausskit_test
 
@@ -96,8 +96,8 @@ func arrows() []layout.Arrow {
 	}
 }
 
-// leaves lists the packages that value packages share. They only handle text and have no
-// dependencies.
+// leaves lists the internal packages that are shared by the packages listed in the values function.
+// They only handle text and have no dependencies.
 func leaves() []string { return []string{"internal/enum", "internal/guc", "internal/problem"} }
 
 // free lists the directories with unrestricted imports: nested modules, which SDK users do not
@@ -115,7 +115,7 @@ func values() []string {
 }
 
 // pure lists the files without side effects, as path.Match patterns. They import only the standard
-// library and leaves.
+// library and the packages that the leaves function lists.
 func pure() []string { return []string{"replconn/*.go", "dcf/*.go", "dms/*.go"} }
 
 // decisions lists the decision functions of package ha: a node's next step, and the plan for an
@@ -274,8 +274,8 @@ func TestDecisionsArePure(t *testing.T) {
 	report(t, layout.PureFrom(module, "ha", files, decisions()...))
 }
 
-// TestQuestionsChangeNothing: predicates have no side effects, so the order of operands in a
-// condition does not matter.
+// TestQuestionsChangeNothing checks that predicates have no side effects, so the order of operands
+// in a condition does not matter.
 func TestQuestionsChangeNothing(t *testing.T) {
 	files, _ := tree(t)
 	report(t, layout.Questions(module, "ha", files, asked()...))
@@ -286,7 +286,8 @@ func TestImportArrows(t *testing.T) {
 	report(t, layout.Arrows(module, arrows(), free(), files))
 }
 
-// TestValuesCompileAlone asks the go command what a user would have to compile.
+// TestValuesCompileAlone checks the dependencies of the value packages. It asks the go command
+// which packages a program that imports them would have to compile.
 func TestValuesCompileAlone(t *testing.T) {
 	for _, dir := range values() {
 		deps, err := layout.Deps(t.Context(), ".", dir)
@@ -310,7 +311,7 @@ func TestValuesCompileAlone(t *testing.T) {
 // user of that package.
 func TestLinkedModules(t *testing.T) {
 	const zap, multierr = "go.uber.org/zap", "go.uber.org/multierr"
-	// etcd's client, without its server: only ha/dcs/embedded may link that.
+	// These are the modules of etcd's client. Only ha/dcs/embedded may link etcd's server.
 	etcdClient := []string{"github.com/cenkalti/backoff/v4", "github.com/coreos/go-semver", "github.com/coreos/go-systemd/v22", "github.com/golang/protobuf",
 		"github.com/grpc-ecosystem/grpc-gateway/v2", "go.etcd.io/etcd/api/v3", "go.etcd.io/etcd/client/pkg/v3", "go.etcd.io/etcd/client/v3", multierr, zap,
 		"golang.org/x/net", "golang.org/x/sys", "golang.org/x/text", "google.golang.org/genproto/googleapis/api", "google.golang.org/genproto/googleapis/rpc",

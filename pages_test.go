@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/layout"
 )
 
-// TestTestingPage: docs/testing.md lists exactly the targets of the Makefile, and each variable
-// that it names is used.
+// TestTestingPage checks that docs/testing.md lists exactly the targets of the Makefile, and that
+// each variable named on that page is in use.
 func TestTestingPage(t *testing.T) {
 	page, err := os.ReadFile("docs/testing.md")
 	if err != nil {
@@ -46,7 +46,8 @@ func TestTestingPage(t *testing.T) {
 	}
 }
 
-// TestArbitersOnPages: docs/architecture.md names each arbiter of package ha, and no other.
+// TestArbitersOnPages checks that docs/architecture.md names each arbiter of package ha, and no
+// other.
 func TestArbitersOnPages(t *testing.T) {
 	page, err := os.ReadFile("docs/architecture.md")
 	if err != nil {
@@ -59,7 +60,7 @@ func TestArbitersOnPages(t *testing.T) {
 			continue
 		}
 		for _, m := range regexp.MustCompile(`(?m)^type (\w+Arbiter) struct`).FindAllSubmatch(f.Src, -1) {
-			if name := string(m[1]); name != "databaseArbiter" { // code that two of them share
+			if name := string(m[1]); name != "databaseArbiter" { // code that two arbiters share
 				there = append(there, name)
 			}
 		}
@@ -75,7 +76,8 @@ func TestArbitersOnPages(t *testing.T) {
 	}
 }
 
-// TestFilesOnPages: docs/architecture.md assigns each file of package ha to exactly one subject.
+// TestFilesOnPages checks that docs/architecture.md assigns each file of package ha to exactly one
+// subject.
 func TestFilesOnPages(t *testing.T) {
 	page, err := os.ReadFile("docs/architecture.md")
 	if err != nil {

@@ -99,9 +99,10 @@ var exportedPackages = sync.OnceValues(func() (*exports, error) {
 		e.files[p.ImportPath] = p.Export
 		ours := strings.HasPrefix(p.ImportPath, module+"/")
 		if p.Name == "plan" || strings.Contains(p.ImportPath, "internal/") || !ours && strings.Contains(p.ImportPath, ".") {
-			continue // plan is mostly a variable
+			continue // in the examples, "plan" is usually a variable, not the package
 		}
-		// Of two packages of the module with one name, examples mean the one with the shorter path.
+		// If two packages of the module have the same name, assume that the examples refer to the one
+		// with the shorter import path.
 		taken := e.byName[p.Name]
 		if taken == "" || (ours && (!strings.HasPrefix(taken, module+"/") || len(p.ImportPath) < len(taken))) {
 			e.byName[p.Name] = p.ImportPath
@@ -169,7 +170,8 @@ func (e *exports) check(example string) []error {
 	return found
 }
 
-// TestExamplesAreChecked: what the check of examples reports, and what it ignores.
+// TestExamplesAreChecked verifies which errors the checker for documentation examples reports, and
+// which it ignores.
 func TestExamplesAreChecked(t *testing.T) {
 	packages, err := exportedPackages()
 	if err != nil {
@@ -193,8 +195,9 @@ func TestExamplesAreChecked(t *testing.T) {
 	}
 }
 
-// TestNamesOnPages: names on pages, such as `ha.Config`, `Config.Watchdog` or `opengauss.New`, must
-// exist. A name without a package may belong to any package of the module.
+// TestNamesOnPages checks that the Go identifiers in the documentation exist, such as `ha.Config`,
+// `Config.Watchdog` or `opengauss.New`. A name without a package may belong to any package of the
+// module.
 func TestNamesOnPages(t *testing.T) {
 	packages, err := exportedPackages()
 	if err != nil {

@@ -25,7 +25,7 @@ type Config struct {
 // ConfigOf returns a configuration with these nodes.
 func ConfigOf(nodes ...Node) Config { return Config{Nodes: nodes} }
 
-// Node returns the node with this ID in the server's stream, and whether it exists.
+// Node returns the node with this ID in the stream that openGauss uses, and whether it exists.
 func (c Config) Node(id int) (Node, bool) {
 	i := c.index(ServerStream, id)
 	if i < 0 {

@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/internal/problem"
 )
 
-// ErrInvalid matches, with errors.Is, every [Problem] and every error that holds a list of
-// problems.
+// ErrInvalid is the error that errors.Is finds in every [Problem] and in every error that holds a
+// list of problems.
 var ErrInvalid = errors.New("dcf: invalid value")
 
 // Reason identifies the kind of a problem. Its text form, such as "port-range", is stable and
@@ -157,7 +157,8 @@ func (r Reason) String() string {
 	return fmt.Sprintf("Reason(%d)", uint8(r))
 }
 
-// MarshalText implements [encoding.TextMarshaler] with the code.
+// MarshalText implements [encoding.TextMarshaler]. The text is the reason's code, as returned by
+// String.
 func (r Reason) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
 func (r Reason) text() string {

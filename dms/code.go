@@ -74,7 +74,7 @@ func (c Code) Text() string {
 // Area is the DMS component that an error comes from.
 type Area uint8
 
-// The areas.
+// The DMS components that an error can come from.
 const (
 	AreaUnknown   Area = iota // not a DMS error number
 	AreaCommon                // messages, memory, parameters
@@ -90,7 +90,7 @@ var areaWords = words{{"unknown"}, {"common"}, {"data"}, {"directory"}, {"lock"}
 // String returns the name, for example "reform".
 func (a Area) String() string { return areaWords.name("Area", int(a)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the name.
+// MarshalText implements [encoding.TextMarshaler]. The text is the name of the area.
 func (a Area) MarshalText() ([]byte, error) { return areaWords.marshal("area", int(a)) }
 
 // Area returns the DMS component that the number belongs to, based on its range (dms_error.h).

@@ -3,7 +3,7 @@
 
 package dms
 
-// The error numbers of DMS (dms_error.h), named as there.
+// The DMS error numbers. Their names are taken from dms_error.h.
 const (
 	CodeSecurecCheckFail                    Code = 10001 // a bounded copy of memory or text failed
 	CodeCommonMsgAck                        Code = 10002 // a peer answered with an error

@@ -12,10 +12,10 @@ import (
 )
 
 // Rebuild is the inverse of [Mesh.Settings]. It reconstructs the cluster from the settings of all
-// servers, and lists the problems in each server's settings for a release and the conflicts between
-// them: the same ID on two servers, a server missing from another's URL, URLs that disagree about
-// an instance, and differing parameters that must or should be equal. If all problems are only
-// advice, the settings describe one cluster.
+// servers, and checks each server's settings against release r. It also reports conflicts between
+// servers: two servers have the same ID, a server is missing from another's URL, URLs disagree
+// about an instance, or a parameter differs although it must or should be equal. If all problems
+// are only advice, the settings describe one cluster.
 //
 // If the URLs differ, Rebuild uses the most common one, or the earliest in a tie. A listed instance
 // whose settings were not provided becomes a member without a name or socket.
@@ -127,8 +127,8 @@ func (b *rebuilder) unseen() {
 	}
 }
 
-// params finds differing parameters that must or should be equal. The most common value is the
-// reference.
+// params finds parameters that differ between servers although they must or should be equal. The
+// most common value is the reference.
 func (b *rebuilder) params() {
 	for p := range Params(b.release) {
 		if p.Scope != ScopeEqual && p.Scope != ScopeAlike || p.Kind == KindURL || len(b.configs) == 0 {

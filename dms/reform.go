@@ -63,7 +63,8 @@ func ReformTypeOf(number int) ReformType {
 	return ReformType(number + 1)
 }
 
-// Number returns the library's number of the type, and false when it has none.
+// Number returns the number that the DMS library uses for this reform type. It returns false if the
+// library has no number for the type.
 func (t ReformType) Number() (int, bool) {
 	if t == ReformUnknown || !reformTypeWords.has(int(t)) {
 		return 0, false
@@ -83,7 +84,7 @@ func ParseReformType(s string) (ReformType, error) {
 // String returns the name, for example "opengauss-failover".
 func (t ReformType) String() string { return reformTypeWords.name("ReformType", int(t)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the name.
+// MarshalText implements [encoding.TextMarshaler]. The text is the name of the reform type.
 func (t ReformType) MarshalText() ([]byte, error) {
 	return reformTypeWords.marshal("type of reform", int(t))
 }

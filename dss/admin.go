@@ -17,8 +17,8 @@ import (
 // Switch makes this instance the master. Releases up to and including 7.0.0-RC2 lack this command,
 // and the error then matches [errors.ErrUnsupported]; use [Client.SetMaster] instead. Both servers
 // must be running. If the master is down, release its lock instead. Switch returns the resulting
-// status. If another instance is still the master, which dsscmd does not treat as a failure, the
-// error matches [ErrNotMaster].
+// status. If another instance is still the master afterwards, dsscmd reports success, but Switch
+// returns an error that matches [ErrNotMaster].
 func (c Cmd) Switch(ctx context.Context) (Status, error) {
 	s, err := output(ParseSwitch)(c.run(ctx, mutating, nil, "switch", c.client()...))
 	if err == nil && s.Master != s.Instance {
@@ -86,10 +86,10 @@ func (c Cmd) GetCfg(ctx context.Context, name string) (string, error) {
 // Scope specifies where setcfg changes a parameter.
 type Scope string
 
-// The scopes.
+// The scopes in which a parameter can be changed.
 const (
 	ScopeMemory Scope = "memory" // in the running server
-	ScopeFile   Scope = "pfile"  // in its dss_inst.ini, which is rewritten
+	ScopeFile   Scope = "pfile"  // in the server's dss_inst.ini, which is rewritten
 	ScopeBoth   Scope = "both"
 )
 

@@ -55,7 +55,7 @@ type LogLine struct {
 // LogLevel is the severity of a line in the library's log.
 type LogLevel uint8
 
-// The levels.
+// The log levels.
 const (
 	LogError LogLevel = iota
 	LogWarning
@@ -73,11 +73,12 @@ type ClientConfig struct {
 	// Server is the server's address: "UDS:" followed by the path of its socket. Either Server or
 	// Home is required.
 	Server string
-	// Home is the DSS_HOME of the instance. An empty Server is derived from LSNR_PATH in the
-	// instance's dss_inst.ini, and an empty VolumeGroups is read from its dss_vg_conf.ini.
+	// Home is the DSS_HOME of the instance. If the Server field is empty, it is derived from LSNR_PATH
+	// in the instance's dss_inst.ini. If VolumeGroups is empty, it is read from the instance's
+	// dss_vg_conf.ini.
 	Home string
-	// VolumeGroups are the names, without "+", that [Client.FS] shows in its root. The library
-	// cannot list them.
+	// VolumeGroups lists the volume groups that [Client.FS] shows in its root directory. Write the
+	// names without the leading "+". The library cannot list them.
 	VolumeGroups []string
 	// Library is the path of libdssapi.so, or a file name to search for in GAUSSHOME/lib and then
 	// in the linker's search path. Empty means libdssapi.so.

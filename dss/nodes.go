@@ -166,7 +166,7 @@ func (n Nodes) String() string {
 	return b.String()
 }
 
-// MarshalText implements [encoding.TextMarshaler] with the form of String.
+// MarshalText implements [encoding.TextMarshaler]. It returns the same text as String.
 func (n Nodes) MarshalText() ([]byte, error) { return []byte(n.String()), nil }
 
 // UnmarshalText implements [encoding.TextUnmarshaler] with [ParseNodes].
@@ -178,7 +178,7 @@ func (n *Nodes) UnmarshalText(text []byte) error {
 	return err
 }
 
-// Get returns the instance with an id.
+// Get returns the instance with the given ID.
 func (n Nodes) Get(id int) (Instance, bool) {
 	i := slices.IndexFunc(n, func(inst Instance) bool { return inst.ID == id })
 	if i < 0 {
@@ -214,9 +214,9 @@ func (n Nodes) contiguous() bool {
 	return true
 }
 
-// CheckChange reports what would prevent a running server (7.0.0-RC1 or later) from replacing n
-// with next. The list must not shrink, its IDs must be 0 to n-1, and the text must not be too long.
-// An instance's address may change.
+// CheckChange reports what would prevent a running server (7.0.0-RC1 or later) from replacing its
+// current list, n, with the list next. The list must not shrink, its IDs must be consecutive from
+// 0, and the text must not be too long. An instance's address may change.
 func (n Nodes) CheckChange(next Nodes) Problems {
 	text := next.String()
 	found := LintNodes(text)

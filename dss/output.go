@@ -24,7 +24,7 @@ type OutputError struct {
 	Reason string // what was expected
 }
 
-// Error returns verb, line and what was expected.
+// Error returns a message with the subcommand, the offending line and the expected content.
 func (e *OutputError) Error() string {
 	if e.Line == 0 {
 		return fmt.Sprintf("dss: output of %s: %s", e.Verb, e.Reason)
@@ -215,7 +215,7 @@ func ParseSwitch(text string) (Status, error) {
 }
 
 // ParseCfg parses the output of "dsscmd getcfg" or setcfg. An empty value, which
-// dsscmd prints as "(null)", is "".
+// dsscmd prints as "(null)", is returned as "".
 func ParseCfg(text string) (name, value string, err error) {
 	rest := strings.TrimSpace(text)
 	get, ok := strings.CutPrefix(rest, "Succeed to get cfg, name is ")
@@ -323,7 +323,7 @@ func ParseFind(text string) ([]string, error) {
 // Measure is the unit of a printed size, as option -m of dsscmd names it.
 type Measure byte
 
-// The units.
+// The units in which dsscmd prints sizes.
 const (
 	MeasureBytes Measure = 'B'
 	MeasureKiB   Measure = 'K'
@@ -332,7 +332,7 @@ const (
 	MeasureTiB   Measure = 'T'
 )
 
-// String returns the letter.
+// String returns the letter that stands for the unit.
 func (m Measure) String() string { return string(rune(m)) }
 
 // measured parses a size. Sizes are printed with five decimal places, so they are rounded in units

@@ -20,7 +20,8 @@ type Struct struct {
 	Fields []StructField
 }
 
-// StructField is a value, or a structure when Struct is not nil.
+// StructField is one field of a [Struct]. It holds a nested structure if its Struct field is not
+// nil, and a plain value otherwise.
 type StructField struct {
 	Name   string
 	Value  string
@@ -60,7 +61,8 @@ func ParseStruct(text string) (*Struct, error) {
 	return nil, &OutputError{Verb: verb, Reason: "want a structure"}
 }
 
-// Get returns a value by its path from s, "fs_block_root.free.count" for instance.
+// Get returns the value of the field at the given path. The path is relative to s, for example
+// "fs_block_root.free.count".
 func (s *Struct) Get(path string) (string, bool) {
 	name, rest, deeper := strings.Cut(path, ".")
 	for _, f := range s.Fields {
@@ -75,7 +77,8 @@ func (s *Struct) Get(path string) (string, bool) {
 	return "", false
 }
 
-// Uint returns a number by its path from s. The error matches [ErrOutput].
+// Uint returns the numeric field at the given path, which is relative to s. The error matches
+// [ErrOutput].
 func (s *Struct) Uint(path string) (uint64, error) {
 	text, ok := s.Get(path)
 	if !ok {
@@ -122,7 +125,7 @@ type VGHeader struct {
 	FTBackupOffset  uint64
 }
 
-// VGHeader reads the structure vg_header. loc is the time zone of the machine
+// VGHeader reads the structure vg_header. The loc argument is the time zone of the machine
 // that printed it. The error matches [ErrOutput].
 func (s *Struct) VGHeader(loc *time.Location) (VGHeader, error) {
 	r := structReader{s: s, want: "vg_header"}

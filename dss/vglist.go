@@ -21,15 +21,15 @@ type Space struct {
 	Volumes     []Volume
 }
 
-// Volume is one volume of a group. Its used space counts whole areas, so the sum over the volumes
-// differs from the group's.
+// Volume is one volume of a group. Its used space counts whole areas, so the total for all volumes
+// differs from the used space that is reported for the group.
 type Volume struct {
 	Path             string
 	Size, Free, Used int64
 }
 
-// ParseSpace parses the output of "dsscmd lsvg" in table (-t t) or detailed (-t d) form. m is the
-// unit given with option -m, or [MeasureBytes] without that option.
+// ParseSpace parses the output of "dsscmd lsvg" in table (-t t) or detailed (-t d) form. The
+// argument m is the unit given with option -m, or [MeasureBytes] without that option.
 //
 // Before 7.0.0-RC1, the table has room for names of 13 characters. A longer name runs into the next
 // column, and the output is rejected if the two cannot be separated. The detailed form does not

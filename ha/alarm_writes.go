@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// How a manager detects that clients cannot commit. Nothing here influences a decision
-// about roles: the result is only a warning.
+// This file implements how a manager detects that clients cannot commit. Nothing here influences a
+// decision about roles: the result is only a warning.
 
 const (
 	// blockedAfter is how long commits must be blocked before the alarm is raised. A
@@ -32,14 +32,16 @@ type CommitMemory struct {
 	// FailingSince is when the primary was first seen unable to commit, or when the
 	// cluster was first seen without a primary.
 	FailingSince Instant `json:"failingSince,omitempty"`
-	// Unconfirmed is a position that the primary had reached at UnconfirmedSince and that
-	// too few synchronous standbys have confirmed.
+	// Unconfirmed is a WAL position that is still waiting for confirmation from enough synchronous
+	// standbys. The primary had reached this position at the time UnconfirmedSince.
 	Unconfirmed      LSN     `json:"unconfirmed,omitempty"`
 	UnconfirmedSince Instant `json:"unconfirmedSince,omitempty"`
-	// Waiting is [Observation].WaitingCommit, first seen at WaitingSince.
+	// Waiting holds the value of [Observation].WaitingCommit. WaitingSince is the time at which that
+	// value was first observed.
 	Waiting      string  `json:"waiting,omitempty"`
 	WaitingSince Instant `json:"waitingSince,omitempty"`
-	// Replicated is true once this manager has seen its server stream, or have enough standbys.
+	// Replicated is true once this manager has seen replication work: its server was either streaming
+	// as a standby, or had enough standbys as the primary.
 	Replicated bool `json:"replicated,omitempty"`
 }
 
@@ -98,7 +100,7 @@ func (d *decider) lacksPrimary() bool {
 		return false
 	}
 	if needsPromises(c) && c.Reign.Promoted {
-		return suspected(c) // without a lease it is still primary while its standbys follow it
+		return suspected(c) // a primary without a lease keeps its role while its standbys follow it
 	}
 	return (c.GrantRev == 0 && d.leader() == nil) || !c.Reign.Promoted
 }
@@ -121,7 +123,8 @@ func (d *decider) checkCommits() string {
 	if waits && m.UnconfirmedSince == 0 && !covered(o.Sync, o.Receivers, o.LSN) {
 		m.Unconfirmed, m.UnconfirmedSince = o.LSN, v.ObsBegan
 	}
-	// A commit that waited for another cause may still be reported once that cause is gone.
+	// If commits were blocked for another reason, the engine may still report a waiting commit after
+	// that problem is resolved.
 	otherCause := m.FailingSince != 0 || (m.UnconfirmedSince != 0 && v.ObsBegan.Sub(m.UnconfirmedSince) >= blockedAfter)
 	if otherCause || o.WaitingCommit != m.Waiting {
 		m.Waiting, m.WaitingSince = o.WaitingCommit, 0
@@ -130,8 +133,8 @@ func (d *decider) checkCommits() string {
 
 	// Only an observation proves that a condition has lasted.
 	lasted := m.since() != 0 && v.ObsBegan.Sub(m.since()) >= blockedAfter
-	// A manager that has just started cannot know how long the standbys have been missing, as
-	// after a power failure, so it allows them no time to reconnect.
+	// A manager that has just started, for example after a power failure, cannot know how long the
+	// standbys have been missing. It therefore gives them no grace period to reconnect.
 	m.Replicated = m.Replicated || (serving && streamingStandbys(o) >= o.Sync.K)
 	immediate := serving && (confirmed || !m.Replicated)
 	if !lasted && !immediate {
@@ -249,9 +252,9 @@ func (m *Member) standbyState() string {
 	return "is not connected or is catching up"
 }
 
-// WritesBlocked returns the worst alarm that says that clients cannot commit. It can be
-// active while Writable is true: a server that waits for a synchronous standby accepts
-// writes but acknowledges none. A standby cluster never reports it.
+// WritesBlocked returns the most severe of the alarms which indicate that clients cannot commit.
+// Such an alarm can be active while Writable is true: a server that waits for a synchronous standby
+// accepts writes but acknowledges none. A standby cluster never reports such an alarm.
 func (s ClusterStatus) WritesBlocked() (Alarm, bool) {
 	for _, a := range s.ActiveAlarms() {
 		if kind, _ := a.Code.kind(); kind.blocks {
@@ -261,7 +264,7 @@ func (s ClusterStatus) WritesBlocked() (Alarm, bool) {
 	return Alarm{}, false
 }
 
-// writeAlarms adds the alarm that says why clients cannot commit, if they cannot.
+// writeAlarms adds an alarm if clients cannot commit. The alarm gives the reason.
 func (s *ClusterStatus) writeAlarms(l *alarmList) {
 	holder := s.member(cmp.Or(s.Primary, s.Reign.Holder))
 	switch {
@@ -327,8 +330,8 @@ func (s *ClusterStatus) starting() bool {
 	})
 }
 
-// servedByStandbys reports whether enough standbys stream from the primary of a quorum
-// term to confirm its commits. Such a primary needs neither its lease nor its manager.
+// servedByStandbys reports whether enough standbys stream from the primary in quorum mode to
+// confirm its commits. Such a primary needs neither its lease nor its manager.
 func (s *ClusterStatus) servedByStandbys() bool {
 	if !s.Reign.Quorum || !s.Reign.Promoted || s.Reign.Released {
 		return false
@@ -375,7 +378,8 @@ func (s *ClusterStatus) noPrimaryCause() string {
 	return last + s.electionProblem()
 }
 
-// electionProblem returns what a member says about the election, as a clause, or "".
+// electionProblem returns the election problem that a member has reported, worded as a clause. It
+// returns "" if there is none.
 func (s *ClusterStatus) electionProblem() string {
 	for i := range s.Members {
 		if st := &s.Members[i].Status; st.State == StateElecting && st.Problem != "" {
@@ -392,9 +396,9 @@ func (s *ClusterStatus) member(name MemberID) *MemberReport {
 	return nil
 }
 
-// holdProblem returns the problem of an election that is on hold. The first election of a new
-// cluster has no candidate until the founding member has published its status; that wait is not
-// reported as a problem.
+// holdProblem returns the problem to report for an election that is on hold. The first election of
+// a new cluster has no candidate until the founding member has published its status; that wait is
+// not reported as a problem.
 func (d *decider) holdProblem(h Hold) string {
 	first := d.in.Self.Monitors && d.c.Reign.Term == 0
 	if first && h == HoldNoCandidate && !d.reached(d.m.FreeSince.Add(d.set.RejoinAfter)) {

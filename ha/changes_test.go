@@ -75,8 +75,8 @@ func TestRollBackIsChecked(t *testing.T) {
 	}
 }
 
-// TestSettingsThatShrink checks that a holder keeps to its current lease, whatever the new settings
-// are: its deadline does not move, and its stops and renewals fit.
+// TestSettingsThatShrink checks that the grant holder honours its current lease after the settings
+// change. Its deadline must not move, and its stops and renewals must still fit within that lease.
 func TestSettingsThatShrink(t *testing.T) {
 	for name, set := range map[string]ha.Settings{
 		"as it was": {}, "TTL": {TTL: 500 * time.Millisecond}, "a longer TTL": {TTL: time.Hour}, "Margin": {Margin: 100 * time.Millisecond, StopLimit: time.Millisecond},
@@ -97,7 +97,7 @@ func TestSettingsThatShrink(t *testing.T) {
 				in.Machine.RenewAt = in.Now
 				return in
 			}
-			const ttl, margin = 5 * time.Second, time.Second // of the current lease
+			const ttl, margin = 5 * time.Second, time.Second // the values that apply to the current lease
 			d := ha.Decide(input(ttl - margin - 1))
 			if d.To != ha.StatePrimary || d.Machine.LeaseTTL != ttl || d.Machine.LeaseMargin != margin {
 				t.Errorf("%v with a lease of %v, margin %v", d.To, d.Machine.LeaseTTL, d.Machine.LeaseMargin)

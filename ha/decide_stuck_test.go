@@ -10,9 +10,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestStandbyThatOnlySeemsToStream checks that a member is rejoined even if its receiver keeps
-// connecting and being rejected, because its WAL diverged at an earlier fork. A member whose WAL
-// grows is not rejoined.
+// TestStandbyThatOnlySeemsToStream covers a standby whose WAL diverged at an earlier fork, so that
+// its receiver keeps connecting and being rejected. That standby must be rejoined. A member whose
+// WAL grows is not rejoined.
 func TestStandbyThatOnlySeemsToStream(t *testing.T) {
 	for _, x := range []struct {
 		grows bool

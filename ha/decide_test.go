@@ -140,8 +140,8 @@ func randomObservation(r *rand.Rand) ha.Observation {
 	return o
 }
 
-// TestDecideKeepsItsRules checks on random inputs what the safety argument assumes of every
-// decision.
+// TestDecideKeepsItsRules uses random inputs to check that every decision obeys the rules on which
+// the safety argument relies.
 func TestDecideKeepsItsRules(t *testing.T) {
 	r, shadows, groups, storages := rand.New(rand.NewPCG(1, 2)), rand.New(rand.NewPCG(7, 8)), rand.New(rand.NewPCG(9, 10)), rand.New(rand.NewPCG(11, 12))
 	sources, safes := rand.New(rand.NewPCG(13, 14)), rand.New(rand.NewPCG(15, 16))
@@ -201,8 +201,8 @@ func TestDecideKeepsItsRules(t *testing.T) {
 	}
 }
 
-// text returns an input as JSON. It does so only for some cases, because that takes longer than the
-// decision.
+// text returns an input as JSON. It does so only for some cases, because encoding takes longer than
+// the decision.
 func text(in *ha.Input, i int) string {
 	if i%100 != 0 {
 		return ""
@@ -265,7 +265,7 @@ func mayWrite(in *ha.Input, d *ha.Decision, a *ha.Action) error {
 	return nil
 }
 
-// TestRecordsReplay checks that a record leads to the same decision after a JSON round trip.
+// TestRecordsReplay checks that a recorded input leads to the same decision after a JSON round trip.
 func TestRecordsReplay(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	for i := range 300 {
@@ -308,7 +308,8 @@ func TestReplayNoticesADifference(t *testing.T) {
 }
 
 // TestStoredRecords replays the records in testdata, one for each important kind of decision. An
-// earlier build wrote them, so any change of behaviour or format shows. -update rewrites them.
+// earlier build wrote them, so the test detects any change of behaviour or format. The -update flag
+// rewrites the records.
 func TestStoredRecords(t *testing.T) {
 	inputs := map[string]*ha.Input{
 		"idle-primary": idlePrimary(), "idle-standby": idleStandby(), "election": election(), "deadline": deadline(),
@@ -341,8 +342,8 @@ func TestStoredRecords(t *testing.T) {
 	}
 }
 
-// TestRecordsHoldPlainData checks that everything in a record survives JSON, except the policy,
-// which its owner sets again.
+// TestRecordsHoldPlainData checks that everything in a record survives a JSON round trip. The
+// exception is the policy, which the caller must set again.
 func TestRecordsHoldPlainData(t *testing.T) {
 	var walk func(path string, typ reflect.Type)
 	seen := map[reflect.Type]bool{}

@@ -18,8 +18,8 @@ import (
 //
 // A manager may call Observe at any time, even while another method is running. It calls the other
 // methods one at a time, with one exception: Stop may be called while a method whose context has
-// just been cancelled is still running. Stop must then win: once it has returned nil, no earlier
-// call may start the server again.
+// just been cancelled is still running. Stop must then take precedence: once Stop has returned nil,
+// no earlier call may start the server again.
 //
 // All methods must return soon after ctx is done. A method that cannot determine whether its change
 // took effect returns an error for which [Uncertain] is true. hatest.TestEngine checks this
@@ -31,12 +31,11 @@ type Engine interface {
 	// an error.
 	Observe(ctx context.Context) (Observation, error)
 
-	// Start starts the server in spec.Mode and returns when it responds. For a standby, that is
-	// when it accepts connections or, if that takes longer, when recovery is in progress. The
-	// previous role of the data must not matter, except that a former primary may start as a
-	// standby only if it is not ahead of its upstream; an engine that can detect this returns
-	// ErrNeedsRejoin. If the server is already running, Start returns nil for the same mode and
-	// ErrWrongMode for another.
+	// Start starts the server in spec.Mode and returns when it responds. For a standby, Start returns
+	// as soon as the server accepts connections or is performing recovery. The previous role of the
+	// data must not matter, except that a former primary may start as a standby only if it is not
+	// ahead of its upstream; an engine that can detect this returns ErrNeedsRejoin. If the server is
+	// already running, Start returns nil for the same mode and ErrWrongMode for another.
 	Start(ctx context.Context, spec StartSpec) error
 
 	// Stop stops the server and returns once none of its processes can accept or acknowledge
@@ -59,11 +58,12 @@ type Engine interface {
 	Detach(ctx context.Context) error
 
 	// Rejoin turns this member's data into a standby of upstream, whatever its previous role, and
-	// starts the server. In order of preference it follows, rewinds, or copies upstream's data.
-	// Unless spec.NoCopy is set, Rejoin also copies into an empty data directory, and over a
-	// different database that is marked Unserved. Any other data of a different database is rejected
-	// and left untouched, regardless of spec. After an interrupted Rejoin, Observe reports
-	// DataBroken until a Rejoin succeeds.
+	// starts the server. If possible, the server simply follows the upstream. Otherwise Rejoin rewinds
+	// the data or, as a last resort, copies the upstream's data. Unless spec.NoCopy is set, Rejoin
+	// also makes a copy if the data directory is empty or holds a different database that is marked
+	// Unserved. If the directory holds a different database without that mark, Rejoin fails and leaves
+	// the data untouched, regardless of spec. After an interrupted Rejoin, Observe reports DataBroken
+	// until a Rejoin succeeds.
 	Rejoin(ctx context.Context, spec RejoinSpec) error
 }
 
@@ -78,8 +78,8 @@ type (
 		Init(ctx context.Context) error
 	}
 
-	// SyncSetter changes the synchronous set of a running primary and returns when it is in effect.
-	// Engines without it support only asynchronous replication.
+	// SyncSetter changes the synchronous set of a running primary and returns when the new set is in
+	// effect. Engines that do not implement this interface support only asynchronous replication.
 	SyncSetter interface {
 		SetSync(ctx context.Context, sync SyncSet) error
 	}
@@ -108,11 +108,11 @@ type (
 
 	// RefusalAsker checks whether another member's server rejects this one, by logging in as the WAL
 	// receiver does. It returns nil only if that server rejected the login because of the role, the
-	// password or its access rules, which shows that it is neither starting nor stopping. Otherwise
-	// it returns an error, even if the login succeeded. The shared result is true if the cause is in
-	// the replicated data, so that this member's own server would also reject the login. A standby
-	// in quorum mode runs this check when its stream has ended, because a rejection proves that the
-	// primary is running.
+	// password or its access rules. Such a rejection shows that the server is neither starting nor
+	// stopping. In all other cases the check returns an error, even if the login succeeded. The shared
+	// result is true if the cause is in the replicated data, so that this member's own server would
+	// also reject the login. A standby in quorum mode runs this check when its stream has ended,
+	// because a rejection proves that the primary is running.
 	RefusalAsker interface {
 		AskRefusal(ctx context.Context, peer Upstream) (shared bool, err error)
 	}
@@ -134,17 +134,17 @@ type (
 	}
 
 	// ServerTaker takes over servers that another tool has configured for a standby cluster.
-	// TakesOver reports whether the engine honours Upstream.TakeOver, which is never set for other
-	// engines. The answer must not change. A wrapper returns the answer of the engine that it
-	// wraps.
+	// TakesOver reports whether the engine honours Upstream.TakeOver. The manager sets that field only
+	// for engines that honour it. The answer must not change. A wrapper returns the answer of the
+	// engine that it wraps.
 	ServerTaker interface {
 		TakesOver() bool
 	}
 
-	// NameQualifier is an engine whose standbys can use qualified names. No other replication client
-	// has such a name by accident, so no other client is counted as a synchronous standby. A standby
-	// uses a qualified name only if its own engine and the primary's both support it; see
-	// Upstream.Qualified and SyncSet.Qualified. The answer must not change.
+	// NameQualifier is an engine whose standbys can use qualified names. Another replication client
+	// cannot have such a name by accident, so no other client is counted as a synchronous standby. A
+	// standby uses a qualified name only if its own engine and the primary's both support it; see
+	// Upstream.Qualified and SyncSet.Qualified. QualifiesNames must always return the same result.
 	NameQualifier interface {
 		QualifiesNames() bool
 	}
@@ -168,8 +168,8 @@ var (
 	ErrClaimed = errors.New("ha: engine: data directory is managed by another process")
 )
 
-// Uncertain reports whether the action that failed with err may have taken effect, or still may. A
-// cancelled or expired context makes any action uncertain.
+// Uncertain reports whether the action that failed with err may have taken effect, or may still
+// take effect later. A cancelled or expired context makes any action uncertain.
 func Uncertain(err error) bool {
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
 		return true
@@ -223,72 +223,74 @@ type Observation struct {
 	Untaken bool `json:"untaken,omitempty"`
 
 	// LSN is the end of the WAL that would survive a crash: written by a primary, or received and
-	// flushed by a standby. For a stopped server it is the position that the control file proves.
-	// Applied is a standby's replay position.
+	// flushed by a standby. For a stopped server it is the position that the WAL is known to have
+	// reached, according to the control file. Applied is a standby's replay position.
 	LSN     LSN `json:"lsn"`
 	Applied LSN `json:"applied"`
 	// TimelineStart is where a primary's timeline begins, or 0 if unknown.
 	TimelineStart LSN `json:"timelineStart,omitempty"`
 	// Recovering is true until a started server has read its own WAL to the end. Until then, LSN is
-	// lower than the position that the server really has and may already have confirmed. A primary
-	// does not respond during crash recovery.
+	// too low: the server really has more WAL, and may already have confirmed that WAL to its
+	// upstream. A primary does not respond during crash recovery.
 	Recovering bool `json:"recovering,omitempty"`
 	// Unfit explains why the running server could not become primary now, for example because
 	// replay is paused or max_connections is lower than its WAL requires. It is empty if no
 	// obstacle is known.
 	Unfit string `json:"unfit,omitempty"`
-	// NeedsRestart is true if a standby receives WAL but cannot apply it until it is restarted,
-	// which Rejoin does.
+	// NeedsRestart is true if a standby receives WAL but cannot apply it until the server is
+	// restarted. Rejoin performs that restart.
 	NeedsRestart bool `json:"needsRestart,omitempty"`
 	// Closed is true if the server responds on open sessions but has accepted no new session for
 	// several seconds. Rejections because of too many clients do not count. After Settings.HangLimit
-	// the manager treats it as hung.
+	// the manager treats the server as hung.
 	Closed bool `json:"closed,omitempty"`
 	// NeedsSetUp says that the engine has not configured this running primary yet, or
 	// cannot read its synchronous set. The manager then calls SetSync, even with K of 0.
 	NeedsSetUp bool `json:"needsSetUp,omitempty"`
 	// Unconfirmed is true if the primary may have acknowledged commits without confirmation from the
-	// standbys in Sync. While it is set the manager obeys its lease, and a failover is not recorded
-	// as safe. Warnings has the reason.
+	// standbys in Sync. While it is set the primary may accept writes only as long as its lease is
+	// valid, and a failover is not recorded as safe. The Warnings field gives the reason.
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
 	// Qualified says that a standby uses its qualified name; see [NameQualifier].
 	Qualified bool `json:"qualified,omitempty"`
 	// Patience is the Upstream.Patience value in effect on a standby, which may be the engine's
-	// default. It is 0 if unknown. If it exceeds Settings.SuspectAfter, the manager does not use
-	// Silent to suspect the upstream, and calls Follow again.
+	// default. It is 0 if unknown. If it exceeds Settings.SuspectAfter, the manager ignores the Silent
+	// field when it decides whether the upstream has failed. It also calls Follow again.
 	Patience time.Duration `json:"patience,omitempty"`
 
 	Upstream  MemberID `json:"upstream,omitempty"` // configured upstream
-	Address   string   `json:"address,omitempty"`  // address of that upstream, as configured
+	Address   string   `json:"address,omitempty"`  // address of the upstream, as configured
 	Alias     MemberID `json:"alias,omitempty"`    // the standby's name at the upstream, if not its member name
 	Streaming bool     `json:"streaming"`          // WAL arrives from the upstream
-	// Silent is the time since the last message from the upstream, while the standby streams or
-	// after a watched stream has ended. It is 0 if unknown.
+	// Silent is the time since the last message from the upstream. It is reported while the standby is
+	// streaming and, if Watched is true, also after the stream has ended. It is 0 if unknown.
 	Silent time.Duration `json:"silent,omitempty"`
 	// Watched is true if the engine signals ([Notifier]) as soon as the stream ends, so the manager
 	// need not poll for that.
 	Watched bool `json:"watched,omitempty"`
 	// Alarm is how long a watched stream must be silent before the engine signals the manager. It is
-	// 0 if the manager has to poll, or if the stream has already been silent that long. It is 1 ns
-	// if Silent is always 0 while streaming, so that polling is useless.
+	// 0 if the manager has to poll, or if the stream has already been silent that long. The special
+	// value 1 ns means that polling is useless, because the Silent field is always 0 while the standby
+	// streams.
 	Alarm     time.Duration `json:"alarm,omitempty"`
 	Sync      SyncSet       `json:"sync"` // synchronous set in effect on a primary
 	Receivers []Receiver    `json:"receivers,omitempty"`
-	// Hears is true if Receiver.Silent is never an underestimate: the standby was connected and
-	// sent a message within that time. If an engine leaves it false, a new primary waits longer
-	// before it reports that it takes writes.
+	// Hears is true if Receiver.Silent is never an underestimate, that is, if the standby really was
+	// connected and sent a message within the reported time. If an engine leaves Hears false, a new
+	// primary waits longer before it reports that it takes writes.
 	Hears bool `json:"hears,omitempty"`
 
 	PendingRestart bool `json:"pendingRestart,omitempty"` // a changed setting requires a restart
 	// Capacity holds the server's limits, or zero if unknown. Configured holds the limits in its
-	// configuration files, if they differ; applying them requires a restart. KeepsRoom is true if a
-	// restart is not enough, because this standby's WAL was written with higher limits.
+	// configuration files, if they differ from Capacity; applying the configured limits requires a
+	// restart. KeepsRoom is true if a restart is not enough, because this standby's WAL was written
+	// with higher limits.
 	Capacity   Capacity `json:"capacity,omitzero"`
 	Configured Capacity `json:"configured,omitzero"`
 	KeepsRoom  bool     `json:"keepsRoom,omitempty"`
 
-	// LogicalSlots are the names of the logical replication slots that subscribers can use
-	// when this server is the primary, sorted and separated by spaces.
+	// LogicalSlots lists the logical replication slots that subscribers can use when this server is
+	// the primary. The names are sorted and separated by spaces.
 	LogicalSlots string `json:"logicalSlots,omitempty"`
 	// Admits lists the hosts that are configured to replicate from this server, separated by
 	// spaces. It is empty if the engine keeps no such list.
@@ -303,7 +305,8 @@ type Observation struct {
 	// member unfit. A warning is cleared when an observation no longer has it.
 	Warnings Warnings `json:"warnings,omitzero"`
 	// WritesRefused says why a primary that is Writable rejects its clients' writes, for
-	// example because sessions start read-only. It only raises [AlarmWritesBlocked].
+	// example because sessions start read-only. The field's only effect is to raise
+	// [AlarmWritesBlocked].
 	WritesRefused string `json:"writesRefused,omitempty"`
 	// WaitingCommit identifies the commit that has waited longest for synchronous standbys. The
 	// manager only checks whether the value changes between observations. It is empty if no commit
@@ -349,8 +352,9 @@ type Receiver struct {
 type SyncSet struct {
 	K       int        `json:"k"`
 	Members []MemberID `json:"members,omitempty"`
-	// Qualified is the sorted list of the Members that count only under their qualified names; see
-	// [NameQualifier]. The others count only under their plain names.
+	// Qualified is the sorted list of the Members that must connect with their qualified names to
+	// count as synchronous standbys; see [NameQualifier]. The other members must connect with their
+	// plain names.
 	Qualified []MemberID `json:"qualified,omitempty"`
 }
 
@@ -385,13 +389,14 @@ type Upstream struct {
 	// Observation.Silent stays well below Patience while the upstream is alive.
 	Patience time.Duration `json:"patience,omitempty"`
 	// As is the name that the standby uses at the upstream, if it differs from the member name. For
-	// a server of another cluster it is "cluster/member". That is not a valid member name, so it
-	// never counts for that cluster's synchronous set.
+	// a server of another cluster it is "cluster/member". Because this form is not a valid member
+	// name, the standby never counts toward that cluster's synchronous set.
 	As string `json:"as,omitempty"`
 	// TakeOver allows the engine to take over a server that another tool has configured for a
 	// standby cluster ([Observation].Untaken). It is set if the records show that this is a standby
-	// cluster, or that it was promoted to replace its partner. Without it, such a server is left
-	// unchanged. It is set only for a [ServerTaker], even in an otherwise empty Upstream.
+	// cluster, or that it was promoted to replace its partner. If TakeOver is false, the engine leaves
+	// such a server unchanged. The manager sets the field only if the engine is a [ServerTaker], and
+	// may set it when all other fields are empty.
 	TakeOver bool `json:"takeOver,omitempty"`
 	// Qualified asks the standby to use its qualified name; see [NameQualifier].
 	Qualified bool `json:"qualified,omitempty"`
@@ -422,7 +427,7 @@ func (m *StartMode) UnmarshalText(text []byte) error {
 // StartSpec holds the parameters of Engine.Start.
 type StartSpec struct {
 	Mode     StartMode `json:"mode"`
-	Upstream Upstream  `json:"upstream"` // for a standby; the zero value waits for a Follow
+	Upstream Upstream  `json:"upstream"` // for a standby; if zero, the standby waits for a call to Follow
 	Term     Term      `json:"term"`     // for a primary: the term it is started in
 	Sync     SyncSet   `json:"sync"`     // for a primary: the synchronous set to apply before the first write
 	// Timeline applies only to a standby. It is the timeline of the cluster's last primary according
@@ -459,8 +464,8 @@ func (m *StopMode) UnmarshalText(text []byte) error { return unmarshalName(m, st
 type PromoteSpec struct {
 	Term Term `json:"term"` // the new primary's term; stored by engines that support terms
 	// Timeline is the number to use for the new timeline, provided that it is higher than every
-	// timeline that this member knows. No other promotion in the cluster uses it. With 0 the engine
-	// chooses.
+	// timeline that this member knows. No other promotion in the cluster uses this number. If it is 0,
+	// the engine chooses a number.
 	Timeline uint32  `json:"timeline,omitempty"`
 	Sync     SyncSet `json:"sync"` // synchronous set that must be in effect before the first write
 	// LSN is the position with which the member won the election. It may lie inside a record
@@ -481,7 +486,7 @@ type RejoinSpec struct {
 	// GivenUp is the system identifier of a local database that may be overwritten even though it
 	// differs from the upstream's. It is empty if there is none. See [FollowSpec].Replace.
 	GivenUp string `json:"givenUp,omitempty"`
-	// Reviewer is consulted by a [WALSaver] before it discards WAL. Without one it saves the
+	// Reviewer is consulted before a [WALSaver] discards WAL. If Reviewer is nil, the engine saves the
 	// WAL and continues.
 	Reviewer WALReviewer `json:"-"`
 }

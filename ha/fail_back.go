@@ -18,11 +18,11 @@ import (
 // FailBackMode selects the effect of a member's Preferred tag.
 type FailBackMode uint8
 
-// The modes.
+// The fail-back modes.
 const (
 	FailBackNever     FailBackMode = iota // no effect
 	FailBackNeeded                        // the next switchover or failover prefers the member
-	FailBackPreferred                     // the primary also switches over to it automatically; see FailBack
+	FailBackPreferred                     // the primary also switches over to the preferred member automatically; see FailBack
 )
 
 var failBackNames = [...]string{"never", "needed", "preferred"} // read-only
@@ -38,18 +38,18 @@ func (m *FailBackMode) UnmarshalText(text []byte) error {
 	return unmarshalName(m, failBackNames[:], text)
 }
 
-// DefaultFailBackAfter is how long a preferred member must be fit before the primary switches over
-// to it.
+// DefaultFailBackAfter is how long a preferred member must be eligible for promotion before the
+// primary switches over to it.
 const DefaultFailBackAfter = 10 * time.Minute
 
 // FailBack controls whether and when a preferred member (Tags.Preferred) becomes primary again. The
 // zero value means never.
 //
 // With FailBackPreferred, a primary that is not itself preferred requests a switchover with the
-// cause "fail-back". The target must be a preferred member that has been continuously able to take
-// over without loss for the duration After, by the primary's clock. The time of day must also be
-// within the window. No request is made during a pause or another request. After a rejected attempt,
-// the wait starts again.
+// cause "fail-back". The target must be a preferred member. It must have been able to take over
+// without data loss for the whole period given by the After field, as measured by the primary's
+// clock. The time of day must also be within the window. No request is made during a pause or
+// another request. After a rejected attempt, the wait starts again.
 type FailBack struct {
 	// Mode is the effect of a member's preferred tag. With never it has none. With needed, the
 	// next switchover or failover goes to that member. With preferred, the primary also switches

@@ -3,14 +3,14 @@
 
 package ha
 
-// Servers that another tool, such as openGauss's gs_sdr, has configured for a standby cluster. An
-// engine neither promotes such a server nor changes its upstream until it is allowed to take the
-// server over.
+// This file handles servers that another tool, such as openGauss's gs_sdr, has configured for a
+// standby cluster. An engine neither promotes such a server nor changes its upstream until it is
+// allowed to take the server over.
 //
-// F9: taking a server over is allowed only while the cluster's records control its members: the
-// cluster follows another, so no member is promoted, or it was promoted to replace its partner. A
-// server is therefore always bound by either the other tool or the records, even if only some
-// members have a manager or a manager exits half-way.
+// F9: taking a server over is allowed only while the cluster's records control its members. That is
+// the case if the cluster follows another cluster (so that no member is promoted), or if it was
+// promoted to replace its partner. A server is therefore always bound by either the other tool or
+// the records, even if only some members have a manager or a manager exits half-way.
 //
 // An engine that is not a [ServerTaker] never gets this permission. If it still reports such a
 // server, as a wrapper that forwards only Observe does, the server is left unchanged.
@@ -28,8 +28,8 @@ func (s *Self) problem(o *Observation) string {
 	return "another tool has set the server up for a standby cluster, and this member's engine cannot take it over"
 }
 
-// takeOverStandby takes over a running standby once its leader has been taken over. Until then it keeps the
-// other tool's upstream.
+// takeOverStandby takes over a running standby once the cluster's leader has been taken over. Until
+// then, the standby keeps the other tool's upstream.
 func (d grantArbiter) takeOverStandby(up Upstream, lead *Member) {
 	leaderTaken := lead != nil && !lead.Status.Untaken
 	if !up.TakeOver || up.Address == "" || !d.in.View.Obs.Answers || !leaderTaken {

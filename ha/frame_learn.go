@@ -10,10 +10,10 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// The first step of a decision: update the memory from the outcomes of actions, the records and the
-// observation.
+// This file implements the first step of a decision, which updates the node's in-memory state from
+// the outcomes of actions, the records and the observation.
 
-// absorb records the outcome of an action in the memory.
+// absorb records the outcome of an action in the node's in-memory state.
 func (d *decider) absorb(o *Outcome) {
 	f := &d.m.Flights[o.Kind.Lane()]
 	if f.ID != o.ID {
@@ -54,15 +54,15 @@ func (d *decider) absorb(o *Outcome) {
 func (d *decider) absorbRenew(o *Outcome) {
 	switch {
 	case o.Kind == ActLease && d.m.Lease != 0 && (d.m.GrantRev != 0 || d.inProgress(ActAcquire)):
-		// This lease was requested for changed settings but arrived too late: the grant is, or may
-		// be, bound to the current lease. The new one expires unused.
+		// This lease was requested for changed settings but arrived too late: the grant may already be
+		// bound to the current lease. The new one expires unused.
 	case o.Kind == ActLease && o.Result == ResultDone:
 		d.m.Lease, d.m.LeaseSent = o.Lease, o.Began
 		d.m.LeaseTTL, d.m.LeaseMargin = d.m.AskedTTL, d.m.AskedMargin
 		d.m.RenewAt = o.Began.Add(d.heartbeat())
 		d.m.SessionRev, d.m.Loaded = 0, false
 	case o.Kind == ActRenew && o.Result == ResultDone:
-		d.m.LeaseSent = max(d.m.LeaseSent, o.Began) // R1: measured from the time of sending
+		d.m.LeaseSent = max(d.m.LeaseSent, o.Began) // R1: measured from the time at which the renewal was sent
 		d.m.RenewAt = o.Began.Add(d.heartbeat())
 	case o.Kind == ActRevoke && o.Result == ResultDone:
 		d.loseSession()
@@ -208,8 +208,8 @@ func (d *decider) absorbHook(o *Outcome) {
 	}
 }
 
-// backoff grows with the number of consecutive failures, from a tenth of a heartbeat to four
-// heartbeats.
+// backoff returns the delay before a retry. The delay grows with the number of consecutive
+// failures, from a tenth of a heartbeat to four heartbeats.
 func backoff(fails int, heartbeat time.Duration) time.Duration {
 	return min(heartbeat/10<<min(fails-1, 10), 4*heartbeat)
 }
@@ -223,14 +223,14 @@ func (d *decider) noteTaken(at dcs.Revision, t Term) {
 	m.TookAt, m.Hush = d.now, max(m.Hush, d.now.Add(m.HushFor))
 }
 
-// learn updates the derived part of the memory from the view.
+// learn updates the parts of the in-memory state that are derived from the current View.
 func (d *decider) learn() {
 	d.learnSession()
 	if d.m.Wrote != 0 && d.c.Revision >= d.m.Wrote {
 		d.m.Wrote, d.m.StoreAt = 0, 0
 	}
 	if d.grantMine() && d.c.GrantRev > d.m.GrantRev {
-		d.noteTaken(d.c.GrantRev, d.c.Grant.Term) // the response to the acquisition was lost, but the record shows it
+		d.noteTaken(d.c.GrantRev, d.c.Grant.Term) // the store's response was lost, but the record shows that this node got the grant
 	}
 	d.learnPledges()
 	if d.in.View.Cluster != nil {
@@ -239,7 +239,7 @@ func (d *decider) learn() {
 	d.learnOwn()
 }
 
-// learnRecords updates the memory that depends on the records.
+// learnRecords updates the in-memory state that is derived from the store's records.
 func (d *decider) learnRecords() {
 	d.notePromotion()
 	d.noteHeard()
@@ -267,8 +267,9 @@ func (d *decider) learnRecords() {
 	d.learnHold()
 }
 
-// learnSession trusts the records over responses: a response may have been lost, and another
-// manager may have taken the name.
+// learnSession updates the session state from the store's records. The records take precedence over
+// responses, because a response may have been lost, or another manager may have taken this member's
+// name.
 func (d *decider) learnSession() {
 	if d.in.View.Cluster == nil || d.m.Lease == 0 {
 		return
@@ -320,8 +321,9 @@ func (d *decider) learnServer() {
 	}
 }
 
-// observedSince returns the time at which a condition began, given the previous result and whether
-// it holds in the latest observation. It returns 0 if it does not hold.
+// observedSince returns the time at which a condition became true, or 0 if it is false now. The
+// since argument is the previous result, and the holds argument is the condition's value in the
+// latest observation.
 func (d *decider) observedSince(since Instant, holds bool) Instant {
 	if !holds {
 		return 0
@@ -336,7 +338,8 @@ func (d *decider) recovering() bool {
 	return o.Running && !o.Answers && o.Recovering
 }
 
-// Taking describes how a node acquired its latest grant, for the history.
+// Taking describes how a node acquired its latest grant. This information is recorded in the
+// cluster's history.
 type Taking struct {
 	Free   Instant    `json:"free,omitempty"` // when an election became possible
 	LSN    LSN        `json:"lsn,omitempty"`
@@ -345,7 +348,7 @@ type Taking struct {
 	Phases TermPhases `json:"phases,omitzero"`
 }
 
-// noteTaking records the facts on which an acquisition is based.
+// noteTaking records the facts on which this node based its decision to take the grant.
 func (d *decider) noteTaking() {
 	t := Taking{LSN: d.in.View.Obs.LSN}
 	if d.election != nil && d.m.FreeSince != 0 {
@@ -364,7 +367,7 @@ func (d *decider) termEntry(r Reign) TermEntry {
 	return TermEntry{Reign: r, LSN: max(t.LSN, d.m.Start), Candidates: t.Table, Forced: t.Forced, Phases: t.Phases}
 }
 
-// When and how often a node observes its server.
+// The following functions determine when and how often a node observes its server.
 
 // heartbeat returns the renewal interval: the configured one, but at most a third of the current
 // lease's TTL.

@@ -10,35 +10,36 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// JobStep is a node's progress with a request to its member.
+// JobStep indicates how far a node has progressed with a restart or reinit of its member.
 type JobStep uint8
 
-// The steps.
+// The steps of a [Job].
 const (
 	JobSeen  JobStep = iota // not started; waiting for more urgent operations
 	JobBegun                // restart: the server is being stopped; reinit: the data is about to be discarded
 	JobDone                 // the server was stopped, or the data copied; waiting for the server to start
 )
 
-// Job is a node's memory of the request that it is executing.
+// Job holds the in-memory state of the request that a node is executing.
 type Job struct {
 	ID      string  `json:"id,omitempty"`
 	Since   Instant `json:"since,omitempty"`
 	Step    JobStep `json:"step,omitempty"`
 	As      State   `json:"as,omitempty"`      // state in which the job started
 	Copying bool    `json:"copying,omitempty"` // the rejoin in progress discards the data
-	// For a restart of the primary: whether the preparatory checkpoint is done, and when to request
-	// it again.
+	// These fields apply to a restart of the primary. They record whether the preparatory checkpoint
+	// is done, and when to request the checkpoint again.
 	Smooth   bool    `json:"smooth,omitempty"`
 	SmoothAt Instant `json:"smoothAt,omitempty"`
 	Term     Term    `json:"term,omitempty"` // reinit: term in which other members were found to have the data
-	// For a restart: whether the restart check has run, and why the server would not or did not
-	// start. For a reinit, Why is the reason why the data cannot be replaced.
+	// For a restart, Checked records whether the restart check has run, and the Why field explains why
+	// that check or the start failed. For a reinit, the Why field explains why the data cannot be
+	// replaced.
 	Checked bool   `json:"checked,omitempty"`
 	Why     string `json:"why,omitempty"`
 }
 
-// considerJob advances a request to this member.
+// considerJob performs the next step of a restart or reinit request for this member.
 func (d *decider) considerJob() {
 	j, me := &d.m.Job, d.c.Member(d.in.Self.Name)
 	if me == nil || me.OrderRev == 0 {
@@ -76,15 +77,16 @@ func (d *decider) considerJob() {
 	}
 }
 
-// primaryIsSteady reports whether no change of primary, which would take precedence, is in
-// progress.
+// primaryIsSteady returns false while a change of primary is in progress. Such a change takes
+// precedence over requests to a member.
 func (d *decider) primaryIsSteady() bool {
 	leads := d.m.State == StatePrimary && d.m.ReignRev != 0
 	lead := leads || (d.leader() != nil && (d.c.Reign.Promoted || d.mayRejoinFrom(d.leader())))
 	return lead && d.c.RequestRev == 0 && d.m.FreeSince == 0 && !d.in.View.Closing
 }
 
-// jobRestart stops the server. The state's duty starts it again.
+// jobRestart stops the server. The normal duties of the node's current state then start the server
+// again.
 func (d *decider) jobRestart(me *Member) {
 	m, o, q := &d.m, &d.in.View.Obs, &me.Order
 	switch {
@@ -146,9 +148,9 @@ func (d *decider) jobReinit(me *Member) {
 	}
 }
 
-// reinitTermEnded reports whether a reinit's safety check is out of date: other members were found
-// to have this member's data, but that term has ended and the data has not been discarded yet. One
-// of those members may be the one that was lost.
+// reinitTermEnded reports whether a reinit's safety check is out of date. The check found that
+// other members have this member's data. It is out of date if the term ended before the data was
+// discarded, because one of those other members may have failed.
 func (d *decider) reinitTermEnded(me *Member) bool {
 	termEnded := d.m.Job.Step == JobBegun && d.m.Job.Term != d.c.Reign.Term
 	return termEnded && !me.Order.Force && d.set.Arbitration == ArbitrationGrant && d.in.View.Obs.Data == DataPresent
@@ -161,15 +163,17 @@ func (d *decider) discardsData() bool {
 	return d.jobBegun(me) && me.Order.Kind == OrderReinit && !d.reinitTermEnded(me)
 }
 
-// jobBegun reports whether this node has begun the request that is stored for its member. me may be nil.
+// jobBegun reports whether this node has begun the request that is stored for its member. The
+// argument me may be nil.
 func (d *decider) jobBegun(me *Member) bool {
 	return d.m.Job.Step == JobBegun && me != nil && me.OrderRev != 0 && me.Order.ID == d.m.Job.ID
 }
 
-// reinitDue reports whether the data may be discarded now. Without force, the member's withdrawal
-// must be stored, so that no new rule includes it (see commitRules), and no existing rule may rely
-// on it or on another member whose data is being replaced. Any promise of this member is withdrawn
-// before the copy; see mayAttach.
+// reinitDue reports whether the data may be discarded now. Unless the request is forced, two
+// conditions must hold. First, the member's withdrawal must be in the store, so that no new
+// synchronous rule includes the member (see commitRules). Second, no existing rule may rely on this
+// member, or on another member whose data is being replaced. Any promise of this member is
+// withdrawn before the copy; see mayAttach.
 func (d *decider) reinitDue() bool {
 	if !d.discardsData() || !d.primaryIsSteady() {
 		return false
@@ -190,15 +194,15 @@ func (d *decider) restarting() bool {
 	return d.m.Job.Step != JobSeen && d.m.Job.As == d.m.State && (d.m.State == StateStandby || d.m.State == StatePrimary)
 }
 
-// reply answers the request to this member.
+// reply records the answer to the request that was addressed to this member.
 func (d *decider) reply(me *Member, code AnswerCode, why string) {
 	d.finishRequest(dcs.Cond{Key: d.keys().order(me.Name), Modified: me.OrderRev}, d.verdict(me.Order.ID, code, why))
 }
 
 // A requested restart is not urgent. The server takes as long as it needs for its shutdown
 // checkpoint, because interrupting it would turn the restart into a crash recovery. Only the
-// request's own timeout or a more urgent event ends the wait: the lease, another primary, or the
-// node's shutdown.
+// request's own timeout or a more urgent event ends the wait. The more urgent events are an
+// expiring lease, the appearance of another primary, and the node's shutdown.
 
 // stoppingForRestart reports whether the server is stopping for a requested restart that has not timed out.
 func (d *decider) stoppingForRestart() bool {
@@ -225,9 +229,9 @@ func (d *decider) stopForRestart(q *MemberOrder) {
 	}
 }
 
-// checkpoint makes a primary write a checkpoint while writes continue, to shorten the stop during
-// which they are blocked. If the action times out, the server continues the checkpoint. The pause
-// between attempts leaves room for more urgent actions.
+// checkpoint makes a primary write a checkpoint while it still accepts writes. This shortens the
+// subsequent shutdown, during which writes are blocked. If the action times out, the server
+// continues the checkpoint. The pause between attempts leaves room for more urgent actions.
 func (d *decider) checkpoint(q *MemberOrder) {
 	if d.reached(d.m.Job.SmoothAt) {
 		d.order(Action{Kind: ActCheckpoint, Limit: min(d.set.SwitchoverLimit, d.m.Job.Since.Add(q.limit()/2).Sub(d.now))})

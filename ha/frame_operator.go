@@ -9,12 +9,12 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Operator controls: expiring pauses and downtimes, scheduled switchovers, the limit on automatic
-// failovers, and approvals. They use the wall clock. A wrong clock only makes them happen early or
-// late.
+// This file implements the operator controls: expiring pauses and downtimes, scheduled switchovers,
+// the limit on automatic failovers, and approvals. They use the wall clock. A wrong clock only
+// makes them happen early or late.
 
-// passed reports whether a wall-clock time, plus the delay given by late, has passed. If not, it
-// schedules a decision for that moment.
+// passed reports whether a wall-clock time, plus the delay in the second argument, has passed. If
+// not, it schedules a decision for that moment.
 func (d *decider) passed(wall int64, late time.Duration) bool {
 	left := time.Duration(wall-d.in.View.Wall) + late
 	return left <= 0 || (left <= MaxLimit && d.reached(d.now.Add(left)))
@@ -46,7 +46,8 @@ func (d *decider) end(record dcs.Cond) {
 	}
 }
 
-// expireTurn returns how long this member waits for others to go first.
+// expireTurn returns how long this member waits before it deletes an expired pause or downtime. The
+// delays are staggered so that members do not all try at once.
 func (d *decider) expireTurn() time.Duration {
 	if d.m.State == StatePrimary {
 		return 0
@@ -67,7 +68,7 @@ func (d *decider) inDowntime() bool {
 	return me != nil && me.Down()
 }
 
-// failureOf maps a trigger on the holder to the failure that ends the reign.
+// failureOf returns the failure to record when the given trigger ends the grant holder's term.
 func (d *decider) failureOf(why Trigger) Failure {
 	switch {
 	case why == TriggerPromotionFailed:
@@ -109,7 +110,8 @@ func (d *decider) changesPrimary() bool {
 func (d *decider) automatic() bool { return d.changesPrimary() && !d.c.Approved() }
 
 // mayFailOver reports whether this member, the best candidate, may take the grant now. An automatic
-// failover may need approval, and one that exceeds the limit pauses the cluster instead.
+// failover may need approval. If the failover would exceed the failover limit, the member pauses
+// the cluster instead.
 func (d *decider) mayFailOver() bool {
 	if !d.automatic() {
 		return true
@@ -150,8 +152,9 @@ func (d *decider) pauseItself(oldest int64) {
 	})
 }
 
-// logFailover extends the acquisition of the grant with the failover log entry, and with conditions
-// on what allowed it: the limit, the approval, and this member's downtime.
+// logFailover adds a failover log entry to the transaction that takes the grant. It also makes the
+// transaction conditional on the records that allowed the failover: the limit, the approval, and
+// this member's downtime.
 func (d *decider) logFailover(txn *dcs.Txn, next *Reign) {
 	if d.election == nil {
 		return
@@ -174,8 +177,9 @@ func (d *decider) logFailover(txn *dcs.Txn, next *Reign) {
 }
 
 // considerScheduled turns a scheduled switchover into a request when it is due. It is then
-// validated like any other request. One that names a target survives a change of primary. One
-// without a target was meant to move a specific primary, and is void once another has taken over.
+// validated like any other request. A switchover that names a target stays scheduled if the primary
+// changes. A switchover without a target was meant to replace a specific primary, so it is
+// cancelled once another member has taken over.
 func (d *decider) considerScheduled() {
 	q, me := &d.c.Scheduled, d.in.Self.Name
 	if d.c.ScheduledRev == 0 || d.m.ReignRev == 0 {
@@ -215,7 +219,7 @@ func (d *decider) makeDue() {
 	})
 }
 
-// endScheduled answers a scheduled switchover that will not become a request.
+// endScheduled records the result of a scheduled switchover that will not be executed.
 func (d *decider) endScheduled(code AnswerCode, why string) {
 	d.finishRequest(dcs.Cond{Key: d.keys().scheduled(), Modified: d.c.ScheduledRev}, d.verdict(d.c.Scheduled.ID, code, why))
 }

@@ -5,7 +5,8 @@ package ha
 
 import "time"
 
-// The duties of each state. Each can be called at any time, and starts the next missing step.
+// This file implements the duties of each state. Each duty can be called at any time, and starts
+// the next missing step.
 
 // maxHandOverLag is the maximum lag of a switchover target when the old primary is stopped. The remaining
 // WAL is sent during the shutdown.
@@ -112,9 +113,9 @@ func (d grantArbiter) dutyStandby() {
 	case o.Untaken:
 		d.takeOverStandby(up, lead)
 	case d.mustNotStartServer() && (!o.Running || detachedByHand):
-		return // stopped or detached by hand, not by this node for an election that a pause interrupted
+		return // an operator stopped or detached the server; this node did not do so for an election
 	case !o.Running && d.c.TakeOverRev != 0 && d.c.Reign.Term == 0:
-		return // stopped by this node, which has requested the first term; the result determines its role
+		return // this node stopped the server and requested the first term; the result decides its role
 	case stoppedAsPrimary && lead != nil && !d.follows() && !d.endedBeforeFork():
 		return // if needed, it is rejoined once the holder is promoted
 	case !o.Running && o.Clean && d.choosing():
@@ -196,8 +197,9 @@ func (d grantArbiter) dutyPrimary() {
 	d.considerScheduled()
 }
 
-// restartInPlace restarts a primary's server with a recorded synchronous set. In a quorum reign, a
-// server without one would acknowledge writes alone and could not be outvoted.
+// restartInPlace restarts a primary's server with a recorded synchronous set. In quorum mode, a
+// server without a synchronous set would acknowledge writes alone, and the standbys could not stop
+// it.
 func (d grantArbiter) restartInPlace() {
 	sync := d.syncActive()
 	if sync.K == 0 && d.c.Reign.Quorum {
@@ -214,8 +216,8 @@ func (d grantArbiter) restartInPlace() {
 	d.order(Action{Kind: ActStart, Mode: StartPrimary, Term: d.m.Term, Sync: sync, Limit: d.startLimit()})
 }
 
-// startLimit returns the timeout of a restart in place. With AtOnce, such a restart happens only
-// during a pause or on request.
+// startLimit returns the timeout of a restart in place. If RestartLimit is AtOnce, such a restart
+// happens only during a pause or on request.
 func (d grantArbiter) startLimit() time.Duration {
 	if d.set.RestartLimit == AtOnce {
 		return DefaultRestartLimit
@@ -223,7 +225,7 @@ func (d grantArbiter) startLimit() time.Duration {
 	return d.set.RestartLimit
 }
 
-// dutyRebuilding rejoins the promoted holder.
+// dutyRebuilding makes this member a standby of the grant holder, once the holder has been promoted.
 func (d grantArbiter) dutyRebuilding() {
 	d.returnGrant()
 	d.considerJob()

@@ -3,8 +3,8 @@
 
 package ha
 
-// How a new run of a node handles the server that it finds, which an earlier run may have left
-// writable.
+// This file determines what a node does at startup with the server that it finds. An earlier run of
+// the node may have left that server writable.
 
 func (d grantArbiter) inStarting() Trigger {
 	o := &d.in.View.Obs
@@ -66,14 +66,15 @@ func (d grantArbiter) noteUnobserved() {
 // allowed to run if it were known to be writable.
 func (d grantArbiter) unobservedTooLong() bool { return d.lasts(d.m.BlindSince, d.set.Margin) }
 
-// mayWriteUnseen reports whether observations fail and nothing shows that the server is harmless,
-// as it would be as a standby or in quorum mode. The old lease will expire, and this run does not
-// take over the grant for a server that it has not observed (R1).
+// mayWriteUnseen reports whether the server cannot be observed and may be accepting writes
+// unsafely. It returns false if the server is known to be a standby or in quorum mode. The old
+// lease will expire, and this run does not take over the grant for a server that it has not
+// observed (R1).
 func (d grantArbiter) mayWriteUnseen() bool {
 	switch v, r := &d.in.View, &d.c.Reign; {
 	case v.ObsKnown || v.ObsBegan == 0:
 		return false
-	case !d.m.Loaded && d.standbysDecide(): // by the last observation; the records may predate its term
+	case !d.m.Loaded && d.standbysDecide(): // rely on the last observation; the records may predate the server's term
 		return false
 	case v.Cluster == nil:
 		return !d.in.Self.expectsQuorum(nil)
@@ -83,8 +84,9 @@ func (d grantArbiter) mayWriteUnseen() bool {
 	return d.c.Reign.Term != 0 && !d.m.WasStandby
 }
 
-// mayNotWrite reports whether a server that this node found writable must be stopped: another member
-// is or may be primary, or the records could not be read in the time that R1 allows.
+// mayNotWrite reports whether a server that this node found writable must be stopped. That is the
+// case if another member may be the primary, or if the records could not be read in the time that
+// R1 allows.
 func (d grantArbiter) mayNotWrite() bool {
 	limit := d.m.FirstSeen.Add(d.set.Margin)
 	switch {
@@ -113,7 +115,8 @@ func (d grantArbiter) standbysDecide() bool {
 }
 
 // ownFormerGrant reports whether an earlier run of this node holds the grant for the same data
-// directory. That run is dead, because this one holds its claim.
+// directory. The earlier run must have ended, because the current run holds the lock on the data
+// directory.
 func (d grantArbiter) ownFormerGrant() bool {
 	g, s := &d.c.Grant, d.in.Self
 	heldByEarlierRun := d.c.GrantRev != 0 && g.Holder == s.Name && g.Instance != s.Instance
@@ -122,10 +125,10 @@ func (d grantArbiter) ownFormerGrant() bool {
 }
 
 // dataNewerThanRecords reports whether the databases show a later primary than the records do:
-// either a member has a higher timeline, or this member's data is a standby's. The records that name
-// this member then come from a backup. The member does not resume on its own; an election finds the
-// last primary. A writable server is not stopped because of another member's timeline, which a
-// manual promotion may have created.
+// either a member has a higher timeline, or this member's data is a standby's. In that case, the
+// records that name this member as the primary were restored from a backup. The member does not
+// resume on its own; an election finds the last primary. Another member's higher timeline is not a
+// reason to stop a writable server, because a manual promotion may have created that timeline.
 func (d grantArbiter) dataNewerThanRecords() bool {
 	o := &d.in.View.Obs
 	if d.c.recovering() && !d.mayResume() {

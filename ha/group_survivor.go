@@ -10,9 +10,9 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// The duties of the survivor in minority mode, and of the members that are kept stopped. Each step
-// compares the current state with the goal, so a restarted manager resumes where the last one left
-// off.
+// This file implements the duties of the survivor in minority mode, and of the members that are
+// kept stopped. Each step compares the current state with the goal, so a restarted manager resumes
+// where the last one left off.
 
 // dutyMinority takes this member from running alone back to being part of a majority.
 func (d groupArbiter) dutyMinority() {
@@ -61,20 +61,20 @@ func (d groupArbiter) dutyMinority() {
 	}
 }
 
-// outdated reports whether the records hold a newer term of the group than the one in which this
-// member leads, or the same term for another member. Minority mode increments the term that the
-// member knows, so a member that missed later elections may reuse a term.
+// outdated reports whether this member leads the group in a stale term. The term is stale if the
+// store records a newer term, or records another leader for the same term. Minority mode increments
+// the term that the member knows, so a member that missed later elections may reuse a term.
 func (d groupArbiter) outdated(g *Group) bool {
 	r := &d.c.Reign
 	return r.Elected > g.Term || (r.Elected == g.Term && r.Holder != d.in.Self.Name)
 }
 
-// restartLeader stops the server of a survivor that leads in an outdated term. That ends minority
-// mode, which is set again after the restart and increments the term once more. Nothing is lost, and
-// the recorded term never decreases.
+// restartLeader stops the server of a survivor that leads in an outdated term. Stopping the server
+// ends minority mode. After the restart the manager sets minority mode again, which increments the
+// term once more. Nothing is lost, and the recorded term never decreases.
 func (d groupArbiter) restartLeader() {
 	if !d.leaseSure() {
-		return // the server could not be started again
+		return // once stopped, the server could not be started again
 	}
 	if d.m.Stopped {
 		d.m.resetStop()
@@ -83,9 +83,9 @@ func (d groupArbiter) restartLeader() {
 	d.stop(false)
 }
 
-// heardLeader returns the leader if it is another member that was copied. It was elected with this
-// member's vote while both were in normal mode, so it has all of this member's WAL. A node that
-// hears from a leader follows it even in minority mode.
+// heardLeader returns the leader if it is one of the rebuilt members. That leader was elected with
+// this member's vote while both were in normal mode, so it has all of this member's WAL. A node
+// that hears from a leader follows it even in minority mode.
 func (d groupArbiter) heardLeader(r *Minority) *Member {
 	g := d.in.View.Obs.Group
 	for i := range d.c.Members {
@@ -97,8 +97,8 @@ func (d groupArbiter) heardLeader(r *Minority) *Member {
 	return nil
 }
 
-// underMajority reports whether a copied member leads, and this member and the copied members form
-// a majority.
+// underMajority reports whether two conditions hold: one of the rebuilt members is the leader, and
+// the rebuilt members form a majority together with this member.
 func (d groupArbiter) underMajority(r *Minority) bool {
 	if d.heardLeader(r) == nil {
 		return false
@@ -140,8 +140,8 @@ func (d groupArbiter) continueMinority(r *Minority, majority bool) {
 	}
 }
 
-// setMode sets the run mode of this member's node, provided that no other member can consider it
-// gone.
+// setMode sets the run mode of this member's node, provided that no other member can consider this
+// member lost.
 func (d groupArbiter) setMode(mode RunMode, votes int) {
 	m := &d.m.Group
 	if d.now < m.ModeAt {
@@ -179,8 +179,8 @@ func (d groupArbiter) caughtUp(m *Member) bool {
 }
 
 // majorityHas reports whether this member forms a majority together with the rebuilt members that
-// follow it. Only members that have the WAL up to mark are counted or, if mark is 0, members that
-// are caught up.
+// follow it. A member counts only if it has the WAL up to the given position. If the position is 0,
+// a member counts if it has caught up.
 func (d groupArbiter) majorityHas(r *Minority, mark LSN) bool {
 	g := d.in.View.Obs.Group
 	sum := g.weight(g.Node)
@@ -193,7 +193,8 @@ func (d groupArbiter) majorityHas(r *Minority, mark LSN) bool {
 	return sum >= g.Quorum()
 }
 
-// hasWALUpTo reports whether a rebuilt member has the WAL up to mark or, if mark is 0, is caught up.
+// hasWALUpTo reports whether a rebuilt member has the WAL up to the given position. If the position
+// is 0, it reports whether the member has caught up.
 func (d groupArbiter) hasWALUpTo(m *Member, mark LSN) bool {
 	if mark == 0 {
 		return d.caughtUp(m)
@@ -220,7 +221,7 @@ func (d groupArbiter) rebuildNext(r Minority) {
 		return
 	}
 	g := d.in.View.Obs.Group
-	room := g.Quorum() - 1 // G4: without the survivor they must stay below the quorum
+	room := g.Quorum() - 1 // G4: the rebuilt members must not be able to form a quorum without the survivor
 	for _, name := range slices.Clone(r.Rebuilt) {
 		m := d.c.Member(name)
 		if m != nil && !m.Alive() && slices.Contains(r.Stopped, name) {
@@ -311,8 +312,8 @@ func (d groupArbiter) returnToMajority(r Minority) {
 	d.commitMinority(&r, nil)
 }
 
-// finishReturn sets normal mode, and finishes when a majority has all WAL that existed once the
-// mode was in effect.
+// finishReturn switches the group back to normal mode. The recovery is complete when a majority of
+// the members has all WAL that was written before normal mode took effect.
 func (d groupArbiter) finishReturn(r Minority, majority bool) {
 	o := &d.in.View.Obs
 	switch {
@@ -347,12 +348,12 @@ func (d groupArbiter) finishReturn(r Minority, majority bool) {
 	}
 }
 
-// dutyHeld keeps this member's server stopped, and reports when it is.
+// dutyHeld keeps this member's server stopped, and publishes that the server has stopped.
 func (d groupArbiter) dutyHeld() {
 	o, r := &d.in.View.Obs, &d.c.Minority
 	d.considerJob()
 	if d.fresh() && d.m.Stopped && o.Running {
-		d.m.forgetStop() // it was started externally
+		d.m.forgetStop() // the server was started externally
 	}
 	if !d.m.Stopped {
 		d.stop(false)
@@ -375,11 +376,11 @@ func (d groupArbiter) dutyHeld() {
 	}
 }
 
-// Creating a new group. Its first member has a database but no majority, so no leader could be
-// elected, and the other members need a copy of its data before they run. This is the same as
-// recovering from a lost majority, with less to prove, because no other member can have the
-// database. The same record therefore drives it (group_minority.go), from the moment that the
-// database's identity is recorded.
+// The following functions create a new group. The group's first member has a database but no
+// majority, so no leader could be elected, and the other members need a copy of its data before
+// they run. This is the same as recovering from a lost majority, with less to prove, because no
+// other member can have the database. The same record therefore controls the creation
+// (group_minority.go), from the moment that the database's identity is recorded.
 
 // canFound reports whether this member could create the first database and lead.
 func (d groupArbiter) canFound() bool {
@@ -388,8 +389,9 @@ func (d groupArbiter) canFound() bool {
 	return o.Data == DataNone && s.CanInit && !s.Tags.NeverPromote && mayVote
 }
 
-// founding extends the transaction that records a newly created, unused database. It names this
-// member as the group's leader until the others are copied.
+// founding extends the transaction that records a newly created, unused database. The transaction
+// then also records this member as the group's leader until the other members have a copy of the
+// data.
 func (d groupArbiter) founding(txn *dcs.Txn, systemID string) {
 	if d.set.Arbitration != ArbitrationDCF || systemID == "" || !d.in.View.Obs.Unserved || d.hasCopy(systemID) != "" {
 		return
@@ -412,9 +414,9 @@ func (d groupArbiter) hasCopy(systemID string) MemberID {
 	return ""
 }
 
-// foundAlone lets the founder run alone. That is unnecessary if the founder alone is a majority, or
-// if its data was copied by hand and the group can elect a leader. It returns what it is waiting
-// for.
+// foundAlone lets the member that creates the group (the founder) run alone. That is unnecessary if
+// the founder alone is a majority, or if its data was copied by hand and the group can elect a
+// leader. The result describes what the founder is still waiting for.
 func (d groupArbiter) foundAlone(r Minority, g *Group) string {
 	m := &d.m.Group
 	if m.Seen != r.ID {
@@ -437,9 +439,9 @@ func (d groupArbiter) foundAlone(r Minority, g *Group) string {
 	return ""
 }
 
-// mayCopyOver reports whether a member's data may be replaced. While a group is being created, no
-// member should have its database except through these copies. Any other copy was put there by
-// hand, and is not touched.
+// mayCopyOver reports whether a member's data may be replaced. While a group is being created,
+// members should get the group's database only through copies that the managers make. Any other
+// copy was put there by hand, and is not touched.
 func (d groupArbiter) mayCopyOver(r *Minority, m *Member) bool {
 	st := &m.Status
 	return !r.Founding || st.Data != DataPresent || st.SystemID != d.c.Identity.SystemID || slices.Contains(r.Had, m.Name)

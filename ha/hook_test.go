@@ -68,7 +68,8 @@ func TestHookIsCalled(t *testing.T) {
 	})
 }
 
-// TestVetoedPromotion checks that another member is tried, and that the vetoed one comes last.
+// TestVetoedPromotion checks that another member is tried after a hook vetoes a promotion, and that
+// the vetoed member is ranked last.
 func TestVetoedPromotion(t *testing.T) {
 	for name, veto := range map[string]func(context.Context) error{
 		"error": func(context.Context) error { return errors.New("not on my watch") },
@@ -106,7 +107,8 @@ func TestVetoedPromotion(t *testing.T) {
 	}
 }
 
-// TestVetoedSwitchover checks that nothing changes, and that the caller gets the reason.
+// TestVetoedSwitchover checks that nothing changes when a hook vetoes a switchover, and that the
+// caller gets the reason.
 func TestVetoedSwitchover(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var hook asking
@@ -148,7 +150,7 @@ func TestSlowListener(t *testing.T) {
 				dropped += n
 			}
 		})
-		for range 60 { // more events than fit
+		for range 60 { // more events than the listener's queue can hold
 			begin := time.Now()
 			if _, err := l.admin.Switchover(l.Context(), ""); err != nil {
 				l.Fatal(err)

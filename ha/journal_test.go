@@ -38,8 +38,9 @@ func texts(log *observer.ObservedLogs) []string {
 	return out
 }
 
-// TestStoreOutageIsLoggedOnce checks that an outage is logged once when it begins and once, with
-// its duration, when it ends, whether requests hang or are refused.
+// TestStoreOutageIsLoggedOnce checks that an outage is logged once when it begins and once when it
+// ends, and that the second message gives the duration. It covers both hanging and refused
+// requests.
 func TestStoreOutageIsLoggedOnce(t *testing.T) {
 	inLab(t, func(l *lab) {
 		logs, logged := logged(zapcore.InfoLevel)
@@ -92,7 +93,7 @@ func TestFailureIsLoggedOnce(t *testing.T) {
 	})
 }
 
-// TestDuplicateNameIsLogged checks that the problem is logged once.
+// TestDuplicateNameIsLogged checks that a duplicate member name is logged once.
 func TestDuplicateNameIsLogged(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.healthy(1)
@@ -108,8 +109,8 @@ func TestDuplicateNameIsLogged(t *testing.T) {
 	})
 }
 
-// TestIgnoredSettingsAreLogged checks that ignored settings are logged once, with both values and
-// how to change them.
+// TestIgnoredSettingsAreLogged checks that ignored settings are logged once. The message must give
+// the ignored value and the effective value, and say how to change the setting.
 func TestIgnoredSettingsAreLogged(t *testing.T) {
 	inLab(t, func(l *lab) {
 		first := ha.Settings{TTL: 6 * time.Second, MaxLag: 32 * ha.MiB}
@@ -154,7 +155,8 @@ func TestIgnoredSettingsAreLogged(t *testing.T) {
 	})
 }
 
-// TestIgnoredConfigurationIsLogged covers the parts of the configuration other than the settings.
+// TestIgnoredConfigurationIsLogged checks that ignored configuration is logged. It covers
+// configuration other than the cluster settings.
 func TestIgnoredConfigurationIsLogged(t *testing.T) {
 	inLab(t, func(l *lab) {
 		logs, logged := logged(zapcore.WarnLevel)

@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestLeave checks that a primary's server accepts writes without its node, that the next node
-// finds it unchanged, and that the other members do not notice.
+// TestLeave checks that a primary's server keeps accepting writes after its manager has left. The
+// next manager must find the server unchanged, and the other members must not notice anything.
 func TestLeave(t *testing.T) {
 	for name, settings := range map[string]ha.Settings{
 		"lease": {}, "quorum": {Durability: ha.Durability{K: 1, Quorum: true}},
@@ -73,8 +73,8 @@ func TestLeave(t *testing.T) {
 	}
 }
 
-// TestLeaveOfAnUnguardedPrimary checks that Leave is refused and the node keeps running. A context
-// that asks Run to leave results in a handover instead.
+// TestLeaveOfAnUnguardedPrimary checks that Leave is refused on a primary without a guard, and that
+// the node keeps running. A context that asks Run to leave results in a handover instead.
 func TestLeaveOfAnUnguardedPrimary(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
@@ -94,7 +94,7 @@ func TestLeaveWithoutTime(t *testing.T) {
 	inLab(t, func(l *lab) {
 		_, give := kennel(l, ha.WatchdogRequired)
 		primary := l.healthy(3, give)
-		l.lines[primary].cut(true) // the lease cannot be renewed, so there would be no time for the next node
+		l.lines[primary].cut(true) // the lease cannot be renewed, so the next manager would have no time to take it over
 		l.pass(time.Second)
 		hurry := errors.New("that is enough")
 		ctx, cancel := context.WithTimeoutCause(l.Context(), 100*time.Millisecond, hurry)

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// storeBounds are the histogram buckets for store latency, from a nearby store to a timeout.
+// storeBounds are the histogram buckets for store latency. They range from the latency of a nearby
+// store to that of a request that times out.
 //
 // read-only
 var storeBounds = [...]time.Duration{
@@ -41,7 +42,7 @@ type ActionCount struct {
 	Took   time.Duration `json:"took"`
 }
 
-// counter is written by the loop and read by Counts.
+// counter holds a node's counters. The node's main loop updates them, and Node.Counts reads them.
 type counter struct {
 	sync.Mutex
 	decisions uint64

@@ -14,12 +14,12 @@ import (
 // Package ha/httpapi implements it. Settings.FailSafe requires one on every member.
 type PledgeAsker interface {
 	// AskPledge calls [Node.Pledge] on the manager at q.Address and returns its answer. An error
-	// counts as no pledge. It must return soon after ctx is done, be safe for concurrent use, and
-	// verify that the responder is a manager of the cluster.
+	// counts as no pledge. The method must return soon after ctx is done, be safe for concurrent use,
+	// and verify that the responder is a manager of the cluster.
 	AskPledge(ctx context.Context, q PledgeRequest) (PledgeAnswer, error)
 }
 
-// pledgeCall is a call of Pledge.
+// pledgeCall represents one pending call to Node.Pledge.
 type pledgeCall struct {
 	ask    PledgeRequest
 	answer chan PledgeAnswer // buffered

@@ -22,8 +22,8 @@ import (
 // SaveRecords replaces the saved text durably. SavedRecords returns an empty text if nothing is
 // saved. Both may be called while any other method runs.
 //
-// Members refill an empty or restored store from these copies. Without them a standby waits for
-// the former primary, and terms and settings start over.
+// Members refill an empty or restored store from these copies. If no copies exist, a standby waits
+// for the former primary, and terms and settings start over.
 type RecordSaver interface {
 	SaveRecords(ctx context.Context, text string) error
 	SavedRecords(ctx context.Context) (string, error)

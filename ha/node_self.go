@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/internal/monotime"
 )
 
-// selfOf describes a configuration and its engine's capabilities for decisions.
+// selfOf summarizes a node's configuration and its engine's capabilities as input for Decide.
 func selfOf(cfg *Config) Self {
 	s := Self{
 		Cluster: cfg.Cluster, Name: cfg.Name, Address: cfg.Address, Instance: rand.Text(), Tags: cfg.Tags,

@@ -12,8 +12,9 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// TestOtherWrites checks that callers can detect a refusal that is due to the other cluster's
-// writes, even from a first-release manager, which states that only in its text.
+// TestOtherWrites checks that callers can detect when a request is refused because of the other
+// cluster's writes. This must also work with a first-release manager, which gives that reason only
+// in the message text.
 func TestOtherWrites(t *testing.T) {
 	for answers, want := range map[string]bool{
 		`[{"id":"x","code":"refused","why":"no","otherWrites":true}]`:                                       true,

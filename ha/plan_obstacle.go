@@ -11,13 +11,13 @@ import (
 // ObstacleKind is a kind of [Obstacle].
 type ObstacleKind uint8
 
-// The kinds.
+// The kinds of [Obstacle].
 const (
 	ObstacleNotShadowed ObstacleKind = iota + 1 // the cluster has been taken over, or no manager is in shadow mode
 	ObstacleNoPrimary                           // no running manager sees its server accept writes
 	ObstacleSplit                               // the servers of two members accept writes
 	ObstacleMissing                             // a member's manager is not running, and the request does not exclude it
-	ObstacleNotReady                            // a manager is not watching yet, or knows too little of its server
+	ObstacleNotReady                            // a manager is not watching yet, or has too little information about its server
 	ObstacleForeign                             // a member has a different database
 	ObstacleSettings                            // the settings are invalid
 	ObstacleManager                             // the request does not name the HA tool that was stopped

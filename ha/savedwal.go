@@ -10,10 +10,10 @@ import (
 	"strconv"
 )
 
-// WALSaver is an engine whose Rejoin saves the WAL that the upstream lacks, outside the data
-// directory, before it rewinds or replaces the data. After saving, and before it changes the
-// data, Rejoin calls RejoinSpec.Reviewer and returns its error, if any. A failure to save is
-// reported in SavedWAL.Problem and does not fail the rejoin by itself.
+// WALSaver is an engine whose Rejoin saves the WAL that the upstream lacks before rewinding or
+// replacing the data. The WAL is saved outside the data directory. After saving, and before it
+// changes the data, Rejoin calls RejoinSpec.Reviewer and returns the reviewer's error, if any. A
+// failure to save is reported in SavedWAL.Problem and does not fail the rejoin by itself.
 type WALSaver interface {
 	// SavedWAL lists the sets of saved WAL that are still on disk, oldest first. It may be called
 	// while any other method runs.
@@ -22,9 +22,9 @@ type WALSaver interface {
 
 // WALReviewer is the interface through which a [WALSaver] consults the manager during a rejoin.
 type WALReviewer interface {
-	// ForkPoint returns the position at which the cluster's WAL leaves the given timeline, according
-	// to the cluster's history. It returns 0 if that is unknown. It is for engines whose servers
-	// keep no timeline history.
+	// ForkPoint returns the position at which the cluster's WAL branches off from the given timeline,
+	// according to the cluster's history. It returns 0 if that is unknown. The method is intended for
+	// engines whose servers keep no timeline history.
 	ForkPoint(ctx context.Context, timeline uint32) (LSN, error)
 
 	// Review records saved WAL in the cluster's history, and returns nil if the data may be
@@ -50,8 +50,9 @@ type SavedWAL struct {
 	Commits     CommitCount `json:"commits"`
 	FirstCommit LSN         `json:"firstCommit,omitempty"` // end of the first commit record
 
-	// The member's WAL ended at End on Timeline. It diverged from the upstream's WAL at Fork on
-	// ForkTimeline, where the upstream continued on NextTimeline. Each is 0 if it is unknown.
+	// Timeline and End locate the end of the member's WAL. ForkTimeline and Fork locate the point
+	// where that WAL diverged from the upstream's. NextTimeline is the timeline on which the upstream
+	// continued from there. Each field is 0 if it is unknown.
 	Timeline     uint32 `json:"timeline,omitempty"`
 	End          LSN    `json:"end,omitempty"`
 	ForkTimeline uint32 `json:"forkTimeline,omitempty"`
@@ -63,7 +64,7 @@ type SavedWAL struct {
 
 	// The manager sets the remaining fields.
 	Term    Term `json:"term,omitempty"`    // the term that replaced this WAL
-	Expired bool `json:"expired,omitempty"` // the files had been removed when the member last saved WAL
+	Expired bool `json:"expired,omitempty"` // the files were already gone when the member last saved WAL
 }
 
 // String returns the number of transactions and where they are saved.
@@ -89,7 +90,7 @@ type CommitCount int
 // CommitsUnknown means that the WAL could not be read completely.
 const CommitsUnknown CommitCount = -1
 
-// String gives the number, or "unknown".
+// String returns the number of commits, or "unknown".
 func (n CommitCount) String() string {
 	if n < 0 {
 		return "unknown"
@@ -130,8 +131,8 @@ const (
 	DefaultSavedWALKeep = 5
 )
 
-// WALSaving configures where a [WALSaver] saves WAL, and how much. It uses at most Keep times
-// MaxSize of disk space.
+// WALSaving configures where a [WALSaver] saves WAL, and how much. The disk space used is at most
+// MaxSize multiplied by the Keep field.
 type WALSaving struct {
 	// Dir is an absolute path outside the data directory. Default: saved-wal in the run directory.
 	Dir string

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// promotion is a term that an election began on a new timeline.
+// promotion returns the history entry of a term whose elected primary started a new timeline.
 func promotion(term Term, parent, timeline uint32, start LSN, loss LossKind) TermEntry {
 	return TermEntry{
 		Reign:      Reign{Term: term, Holder: "m2", Parent: parent, Timeline: timeline, Start: start, Loss: Loss{Kind: loss}},

@@ -20,7 +20,7 @@ type settingField struct {
 	key  string // the field's key in JSON
 
 	text   func(*Settings) any                // JSON value, or nil for the default
-	read   func(*Settings, []byte) error      // parses the value that text returns
+	read   func(*Settings, []byte) error      // parses the value that the text function returns
 	check  func(*Settings) []string           // violations that do not depend on other fields
 	limit  func(*Settings) *time.Duration     // the field's address, if it is a duration
 	differ func(old, next *Settings) []string // "TTL: 5s -> 8s", nothing if they are equal
@@ -61,8 +61,8 @@ var settingFields = [...]settingField{
 	setting("FailSafe", func(s *Settings) *bool { return &s.FailSafe }, nil, nil),
 }
 
-// setting builds the entry for a field that uses its type's own JSON form. check may be nil if
-// every value is valid, and differ may be nil if changes are shown as a whole.
+// setting builds the entry for a field that uses its type's own JSON form. The check function may
+// be nil if every value is valid. The differ function may be nil if changes are shown as a whole.
 func setting[T comparable](name string, at func(*Settings) *T, check func(T) []string, differ func(old, next T) []string) settingField {
 	var none T
 	f := settingField{
@@ -122,9 +122,9 @@ func settingKey(name string) string {
 	return string(name[0]+'a'-'A') + name[1:]
 }
 
-// differences lists the settings that differ between s and next, each as "TTL: 5s -> 8s", in the
-// order of the table, or nil. An omitted setting differs from one that is set to its default, so
-// either apply WithDefaults to both or to neither.
+// differences lists the settings that differ between s and next, or returns nil if none do. The
+// entries have the form "TTL: 5s -> 8s" and follow the order of settingFields. An omitted setting
+// differs from one that is set to its default, so either apply WithDefaults to both or to neither.
 func (s Settings) differences(next Settings) []string {
 	var all []string
 	for i := range settingFields {
@@ -253,24 +253,24 @@ func (d *Duration) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// MarshalJSON writes each part as a number of nanoseconds, and as text beside it.
+// MarshalJSON writes each duration twice: as a number of nanoseconds and as readable text.
 func (p Phases) MarshalJSON() ([]byte, error) {
 	return phasesText([...]string{"detect", "decide", "promote"}, p.Detect, p.Decide, p.Promote), nil
 }
 
-// UnmarshalJSON reads the numbers and ignores the texts, even in a decoder that rejects unknown
-// fields.
+// UnmarshalJSON reads the nanosecond fields and ignores the text fields that MarshalJSON adds, even
+// in a decoder that rejects unknown fields.
 func (p *Phases) UnmarshalJSON(text []byte) error {
 	type plain Phases
 	return json.Unmarshal(text, (*plain)(p))
 }
 
-// MarshalJSON writes each part as a number of nanoseconds, and as text beside it.
+// MarshalJSON writes each duration twice: as a number of nanoseconds and as readable text.
 func (p TermPhases) MarshalJSON() ([]byte, error) {
 	return phasesText([...]string{"detected", "decided", "promoted"}, p.Detected, p.Decided, p.Promoted), nil
 }
 
-// UnmarshalJSON reads the numbers.
+// UnmarshalJSON reads the nanosecond fields and ignores the text fields that MarshalJSON adds.
 func (p *TermPhases) UnmarshalJSON(text []byte) error {
 	type plain TermPhases
 	return json.Unmarshal(text, (*plain)(p))

@@ -79,7 +79,7 @@ func atWorst(b ha.Phases) string {
 	return short((b.Detect + b.Decide).Round(100*time.Millisecond), false)
 }
 
-// settingLeaf is a field of Settings, or one within a field.
+// settingLeaf is a field of Settings, or a field of a struct that is nested in Settings.
 type settingLeaf struct {
 	name    string // "Durability.K"
 	comment string // type and field, "Durability.K"
@@ -101,7 +101,8 @@ func settingLeaves(typ reflect.Type, prefix string, index []int) []settingLeaf {
 	return all
 }
 
-// around returns settings in which each value of the field can be valid.
+// around returns base settings for testing a field. The other fields are chosen so that they do not
+// conflict with its values.
 func (l settingLeaf) around() ha.Settings {
 	switch {
 	case strings.HasPrefix(l.name, "Durability."):

@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// The overlay: the records that the store would hold if these nodes had been managing the servers
-// that they observe.
+// This file builds the overlay, which consists of the records that the store would hold if these
+// nodes had been managing the servers that they observe.
 
 // primaryOf returns the current or last primary. That is the writable server on the latest timeline.
 // If no server is writable, it is the former primary whose data is on the latest timeline. It
@@ -55,8 +55,8 @@ func splitOf(c *Cluster) *Member {
 }
 
 // overlay builds the simulated records on top of the real ones. The revisions are synthetic: only a
-// record's existence matters and, for the grant, whether it has changed. A term's number is the
-// timeline written in it.
+// record's existence matters and, for the grant, whether it has changed. Each term is numbered
+// after its primary's timeline.
 func overlay(c *Cluster, set Settings) *Cluster {
 	out := &Cluster{
 		Revision: c.Revision, Settings: c.Settings, SettingsRev: c.SettingsRev, Changes: c.Changes, ChangesRev: c.ChangesRev,
@@ -112,11 +112,11 @@ func inheritedRules(p MemberID, r *ShadowRecord) []SyncRule {
 }
 
 // translated returns the observation with member names in place of the other HA tool's names. An
-// upstream is identified by its address, and a standby by the name that it uses. The record lists
-// what could not be translated.
+// upstream is identified by its address, and a standby by the name that it uses. The returned
+// ShadowRecord lists what could not be translated.
 func translated(o *Observation, c *Cluster) (Observation, ShadowRecord) {
 	out := *o
-	out.NeedsSetUp = false // true of every server that another manager runs
+	out.NeedsSetUp = false // it would be set for every server that another HA tool runs
 	rec := ShadowRecord{Alias: o.Alias}
 	if out.Upstream == "" && out.Address != "" {
 		for i := range c.Members {
@@ -174,8 +174,8 @@ func named(c *Cluster, alias MemberID) (MemberID, bool) {
 	return found, found != ""
 }
 
-// standIn aligns the simulated Machine with reality: its state changes according to observations,
-// not according to its own actions.
+// standIn updates the simulated Machine to match reality. In shadow mode its actions are not
+// executed, so its state is derived from observations instead.
 func standIn(w *Machine, m *Machine, o *Observation, c *Cluster, me MemberID, now Instant) {
 	mine := c.Reign.Holder == me
 	switch {

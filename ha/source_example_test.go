@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// Two sites, each with its own store, switch over: south follows north at first, and accepts the
-// writes afterwards.
+// This example switches over between two sites, each with its own store. At first the site "south"
+// follows "north". After the switchover, "south" accepts the writes.
 func ExampleAdmin_FollowCluster() {
 	ctx := context.Background()
 	servers := hatest.NewServers()
@@ -50,7 +50,7 @@ func ExampleAdmin_FollowCluster() {
 	}
 
 	answer, err := north.FollowCluster(ctx, ha.FollowSpec{Source: ha.Source{Cluster: "south", Addresses: []string{"s1:5432", "s2:5432"}}})
-	fmt.Println("north follows:", answer.Code, err) // and no longer accepts writes
+	fmt.Println("north follows:", answer.Code, err) // north no longer accepts writes
 	answer, err = south.PromoteCluster(ctx, ha.PromoteClusterSpec{SourceStopped: true, UpTo: answer.End})
 	fmt.Println("south accepts writes:", answer.Code, err)
 	// Output:

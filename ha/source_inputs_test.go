@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// inStandbyCluster turns an input into one of a cluster that follows another, or is about to start
-// or stop doing so.
+// inStandbyCluster changes an input so that it describes a standby cluster, or a cluster that is
+// about to start or stop following another.
 func inStandbyCluster(r *rand.Rand, in *ha.Input) {
 	c := in.View.Cluster
 	if c == nil || in.Self.Shadow || in.Machine.State == ha.StateShadow || c.TakeOverRev != 0 || c.Settings.Arbitration != ha.ArbitrationGrant {

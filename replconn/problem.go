@@ -62,7 +62,8 @@ var reasons = labels{ // read-only
 // String returns the code of the reason, for example "missing-key".
 func (r Reason) String() string { return reasons.code("Reason", uint8(r)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the code.
+// MarshalText implements [encoding.TextMarshaler]. The text is the reason's code, as returned by
+// String.
 func (r Reason) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
 // Problem is one error in a value.

@@ -25,7 +25,7 @@ func TestReloadPredictsTheServersBehavior(t *testing.T) { // long: a table
 		old, new settings
 		running  replconn.Running
 		changes  []replconn.Change
-		want     replconn.Effect // without Changes
+		want     replconn.Effect // the expected effect, except for its Changes field
 	}{
 		{"nothing", settings{own(1): base}, settings{own(1): base}, primary, nil,
 			replconn.Effect{Kept: []replconn.Slot{own(1)}, Connections: 1, Mode: replconn.ModePrimary}},
@@ -43,7 +43,7 @@ func TestReloadPredictsTheServersBehavior(t *testing.T) { // long: a table
 			[]replconn.Change{replconn.AddedNewLocal},
 			replconn.Effect{Kept: []replconn.Slot{own(1)}, ListenersRebuilt: true, Opened: at(7433), HeartbeatRestarted: true, Connections: 2, Mode: replconn.ModePrimary}},
 		{"the first peer of a single server", nil, settings{own(1): base}, replconn.Running{},
-			[]replconn.Change{replconn.AddedOldLocal}, // the server compares it with itself and opens no listener
+			[]replconn.Change{replconn.AddedOldLocal}, // the server compares the channel with itself and opens no listener
 			replconn.Effect{Unopened: at(5433), HeartbeatRestarted: true, Connections: 1, Mode: replconn.ModePrimary}},
 		{"in slot 2 it goes unnoticed", nil, settings{own(2): base}, replconn.Running{},
 			[]replconn.Change{replconn.AddedNewLocal},

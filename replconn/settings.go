@@ -12,8 +12,8 @@ import (
 	"strings"
 )
 
-// Settings holds the texts of one server's sixteen settings. It is comparable;
-// in the zero Settings all are empty, as on a server without replication.
+// Settings holds the raw values of one server's sixteen replication channel settings. It is
+// comparable. In the zero value, all settings are empty, as on a server without replication.
 type Settings struct {
 	texts [2 * SlotsPerKind]string
 }
@@ -26,7 +26,7 @@ func (s Settings) Get(slot Slot) string {
 	return s.texts[slot-1]
 }
 
-// With returns the settings with one text replaced. An invalid slot changes
+// With returns a copy of the settings in which the given slot is set to text. An invalid slot changes
 // nothing.
 func (s Settings) With(slot Slot, text string) Settings {
 	if slot.IsValid() {

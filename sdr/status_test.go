@@ -39,8 +39,8 @@ func pair() (n, s *told) {
 		&told{State: sdr.State{Cluster: "south", Partner: "north", Role: sdr.RoleStandby, End: 1000, Applied: 1000}}
 }
 
-// TestMeasures verifies that a standby's lag in time is accurate to the polling interval, and a
-// missed target raises an alarm.
+// TestMeasures verifies that a standby's time lag is measured to within one polling interval, and
+// that a missed target raises an alarm.
 func TestMeasures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, s := pair()

@@ -20,7 +20,7 @@ import (
 
 // Token is the state of a site in one line of text. When each program can reach only one site,
 // operators pass tokens between the two programs. For the receiving program a Token is also a
-// [Site], which asks the operator about anything that the token does not contain.
+// [Site]. That Site asks the operator about anything that the token does not contain.
 //
 //	north yielded 0/5000148 timeline 3 at 2026-12-22T14:30:05Z by ann to south servers n1:5432,n2:5432 #9f2c31ab
 //
@@ -74,8 +74,8 @@ func (s State) Addresses() []string {
 	return out
 }
 
-// Unknown returns the other site's server addresses that this site has not recorded. It returns nil
-// if this site has recorded no addresses at all for the other site.
+// Unknown returns the addresses of the other site's servers that are missing from this site's
+// records. If this site has no addresses on record for the other site, the result is nil.
 func (s State) Unknown(other State) []string {
 	if len(s.Known) == 0 || s.Partner != other.Cluster {
 		return nil
@@ -159,8 +159,8 @@ func (t Token) Name() string { return t.State.Cluster }
 // Look returns the state in the token.
 func (t Token) Look(context.Context) (State, error) { return t.State, nil }
 
-// Steps returns questions that ask the operator whether the other program has done its part. Parts
-// that do not affect this site need no question.
+// Steps returns steps that ask the operator to confirm that the other program has done its part. No
+// confirmation is requested for parts that do not affect this site.
 func (t Token) Steps(p Part, other Site) ([]plan.Step, error) {
 	ask := func(question string) []plan.Step {
 		return []plan.Step{{Name: string(p), Do: []plan.Op{plan.Consent{Question: question, Facts: func(ctx context.Context) (string, error) {

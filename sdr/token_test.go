@@ -63,8 +63,8 @@ func FuzzParseToken(f *testing.F) {
 	})
 }
 
-// TestSeparateProgramPerSite switches over with two programs that each reach one site, and
-// operators who pass tokens.
+// TestSeparateProgramPerSite switches over with two programs that each reach one site. Operators
+// pass tokens between the programs.
 func TestSeparateProgramPerSite(t *testing.T) {
 	w := related(t)
 	n, s := (&process{world: w}).sites()

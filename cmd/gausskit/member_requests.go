@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Commands that operate on one member.
+// This file defines the commands that operate on one member.
 
 func (p *program) reinitCommand() *cobra.Command {
 	force := false
@@ -125,7 +125,7 @@ func (p *program) restartCommand() *cobra.Command {
 }
 
 // restartPending restarts the servers that have a pending restart. It rereads the status after each
-// one, because that determines which is next.
+// restart, because the status determines which server is next.
 func (p *program) restartPending(ctx context.Context, admin *ha.Admin, primary bool, f orderFlags) error {
 	for done := 0; ; done++ {
 		status, err := p.statusOf(ctx, admin)

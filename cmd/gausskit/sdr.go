@@ -28,7 +28,7 @@ type sdrFlags struct {
 	sites       siteFlags
 }
 
-// sdrTask is a task, under its gs_sdr name.
+// sdrTask describes a disaster recovery task, which has the same name as in gs_sdr.
 type sdrTask struct {
 	name, short, long string
 	// make builds the task. The primary argument gives the local cluster's new role, as set by -m.

@@ -159,8 +159,8 @@ func TestSDR(t *testing.T) {
 	l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)
 }
 
-// TestSDRWithoutTheOtherSite verifies that the risk is shown before anything changes, and the lost
-// site rejoins with the same command that first paired the sites.
+// TestSDRWithoutTheOtherSite verifies that the risk is shown before anything changes, and that the
+// lost site rejoins with the same command that first paired the sites.
 func TestSDRWithoutTheOtherSite(t *testing.T) {
 	l := newSites(t)
 	l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)
@@ -181,8 +181,8 @@ func TestSDRWithoutTheOtherSite(t *testing.T) {
 	}
 }
 
-// TestSDRWithAnUnreachableStore verifies that the reachable site is shown, and no task assumes that
-// the other one is stopped.
+// TestSDRWithAnUnreachableStore verifies that the reachable site is shown, and that no task assumes
+// that the other one is stopped.
 func TestSDRWithAnUnreachableStore(t *testing.T) {
 	l := newSites(t)
 	l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)
@@ -224,8 +224,8 @@ func (h *heard) String() string {
 	return h.text.String()
 }
 
-// TestSDRWithAProgramForEachSite: neither program reaches the other site's store, and operators
-// pass tokens between them.
+// TestSDRWithAProgramForEachSite covers a setup in which each site has its own program. Neither
+// program can reach the other site's store, so operators pass tokens between the programs.
 func TestSDRWithAProgramForEachSite(t *testing.T) {
 	l := newSites(t)
 	l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)

@@ -14,7 +14,8 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// Lint checks for parameters with structured values, and for consistency between members.
+// This file has the lint checks for parameters with structured values, and for consistency between
+// members.
 
 // together checks replication, DCF and shared storage, for one member or across all of them.
 func (l *linter) together() {

@@ -157,8 +157,8 @@ func (c Config) checkGroup(p *problems) {
 	}
 }
 
-// checkPaths rejects paths that would make the library use the root of the file system, as it does
-// for an empty path, or terminate the process.
+// checkPaths rejects paths that the library mishandles. With an empty path it would use the root of
+// the file system, and with some other paths it would terminate the process.
 func (c Config) checkPaths(p *problems) {
 	dirs := [...]struct{ field, path string }{{"DataDir", c.DataDir}, {"LogDir", c.LogDir}}
 	for _, d := range dirs {

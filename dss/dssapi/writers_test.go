@@ -49,8 +49,8 @@ type fileOp struct {
 }
 
 // commutingOps returns operations whose result does not depend on their order: non-overlapping
-// writes, empty writes and allocations. They start at offset from, and leave gaps only if gaps is
-// true.
+// writes, empty writes and allocations. They start at the given offset, and leave gaps only if the
+// gaps argument is true.
 func commutingOps(r *rand.Rand, from int64, gaps bool) (ops []fileOp) {
 	unit := []int64{1, 512, 8192}[r.IntN(3)]
 	at := from

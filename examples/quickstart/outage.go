@@ -70,7 +70,7 @@ func etcdAway(s ha.Settings) time.Duration {
 }
 
 // stopEtcd stops the store. No member can be promoted in that state. The current primary continues,
-// and every member reports since when the store has been unreachable.
+// and every member reports the time at which the store became unreachable.
 func (w *walker) stopEtcd(ctx context.Context) error {
 	hold := etcdAway(w.opts.settings)
 	w.t.say(kindFault, "etcd is stopped for %v", hold)

@@ -273,8 +273,8 @@ func TestStoreIsUnreachable(t *testing.T) {
 	expect(t, b, owner, 0, cmagent.CodeDone, 6001)
 }
 
-// TestLeaving verifies that a leaving member loses its lock in the same step, but only after it is
-// fenced.
+// TestLeaving verifies that a member loses its lock in the same step in which it leaves, and that
+// this happens only after the member is fenced.
 func TestLeaving(t *testing.T) {
 	store := newStore(t)
 	one, two := newHost(t, store, 6001), newHost(t, store, 6002)
@@ -443,9 +443,9 @@ func TestConfigIsValidated(t *testing.T) {
 	}
 }
 
-// TestStaleRequests covers requests that the library queued while it was disconnected, and sends
-// before it identifies itself. A response to such a request must not be mistaken for the response
-// to a later one.
+// TestStaleRequests covers requests that the library queues while it is disconnected. After
+// reconnecting, the library sends them before it identifies itself. A response to such a request
+// must not be mistaken for the response to a later one.
 func TestStaleRequests(t *testing.T) {
 	h := newHost(t, newStore(t), 6001)
 	h.admit(6001, 6002)
@@ -463,8 +463,8 @@ func TestStaleRequests(t *testing.T) {
 	expect(t, c, owner, 0, cmagent.CodeDone, 6002)
 }
 
-// TestLateQuestions verifies that a request that was delayed by a stalled agent gets no response
-// and has no effect if the client may have timed out.
+// TestLateQuestions stalls the agent until the client may have timed out. The delayed request must
+// get no response and have no effect.
 func TestLateQuestions(t *testing.T) {
 	h := newHost(t, newStore(t), 6001)
 	h.admit(6001)

@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// checkSource checks one decision of a standby cluster, or one that starts or stops following
-// another cluster.
+// checkSource checks a decision that is made in a standby cluster, or a decision that starts or
+// stops following another cluster.
 func checkSource(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	for i := range d.Actions {
 		a := &d.Actions[i]
@@ -55,8 +55,8 @@ func checkSource(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	return nil
 }
 
-// ownEnd returns the end of the WAL that the cluster wrote itself, or 0 if it has since taken a
-// later primary's WAL instead.
+// ownEnd returns the end of the WAL that the cluster wrote itself, or 0 if that WAL has since been
+// replaced by a later primary's WAL.
 func ownEnd(o *ha.Observation, c *ha.Cluster) ha.LSN {
 	if f := &c.Following; f.Timeline == 0 || o.Timeline <= f.Timeline {
 		return f.End
@@ -74,8 +74,8 @@ func rejoinsFromSource(d *ha.Decision, a *ha.Action, c *ha.Cluster) bool {
 	return m != nil && m.Name == c.Grant.Holder && m.Status.Source.Writable
 }
 
-// checkFollowing checks the two transactions that change whether this is a
-// standby cluster.
+// checkFollowing checks the two transactions that turn this cluster into a standby cluster and back
+// into a primary cluster.
 func checkFollowing(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	i := slices.IndexFunc(a.Txn.Then, func(op dcs.Op) bool { return strings.HasSuffix(op.Key, "/state/following") })
 	if i < 0 {

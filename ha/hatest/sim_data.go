@@ -5,14 +5,14 @@ package hatest
 
 import "github.com/gausskit/gausskit/ha"
 
-// Manual changes to data directories, and the rules for discarding data.
+// This file simulates manual changes to data directories, and checks the rules for discarding data.
 
 // strangeID is the system identifier of a database that no member has created.
 const strangeID = "7310000000000999999"
 
-// Exchange simulates mounting the wrong disk. It puts another database, which clients have written
-// to, in the data directory of a member whose server and manager are stopped. The cluster must not
-// modify that data. [Cluster.GiveBack] undoes the exchange. Exchange does nothing while another
+// Exchange simulates mounting the wrong disk. It replaces a member's data with a different database
+// that contains client writes. The member's server and manager must be stopped. The cluster must
+// not modify that data. [Cluster.GiveBack] undoes the exchange. Exchange does nothing while another
 // manager is in charge, because the cluster has no database of its own yet.
 func (c *Cluster) Exchange(name ha.MemberID) {
 	m := c.member(name)

@@ -42,8 +42,8 @@ type database struct {
 	sync     ha.SyncSet
 	shown    *ha.SyncSet // the set that sessions show instead; see showSync
 	term     ha.Term     // the term in which the server became writable
-	// alias is the name that a standby gives its upstream, or "" for its member name. alien is true
-	// if another program has configured its upstream.
+	// alias is the name under which a standby connects to its upstream, or "" if it uses its member
+	// name. The alien field is true if another program has configured the standby's upstream.
 	alias  ha.MemberID
 	alien  bool
 	served int // counts runs of the server
@@ -57,7 +57,7 @@ type database struct {
 // commit is a row whose client waits for the acknowledgement.
 type commit struct {
 	row   int32
-	index int // records that must be flushed for it
+	index int // records that must be flushed before the commit completes
 }
 
 // writable reports whether a client could be told that a write is committed.
@@ -87,7 +87,8 @@ func (db *database) create(systemID string, base ha.LSN) {
 	}
 }
 
-// copyOf replaces the data with a copy of another database, as a stopped standby.
+// copyOf replaces the data with a copy of another database, and leaves the server as a stopped
+// standby.
 func (db *database) copyOf(src *database) {
 	*db = database{
 		name: db.name, served: db.served, data: ha.DataPresent, systemID: src.systemID, base: src.base, role: ha.RoleStandby,

@@ -59,8 +59,9 @@ func (m *member) effort(a *ha.Action) int64 {
 	return ms(50, 200)
 }
 
-// drive starts an engine action. Its effect on the server belongs to the machine, not to the
-// manager: it may occur after the manager has stopped waiting, but not after a completed stop.
+// drive starts an engine action. The action takes effect on the server independently of the
+// manager. This may happen after the manager has stopped waiting, but not after the server has been
+// stopped.
 func (m *member) drive(a *ha.Action) {
 	c, how, barrier := m.c, m.fate(a.Kind), m.barrier
 	c.judge.disturbed(m, a)
@@ -140,8 +141,8 @@ func (m *member) drive(a *ha.Action) {
 	})
 }
 
-// showSync makes the server's sessions show a set that is not active: the process that releases
-// commits has not read it, and the action gets no response.
+// showSync simulates a synchronous set that sessions already show, but that is not in effect
+// because the process that releases commits has not read it. The action gets no response.
 func (m *member) showSync(set ha.SyncSet, took int64) {
 	barrier := m.barrier
 	m.c.after(took, func() {
@@ -338,8 +339,8 @@ func (m *member) driveStop(a *ha.Action, took int64, how Fate) {
 	c.after(took, try)
 }
 
-// driveRejoin makes the data a standby of the upstream. From the first change until the end there
-// is no complete database.
+// driveRejoin makes the data a standby of the upstream. Once it starts to change the data, the
+// database is incomplete until the rejoin finishes.
 func (m *member) driveRejoin(a *ha.Action, how Fate) {
 	c, run, barrier := m.c, m.run, m.barrier
 	up := c.serverOf(a.Upstream)

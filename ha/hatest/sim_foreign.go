@@ -16,15 +16,15 @@ import (
 )
 
 // foreign is another HA tool, which the members' nodes observe ([Options].Shadow). It has its own
-// rules and sees everything. Periodically it restarts a failed primary in place or, if that stays
-// down, fences it and promotes the most advanced standby. It makes all other members follow the
-// primary.
+// rules and sees everything. Periodically it restarts a failed primary in place. If the primary
+// stays down, the tool fences it and promotes the most advanced standby. It makes all other members
+// follow the primary.
 type foreign struct {
 	c       *Cluster
 	on      bool
 	primary *member
 	lostAt  int64 // when the primary failed; 0 while it accepts writes
-	splits  bool  // it was told to promote a second primary
+	splits  bool  // the tool was told to promote a second primary
 	order   int   // counts take-overs
 }
 
@@ -187,7 +187,7 @@ func doForeign(c *Cluster, args []string) error {
 		old.stopCleanly()
 		old.serverGone()
 		f.promote(to)
-	case "split": // it promotes a second primary and leaves the first running
+	case "split": // the other HA tool promotes a second primary and leaves the first running
 		if to != nil {
 			old := f.primary
 			f.splits = true

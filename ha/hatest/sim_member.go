@@ -24,7 +24,7 @@ type member struct {
 
 	// The machine and its server.
 	db         *database
-	aside      *database // its own database, while another one is in its place
+	aside      *database // the member's own database, set aside while Exchange has replaced it
 	up         bool      // the machine has power
 	stream     stream
 	ended      endedStream   // the stream that ended last
@@ -32,26 +32,26 @@ type member struct {
 	slowIO     int64         // slowdown factor for engine actions; 0 means 1
 	dirty      int64         // time that the next checkpoint or clean shutdown takes to write
 	cleanAt    int64         // when the requested checkpoint finishes
-	ending     int           // 1 + barrier during a shutdown checkpoint, which finishes at endsAt
+	ending     int           // set to barrier+1 during a shutdown checkpoint, which finishes at endsAt
 	endsAt     int64
-	backlog    int64         // time that a promotion takes to apply received WAL, starting over each time
-	applied    int64         // when the current promotion will have applied it
+	backlog    int64         // time that a promotion takes to apply received WAL; each attempt starts over
+	applied    int64         // when the current promotion will have applied the received WAL
 	barrier    int           // counts stops and crashes; each aborts all earlier actions
 	detaches   int           // counts detaches
 	modes      int           // counts run mode changes; a newer one supersedes a late one
 	reading    int64         // time until which a restarted standby reads its own WAL
-	booting    int64         // until then a server that starts as primary reads its own WAL and rejects connections
-	booted     int           // 1 + barrier at that start
+	booting    int64         // time until which a starting primary replays its WAL and rejects connections
+	booted     int           // set to barrier+1 when the server starts as primary
 	copying    bool          // a rejoin has begun to replace the data
 	parted     int64         // when the upstream was last known alive, recorded when a watched stream ends
 	flicker    int64         // until this time the receiver appears to stream, although its upstream will reject it
-	inStep     bool          // every observation then sees it as streaming
-	withoutWAL time.Duration // how long a cascade standby has received no WAL although it could
+	inStep     bool          // during a flicker, every observation shows the receiver as streaming
+	withoutWAL time.Duration // how long a cascade standby has received no WAL although WAL was available
 
 	// The manager.
 	alive     bool
 	frozen    bool
-	held      []event // events that wait while it is frozen
+	held      []event // events that wait while the manager is frozen
 	run       int     // number of times that the manager has started
 	clock     clock
 	self      ha.Self
@@ -72,16 +72,16 @@ type member struct {
 	savedAt   int64         // when the save completes
 	backAt    int64         // when it was started or unfrozen
 	blindAt   int64         // when its manager was last unable to read the store of a standby cluster
-	readAt    int64         // when the store last confirmed that it holds the grant
+	readAt    int64         // when the store last confirmed that this member holds the grant
 	readTerm  ha.Term       // term of the leader lock that was read
 
 	group         group     // its state as a node of a group (Options.Group)
 	sharer        sharer    // its state on shared storage (Options.Storage)
-	opening       int       // 1 + barrier when its dssserver was last started
+	opening       int       // set to barrier+1 when the member's dssserver starts
 	doubt         bool      // its agent does not know whether a lock change may still arrive
 	health        ha.Health // the results of its probes
 	sight         Sight     // what it sees of other servers
-	quiet         bool      // it receives no WAL, although all other traffic gets through
+	quiet         bool      // the member receives no WAL, although all other traffic gets through
 	refuses       bool      // its server rejects other members
 	full          bool      // there is no space for its WAL
 	invalidConfig bool      // its server would not restart
@@ -346,8 +346,8 @@ func (m *member) finish(a *ha.Action, o ha.Outcome) {
 	}
 }
 
-// finishAs reports the end of an action even if a newer one occupies the lane, because a replaced
-// stop also ends.
+// finishAs reports the end of an action even if a newer action occupies the lane. A stop that was
+// superseded must still report its outcome.
 func (m *member) finishAs(a *ha.Action, began ha.Instant, o ha.Outcome) {
 	if f := &m.flights[a.Kind.Lane()]; f.id == a.ID {
 		*f = flight{}

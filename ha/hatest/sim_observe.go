@@ -9,7 +9,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// How a manager observes its own server.
+// This file simulates how a manager observes its own server.
 
 // observe observes the server at one instant within the duration of the query.
 func (m *member) observe(a *ha.Action) {
@@ -43,7 +43,7 @@ func (m *member) observe(a *ha.Action) {
 	})
 }
 
-// observation adds the server's receivers to what the database knows.
+// observation returns the database's state, together with the standbys that receive its WAL.
 func (m *member) observation() ha.Observation {
 	if m.copying {
 		return ha.Observation{Data: ha.DataBroken}
@@ -104,7 +104,7 @@ func (m *member) observation() ha.Observation {
 	return o
 }
 
-// unapplied returns how long the received WAL still takes to apply.
+// unapplied returns the time that is still needed to apply the received WAL.
 func (m *member) unapplied() int64 {
 	if m.applied != 0 {
 		return max(m.applied-m.c.now, 0)

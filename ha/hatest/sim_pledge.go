@@ -65,7 +65,7 @@ func (m *member) askPledges(a *ha.Action) {
 	}
 }
 
-// pledge lets a member's manager respond.
+// pledge passes a pledge request to a member's manager and returns the answer.
 func (m *member) pledge(q *ha.PledgeRequest) ha.PledgeAnswer {
 	m.question = q
 	m.decide(nil, false)
@@ -120,7 +120,7 @@ func (j *judge) bound(m *member) bool {
 	return r.Reign.FailSafe != nil && slices.ContainsFunc(j.bonds[m.i], func(b bond) bool { return b.until > j.c.now+int64(time.Millisecond) })
 }
 
-// successors returns the members that may follow the last primary. Wiping the store does not
+// successors returns the members that may succeed the last primary. Wiping the store does not
 // change whose pledges that primary needs.
 func (j *judge) successors() *ha.FailSafe {
 	if r := j.c.store.records(); r.Reign.Term != 0 {
@@ -130,7 +130,7 @@ func (j *judge) successors() *ha.FailSafe {
 }
 
 // runsOnPledges checks E1 for a server that is writable without a lease: every member that the
-// store allows to take the grant has pledged not to.
+// store allows to take the grant must have pledged not to take it.
 func (j *judge) runsOnPledges(m *member) bool {
 	f := j.successors()
 	if f == nil {
@@ -178,7 +178,8 @@ func failSafeOptions(o Options, seed uint64) Options {
 }
 
 // failSafeTheme cuts the primary, or all members, off from the store for longer than the lease TTL,
-// and adds events that must or must not end fail-safe mode.
+// and adds further events. Some of these events must end fail-safe mode, and others must leave it
+// in effect.
 func (g *generator) failSafeTheme() {
 	at := g.between(time.Second, 5*time.Second)
 	for range 1 + g.below(2) {

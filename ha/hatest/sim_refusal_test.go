@@ -8,9 +8,10 @@ import (
 	"time"
 )
 
-// TestPrimaryThatRejectsStandbys checks that a primary that rejects its standbys keeps its role as
-// long as the problem may be fixed in place or would be the same on any other member. After
-// HangLimit another member is tried, whose access rules may be better.
+// TestPrimaryThatRejectsStandbys covers a primary that rejects its standbys' logins. The primary
+// keeps its role while the problem may still be fixed in place, or if every other member would have
+// the same problem. Otherwise another member is promoted after HangLimit, because its access rules
+// may be correct.
 func TestPrimaryThatRejectsStandbys(t *testing.T) {
 	set := asking(false).WithDefaults()
 	for _, x := range []struct {
@@ -43,8 +44,8 @@ func TestPrimaryThatRejectsStandbys(t *testing.T) {
 	}
 }
 
-// TestServerThatRejectedStandbys checks that a server that has rejected its standbys is replaced as
-// quickly as any other when its machine is lost.
+// TestServerThatRejectedStandbys checks that failover after the loss of the primary's machine is
+// not delayed if the primary had earlier rejected its standbys.
 func TestServerThatRejectedStandbys(t *testing.T) {
 	set := asking(false)
 	bound := set.Bound().NodeCrash

@@ -93,8 +93,8 @@ func TestManagersRestartInPause(t *testing.T) {
 	}
 }
 
-// TestNodesExitWithoutStore checks that a node that is asked to exit does so once its lease must
-// have expired.
+// TestNodesExitWithoutStore checks that a node can shut down while the store is unreachable. The
+// node exits once its lease is certain to have expired.
 func TestNodesExitWithoutStore(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		o := hatest.Options{Settings: ha.Settings{Durability: ha.Durability{K: 1, Quorum: quorum}}}
@@ -126,8 +126,8 @@ func TestLongReplayIsNotDivergence(t *testing.T) {
 	}
 }
 
-// TestVetoLeavesStandbysAlone checks that a hook that always vetoes causes no server restart, and
-// that the status quotes it.
+// TestVetoLeavesStandbysAlone checks that no server is restarted when a hook vetoes every
+// promotion, and that the status shows the hook's message.
 func TestVetoLeavesStandbysAlone(t *testing.T) {
 	o := hatest.Options{NodeHook: func(_ context.Context, info ha.HookInfo) error {
 		if info.Member == "m1" || info.Phase != ha.HookPromote {
@@ -159,8 +159,8 @@ func TestVetoLeavesStandbysAlone(t *testing.T) {
 	}
 }
 
-// TestOneMemberTakesWrites cuts a primary in quorum mode off from everything but its clients. The
-// judge checks at each event that no two members report that they take writes.
+// TestOneMemberTakesWrites isolates a primary in quorum mode, so that only its clients can reach
+// it. The judge checks at each event that no two members report that they take writes.
 func TestOneMemberTakesWrites(t *testing.T) {
 	o := hatest.Options{Settings: ha.Settings{Durability: ha.Durability{K: 1, Quorum: true}}}
 	for _, writes := range []string{"on", "off"} {
@@ -180,9 +180,10 @@ func TestOneMemberTakesWrites(t *testing.T) {
 	}
 }
 
-// TestPrimaryThatRestartsIsWaitedFor checks that a killed server in quorum mode stays primary if it
-// is back before another member could have taken over, although its standbys heard nothing for
-// longer than SuspectAfter (N6). It is replaced if it takes longer, or if its manager died too.
+// TestPrimaryThatRestartsIsWaitedFor kills the primary's server in quorum mode. The member must
+// stay primary if its server is back before another member could have taken over, even though the
+// standbys heard nothing for longer than SuspectAfter (N6). The primary is replaced if the restart
+// takes longer, or if its manager also died.
 func TestPrimaryThatRestartsIsWaitedFor(t *testing.T) {
 	for _, x := range []struct {
 		how   string
@@ -214,8 +215,8 @@ func TestPrimaryThatRestartsIsWaitedFor(t *testing.T) {
 }
 
 // TestRequestedRestartWaitsForTheCheckpoint checks that a requested restart does not interrupt a
-// server with much to write, so that no crash recovery is needed. The primary flushes most of that
-// data while writes continue, and stays primary.
+// long shutdown checkpoint, so that no crash recovery is needed. The primary flushes most of its
+// dirty pages while writes continue, and stays primary.
 func TestRequestedRestartWaitsForTheCheckpoint(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		for _, who := range []string{"primary", "standby"} {

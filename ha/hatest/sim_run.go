@@ -60,8 +60,8 @@ func RunSeed(seed uint64, members int) Report {
 	return Explain(RunSchedule(o, RandomSchedule(seed, o, ThemeOf(seed))))
 }
 
-// Explain shrinks the schedule of a failed report and reruns it with tracing. It returns other
-// reports unchanged.
+// Explain shrinks the schedule of a failed report and reruns it with tracing. The report of a
+// successful run is returned unchanged.
 func Explain(r Report) Report {
 	if r.Broken == nil {
 		return r
@@ -77,7 +77,8 @@ func Explain(r Report) Report {
 	return RunSchedule(o, s)
 }
 
-// Shrink drops steps as long as the schedule still breaks the rule.
+// Shrink returns a shorter schedule that still violates the rule. It keeps removing steps as long
+// as the breaks function returns true for the result.
 func Shrink(s Schedule, breaks func(Schedule) bool) Schedule {
 	for again := true; again; {
 		again = false
@@ -90,7 +91,7 @@ func Shrink(s Schedule, breaks func(Schedule) bool) Schedule {
 	return s
 }
 
-// brokenRule is the error of a report.
+// brokenRule is the error that a Report holds when a rule was violated.
 type brokenRule struct {
 	at   time.Duration
 	text string
@@ -208,7 +209,7 @@ func (c *Cluster) recovery() time.Duration {
 		cascades = 2*s.ParentSettle + 4*s.RejoinAfter // a parent that sends no WAL is avoided for a while
 	}
 	if c.opt.Group {
-		cascades += time.Duration(len(c.members)) * (3*s.Heartbeat + 20*time.Second) // stopped, copied and caught up, one after the other
+		cascades += time.Duration(len(c.members)) * (3*s.Heartbeat + 20*time.Second) // each member in turn is stopped, gets a copy and catches up
 	}
 	return cascades + 2*(s.TTL+c.opt.Sweep) + s.PromoteLimit + max(s.RestartLimit, 0) + s.HangLimit + s.SwitchoverLimit + 2*s.RejoinAfter +
 		s.ElectionWait + 20*s.StoreLimit + 4*receiverTimeout

@@ -33,8 +33,8 @@ func see(c *hatest.Cluster, s hatest.Sight) {
 	}
 }
 
-// TestPingResultAloneChangesNoRole checks that members whose pings always fail, or always succeed,
-// do not replace a primary whose WAL they receive, even if one of them receives none.
+// TestPingResultAloneChangesNoRole uses pings that always fail or always succeed. In both cases the
+// standbys must not replace a primary that is sending WAL, even if one standby receives no WAL.
 func TestPingResultAloneChangesNoRole(t *testing.T) {
 	for _, sight := range []hatest.Sight{hatest.SightTrue, hatest.SightBlind, hatest.SightRosy} {
 		for seed := range uint64(4) {
@@ -59,9 +59,9 @@ func TestPingResultAloneChangesNoRole(t *testing.T) {
 	}
 }
 
-// TestSecondViewAvoidsFailovers stops the WAL of all standbys for longer than SuspectAfter while
-// the primary's server is running. Without pings, or with failing ones, that moves the primary,
-// which shows that the test can fail.
+// TestSecondViewAvoidsFailovers stops the WAL streams to all standbys for longer than SuspectAfter
+// while the primary's server is running. As a control, the test also runs with pings disabled or
+// failing, and then expects a failover.
 func TestSecondViewAvoidsFailovers(t *testing.T) {
 	for _, x := range []struct {
 		name  string
@@ -95,8 +95,8 @@ func TestSecondViewAvoidsFailovers(t *testing.T) {
 	}
 }
 
-// TestSecondViewCostsNothing checks that a lost machine is replaced as quickly as without pings, or
-// HangLimit later if all pings wrongly succeed.
+// TestSecondViewCostsNothing checks that pinging the primary does not delay the failover after its
+// machine is lost. If all pings wrongly succeed, the failover happens HangLimit later.
 func TestSecondViewCostsNothing(t *testing.T) {
 	set := asking(true)
 	bound := set.Bound().NodeCrash

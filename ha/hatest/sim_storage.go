@@ -11,18 +11,18 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Storage that all members share (Options.Storage). It accepts writes only from registered hosts,
-// and a fenced host notices that only at its next write. Each member has two servers, one for the
-// storage and one for the database. Twice a second they ask their host's agent for the list of
-// members and the owners of the locks. The agent is part of the manager's program and asks the
-// store. The server that finds itself with the database lock runs a reform with all listed members
-// (sim_reform.go) and then is primary. A server that was frozen acts on its old knowledge when it
-// resumes.
+// This file simulates storage that all members share (Options.Storage). The storage accepts writes
+// only from registered hosts, and a fenced host notices that it is fenced only at its next write.
+// Each member has two servers, one for the storage and one for the database. Twice a second they
+// ask their host's agent for the list of members and the owners of the locks. The agent is part of
+// the manager's program and asks the store. The server that finds itself with the database lock
+// runs a reform with all listed members (sim_reform.go) and then is primary. A server that was
+// frozen acts on its old knowledge when it resumes.
 
 // volume models the storage that all members share.
 type volume struct {
 	knows   [maxMembers]bool // hosts that may write
-	primary int              // 1 + the member that the control file names
+	primary int              // index of the member that the control file names, plus 1
 	stable  uint64           // members of the last reform
 	runs    [maxMembers]int  // incarnation of each member's server
 	rows    int
@@ -35,20 +35,20 @@ type volume struct {
 // sharer holds the in-memory state of a member's servers on shared storage, from their start until
 // they exit.
 type sharer struct {
-	told      bool // it was told that it has the database lock, and has not released it
+	told      bool // the server was told that it owns the database lock, and has not released the lock
 	reforming bool
 	main      bool // its dssserver writes the volume's metadata
 	failing   bool // the host has lost its path to the storage
 	asleep    bool // nothing on the host runs
-	handing   bool // it is handing the database lock over, which is also a reform
+	handing   bool // the server is handing the database lock over, which is also a reform
 	asked     int  // counts requests to the agent, which are sequential
 	following bool // its servers were started for a standby cluster
 
 	since   int64 // when the database was started
-	reform  int64 // when the last reform with it began
+	reform  int64 // when the last reform that included this member began
 	hung    int64 // when the server began to hang; 0 once it has responded again
 	joined  bool  // it has completed a reform with the other members
-	answers int64 // when the database starts responding after that
+	answers int64 // when the database starts responding after it has joined
 }
 
 const (
@@ -70,8 +70,9 @@ func (c *Cluster) watchStorage() {
 	}
 }
 
-// once runs a function as soon as the host and its servers are running, unless the servers were
-// restarted. They then act on what they knew before they froze.
+// once runs a function as soon as the host and its servers are running. The function is dropped if
+// the servers have restarted in the meantime. Servers that resume from a freeze thus act on what
+// they knew before they froze.
 func (m *member) once(served int, do func()) {
 	switch {
 	case !m.up || !m.db.running || m.db.served != served:
@@ -82,9 +83,10 @@ func (m *member) once(served int, do func()) {
 	}
 }
 
-// askAgent asks this host's agent, and so the store, for the records. There is no response if
-// either is down. An unanswered lock change may still arrive, so the agent rewrites the record
-// before it next reports an owner. That fails any transaction that depends on the old revision.
+// askAgent asks this host's agent to read the records from the store. There is no response if the
+// agent or the store is down. An unanswered lock change may still arrive, so the agent rewrites the
+// record before it next reports an owner. After the rewrite, any transaction that depends on the
+// old revision fails.
 func (m *member) askAgent(then func(r *ha.Cluster)) {
 	m.atAgent(func(r *ha.Cluster) []dcs.Txn {
 		if !m.doubt {
@@ -191,7 +193,7 @@ func (m *member) atAgent(change func(*ha.Cluster) []dcs.Txn, late int64, then fu
 func (m *member) dssID() uint32 { return uint32(m.i) }
 func (m *member) dmsID() uint32 { return uint32(m.i) + ha.DMSOffset }
 
-// storageStep is what a member's servers do twice a second.
+// storageStep simulates the periodic work of a member's servers. It runs twice a second.
 func (m *member) storageStep() {
 	c := m.c
 	c.after(shareEvery+c.span(m.i, drawMisc, 0, 60*time.Millisecond), m.storageStep)
@@ -243,7 +245,7 @@ func (m *member) stored() bool {
 	return false
 }
 
-// storageWrite writes a row of the client.
+// storageWrite writes one of the client's rows to the shared storage.
 func (w *writer) storageWrite(m *member) {
 	c, db := w.c, m.db
 	row, served := int32(len(w.rows)), db.served
@@ -270,7 +272,7 @@ func (w *writer) storageWrite(m *member) {
 func (m *member) driveStorage(a *ha.Action, took int64, how Fate) bool {
 	c, run, barrier := m.c, m.run, m.barrier
 	over := func() bool { return m.barrier != barrier || !m.up }
-	// awake waits for a frozen host, on which the action continues when it resumes.
+	// awake delays a step of the action while the host is frozen, and runs it once the host resumes.
 	var awake func(d int64, do func())
 	awake = func(d int64, do func()) {
 		c.after(d, func() {
@@ -330,7 +332,7 @@ func (m *member) startSharing(following bool) error {
 		return err
 	}
 	m.sharer = sharer{failing: m.sharer.failing, asleep: m.sharer.asleep, since: m.c.now, reform: m.c.now, following: following}
-	if m.c.volume.following = following; following { // each server that starts sets this for all
+	if m.c.volume.following = following; following { // each server that starts sets this for the whole cluster
 		m.tell("servers up as those of a standby cluster")
 		return nil
 	}
@@ -346,7 +348,7 @@ func (m *member) kick(a *ha.Action, how Fate, run int) {
 		m.report(a, how, run, errFenced)
 		return
 	}
-	if v.knows[a.Host] && !(c.chance(m.i, drawHook, 6) && !c.healed) { // it does not report volumes that it has skipped
+	if v.knows[a.Host] && !(c.chance(m.i, drawHook, 6) && !c.healed) { // the fencing command does not report volumes that it has skipped
 		c.members[a.Host].tell("is fenced by %s", m.name)
 		v.knows[a.Host] = false
 	}
@@ -359,8 +361,8 @@ func (m *member) kick(a *ha.Action, how Fate, run int) {
 	})
 }
 
-// handLock is a switchover between the servers: the primary steps down and gives the lock to this
-// member, which then takes over.
+// handLock simulates a switchover between the servers: the primary steps down and gives the lock to
+// this member, which then takes over.
 func (m *member) handLock(a *ha.Action, how Fate, run int) {
 	c, served := m.c, m.db.served
 	p := (*member)(nil)

@@ -67,7 +67,8 @@ func TestLostStoreCostsNoData(t *testing.T) {
 
 const lostStoreSeeds = 200
 
-// TestLostStoreInOtherArbitrations wipes the store of clusters in which gausskit elects no primary.
+// TestLostStoreInOtherArbitrations wipes the store of clusters whose primary is not elected by
+// gausskit.
 func TestLostStoreInOtherArbitrations(t *testing.T) {
 	for _, kind := range []string{"dcf", "storage", "source"} {
 		for _, fault := range []string{"run 0s", "crash all", "crash m1", "crash m3", "kill-node m1", "kill-node all"} {

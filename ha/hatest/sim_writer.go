@@ -18,14 +18,14 @@ type writer struct {
 	lost    int
 	big     bool // rows are large for a while
 	paused  bool
-	nothing bool // replication is, or is to be, asynchronous
+	nothing bool // replication is asynchronous, or is about to become so
 }
 
 type rowState struct {
 	acked  bool
 	lost   bool
-	k      int8 // number of standbys that confirmed it
-	waived bool // the settings no longer require copies of it
+	k      int8 // number of standbys that confirmed the row
+	waived bool // the settings no longer require copies of the row
 }
 
 func (w *writer) init(c *Cluster) {

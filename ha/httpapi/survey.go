@@ -61,7 +61,7 @@ func summaryOf(s *ha.ClusterStatus, at time.Time) Summary {
 
 const (
 	surveyTimeout = 30 * time.Second       // timeout for reading all clusters
-	surveyPatient = 100 * time.Millisecond // how long a request waits for that read
+	surveyPatient = 100 * time.Millisecond // how long a request waits for all clusters to be read
 	surveyFresh   = 2 * time.Second        // how long the result is cached
 	surveyWorkers = 16                     // concurrent requests to the store
 )

@@ -66,7 +66,8 @@ func (m *Member) watchCertificates() {
 	}
 }
 
-// expiryWarnings returns the texts of both alarms; a text is empty if it does not apply.
+// expiryWarnings returns the texts of the alarms for expiring and for expired certificates. A text
+// is empty if its alarm does not apply.
 func expiryWarnings(found []certificate, now time.Time, notice time.Duration) (expiring, expired string) {
 	var soon, past []string
 	for _, c := range slices.SortedStableFunc(slices.Values(found), func(a, b certificate) int { return a.expires.Compare(b.expires) }) {

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// durabilityWarnings lists the server parameters that contradict synchronous replication
-// in the same file. The running member raises an alarm for them, too.
+// durabilityWarnings lists the server parameters in a member file that contradict that file's
+// synchronous replication settings. The running member raises an alarm for them, too.
 func (c *Config) durabilityWarnings() []*Problem {
 	if c.Settings.Durability.K == 0 {
 		return nil

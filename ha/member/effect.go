@@ -17,7 +17,7 @@ import (
 // Keys that are valid but have no effect get a warning. They are not errors, because
 // earlier releases accepted them.
 
-// unused collects keys without effect.
+// unused collects the configuration keys that have no effect.
 type unused struct {
 	c    *Config
 	list []*Problem
@@ -108,8 +108,9 @@ func (u *unused) mode() {
 	u.add(!s.Durability.Quorum, "without settings.durability.quorum", "settings.askPrimary")
 }
 
-// warnAboutSetup logs the setup keys if the database exists already, here or in the cluster.
-// The node itself logs the settings, tags and standbyOf that the cluster overrides.
+// warnAboutSetup logs that the setup keys have no effect if the database already exists on this
+// member or elsewhere in the cluster. The node itself logs the settings, tags and standbyOf that
+// the cluster overrides.
 func (m *Member) warnAboutSetup(hasData bool) {
 	ctx, cancel := context.WithCancel(m.life)
 	defer cancel()

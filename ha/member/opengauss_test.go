@@ -37,7 +37,8 @@ func checkGauss(t *testing.T, dataDir, password, more string) (c Config, refusal
 	return c, "", warnings
 }
 
-// TestOpenGaussParameters also checks that docs/opengauss.md names each parameter.
+// TestOpenGaussParameters checks the validation of openGauss parameters. It also checks that
+// docs/opengauss.md names each parameter.
 func TestOpenGaussParameters(t *testing.T) {
 	page, err := os.ReadFile("../../docs/opengauss.md")
 	if err != nil {
@@ -75,7 +76,7 @@ func TestOpenGaussParameters(t *testing.T) {
 	}
 }
 
-// TestSharedStorageFile varies the member file in docs/shared-storage.md.
+// TestSharedStorageFile tests variations of the member file in docs/shared-storage.md.
 func TestSharedStorageFile(t *testing.T) {
 	page, err := os.ReadFile("../../docs/shared-storage.md")
 	if err != nil {

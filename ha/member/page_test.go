@@ -131,8 +131,7 @@ func TestPage(t *testing.T) {
 	block(t, "unit", "```ini\n"+unitText+"```\n")
 }
 
-// TestExamplesOnPage verifies that every YAML example parses, apart from required keys that it
-// omits.
+// TestExamplesOnPage verifies that every YAML example parses. An example may omit required keys.
 func TestExamplesOnPage(t *testing.T) {
 	text, err := os.ReadFile("../../docs/member.md")
 	if err != nil {

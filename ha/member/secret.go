@@ -15,8 +15,8 @@ import (
 )
 
 // Secret refers to a secret in a file or an environment variable, written as {file:
-// /etc/gausskit/password} or {env: PASSWORD}. A plain string is taken as the secret itself, which
-// [Config.Warnings] warns about.
+// /etc/gausskit/password} or {env: PASSWORD}. A plain string is taken as the secret itself, and
+// causes a warning in [Config.Warnings].
 type Secret struct {
 	File string // the file that holds the secret; a final newline is ignored
 	Env  string // the name of the variable

@@ -20,19 +20,20 @@ import (
 	"github.com/gausskit/gausskit/ha/guard"
 )
 
-// RunFile runs the member of a configuration file as a service, and handles signals:
+// RunFile runs the member described by a configuration file as a service. It handles these signals:
 //
 //	SIGTERM, SIGINT  hand over and stop the server; a second signal exits immediately
 //	SIGUSR1          exit, and leave the server running for the next manager
 //	SIGHUP           reload the file
 //
 // After this call, a crash ends the process with SIGABRT instead of exit status 2. RunFile notifies
-// systemd when the member has started. helper comes from [guard.Helper].
+// systemd when the member has started. The helper argument is the result of [guard.Helper].
 func RunFile(ctx context.Context, path string, helper guard.Command) error {
 	return RunFileWith(ctx, path, Helpers{Guard: helper})
 }
 
-// Helpers start the program again as the child processes of a member. Each is optional.
+// Helpers holds the launchers for a member's child processes, which run the same executable as the
+// member. Each field is optional.
 type Helpers struct {
 	Guard guard.Command    // from [guard.Helper]
 	Store control.Launcher // from embedded.Helper

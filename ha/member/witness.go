@@ -32,7 +32,7 @@ func (k *checker) witness() {
 }
 
 // runWitness runs a member that consists only of a store node, until ctx is done or a signal stops
-// the member. path is the file that SIGHUP reads again.
+// the member. The configuration file at path is reloaded on SIGHUP.
 func runWitness(ctx context.Context, cfg Config, path string, signals <-chan os.Signal) (err error) {
 	if err := cfg.Validate(); err != nil {
 		return err

@@ -11,8 +11,8 @@ import (
 )
 
 // NewSites returns the collector for two disaster recovery sites; see package sdr. A scrape never
-// waits for a site. The latest function must return the most recent status, for example from
-// [sdr.Monitor.Watch], or false if there is none yet.
+// waits for a site. The function passed as latest must return the most recent status, for example
+// from [sdr.Monitor.Watch], or false if there is none yet.
 func NewSites(latest func() (sdr.Status, bool)) prometheus.Collector {
 	c := &siteCollector{latest: latest, all: siteFamilies()}
 	for i := range c.all {
@@ -56,7 +56,7 @@ func (c *siteCollector) Collect(out chan<- prometheus.Metric) {
 	}
 }
 
-// siteFamilies are all metrics of two sites. docs/sdr.md has this table.
+// siteFamilies returns all metrics about a pair of sites. The same list appears in docs/sdr.md.
 func siteFamilies() []siteFamily {
 	one := func(name, help string, tell func(*sdr.Status) (float64, bool)) siteFamily {
 		return siteFamily{name: name, help: help, collect: func(s *sdr.Status, add adder) {

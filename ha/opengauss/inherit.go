@@ -69,7 +69,8 @@ func (e *Engine) isBare(f *conf.File) bool {
 	return true
 }
 
-// sampleConf returns the sample file that gs_initdb starts from, for its comments. It sets nothing.
+// sampleConf returns the sample file that gs_initdb starts from. Only the comments are of interest:
+// the returned file sets no parameter.
 func (e *Engine) sampleConf() *conf.File {
 	text, err := os.ReadFile(filepath.Join(e.in.Home, "share", "postgresql", "postgresql.conf.sample"))
 	if err != nil {
@@ -118,7 +119,7 @@ func (e *Engine) queryUpstream(ctx context.Context, up ha.Upstream, sql string) 
 	return all[0], nil
 }
 
-// settingsOf queries the settings from an upstream's configuration files.
+// settingsOf queries an upstream for the settings that its configuration files contain.
 func (e *Engine) settingsOf(ctx context.Context, up ha.Upstream) ([]Guc, error) {
 	rows, err := e.queryUpstream(ctx, up, "SELECT name, setting, unit FROM pg_settings WHERE source = 'configuration file'")
 	if err != nil {
@@ -149,8 +150,9 @@ func (e *Engine) adopt(f *conf.File, theirs []Guc) error {
 	return nil
 }
 
-// ownPlaces are parameters that name a member's own files, but that configuration sync copies
-// anyway. pgxc_node_name is not included, because a copy needs its source's value; see nodeName.
+// ownPlaces lists parameters that point to a member's own files. openGauss's configuration sync
+// copies them although they are member-specific. pgxc_node_name is not included, because a copy
+// needs its source's value; see nodeName.
 var ownPlaces = [...]string{"data_directory", "config_file", "hba_file", "ident_file", "external_pid_file"} // read-only
 
 // belongsToMember reports whether a setting must not be copied to another member. A log directory

@@ -93,8 +93,8 @@ func TestWhiteSpaceCarriesNoMeaning(t *testing.T) {
 	}
 }
 
-// TestWhiteSpaceChangesNoOutcome verifies that the same variants do not change the parsed outcome
-// of a command.
+// TestWhiteSpaceChangesNoOutcome verifies that white space variations in the output do not change
+// the parsed outcome of a command.
 func TestWhiteSpaceChangesNoOutcome(t *testing.T) {
 	for name, exit := range map[string]int{"primary.gs_guc-reload": 0, "stopped.gs_guc-check-port": 0, "stopped.gs_guc-set-unknown": 1} {
 		out := read(t, "guc/"+name+".out")

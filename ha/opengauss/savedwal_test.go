@@ -31,7 +31,8 @@ func (r *reviewer) Review(_ context.Context, s ha.SavedWAL) error {
 	return r.refuse
 }
 
-// TestBuildSavesWAL expects an unknown count on the simulated server, which has its own WAL format.
+// TestBuildSavesWAL checks that diverged WAL is saved before a build. The number of commits is
+// unknown on the simulated server, which has its own WAL format.
 func TestBuildSavesWAL(t *testing.T) {
 	longtest.Skip(t, "starts servers several times")
 	ctx, c := t.Context(), newMembers(t, 2)

@@ -30,15 +30,15 @@ type SecureFilesOptions struct {
 	// Remote is a connection string for [gausspgx.ParseConfig], without the password. It gives the
 	// host and port of a member of the other cluster, the user and sslmode. The port is the
 	// replication port, which is the SQL port plus one. That member's pg_hba.conf needs a rule for
-	// the database "replication", which "all" does not match.
+	// the database "replication"; a rule for "all" is not enough.
 	Remote   string
 	Password Secret
 }
 
-// CopySecureFiles replaces this member's gs_secure_files with that of a member of another cluster.
-// It is equivalent to "gs_ctl build -b copy_secure_files" but avoids gs_ctl, which accepts the
-// password only on its command line. The servers on both sides keep running. Nothing is replaced if
-// it fails or there is nothing to copy.
+// CopySecureFiles fetches gs_secure_files from a member of another cluster and replaces this
+// member's copy. It is equivalent to "gs_ctl build -b copy_secure_files" but avoids gs_ctl, which
+// accepts the password only on its command line. The servers on both sides keep running. Nothing is
+// replaced if the transfer fails or there is nothing to copy.
 func (n *Native) CopySecureFiles(ctx context.Context, o SecureFilesOptions) error {
 	const what = "opengauss: copy secure files: %w"
 	lock, err := lockCtl(n.dataDir, n.owner, CommandBuild)
@@ -105,9 +105,9 @@ type sentFile struct {
 	data []byte
 }
 
-// sentFiles parses the blocks of such a backup (basebackup.cpp, _tarWriteHeader and sendFile). Each
-// file has a header block with name, mode, size and type, then its content, and then a separate
-// block that pads it to a multiple of 512 bytes.
+// sentFiles parses the blocks in which the server sends its secure files (basebackup.cpp,
+// _tarWriteHeader and sendFile). Each file has a header block with name, mode, size and type, then
+// its content, and then a separate block that pads it to a multiple of 512 bytes.
 type sentFiles struct {
 	files   []sentFile
 	left    int // bytes remaining in the current file

@@ -20,8 +20,8 @@ import (
 
 // This file handles two clusters on separate storage, where the second receives the first's WAL;
 // see docs/second-site.md. A flag tells each server which cluster it belongs to, and the first
-// server to start records that on the storage for all (postmaster.cpp: SSDisasterRefreshMode).
-// cross_cluster_replconninfoN names the source of the WAL.
+// server to start records that on the storage for all servers (postmaster.cpp:
+// SSDisasterRefreshMode). cross_cluster_replconninfoN names the source of the WAL.
 
 // runMode is the cluster role that a server is started with.
 type runMode string
@@ -90,12 +90,12 @@ func (e *SharedEngine) setRunMode(following bool) (runMode, error) {
 }
 
 // followsFile, in the run directory, records that this engine configured dssserver for another
-// cluster's WAL. If another tool did that, the engine does not start a server as a member of a
-// primary cluster.
+// cluster's WAL. If another tool configured dssserver that way, the engine does not start a server
+// as a member of a primary cluster.
 const followsFile = "follows"
 
 // tellDSS tells dssserver whether a storage array replicates the WAL from another cluster, in which
-// case dssserver does not write to it.
+// case dssserver does not write to the WAL.
 func (e *SharedEngine) tellDSS(copied bool) error {
 	const name = "CLUSTER_RUN_MODE" // cluster_primary by default
 	file := dss.InstPath(e.cfg.DSS.Home)

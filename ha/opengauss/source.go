@@ -35,10 +35,10 @@ const crossPrefix = "cross_cluster_replconninfo"
 func isAbroad(up ha.Upstream) bool { return up.Address != "" && up.Member == "" }
 
 // knownAs returns the application_name that a server uses with an upstream. The name used with
-// another cluster contains a dot, which no member name does, so it never counts toward the
-// synchronous set there. It is also the name of the slot that the receiver creates on its upstream,
-// so it has at most 61 bytes and no slash (walreceiverfuncs.cpp: set_rcv_slot_name, slot.cpp:
-// ReplicationSlotValidateName).
+// another cluster contains a dot. Member names never contain one, so the server never counts toward
+// the other cluster's synchronous set. The same name is used for the slot that the receiver creates
+// on its upstream, so it has at most 61 bytes and no slash (walreceiverfuncs.cpp:
+// set_rcv_slot_name, slot.cpp: ReplicationSlotValidateName).
 func knownAs(m ha.MemberID, up ha.Upstream) string {
 	if up.As == "" {
 		return string(m)
@@ -86,9 +86,9 @@ func (e *Engine) otherCluster() []Peer {
 
 // crossChannels returns the values of cross_cluster_replconninfo1 to 8. gs_ctl uses any of these
 // channels as a build source, so a build from another cluster gets only the channel to its
-// upstream, and any other build gets none. Otherwise the admitted servers are used. If no server of
-// another cluster is configured or followed, the channels may belong to another tool; see
-// closeCrossChannels.
+// upstream, and any other build gets none. When no build is running, there is a channel to each
+// admitted server of the other cluster. If no server of another cluster is configured or followed,
+// the channels may belong to another tool; see closeCrossChannels.
 func (e *Engine) crossChannels(d duty) (map[string]string, error) {
 	if !e.knows(crossPrefix+"1") || (len(e.cfg.OtherCluster) == 0 && !isAbroad(d.upstream)) {
 		return nil, nil

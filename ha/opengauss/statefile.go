@@ -29,13 +29,13 @@ const (
 type StateFile struct {
 	Mode       ServerMode
 	Channels   int32 // configured channels
-	State      int32 // DbState's number; see DBState
+	State      int32 // the server's numeric DbState; the DBState method decodes it
 	IsSync     bool
 	LSN        ha.LSN
 	Term       ha.Term // the term passed to "gs_ctl failover -T"
 	Build      BuildInfo
 	Rebuild    Rebuild // why a standby cannot follow
-	HasChannel bool    // the file is long enough for Channel
+	HasChannel bool    // the file is long enough to contain the Channel field
 	Channel    int32   // number of the replconninfo in use
 }
 
@@ -51,11 +51,11 @@ type BuildInfo struct {
 // DBState returns the state as "gs_ctl query" reports it.
 func (s StateFile) DBState() DBState { return dbStates[s.State] }
 
-// BuildMode is a kind of build, with the server's numbers. CM numbers them
-// differently.
+// BuildMode is a kind of build. Its values are the numbers that the server uses; CM uses different
+// numbers for the same kinds.
 type BuildMode int32
 
-// The kinds.
+// The kinds of build.
 const (
 	BuildNone BuildMode = iota
 	BuildAuto
@@ -146,8 +146,8 @@ func (s StateFile) MarshalBinary() ([]byte, error) {
 }
 
 // BuildQuery returns the result that "gs_ctl querybuild" derives from the file (pg_ctl.cpp:
-// display_build_query). The tool counts Channels in postgresql.conf, whereas this method uses the
-// file's value.
+// display_build_query). The two differ in the Channels field: gs_ctl counts the channels in
+// postgresql.conf, whereas this method takes the number from the state file.
 func (s StateFile) BuildQuery() BuildQuery {
 	q := BuildQuery{Role: s.Mode.Role(), Channels: int(s.Channels), State: BuildCompleted, IsSync: s.IsSync}
 	switch {

@@ -26,9 +26,9 @@ import (
 //     a FIRST list, in which each member has a distinct priority above 1. FIRST k
 //     is at least as strict as ANY k.
 //   - To switch from asynchronous to synchronous, SetSync runs a checkpoint,
-//     because the checkpointer reads the configuration before it starts one. It
-//     also waits for running statements, because a session consults its own copy
-//     of the configuration, which it refreshes only between commands.
+//     because the checkpointer reads the configuration before each checkpoint. SetSync also waits
+//     for running statements, because a session consults its own copy of the configuration, which
+//     it refreshes only between commands.
 func (e *Engine) SetSync(ctx context.Context, set ha.SyncSet) error {
 	return e.do(ctx, "set sync", func(ctx context.Context) error { return e.setSync(ctx, set) })
 }
@@ -112,7 +112,7 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 }
 
 // stepSync sets an intermediate list that is at least as strict as the requested set, and that
-// gives every member a priority that no ANY list would.
+// gives every member a priority that cannot occur with an ANY list.
 func (e *Engine) stepSync(ctx context.Context, set ha.SyncSet) error {
 	list := append([]string{`"` + guardName + `"`}, engine.QuoteNames(set.Members)...)
 	k := min(set.K, len(list)) // the server rejects a k above the number of names

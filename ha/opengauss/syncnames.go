@@ -19,8 +19,8 @@ const (
 )
 
 // formatSync formats a synchronous set for synchronous_standby_names, such as ANY 1 ("m2","m3"), or
-// "" if K is zero. If K exceeds the number of members, which blocks writes, the list is padded with
-// the guard.
+// "" if K is zero. If K exceeds the number of members, the list is padded with the guard name,
+// which no standby uses. Commits then block.
 func formatSync(s ha.SyncSet) (string, error) {
 	if s.K == 0 {
 		return "", nil
@@ -43,9 +43,9 @@ func formatSync(s ha.SyncSet) (string, error) {
 
 // ParseSyncNames parses a value of synchronous_standby_names as a synchronous set. It accepts a
 // plain list (meaning FIRST 1), k (list), FIRST k (list) and ANY k (list). FIRST guarantees at
-// least what ANY does, so both yield the same set. "*", multiple groups and invalid member names
-// have no equivalent, and are errors that wrap [ErrFormat]. Source: syncrep_gram.y,
-// syncrep_scanner.l.
+// least what ANY does, so both yield the same set. A synchronous set cannot represent "*", multiple
+// groups or invalid member names, so for these the function returns an error that wraps
+// [ErrFormat]. Source: syncrep_gram.y, syncrep_scanner.l.
 func ParseSyncNames(value string) (ha.SyncSet, error) {
 	var members []ha.MemberID
 	guards := 0

@@ -97,7 +97,7 @@ func (t *Tool) Stop(ctx context.Context, how ha.StopMode, limit time.Duration) (
 }
 
 // Reload makes the server reload its configuration. It cannot confirm the new values, because the
-// server only logs those that it rejects.
+// server reports rejected values only in its log.
 func (t *Tool) Reload(ctx context.Context) (Result, error) { return t.do(ctx, CommandReload) }
 
 // IsRunning reports whether the server's process exists, even if it is frozen.
@@ -128,8 +128,8 @@ func (t *Tool) QueryBuild(ctx context.Context) (BuildQuery, error) {
 	return ReadBuildQuery(out.Exit, out.Stdout)
 }
 
-// QueryLSN reads the WAL files to find the start of the last complete record, and whether there is
-// a record at the given position. It needs no server.
+// QueryLSN reads the WAL files to find the start of the last complete record. It also reports
+// whether there is a record at the given position. It needs no server.
 func (t *Tool) QueryLSN(ctx context.Context, at ha.LSN) (LSNQuery, error) {
 	out, err := t.ctl(ctx, CommandQuery, "-L", at.String())
 	if err != nil {
@@ -216,8 +216,7 @@ func (t *Tool) FinishRedo(ctx context.Context) (Result, error) {
 	return t.do(ctx, CommandFinishRedo)
 }
 
-// StartWalReceiver makes a standby that has read its WAL ahead start receiving
-// again.
+// StartWalReceiver restarts the WAL receiver of a standby that has read ahead in its WAL.
 func (t *Tool) StartWalReceiver(ctx context.Context, limit time.Duration) (Result, error) {
 	if !t.release.Can(release.StartWalReceiver) {
 		return Result{Command: CommandStartWalReceiver}, fmt.Errorf("%w: startwalrcv (release %s)", ErrUnsupported, t.release)

@@ -34,7 +34,7 @@ func (t *Tool) GucSet(ctx context.Context, reload bool, settings ...Guc) (GucRes
 	return t.guc(ctx, args)
 }
 
-// GucUnset comments out the last line of each parameter.
+// GucUnset comments out the last line that sets each of the named parameters.
 func (t *Tool) GucUnset(ctx context.Context, reload bool, names ...string) (GucResult, error) {
 	verb := "set"
 	if reload {
@@ -62,8 +62,8 @@ func (t *Tool) GucCheck(ctx context.Context, names ...string) (GucResult, error)
 	return t.guc(ctx, args)
 }
 
-// GucHBA writes a rule into pg_hba.conf. gs_guc sorts the whole file when it
-// does; [conf.EditHBA] does not.
+// GucHBA writes a rule into pg_hba.conf. gs_guc sorts the whole file as a side effect. To avoid
+// that, use [conf.EditHBA].
 func (t *Tool) GucHBA(ctx context.Context, reload bool, rule conf.HBARule) (GucResult, error) {
 	verb := "set"
 	if reload {

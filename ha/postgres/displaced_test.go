@@ -13,9 +13,9 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// TestServerWhoseDirectoryMoved: a server keeps running and accepting writes when its directory is
-// renamed. It counts as running until its process exits, even for a later manager and regardless of
-// what is at the old path.
+// TestServerWhoseDirectoryMoved renames the data directory of a server, which keeps running and
+// accepting writes. The server must count as running until its process exits, even for a later
+// manager and regardless of what is at the old path.
 func TestServerWhoseDirectoryMoved(t *testing.T) {
 	needPostgres(t)
 	for name, place := range map[string]func(*testing.T, string){

@@ -18,7 +18,8 @@ import (
 // (report_fork_failure_to_client in postmaster.c). Parsed as a current message, it appears to be
 // gigabytes long and cut off, which looks like an unresponsive server.
 
-// detectForkFailure wraps conn so that such a message becomes an error with the server's text.
+// detectForkFailure wraps conn so that a server's report of a failed fork is returned as an error
+// that contains the server's text.
 func detectForkFailure(_ context.Context, _ *pgconn.Config, conn net.Conn) (net.Conn, error) {
 	return &forkFailureReader{Conn: conn}, nil
 }
@@ -44,7 +45,7 @@ func (r *forkFailureReader) Read(b []byte) (int, error) {
 }
 
 // Write handles a server that rejected and closed the connection before the startup message was
-// sent. Its error can still be read.
+// sent. The server's error message can still be read.
 func (r *forkFailureReader) Write(b []byte) (int, error) {
 	n, err := r.Conn.Write(b)
 	if err != nil && !r.inspected {

@@ -37,9 +37,9 @@ func (m *member) manageWith(ctx context.Context, t testing.TB, store dcs.Store, 
 	})
 }
 
-// TestWritesWaitForAbsentMembers verifies that a cluster that requires more confirmations than it
-// has members elects a primary but acknowledges nothing, even after a while or after a server
-// restart. The waiting write completes when the missing member joins.
+// TestWritesWaitForAbsentMembers covers a cluster that has too few members for the required number
+// of confirmations. The cluster must elect a primary but acknowledge no write, even after a while
+// or after a server restart. The waiting write completes when the missing member joins.
 func TestWritesWaitForAbsentMembers(t *testing.T) {
 	needPostgres(t)
 	for _, quorum := range []bool{false, true} {
@@ -111,8 +111,8 @@ func TestWritesWaitForAbsentMembers(t *testing.T) {
 }
 
 // TestPrimaryThatRejectsStandbys covers the case in which the replication password was changed, and
-// the streams break. Any other primary would also reject the standbys, so this one stays until the
-// password is fixed.
+// the streams break. Any other primary would also reject the standbys, so the current primary keeps
+// its role until the password is fixed.
 func TestPrimaryThatRejectsStandbys(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

@@ -20,7 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Tests for interference by operators, tools and machines with running servers.
+// These tests cover running servers that are disturbed by an operator, a tool or the machine.
 
 func (m *member) addLine(t testing.TB, file, line string) {
 	t.Helper()
@@ -60,8 +60,9 @@ func TestEnvironmentFaultDoesNotTriggerACopy(t *testing.T) {
 	}
 }
 
-// TestRewindWaitsForAFreeConnection: after a failover all clients reconnect at once, and pg_rewind
-// competes with them. The database postgres is also missing.
+// TestRewindWaitsForAFreeConnection covers a rewind after a failover, when all clients reconnect at
+// once and pg_rewind competes with them for a connection. In addition, the database named postgres
+// does not exist.
 func TestRewindWaitsForAFreeConnection(t *testing.T) {
 	ctx := testContext(t)
 	old, heir := crashedPair(ctx, t)
@@ -106,8 +107,8 @@ func TestRewindWaitsForAFreeConnection(t *testing.T) {
 	old.certified(t)
 }
 
-// TestInvalidConfigurationLine: a misspelled setting makes the server ignore all its configuration
-// files.
+// TestInvalidConfigurationLine covers a misspelled setting, which makes the server ignore all its
+// configuration files.
 func TestInvalidConfigurationLine(t *testing.T) {
 	ctx, a, b := newPair(t)
 	for _, m := range []*member{a, b} {
@@ -146,7 +147,8 @@ func TestAlterSystemOnAStandby(t *testing.T) {
 }
 
 // TestAlterSystemOnAPrimary covers the case in which an operator disables synchronous replication
-// although the cluster requires it. The engine restores the set, and so does a start.
+// although the cluster requires it. The engine restores the synchronous set on the running server.
+// Starting the server also removes the operator's override.
 func TestAlterSystemOnAPrimary(t *testing.T) {
 	ctx, m := newPrimary(t)
 	set := ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}
@@ -156,7 +158,7 @@ func TestAlterSystemOnAPrimary(t *testing.T) {
 	eventually(ctx, t, func() bool { return m.observe(ctx, t).Sync.Equal(set) })
 	m.exec(ctx, t, "ALTER SYSTEM SET synchronous_standby_names = 'mine'")
 	must(t, m.engine.Stop(ctx, ha.StopImmediate))
-	m.start(ctx, t) // without it
+	m.start(ctx, t) // the start discards the operator's override
 	if o := m.observe(ctx, t); o.Sync.K != 0 || o.PendingRestart {
 		t.Errorf("started: %+v", o)
 	}
@@ -268,8 +270,8 @@ func TestPromotionDoesNotWaitForTheArchive(t *testing.T) {
 }
 
 // TestUpstreamWithoutAFreeSlot covers the case in which other programs use all replication slots of
-// the primary. The standby streams without one, and no data is discarded for a copy that would
-// fail.
+// the primary. The standby streams without a slot. Its data must not be discarded, because a new
+// copy would fail.
 func TestUpstreamWithoutAFreeSlot(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -290,8 +292,8 @@ func TestUpstreamWithoutAFreeSlot(t *testing.T) {
 	}
 }
 
-// TestCopyPreservesTheMembersCertificate verifies that a copy keeps the target of the data
-// directory's link, and the member's certificate.
+// TestCopyPreservesTheMembersCertificate verifies that a copy keeps the member's certificate and,
+// if the data directory is a symbolic link, the link's target.
 func TestCopyPreservesTheMembersCertificate(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

@@ -36,7 +36,7 @@ var ErrNotManaged = errors.New("the server's configuration is not managed yet")
 // invalid, SetParameters returns an error and changes nothing. A stopped server gets the parameters
 // at its next start.
 //
-// The change lasts only as long as this engine. After a restart, the program must pass the
+// The change lasts only as long as this engine. When your program restarts, it must pass the
 // parameters in its Config and, if the server kept running, call SetParameters with them too. That
 // call does nothing if they are already in effect.
 func (e *Engine) SetParameters(ctx context.Context, parameters map[string]string) (waiting []string, err error) {
@@ -184,7 +184,7 @@ func (p *programs) checkParameters(ctx context.Context, next map[string]string) 
 }
 
 // reloadAll reloads the configuration and waits until every process has been signaled. A new
-// session that shows the new load time must have been forked after that.
+// session that shows the new load time must have been forked after the signals were sent.
 func (e *Engine) reloadAll(ctx context.Context, srv server) error {
 	const read = "SELECT pg_conf_load_time()::text"
 	before, err := e.local.value(ctx, read)

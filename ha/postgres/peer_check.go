@@ -60,9 +60,9 @@ func isServerResponse(err error) bool {
 	return errors.As(err, &pg) && !unresponsive(err)
 }
 
-// AskRefusal implements ha.RefusalAsker. It logs in the same way as this member's WAL receiver. A
-// server that is starting or shutting down reports that before it checks the role and the access
-// rules.
+// AskRefusal implements ha.RefusalAsker. It logs in to the peer just as this member's WAL receiver
+// would. A server that is starting or shutting down reports this state before it checks the role
+// and the access rules.
 func (e *Engine) AskRefusal(ctx context.Context, peer ha.Upstream) (shared bool, err error) {
 	conn, err := e.peers.replicate(ctx, peer, 0)
 	if err == nil {

@@ -24,10 +24,10 @@ import (
 
 // Promote writes the synchronous set and waits until all received WAL is replayed, terminating any
 // sessions that block replay. It then requests the promotion with a signal file, as pg_ctl does,
-// and polls until recovery has ended. The guard applies until the set takes effect, so no commit is
-// acknowledged too early. Slots for the members of the set are created first. Afterwards a
-// checkpoint runs in the background; until it completes, pg_rewind cannot see this server's new
-// timeline.
+// and polls until recovery has ended. A guard value in synchronous_standby_names blocks commits
+// until the set takes effect, so no commit is acknowledged too early. Slots for the members of the
+// set are created first. Afterwards a checkpoint runs in the background; until it completes,
+// pg_rewind cannot see this server's new timeline.
 //
 // WAL that was received but not replayed is read from disk before the server is signaled. If that
 // WAL is damaged before spec.LSN, the error is ha.ErrShortPromotion. One incomplete record is
@@ -187,8 +187,8 @@ func (e *Engine) reread(ctx context.Context, srv server, name, want string) erro
 	return e.awaitSetting(ctx, name, want, func(f func(*pgx.Conn) error) error { return e.local.onSession(ctx, srv, f) })
 }
 
-// awaitSetting waits until a setting has the given value. It checks the setting in sessions
-// provided by the function named with.
+// awaitSetting waits until a setting has the given value. The last argument is a function that
+// provides the session for each check.
 func (e *Engine) awaitSetting(ctx context.Context, name, want string, with func(func(*pgx.Conn) error) error) error {
 	// A value that comes from another file overrides the managed one, so waiting longer does not
 	// help.

@@ -26,7 +26,7 @@ func (e *Engine) nameOption() string {
 	return "cluster_name=" + pgconf.QualifiedName(e.cfg.Member, true)
 }
 
-// nameArgs returns the arguments that give a standby's server its qualified name.
+// nameArgs returns the arguments that make a standby's server use its qualified name.
 func (e *Engine) nameArgs(mode ha.StartMode) []string {
 	if mode != ha.StartStandby || !e.QualifiesNames() || e.conf.Setting("cluster_name") != "" {
 		return nil
@@ -62,8 +62,8 @@ func (e *Engine) usesQualifiedName(conninfo, cluster string) bool {
 	return err == nil && cmp.Or(params["application_name"], cluster) == pgconf.QualifiedName(e.cfg.Member, true)
 }
 
-// processTitle returns the title of a server process without the qualified name, so that
-// a member called "archiver" is not mistaken for that process.
+// processTitle returns the title of a server process with the member's qualified name removed.
+// Otherwise the processes of a member called "archiver" would be mistaken for the archiver process.
 func processTitle(pid int) ([]byte, error) {
 	title, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cmdline")
 	if _, rest, named := bytes.Cut(title, []byte(pgconf.Qualifier+": ")); named {

@@ -18,10 +18,10 @@ import (
 )
 
 // Rejoin first determines exactly where this member's WAL ends. For a cleanly stopped primary it
-// reads the control file. Otherwise it starts the data as a standby without an upstream, which
-// replays all WAL and writes none. If the upstream has all of that WAL, the member simply follows
-// it. If not, pg_rewind undoes the changes that the upstream lacks. If pg_rewind fails or the WAL
-// that it needs is gone, pg_basebackup makes a full copy.
+// reads the control file. Otherwise it starts the server as a standby without an upstream, so that
+// the server replays all WAL and writes none. If the upstream has all of that WAL, the member
+// simply follows it. If not, pg_rewind undoes the changes that the upstream lacks. If pg_rewind
+// fails or the WAL that it needs is gone, pg_basebackup makes a full copy.
 //
 // The copy is made next to the old data and replaces it once complete; see Config.CopyInPlace. Data
 // whose system identifier differs from the upstream's is never replaced, and the error is
@@ -149,8 +149,9 @@ func (e *Engine) measure(ctx context.Context) (pgdata.Position, error) {
 	return e.endOfWAL(ctx)
 }
 
-// stopOrDetach prepares a running server for measure by stopping a primary or detaching a standby.
-// An unresponsive server is killed, which its data survives like any crash.
+// stopOrDetach prepares a running server for Engine.measure by stopping a primary or detaching a
+// standby. An unresponsive server is killed. That is safe, because the server recovers as it would
+// from any crash.
 func (e *Engine) stopOrDetach(ctx context.Context) error {
 	const timeout = 2 * time.Second
 	ask, cancel := context.WithTimeout(ctx, timeout)
@@ -158,7 +159,7 @@ func (e *Engine) stopOrDetach(ctx context.Context) error {
 	cancel()
 	switch {
 	case srv.file.Status == pgdata.StatusStopping:
-		return e.stop(ctx, ha.StopFast) // it is only waiting for its last client
+		return e.stop(ctx, ha.StopFast) // the server is only waiting for its last client
 	case ctx.Err() != nil:
 		return ended(ctx, "the server to answer")
 	case notAcceptingConnections(err):
@@ -171,11 +172,11 @@ func (e *Engine) stopOrDetach(ctx context.Context) error {
 	return e.follow(ctx, ha.Upstream{})
 }
 
-// startBehind makes the server follow the upstream after measure has found the end of its WAL. A
-// running server is restarted, because it may have learned of a promotion whose WAL never arrived,
-// and would keep targeting that timeline (rescanLatestTimeLine in xlogrecovery.c). The upstream
-// would then reject it forever, even though its WAL is a prefix of the upstream's. The server
-// chooses the timeline again only at startup.
+// startBehind makes the server follow the upstream after Engine.measure has found the end of the
+// server's WAL. A running server is restarted, because it may have learned of a promotion whose WAL
+// never arrived, and would keep targeting that timeline (rescanLatestTimeLine in xlogrecovery.c).
+// The upstream would then reject it forever, even though its WAL is a prefix of the upstream's. The
+// server chooses the timeline again only at startup.
 func (e *Engine) startBehind(ctx context.Context, up ha.Upstream) error {
 	if err := e.stop(ctx, ha.StopFast); err != nil {
 		return err

@@ -90,7 +90,7 @@ func TestBlockedReplay(t *testing.T) {
 		t.Errorf("delayed: %+v", o)
 	}
 	// After a restart, the delayed standby first replays the WAL that it has received. That needs
-	// no action, and a rejoin does not mistake it for the end of the WAL.
+	// no action, and a rejoin does not mistake the replay position for the end of the WAL.
 	must(t, primary.Write(ctx, "later"))
 	end := primary.observe(ctx, t).LSN
 	eventually(ctx, t, func() bool { return late.observe(ctx, t).LSN >= end })
@@ -179,8 +179,9 @@ func TestRemovedWALCausesACopy(t *testing.T) {
 	}
 }
 
-// TestSlotThatWasIdleForTooLong: from PostgreSQL 18, the upstream can invalidate idle slots and
-// rejects connections that use one. All WAL still exists, so nothing is copied.
+// TestSlotThatWasIdleForTooLong covers PostgreSQL 18 and later, where the upstream can invalidate
+// an idle slot and then rejects connections that use it. All WAL still exists, so nothing is
+// copied.
 func TestSlotThatWasIdleForTooLong(t *testing.T) {
 	needPostgres(t)
 	if release() < 18 {
@@ -260,8 +261,8 @@ func TestCopySurvivesAStalledDisk(t *testing.T) {
 	empty.streams(ctx, t)
 }
 
-// TestDataDirectoryIsAMountPoint verifies that an empty lost+found does not prevent a database, and
-// a non-empty one is reported immediately.
+// TestDataDirectoryIsAMountPoint verifies that a database can be created next to an empty
+// lost+found, and that a non-empty lost+found is reported immediately.
 func TestDataDirectoryIsAMountPoint(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -337,8 +338,8 @@ func TestIdleSlotsAreBounded(t *testing.T) {
 	must(t, standby.engine.BoundSlots(ctx, 1))
 }
 
-// TestStandbyCanCopyLogicalSlots: from PostgreSQL 17, a standby logs in to a database to
-// synchronize logical slots.
+// TestStandbyCanCopyLogicalSlots checks that a standby can log in to a database, which it must do
+// in PostgreSQL 17 and later to synchronize logical slots.
 func TestStandbyCanCopyLogicalSlots(t *testing.T) {
 	needPostgres(t)
 	if release() < 14 {

@@ -20,8 +20,9 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// divergedBy returns a crashed primary with n commits that its promoted standby lacks. They
-// span a segment switch, and aborted and two-segment transactions lie between them.
+// divergedBy returns a crashed primary with n commits that its promoted standby lacks. The commits
+// span a WAL segment switch. They are interleaved with aborted transactions and with transactions
+// that span two segments.
 func divergedBy(ctx context.Context, t *testing.T, n int) (old, next *member) {
 	t.Helper()
 	needPostgres(t)
@@ -146,8 +147,8 @@ func TestUnexplainedCommitsWaitForAnOperator(t *testing.T) {
 	}
 }
 
-// TestUnacknowledgedCommitsDoNotWait verifies that the former primary of a safe failover rejoins by
-// itself.
+// TestUnacknowledgedCommitsDoNotWait verifies that the former primary rejoins automatically after a
+// failover that lost no acknowledged write.
 func TestUnacknowledgedCommitsDoNotWait(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

@@ -92,7 +92,7 @@ func (h *byHand) try(program string, args ...string) error {
 	cmd := exec.CommandContext(ctx, filepath.Join(h.bin, program), args...)
 	cmd.Dir = h.base
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: h.who}
-	log, err := os.CreateTemp("", "byhand") // a server would hold a pipe open
+	log, err := os.CreateTemp("", "byhand") // use a file, because a started server would keep a pipe open
 	if err != nil {
 		return err
 	}
@@ -308,9 +308,9 @@ func (h *byHand) lookOn(t *testing.T) *ha.Admin {
 	return ha.NewAdmin(store, "c1", "test")
 }
 
-// TestShadowBesideAnotherManager: while this test manages three servers manually, the nodes observe
-// them, report what they would do, change nothing, and finally take over in one step. -v logs the
-// writer's longest gap during the takeover.
+// TestShadowBesideAnotherManager manages three servers manually, as another HA tool would. The
+// nodes must observe the servers and report what they would do, without changing anything. Finally
+// they take over in one step. With -v, the test logs the writer's longest gap during the takeover.
 func TestShadowBesideAnotherManager(t *testing.T) {
 	h := setUpByHand(t)
 	admin := h.lookOn(t)

@@ -105,8 +105,8 @@ func (k *slotKeeper) isLost(ctx context.Context, up ha.Upstream, name string) (l
 
 // recordLogin records whether this member could open a new connection to its upstream. A streaming
 // standby may have logged in long ago, so a changed password, an expired certificate or a broken
-// pg_hba.conf would otherwise show only at the next connection, most likely during a failover. A
-// standby that is not streaming is already affected.
+// pg_hba.conf would otherwise show only at the next connection, most likely during a failover. If
+// the standby is not streaming, the login failure is already blocking replication.
 func (k *slotKeeper) recordLogin(up ha.Upstream, err error) {
 	problem := ""
 	switch {
@@ -259,8 +259,8 @@ func (k *slotKeeper) watch(up ha.Upstream, missing bool) {
 }
 
 // nextTimeout returns the timeout for the attempt after a failed one. With a slow link or a busy
-// upstream, the WAL receiver can connect and needs its slot, but attempts with the same short
-// timeout would never succeed.
+// upstream, retries with the same short timeout would never succeed, although the WAL receiver can
+// connect and needs its slot.
 func nextTimeout(try context.Context, limit time.Duration) time.Duration {
 	const most = 8 * time.Second
 	if try.Err() == nil {

@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestSlowLogin: on a busy machine, opening a session takes longer than a manager waits for a
-// response. Observations still succeed once the session is open.
+// TestSlowLogin simulates a busy machine, on which opening a session takes longer than a manager
+// waits for a response. Observations still succeed once the session is open.
 func TestSlowLogin(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

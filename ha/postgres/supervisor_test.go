@@ -33,7 +33,8 @@ func TestUnitOfAProcess(t *testing.T) {
 }
 
 // TestServerThatAnotherUnitHasStarted covers the case in which the distribution's own unit is still
-// enabled. A restarted manager is in its own unit, and so is the server that it left running.
+// enabled. In contrast, a restarted manager is in the same systemd unit as the server that it left
+// running.
 func TestServerThatAnotherUnitHasStarted(t *testing.T) {
 	const manager = "0::/system.slice/orders.service\n"
 	for groups, want := range map[string]string{

@@ -46,8 +46,8 @@ type syncGap struct {
 	suspects map[int]time.Time // when each foreign sender was first seen
 }
 
-// persistent returns the senders that were also suspect a while ago. A member's own sender briefly
-// has no slot while it exits.
+// persistent returns the senders that have looked foreign for some time. One sighting is not
+// enough, because a member's own sender briefly has no slot while it exits.
 func (g *syncGap) persistent(now time.Time, senders []receiver) []receiver {
 	const brief = 500 * time.Millisecond
 	g.mu.Lock()
@@ -131,8 +131,8 @@ func receiversOf(senders []receiver) (list []ha.Receiver) {
 	return list
 }
 
-// warnOfSettings reports settings that contradict synchronous replication. A standby can tell that
-// replication is synchronous only in quorum mode.
+// warnOfSettings reports settings that contradict synchronous replication. Outside quorum mode, a
+// standby cannot tell whether replication is synchronous.
 func (e *Engine) warnOfSettings(a *observationRow, o *ha.Observation) {
 	if o.Sync.K == 0 && a.wantedTimeout == "" {
 		return
@@ -157,8 +157,9 @@ func (a *observationRow) slowReceiver() (want time.Duration, slow bool) {
 	return want, err == nil && (a.receiverTimeout == 0 || a.receiverTimeout > want)
 }
 
-// unprobed returns how much of a period of silence must not be blamed on the upstream. A receiver
-// with a long timeout pings an idle upstream only after half of that timeout.
+// unprobed returns the part of a silent period that does not count against the upstream, because no
+// ping had been sent yet. A receiver with a long timeout pings an idle upstream only after half of
+// that timeout.
 func (a *observationRow) unprobed(silent time.Duration) time.Duration {
 	want, slow := a.slowReceiver()
 	switch {

@@ -24,7 +24,8 @@ type archivingPair struct {
 	primary, standby *member
 }
 
-// newArchivingPair takes restore_command from Parameters, or from the named file.
+// newArchivingPair creates an archivingPair. The servers take restore_command from Parameters, or
+// from the named file.
 func newArchivingPair(t *testing.T, file string) *archivingPair {
 	t.Helper()
 	needPostgres(t)
@@ -41,7 +42,7 @@ func newArchivingPair(t *testing.T, file string) *archivingPair {
 	return p
 }
 
-// restoreElsewhere restores the backup with the settings that it has from the cluster,
+// restoreElsewhere restores the backup outside the cluster, but keeps the cluster's settings. It then
 // writes the row "foreign", and archives the new timeline.
 func (p *archivingPair) restoreElsewhere(name ha.MemberID, history string) {
 	p.Helper()
@@ -57,7 +58,8 @@ func (p *archivingPair) restoreElsewhere(name ha.MemberID, history string) {
 	must(p, r.engine.Stop(p.ctx, ha.StopImmediate))
 }
 
-// fetched puts a file of the archive into a member's pg_wal, as earlier releases let the server do.
+// fetched copies a file from the archive into a member's pg_wal. Earlier releases allowed the
+// server to fetch such files itself.
 func (p *archivingPair) fetched(m *member, name string) {
 	p.Helper()
 	must(p, exec.Command("cp", "-p", filepath.Join(p.archive.dir, name), filepath.Join(m.cfg.DataDir, "pg_wal")).Run())
@@ -82,7 +84,8 @@ func (p *archivingPair) replicates(from, to *member) {
 }
 
 // TestForeignTimelineAfterPowerLoss covers the case in which all members start as standbys after a
-// restored copy has archived its timeline. None fails, and the former primary keeps its last rows.
+// restored copy has archived its timeline. No member fails, and the former primary keeps its last
+// rows.
 func TestForeignTimelineAfterPowerLoss(t *testing.T) {
 	for _, c := range []struct {
 		name, file          string
@@ -176,7 +179,7 @@ func (a archive) plant(t testing.TB, timeline uint32, history string) (name stri
 
 // TestStandbyStopsAtTheSwitchPoint covers the case in which a standby was down during a failover,
 // and the former primary has archived WAL that the new primary lacks. The standby must not replay
-// it.
+// that WAL.
 func TestStandbyStopsAtTheSwitchPoint(t *testing.T) {
 	for _, upstream := range []bool{true, false} {
 		t.Run(fmt.Sprintf("upstream %v", upstream), func(t *testing.T) {

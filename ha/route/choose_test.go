@@ -47,7 +47,7 @@ func TestChoiceOfPrimary(t *testing.T) {
 	for _, c := range []struct {
 		name, before, then string
 		primary, problem   string
-		kept               bool // the connections from before stay open
+		kept               bool // existing connections stay open
 	}{
 		{"an isolated primary still claims its role", healthy, "b2b+p a1a+p", "b", "", false},
 		{"an election closes connections before the promotion", healthy, "c2b", "", `"b", the primary of term 2`, false},

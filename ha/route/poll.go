@@ -18,7 +18,8 @@ import (
 const (
 	// responseTimeout is how long a manager may take to respond, in addition to MaxWait.
 	responseTimeout = 2 * time.Second
-	// retryInterval is the least time between requests that bring no new report.
+	// retryInterval is the minimum interval before the next request, if the previous one returned no
+	// new report.
 	retryInterval = 200 * time.Millisecond
 	maxReport     = 16 << 10
 )

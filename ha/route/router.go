@@ -27,10 +27,10 @@ var (
 // Purpose is what a connection is used for.
 type Purpose uint8
 
-// The purposes.
+// The purposes for which a connection can be requested.
 const (
-	Write Purpose = iota // the primary
-	Read                 // the standbys, in turn
+	Write Purpose = iota // connections go to the primary
+	Read                 // connections go to each standby in turn
 )
 
 // String returns "write" or "read".
@@ -52,7 +52,7 @@ type Status struct {
 	Problem  string   // why Primary is empty
 }
 
-// Router follows the roles of a cluster's members. It is safe for concurrent use.
+// Router tracks the roles of a cluster's members. It is safe for concurrent use.
 type Router struct {
 	cfg     Config
 	http    *http.Transport
@@ -164,7 +164,7 @@ func (r *Router) pick(purpose Purpose) (*Target, <-chan struct{}) {
 	return r.targets[key], nil
 }
 
-// eligible returns the members that accept new connections. r.mu is held.
+// eligible returns the members that accept new connections. The caller must hold r.mu.
 func (r *Router) eligible(purpose Purpose) []int {
 	switch c := &r.choice; {
 	case purpose == Read && (len(c.standbys) > 0 || !r.cfg.ReadFromPrimary):
@@ -208,7 +208,7 @@ func (r *Router) update(member int, report Report, err error) {
 	}
 }
 
-// retire closes the connections to members that have lost their role. r.mu is held.
+// retire closes the connections to members that have lost their role. The caller must hold r.mu.
 func (r *Router) retire() {
 	for key, t := range r.targets {
 		expired := false

@@ -12,9 +12,9 @@ import (
 	"time"
 )
 
-// Target is a member in the role for which it was chosen. Its connections for writes are closed as
-// soon as another member is elected. Those for reads are closed 30 seconds after the member has
-// ceased to qualify.
+// Target is a member that the router has chosen for either writes or reads. Write connections to it
+// are closed as soon as another member is elected. Read connections are closed 30 seconds after the
+// member stops being eligible for reads.
 type Target struct {
 	Address string // host:port of the database server
 
@@ -31,7 +31,8 @@ func (t *Target) Current() bool { return t.life.Err() == nil && t.draining.Load(
 type DialFunc func(ctx context.Context, network, address string) (net.Conn, error)
 
 // Dial makes one attempt to connect to the target. It enables keepalives and, on Linux,
-// TCP_USER_TIMEOUT. If the member loses its role first, the error matches [ErrMoved].
+// TCP_USER_TIMEOUT. If the member loses its role before the connection is established, the error
+// matches [ErrMoved].
 func (t *Target) Dial(ctx context.Context, dial DialFunc) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, t.timeout)
 	defer cancel()
@@ -87,7 +88,8 @@ func (c *conn) CloseWrite() error {
 	return errors.ErrUnsupported
 }
 
-// Dial connects to a member for the given purpose. It waits for one, and retries until ctx ends.
+// Dial connects to a member for the given purpose. It waits until a suitable member is available,
+// and retries until ctx ends.
 func (r *Router) Dial(ctx context.Context, purpose Purpose, dial DialFunc) (net.Conn, *Target, error) {
 	const attemptTimeout, longestPause = 2 * time.Second, 200 * time.Millisecond
 	for pause := 5 * time.Millisecond; ; pause = min(pause+pause/4, longestPause) {

@@ -6,7 +6,8 @@ package watchdog
 // Handle is an open device.
 type Handle = handle
 
-// NewFake returns a device that is opened with open and described by the directory sys.
+// NewFake returns a fake device. The open argument is the function that opens it, and the sys
+// argument is its sysfs directory.
 func NewFake(path, sys string, open func(string) (Handle, error)) *Device {
 	return &Device{path: path, sys: sys, open: open}
 }

@@ -59,8 +59,8 @@ type handle interface {
 	Close() error
 }
 
-// New returns the configured device, disarmed. It fails with [ErrUnsupported], or if the path
-// cannot be that of a device.
+// New returns the configured device, disarmed. It returns [ErrUnsupported] if this system is not
+// supported. It also fails if the configured path is not valid for a device.
 func New(cfg Config) (*Device, error) {
 	path := cmp.Or(cfg.Path, DefaultPath)
 	if !supported {
@@ -168,7 +168,7 @@ func (d *Device) Disarm(ctx context.Context) error {
 	case d.stop != nil:
 		return nil // already fed in the background
 	case d.h == nil && !d.active():
-		return nil // opening it would arm it
+		return nil // opening the device would arm it
 	}
 	if err := withTimeout(ctx); err != nil {
 		return fmt.Errorf("watchdog: cannot disarm %s: %w", d.path, err)
@@ -179,8 +179,8 @@ func (d *Device) Disarm(ctx context.Context) error {
 	return nil
 }
 
-// disarm closes the device with the magic close that stops it. If it keeps running, disarm feeds it
-// in the background.
+// disarm closes the device with the kernel's "magic close" sequence, which stops the timer. If the
+// device keeps running, disarm feeds it in the background.
 func (d *Device) disarm() error {
 	if d.h == nil {
 		h, err := d.open(d.path)

@@ -18,9 +18,8 @@ type Owner struct {
 	Set      bool
 }
 
-// Write replaces the file at path: a temporary file in the same directory is
-// written, synced and renamed, and the directory is synced. A symbolic link at
-// path is replaced, not followed.
+// Write replaces the file at path. It writes, syncs and renames a temporary file in the same
+// directory, and then syncs the directory. A symbolic link at path is replaced, not followed.
 func Write(path string, data []byte, perm fs.FileMode, owner Owner) error {
 	tmp, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".tmp*") // opened with O_EXCL: no link is followed
 	if err != nil {

@@ -19,7 +19,7 @@ const (
 	OpMaintenance           // -> N: 0 or 1
 	OpMkdir                 // A
 	OpRmdir                 // A
-	OpReadDir               // A -> Data: for each entry type, length of the name, name
+	OpReadDir               // A -> Data: the type, name length and name of each entry
 	OpCreate                // A, Flags
 	OpRemove                // A
 	OpRename                // A, B
@@ -34,7 +34,7 @@ const (
 	OpFstat                 // Handle, Flags: Fresh -> Data: dss_stat_t
 	OpStat                  // A -> Data: dss_stat_t
 	OpLstat                 // A -> Data: dss_stat_t
-	OpSymlink               // A: target, B
+	OpSymlink               // A: target, B: path of the link
 	OpReadlink              // A -> Data
 	OpUnlink                // A
 	OpGetConfig             // A -> Data
@@ -188,8 +188,9 @@ func Room(offset, n int64) int64 {
 	return (offset+n+BlockSize-1)&^(BlockSize-1) - (offset - Shift(offset))
 }
 
-// Read executes c, an OpRead with any offset and length, into buf, which must be aligned and hold
-// at least [Room] bytes. The N bytes read start at [Shift] of the offset.
+// Read executes the call c, which is an OpRead with any offset and length. The buffer must be
+// aligned and hold at least [Room] bytes. The data starts in buf at the index that [Shift] returns
+// for the offset, and is Result.N bytes long.
 func Read(t Thread, c Call, buf []byte) Result {
 	shift := Shift(c.X)
 	n := c.Y

@@ -63,8 +63,8 @@ func sharedMemory(t *testing.T) []byte {
 }
 
 // TestMessageWakesASleepingReader sends replies during the few microseconds in which the reader
-// goes to sleep. With a plain store in that code, one wakeup in 50,000 is lost under the race
-// detector.
+// goes to sleep. If the mailbox used a plain memory store there, one wakeup in 50,000 would be lost
+// under the race detector.
 func TestMessageWakesASleepingReader(t *testing.T) {
 	bell, end, err := socketPair(syscall.SOCK_STREAM)
 	if err != nil {

@@ -14,18 +14,19 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// NoteName is the file in a run directory that holds the text of an ha.NoteKeeper.
+// NoteName is the file in a run directory that holds the note saved by an ha.NoteKeeper.
 const NoteName = "note"
 
-// RecordsName is the file in a run directory that holds the text of an ha.RecordSaver.
+// RecordsName is the file in a run directory that holds the cluster records saved by an
+// ha.RecordSaver.
 const RecordsName = "records.json"
 
-// Note stores the text of an ha.NoteKeeper or ha.RecordSaver in a file.
+// Note stores a text in a file. Engines use it to implement ha.NoteKeeper and ha.RecordSaver.
 type Note struct{ writing sync.Mutex }
 
-// Keep replaces the file at path, or removes it if text is empty. The write runs through the start
-// function, so an unresponsive disk does not block the caller. A later write cannot overtake a
-// pending one.
+// Keep replaces the file at path, or removes it if text is empty. The write runs in the background,
+// launched by the start function, so an unresponsive disk does not block the caller. A later write
+// cannot overtake a pending one.
 func (n *Note) Keep(ctx context.Context, start func(func()), path, text string, owner atomicfile.Owner) error {
 	if err := ctx.Err(); err != nil {
 		return err

@@ -13,7 +13,7 @@ import (
 	"go.uber.org/zap"
 )
 
-// Restricter removes permissions that a database server refuses or that nothing needs.
+// Restricter removes file permissions that are unnecessary or that a database server would reject.
 // Kubernetes, for example, makes a volume group-writable each time it mounts it. Only
 // files that belong to the server's user are changed.
 type Restricter struct {
@@ -53,8 +53,9 @@ func (r Restricter) File(path string, surplus fs.FileMode) error {
 	return nil
 }
 
-// Tree removes the surplus permissions from a directory and everything in it, if the
-// directory itself has any. The directory comes last, so an interrupted repair resumes.
+// Tree removes the surplus permissions from a directory and everything in it. It does nothing if
+// the directory itself has no surplus permissions. The directory is changed last, so that the next
+// call finishes an interrupted repair.
 func (r Restricter) Tree(dir string, surplus fs.FileMode) error {
 	if info, err := os.Stat(dir); err != nil || !r.exceeds(info, surplus) {
 		return nil

@@ -81,7 +81,7 @@ func (g SyncGrammar) Parse(value string, add func(name string) error) (k int, er
 // syncToken is a punctuation mark, a bare word, or a quoted name.
 type syncToken struct {
 	text string
-	name bool // was quoted
+	name bool // the token was quoted, so it is a name
 }
 
 func (g SyncGrammar) isWord(t syncToken, word string) bool {

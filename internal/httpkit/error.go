@@ -83,9 +83,9 @@ func WriteError(w http.ResponseWriter, code Code, body any) {
 	WriteJSON(w, StatusOf(code), body)
 }
 
-// NoRoute returns the error for a request that only the pattern "/" of mux matches. If other
-// methods are allowed for the path, it sets the Allow header. The advice argument is the suggested
-// action for an unknown path.
+// NoRoute returns the error for a request that matches no route in mux except the catch-all pattern
+// "/". If other methods are allowed for the path, it sets the Allow header. The advice argument is
+// the suggested action for an unknown path.
 func NoRoute(w http.ResponseWriter, r *http.Request, mux *http.ServeMux, advice string) *Error {
 	for _, method := range []string{http.MethodGet, http.MethodPost, http.MethodPatch, http.MethodPut, http.MethodDelete} {
 		other := r.Clone(r.Context())

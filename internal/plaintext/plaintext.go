@@ -47,8 +47,8 @@ func wideOrder(raw []byte) binary.ByteOrder {
 	return nil
 }
 
-// IsWide reports whether the first line of a text shows that it is UTF-16, for readers
-// that must refuse it as a server does.
+// IsWide reports whether a text is UTF-16, judging by its first line. It is for parsers that must
+// reject UTF-16, as the server does.
 func IsWide(line string) bool {
 	return strings.HasPrefix(line, "\xff\xfe") || strings.HasPrefix(line, "\xfe\xff") || wideOrder([]byte(line[:min(len(line), 4)])) != nil
 }

@@ -22,15 +22,16 @@ type PeerSession[C comparable] struct {
 	expiry    *time.Timer // closes the idle session
 }
 
-// NewPeerSession creates a PeerSession. closeConn must close a session without waiting for the peer,
-// which may be unresponsive.
+// NewPeerSession creates a PeerSession. The hangUp function must close a session without waiting
+// for the peer, which may be unresponsive.
 func NewPeerSession[C comparable](hangUp func(C)) *PeerSession[C] {
 	return &PeerSession[C]{closeConn: hangUp, sem: make(chan struct{}, 1)}
 }
 
-// Ask queries a peer over the existing session, or over a new one from connect. The ask function
-// returns either a problem with the response or an error that prevented a response. Such an error
-// closes the session, and the query is retried if the session had been reused.
+// Ask queries a peer over the existing session, or over a new session that the connect function
+// opens. The ask function returns either a problem with the response or an error that prevented a
+// response. The second kind of error closes the session, and the query is retried if the session
+// had been reused.
 func (p *PeerSession[C]) Ask(ctx context.Context, peer string, connect func(context.Context) (C, error), ask func(context.Context, C) (wrong, err error)) error {
 	select {
 	case p.sem <- struct{}{}:
@@ -79,7 +80,8 @@ func (p *PeerSession[C]) drop() {
 	p.conn = none
 }
 
-// leave closes the session if it is idle. Otherwise its user resets the timer.
+// leave closes the session if it is idle. If the session is in use, the running query resets the
+// timer.
 func (p *PeerSession[C]) leave() {
 	select {
 	case p.sem <- struct{}{}:

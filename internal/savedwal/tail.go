@@ -27,7 +27,7 @@ type Tail struct {
 }
 
 // examine counts the commits of a tail and returns the segments to save, most valuable first.
-// found is false if the upstream lacks nothing.
+// The found result is false if the upstream has all of the member's WAL.
 func (t Tail) examine(ctx context.Context) (s ha.SavedWAL, segments []walfile.Segment, found bool, err error) {
 	s = t.Known
 	s.Commits, s.End = ha.CommitsUnknown, t.Reported
@@ -63,8 +63,9 @@ func (t Tail) examine(ctx context.Context) (s ha.SavedWAL, segments []walfile.Se
 	return s, t.Log.From(s.Fork), sum.End != 0 || sum.Gap != 0, err
 }
 
-// identify returns the same text for the same WAL, so that a repeated rejoin saves it once. WAL
-// that could not be decoded is identified by the content of the files to save.
+// identify returns an ID for the diverged WAL. The same WAL always gets the same ID, so that a
+// repeated rejoin does not save it twice. WAL that could not be decoded is identified by the
+// content of the files to save.
 func (t Tail) identify(ctx context.Context, s ha.SavedWAL, names []string) string {
 	h := sha256.New()
 	fmt.Fprintln(h, s.Timeline, s.Fork, s.Commits, len(names))

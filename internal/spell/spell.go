@@ -4,7 +4,7 @@
 // Package spell suggests corrections for misspelt words.
 package spell
 
-// Distance counts the letters to insert, delete, replace or swap between two words.
+// Distance counts the letters to insert, delete, replace or swap to turn one word into the other.
 func Distance(a, b string) int {
 	rows := make([][]int, len(a)+1)
 	for i := range rows {

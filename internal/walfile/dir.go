@@ -60,8 +60,8 @@ type Dir struct {
 	pageSize uint64
 }
 
-// Open lists a WAL directory. Sizes come from the segments themselves, so a damaged control
-// file is no obstacle.
+// Open lists a WAL directory. Sizes come from the segments themselves, so Open works even if the
+// control file is damaged.
 func Open(path string, format Format) (*Dir, error) {
 	entries, err := os.ReadDir(path)
 	if err != nil {

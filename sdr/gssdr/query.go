@@ -14,7 +14,7 @@ import (
 // Seconds is a whole number of seconds in decimal, as a query prints it, or empty if unknown.
 type Seconds string
 
-// SecondsOf converts d, rounding up so that a loss is never understated.
+// SecondsOf converts d to whole seconds. It rounds up, so that the data loss is never understated.
 func SecondsOf(d time.Duration) Seconds {
 	return Seconds(strconv.FormatInt(int64((max(d, 0)+time.Second-1)/time.Second), 10))
 }
@@ -74,7 +74,8 @@ Successfully executed streaming disaster recovery query, result:
 ` + a.String() + "\n"
 }
 
-// Banner returns the banner that gs_sdr prints first. task is the argument of its -t option.
+// Banner returns the banner that gs_sdr prints first. The task argument is the value of gs_sdr's -t
+// option.
 func Banner(task string, run TraceID) string {
 	return framed("Streaming disaster recovery " + task + " " + run.String())
 }

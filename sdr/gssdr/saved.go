@@ -20,8 +20,8 @@ type Setting struct {
 // tools only append lines, so the first line for a parameter holds its original value.
 type Saved []Setting
 
-// ParseSaved parses the file's text, ignoring an incomplete last line. An error matches
-// [ErrInvalid] and is returned along with the lines that could be parsed.
+// ParseSaved parses the file's text, ignoring an incomplete last line. If the text is malformed, it
+// returns an error that matches [ErrInvalid], along with the lines that could be parsed.
 func ParseSaved(text string) (Saved, error) {
 	var all Saved
 	err := eachLine(text, func(line string) bool {
@@ -71,7 +71,7 @@ func (s Saved) String() string {
 	return b.String()
 }
 
-// Kept is a server's original wal_keep_segments, saved before the start task raised it.
+// Kept is a server's original wal_keep_segments, saved before the start task increased the setting.
 type Kept struct {
 	Instance int // for example 6001
 	Segments int
@@ -115,8 +115,8 @@ func (k Keep) With(x Kept) Keep {
 	return append(slices.Clip(k), x)
 }
 
-// String returns the file's text with only the first line of each instance, because gs_sdr restores
-// the last one.
+// String returns the file's text. If an instance has several entries, only the first is written,
+// because gs_sdr would otherwise restore the value in the last one.
 func (k Keep) String() string {
 	var b strings.Builder
 	seen := map[int]bool{}

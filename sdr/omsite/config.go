@@ -41,9 +41,9 @@ type Config struct {
 	// HasCM states that CM and OM manage the cluster (cm_ctl, gs_om).
 	HasCM bool
 	// Storage is set if the cluster's servers use shared storage, and specifies how the WAL reaches
-	// the other site. Both sites must be of the same kind. Such a cluster needs DSS_HOME in Env,
-	// and no Login. If Storage is empty, each server has its own data and the sites use streaming
-	// replication.
+	// the other site. Both sites must be of the same kind. A cluster on shared storage needs DSS_HOME
+	// in Env, and does not need Login. If Storage is empty, each server has its own data and the sites
+	// use streaming replication.
 	Storage gssdr.Storage
 	// Partner is the name of the other site in a relation created by gs_sdr, which stores no names.
 	// If Partner is empty, such relations are not detected.
@@ -79,7 +79,7 @@ type Site struct {
 	view     view
 }
 
-// ErrConfig is matched by the errors of [New].
+// ErrConfig means that the configuration is invalid. The errors that [New] returns match it.
 var ErrConfig = errors.New("omsite: invalid configuration")
 
 // New validates a configuration without contacting any server. The error lists every problem.

@@ -55,8 +55,9 @@
 // # Unreachable machines
 //
 // A machine that cannot run a program within 10 s counts as unreachable. A failover skips such
-// machines on both sites, and needs half of each site's machines. Every other task needs all
-// machines. [Site.Ready] rejects a task that could not finish, before anything is stopped.
+// machines on both sites, and requires at least half of each site's machines to be reachable. Every
+// other task needs all machines. [Site.Ready] rejects a task that could not finish, before anything
+// is stopped.
 //
 // # Not promised
 //

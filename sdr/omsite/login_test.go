@@ -5,8 +5,8 @@ package omsite
 
 import "testing"
 
-// TestCovers is based on real main standbys: one that listens only on 127.0.0.13 cannot connect to
-// itself at 0.0.0.0.
+// TestCovers reflects the behaviour of real servers: a main standby that listens only on 127.0.0.13
+// cannot connect to itself at 0.0.0.0.
 func TestCovers(t *testing.T) {
 	for _, x := range []struct {
 		listens, address string

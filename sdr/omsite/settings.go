@@ -104,7 +104,8 @@ func (s *Site) guc(ctx context.Context, n *Node, args ...string) error {
 // Selectors for the two sets of original values.
 func beforeRelation(r *record) *map[string]map[string]*string { return &r.Settings }
 
-// restoreSettings restores the recorded values of the parameters, and then forgets them.
+// restoreSettings restores the recorded values of the parameters, and then removes those values
+// from the record.
 func (s *Site) restoreSettings(ctx context.Context, where func(*record) *map[string]map[string]*string) error {
 	r, err := s.load(ctx)
 	if err != nil {

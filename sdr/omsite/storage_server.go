@@ -33,7 +33,7 @@ func (m runMode) storage() string {
 	return string(runPrimary)
 }
 
-// Descriptions of the functions below, for the printed plan.
+// The following methods describe this file's operations in the printed plan.
 
 func (s sharedStorage) stopCommands() string {
 	if s.c.HasCM {

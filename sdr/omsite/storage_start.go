@@ -57,8 +57,8 @@ func (s sharedStorage) settingsFor(n *Node, role sdr.Role) map[string]*string {
 	name := kind + strings.TrimPrefix(n.Name, "dn_")
 	all := map[string]*string{"ss_disaster_mode": &storage, "application_name": &name, "ha_module_debug": &off}
 	if s.c.Storage == gssdr.Stream {
-		// Otherwise commits would wait for the other site, even before that site has copied the
-		// data or after that site is lost.
+		// Otherwise commits would wait for the other site, even when that site has not copied the data
+		// yet or has been lost.
 		all[syncNames] = new(string)
 	}
 	return all

@@ -42,12 +42,12 @@ type node struct {
 	dir    directory
 	log    *zap.Logger
 	client *control.Client
-	exit   context.CancelFunc // ends run
+	exit   context.CancelFunc // makes node.run return
 	asked  chan struct{}      // wakes leaveOnRequest
-	joined chan struct{}      // wakes maintain
+	joined chan struct{}      // wakes node.maintain
 
 	changes    sync.Mutex   // serializes membership changes, starts and recoveries
-	admitted   control.Peer // the node that joined last; guarded by changes
+	admitted   control.Peer // the node that joined last; guarded by the changes mutex
 	admittedAt time.Time
 
 	forcedAt time.Time // time of the last defragmentation of a full store; owned by maintain
@@ -88,8 +88,8 @@ func newNode(cfg control.Config, log *zap.Logger) (*node, error) {
 	return n, nil
 }
 
-// run runs the node until ctx ends or the node has to exit. The supervisor starts the next
-// process: etcd cannot be restarted reliably within one.
+// run runs the node until ctx ends or the node has to exit. To restart the node, the supervisor
+// starts a new process, because etcd cannot be restarted reliably within the same process.
 func (n *node) run(ctx context.Context) error {
 	ctx, n.exit = context.WithCancel(ctx)
 	var workers sync.WaitGroup
@@ -326,7 +326,7 @@ func (n *node) status() control.Node {
 	return st
 }
 
-// membersOf returns etcd's membership, with the generations in known.
+// membersOf returns etcd's membership. Each member's generation is taken from the known argument.
 func membersOf(s *etcdserver.EtcdServer, known []control.Member) []control.Member {
 	var members []control.Member
 	for _, m := range s.Cluster().Members() {

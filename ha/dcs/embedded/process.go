@@ -26,18 +26,18 @@ import (
 // JSON.
 const variable = "GAUSSKIT_STORE_NODE"
 
-// failurePrefix begins the last line of a node that exits with an error.
+// failurePrefix is the prefix of the last line that a node prints before it exits with an error.
 const failurePrefix = "store node failed: "
 
-// walSegment is the size of etcd's log files. Its default would reserve 128 MB at once.
+// walSegment is the size of etcd's log files. etcd's default size would reserve 128 MB at once.
 const walSegment = 8 << 20
 
-// The signals that a node accepts. Unlike the control port, they work after the credentials
-// changed.
+// The signals that a node accepts. Signals still work after the credentials have changed, whereas
+// the control port does not.
 const (
 	signalStopNow = syscall.SIGTERM
 	signalLeave   = syscall.SIGUSR1 // stop once this node is not needed for a majority
-	signalRestart = syscall.SIGUSR2 // the same, for a node that is started again at once
+	signalRestart = syscall.SIGUSR2 // like signalLeave, but the node will be restarted immediately
 	signalStay    = syscall.SIGHUP  // cancels a pending leave or restart
 )
 
@@ -52,8 +52,9 @@ type Command struct{ path string }
 
 var _ control.Launcher = Command{}
 
-// Helper returns the command that starts this program as a store node. In such a process
-// it does not return: it runs the node and exits. Call it at the beginning of main.
+// Helper returns the command that starts this program as a store node. If the current process was
+// started by that command, Helper does not return: it runs the node and exits. Call it at the
+// beginning of main.
 func Helper() Command {
 	// exits: this is the main function of a node
 	text := os.Getenv(variable)
@@ -117,7 +118,7 @@ func runProcess(text string) error {
 
 var errDeleted = errors.New("the store directory was deleted")
 
-// isLinked reports whether an open file still has its name.
+// isLinked reports whether an open file still exists at the path from which it was opened.
 func isLinked(f *os.File) bool {
 	open, err := f.Stat()
 	if err != nil {
@@ -139,11 +140,11 @@ func newLogger() *zap.Logger {
 	return zap.New(relevant{zapcore.NewSamplerWithOptions(core, time.Minute, 5, 0)})
 }
 
-// relevant drops etcd's advice that does not apply to this store: on password tokens, and on heavy
-// HTTP traffic alongside watches.
+// relevant filters out the etcd log messages that do not apply to this store. These are the
+// warnings about password tokens and about heavy HTTP traffic alongside watches.
 type relevant struct{ zapcore.Core }
 
-// Check is described at zapcore.Core.
+// Check implements zapcore.Core.
 func (r relevant) Check(e zapcore.Entry, checked *zapcore.CheckedEntry) *zapcore.CheckedEntry {
 	if strings.HasPrefix(e.Message, "simple token is not") || strings.HasPrefix(e.Message, "Running http and grpc server on single port") {
 		return checked

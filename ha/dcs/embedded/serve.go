@@ -46,7 +46,7 @@ func (n *node) serve(ctx context.Context, l net.Listener) {
 		defer cancel()
 		_ = server.Shutdown(last) // lets a recovery send its reply; the process exits either way
 	})
-	_ = server.Serve(tls.NewListener(l, config)) // always an error
+	_ = server.Serve(tls.NewListener(l, config)) // Serve always returns an error
 	n.exit()
 	<-closed
 }
@@ -114,7 +114,8 @@ func (n *node) asLeader(change func(context.Context, *etcdserver.EtcdServer, []b
 	}
 }
 
-// admit adds a learner with a new ID, in place of any member with its name or address.
+// admit adds a learner with a new ID. The learner replaces any existing member that has the same
+// name or address.
 func (n *node) admit(ctx context.Context, s *etcdserver.EtcdServer, body []byte) error {
 	var peer control.Peer
 	if err := errors.Join(json.Unmarshal(body, &peer), peer.Validate()); err != nil {
@@ -163,8 +164,8 @@ func (n *node) dismiss(ctx context.Context, s *etcdserver.EtcdServer, body []byt
 }
 
 // remove removes a member whose node has stopped, or is still running only to preserve the
-// majority. Any other node would rejoin at once, and two hosts with one name would evict each other
-// forever.
+// majority. Other members are not removed, because their nodes would rejoin at once, and two hosts
+// with one name would evict each other forever.
 func (n *node) remove(ctx context.Context, s *etcdserver.EtcdServer, m control.Member) error {
 	if st := n.client.Status(ctx, m.Peer); st.ID == m.ID && st.Role != control.RoleWaiting && !st.Leaving {
 		return rejection{fmt.Errorf("%s is running at %s: stop that member first", m.Name, m.ClientAddress())}

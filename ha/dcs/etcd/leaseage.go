@@ -16,7 +16,7 @@ import (
 
 var _ dcs.LeaseAger = (*Store)(nil)
 
-// LeaseAge is described at [dcs.LeaseAger]. A new etcd leader renews all leases, so their
+// LeaseAge implements [dcs.LeaseAger]. A new etcd leader renews all leases, so their
 // age restarts at zero.
 func (s *Store) LeaseAge(ctx context.Context, id dcs.LeaseID) (time.Duration, error) {
 	var resp *pb.LeaseTimeToLiveResponse

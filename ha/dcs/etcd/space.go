@@ -51,8 +51,9 @@ type memberSize struct {
 	at          time.Time
 }
 
-// Space is described at [dcs.SpaceReporter]. It reports the largest database among the
-// etcd members that answered recently, because one full member stops the writes of all.
+// Space implements [dcs.SpaceReporter]. It reports the largest database among the
+// etcd members that answered recently, because the whole etcd cluster rejects writes as soon as one
+// member is full.
 func (s *Store) Space(ctx context.Context) (dcs.Space, error) {
 	c := &s.space
 	select {
@@ -114,8 +115,9 @@ func (s *Store) checkSpace(ctx context.Context) (space dcs.Space, err error) {
 	return space, nil
 }
 
-// allStatuses returns the statuses of the etcd members that respond promptly. A shared client ignores
-// onEndpoint, but uses its endpoints in turn.
+// allStatuses returns the statuses of the etcd members that respond promptly. A shared client
+// ignores the onEndpoint option, but still reaches the different members because it rotates through
+// its endpoints.
 func (s *Store) allStatuses(ctx context.Context) []*pb.StatusResponse {
 	ctx, cancel := context.WithTimeout(ctx, quotaTimeout/2)
 	defer cancel()

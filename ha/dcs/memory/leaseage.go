@@ -13,7 +13,7 @@ import (
 
 var _ dcs.LeaseAger = (*Store)(nil)
 
-// LeaseAge is described at dcs.LeaseAger.
+// LeaseAge implements [dcs.LeaseAger].
 func (s *Store) LeaseAge(ctx context.Context, id dcs.LeaseID) (age time.Duration, err error) {
 	err = s.do(ctx, "lease age", func(t *kvtree.Tree, now time.Duration) (err error) {
 		age, err = t.LeaseAge(id, now)

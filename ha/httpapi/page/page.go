@@ -16,12 +16,12 @@ import (
 //go:embed site
 var site embed.FS // read-only
 
-// Handler serves the page of a member. The API must be reachable at the relative path api/v1/.
+// Handler serves a member's web page. The API must be reachable at the relative path api/v1/.
 func Handler() http.Handler {
 	return serve(read("page.html"), read("page.css"), read("dom.js", "api.js", "dialog.js", "judge.js", "view.js", "orders.js", "main.js"))
 }
 
-// Monitor serves the page of the monitor, which needs the API of package monitorapi at the relative
+// Monitor serves the monitor's web page. The page needs the API of package monitorapi at the relative
 // path api/v1/.
 func Monitor() http.Handler {
 	return serve(read("monitor/page.html"), read("page.css", "monitor/page.css"),

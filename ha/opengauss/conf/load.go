@@ -23,9 +23,9 @@ type Config struct {
 	all   []Setting
 }
 
-// Load reads the file at path and all files that it includes. The error joins every line that the
-// server would reject and every included file that cannot be read. The Config holds whatever could
-// be read, and is nil only if path itself is unreadable.
+// Load reads the file at path and all files that it includes. The returned error lists every line
+// that the server would reject and every included file that cannot be read. The Config holds
+// whatever could be read, and is nil only if path itself is unreadable.
 func Load(path string) (*Config, error) { return LoadFunc(path, os.ReadFile) }
 
 // LoadFunc is like [Load] but reads files with the given function.
@@ -80,7 +80,7 @@ func (c *Config) Settings() iter.Seq[Setting] {
 	}
 }
 
-// Files yields the files, each before those it includes.
+// Files yields the configuration files. Each file comes before the files that it includes.
 func (c *Config) Files() iter.Seq[*File] {
 	return func(yield func(*File) bool) {
 		for _, f := range c.files {

@@ -249,8 +249,9 @@ func TestLint(t *testing.T) {
 	}
 }
 
-// TestLintOfSamples verifies that configurations from working servers have no fatal problems, and
-// that those from articles about shared-storage development builds are reported as unable to start.
+// TestLintOfSamples verifies that configurations from working servers have no fatal problems.
+// Configurations taken from articles about shared-storage development builds must be reported as
+// unable to start.
 func TestLintOfSamples(t *testing.T) {
 	fatal := func(name string, r release.Release) (found []string) {
 		for _, p := range conf.Lint(load(t, read(t, name)), r) {

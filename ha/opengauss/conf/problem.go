@@ -57,7 +57,7 @@ type Problem struct {
 // Reason is the kind of a problem.
 type Reason uint8
 
-// The kinds.
+// The kinds of problem.
 const (
 	ReasonSyntax      Reason = iota + 1 // the server cannot parse the line: fatal at startup, and a reload ignores the file
 	ReasonUnknown                       // the release does not know the parameter: same effect as ReasonSyntax

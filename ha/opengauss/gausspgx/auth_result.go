@@ -21,7 +21,7 @@ type authResultReader struct {
 	r     io.Reader
 	user  string
 	ready []byte // unread part of the current message
-	err   error  // returned after that message
+	err   error  // returned after the current message has been read
 	done  bool   // the password was accepted, or the exchange is not recognized
 }
 
@@ -97,5 +97,5 @@ func (e *refusedSCRAM) Timeout() bool {
 // Temporary implements net.Error.
 func (e *refusedSCRAM) Temporary() bool { return false }
 
-// Unwrap returns the error itself, for errors.As.
+// Unwrap returns the wrapped WrongPasswordError, for errors.As.
 func (e *refusedSCRAM) Unwrap() error { return e.WrongPasswordError }

@@ -208,7 +208,8 @@ func (m *Monitor) lead(t *term) {
 	_ = t.store.Revoke(ctx, t.lease) // if this fails, the lease expires by itself
 }
 
-// load reads the records at the start of a term. Those that the store lacks are written again.
+// load reads the records at the start of a term. Records that are missing from the store are
+// written to it again.
 func (m *Monitor) load(t *term) error {
 	s, err := t.store.Load(t.ctx, keyClusters)
 	if err != nil {

@@ -64,8 +64,9 @@ func (d *Driver) run(ctx context.Context, m topology.Member, command []string, e
 	return err
 }
 
-// Stop shuts a server down. A primary is fenced first, because a shutdown reports success for the
-// commits that are waiting. A replica first applies its relay log, which a restart may discard.
+// Stop shuts a server down. A primary is fenced first, because a shutdown would otherwise report
+// success for commits that are still waiting for a replica. A replica first applies its relay log,
+// which a restart may discard.
 func (d *Driver) Stop(ctx context.Context, m topology.Member) error {
 	err := d.inspectAny(ctx, m, func(o *operation) error {
 		if err := o.prepareShutdown(ctx, m); err != nil {

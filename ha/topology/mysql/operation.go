@@ -125,8 +125,8 @@ func (o *operation) await(ctx context.Context, done func() (bool, error)) error 
 	})
 }
 
-// poll calls done until it returns true or an error. Short waits are noticed quickly, and long ones
-// do not load the server.
+// poll calls done until it returns true or an error. The interval grows, so that a short wait ends
+// promptly and a long wait puts little load on the server.
 func poll(ctx context.Context, done func() (bool, error)) error {
 	for start := time.Now(); ; {
 		if ok, err := done(); ok || err != nil {

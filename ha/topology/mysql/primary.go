@@ -14,13 +14,13 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 )
 
-// Promote applies the relay log, removes the channel, and sets up semi-synchronous replication as
-// the former primary had it. The server stays read-only. If the server is already a primary,
+// Promote applies the relay log, removes the channel, and sets up semi-synchronous replication with
+// the former primary's settings. The server stays read-only. If the server is already a primary,
 // Promote only sets up semi-synchronous replication.
 func (d *Driver) Promote(ctx context.Context, m topology.Member, p topology.Promotion) error {
 	return d.operate(ctx, "promote", m, func(o *operation) error {
 		if _, loaded := o.variables[sourceEnabled]; p.Sync.Required > 0 && !loaded {
-			return o.set(ctx, sourceEnabled, "ON") // fails, before anything has changed
+			return o.set(ctx, sourceEnabled, "ON") // this call fails, so Promote returns before changing anything
 		}
 		if o.channel() == nil {
 			return o.requireAcknowledgements(ctx, p)
@@ -76,7 +76,7 @@ func (o *operation) requireAcknowledgements(ctx context.Context, p topology.Prom
 func (r release) readOnly() string { return r.pick("super_read_only", "read_only") }
 
 // persistReadOnly makes the server start read-only. Otherwise it would come back from a crash
-// writable and asynchronous, possibly beside its successor.
+// writable and asynchronous, possibly while its successor is also accepting writes.
 func (o *operation) persistReadOnly(ctx context.Context) error {
 	if !o.mysqlSince(80000) {
 		return nil
@@ -84,8 +84,9 @@ func (o *operation) persistReadOnly(ctx context.Context) error {
 	return o.exec(ctx, "SET PERSIST super_read_only = ON")
 }
 
-// SetReadOnly rejects or allows writes. Rejecting them waits for running commits, and fails if those
-// get no acknowledgement. On MariaDB, accounts with READ_ONLY ADMIN can still write.
+// SetReadOnly rejects or allows writes. When it makes the server read-only, it waits for running
+// commits, and fails if no replica acknowledges them. On MariaDB, accounts with READ_ONLY ADMIN can
+// still write.
 func (d *Driver) SetReadOnly(ctx context.Context, m topology.Member, readOnly bool) error {
 	verb := "allow writes on"
 	if readOnly {
@@ -108,17 +109,17 @@ func (d *Driver) SetReadOnly(ctx context.Context, m topology.Member, readOnly bo
 	}))
 }
 
-// Fence makes the server read-only and disconnects its clients. A commit that waits for an
-// acknowledgement ends with a lost connection, and its transaction stays on the server. Replicas stay
-// connected. On MariaDB, accounts with READ_ONLY ADMIN can reconnect and write.
+// Fence makes the server read-only and disconnects its clients. A client whose commit is waiting
+// for an acknowledgement loses its connection, but the transaction stays on the server. Replicas
+// stay connected. On MariaDB, accounts with READ_ONLY ADMIN can reconnect and write.
 func (d *Driver) Fence(ctx context.Context, m topology.Member) error {
 	return describe("fence", m, d.inspectAny(ctx, m, func(o *operation) error { return o.fence(ctx) }))
 }
 
-// fence works around two behaviours. SET read_only hangs behind a waiting commit, and every way to end
-// that wait reports success to a client that is still connected. So the SET runs on a second session,
-// where its pending lock keeps new writers out; then the clients are disconnected; and only then are
-// the waits released.
+// fence works around two behaviours. SET read_only blocks while a commit is waiting for a replica.
+// In addition, releasing such a commit always reports success to its client if the client is still
+// connected. The SET therefore runs on a second session, where its pending lock keeps new writers
+// out. Next the clients are disconnected, and only then are the waiting commits released.
 func (o *operation) fence(ctx context.Context) error {
 	if err := checkProcess(ctx, o.session); err != nil {
 		return fmt.Errorf("cannot list the clients: %w", err)
@@ -133,7 +134,7 @@ func (o *operation) fence(ctx context.Context) error {
 	finished := make(chan struct{})
 	go func() {
 		defer close(finished)
-		// The lock must stay pending while the waits are released, however long that takes.
+		// The lock must stay pending while the waiting commits are released, however long that takes.
 		lockErr = locker.exec(lockCtx, "SET SESSION lock_wait_timeout = 600", "SET GLOBAL "+o.readOnly()+" = ON")
 	}()
 	defer func() {
@@ -203,8 +204,8 @@ func (o *operation) clients(ctx context.Context) ([]row, error) {
 		"AND user NOT IN ('system user', 'event_scheduler') AND command <> 'Daemon' AND command NOT LIKE 'Binlog Dump%'")
 }
 
-// disconnect kills sessions. One commit waits on behalf of its whole group, and on MariaDB killing
-// its session releases the group, so that session is killed last.
+// disconnect kills sessions. In a group commit, one session waits for the acknowledgement on behalf
+// of all. On MariaDB, killing that session releases the other commits, so it is killed last.
 func (o *operation) disconnect(ctx context.Context, threads []row, except string) error {
 	for _, waiting := range []bool{false, true} {
 		for _, t := range threads {

@@ -95,8 +95,8 @@ func TestFenceUnderLoad(t *testing.T) {
 	})
 }
 
-// TestRelayLogSurvives covers the trap that ordinary commands discard relay logs, which may hold the
-// only copy of an acknowledged transaction.
+// TestRelayLogSurvives checks that the driver preserves relay logs. Several ordinary commands
+// discard them, although they may hold the only copy of an acknowledged transaction.
 func TestRelayLogSurvives(t *testing.T) {
 	for name, stop := range map[string]string{"receiver retries": "DO 1", "both threads stopped": "STOP REPLICA"} {
 		t.Run(name, func(t *testing.T) {
@@ -137,8 +137,9 @@ func TestRelayLogSurvives(t *testing.T) {
 	}
 }
 
-// TestFormerPrimaryWithExtraTransaction covers the trap that a crashed primary returns writable, with a
-// transaction that no other server has, and that MySQL would attach it without complaint.
+// TestFormerPrimaryWithExtraTransaction covers a crashed primary that comes back writable and has a
+// transaction that no other server has. MySQL would let it become a replica without reporting an
+// error.
 func TestFormerPrimaryWithExtraTransaction(t *testing.T) {
 	eachLong(t, mysqltest.Options{Parents: []int{0, 0}}, func(b *bed) {
 		former, old := b.member(0), b.Servers[0]
@@ -179,7 +180,8 @@ func TestFormerPrimaryWithExtraTransaction(t *testing.T) {
 	})
 }
 
-// TestSilentPrimary covers the trap that the replicas of a frozen primary report no problem for a minute.
+// TestSilentPrimary covers a frozen primary. It is hard to detect, because its replicas report no
+// problem for a minute.
 func TestSilentPrimary(t *testing.T) {
 	for name, slow := range map[string]bool{"heartbeats": false, "reconnection": true} {
 		t.Run(name, func(t *testing.T) {
@@ -225,7 +227,8 @@ func TestSilentPrimary(t *testing.T) {
 	}
 }
 
-// TestSemiSyncFallback covers the trap that semi-sync silently becomes asynchronous after its timeout.
+// TestSemiSyncFallback covers the case in which semi-sync silently becomes asynchronous after its
+// timeout.
 func TestSemiSyncFallback(t *testing.T) {
 	eachLong(t, mysqltest.Options{Parents: []int{0}, Arguments: []string{"--loose-rpl-semi-sync-source-timeout=1000", "--loose-rpl-semi-sync-master-timeout=1000"}}, func(b *bed) {
 		if b.expect("sync-not-strict@0"); b.member(0).Sync.Strict() {

@@ -79,8 +79,8 @@ func (s *session) lock(ctx context.Context, mode, host string, port int32) error
 	return s.Exec(ctx, fmt.Sprintf("SELECT disable_conn('%s', %s, %d)", mode, pgsql.Literal(host), port))
 }
 
-// Detach implements [topology.Operator] with disable_conn, which the server grants only after it has
-// replayed all of its WAL. The standby stays detached after a restart.
+// Detach implements [topology.Operator] with disable_conn. The server accepts that call only after
+// it has replayed all of its WAL. The standby stays detached after a restart.
 func (d *Driver) Detach(ctx context.Context, m topology.Member) (final topology.Position, err error) {
 	err = d.on(ctx, m, func(s *session) error {
 		err := s.detach(ctx)
@@ -131,8 +131,9 @@ func (d *Driver) WaitApplied(ctx context.Context, m topology.Member, p topology.
 
 func isCascade(m topology.Member) bool { return strings.HasPrefix(m.State, roleCascade) }
 
-// Promote implements [topology.Operator] with gs_ctl failover. The new term is above that of all members
-// in p, so that a standby of the new primary refuses the former one.
+// Promote implements [topology.Operator] with gs_ctl failover. The new term is higher than the term
+// of every member in p, so that the new primary's standbys refuse to replicate from the former
+// primary.
 func (d *Driver) Promote(ctx context.Context, m topology.Member, p topology.Promotion) error {
 	var now topology.Member
 	err := d.on(ctx, m, func(s *session) error {
@@ -174,7 +175,7 @@ func isPrimary(now topology.Member) (bool, error) {
 	return now.Role == topology.Primary && now.State == "Primary, Normal", nil
 }
 
-// lift turns a cascade standby into a standby. That is what gs_ctl failover does to it.
+// lift turns a cascade standby into an ordinary standby by running gs_ctl failover on it.
 func (d *Driver) lift(ctx context.Context, m topology.Member) error {
 	if _, err := d.run(ctx, m, "ctl failover"); err != nil {
 		return err
@@ -183,7 +184,8 @@ func (d *Driver) lift(ctx context.Context, m topology.Member) error {
 }
 
 // Follow implements [topology.Operator]. The parent must be in the standby's replconninfo settings. Only a
-// cascade standby can follow a standby, so a change between the two kinds restarts the server.
+// cascade standby can follow a standby, so the server is restarted when it changes from an ordinary
+// standby to a cascade standby, or back.
 func (d *Driver) Follow(ctx context.Context, m, parent topology.Member) error {
 	return pgsql.Failed(d.follow(ctx, m, parent), "repoint", m)
 }
@@ -217,7 +219,7 @@ func (d *Driver) follow(ctx context.Context, m, parent topology.Member) error {
 		if at < 0 {
 			return fmt.Errorf("no replconninfo setting points to %s", parent.Address)
 		}
-		// The need for a rebuild may refer to the previous parent, and only a restart clears it.
+		// The server's "needs rebuild" flag may refer to the previous parent, and only a restart clears it.
 		restart = isCascade(s.now) != (mode == "cascade_standby") || s.now.NeedsRebuild != ""
 		if restart && !pgsql.HasHost(d.hosts, m) {
 			return fmt.Errorf("%w: the standby must be restarted, which needs access to its host", errors.ErrUnsupported)
@@ -248,7 +250,8 @@ func isStreaming(now topology.Member) (bool, error) {
 	return now.Receiving(), nil
 }
 
-// set changes a parameter with gs_guc, which reports success even if the server rejects the value.
+// set changes a parameter with gs_guc. Note that gs_guc reports success even if the server rejects
+// the value.
 func (d *Driver) set(ctx context.Context, m topology.Member, name, value string) error {
 	if strings.ContainsAny(value, "'\\\n") {
 		return fmt.Errorf("%s cannot be set to %q", name, value)
@@ -257,7 +260,8 @@ func (d *Driver) set(ctx context.Context, m topology.Member, name, value string)
 		return err
 	}
 	return d.on(ctx, m, func(s *session) error {
-		// Not "=", because an empty string is NULL in openGauss's default compatibility mode.
+		// Do not compare with "=", because an empty string is NULL in openGauss's default compatibility
+		// mode.
 		return pgsql.Poll(ctx, "the server to load "+name, func() (bool, error) {
 			row, err := s.Row(ctx, "SELECT current_setting('"+name+"') AS value")
 			return row["value"] == value, err

@@ -115,8 +115,8 @@ func (s session) conninfo(ctx context.Context) (pgsql.Conninfo, error) {
 
 var errNotStandby = errors.New("the server is not a standby")
 
-// lockLink serializes changes of primary_conninfo until the session ends, and returns its value.
-// Otherwise a slow Reconnect could undo a Detach.
+// lockLink serializes changes of primary_conninfo until the session ends, and returns the setting's
+// value. Without the lock, a slow Reconnect could undo a Detach.
 func (s session) lockLink(ctx context.Context) (string, error) {
 	if s.now.Role == topology.Primary {
 		return "", errNotStandby
@@ -128,7 +128,7 @@ func (s session) lockLink(ctx context.Context) (string, error) {
 }
 
 // Reconnect implements [topology.Reconnector]. Any change of primary_conninfo restarts the receiver, so
-// it adds or removes a trailing space.
+// the method adds or removes a trailing space in that setting.
 func (d *Driver) Reconnect(ctx context.Context, m topology.Member) error {
 	const moment = 500 * time.Millisecond
 	err := d.on(ctx, m, func(s session) error {
@@ -160,9 +160,9 @@ func (d *Driver) Reconnect(ctx context.Context, m topology.Member) error {
 	return pgsql.Failed(err, "reconnect", m)
 }
 
-// Detach implements [topology.Operator]. The standby stays detached after a restart. Paused replay is
-// resumed, and a standby with recovery_min_apply_delay detaches only after that delay, because the
-// server stops its receiver only when replay needs more WAL.
+// Detach implements [topology.Operator]. The standby stays detached after a restart. The server
+// stops its WAL receiver only when replay needs more WAL. Detach therefore resumes replay if it is
+// paused, and a standby with recovery_min_apply_delay detaches only after that delay.
 func (d *Driver) Detach(ctx context.Context, m topology.Member) (final topology.Position, err error) {
 	err = d.on(ctx, m, func(s session) error {
 		if err := s.detach(ctx); err != nil {
@@ -234,7 +234,7 @@ func slotOf(m topology.Member) string {
 }
 
 // Promote implements [topology.Operator]. The new primary accepts writes at once, unless it was made
-// read-only before. Its commits wait for p.Sync from the start.
+// read-only before. The synchronous replication settings in p.Sync apply from its first commit.
 func (d *Driver) Promote(ctx context.Context, m topology.Member, p topology.Promotion) error {
 	err := d.on(ctx, m, func(s session) error {
 		if err := s.set(ctx, "synchronous_standby_names", pgsql.PromotedSync(m, p)); err != nil {
@@ -266,7 +266,8 @@ func pointAt(conninfo pgsql.Conninfo, address string) pgsql.Conninfo {
 }
 
 // Follow implements [topology.Operator]. The standby keeps its login, name and slot name. Its slot is
-// created on the new parent, and dropped on the old one if that is still streaming to it.
+// created on the new parent. The slot on the old parent is dropped if the standby is still
+// streaming from that parent.
 func (d *Driver) Follow(ctx context.Context, m, parent topology.Member) error {
 	err := d.on(ctx, m, func(s session) error {
 		if _, err := s.lockLink(ctx); err != nil {
@@ -316,7 +317,8 @@ func (s session) awaitStream(ctx context.Context, address string, timeline uint3
 		pgsql.Literal(host), pgsql.Literal(port), timeline))
 }
 
-// dropSlot is best effort. The analysis reports a slot that remains.
+// dropSlot tries to drop a replication slot and ignores errors. If the slot remains, the topology
+// analysis reports it.
 func (d *Driver) dropSlot(ctx context.Context, m topology.Member, name string) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
@@ -355,7 +357,8 @@ func (s session) disconnectClients(ctx context.Context) error {
 }
 
 // SetReadOnly implements [topology.Operator] with default_transaction_read_only, and ends the open
-// sessions. A client that begins a transaction with READ WRITE can still write; Fence stops that.
+// sessions. A client that begins a transaction with READ WRITE can still write; use Fence to
+// prevent such writes.
 func (d *Driver) SetReadOnly(ctx context.Context, m topology.Member, readOnly bool) error {
 	err := d.on(ctx, m, func(s session) error {
 		if readOnly {
@@ -376,7 +379,7 @@ func (s session) unfence(ctx context.Context) error {
 		return cmp.Or(err, s.set(ctx, pairs...))
 	}
 	pairs = append(pairs, "synchronous_commit", commit)
-	if strings.Contains(s.now.Sync.Setting, fenceName) { // otherwise a promotion has replaced it
+	if strings.Contains(s.now.Sync.Setting, fenceName) { // otherwise a promotion has replaced the fence's setting
 		names, err := s.setting(ctx, savedPrefix+"synchronous_standby_names")
 		if err != nil {
 			return err

@@ -23,21 +23,22 @@ type Evidence struct {
 	Primary string        `json:"primary,omitempty"`
 	Seen    time.Time     `json:"seen,omitzero"`  // the last poll that reached Primary
 	Alive   time.Time     `json:"alive,omitzero"` // the last poll with any sign that the primary was alive
-	Sync    topology.Sync `json:"sync,omitzero"`  // the primary's synchronous settings at the time in Seen
-	// Floor is a position that a successor must have. It covers everything that was seen on any
-	// replica, and everything written before the current synchronous rule and replicas took effect.
+	Sync    topology.Sync `json:"sync,omitzero"`  // the primary's synchronous settings at the last poll that reached it
+	// Floor is the minimum position that a replica must have reached to become the new primary. It
+	// covers every write that was seen on any replica. It also covers every write made before the
+	// current synchronous rule and the current set of replicas took effect.
 	Floor topology.Position `json:"floor,omitzero"`
 	// Serving is the primary's state when it was last seen accepting writes.
 	Serving *topology.Member `json:"serving,omitempty"`
-	// Restarted are the replicas that have restarted since Seen.
+	// Restarted lists the replicas that have restarted since the Seen field was recorded.
 	Restarted []string `json:"restarted,omitempty"`
 	// Foreign lists the replicas that have changes that the primary lacks. Each entry holds the
 	// GTIDs of those changes, if any.
 	Foreign map[string]topology.GTIDSet `json:"foreign,omitempty"`
 }
 
-// Observe returns the evidence about primary after a poll. The before argument is the result of the
-// previous poll.
+// Observe returns the evidence about the named primary, updated after a poll. The before argument
+// is the result of the previous poll.
 func (e Evidence) Observe(primary string, before, now topology.Snapshot) Evidence {
 	if e.Primary != primary {
 		e = Evidence{Primary: primary, Alive: now.Taken}
@@ -120,8 +121,8 @@ func (e *Evidence) own(address string, has topology.Position) topology.Position 
 	return topology.Position{GTIDs: new(has.GTIDs.Subtract(errant))}
 }
 
-// serving returns a primary with the settings that its successor inherits. A fence or a restart may
-// have replaced them.
+// serving returns the old primary's state, with the settings that its successor should inherit. The
+// current settings may differ, because a fence or a restart may have replaced them.
 func (c *Cluster) serving(old *topology.Member) *topology.Member {
 	if was := c.Evidence.Serving; was != nil && was.Address == old.Address {
 		return was

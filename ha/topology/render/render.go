@@ -30,7 +30,8 @@ type row struct {
 	codes    []string
 }
 
-// rows lists every member once, starting with the primary. A ring is cut at its first member.
+// rows lists every member once, starting with the primary. Members that replicate in a ring are
+// listed starting from the ring's first member.
 func rows(s topology.Snapshot, problems []topology.Problem) []row {
 	members := map[string]*topology.Member{}
 	children := map[string][]*topology.Member{}

@@ -17,7 +17,7 @@ import (
 //go:embed csrc
 var sources embed.FS // read-only
 
-// Build compiles the library into dir and returns its path. flags, such as "-fsanitize=address",
+// Build compiles the library into dir and returns its path. The flags, such as "-fsanitize=address",
 // are passed to the compiler. The error is cc.ErrMissing if no compiler is installed.
 func Build(ctx context.Context, dir string, flags ...string) (string, error) {
 	path := filepath.Join(dir, "libdcf.so")

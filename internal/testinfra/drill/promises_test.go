@@ -79,7 +79,7 @@ func alarmsOf(status string) string {
 
 // observe lets the application run under the current fault: until 100 more rows are
 // acknowledged, or until writes are blocked and status has been checked a few times. If writes
-// are blocked, the alarms must match the pattern cause.
+// are blocked, the alarms must match the pattern in the cause argument.
 func (c *cluster) observe(cause string) {
 	c.Helper()
 	c.cause.Store(&cause)
@@ -155,21 +155,23 @@ func (c *cluster) primaryStays() {
 	c.unchanged = &primaryIdentity{h, c.serverPID(h), c.app.acknowledged()}
 }
 
-// primaryStaysInQuorumMode is for faults of the store, which stop a primary in lease mode.
+// primaryStaysInQuorumMode expects the primary to keep running, but only in quorum mode. Use it for
+// store faults, which stop a primary in lease mode.
 func (c *cluster) primaryStaysInQuorumMode() {
 	if c.inQuorumMode() {
 		c.primaryStays()
 	}
 }
 
-// inQuorumMode reports the current mode: a single member runs without synchronous replication.
+// inQuorumMode reports whether the cluster is currently in quorum mode. A single-member cluster
+// never is, because it runs without synchronous replication.
 func (c *cluster) inQuorumMode() bool { return quorumMode() && len(c.members()) > 1 }
 
-// verify waits for the cluster to recover and checks the promises.
+// verify waits for the cluster to recover and checks that the documented guarantees held.
 func (c *cluster) verify() {
 	c.Helper()
 	c.awaitWrites()
-	c.checkRows() // before waiting for health, so that a loss is reported as a loss
+	c.checkRows() // before waiting for health, so that a timeout does not hide lost rows
 	c.awaitHealthy()
 	c.awaitWrites()
 	c.checkPrimaryStayed()

@@ -16,7 +16,8 @@ import (
 )
 
 // StartStandby creates two instances on one volume, with agents in place of CM, and returns the
-// second, which is a standby. Stopping it also stops the first. See Start.
+// second instance, which is a standby. Stopping the returned server stops both instances. See
+// Start.
 func (r Real) StartStandby(dir, group string, key int) (*Server, error) {
 	ports, err := freeport.Take(2)
 	if err != nil {

@@ -12,8 +12,8 @@
 // should not inherit. Its tests run the adapter dcs/etcd against these servers. Its package testbed
 // is a complete cluster with members, writers and checkers, for the torture test and the examples.
 //
-// A server responds when Start returns. When Stop returns, all its goroutines have exited and its
-// ports are free. It logs nothing by default.
+// The server is ready for requests by the time Start returns. When Stop returns, all its goroutines
+// have exited and its ports are free. It logs nothing by default.
 //
 // Durability is not guaranteed: for speed, data is not synced to disk. Elections take a tenth of
 // etcd's default time.

@@ -27,7 +27,7 @@ import (
 // with the helper, and with leases and transactions as package ha uses them. The helper's result is
 // only logged, because etcd may fix the bug. The second run must pass.
 
-// published logs whether the helper still has the bug that the issue describes.
+// published logs whether etcd's concurrency helper still has the bug that the issue describes.
 func published(t *testing.T, wrong bool, what string) {
 	t.Helper()
 	if wrong {
@@ -77,8 +77,8 @@ func session(t *testing.T, c *clientv3.Client, options ...concurrency.SessionOpt
 }
 
 // TestIssue19597CandidateThatLostItsLeaseNeverWins covers a candidate whose session expires while
-// it waits. The helper keeps waiting, and reports success when the holder resigns, although the
-// candidate has no key in the store.
+// it waits. etcd's election helper keeps waiting, and reports success when the holder resigns,
+// although the candidate has no key in the store.
 func TestIssue19597CandidateThatLostItsLeaseNeverWins(t *testing.T) {
 	t.Parallel()
 	s := server(t)
@@ -153,8 +153,8 @@ func errText(err error) string {
 	return err.Error()
 }
 
-// TestIssue22123FailedReleaseIsNotForgotten covers a failed request to resign. The helper forgets
-// its key, so the next Resign reports success.
+// TestIssue22123FailedReleaseIsNotForgotten covers a failed request to resign. etcd's election
+// helper forgets its key, so the next Resign reports success.
 func TestIssue22123FailedReleaseIsNotForgotten(t *testing.T) {
 	t.Parallel()
 	s := server(t)
@@ -195,8 +195,8 @@ func TestIssue22123FailedReleaseIsNotForgotten(t *testing.T) {
 }
 
 // TestIssue22082RepeatedReleaseHurtsNoLaterHolder covers an unlock request whose response is lost.
-// The helper's Unlock deletes the key unconditionally, so a retry deletes a lock that was acquired
-// in the meantime.
+// The Unlock method of etcd's helper deletes the key unconditionally, so a retry deletes a lock
+// that was acquired in the meantime.
 func TestIssue22082RepeatedReleaseHurtsNoLaterHolder(t *testing.T) {
 	t.Parallel()
 	s := server(t)
@@ -267,7 +267,7 @@ func TestIssue22082RepeatedReleaseHurtsNoLaterHolder(t *testing.T) {
 }
 
 // TestIssue17623CandidateOutlivesItsToken covers a candidate that waits until after its auth token
-// has expired. The helper runs in the server and keeps using the token of the original request, so
+// has expired. etcd's helper runs in the server and keeps using the token of the original request, so
 // the candidate fails with "invalid auth token" when its turn comes.
 func TestIssue17623CandidateOutlivesItsToken(t *testing.T) {
 	t.Parallel()
@@ -332,10 +332,10 @@ func TestIssue17623CandidateOutlivesItsToken(t *testing.T) {
 	}
 }
 
-// TestSessionDoneIsNoFence checks how the holder computes the expiry of its lease. The helper
-// counts from the arrival of the response, so after a delayed response it relies on a lease that
-// has already expired in the store. If the holder counts from before the call, as doc.go specifies,
-// the lease cannot expire earlier than the holder expects.
+// TestSessionDoneIsNoFence checks how the holder computes the expiry of its lease. etcd's session
+// helper counts from the arrival of the response, so after a delayed response it relies on a lease
+// that has already expired in the store. If the holder counts from before the call, as doc.go
+// specifies, the lease cannot expire earlier than the holder expects.
 func TestSessionDoneIsNoFence(t *testing.T) {
 	t.Parallel()
 	const ttl = 5 * time.Second

@@ -29,7 +29,7 @@ import (
 )
 
 const (
-	engineVariable = "GAUSSKIT_TEST_ENGINE" // a member as JSON; the test binary serves its engine
+	engineVariable = "GAUSSKIT_TEST_ENGINE" // if set to a member as JSON, the test binary serves that member's engine
 	password       = "Gauss_123"
 	port           = 5432             // the same on all hosts
 	patience       = 60 * time.Second // timeout for asynchronous changes

@@ -44,7 +44,8 @@ func ScriptLicence(t Text) []Finding {
 var vagueNames = []string{"util", "utils", "common", "base", "helper", "helpers", "misc", "shared", "manager"}
 
 // PackageComments finds packages that do not have exactly one package comment, whose comment does
-// not follow the go doc convention, or whose name is vague. files holds all files of the tree.
+// not follow the go doc convention, or whose name is vague. The files argument holds all files of
+// the tree.
 func PackageComments(files []*File) []Finding {
 	type pkg struct {
 		first *File
@@ -157,8 +158,8 @@ func receiverExported(d *ast.FuncDecl) bool {
 	}
 }
 
-// documentedMethods checks the methods of an interface. A method may be described in doc, the
-// interface's comment.
+// documentedMethods checks the methods of an interface. A method may be described in the
+// interface's comment, which is passed as the doc argument.
 func documentedMethods(s *ast.TypeSpec, doc string, add func(token.Pos, string)) {
 	t, ok := s.Type.(*ast.InterfaceType)
 	if !ok || len(t.Methods.List) < 2 {

@@ -11,9 +11,9 @@ import (
 	"strings"
 )
 
-// Numbers compares numbers in comments with the constants that they refer to: "the newest 32
-// (keptAnswers)", and "Default 10 s." on a field X that has a constant DefaultX. files holds all
-// files of one package.
+// Numbers compares numbers in comments with the constants that they refer to. It recognizes two
+// forms: "the newest 32 (keptAnswers)", and "Default 10 s." on a field X that has a constant
+// DefaultX. The files argument holds all files of one package.
 func Numbers(files []*File) []Finding {
 	constants := map[string]float64{}
 	for _, f := range files {

@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// Skip skips a test under -short, and reports why the test is slow. Tests that are listed as Test
-// or Test/part still run, as representatives of their group.
+// Skip skips a test under -short, and reports why the test is slow. The tests named in the last
+// argument, in the form Test or Test/part, still run, as representatives of their group.
 func Skip(t testing.TB, why string, unless ...string) {
 	t.Helper()
 	if !testing.Short() {

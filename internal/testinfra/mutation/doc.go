@@ -9,9 +9,9 @@
 // test needs no hooks. [BuildTogether] compiles all bugs into one program, with one active at a
 // time, because building them separately takes longer than catching them.
 //
-// Most bugs must violate a rule within a few thousand random schedules. Bugs that those rarely
-// trigger use a transcript ([Mutation].Play) that normally passes, but with the bug violates a rule
-// or fails to settle.
+// Most bugs must violate a rule within a few thousand random schedules. A bug that random schedules
+// rarely trigger has a transcript instead ([Mutation].Play). The transcript normally passes; with
+// the bug, it violates a rule or fails to settle.
 //
 // [Holes] lists the defects of other managers, with the planted bugs or reasons that cover each.
 //

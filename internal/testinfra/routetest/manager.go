@@ -31,7 +31,8 @@ func New(t testing.TB, name string) *Manager {
 	return m
 }
 
-// Set reports the primary of a term. The member is a standby if another member is the primary.
+// Set sets the term and the primary that the fake manager reports. The member is a standby if
+// another member is the primary.
 func (m *Manager) Set(term uint64, primary string) {
 	m.report.Store(&route.Report{
 		Cluster: "orders", Member: m.name, Term: term, Holder: primary, Promoted: primary != "",

@@ -44,8 +44,8 @@ func (ar *Archive) shell(ctx context.Context, template, name, path string) error
 	return nil
 }
 
-// contains reports whether the archive contains a file, by restoring it. A segment must have
-// identical content; for a history file or partial segment, the name is enough.
+// contains reports whether the archive contains a file. It checks this by restoring the file. A
+// segment must have identical content; for a history file or partial segment, the name is enough.
 func (ar *Archive) contains(ctx context.Context, a Settings, name, path string) bool {
 	if a.Restore == "" {
 		return false

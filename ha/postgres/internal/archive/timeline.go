@@ -45,7 +45,8 @@ func (ar *Archive) fetchHistory(ctx context.Context, tli uint32, timeout time.Du
 	return string(data), err == nil, err
 }
 
-// fetchTimeout bounds a request for a history file that a start or a promotion waits for.
+// fetchTimeout is the timeout for fetching a history file while a start or a promotion is waiting
+// for it.
 const fetchTimeout = 3 * time.Second
 
 // AddHistory writes the history file of the cluster's timeline, if the file is missing and the data
@@ -76,12 +77,13 @@ func (ar *Archive) AddHistory(ctx context.Context, c pgdata.Control, tli uint32,
 	return nil // the server creates archive_status
 }
 
-// maxForeign bounds the search for a free timeline: a restore_command that ignores %f
-// finds every file.
+// maxForeign bounds the search for a free timeline. The limit is needed because a restore_command
+// that ignores %f reports success for every file name.
 const maxForeign = 1000
 
 // FreeTimeline returns the first timeline at or above tli that has no history file, either locally
-// or in the archive. Sharing a number with a restored copy would mix the segments of both.
+// or in the archive. If the cluster used the same timeline number as a restored copy, their
+// segments would be mixed in the archive.
 func (ar *Archive) FreeTimeline(ctx context.Context, tli uint32) (uint32, error) {
 	for next := tli; next < tli+maxForeign; next++ {
 		taken, err := engine.Exists(ar.dir.HistoryPath(next))

@@ -45,7 +45,7 @@ func (d *Dir) RepairPermissions(keys ...string) error {
 			key = d.Path(key)
 		}
 		if err := r.File(key, forbiddenPrivate); err != nil {
-			d.Log.Warn(err.Error()) // the key may be unused; if not, the server names it
+			d.Log.Warn(err.Error()) // the key may be unused; if it is used, the server's own error names the file
 		}
 	}
 	return nil

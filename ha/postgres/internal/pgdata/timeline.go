@@ -21,8 +21,8 @@ func (d *Dir) HistoryPath(tli uint32) string {
 	return d.Path(filepath.Join("pg_wal", HistoryName(tli)))
 }
 
-// NewerHistories returns the timelines above the given one that have a history file other than a
-// placeholder, highest first.
+// NewerHistories returns the timelines that are higher than the given one and have a history file,
+// highest first. Placeholder history files do not count.
 func (d *Dir) NewerHistories(own uint32) ([]uint32, error) {
 	all, placeholder, err := d.Histories()
 	if errors.Is(err, fs.ErrNotExist) {

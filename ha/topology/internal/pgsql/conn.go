@@ -41,13 +41,13 @@ func (r Rows) First() Row {
 // Bool reads a boolean column or parameter.
 func (r Row) Bool(name string) bool { return r[name] == "t" || r[name] == "on" }
 
-// Int reads a number; anything else is 0.
+// Int reads a number. It returns 0 if the value is not a number.
 func (r Row) Int(name string) int {
 	n, _ := strconv.Atoi(r[name]) // NULL is 0
 	return n
 }
 
-// LSN reads a WAL position; anything else is 0.
+// LSN reads a WAL position. It returns 0 if the value is not a valid position.
 func (r Row) LSN(name string) wal.LSN {
 	lsn, _ := wal.ParseLSN(r[name]) // NULL is 0
 	return lsn
@@ -68,7 +68,7 @@ func (r Rows) Settings() Row {
 	return settings
 }
 
-// Pick returns the named values that exist.
+// Pick returns the values with the given names, omitting any that the row does not have.
 func (r Row) Pick(names string) map[string]string {
 	picked := map[string]string{}
 	for name := range strings.FieldsSeq(names) {
@@ -146,7 +146,7 @@ func Literal(text string) string {
 // Identifier quotes a name.
 func Identifier(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
 
-// List quotes space-separated words for IN.
+// List formats space-separated words as a quoted list for SQL's IN operator.
 func List(words string) string { return "('" + strings.Join(strings.Fields(words), "','") + "')" }
 
 // Poll calls done until it returns true or an error. The what argument is appended to "timed out

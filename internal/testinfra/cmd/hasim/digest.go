@@ -19,7 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// printDigests prints one hash of all decisions for each batch of seeds. The argument every is the
+// printDigests prints one hash of all decisions for each batch of seeds. The second argument is the
 // batch size.
 func printDigests(p plan, every int, texts bool, out io.Writer) int {
 	p.all = true // otherwise the set of seeds would depend on scheduling

@@ -204,7 +204,8 @@ func (m *member) expect(want string, words ...string) {
 	}
 }
 
-// eventually repeats a command until the reply equals want. Every earlier reply must be in allowed.
+// eventually repeats a command until the reply equals want. Every earlier reply must be one of the
+// allowed replies.
 func (m *member) eventually(want string, allowed []string, words ...string) {
 	m.t.Helper()
 	ctx, cancel := context.WithTimeout(m.t.Context(), patience)

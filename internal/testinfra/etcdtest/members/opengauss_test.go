@@ -27,8 +27,9 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
 )
 
-// memberVariable holds a configuration. If it is set, the test binary runs as that member, like a
-// vendor's own program, and can read the WAL of the simulated server.
+// memberVariable names an environment variable that holds a member's configuration. If it is set,
+// the test binary runs as that member, like a vendor's own program, and can read the WAL of the
+// simulated server.
 const memberVariable = "GAUSSKIT_TEST_MEMBER"
 
 func TestMain(m *testing.M) {

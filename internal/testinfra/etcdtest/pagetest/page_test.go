@@ -250,8 +250,9 @@ func TestProblemsAreShown(t *testing.T) {
 	}
 }
 
-// TestTwoSites verifies that a member that monitors both sites shows them, with the potential data
-// loss of a failover and the targets. It also covers a phone screen and dark mode.
+// TestTwoSites verifies the page of a member that monitors two sites. The page must show both
+// sites, the recovery targets, and how much data a failover would lose. It also covers a phone
+// screen and dark mode.
 func TestTwoSites(t *testing.T) {
 	longtest.Skip(t, "a browser and two clusters of its own")
 	ctx, cancel := context.WithTimeout(t.Context(), limit)

@@ -5,5 +5,5 @@
 // other, with a host for each member (package hostlab) and an etcd for each site. Single hosts and
 // whole sites lose power.
 //
-// The servers are simulated, or the real ones that GAUSSHOME names.
+// The servers are simulated, unless GAUSSHOME points to a real installation.
 package sites

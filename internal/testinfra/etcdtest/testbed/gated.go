@@ -39,7 +39,8 @@ func (g *gated) pass() {
 	}
 }
 
-// closed is nil unless the manager is frozen.
+// closed returns the channel that calls wait on while the manager is frozen. Otherwise it returns
+// nil.
 func (g *gated) closed() chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()

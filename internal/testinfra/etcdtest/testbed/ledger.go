@@ -60,7 +60,7 @@ func (l *Ledger) Snapshot() []Ack {
 }
 
 // Compare returns the acknowledged rows that have gone missing since the last comparison. The
-// primary's rows must be sorted, and must have been read after the snapshot was taken.
+// primary's rows must be sorted, and must have been read after the acks were collected.
 func (l *Ledger) Compare(acks []Ack, rows []int64) (lost []Ack) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

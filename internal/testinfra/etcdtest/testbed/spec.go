@@ -23,7 +23,7 @@ type spec struct {
 	Base       string               `json:"base"` // directory of the cluster
 	Keep       bool                 `json:"keep"` // keep the directory after the testbed exits
 	BinDir     string               `json:"binDir"`
-	Gauss      Gauss                `json:"gauss"` // used if its home is set
+	Gauss      Gauss                `json:"gauss"` // used if Gauss.Home is set
 	Port       int                  `json:"port"`
 	Peers      map[ha.MemberID]peer `json:"peers"`
 	Settings   ha.Settings          `json:"settings"`
@@ -40,7 +40,8 @@ func (s spec) address() string { return fmt.Sprintf("127.0.0.1:%d", s.Port) }
 func (s spec) server(log *zap.Logger) postgres.Config {
 	parameters := map[string]string{
 		"shared_buffers": "16MB", "max_connections": "100",
-		// Keep it in the data directory, so that a killed server leaves nothing elsewhere.
+		// Keep dynamic shared memory in the data directory, so that a killed server leaves nothing
+		// elsewhere.
 		"dynamic_shared_memory_type": "mmap",
 	}
 	maps.Copy(parameters, s.Parameters)

@@ -30,7 +30,7 @@ func (s *Store) Close() error {
 }
 
 // openStore, unlike etcd.Open, does not wait for etcd. A manager that restarts while etcd is
-// unreachable must handle its server first.
+// unreachable must be able to deal with its database server right away.
 func openStore(endpoint string) (*Store, error) {
 	pauses := backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second}
 	client, err := clientv3.New(clientv3.Config{

@@ -42,8 +42,9 @@ type sightings struct {
 	asked int
 }
 
-// Span is a period in which a member certainly accepted writes. A response was true at some moment
-// between request and reply, so a span runs from the first reply to the last request.
+// Span is a period in which a member certainly accepted writes. Each probe shows the server's state
+// at some unknown moment between the request and the reply. A span therefore runs from the first
+// probe's reply to the last probe's request.
 type Span struct {
 	Member ha.MemberID
 	Run    string
@@ -138,7 +139,8 @@ func (w *Watcher) Runs() map[string]bool {
 
 func (s *Span) name() string { return string(s.Member) + "/" + s.Run }
 
-// AwaitNew waits until a server run that is not in before accepts writes.
+// AwaitNew waits until a new server run accepts writes. The before argument lists the runs that are
+// already known.
 func (w *Watcher) AwaitNew(ctx context.Context, before map[string]bool) error {
 	_, err := w.state.Await(ctx, func(s *sightings) bool {
 		for _, sp := range s.open {
@@ -151,7 +153,7 @@ func (w *Watcher) AwaitNew(ctx context.Context, before map[string]bool) error {
 	return err
 }
 
-// spread runs f concurrently for all items and waits for it.
+// spread runs f concurrently for all items and waits for all calls to return.
 func spread[T any](items []T, f func(T) error) []error {
 	errs := make([]error, len(items))
 	var group sync.WaitGroup

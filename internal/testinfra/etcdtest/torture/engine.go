@@ -44,7 +44,8 @@ func (e engine) binaries(ctx context.Context) (postgres.Binaries, error) {
 	return postgres.FindBinaries(ctx)
 }
 
-// gauss finds openGauss or builds the simulated one below dir, if it is needed.
+// gauss finds the openGauss installation, or builds the simulated one under dir. It does nothing if
+// the engine is not openGauss.
 func (e engine) gauss(ctx context.Context, dir string) (testbed.Gauss, error) {
 	if e != onGauss {
 		return testbed.Gauss{}, nil
@@ -52,7 +53,7 @@ func (e engine) gauss(ctx context.Context, dir string) (testbed.Gauss, error) {
 	return testbed.FindGauss(ctx, dir)
 }
 
-// title names the servers.
+// title returns a display name for the database servers under test.
 func (e engine) title(bin postgres.Binaries) string {
 	if e == onPostgres {
 		return fmt.Sprintf("PostgreSQL %d", bin.Major)

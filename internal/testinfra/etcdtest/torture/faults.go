@@ -29,7 +29,7 @@ const (
 	isolate    // isolate a member from all other parties
 	vanish     // isolate a member and kill it, as in a power failure
 	stopEtcd   // stop etcd and restart it
-	switchover // not a fault, but a sensitive moment for other faults
+	switchover // not a fault, but other faults are more dangerous during one
 	restart    // a graceful restart of a member
 	killStore  // kill a member's store node; this and the following kinds need the embedded store
 	freezeStore
@@ -81,7 +81,7 @@ type fault struct {
 	after   time.Duration   // delay from the start of the round
 	hold    time.Duration   // time until the fault is undone
 	primary bool            // targets the primary, if there is one
-	member  int             // selects the target otherwise; relative to the primary, if there is one
+	member  int             // the target if it is not the primary; counted from the primary, if there is one
 	other   int             // the other party of a link, as an index into others()
 	trouble testbed.Trouble // the kind of link fault
 	gentle  bool            // kill only the postmaster, not its children

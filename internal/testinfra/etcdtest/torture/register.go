@@ -125,8 +125,8 @@ func (r *registers) snapshot() []access {
 
 // registerVerdict is the result of checking all registers.
 type registerVerdict struct {
-	Operations int // with a response
-	Unknown    int // without a response
+	Operations int // operations that got a response
+	Unknown    int // operations that got no response
 	Registers  int
 	Bad        []badRegister
 }

@@ -94,7 +94,7 @@ func ReadInt32(b []byte) int32 {
 	return int32(binary.LittleEndian.Uint32(b))
 }
 
-// Term reads term_file; 0 when there is none.
+// Term reads term_file. It returns 0 if the file does not exist.
 func (d Dir) Term() uint64 {
 	b, err := os.ReadFile(d.Path(TermFile))
 	if err != nil || len(b) < 4 {
@@ -245,7 +245,7 @@ type Disconnect struct {
 	Port int32
 }
 
-// ReadDisconnect reads disable_conn_file; the zero value when there is none.
+// ReadDisconnect reads disable_conn_file. It returns the zero value if the file does not exist.
 func (d Dir) ReadDisconnect() Disconnect {
 	b, err := os.ReadFile(d.Path(DisableConn))
 	if err != nil || len(b) < 72 {

@@ -81,9 +81,9 @@ func (s *Server) standbysLocked(level int) []standby {
 	return all
 }
 
-// commit writes the current transaction to the WAL and waits until it is as durable as level
-// requires. It returns the position, or 0 if nothing was written. The caller holds the writer lock,
-// which commit releases.
+// commit writes the current transaction to the WAL and waits until it is as durable as the given
+// synchronous_commit level requires. It returns the position, or 0 if nothing was written. The
+// caller holds the writer lock, which commit releases.
 func (s *Server) commit(ctx context.Context, level int) (at uint64, warning *sql.Error, err error) {
 	ops := s.db.Changes()
 	if len(ops) == 0 {

@@ -35,8 +35,8 @@ var defaults = map[string]string{
 	"archive_mode": "off", "checkpoint_segments": "64",
 }
 
-// config holds the settings from postgresql.conf. Settings that need a restart keep their value
-// from the start.
+// config holds the settings from postgresql.conf. Settings that need a restart keep the value that
+// they had when the server started.
 type config struct {
 	path string
 

@@ -21,8 +21,8 @@ import (
 )
 
 // A main standby logs in with the credentials in its own database: hadr_user_info in
-// gs_global_config, encrypted with the installation's keys. If that row is missing, which a real
-// server would not tolerate, no credentials are checked.
+// gs_global_config, encrypted with the installation's keys. If that row is missing, the simulator
+// skips the credential check, whereas a real server would fail.
 
 const (
 	globalConfig = "gs_global_config"

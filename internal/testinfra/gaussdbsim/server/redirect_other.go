@@ -10,5 +10,5 @@ import (
 	"os"
 )
 
-// takeOver needs Linux, as the simulated server does.
+// takeOver always fails on this platform, because the simulated server runs only on Linux.
 func takeOver(*os.File) error { return errors.New("the simulated gaussdb runs on Linux only") }

@@ -34,7 +34,7 @@ type session struct {
 	tool     bool
 	sysadmin bool
 	began    time.Time
-	settings map[string]string // SET, by lower-case name
+	settings map[string]string // values assigned with SET, keyed by lower-case name
 	types    *pgtype.Map
 
 	ctx context.Context // canceled when the session must end

@@ -9,6 +9,6 @@
 // GROUP BY; INSERT with VALUES or SELECT, ON DUPLICATE KEY UPDATE, RETURNING; UPDATE;
 // DELETE; TRUNCATE; CREATE and DROP TABLE; CREATE DATABASE; transactions with savepoints; SET,
 // SHOW, RESET, ALTER SYSTEM; COPY of whole tables; CREATE, ALTER and DROP USER.
-// There are no joins, indexes, sequences or constraints but the primary key and
-// NOT NULL. Everything runs as READ COMMITTED.
+// There are no joins, indexes or sequences. The only constraints are the primary key and NOT NULL.
+// Everything runs as READ COMMITTED.
 package sql

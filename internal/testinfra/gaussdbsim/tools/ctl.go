@@ -184,8 +184,8 @@ func (c *ctl) lock(what string) bool {
 	return false
 }
 
-// serverPID returns the PID of a running server. If there is none, it prints a message, with pad
-// before the second line, and ok is false.
+// serverPID returns the PID of a running server. If there is none, it prints a message and returns
+// false. The pad argument is printed before the message's second line.
 func (c *ctl) serverPID(pad string) (pid int, ok bool) {
 	p, err := c.dir.ReadPID()
 	switch {

@@ -92,7 +92,8 @@ func Open(dir string) (*Log, error) {
 }
 
 // OpenShared opens a log that several processes share, with one writer at a time. Every write goes
-// through guard, which may reject it. The writes of other processes become visible after Refresh.
+// through the guard function, which may reject it. The writes of other processes become visible
+// after Refresh.
 func OpenShared(dir string, guard func(write func() error) error) (*Log, error) {
 	f, err := os.OpenFile(filepath.Join(dir, FileName), os.O_RDWR, 0)
 	if err != nil {
@@ -153,8 +154,8 @@ func (l *Log) put(b []byte) error {
 	return write()
 }
 
-// parse parses the first record of b, which follows prev. n is 0 if b does not hold a complete
-// record.
+// parse parses the first record of b, which follows prev. The result n is 0 if b does not hold a
+// complete record.
 func parse(b []byte, prev Mark) (r Record, n int, err error) {
 	if len(b) < recHeader {
 		return r, 0, nil
@@ -258,7 +259,7 @@ func (l *Log) find(lsn uint64) int {
 	return sort.Search(len(l.marks), func(i int) bool { return l.marks[i].LSN >= lsn })
 }
 
-// Append writes a record. It is not on disk before Flush.
+// Append writes a record. The record is not durable until Flush is called.
 func (l *Log) Append(term uint64, kind byte, payload []byte) (Record, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -282,7 +283,8 @@ func (l *Log) Append(term uint64, kind byte, payload []byte) (Record, error) {
 	return r, nil
 }
 
-// AppendRaw writes records that Read returned for another log. They must continue this log.
+// AppendRaw appends records that were read from another log with Read. They must start where this
+// log ends.
 func (l *Log) AppendRaw(b []byte) ([]Record, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -351,7 +353,7 @@ func (l *Log) Read(from, to uint64, limit int) (b []byte, next uint64, err error
 	return b, next, nil
 }
 
-// Records parses the result of Read. from is the position that was passed to Read.
+// Records parses the result of Read. The from argument is the position that was passed to Read.
 func (l *Log) Records(from uint64, b []byte) ([]Record, error) {
 	prev, _, ok := l.At(from)
 	if !ok {
