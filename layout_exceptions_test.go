@@ -83,7 +83,8 @@ func knownMixedConditions() map[string]int {
 	}
 }
 
-// knownExtraWriters is the number of files beyond two that assign a field of ha.Machine.
+// knownExtraWriters lists the fields of ha.Machine that are assigned in more than two files, with
+// the number of extra files.
 func knownExtraWriters() map[string]int {
 	return map[string]int{
 		"Adopted":     1,

@@ -26,16 +26,16 @@ var stepNames = [...]string{"add", "change", "remove"}
 // String returns "add", "change" or "remove".
 func (k StepKind) String() string { return enum.Name(k, stepNames[:]) }
 
-// MarshalText implements [encoding.TextMarshaler] with the name.
+// MarshalText implements [encoding.TextMarshaler] and returns the name.
 func (k StepKind) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
 
 // Step is one membership change in a running group. It is comparable.
 type Step struct {
 	Kind     StepKind
 	Node     Node // the node after the step, or the removed node for StepRemove
-	Role     bool // StepChange alters the role
-	Group    bool // StepChange alters the group
-	Priority bool // StepChange alters the priority
+	Role     bool // true if a StepChange changes the node's role
+	Group    bool // true if a StepChange changes the node's group
+	Priority bool // true if a StepChange changes the node's priority
 }
 
 // String describes the step in one line, for example "change node 4: role FOLLOWER, group 2".
@@ -102,11 +102,11 @@ func (s Step) Apply(c Config) Config {
 	return c
 }
 
-// Steps plans the membership changes that take a running group from one configuration to another,
-// for the server's stream. They are needed because editing dcf_config has no effect once a group
-// has been started. Nodes join first, then roles, groups and priorities change, and then nodes
-// leave, so that the group never has too few voters. Nodes whose address changes leave and rejoin
-// at the end.
+// Steps plans the membership changes that take a running group from one configuration to another.
+// It considers the stream that the database server uses. The steps are needed because editing
+// dcf_config has no effect once a group has been started. Nodes join first, then roles, groups and
+// priorities change, and then nodes leave, so that the group never has too few voters. Nodes whose
+// address changes leave and rejoin at the end.
 //
 // Each step must be in effect on all nodes before the next begins. Removing a node crashes the
 // library on nodes that have not yet connected to it, so wait a few seconds after adding a node.

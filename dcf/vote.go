@@ -153,9 +153,9 @@ func (v Votes) CheckMinorityVotes(votes int) error {
 	return nil
 }
 
-// CanSplit reports whether two disjoint sets of nodes could each reach this number of votes and
-// have a leader at the same time. That can happen if the number is at most half of the votes and
-// the other nodes are not fenced.
+// CanSplit reports whether two disjoint sets of nodes could each reach the given number of votes
+// and have a leader at the same time. That can happen if the number is at most half of the votes
+// and the other nodes are not fenced.
 func (v Votes) CanSplit(votes int) bool {
 	// Compute every vote total that a subset of the nodes can have. The other nodes hold the
 	// remaining votes.

@@ -15,7 +15,7 @@ import (
 // Location of the reform page in the control file of a shared-storage cluster. The files are
 // pg_control and pg_control.backup, at the root of the data volume group.
 const (
-	ControlOffset = 64 * ControlSize // page 64, in bytes
+	ControlOffset = 64 * ControlSize // byte offset of page 64
 	ControlSize   = 8192             // size of the page in bytes
 )
 
@@ -38,8 +38,8 @@ type Control struct {
 	Stable   InstanceSet  // the members after the last reform
 	Primary  int          // instance id; -1 before the first reform
 	Recovery int          // instance id; no longer used, and not in layout 0
-	State    ClusterState // ClusterNormal in layout 0
-	RunMode  RunMode      // RunModePrimary in layout 0
+	State    ClusterState // always ClusterNormal if the page has layout 0
+	RunMode  RunMode      // always RunModePrimary if the page has layout 0
 }
 
 // ReadControl reads the reform page from a control file.

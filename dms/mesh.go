@@ -15,7 +15,7 @@ import (
 // Member is one instance of a cluster with shared storage. It is comparable.
 type Member struct {
 	Name     string   // unique display name of the server; not part of any setting
-	Instance Instance // its entry in the URL
+	Instance Instance // the member's entry in the interconnect URL
 	Socket   string   // ss_dss_conn_path: "UDS:" and the socket of this instance's dssserver
 }
 
@@ -31,10 +31,10 @@ type Mesh struct {
 // NodeSettings are the settings of one server.
 type NodeSettings struct {
 	Name     string   // name of the server, used in reports
-	Settings Settings // its parameters
+	Settings Settings // the server's parameters
 }
 
-// URL returns the interconnect URL that every member has.
+// URL returns the interconnect URL that all members share.
 func (m Mesh) URL() URL {
 	u := URL{Instances: make([]Instance, len(m.Members))}
 	for i, member := range m.Members {

@@ -16,7 +16,7 @@ import (
 	"github.com/gausskit/gausskit/dms"
 )
 
-// good returns the settings of instance 0 in a two-instance cluster that are valid in the newest
+// good returns settings for instance 0 of a two-instance cluster. They are valid in the newest
 // release.
 func good() dms.Settings {
 	return dms.Settings{

@@ -28,7 +28,7 @@ func ParseRole(s string) (Role, error) { return parseWord[Role](roleWords, "role
 // String returns the name, for example "reformer".
 func (r Role) String() string { return roleWords.name("Role", int(r)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the name.
+// MarshalText implements [encoding.TextMarshaler] and returns the name.
 func (r Role) MarshalText() ([]byte, error) { return roleWords.marshal("role", int(r)) }
 
 // UnmarshalText implements [encoding.TextUnmarshaler] with [ParseRole].
@@ -62,7 +62,7 @@ func ParseStatus(s string) (Status, error) { return parseWord[Status](statusWord
 // String returns the name, for example "join".
 func (s Status) String() string { return statusWords.name("Status", int(s)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the name.
+// MarshalText implements [encoding.TextMarshaler] and returns the name.
 func (s Status) MarshalText() ([]byte, error) { return statusWords.marshal("status", int(s)) }
 
 // UnmarshalText implements [encoding.TextUnmarshaler] with [ParseStatus].
@@ -70,7 +70,8 @@ func (s *Status) UnmarshalText(text []byte) error {
 	return unmarshalWord(s, statusWords, "status", text)
 }
 
-// MemberStatus is the status of an instance according to CM. The numbers are those of CM's list.
+// MemberStatus is the status of an instance according to CM. The values match the status codes in
+// CM's instance list.
 type MemberStatus uint8
 
 // The statuses.
@@ -95,7 +96,7 @@ func ParseMemberStatus(s string) (MemberStatus, error) {
 // String returns the name, for example "online".
 func (m MemberStatus) String() string { return memberStatusWords.name("MemberStatus", int(m)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the name.
+// MarshalText implements [encoding.TextMarshaler] and returns the name.
 func (m MemberStatus) MarshalText() ([]byte, error) {
 	return memberStatusWords.marshal("member status", int(m))
 }
@@ -115,7 +116,7 @@ const (
 	PhaseAfterDRCAccess               // the directory of pages and locks can be used
 	PhaseAfterRecovery                // the log is replayed
 	PhaseAfterTxnDeposit              // another instance has taken over the transactions of lost instances
-	PhaseBeforeRollback               // those transactions are about to be rolled back
+	PhaseBeforeRollback               // the transactions of lost instances are about to be rolled back
 	PhaseEnd                          // the reform is complete
 )
 
@@ -135,10 +136,10 @@ func ParsePhase(s string) (Phase, error) { return parseWord[Phase](phaseWords, "
 // String returns the name, for example "after-drc-access".
 func (p Phase) String() string { return phaseWords.name("Phase", int(p)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the name.
+// MarshalText implements [encoding.TextMarshaler] and returns the name.
 func (p Phase) MarshalText() ([]byte, error) { return phaseWords.marshal("phase", int(p)) }
 
-// UnmarshalText implements [encoding.TextUnmarshaler] with [ParsePhase].
+// UnmarshalText implements [encoding.TextUnmarshaler] using [ParsePhase].
 func (p *Phase) UnmarshalText(text []byte) error {
 	return unmarshalWord(p, phaseWords, "phase", text)
 }
@@ -168,7 +169,7 @@ func ParseProgress(s string) (Progress, error) {
 // String returns the name, for example "running".
 func (p Progress) String() string { return progressWords.name("Progress", int(p)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the name.
+// MarshalText implements [encoding.TextMarshaler] and returns the name.
 func (p Progress) MarshalText() ([]byte, error) { return progressWords.marshal("progress", int(p)) }
 
 // UnmarshalText implements [encoding.TextUnmarshaler] with [ParseProgress].
@@ -202,7 +203,7 @@ func ParseAction(s string) (Action, error) { return parseWord[Action](actionWord
 // String returns the name, for example "stable".
 func (a Action) String() string { return actionWords.name("Action", int(a)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the name.
+// MarshalText implements [encoding.TextMarshaler] and returns the name.
 func (a Action) MarshalText() ([]byte, error) { return actionWords.marshal("action", int(a)) }
 
 // UnmarshalText implements [encoding.TextUnmarshaler] with [ParseAction].

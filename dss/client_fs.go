@@ -167,7 +167,7 @@ func (f FS) ReadLink(name string) (string, error) {
 	return relative(strings.Split(name, "/"), strings.Split(strings.TrimPrefix(target, "+"), "/")), nil
 }
 
-// relative returns the path from the directory of from to target.
+// relative returns the path of target, relative to the directory that contains the path "from".
 func relative(from, target []string) string {
 	for len(from) > 1 && len(target) > 1 && from[0] == target[0] {
 		from, target = from[1:], target[1:]

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// failure extracts the line that gives the cause from a failed command's output, and the DSS error
-// if there is one. dsscmd prints a sentence followed by " detail reason [2241] : text". The last
-// such line is used, and its text may continue on further lines.
+// failure parses a failed command's output. It returns the line that states the cause, and the DSS
+// error if there is one. dsscmd prints a sentence followed by " detail reason [2241] : text". The
+// last such line is used, and its text may continue on further lines.
 func failure(verb, output string) (string, *Error) {
 	var sentence, last string
 	var found *Error

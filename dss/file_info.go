@@ -24,7 +24,7 @@ var _ fs.FileInfo = FileInfo{}
 // Name returns the last element of the requested path.
 func (i FileInfo) Name() string { return i.name }
 
-// Size returns the written length of the content in bytes.
+// Size returns the number of bytes of content written to the file.
 func (i FileInfo) Size() int64 { return i.size }
 
 // Allocated returns the number of bytes that the file occupies on the volumes.
@@ -51,7 +51,7 @@ func (i FileInfo) ModTime() time.Time { return i.updated }
 // Created returns the creation time, to the second.
 func (i FileInfo) Created() time.Time { return i.created }
 
-// IsDir reports whether it is a directory.
+// IsDir reports whether the file is a directory.
 func (i FileInfo) IsDir() bool { return i.kind == TypeDir }
 
 // Sys returns nil.
@@ -92,7 +92,7 @@ type dirEntry struct {
 // Name returns the entry's name.
 func (e *dirEntry) Name() string { return e.name }
 
-// IsDir reports whether it is a directory.
+// IsDir reports whether the entry is a directory.
 func (e *dirEntry) IsDir() bool { return e.kind == TypeDir }
 
 // Type returns the type bits of the entry's mode.

@@ -19,9 +19,9 @@ type fileLocks struct {
 	users     int           // number of open files
 }
 
-// creation identifies a file regardless of the links that point to it, by its creation time in
-// seconds and its name in its directory. Two files with the same creation time and name share their
-// locks.
+// creation identifies a file by its creation time in seconds and its base name, so the identity
+// does not depend on which link was used to open the file. Two files with the same creation time
+// and name share their locks.
 type creation struct {
 	second int64
 	name   string

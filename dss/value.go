@@ -17,18 +17,18 @@ import (
 type Value struct {
 	kind Kind
 	unit Unit
-	n    int64 // for numbers; 1 for true
+	n    int64 // the numeric value; for a boolean, 1 means true
 	text string
 }
 
 // Kind returns the type.
 func (v Value) Kind() Kind { return v.kind }
 
-// Bool returns the value of a bool.
+// Bool returns the value of a boolean parameter.
 func (v Value) Bool() bool { return v.kind == KindBool && v.n != 0 }
 
-// Int returns an integer in the parameter's unit, a size in bytes, or permissions as for chmod
-// (0o600).
+// Int returns the numeric value. An integer is in the parameter's unit, a size is in bytes, and
+// permissions are mode bits such as 0o600.
 func (v Value) Int() int64 { return v.n }
 
 // Duration returns the value of an integer that has a time unit, and 0 for other values.
@@ -44,7 +44,7 @@ func (v Value) Duration() time.Duration {
 	return 0
 }
 
-// Text returns the value of a text, a path or an enum. An enum is spelled as in the parameter
+// Text returns the value of a text, path or enum parameter. An enum is spelled as in the parameter
 // table.
 func (v Value) Text() string { return v.text }
 
@@ -83,8 +83,8 @@ func (p Param) Check(text string) error {
 	return err
 }
 
-// Parse parses a value. The error is [Problems] with all problems, and never contains the text of a
-// secret.
+// Parse parses a value. On failure it returns a [Problems] error that lists everything wrong with
+// the value. The error never contains a secret.
 func (p Param) Parse(text string) (Value, error) {
 	v, found := p.parse(text)
 	if err := found.Fatal().Err(); err != nil {
@@ -272,9 +272,9 @@ func (p Param) pairs(text string, bad func(Reason, string)) {
 // even if dir already ends in one.
 func SocketPath(dir string) string { return dir + "/" + SocketName }
 
-// CheckSetcfg reports what would prevent "dsscmd setcfg" from setting the parameter on a running
-// server, or prevent the server from restarting with the value that setcfg wrote to the file. For
-// DSS_NODES_LIST, see also [Nodes.CheckChange].
+// CheckSetcfg checks that "dsscmd setcfg" can set the parameter on a running server. It also checks
+// that the server can restart with the value that setcfg writes to the file. For DSS_NODES_LIST,
+// see also [Nodes.CheckChange].
 //
 // CLUSTER_RUN_MODE shows why the second check matters: setcfg accepts the value in any letter case
 // and writes it unchanged, but the next start accepts only lower case.

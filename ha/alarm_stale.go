@@ -20,7 +20,7 @@ func (r MemberReport) qualified(c *Cluster, session Session) MemberReport {
 	s := &r.Status
 	earlierRun := s.Instance != "" && s.Instance != session.Instance
 	switch {
-	case r.Alive && earlierRun && r.Name != c.Grant.Holder: // left by a restart, or restored into the store
+	case r.Alive && earlierRun && r.Name != c.Grant.Holder: // the report predates a manager restart, or was restored into the store
 		*s, r.Stale, r.Role = s.left(), true, RoleUnknown
 		s.State, s.Problem = StateStarting, ""
 	case !r.Alive || c.Reign.Term == 0 || s.State == StateShadow || s.State == StateFenced:
@@ -85,8 +85,8 @@ func (s ClusterStatus) withSilent(silent map[MemberID]time.Time) ClusterStatus {
 	return s
 }
 
-// watchSilence marks silent managers in each status, and repeats the last status when a
-// manager falls silent or returns: the store reports neither.
+// watchSilence marks silent managers in each status. It resends the last status when a manager
+// falls silent or responds again, because the store sends no update for these events.
 func (a *Admin) watchSilence(ctx context.Context, statuses <-chan ClusterStatus) <-chan ClusterStatus {
 	out := make(chan ClusterStatus, 1)
 	go func() {
@@ -134,8 +134,8 @@ func (a *Admin) loadWithin(ctx context.Context, timeout time.Duration) (*Cluster
 	return a.load(ctx)
 }
 
-// withLocal returns the status corrected by what a node knows first-hand, which is
-// current even while the store is unreachable or rejects writes.
+// withLocal returns the status corrected with the node's own local status, which is current even
+// while the store is unreachable or rejects writes.
 func (s ClusterStatus) withLocal(local *LocalStatus) ClusterStatus {
 	cutOff := local.StoreProblem != "" && time.Since(local.StoreSince) >= s.Settings.StoreLimit
 	if cutOff {
@@ -152,7 +152,7 @@ func (s ClusterStatus) withLocal(local *LocalStatus) ClusterStatus {
 		if m.Name == local.Member && m.Alive && cutOff {
 			m.Status.State, m.Status.Running, m.Status.Writable, m.Status.Streaming = local.State, local.Running, local.Writable, local.Streaming
 			if m.Role = local.Role; m.Name == s.Primary && !local.Writable && local.State != StatePrimary {
-				s.Primary, s.Writable = "", false // it has stepped down and could not report that
+				s.Primary, s.Writable = "", false // the primary has stepped down, but could not write that to the store
 				m.Former, m.Role = true, RoleUnknown
 			}
 		}

@@ -11,8 +11,8 @@ type arbiter interface {
 	learn()
 	// trigger returns the highest-priority condition that holds in the current state.
 	trigger() Trigger
-	// enter initializes a state and clears the memory of the previous one. It runs after the
-	// frame's part, while Machine.State is still the old state.
+	// enter initializes a state and clears the memory of the previous one. It runs after the code that
+	// is common to all arbiters, while Machine.State is still the old state.
 	enter(s State, why Trigger)
 	// duty starts the next outstanding step of the current state.
 	duty()
@@ -24,8 +24,8 @@ type arbiter interface {
 
 var _ = [...]arbiter{grantArbiter{}, sourceArbiter{}, groupArbiter{}, storageArbiter{}, shadowArbiter{}}
 
-// grantArbiter (grant*.go) makes the holder of the grant the primary, while its lease lasts or, in
-// quorum mode, until its standbys detach from it.
+// grantArbiter (grant*.go) makes the holder of the grant the primary. In lease mode, the holder
+// stays primary until its lease expires; in quorum mode, until its standbys detach from it.
 type grantArbiter struct{ *decider }
 
 // sourceArbiter (follow*.go) runs a standby cluster. No server accepts writes, and the holder of
@@ -43,7 +43,8 @@ type groupArbiter struct{ databaseArbiter }
 // primary (ArbitrationStorage).
 type storageArbiter struct{ databaseArbiter }
 
-// shadowArbiter (shadow*.go) only observes while another HA tool chooses the primary.
+// shadowArbiter (shadow*.go) takes no action. It observes a cluster in which another HA tool
+// chooses the primary.
 type shadowArbiter struct{ grantArbiter }
 
 func (d *decider) source() sourceArbiter   { return sourceArbiter{grantArbiter{d}} }
@@ -128,7 +129,7 @@ func (d *decider) statusOwn(st *MemberStatus) {
 		d.storage().status(st)
 	case d.m.State == StateShadow:
 		d.shadow().status(st)
-	case d.follows(), d.m.State == StateMainStandby: // the state outlasts the record when the cluster is promoted
+	case d.follows(), d.m.State == StateMainStandby: // when the cluster is promoted, the record is deleted before the state changes
 		d.source().status(st)
 	default:
 		grantArbiter{d}.status(st)

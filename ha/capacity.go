@@ -10,8 +10,8 @@ import (
 
 // Capacity holds the limits that a server fixes at startup, and that must be at least as high on a
 // standby as on its primary. With lower limits a standby can neither apply the primary's WAL nor
-// become primary. So standbys are restarted first when a limit rises, and the primary first when
-// one falls; see [ClusterStatus.RestartOrder]. The zero value means unknown.
+// become primary. Restart the standbys first when raising a limit, and the primary first when
+// lowering one; see [ClusterStatus.RestartOrder]. The zero value means unknown.
 type Capacity struct {
 	Connections int `json:"connections,omitempty"` // max_connections
 	Workers     int `json:"workers,omitempty"`     // max_worker_processes
@@ -22,8 +22,8 @@ type Capacity struct {
 
 func (c Capacity) known() bool { return c != Capacity{} }
 
-// lacks lists the limits that are below need. It returns "" if there are none, or if either value
-// is unknown.
+// lacks lists the limits in c that are lower than the required limits. It returns "" if there are
+// none, or if either value is unknown.
 func (c Capacity) lacks(need Capacity) string {
 	if !c.known() || !need.known() {
 		return ""
@@ -59,11 +59,12 @@ func capacityOf(name MemberID, s *MemberStatus) memberCapacity {
 	return r
 }
 
-// raises reports whether the primary's restart has to wait for that of a standby.
+// raises reports whether this standby must be restarted before the primary, because the primary's
+// new limits exceed the standby's current ones.
 func (r memberCapacity) raises(primary memberCapacity) bool { return r.now.lacks(primary.next) != "" }
 
-// lowers reports whether a restart would leave a standby with higher limits than configured,
-// because its primary still has them.
+// lowers reports whether this standby is configured with lower limits than its primary currently
+// uses. Restarting the standby now would not apply the lower limits.
 func (r memberCapacity) lowers(primary memberCapacity) bool { return r.next.lacks(primary.now) != "" }
 
 // restartOrder orders the pending restarts, keeping the standbys in their given order. A standby
@@ -85,8 +86,8 @@ func restartOrder(primary memberCapacity, standbys []memberCapacity) []MemberID 
 	return append(order, last...)
 }
 
-// beforeRestart returns what must be done before a member's restart is both effective and harmless,
-// or "" for nothing.
+// beforeRestart describes what must be done first so that restarting a member takes effect and does
+// no harm. It returns "" if the member can be restarted now.
 func beforeRestart(r, primary memberCapacity, standbys []memberCapacity) string {
 	const rising, falling = "higher values go to the standbys first", "lower values go to the primary first"
 	if r.member != primary.member {
@@ -127,8 +128,9 @@ func (c *Cluster) capacities() (primary memberCapacity, standbys []memberCapacit
 
 // RestartOrder lists the members with a pending restart, in an order that keeps each standby's
 // limits at or above the primary's (see [Capacity]). Standbys come first when a limit rises, and
-// the primary when one falls. A standby with both appears twice. The order is based on the servers'
-// current configuration, so change the parameters of all members first.
+// the primary when one falls. If one limit rises and another falls, the affected standbys are
+// listed twice. The order is based on the servers' current configuration, so change the parameters
+// of all members first.
 func (s *ClusterStatus) RestartOrder() []MemberID {
 	var primary memberCapacity
 	var standbys []memberCapacity
@@ -154,8 +156,8 @@ func (d *decider) awaitsLowerSettings() bool {
 	return !o.PendingRestart || (o.KeepsRoom && lead != nil && o.Configured.lacks(lead.Status.Capacity) == "")
 }
 
-// restartPublished reports whether the published status shows the effect of the last restart, so that a
-// waiting caller can proceed from it.
+// restartPublished reports whether the published status shows the effect of the last restart. Only
+// then can a caller that waits for the restart rely on the status.
 func (d *decider) restartPublished() bool {
 	o, told := &d.in.View.Obs, &d.m.Published
 	return told.PendingRestart == o.PendingRestart && told.Capacity == o.Capacity && told.Configured == o.Configured

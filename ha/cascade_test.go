@@ -90,8 +90,8 @@ func TestChooseParent(t *testing.T) {
 	}
 }
 
-// TestParentsFormNoLoops checks that a tagged member never chooses another tagged member, whatever
-// each believes about the others.
+// TestParentsFormNoLoops checks that a cascade standby never chooses another cascade standby as its
+// parent, whatever information each has about the others.
 func TestParentsFormNoLoops(t *testing.T) {
 	for mask := range 1 << 10 {
 		c := led(5)
@@ -159,8 +159,8 @@ func TestCascadeStandbyConfirmsNothing(t *testing.T) {
 	if got := ha.WantedSync(c, "m1", 1).String(); got != "ANY 1 (m2,m3)" {
 		t.Errorf("set %s", got)
 	}
-	// With fewer than K standbys left, the set has every member that may count, which still excludes
-	// the cascade standby.
+	// With fewer than K standbys left, the synchronous set includes every eligible member. It still
+	// excludes the cascade standby.
 	if got := ha.WantedSync(led(3, cascade("m3", "m2", ha.Tags{})), "m1", 2).String(); got != "ANY 2 (m2)" {
 		t.Errorf("set %s", got)
 	}

@@ -10,9 +10,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestPrimaryInCrashRecovery covers a primary that does not accept connections yet. Like a stopped
-// one, it is replaced only if another member can take over, because a stop would only restart its
-// recovery. An unresponsive primary is always replaced.
+// TestPrimaryInCrashRecovery covers a primary that does not accept connections yet. As with a
+// stopped primary, it is replaced only if another member can take over. Otherwise, stopping it
+// would just make its recovery start over. An unresponsive primary is always replaced.
 func TestPrimaryInCrashRecovery(t *testing.T) {
 	for _, x := range []struct {
 		recovers, others bool

@@ -5,13 +5,14 @@ package ha
 
 import "slices"
 
-// ledUnrecorded reports whether a member was the most recent primary although no term records that:
-// its manager died before it recorded the promotion, and the holders after it were never promoted.
-// It may then be the only member with the newest WAL, so nobody else can be elected.
+// ledUnrecorded reports whether a member was the most recent primary even though no term says so.
+// This happens if its manager died before it recorded the promotion, and the holders after it were
+// never promoted. The member may then be the only member with the newest WAL, so nobody else can be
+// elected.
 //
 // A promotion stores its synchronous rule first. A timeline that is recorded in no term was
-// therefore created by a member that some rule names as primary. That must be this member if all the
-// others are on earlier timelines.
+// therefore created by a member that some rule names as primary. If all other such members are on
+// earlier timelines, this member must have created it.
 func (c *Cluster) ledUnrecorded(name MemberID) bool {
 	m, r := c.Member(name), &c.Reign
 	if m == nil || r.Promoted || m.Status.Timeline <= r.Timeline {

@@ -23,8 +23,8 @@ type released struct {
 	ha.PeerAsker
 	ha.SourceFinder
 
-	told    atomic.Int32 // calls with a field that it does not know
-	waits   atomic.Int32 // starts of a standby without an upstream
+	told    atomic.Int32 // number of calls that used a field unknown to the first release
+	waits   atomic.Int32 // number of times a standby was started without an upstream
 	orders  atomic.Int32
 	untaken atomic.Bool // what Observe reports
 }
@@ -156,9 +156,9 @@ func TestEngineOfTheFirstRelease(t *testing.T) {
 	})
 }
 
-// TestEngineCannotTakeOver checks that a server that another tool has configured is left unchanged
-// if the engine is not a ServerTaker. Its status gives the reason, and nothing is retried
-// endlessly.
+// TestEngineCannotTakeOver checks that an engine that is not a ServerTaker leaves a server
+// unchanged if another tool configured it. The member's status gives the reason, and nothing is
+// retried endlessly.
 func TestEngineCannotTakeOver(t *testing.T) {
 	inLab(t, func(l *lab) {
 		_, engines := l.secondSite()

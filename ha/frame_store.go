@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// A node's writes to the store. Each transaction is conditional on the revisions that the decision
-// read, so it has no effect if they have changed.
+// This file implements a node's writes to the store. Each transaction is conditional on the
+// revisions that the decision read, so it has no effect if they have changed.
 
 // storeReady reports whether a transaction may start now. If the cached records lack this node's
 // last write, a transaction based on them would only cause a conflict.
@@ -48,8 +48,9 @@ func (d *decider) syncRecords() {
 	}
 }
 
-// openSession binds the member's name to the lease. It takes the name from another run only if that
-// run is known to be dead, because this run holds the claim on the same data directory.
+// openSession binds the member's name to the lease. It takes the name from another manager process
+// only if that process is known to be dead. The proof is that this process holds the lock on the
+// same data directory.
 func (d *decider) openSession() {
 	s := d.in.Self
 	cond := dcs.Cond{Key: d.keys().session(s.Name)}
@@ -123,8 +124,8 @@ func (d *decider) finishRequest(order dcs.Cond, a Answer) {
 	}
 }
 
-// notStreaming reports whether this member has long failed to receive WAL from an existing primary.
-// It is false while there is no primary.
+// notStreaming reports whether this member has received no WAL for a long time, although there is a
+// primary. It is false while there is no primary.
 func (d *decider) notStreaming() bool {
 	if !oneOf(d.m.State, StateStandby, StateRebuilding) || d.m.DrySince == 0 || d.leader() == nil || !d.c.Reign.Promoted {
 		return false
@@ -133,9 +134,9 @@ func (d *decider) notStreaming() bool {
 }
 
 // isDetached reports whether this member can receive no more WAL from the old holder, even after a
-// restart of its server. Only a quorum reign needs this; otherwise the old holder's server is known
-// to be stopped. Having no upstream is not enough: an unanswered follow action may still take
-// effect, unless a later detach has succeeded.
+// restart of its server. This matters only for a term in quorum mode; otherwise the old holder's
+// server is known to be stopped. Having no upstream is not enough: an unanswered follow action may
+// still take effect, unless a later detach has succeeded.
 func (d *decider) isDetached() bool {
 	o := &d.in.View.Obs
 	if d.leftInCycle() || d.feedsItself() {
@@ -148,8 +149,9 @@ func (d *decider) isDetached() bool {
 	return d.m.Detached && o.Running && o.Role == RoleStandby && hasNoUpstream
 }
 
-// leftInCycle reports whether an earlier run of this node took the grant and exited before the
-// promotion, and the server is still streaming, possibly from a member that now follows it (C2).
+// leftInCycle reports whether the server may have been left in a replication cycle (C2). This
+// happens if the manager took the grant and exited before the promotion. The server is then still
+// streaming, possibly from a member that now follows it.
 func (d *decider) leftInCycle() bool {
 	r, o := &d.c.Reign, &d.in.View.Obs
 	abandonedTerm := r.Holder == d.in.Self.Name && r.Instance != d.in.Self.Instance && !r.Promoted && !r.Main
@@ -157,7 +159,8 @@ func (d *decider) leftInCycle() bool {
 }
 
 // feedsItself reports whether the records show a replication cycle through this server. The cycle
-// can outlast later terms without a promotion, and the reign then no longer reveals it (C2).
+// can persist through later terms that have no promotion, so it cannot always be detected from the
+// latest reign (C2).
 func (d *decider) feedsItself() bool {
 	o := &d.in.View.Obs
 	if !o.Answers || d.m.Fails >= 3 {
@@ -230,7 +233,7 @@ func (d *decider) publish() {
 func (d *decider) noteLag() {
 	old, o, m := d.c.Member(d.c.Reign.Holder), &d.in.View.Obs, &d.m
 	if d.c.Reign.Promoted && d.c.Reign.Holder == d.in.Self.Name {
-		m.ToldRev, m.ToldAt, m.EvenAt = 0, 0, 0 // a primary does not lag, whatever its lag under the previous one
+		m.ToldRev, m.ToldAt, m.EvenAt = 0, 0, 0 // a primary has no lag, so forget any lag from its time as a standby
 	}
 	if old == nil || old.Name == d.in.Self.Name || !d.c.Reign.Promoted || old.Status.Timeline < d.c.Reign.Timeline {
 		return
@@ -244,9 +247,9 @@ func (d *decider) noteLag() {
 }
 
 // lags reports whether this member is more than MaxLag behind the primary. The primary reports its
-// position once per heartbeat, and a streaming member reaches it by its next observation, so one
-// that has not caught up for two heartbeats is really behind. The member counts as lagging until it
-// is within half of MaxLag, so that the synchronous set does not flap.
+// position once per heartbeat. A healthy standby reaches that position by its next observation, so
+// only a member that has not caught up for two heartbeats is really behind. The member counts as
+// lagging until it is within half of MaxLag, so that the synchronous set does not flap.
 func (d *decider) lags() bool {
 	old, o, limit := d.c.Member(d.c.Reign.Holder), &d.in.View.Obs, d.set.MaxLag
 	if old == nil || !d.c.Reign.Promoted {

@@ -5,8 +5,8 @@ package ha
 
 import "cmp"
 
-// From a free grant to a primary: this member's part in the election, and the steps before its
-// server accepts writes.
+// This file takes a member from a vacant grant to the primary role. It covers the member's part in
+// the election, and the steps before its server accepts writes.
 
 // dutyElecting finalizes this member's position, and takes the grant if it is the best candidate.
 func (d grantArbiter) dutyElecting() {
@@ -106,10 +106,10 @@ func (d grantArbiter) elector() elector {
 	return e
 }
 
-// cause briefly describes why the next term begins. A handover means that the new holder has all
-// acknowledged writes, so if the election cannot prove that, the cause is a failover whatever was
-// requested. The end position of a holder that was never promoted proves nothing, because the
-// primary before it may have written more.
+// cause briefly describes why the next term begins. A handover implies that the new holder has all
+// acknowledged writes. If the election cannot prove this, the change is recorded as a failover,
+// even if a handover was requested. The end position of a holder that was never promoted proves
+// nothing, because the primary before it may have written more.
 func (d grantArbiter) cause() string {
 	r := &d.c.Reign
 	switch {
@@ -131,9 +131,9 @@ func (d grantArbiter) cause() string {
 // on request.
 const causeFailover = "failover"
 
-// blockedByCycle reports whether a promotion is waiting for the watchdog or for a pledge to expire
-// while this member's upstream follows this member. If the promotion never happened, the cycle
-// would remain (C2).
+// blockedByCycle reports whether this member and its upstream follow each other while this member's
+// promotion is delayed. The promotion may be waiting for the watchdog, or for a pledge to expire.
+// If the promotion never happened, the cycle would remain (C2).
 func (d grantArbiter) blockedByCycle() bool {
 	return (!d.guarded() || d.pledged()) && d.fresh() && d.feedsItself()
 }
@@ -191,7 +191,7 @@ func (d grantArbiter) dutyPromoting() {
 	case !o.Running:
 		d.order(Action{Kind: ActStart, Mode: StartStandby, Limit: d.set.PromoteLimit})
 	case o.Answers && o.Recovering && m.Reached != (Reached{}) && m.Touched:
-		d.observeBy(d.now.Add(d.set.Heartbeat / 10)) // it has restarted; its position is known once it has read its own WAL
+		d.observeBy(d.now.Add(d.set.Heartbeat / 10)) // the server restarted, and must read its own WAL before its position is known
 		d.at(m.ObserveAt)
 	case o.Answers && d.lacksWhatItHad():
 		d.failPromotion(shortProblem(m.Reached.LSN))
@@ -202,8 +202,8 @@ func (d grantArbiter) dutyPromoting() {
 	}
 }
 
-// begun reports whether a promotion has already created this term's timeline. A second one would
-// create the timeline of a later term, or one that appears newer than a partner's.
+// begun reports whether a promotion has already created this term's timeline. A second promotion
+// would create the timeline of a later term, or one that appears newer than a partner's.
 func (d grantArbiter) begun() bool {
 	return d.m.Tries > 0 && d.timeline() != 0 && d.in.View.Obs.Timeline >= d.timeline()
 }
@@ -214,8 +214,8 @@ func (d grantArbiter) begun() bool {
 const promotionTries = 2
 
 // former returns the member that may have acknowledged writes alone before this node's term. That is
-// normally the previous holder. If that holder may never have been promoted, the writer was some
-// earlier holder, and the election's verdict is unknown.
+// normally the previous holder. If it is uncertain whether that holder was ever promoted, an
+// earlier holder may have been the last writer, and the election's verdict is unknown.
 func (d grantArbiter) former() MemberID {
 	r := &d.c.Reign
 	holder, known := r.Former, r.Loss.Kind != LossUnknown
@@ -229,9 +229,9 @@ func (d grantArbiter) former() MemberID {
 }
 
 // timeline returns the timeline that a promotion in this node's term creates, or 0 to let the
-// engine choose. Servers pick the next number that they do not know, so two that were promoted in
-// isolation would pick the same one, and their WAL would be indistinguishable. Each term is
-// assigned once (R2), so this number is unique.
+// engine choose. Left to itself, a server picks the next timeline number that it has not seen. Two
+// servers promoted in isolation would then pick the same number, and their WAL would be
+// indistinguishable. Each term is assigned once (R2), so this number is unique.
 func (d grantArbiter) timeline() uint32 { return d.c.timelineOf(d.m.Term) }
 
 // timelineOf returns the timeline that a term's promotion creates, or 0 if servers choose their

@@ -116,7 +116,7 @@ func TestPrimaryReportsServerRestart(t *testing.T) {
 		in.View.ObsBegan, in.Machine.Flights, in.Machine.ObsAfter, in.Machine.StoreAt, in.Machine.LeaseSent = in.Now, ha.Machine{}.Flights, 0, 0, in.Now
 		d := ha.Decide(in)
 		in.Machine = d.Machine
-		if in.Machine.Flights[ha.LaneStore].Kind != ha.ActPublish { // it confirms its grant first
+		if in.Machine.Flights[ha.LaneStore].Kind != ha.ActPublish { // the manager confirms its grant before it publishes
 			in.Now++
 			in.Machine.Flights, in.Machine.StoreAt, in.Machine.Confirmed, in.Machine.ConfirmAt = ha.Machine{}.Flights, 0, true, in.Now
 			in.Machine = ha.Decide(in).Machine
@@ -129,7 +129,7 @@ func TestPrimaryReportsServerRestart(t *testing.T) {
 }
 
 // TestStandbyConnectsWhenThePrimaryIsBack checks that a standby reconnects without waiting for its
-// server's own retry. One that is already streaming is left alone.
+// server's own retry. A standby that is already streaming is left alone.
 func TestStandbyConnectsWhenThePrimaryIsBack(t *testing.T) {
 	for _, streams := range []bool{false, true} {
 		in := idleStandby()

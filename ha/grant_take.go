@@ -9,8 +9,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// The records at the start and end of a term: taking and releasing the grant, and recording the
-// promotion.
+// This file writes the records at the start and end of a term: taking and releasing the grant, and
+// recording the promotion.
 
 // nextReign returns the reign that begins if this member takes the grant now.
 func (d *decider) nextReign(cause string) Reign {
@@ -44,7 +44,8 @@ func (d *decider) grantTxn(next Reign, on ...dcs.Cond) dcs.Txn {
 	return dcs.Txn{If: append(append(d.grantConds(), on...), d.sessionCond()), Then: d.grantOps(next)}
 }
 
-// take starts a transaction from grantTxn for a server that this node promotes, or has promoted.
+// take submits a transaction built by grantTxn. It is used when this node is about to promote its
+// server, or has already done so.
 func (d grantArbiter) take(next Reign, txn dcs.Txn, resumed bool) {
 	m := &d.m
 	m.Taking, m.Behind, m.Resumed = next.Term, next.Behind, resumed
@@ -60,7 +61,7 @@ func (d grantArbiter) take(next Reign, txn dcs.Txn, resumed bool) {
 // the recorded loss is computed from it.
 func (d grantArbiter) acquire(cause string, behind Bytes) {
 	if !d.storeReady() || !d.idle(LaneEngine) || d.m.SessionRev == 0 || d.now >= d.m.leaseEnds().Add(-d.m.LeaseMargin) {
-		return // without a valid lease it would have to release the grant immediately
+		return // without a valid lease this node would have to release the grant immediately
 	}
 	if d.pledged() || (!d.c.listed(d.in.Self.Name, d.in.Self.Claim) && (d.election == nil || !d.election.Forced)) {
 		return
@@ -88,7 +89,7 @@ func (d grantArbiter) acquire(cause string, behind Bytes) {
 			next.Loss.Kind = LossUnknown // the store has no record of the database's earlier history
 		}
 	case r.Holder == s.Name && r.Promoted:
-		next.Loss = Loss{Kind: LossSafe} // it continues with its own WAL
+		next.Loss = Loss{Kind: LossSafe} // the member continues with its own WAL
 	case r.Holder == s.Name:
 		next.Loss = r.Loss
 	}
@@ -108,7 +109,7 @@ func (d grantArbiter) acquire(cause string, behind Bytes) {
 			next.Why = fmt.Sprintf("%s: %s", r.Holder, failure)
 		}
 	}
-	next.Hush = d.holdOffFor(&next) // stored for a later run of this node, which has no other memory of it
+	next.Hush = d.holdOffFor(&next) // stored so that the hold-off survives a restart of this manager
 	txn := d.grantTxn(next, dcs.Cond{Key: k.pause(), Modified: d.c.PauseRev}, dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev})
 	if d.c.RequestRev != 0 { // a requested change needs no approval while the request exists
 		txn.If = append(txn.If, dcs.Cond{Key: k.request(), Modified: d.c.RequestRev})
@@ -132,7 +133,7 @@ func (d grantArbiter) onElection(txn *dcs.Txn) {
 	for i := range d.c.Members {
 		m := &d.c.Members[i]
 		if against && m.Status.Final != d.c.Reign.Term+1 && m.Name != d.c.Reign.Holder {
-			continue // the election uses no promise from it, and its status may change often
+			continue // the election does not rely on this member's promise, and its status may change often
 		}
 		if m.Name != d.in.Self.Name {
 			txn.If = append(txn.If, dcs.Cond{Key: k.member(m.Name), Modified: m.StatusRev})
@@ -156,7 +157,7 @@ func (d grantArbiter) returnTxn(r Reign, on ...dcs.Cond) dcs.Txn {
 	return txn
 }
 
-// release releases the grant, with the end of the WAL and the designated successor.
+// release releases the grant, and records the end of the WAL and the designated successor.
 func (d grantArbiter) release() {
 	k, r := d.keys(), d.c.Reign
 	r.Released, r.End, r.Exact = true, d.m.EndLSN, d.m.EndExact
@@ -191,8 +192,8 @@ func (d grantArbiter) release() {
 	d.commit(ActRelease, txn)
 }
 
-// namedSuccessor returns the successor to name in the release. A node that shuts down during a pause
-// names none, so its member resumes as primary when it returns.
+// namedSuccessor returns the successor to record when the grant is released. A node that shuts down
+// during a pause names none, so its member resumes as primary when it returns.
 func (d grantArbiter) namedSuccessor(to MemberID) MemberID {
 	if d.in.View.Closing && d.c.Paused() && d.c.RequestRev == 0 {
 		return ""
@@ -208,7 +209,8 @@ func (d grantArbiter) returnGrant() {
 }
 
 // recordReign records the promotion and the start of the new timeline, and answers the request that
-// caused it. If rely is true, this node will rely on its standbys once the record is stored.
+// caused the promotion. If rely is true, then once the record is stored, this primary relies on its
+// standbys instead of its lease.
 func (d grantArbiter) recordReign(rely bool) {
 	if !d.storeReady() || !d.holding() || d.c.Grant.Term != d.m.Term {
 		return

@@ -18,8 +18,8 @@ import (
 //   - G2: the survivor's server is not reconfigured until every other member is known to
 //     be stopped.
 //   - G3: no other member's server runs until its data has been copied from the survivor.
-//   - G4: until the return to normal mode, the copied members are not a majority without
-//     the survivor, so the survivor has every acknowledged write.
+//   - G4: until the return to normal mode, the members copied from the survivor cannot form a
+//     majority on their own, so the survivor has every acknowledged write.
 //   - G5: the record is deleted when it no longer keeps any member stopped.
 
 // mayRun reports whether the Minority record allows a member's server to run. The rebuilt argument
@@ -180,9 +180,9 @@ func (d groupArbiter) fenceGone(r Minority, missing []MemberID) {
 	}
 }
 
-// unproven returns the members, and nodes without a member, whose servers are not known to be
-// stopped. A running manager must report that itself. Other members must be fenced, or declared
-// stopped by the operator.
+// unproven returns the members whose servers are not known to be stopped, including DCF nodes that
+// belong to no member. If a member's manager is running, that manager must report the stop. Other
+// members must be fenced, or declared stopped by the operator.
 func unproven(c *Cluster, r *Minority) []MemberID {
 	var out []MemberID
 	known, named := 0, 0
@@ -223,8 +223,9 @@ func names(list []MemberID) string {
 	return strings.Join(words, ", ")
 }
 
-// furtherThan returns a running member with more WAL than the given position: from a later term, or
-// with more entries in the same one. A stopped server counts with its last reported position.
+// furtherThan returns a running member with more WAL than the given position. Its WAL is either
+// from a later term, or has more entries in the same term. A stopped server counts with its last
+// reported position.
 func furtherThan(c *Cluster, name MemberID, timeline uint32, index uint64) MemberID {
 	for i := range c.Members {
 		m := &c.Members[i]
@@ -239,8 +240,8 @@ func furtherThan(c *Cluster, name MemberID, timeline uint32, index uint64) Membe
 
 // groupLoss assesses what the survivor lacks. A write was acknowledged once enough votes had it.
 // With equal weights, that is a [JudgeLoss] rule in which any majority of the voters confirms; with
-// unequal weights, K is the smallest number of voters that suffices. An earlier survivor that is
-// replaced by force has acknowledged writes alone.
+// unequal weights, K is the smallest number of voters that suffices. If an earlier survivor is
+// replaced by force, it may hold acknowledged writes that no other member has.
 func groupLoss(c *Cluster, survivor MemberID, end MemberEnd, g *Group, before *Minority) Loss {
 	var weights []int
 	var voters []MemberID
@@ -270,7 +271,8 @@ func groupLoss(c *Cluster, survivor MemberID, end MemberEnd, g *Group, before *M
 	return JudgeLoss(in)
 }
 
-// memberOfNode returns the member that a node belongs to, or a name that no member has.
+// memberOfNode returns the member that a node belongs to. If there is none, it returns a
+// placeholder name that matches no member.
 func memberOfNode(c *Cluster, node int) MemberID {
 	for i := range c.Members {
 		if c.Members[i].Status.Group.Node == node {

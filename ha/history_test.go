@@ -82,7 +82,8 @@ func TestHistoryOfARequest(t *testing.T) {
 	})
 }
 
-// TestHistoryIsBounded checks that new terms replace old ones, with or without a promotion.
+// TestHistoryIsBounded checks that the oldest terms are dropped from the history as new ones are
+// added, whether or not the new terms had a promotion.
 func TestHistoryIsBounded(t *testing.T) {
 	store := stored(t, led(1))
 	keys := ha.KeysOf("c1")

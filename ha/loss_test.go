@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// ends assigns ends to the model's members, some of them equal. No standby is ahead of the primary.
-// turn changes the standbys' order.
+// ends assigns WAL end positions to the model's members. Some positions are equal, and no standby
+// is ahead of the primary. The turn argument varies the order of the standbys.
 func ends(n, turn int) (e [9]int) {
 	e[0] = 2 * n
 	for i := 1; i < n; i++ {
@@ -38,8 +38,8 @@ type lossChecker struct {
 	configs, safe int
 }
 
-// check requires that the most advanced reporting member is Safe exactly when the model finds no
-// acknowledged write that it may lack.
+// check compares the loss verdict with the model. The verdict for the most advanced reporting
+// member must be Safe if and only if the model shows that the member has every acknowledged write.
 func (c *lossChecker) check(m *lossModel) ha.Loss {
 	c.configs++
 	best := m.furthest()
@@ -83,9 +83,9 @@ func TestLossOneRule(t *testing.T) {
 
 // orbit is a pair of rules and a set of reporting members, ignoring the names of the standbys. A
 // verdict on the most advanced member does not depend on names; TestLossSymmetry checks that for
-// small sizes. A standby then has three properties: it is in the first set, it is in the second,
-// and it reported. The orbits of n-1 standbys are therefore the ways to distribute them over eight
-// kinds.
+// small sizes. Each standby is then described by three booleans: whether it is in the first set,
+// whether it is in the second set, and whether it reported. The orbits of n-1 standbys are
+// therefore the ways to distribute them over eight kinds.
 type orbit struct {
 	n      int
 	k1, k2 int
@@ -95,7 +95,7 @@ type orbit struct {
 }
 
 // model returns the orbit's representative, in which the standbys are sorted by kind. The former
-// primary, if there is one, is m1; it is no member of its own set.
+// primary, if there is one, is m1; it is not in its own synchronous set.
 func (o *orbit) model() *lossModel {
 	r1, r2 := modelRule{k: o.k1}, modelRule{k: o.k2}
 	m := &lossModel{ends: ends(o.n, o.k1+o.k2)}
@@ -172,8 +172,8 @@ func share(kinds *[8]int, first, n int, yield func()) {
 }
 
 // TestLossTwoRules enumerates every configuration of two to nine members, ignoring the standbys'
-// names, with two rules that may both have been active: of the same primary, or of the last primary
-// and an earlier one.
+// names. Each configuration has two rules that may both have been active. Either both rules belong
+// to the same primary, or one belongs to the last primary and the other to an earlier one.
 func TestLossTwoRules(t *testing.T) {
 	for _, former := range []bool{false, true} {
 		c := &lossChecker{t: t}
@@ -220,11 +220,11 @@ func TestLossSymmetry(t *testing.T) {
 	}
 }
 
-// TestLossCountsBytes enumerates all ends, not only the most advanced member's. It covers up to
-// four members, each missing or with one of three ends; all sets, K and candidates; and a last
-// primary whose end is exact, a lower bound, or unknown. With up to three members it covers all
-// pairs of rules, including a former primary's. The verdict and its byte count must match the
-// model.
+// TestLossCountsBytes varies the WAL end position of every member, not only that of the most
+// advanced one. It covers up to four members, each of which is either missing or at one of three
+// positions. It tries every synchronous set, every K and every candidate. The last primary's end
+// position may be exact, a lower bound, or unknown. With up to three members it covers all pairs of
+// rules, including a former primary's. The verdict and its byte count must match the model.
 func TestLossCountsBytes(t *testing.T) {
 	const beyond = 9 // a position that only unseen members can have
 	var in ha.LossInput
@@ -290,8 +290,8 @@ func allEnds(n, furthest int, yield func(*lossModel)) {
 	}
 }
 
-// checkBytes compares one verdict with the model, and again with the last primary's end known from
-// the records instead of a report.
+// checkBytes compares one verdict with the model. It then repeats the comparison with the last
+// primary's end position taken from the records instead of from a report.
 func checkBytes(t *testing.T, m *lossModel, in *ha.LossInput, chosen, beyond int) ha.LossKind {
 	t.Helper()
 	known := 0
@@ -324,7 +324,7 @@ func checkBytes(t *testing.T, m *lossModel, in *ha.LossInput, chosen, beyond int
 	for end := 1; end < beyond; end++ {
 		in.Old.Timeline, in.Old.LSN = 1, ha.LSN(end)
 		judge(m, max(known, end)) // a lower bound
-		in.OldExact = true        // for the model that is as good as seeing it
+		in.OldExact = true        // for the model, an exact end position is equivalent to seeing the old primary
 		exact := *m
 		exact.seen |= 1
 		exact.ends[0] = end
@@ -334,7 +334,7 @@ func checkBytes(t *testing.T, m *lossModel, in *ha.LossInput, chosen, beyond int
 	return got.Kind
 }
 
-// TestLossDegraded shows asynchronous replication and rules that are not kept.
+// TestLossDegraded covers asynchronous replication, and synchronous rules that are not enforced.
 func TestLossDegraded(t *testing.T) {
 	rule := ha.SyncRule{Primary: "a", K: 1, Members: []ha.MemberID{"b", "c"}}
 	seen := []ha.MemberEnd{{"b", 1, 100}, {"c", 1, 80}}
@@ -409,7 +409,8 @@ func TestLossAcrossTimelines(t *testing.T) {
 	}
 }
 
-// TestLossIsReadBack checks the texts and their JSON form. The zero value guarantees nothing.
+// TestLossIsReadBack checks the text and JSON forms of a loss verdict. The zero value must not
+// claim that any data is safe.
 func TestLossIsReadBack(t *testing.T) {
 	roundTrip(t, ha.LossUnknown, "unknown", "safe", "loses up to")
 	for _, l := range []ha.Loss{{}, {Kind: ha.LossSafe}, {Kind: ha.LossUpTo, Bytes: 3 * ha.MiB}, {Bytes: 17}} {

@@ -213,7 +213,8 @@ func judge(o *Outcome, err error) {
 }
 
 // emergencyStop stops the server after a forced shutdown of the loop. The caller's deadline has
-// passed, so it uses its own timeouts, one per attempt: a hung stop must leave time for the kill.
+// passed, so each attempt gets its own timeout. That leaves time to kill the server if the first
+// attempt hangs.
 func (n *Node) emergencyStop() error {
 	var err error
 	for _, how := range [...]StopMode{StopImmediate, StopKill} {

@@ -16,20 +16,21 @@ import (
 // therefore saves any difference in a note next to the data, before it writes records that depend
 // on the difference (R1).
 
-// Note is a marker that a node leaves for its next run. It is zero while the configuration matches
-// the cluster.
+// Note is a marker that a manager saves on disk and reads at its next start. It records how the
+// cluster's mode differs from the manager's configuration, and is zero if they match.
 type Note struct {
 	TakenOver bool `json:"takenOver,omitempty"` // the node is configured for shadow mode, but has taken over the cluster
 	ByLease   bool `json:"byLease,omitempty"`   // the node is configured for quorum mode, but the cluster is in lease mode
-	// Asked replaces TakenOver while a node requests the first term. The next run ignores it. It is
-	// written so that a take-over is rejected if no note can be saved.
+	// Asked is saved instead of TakenOver while a manager is requesting the first term. It only tests
+	// that notes can be saved; if they cannot, the take-over is rejected. The manager ignores it after
+	// a restart.
 	Asked bool `json:"asked,omitempty"`
 }
 
-// NoteKeeper is an engine that can save a short text for the next manager of its data directory, in
-// a place that copies of the data do not include. KeepNote replaces the text durably, and an empty
-// text removes it. KeptNote returns "" if there is none. Both may be called concurrently with any
-// other method.
+// NoteKeeper is an engine that can save a short text for the next manager of its data directory.
+// The text is stored where it will not be copied along with the data. KeepNote replaces the text
+// durably, and an empty text removes it. KeptNote returns "" if there is none. Both may be called
+// concurrently with any other method.
 //
 // Without a NoteKeeper, a node that starts while the store is unreachable relies on its
 // configuration alone. With Config.Shadow it stops no server, even if the cluster was taken over.
@@ -40,15 +41,15 @@ type NoteKeeper interface {
 	KeptNote(ctx context.Context) (string, error)
 }
 
-// noteBefore returns the note that a new run needs once a transaction of this kind may have been
-// committed, or nil if no change is needed.
+// noteBefore returns the note that must be saved before a transaction of this kind is sent, so that
+// a restarted manager can find it. It returns nil if the note needs no change.
 func (d *decider) noteBefore(k ActionKind) *Note {
 	switch s := d.in.Self; {
 	case !s.Shadow && !s.Defaults.Durability.Quorum && s.Note == (Note{}):
 	case k == ActAcquire && d.adopting() && (s.Shadow || d.m.armed()):
-		// The request may be withdrawn instead, and the server then belongs to the other HA tool
-		// again (S1). Until the reign is recorded, either the watchdog ensures R1 or the reign
-		// names no other successor.
+		// The take-over request may still be withdrawn, and the server then belongs to the other HA tool
+		// again (S1). Until the reign is recorded, R1 holds either because of the watchdog, or because
+		// the reign allows no other member to succeed this one.
 		return &Note{Asked: true}
 	case k == ActAcquire, k == ActReign:
 		return &Note{TakenOver: s.Shadow, ByLease: s.Defaults.Durability.Quorum && !d.nextSettings().Durability.Quorum}
@@ -58,7 +59,7 @@ func (d *decider) noteBefore(k ActionKind) *Note {
 	return nil
 }
 
-// nextSettings returns the settings under which this node would lead.
+// nextSettings returns the settings that would apply if this member became primary.
 func (d *decider) nextSettings() Settings {
 	if t := d.c.TakeOver.Settings; t != nil && d.adopting() {
 		return *t
@@ -66,8 +67,8 @@ func (d *decider) nextSettings() Settings {
 	return d.set
 }
 
-// expectsQuorum reports whether a new run that has not yet read the records under its own session
-// may assume quorum mode. c is nil if it has read no records at all.
+// expectsQuorum reports whether a newly started manager may assume quorum mode before it has opened
+// its session and read the records. c is nil if it has read no records at all.
 func (s *Self) expectsQuorum(c *Cluster) bool {
 	if c != nil && c.Reign.Term != 0 {
 		return s.Defaults.Durability.Quorum && c.Reign.Quorum
@@ -89,7 +90,7 @@ type notebook struct {
 	mu struct {
 		sync.Mutex
 		note Note
-		sure bool // note is known to match the stored one
+		sure bool // true if the cached note is known to match the stored one
 	}
 }
 
@@ -121,7 +122,8 @@ func (b *notebook) read() Note {
 
 var errNote = errors.New("cannot write the marker file for the next manager")
 
-// keep calls the engine only when the note changes, so most nodes never write one.
+// keep saves the note. It calls the engine only if the note has changed, so most nodes never write
+// a note.
 func (b *notebook) keep(ctx context.Context, note Note) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()

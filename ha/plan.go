@@ -83,16 +83,16 @@ type Order struct {
 	Stopped []MemberID `json:"stopped,omitempty"`
 	// Change is the membership change of a group; see [Admin.ChangeGroup].
 	Change *GroupChange `json:"change,omitempty"`
-	// Source applies to the requests to follow another cluster and to set a partner. SourceStopped
-	// and UpTo apply to the promotion of a standby cluster. See [FollowSpec], [PartnerSpec] and
-	// [PromoteClusterSpec].
+	// Source identifies the other cluster in a request to follow a cluster or to set a partner.
+	// SourceStopped and UpTo apply to the promotion of a standby cluster. See [FollowSpec],
+	// [PartnerSpec] and [PromoteClusterSpec].
 	Source        *Source `json:"source,omitempty"`
 	SourceStopped bool    `json:"sourceStopped,omitempty"`
 	UpTo          LSN     `json:"upTo,omitempty"`
-	Hold          bool    `json:"hold,omitempty"`       // follow: no source for now; see [FollowSpec]
-	Replace       bool    `json:"replace,omitempty"`    // follow: accept a source with a different database; see [FollowSpec]
+	Hold          bool    `json:"hold,omitempty"`       // stop accepting writes, but follow no source yet; see [FollowSpec]
+	Replace       bool    `json:"replace,omitempty"`    // allow following a source that has a different database; see [FollowSpec]
 	KeepWrites    bool    `json:"keepWrites,omitempty"` // follow: do not discard acknowledged writes; see [FollowSpec]
-	// Confirm must repeat the cluster's name in a request to forget it.
+	// Confirm must be set to the cluster's name in a request to forget the cluster.
 	Confirm string `json:"confirm,omitempty"`
 }
 
@@ -123,8 +123,8 @@ type Plan struct {
 // ErrPlanStale means that the cluster has changed since the plan was created.
 var ErrPlanStale = errors.New("ha: the cluster has changed since the plan was created")
 
-// MakePlan determines what a request would do to a cluster. It is pure. The managers validate the
-// request again, on fresher data, when they execute it, and their result is the one that counts.
+// MakePlan determines what a request would do to a cluster. It is a pure function. The managers
+// make the final decision: they validate the request again with current data when they execute it.
 func MakePlan(name string, c *Cluster, o Order, policy Policy) Plan {
 	p := Plan{Order: o, Cluster: name, State: stateHash(c), Term: c.Reign.Term, Primary: c.Grant.Holder}
 	switch o.Kind {
@@ -314,7 +314,8 @@ func (p *Plan) planConfig(c *Cluster) {
 	}
 }
 
-// refusal explains why target cannot take over or, if it is empty, why no member can.
+// refusal explains why target cannot take over as primary. If target is empty, it explains why no
+// member can.
 func refusal(target MemberID, r Reason) string {
 	switch {
 	case target != "" && r == ReasonIsPrimary:

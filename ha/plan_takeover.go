@@ -107,8 +107,8 @@ func (p *Plan) takeOverSteps(c *Cluster, lead *Member) {
 }
 
 // takesOverAsynchronous reports whether replication will be asynchronous after the take-over. If
-// the settings come from the configuration of the primary's manager, only its intended action
-// reveals them.
+// the settings come from the configuration of the primary's manager, they are not in the store and
+// must be inferred from the action that this manager plans.
 func (p *Plan) takesOverAsynchronous(c *Cluster, lead *Member) bool {
 	switch w := &lead.Shadow.Would; {
 	case p.Order.Settings != nil:
@@ -142,15 +142,16 @@ func (p *Plan) planShadowed(c *Cluster) {
 
 // TakeOverSpec holds the parameters for taking over a cluster in shadow mode.
 type TakeOverSpec struct {
-	// Manager names the HA tool that was permanently stopped or paused. It is the operator's
-	// confirmation that the tool will not act again, and is required because the managers cannot
-	// verify that. It is stored in the record.
+	// Manager names the HA tool that was permanently stopped or paused. By setting it, the operator
+	// confirms that the tool will not act again. It is required, because the managers cannot verify
+	// this themselves. The name is stored in the record.
 	Manager string
-	// Without lists members whose managers are not running and that the take-over may skip. It is
-	// the operator's confirmation that their servers accept no writes.
+	// Without lists members that the take-over may skip because their managers are not running. By
+	// listing a member, the operator confirms that its server accepts no writes.
 	Without []MemberID
 	// Settings are the cluster's settings after the take-over. If nil, the settings from SetConfig
-	// are used, or else those in the configuration of the primary's manager.
+	// are used, if there are any. Otherwise the primary's manager uses the settings from its own
+	// configuration.
 	Settings *Settings
 	Reason   string // stored in the record
 }
@@ -166,8 +167,8 @@ func (s TakeOverSpec) Order() Order {
 // its member name. [Admin.Plan] previews each manager's first step.
 //
 // A rejection is a [*RefusedError] that lists all Obstacles, and changes nothing. If ctx is done
-// before the managers answer, the request is withdrawn. Only if the store is unreachable for the
-// withdrawal can it still be executed, within [TakeOverLimit].
+// before the managers answer, the request is withdrawn. If the withdrawal fails because the store
+// is unreachable, the request may still be executed within [TakeOverLimit].
 func (a *Admin) TakeOver(ctx context.Context, spec TakeOverSpec) (Answer, error) {
 	return a.do(ctx, spec.Order())
 }
@@ -177,10 +178,11 @@ type ShadowReport struct {
 	Primary MemberID `json:"primary,omitempty"` // member that accepts writes under the current HA tool
 	// Split names a second member that accepts writes, if there is one.
 	Split MemberID `json:"split,omitempty"`
-	// Would is what each manager would do now, if anything.
+	// Would lists the action, if any, that each manager would take if it were not in shadow mode.
 	Would []Would `json:"would,omitempty"`
 	// Entries are the merged journals of all managers, oldest first. Each change of primary appears
-	// once, as reported by the manager that would have acted, or else by the new primary's manager.
+	// once. The entry comes from the manager that would have acted or, if there is none, from the new
+	// primary's manager.
 	Entries []ShadowEntry `json:"entries,omitempty"`
 }
 
@@ -243,8 +245,9 @@ func (e ShadowEntry) witness() int {
 // withdrawLimit is the timeout for withdrawing a request after the caller's context is done.
 const withdrawLimit = 3 * time.Second
 
-// withdraw cancels a take-over request that has not been executed. The executing transaction is
-// conditional on the request, so exactly one of the two succeeds.
+// withdraw cancels a take-over request that has not been executed. The take-over transaction
+// commits only if the request still exists, so either the withdrawal or the take-over succeeds,
+// never both.
 func (a *Admin) withdraw(ctx context.Context, id string, why error) (Answer, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), withdrawLimit)
 	defer cancel()

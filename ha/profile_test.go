@@ -44,7 +44,7 @@ func TestQuorumBound(t *testing.T) {
 	}
 }
 
-// The longest time to detect a crashed node, by profile and mode.
+// This example prints the longest time to detect a crashed node, by profile and mode.
 func ExampleBalanced() {
 	for _, p := range []struct {
 		name string

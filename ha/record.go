@@ -29,38 +29,41 @@ type Reign struct {
 	Holder   MemberID `json:"holder"`
 	Instance string   `json:"instance"`           // identifies the holder's manager process
 	Promoted bool     `json:"promoted"`           // the server became writable in this term
-	Last     LSN      `json:"last,omitempty"`     // last known position of the previous primary; after the promotion, limited to the WAL that was taken over
+	Last     LSN      `json:"last,omitempty"`     // last known position of the previous primary; after the promotion, capped at the WAL that the new primary received
 	Timeline uint32   `json:"timeline,omitempty"` // timeline of the WAL written in this term
 	Start    LSN      `json:"start"`              // start of that timeline; a member past this position on an older timeline has diverged
 
-	// Parent is the timeline that Timeline branched off at Start; 0 if unknown.
+	// Parent is the timeline from which this term's timeline branched, at position Start; 0 if
+	// unknown.
 	Parent uint32 `json:"parent,omitempty"`
-	// Received is the end of the incomplete record that followed Start on Parent, if there was one. A
-	// member whose WAL ends at or before this position has not diverged.
+	// Received is set if the parent timeline had an incomplete record after position Start, and marks
+	// where that record ends. A member whose WAL ends at or before this position has not diverged.
 	Received LSN `json:"received,omitempty"`
-	// Void is a timeline, created after Timeline, that a short promotion may have left behind. A
-	// member on that timeline lacks acknowledged writes, although the timeline's number is higher.
+	// Void is an abandoned timeline, newer than Timeline, that may exist because a member was promoted
+	// with too little WAL. A member on that timeline lacks acknowledged writes, although the
+	// timeline's number is higher.
 	Void uint32 `json:"void,omitempty"`
-	// Adopted is true if another HA tool created the timeline. Its ancestors and branch points are
-	// unknown, so only members on that timeline are known to have its WAL.
+	// Adopted is true if another HA tool created the timeline. The timeline's ancestors and branch
+	// points are then unknown, so a member is known to have this term's WAL only if it is on the same
+	// timeline.
 	Adopted bool `json:"adopted,omitempty"`
 	// Loss is the election's assessment of the data that the promotion loses.
 	Loss Loss `json:"loss,omitzero"`
 	// Quorum is true if the holder keeps running when its lease expires. An expired session then
-	// proves nothing, and only promises from enough of its synchronous standbys end the reign. The
-	// flag is stored before the holder relies on it.
+	// does not prove that the holder has stopped. The reign ends only when enough of its synchronous
+	// standbys have given a promise. The flag is stored before the holder relies on it.
 	Quorum bool `json:"quorum,omitempty"`
 
 	// These fields are set when the grant was released, which happens only after the server has
 	// stopped.
 	Released bool     `json:"released,omitempty"`
-	End      LSN      `json:"end,omitempty"`   // end of the WAL at the stop
+	End      LSN      `json:"end,omitempty"`   // end of the WAL when the server stopped
 	Exact    bool     `json:"exact,omitempty"` // End is exact because the shutdown was clean
 	To       MemberID `json:"to,omitempty"`    // member that should take the grant next
 	Failed   bool     `json:"failed,omitempty"`
-	Lost     bool     `json:"lost,omitempty"`    // the server crashed or hung, so an equally good candidate is preferred
-	Failure  Failure  `json:"failure,omitempty"` // cause of an unplanned release
-	Problem  string   `json:"problem,omitempty"` // why the holder's server did not restart, or which probe or watchdog failed
+	Lost     bool     `json:"lost,omitempty"`    // the holder's server crashed or hung, so other candidates win a tie against it
+	Failure  Failure  `json:"failure,omitempty"` // why the grant was released, if the release was unplanned
+	Problem  string   `json:"problem,omitempty"` // details of the failure: the server's restart error, or the failed probe or watchdog
 	// Hush is the period during which an earlier primary may still report that it takes writes. It
 	// starts when this record is written.
 	Hush time.Duration `json:"hush,omitempty"`
@@ -71,15 +74,15 @@ type Reign struct {
 	Fenced  FenceLevel `json:"fenced,omitempty"`
 	ToFence []MemberID `json:"toFence,omitempty"`
 
-	// Elected is the DCF group's term in which the holder was elected (ArbitrationDCF only). Each
-	// such term has at most one reign, and an older term never follows a newer one.
+	// Elected is the DCF group's term in which the holder was elected (ArbitrationDCF only). At most
+	// one reign is recorded per DCF term, and Elected never decreases.
 	Elected Term `json:"elected,omitempty"`
 
 	// FailSafe is set while the holder may keep running without its lease (Settings.FailSafe). It
 	// lists the members that may take the grant.
 	FailSafe *FailSafe `json:"failSafe,omitempty"`
-	// Barrier is set together with FailSafe to stop managers of older releases: they decode it as
-	// Failure, which fails.
+	// Barrier is set together with FailSafe to lock out managers of older releases. They try to decode
+	// its value into the Failure field, get an error, and so cannot use the record.
 	Barrier string `json:"Failure,omitempty"`
 
 	// Main is true if the holder was the main standby of a standby cluster, so no server accepted
@@ -87,13 +90,13 @@ type Reign struct {
 	Main bool `json:"main,omitempty"`
 
 	Former MemberID `json:"former,omitempty"` // holder of the previous term
-	// Predecessor is the last primary before this term, if it differs from Former because Former's
-	// promotion failed. Managers of the first release omit it.
+	// Predecessor is the last primary before this term. It is set only if that member is not Former,
+	// which happens when Former's promotion failed. Managers of the first release omit it.
 	Predecessor MemberID `json:"predecessor,omitempty"`
 
 	Cause string `json:"cause,omitempty"` // why the term began
 	Actor string `json:"actor,omitempty"` // author of the request
-	Why   string `json:"why,omitempty"`   // the reason given with the request; without one, how the former primary failed
+	Why   string `json:"why,omitempty"`   // the reason given in the request, or else how the former primary failed
 	// Behind is how far the promoted member's WAL was behind the former primary's last known
 	// position. With asynchronous replication that WAL may be lost. It is a lower bound, because
 	// the primary publishes its position only once per heartbeat.
@@ -114,8 +117,9 @@ func (r *Reign) lastPrimary() MemberID {
 	return r.predecessor()
 }
 
-// lastPrimary also detects an unrecorded promotion: if the holder reports the timeline of its own
-// term, it was promoted, because no other member can create that timeline.
+// lastPrimary is like Reign.lastPrimary, but also detects an unrecorded promotion: if the holder
+// reports the timeline of its own term, it was promoted, because no other member can create that
+// timeline.
 func (c *Cluster) lastPrimary() MemberID {
 	r := &c.Reign
 	if h, own := c.Member(r.Holder), c.timelineOf(r.Term); h != nil && own != 0 && h.Status.Timeline == own {
@@ -142,7 +146,7 @@ func (c *Cluster) ledLast(name MemberID) bool {
 }
 
 // predecessor returns the last primary before this term: the previous holder, unless the record
-// names another. Records of the first release never do.
+// names another. Records written by the first release never name a separate predecessor.
 func (r *Reign) predecessor() MemberID { return cmp.Or(r.Predecessor, r.Former) }
 
 // Identity identifies the cluster's database. While the member named in By is creating the database,
@@ -157,8 +161,9 @@ type Identity struct {
 	// Used is true if the member named in By started with a primary's data, which clients may have
 	// written to. The first election waits for that member.
 	Used bool `json:"used,omitempty"`
-	// GivenUp is the database that the cluster had before it was requested to follow a cluster with
-	// a different one. Members that still have the old database replace it.
+	// GivenUp identifies the cluster's previous database, which was abandoned when the cluster was
+	// told to follow a source with a different database. Members that still have the old database
+	// replace it.
 	GivenUp string `json:"givenUp,omitempty"`
 }
 
@@ -182,8 +187,8 @@ type Pause struct {
 	Reason string `json:"reason"`
 	By     string `json:"by"`
 	Wall   int64  `json:"wall"`
-	// Until is when the pause expires, in Unix nanoseconds, or 0 for never. Any manager may end it,
-	// so a wrong clock ends it early or late.
+	// Until is when the pause expires, in Unix nanoseconds, or 0 for never. Any manager may end the
+	// pause based on its own clock, so clock errors can end the pause early or late.
 	Until int64 `json:"until,omitempty"`
 	// Automatic is true if the managers paused the cluster after too many failovers.
 	Automatic bool `json:"automatic,omitempty"`
@@ -202,8 +207,9 @@ type Tags struct {
 	Preferred bool `json:"preferred,omitempty"`
 	// Priority ranks otherwise equal candidates in an election: the highest wins. Default 0.
 	Priority int `json:"priority,omitempty"`
-	// NeverPromote excludes the member from promotion, even if no other member is left, except
-	// by a forced failover. It confirms commits only while too few other standbys can.
+	// NeverPromote prevents the member from being promoted, even if no other member is left. Only a
+	// forced failover overrides this. The member serves as a synchronous standby only while too few
+	// other standbys are available.
 	NeverPromote bool `json:"neverPromote,omitempty"`
 	// NeverSync excludes the member from the synchronous standbys.
 	NeverSync bool `json:"neverSync,omitempty"`
@@ -220,15 +226,15 @@ type Tags struct {
 	// Promotable allows a cascade standby to be promoted when no other member can be, or by a
 	// switchover or failover that names it.
 	Promotable bool `json:"promotable,omitempty"`
-	// Parent is the standby that a cascade standby streams from while that standby is healthy.
-	// It must not itself be a cascade standby. Default: the best available standby.
+	// Parent is the preferred upstream of a cascade standby. It is used as long as it is healthy, and
+	// must not itself be a cascade standby. Default: the best available standby.
 	Parent MemberID `json:"parent,omitempty"`
 }
 
 // MemberStatus is what a manager reports about its member. It stays in the store after the manager
 // exits; [Member.Alive] reports whether the manager is running.
 type MemberStatus struct {
-	Instance  string    `json:"instance"` // run of the manager that published the status
+	Instance  string    `json:"instance"` // identifies the manager process that published the status
 	Address   string    `json:"address"`
 	Tags      Tags      `json:"tags,omitzero"`
 	State     State     `json:"state"`
@@ -242,9 +248,9 @@ type MemberStatus struct {
 	Timeline  uint32    `json:"timeline"`
 	LSN       LSN       `json:"lsn"`
 	Applied   LSN       `json:"applied"`
-	// Short is the position that the server had applied before it restarted with less WAL, or 0 if
-	// it has lost nothing. Until it reaches that position again, it reports no final position for
-	// an election that must preserve confirmed writes.
+	// Short is nonzero if the server lost WAL in a restart, and holds the position that it had applied
+	// before. Until the server is back at that position, the member withholds its final position from
+	// elections that must preserve confirmed writes.
 	Short LSN `json:"short,omitempty"`
 	// ShortVotes is true if the member won an election with the position in Short but could not
 	// replay its WAL that far. The member then reports that position as LSN and votes with it, but
@@ -253,16 +259,17 @@ type MemberStatus struct {
 	// Suspect is the primary's term if this member has received nothing from that primary for
 	// SuspectAfter, and 0 otherwise. It is used only in quorum mode.
 	Suspect Term `json:"suspect,omitempty"`
-	// Final is the term of the election for which Timeline and LSN are final, or 0. They were read
-	// after this member saw that the grant was gone. In quorum mode it is a promise: the member
-	// receives no more WAL from the old holder unless it first withdraws the promise.
+	// Final is the term of the election for which this member has reported its final WAL position, or
+	// 0. The position (Timeline and LSN) was read after the member saw that the grant was gone. In
+	// quorum mode, setting Final is also a promise: the member accepts no more WAL from the old
+	// primary unless it first withdraws the promise.
 	Final Term `json:"final,omitempty"`
-	// PendingRestart is true if a changed server setting requires a restart. If a standby cannot
-	// apply a lowered value before its primary does, that change counts only once the primary has
-	// applied it.
+	// PendingRestart is true if a changed server setting requires a restart. Some settings must be
+	// lowered on the primary first. A standby reports such a change only after the primary has applied
+	// it.
 	PendingRestart bool `json:"pendingRestart,omitempty"`
-	// Capacity holds the limits of the running server, and Configured the limits after a restart,
-	// if they differ. Zero means unknown.
+	// Capacity holds the limits of the running server. Configured holds the limits that will apply
+	// after a restart, and is set only if they differ. Zero means unknown.
 	Capacity   Capacity `json:"capacity,omitzero"`
 	Configured Capacity `json:"configured,omitzero"`
 	// LogicalSlots, Admits and ForeignTimeline are copied from the member's [Observation].
@@ -277,19 +284,19 @@ type MemberStatus struct {
 	Dry bool `json:"dry,omitempty"`
 	// Restarting is true during a requested restart of the server.
 	Restarting bool `json:"restarting,omitempty"`
-	// WaitFor is set by a primary whose server has exited and is being restarted in place, until
-	// its standbys stream again. It is how long they should wait beyond Settings.SuspectAfter,
-	// because a failover would not be faster.
+	// WaitFor asks the standbys to wait this much longer than Settings.SuspectAfter before they
+	// suspect the primary. A primary sets it while restarting a server that has exited, because a
+	// failover would be no faster. It is cleared when the standbys stream again.
 	WaitFor time.Duration `json:"waitFor,omitempty"`
-	// Narrow is true on a primary whose writes may be confirmed only within its own zone, although
-	// Durability.Spread requires another zone.
+	// Narrow is true on a primary that can acknowledge writes without a confirmation from another
+	// zone, although Durability.Spread requires one.
 	Narrow bool `json:"narrow,omitempty"`
-	// LagTime is the interval between the last moment at which this member was caught up and the
-	// primary's last report. It is reported together with Final. See Settings.MaxLagTime.
+	// LagTime measures the time from when this member was last caught up until the primary's last
+	// report. It is reported together with Final. See Settings.MaxLagTime.
 	LagTime time.Duration `json:"lagTime,omitempty"`
-	// Degraded is true on a primary whose writes are confirmed by SyncK standbys, fewer than the
-	// settings require. DegradedSince is when that began, in Unix nanoseconds by the primary's
-	// clock. See Durability.Degrade.
+	// Degraded is true on a primary that waits for fewer standbys than the settings require; SyncK is
+	// the actual number. DegradedSince is when that began, in Unix nanoseconds by the primary's clock.
+	// See Durability.Degrade.
 	Degraded      bool  `json:"degraded,omitempty"`
 	DegradedSince int64 `json:"degradedSince,omitempty"`
 	SyncK         int   `json:"syncK,omitempty"` // confirmations that the current synchronous set requires
@@ -298,15 +305,17 @@ type MemberStatus struct {
 	// [WritesUntil].
 	WritesFor time.Duration `json:"writesFor,omitempty"`
 	// SignLasts is set in quorum mode. As primary, this member reports that it takes writes for at
-	// most this long after the last confirmation from its standbys. The value is published because
-	// an isolated member keeps its old settings, and a successor's settings may give a shorter time.
+	// most this long after the last confirmation from its standbys. A successor cannot derive this
+	// duration from its own settings, because an isolated primary may still be using older settings
+	// with a longer duration.
 	SignLasts time.Duration `json:"signLasts,omitempty"`
-	// ShortSign replaces SignLasts for a successor that is elected without force. It is published
-	// together with WritesFor. A manager that does not know this field waits for the longer SignLasts.
+	// ShortSign is how long a successor waits, instead of SignLasts, if the failover was not forced.
+	// It is published together with WritesFor. A manager that does not know this field waits for the
+	// longer SignLasts.
 	ShortSign time.Duration `json:"shortSign,omitempty"`
-	// Parent is the standby that a cascade standby has chosen to stream from, with the reason and
-	// the time (Unix nanoseconds by its own clock). Upstream is the member that its server is
-	// actually configured to follow.
+	// Parent is the standby that a cascade standby has chosen to stream from. The fields after it
+	// record why and when it was chosen (Unix nanoseconds by the member's clock). Upstream is the
+	// member that its server is actually configured to follow.
 	Parent      MemberID     `json:"parent,omitempty"`
 	ParentWhy   ParentReason `json:"parentWhy,omitempty"`
 	ParentSince int64        `json:"parentSince,omitempty"`
@@ -324,13 +333,14 @@ type MemberStatus struct {
 	Peer string `json:"peer,omitempty"`
 	// Health is the result of the member's probes.
 	Health Health `json:"health,omitzero"`
-	// Unfit is why the member's server could not become primary now.
+	// Unfit explains why the member's server cannot currently become primary.
 	Unfit string `json:"unfit,omitempty"`
 	// Storage is the member's attachment to the shared storage (ArbitrationStorage).
 	Storage Attachment `json:"storage,omitzero"`
 	// CanFollow is true if the manager can start the servers on shared storage as part of a standby
-	// cluster. Halted is the request for which it has stopped them (see Request.Agreed): none is
-	// running or starting, and none will start until that request has finished.
+	// cluster. Halted identifies the request that made the manager stop those servers (see
+	// Request.Agreed). They are neither running nor starting, and stay stopped until that request has
+	// finished.
 	CanFollow bool   `json:"canFollow,omitempty"`
 	Halted    string `json:"halted,omitempty"`
 	// Group is the member's status in its DCF group (ArbitrationDCF).
@@ -370,8 +380,8 @@ type Member struct {
 	ShadowRev dcs.Revision `json:"shadowRev,omitempty"`
 
 	StatusRev   dcs.Revision `json:"statusRev,omitempty"`
-	SessionRev  dcs.Revision `json:"sessionRev,omitempty"`  // 0: its manager is not running
-	DowntimeRev dcs.Revision `json:"downtimeRev,omitempty"` // 0: it is not in downtime
+	SessionRev  dcs.Revision `json:"sessionRev,omitempty"`  // 0 if the member's manager is not running
+	DowntimeRev dcs.Revision `json:"downtimeRev,omitempty"` // 0 if the member is not in downtime
 }
 
 // Alive reports whether the member's manager is running.
@@ -399,8 +409,8 @@ type Cluster struct {
 	Approval   Approval         `json:"approval,omitzero"`
 	TakeOver   TakeOver         `json:"takeOver,omitzero"`
 	Minority   Minority         `json:"minority,omitzero"`
-	DSS        Resource         `json:"dss,omitzero"` // with ArbitrationStorage: the storage's servers
-	DMS        Resource         `json:"dms,omitzero"` // with ArbitrationStorage: the database servers
+	DSS        Resource         `json:"dss,omitzero"` // state of the DSS servers; used only with ArbitrationStorage
+	DMS        Resource         `json:"dms,omitzero"` // state of the database servers; used only with ArbitrationStorage
 	Regroup    Regroup          `json:"regroup,omitzero"`
 	Following  Following        `json:"following,omitzero"` // set in a standby cluster
 	Partner    Partner          `json:"partner,omitzero"`   // set in a primary cluster that has a partner
@@ -410,8 +420,8 @@ type Cluster struct {
 	// Revoked lists the servers of a former partner; see [Admin.RevokeAccess].
 	Revoked    []string     `json:"revoked,omitempty"`
 	RevokedRev dcs.Revision `json:"revokedRev,omitempty"`
-	// Forgotten lists system identifiers of databases. [Admin.Forget] adds one each time that it
-	// deletes a cluster of this name. Records that members saved before the deletion are ignored.
+	// Forgotten lists the system identifiers of earlier clusters with the same name that
+	// [Admin.Forget] has deleted. Records that members saved before the deletion are ignored.
 	Forgotten    []string     `json:"forgotten,omitempty"`
 	ForgottenRev dcs.Revision `json:"forgottenRev,omitempty"`
 

@@ -15,30 +15,35 @@ import (
 // any of those copies may be stale. So a refilled store is in recovery until the next term
 // begins, and this file says when that may happen. docs/safety.md has the argument.
 
-// Recovery is the record of the last time that a member refilled the store.
+// Recovery describes the most recent time that a member restored the cluster's records to the store
+// from its saved copy.
 type Recovery struct {
 	By   MemberID `json:"by"`
-	Wall int64    `json:"wall"` // Unix nanoseconds by that member's clock
-	// Term and Instance identify the [Reign] that was written. The recovery lasts until that reign
-	// is replaced. Term is 0 when a standby without saved records found the store empty.
+	Wall int64    `json:"wall"` // time of the recovery, in Unix nanoseconds by the recovering member's clock
+	// Term and Instance identify the [Reign] that the recovery wrote to the store. The recovery lasts
+	// until that reign is replaced. Term is 0 when a standby without saved records found the store
+	// empty.
 	Term     Term   `json:"term"`
 	Instance string `json:"instance,omitempty"`
 	// Count is the number of recoveries before this one, and Revision is the store's revision when
-	// the member saved its copy. Together they determine the order of copies of the same term.
+	// the member saved its copy. If several copies have the same term, these two fields determine
+	// which is newest.
 	Count    int   `json:"count,omitempty"`
 	Revision int64 `json:"revision,omitempty"`
-	// Restored is true when the store had older records, and false when it had none.
+	// Restored is true if the recovery found outdated records in the store, and false if it found
+	// none.
 	Restored bool `json:"restored,omitempty"`
-	// Held is true when the older records already had the grant of the same term.
+	// Held is true if the outdated records in the store already contained the grant for the recovered
+	// term.
 	Held bool `json:"held,omitempty"`
 	Fork Fork `json:"fork,omitzero"`
-	// Settled is the newest term that an election or an operator began after a recovery. Saved
-	// records of earlier terms are obsolete.
+	// Settled is the newest term that was started after a recovery, either by an election or by an
+	// operator. Saved records of earlier terms are obsolete.
 	Settled Term `json:"settled,omitempty"`
 }
 
-// Fork describes a primary that was chosen on outdated records before any member could tell
-// that they were outdated. It lacks what the real primary wrote.
+// Fork describes a primary that was elected based on outdated records, before any member had
+// detected that they were outdated. This primary is missing the real primary's writes.
 type Fork struct {
 	Primary  MemberID `json:"primary"`
 	Timeline uint32   `json:"timeline"`
@@ -46,13 +51,14 @@ type Fork struct {
 	// Asynchronous is true when the wrongly chosen primary could acknowledge writes without a
 	// standby.
 	Asynchronous bool `json:"asynchronous,omitempty"`
-	// SameStart is true when the real primary began the same timeline at the same position, so
-	// that not even the timeline histories differ.
+	// SameStart is true if the real primary and the wrongly chosen one began the same timeline at the
+	// same position. Their timeline histories are then identical.
 	SameStart bool `json:"sameStart,omitempty"`
 }
 
-// forcedTermGap is how many terms a forced failover skips when it leaves members behind that
-// may have seen later terms. Terms number the timelines, so this keeps both unique.
+// forcedTermGap is the number of terms that a forced failover skips if absent members may have seen
+// later terms. Timeline numbers are derived from terms, so the gap keeps both terms and timelines
+// unique.
 const forcedTermGap = 100
 
 // recovering reports whether the store was refilled and no primary has been chosen since.
@@ -60,8 +66,8 @@ func (c *Cluster) recovering() bool {
 	return c.RecoveryRev != 0 && c.Reign.Term == c.Recovery.Term && c.Reign.Instance == c.Recovery.Instance
 }
 
-// reported reports whether a member has published its status since the refill. It does so only after
-// it has added the information from its own saved records.
+// reported reports whether a member has published its status since the store's records were
+// restored. A member publishes only after it has added the information from its own saved records.
 func (c *Cluster) reported(m *Member) bool {
 	return m.Alive() && m.StatusRev > c.RecoveryRev && m.Status.Instance == m.Session.Instance
 }
@@ -102,7 +108,8 @@ func (c *Cluster) awaited() []MemberID {
 }
 
 // owesPosition reports whether an election during a recovery needs a member's final position.
-// The saved synchronous set may be stale, so only the last primary can stand in for others.
+// The saved synchronous set may be stale, so only the last primary can make the other members'
+// positions unnecessary by reporting its own.
 func (c *Cluster) owesPosition(m *Member) bool {
 	e, r := elector{c: c}, &c.Reign
 	if !c.elects() || !c.hasDatabase(m) || e.final(m) {
@@ -136,7 +143,7 @@ func (c *Cluster) forked(m *Member) bool {
 }
 
 // contested reports whether both sides of a fork may have acknowledged writes. Only an
-// operator can decide which to give up.
+// operator can decide which side's writes to discard.
 func (c *Cluster) contested() bool {
 	f := &c.Recovery.Fork
 	if f.Primary == "" || !c.recovering() {
@@ -150,14 +157,15 @@ func (c *Cluster) contested() bool {
 	return f.Asynchronous
 }
 
-// unproven reports whether a recovery cannot tell yet who has every acknowledged write.
+// unproven reports whether a store recovery has yet to establish which member has all acknowledged
+// writes.
 func (c *Cluster) unproven() bool {
 	return c.recovering() && (c.Reign.Term == 0 || c.contested() || len(c.awaited()) > 0)
 }
 
-// awaitsFounder reports whether the first election must wait for the member that brought the
-// database. Its data is a primary's, so it may have more WAL than any other member, or may accept
-// writes.
+// awaitsFounder reports whether the first election must wait for the member whose existing database
+// the cluster adopted. That member has a primary's data directory, so it may have more WAL than any
+// other member, or may accept writes.
 func (e elector) awaitsFounder() bool {
 	founder := e.c.Member(e.c.Identity.By)
 	if e.c.Reign.Term != 0 || !e.c.Identity.Used || founder == nil {
@@ -181,7 +189,7 @@ func (c *Cluster) nextTerm(force bool) Term {
 }
 
 // mayResume reports whether a recovery lets this member's running primary take the next term
-// in place.
+// without a restart.
 func (d *decider) mayResume() bool {
 	c, o := d.c, &d.in.View.Obs
 	if !d.lastPrimaryRuns() || c.contested() {
@@ -204,16 +212,16 @@ func (d *decider) lastPrimaryRuns() bool {
 	return r.Holder == d.in.Self.Name && !r.Released && d.in.View.Obs.Writable && !d.c.forcedOn(d.c.Request.To)
 }
 
-// outlastsRecovery reports whether a primary that cannot resume yet may keep running. In quorum
-// mode it can acknowledge nothing once it has a successor.
+// outlastsRecovery reports whether a primary that cannot resume yet may keep running. That is safe
+// in quorum mode, because the primary cannot acknowledge writes once a successor has been elected.
 func (d *decider) outlastsRecovery() bool {
 	commitsWait := d.c.Reign.Quorum && d.in.View.Obs.Sync.K > 0
 	return d.c.recovering() && d.lastPrimaryRuns() && commitsWait && !d.c.allReported()
 }
 
-// keepsUpstream reports whether a recovery lets this standby receive WAL from the last primary. One
-// that has detached stays detached: it may have voted for a successor that appears in no saved
-// record.
+// keepsUpstream reports whether a recovery lets this standby receive WAL from the last primary. A
+// standby that has detached stays detached: it may have voted for a successor that appears in no
+// saved record.
 func (d *decider) keepsUpstream() bool {
 	if !d.c.recovering() {
 		return d.m.State != StateStandby || !d.mayHaveLostFork()

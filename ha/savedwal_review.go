@@ -11,22 +11,22 @@ import (
 // This file decides whether a member may discard WAL that its new primary lacks. After an ordinary
 // failover the former primary has commits that no standby confirmed and no client saw, and it must
 // rejoin by itself. The WAL does not show which commits were acknowledged, so the decision rests on
-// the verdict of the election that replaced them.
+// the verdict of the election that replaced that primary.
 
-// HoldMemory is a manager's memory of a rejoin that waits for an operator.
+// HoldMemory is the state that a manager keeps while a rejoin is waiting for an operator.
 type HoldMemory struct {
 	Held bool `json:"held,omitempty"`
-	// Basis is the revision of the term and settings for which the last rejoin was started.
+	// Basis is the revision that the term and settings records had when the last rejoin started.
 	Basis int64 `json:"basis,omitempty"`
-	// A refused rejoin is repeated at growing intervals, because the history that it lacked may
-	// have been restored.
+	// Refusals counts the refused attempts to rejoin. The rejoin is retried at growing intervals,
+	// because the missing history may have been restored in the meantime.
 	Refusals int     `json:"refusals,omitempty"`
 	RetryAt  Instant `json:"retryAt,omitempty"`
 }
 
-// protectsCommits reports whether a rejoin must not discard acknowledged transactions: the
-// settings promise that none is lost, and no operator has requested a new copy. Replication
-// from another cluster is always asynchronous.
+// protectsCommits reports whether a rejoin must preserve acknowledged transactions. That is the
+// case if the settings guarantee no data loss, and no operator has requested a new copy.
+// Replication from another cluster is always asynchronous.
 func (d *decider) protectsCommits() bool {
 	promised := d.set.Arbitration == ArbitrationGrant && d.set.Durability.K > 0 && d.set.Durability.Degrade == 0
 	return promised && !d.follows() && !d.m.Job.Copying
@@ -67,9 +67,9 @@ func promotions(history []TermEntry) []TermEntry {
 	return slices.CompactFunc(slices.Clone(history), func(a, b TermEntry) bool { return a.Timeline == b.Timeline })
 }
 
-// replacing returns the promotions that left saved WAL behind, oldest first: from the first
-// promotion after the fork to the one from which the upstream descends. The complete result reports
-// whether the history reaches that far.
+// replacing returns the promotions that made the saved WAL obsolete, oldest first. The list starts
+// with the first promotion after the fork and ends with the one from which the upstream descends.
+// complete is true if the history covers that whole range.
 func replacing(history []TermEntry, s *SavedWAL) (terms []TermEntry, complete bool) {
 	fork := s.ForkTimeline
 	if fork == 0 {
@@ -118,9 +118,10 @@ func holdReason(history []TermEntry, s *SavedWAL) string {
 	return ""
 }
 
-// judged reports whether the verdict of a term covers the timeline on which saved WAL forked. The
-// first term of a new store knows of no earlier one, and a term that only continues its holder's
-// previous term inherits the timeline but not the verdict.
+// judged reports whether the verdict of a term covers the timeline on which saved WAL forked. It
+// does not for the first term in a new store, which has no information about earlier terms. Nor
+// does it for a term that merely continues its holder's previous term, because such a term inherits
+// the timeline but not the verdict.
 func (e *TermEntry) judged(history []TermEntry, s *SavedWAL) bool {
 	if e.Parent == 0 || e.Parent > max(s.ForkTimeline, s.Timeline) {
 		return false
@@ -135,8 +136,8 @@ func (e *TermEntry) electedWith(s *SavedWAL) bool {
 	})
 }
 
-// forkPoint returns where the WAL of a cluster's newest term leaves a timeline, or 0 if the history
-// does not prove that the term descends from that timeline.
+// forkPoint returns the position at which the newest term's WAL branches off the given timeline. It
+// returns 0 if the history does not prove that the term descends from that timeline.
 func forkPoint(history []TermEntry, timeline uint32) LSN {
 	terms, complete := replacing(history, &SavedWAL{Timeline: timeline})
 	if !complete || terms[0].Parent != timeline {

@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// A cluster that another tool has set up is observed, and then taken over while its primary is
-// running.
+// This example observes a cluster that another tool has set up, and then takes it over while the
+// primary keeps running.
 func ExampleAdmin_TakeOver() {
 	ctx := context.Background()
 	store, servers := memory.New(), hatest.NewServers()
@@ -24,7 +24,7 @@ func ExampleAdmin_TakeOver() {
 			log.Fatal(err)
 		}
 	}
-	must(m1.Init(ctx)) // this is the other manager
+	must(m1.Init(ctx)) // these calls play the part of the other HA tool
 	must(m1.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
 	must(m2.Rejoin(ctx, ha.RejoinSpec{Upstream: m1.Upstream()}))
 

@@ -13,12 +13,12 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// The take-over of a cluster in shadow mode. The node that the request names adopts its running
-// primary and begins term 1; all other nodes act from then on.
+// This file implements the take-over of a cluster in shadow mode. The manager named in the request
+// adopts its running primary and begins term 1. From then on, all other managers are active too.
 
 // inAdopting returns the trigger while this node is about to begin the first term (S2). No other
-// member can be elected before term 1, so the server is left running, unless this node may already
-// hold that term and its lease may have expired (R1).
+// member can be elected before term 1, so the server is left running. The exception is when this
+// node may already hold term 1 and its lease may have expired (R1).
 func (d grantArbiter) inAdopting() Trigger {
 	switch {
 	case d.grantMine() && d.holding():
@@ -97,7 +97,7 @@ func (d grantArbiter) notNow() string {
 	return ""
 }
 
-// adoptedSettings are the cluster's settings from the first term on.
+// adoptedSettings returns the settings that the cluster will use after the take-over.
 func (d grantArbiter) adoptedSettings() Settings {
 	if t := d.c.TakeOver.Settings; t != nil {
 		return *t
@@ -108,7 +108,7 @@ func (d grantArbiter) adoptedSettings() Settings {
 	return d.in.Self.Defaults
 }
 
-// refuseTakeOver rejects the request, which changes nothing else.
+// refuseTakeOver rejects the request and makes no other change.
 func (d grantArbiter) refuseTakeOver(why string) {
 	d.finishRequest(dcs.Cond{Key: d.keys().takeOver(), Modified: d.c.TakeOverRev}, d.verdict(d.c.TakeOver.ID, AnswerRefused, why))
 }
@@ -129,8 +129,9 @@ func (d grantArbiter) adopt() {
 	next.Promoted, next.Adopted, next.Timeline, next.Start, next.Last = true, true, o.Timeline, start, o.LSN
 	next.Former, next.Fenced, next.Actor, next.Why = s.Name, FenceStopped, t.By, strings.TrimSuffix("from "+t.Manager+": "+t.Why, ": ")
 	if s.Shadow && !d.m.armed() {
-		// If this run exits now, the next one does not know whether the term has begun, and leaves the
-		// server alone (S1). No other member may be elected until the note records the take-over (E3).
+		// If this manager exits now, the restarted manager does not know whether the term has begun, and
+		// leaves the server alone (S1). No other member may be elected until the note records the
+		// take-over (E3).
 		next.name(&FailSafe{Successors: []Successor{{s.Name, s.Claim}}, For: Duration(d.m.LeaseTTL)})
 	}
 	txn := d.grantTxn(next, dcs.Cond{Key: k.takeOver(), Modified: d.c.TakeOverRev}, dcs.Cond{Key: k.identity(), Modified: d.c.IdentityRev},
@@ -154,7 +155,7 @@ func (d grantArbiter) adopt() {
 }
 
 // newestTimeline returns the highest timeline of any member's data. Later promotions use higher
-// ones, so leftover data is never mistaken for theirs.
+// timelines, so leftover data can never be mistaken for data written after one of those promotions.
 func (d grantArbiter) newestTimeline() uint32 {
 	newest := d.in.View.Obs.Timeline
 	for i := range d.c.Members {
@@ -164,8 +165,8 @@ func (d grantArbiter) newestTimeline() uint32 {
 }
 
 // renaming reports whether a new synchronous set must wait. After a take-over, the standbys keep
-// their old names until they reconnect, and a set of member names would block writes until then. It
-// waits for at most RejoinAfter.
+// their old names until they reconnect, and a set of member names would block writes until then.
+// The delay is at most RejoinAfter.
 func (d grantArbiter) renaming(want SyncSet) bool {
 	if d.m.Adopted == 0 || want.K == 0 {
 		return false
@@ -179,7 +180,7 @@ func (d grantArbiter) renaming(want SyncSet) bool {
 	return n < want.K && !over
 }
 
-// takingCause returns the cause in a transaction that takes the grant.
+// takingCause returns the new term's cause, as recorded by a transaction that takes the grant.
 func takingCause(a *Action) string {
 	for _, op := range a.Txn.Then {
 		var r Reign

@@ -44,7 +44,7 @@ func (l *lab) shadowed(changes ...func(*ha.Config)) *touches {
 		c.Shadow = true
 		name := c.Name
 		l.engines[name].set(func(_ context.Context, call string) error {
-			if call != "observe" && call != "claim" && call != "release" { // the claim is a lock beside the data
+			if call != "observe" && call != "claim" && call != "release" { // claim only locks a file outside the data directory
 				t.mu.Lock()
 				defer t.mu.Unlock()
 				t.calls = append(t.calls, string(name)+" "+call)
@@ -61,7 +61,8 @@ func (l *lab) shadowed(changes ...func(*ha.Config)) *touches {
 	return t
 }
 
-// followedBy does what another HA tool does after a change of primary.
+// followedBy points the other members at the given primary, as another HA tool would after a change
+// of primary.
 func (l *lab) followedBy(primary ha.MemberID, others ...ha.MemberID) {
 	l.Helper()
 	up := l.servers.Server(primary).Upstream()
@@ -111,7 +112,7 @@ func TestShadowTouchesNothing(t *testing.T) {
 		l.entry("m2 became primary after m1: gausskit would have done nothing")
 
 		m2.Kill()
-		l.entry("would start the server of m2") // in place, for as long as that may take
+		l.entry("would start the server of m2") // the manager would restart the server in place, and wait for it
 		l.entry("would promote")
 		if s := l.nodes["m1"].Status(); s.State != ha.StateShadow || s.Primary != "m2" {
 			l.Errorf("%+v", s)
@@ -208,7 +209,7 @@ func TestShadowSurvivesTheStore(t *testing.T) {
 }
 
 // TestTakeOver checks that one request makes the cluster managed without disturbing the primary's
-// server, and that it fails over when that server is killed.
+// server, and that the cluster fails over when that server is killed.
 func TestTakeOver(t *testing.T) {
 	for name, d := range map[string]ha.Durability{"asynchronous": {}, "lease": {K: 1}, "quorum": {K: 1, Quorum: true}} {
 		t.Run(name, func(t *testing.T) {
@@ -255,8 +256,8 @@ func TestTakeOver(t *testing.T) {
 	}
 }
 
-// TestTakeOverNamesTheEndOfSynchronousReplication covers the zero Settings, which are asynchronous
-// whatever the other tool has configured.
+// TestTakeOverNamesTheEndOfSynchronousReplication covers a take-over with the zero Settings. They
+// select asynchronous replication, even if the other tool had configured synchronous replication.
 func TestTakeOverNamesTheEndOfSynchronousReplication(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.shadowed()
@@ -331,7 +332,8 @@ func TestTakeOverIsRefused(t *testing.T) {
 	}
 }
 
-// TestTakeOverWithoutAMember checks that a named member may be missing.
+// TestTakeOverWithoutAMember checks that a take-over can proceed without a member if the request
+// names that member.
 func TestTakeOverWithoutAMember(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.shadowed()
@@ -389,7 +391,7 @@ func TestShadowRefusesRequests(t *testing.T) {
 	})
 }
 
-// TestShadowStore checks that a shadow node's store allows only writes to its own records.
+// TestShadowStore checks that a manager in shadow mode can write only its own records to the store.
 func TestShadowStore(t *testing.T) {
 	s := ha.ShadowStore(memory.New(), "c1", "m1")
 	for key, allowed := range map[string]bool{

@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// A full store still renews leases and serves reads, but accepts no record that could
-// report the condition. So each reader asks the store itself.
+// A full store still renews leases and serves reads, but rejects writes, so managers cannot record
+// the condition there. Each reader therefore queries the store's usage directly.
 
 const (
 	spaceInterval = 5 * time.Second
@@ -48,8 +48,8 @@ func spaceOf(ctx context.Context, store dcs.Store) (dcs.Space, bool) {
 	return space, err == nil
 }
 
-// pollSpace calls report with each result until ctx ends. For a store without a quota it
-// returns immediately.
+// pollSpace calls report with each result until ctx is done. For a store without a quota it returns
+// immediately.
 func pollSpace(ctx context.Context, store dcs.Store, report func(dcs.Space)) {
 	if _, ok := store.(dcs.SpaceReporter); !ok {
 		return
@@ -87,8 +87,8 @@ func (a *Admin) WatchStore(ctx context.Context) <-chan Warnings {
 	return out
 }
 
-// withStoreWarnings adds the warnings about the store to each status, and repeats the last
-// status when they change.
+// withStoreWarnings adds the warnings about the store to each status, and sends the last status
+// again whenever those warnings change.
 func (a *Admin) withStoreWarnings(ctx context.Context, statuses <-chan ClusterStatus) <-chan ClusterStatus {
 	if _, ok := a.store.(dcs.SpaceReporter); !ok {
 		return statuses
@@ -132,8 +132,8 @@ func (s ClusterStatus) withWarnings(more Warnings) ClusterStatus {
 	return s
 }
 
-// commit writes the transaction of a request. It does not send one that a full store would
-// reject, because the outcome of a rejected write is uncertain.
+// commit writes the transaction of a request. If the store is full and would reject the
+// transaction, commit does not send it, because the outcome of a rejected write is uncertain.
 func (a *Admin) commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) {
 	if slices.ContainsFunc(txn.Then, func(op dcs.Op) bool { return !op.Delete }) {
 		if space, _ := spaceOf(ctx, a.store); space.Full {
@@ -151,7 +151,7 @@ func (n *Node) StoreSpace() dcs.Space {
 	return n.mu.space
 }
 
-// watchSpace keeps StoreSpace current and logs the alarms about it, until ctx ends.
+// watchSpace updates StoreSpace and logs alarms about the store's quota until ctx is done.
 func (n *Node) watchSpace(ctx context.Context) {
 	var logged Warnings
 	pollSpace(ctx, n.cfg.Store, func(space dcs.Space) {

@@ -29,8 +29,8 @@ type wordPtr[T any] interface {
 	encoding.TextUnmarshaler
 }
 
-// roundTrip checks that every value of an enumeration has a unique name and is parsed from it, and
-// that invalid values and texts are rejected. first is the first value that has a name.
+// roundTrip checks that every value of an enumeration has a unique name and can be parsed from that
+// name, and that invalid values and texts are rejected. first is the first value that has a name.
 func roundTrip[T word, P wordPtr[T]](t *testing.T, first T, want ...string) {
 	name := reflect.TypeFor[T]().Name()
 	t.Run(name, func(t *testing.T) {
@@ -55,7 +55,7 @@ func roundTrip[T word, P wordPtr[T]](t *testing.T, first T, want ...string) {
 		if text, err := last.MarshalText(); err == nil {
 			t.Errorf("no value, and marshals to %q", text)
 		}
-		if first != 0 { // the zero value has no name, and still survives JSON
+		if first != 0 { // the zero value has no name, but must still survive a JSON round trip
 			var zero, back T
 			text, err := zero.MarshalText()
 			if err != nil || len(text) != 0 {
@@ -219,7 +219,7 @@ func FuzzNames(f *testing.F) {
 	})
 }
 
-// Enumerations appear in JSON by name, and are parsed from it.
+// Enumerations appear in JSON by name, and are parsed by name too.
 func ExampleState() {
 	text, _ := json.Marshal(map[string]any{"state": ha.StateElecting, "role": ha.RoleCascade})
 	fmt.Println(string(text))

@@ -20,7 +20,7 @@ import (
 type Warning struct {
 	Code AlarmCode `json:"code"`
 	Text string    `json:"text"`
-	// Since is when the condition began. If it is zero, the manager fills in when it
+	// Since is when the condition began. If it is zero, the manager sets it to the time at which it
 	// first saw the warning.
 	Since time.Time `json:"since,omitzero"`
 }
@@ -41,9 +41,9 @@ type Warnings struct {
 	lines string // "code\tsince\ttext\n" for each warning, sorted by code
 }
 
-// With returns the set with the warning of this code added or its text replaced. An empty
-// text removes the warning. The text is reduced to one line of at most 600 bytes
-// (maxWarningText), and a set holds at most 32 warnings (maxWarnings): the most severe.
+// With returns a copy of the set in which the warning for code has the given text. An empty text
+// removes the warning. The text is reduced to one line of at most 600 bytes (maxWarningText). A set
+// keeps only the 32 most severe warnings (maxWarnings).
 func (w Warnings) With(code AlarmCode, text string) Warnings {
 	return w.Put(Warning{Code: code, Text: text})
 }
@@ -144,8 +144,8 @@ func (w Warnings) sameCodes(other Warnings) bool {
 
 // WarningMemory is the part of a [Machine] that tracks warnings.
 type WarningMemory struct {
-	Own    Warnings `json:"own,omitzero"`    // raised by decisions
-	Active Warnings `json:"active,omitzero"` // from all sources, each with its start time
+	Own    Warnings `json:"own,omitzero"`    // warnings that the manager itself raised
+	Active Warnings `json:"active,omitzero"` // all current warnings, each with its start time
 
 	Commits CommitMemory `json:"commits,omitzero"`
 }
@@ -164,7 +164,8 @@ func (d *decider) warnSince(code AlarmCode, text string, since Instant) {
 	d.m.Warnings.Own = d.m.Warnings.Own.Put(w)
 }
 
-// mergeWarnings combines the warnings of the engine, the program and the decisions.
+// mergeWarnings combines the warnings raised by the engine, by the embedding program and by the
+// manager's own decisions.
 func (d *decider) mergeWarnings() {
 	if d.in.Self.Monitors {
 		d.checkWrites()

@@ -59,7 +59,7 @@ func (d *dog) Arm(ctx context.Context, within time.Duration) (time.Duration, err
 		return 0, err
 	}
 	if d.timer != nil {
-		d.timer.Stop() // it is set again
+		d.timer.Stop() // the timer is about to be set again
 	}
 	d.span = within.Truncate(time.Second)
 	d.timer = time.AfterFunc(d.span, func() {
@@ -160,8 +160,8 @@ func TestWatchdogOrder(t *testing.T) {
 	})
 }
 
-// TestWatchdogOfAnUnjudgedServerStays checks that a node that has only observed leaves the device
-// armed, whether it is closed or leaves, because it does not know why the device was armed.
+// TestWatchdogOfAnUnjudgedServerStays covers a manager that has only observed its server, and so
+// does not know why the watchdog is armed. Neither Close nor Leave may disarm the watchdog.
 func TestWatchdogOfAnUnjudgedServerStays(t *testing.T) {
 	for name, end := range map[string]func(*ha.Node, context.Context) error{"close": (*ha.Node).Close, "leave": (*ha.Node).Leave} {
 		t.Run(name, func(t *testing.T) {
@@ -180,7 +180,7 @@ func TestWatchdogOfAnUnjudgedServerStays(t *testing.T) {
 }
 
 // TestWatchdogWithoutStore checks that the node stops its server before the device fires, and
-// disarms it.
+// then disarms the device.
 func TestWatchdogWithoutStore(t *testing.T) {
 	inLab(t, func(l *lab) {
 		dogs, give := kennel(l, ha.WatchdogAutomatic)
@@ -195,7 +195,8 @@ func TestWatchdogWithoutStore(t *testing.T) {
 	})
 }
 
-// TestWatchdogWhenTheStopHangs checks that the device stops a server that nothing else can.
+// TestWatchdogWhenTheStopHangs checks that the device stops the server when the manager's own
+// attempt to stop it hangs.
 func TestWatchdogWhenTheStopHangs(t *testing.T) {
 	inLab(t, func(l *lab) {
 		dogs, give := kennel(l, ha.WatchdogAutomatic)
@@ -243,7 +244,7 @@ func TestWatchdogCannotBeArmed(t *testing.T) {
 }
 
 // TestWatchdogArmedTooLate covers a device that was armed so late that it would fire after the lease
-// expires. The device is disarmed, and does not count (W1).
+// expires. The device is disarmed, and does not count as protection (W1).
 func TestWatchdogArmedTooLate(t *testing.T) {
 	inLab(t, func(l *lab) {
 		dogs, give := kennel(l, ha.WatchdogRequired)

@@ -31,11 +31,11 @@ type Runner struct {
 	Report func(Event)
 	// Now returns the wall-clock time for records. If nil, time.Now is used.
 	Now     func() time.Time
-	Timeout time.Duration // for one program; 0 is DefaultTimeout
+	Timeout time.Duration // timeout for each program; 0 means DefaultTimeout
 	Poll    time.Duration // interval between evaluations of a check; 0 is DefaultPoll
-	// Parallel is the maximum number of steps marked [Step].Together that run concurrently. With 0
-	// or 1, steps run sequentially. With more, Exec must support concurrent calls, as [Local] and
-	// [SSH] do; the callbacks above are still called one at a time. When a step fails, the steps
+	// Parallel limits how many steps run concurrently; only steps with [Step].Together set can do so.
+	// With 0 or 1, steps run sequentially. With more, Exec must support concurrent calls, as [Local]
+	// and [SSH] do; the callbacks above are still called one at a time. When a step fails, the steps
 	// running alongside it finish, and the error includes every failure.
 	Parallel int
 }
@@ -46,7 +46,7 @@ type Event struct {
 	Host string
 	Kind EventKind
 	Text string // the operation or check, or its progress; never a secret
-	// Set for EventProgress; see [Advance].
+	// Part is set only for EventProgress; see [Advance].
 	Part float64
 	Left time.Duration
 }
@@ -57,7 +57,7 @@ type EventKind string
 // The event kinds.
 const (
 	EventSkipped  EventKind = "done before" // completed by an earlier run
-	EventFound    EventKind = "found done"  // already in the desired state before the step ran
+	EventFound    EventKind = "found done"  // the step was not needed: its goal was already met
 	EventBegun    EventKind = "begun"
 	EventDo       EventKind = "do"
 	EventUndo     EventKind = "undo"
@@ -308,8 +308,8 @@ func (r *Runner) undoStep(ctx context.Context, s Step, p *ledger) error {
 }
 
 // Undo undoes the steps that were completed or started, in reverse order, and stops at the first
-// failure. It skips steps that have no Undo, and steps that a run found already done without
-// starting them. Afterwards no progress is recorded, so the plan is no longer in progress.
+// failure. It skips steps that have no Undo, and steps that never ran because their goal was
+// already met. Afterwards no progress is recorded, so the plan is no longer in progress.
 func (r *Runner) Undo(ctx context.Context) (err error) {
 	p, unlock, err := r.open(ctx)
 	if err != nil {

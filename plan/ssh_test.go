@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// TestSSHTimeoutsAndEnvironment uses a script in the place of ssh. It prints its arguments, and
+// TestSSHTimeoutsAndEnvironment uses a script instead of ssh. The script prints its arguments, and
 // runs the command with the PATH of a user's profile.
 func TestSSHTimeoutsAndEnvironment(t *testing.T) {
 	ssh := filepath.Join(t.TempDir(), "ssh")

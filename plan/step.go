@@ -20,17 +20,17 @@ type Plan struct {
 	Name  string   // one line that describes the result
 	Notes []string // what the operator should know beforehand, one line each
 	Steps []Step
-	// Reworded lists the phrases in Name and Notes that were reworded, so that the plan's
-	// fingerprint stays the same.
+	// Reworded lists the phrases in Name and Notes whose wording has changed. Listing them keeps the
+	// plan's fingerprint unchanged.
 	Reworded []Rewording
 }
 
 // Step is the unit of work of a plan. It either completes or is run again.
 type Step struct {
 	Name   string   // unique within the plan; progress is saved under this name
-	Host   string   // the machine to run on; empty: the executor's own
+	Host   string   // the machine to run on; empty means the machine that runs the executor
 	Why    string   // one-line explanation; may be empty
-	Env    []string // the environment of its programs, as NAME=value; no secrets
+	Env    []string // environment of the step's programs, as NAME=value; must not contain secrets
 	Before []Check  // preconditions; if one fails, the step does nothing
 	Do     []Op     // operations, in order; an Ask or Consent must be first, and only one Run may use a secret
 	After  []Check  // postconditions; if there are none, the step is done when Do succeeds
@@ -39,12 +39,12 @@ type Step struct {
 	// Together means that the step does not depend on the previous one, so both may run
 	// concurrently. A sequence of such steps forms one concurrent group. See [Runner].Parallel.
 	Together bool
-	// Awaits means that the operations in Do wait for any work that an interrupted run started.
-	// When such a step is resumed, the runner does not wait for the postconditions. It evaluates
-	// them once and, if they fail, repeats the operations.
+	// Awaits means that the operations in Do wait for any work left running by an interrupted run.
+	// When such a step is resumed, the runner does not wait for the postconditions. It evaluates them
+	// once and, if they fail, repeats the operations.
 	Awaits bool
-	// Reworded lists the phrases in the step's descriptions that were reworded, so that the plan's
-	// fingerprint stays the same.
+	// Reworded lists the phrases in the step's descriptions whose wording has changed. Listing them
+	// keeps the plan's fingerprint unchanged.
 	Reworded []Rewording
 }
 
@@ -97,7 +97,7 @@ type Edit struct {
 
 // Run runs a program and waits for it to exit.
 type Run struct {
-	Args []string // the program, absolute or found in the PATH of [Step.Env], and its arguments
+	Args []string // the command line; the program is an absolute path or is looked up in the PATH of [Step.Env]
 	Exit []int    // accepted exit statuses; if empty, only 0 is accepted
 	// Secret is the name of a secret to pass to the program, or empty.
 	Secret string
@@ -149,7 +149,7 @@ func (a Ask) String() string { return "ask: " + a.Question }
 type Check struct {
 	What   string        // one-line description, such as "instance 0 is open"
 	Look   Look          // how to evaluate the condition
-	Within time.Duration // how long to wait for it to pass; 0: evaluate it once
+	Within time.Duration // how long to wait for the check to pass; 0 means evaluate it only once
 }
 
 // Look is a way to evaluate a [Check]: [Exists], [Missing], [Prints] or [Holds].
@@ -174,7 +174,7 @@ type Prints struct {
 	Lacks []string // strings that the output must not contain
 }
 
-// AnyExit in a list of exit statuses accepts every status.
+// AnyExit is a wildcard for lists of exit statuses: it matches every status.
 const AnyExit = -1
 
 // String describes the condition.

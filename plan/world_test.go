@@ -105,7 +105,8 @@ func sampleAt(dir string) plan.Plan {
 	}
 }
 
-// runner returns a runner that confirms every question, on this machine or with another executor.
+// runner returns a runner that confirms every question. It runs steps on this machine unless
+// another executor is given.
 func runner(p plan.Plan, store plan.Store, other ...plan.Executor) *plan.Runner {
 	var exec plan.Executor = plan.Local{AnyHost: true}
 	if len(other) > 0 {

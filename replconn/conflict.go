@@ -15,13 +15,13 @@ import (
 // for programs.
 type ConflictKind uint8
 
-// The kinds of conflict. The first group concerns the members of a [Mesh], and the second concerns
-// the values from which [Rebuild] reconstructs a mesh.
+// The kinds of conflict. The first group describes problems with the members of a [Mesh]. The
+// second describes problems with the setting values passed to [Rebuild].
 const (
 	ConflictName        ConflictKind = iota + 1 // a member's name is empty or not unique
 	ConflictEndpoint                            // a member's host or port is missing or invalid
-	ConflictCluster                             // members do not form one cluster, or two with disaster recovery
-	ConflictRecovery                            // both kinds of disaster recovery are configured, or there are two clusters but neither kind is
+	ConflictCluster                             // the members form neither a single cluster nor a disaster recovery pair
+	ConflictRecovery                            // both kinds of disaster recovery are configured, or two clusters have none configured
 	ConflictTooMany                             // a member needs more than eight settings of a kind
 	ConflictPort                                // two listeners on the same address and port
 	ConflictInvalid                             // a value does not parse; Err holds the cause
@@ -58,10 +58,10 @@ var conflictKinds = labels{ // read-only
 // String returns the kind's code, for example "one-sided".
 func (k ConflictKind) String() string { return conflictKinds.code("ConflictKind", uint8(k)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the code.
+// MarshalText implements [encoding.TextMarshaler] and returns the kind's code.
 func (k ConflictKind) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
 
-// Conflict is one inconsistency in a mesh or between the values of its members. Fields that do not
+// Conflict is one inconsistency in a mesh or between its members' settings. Fields that do not
 // apply to the kind are zero.
 type Conflict struct {
 	Kind      ConflictKind

@@ -25,7 +25,7 @@ var modes = labels{ // read-only
 // String returns "normal", "primary" or "other".
 func (m Mode) String() string { return modes.code("Mode", uint8(m)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the name.
+// MarshalText implements [encoding.TextMarshaler] and returns the name.
 func (m Mode) MarshalText() ([]byte, error) { return []byte(m.String()), nil }
 
 // Running is the state of a running server that determines the effect of a reload.
@@ -62,9 +62,9 @@ type SlotChange struct {
 // Effect is what a reload does to a running server.
 type Effect struct {
 	Changes []SlotChange // the settings whose text changed, in slot order
-	// Unpredictable indicates that an old or new text raises an error or overruns a buffer in the
-	// server ([OutcomeRaised], [OutcomeOverrun]). The other fields are then accurate only if the
-	// error or overrun turns out to be harmless.
+	// Unpredictable indicates that the old or new value of a setting raises an error or overruns a
+	// buffer in the server ([OutcomeRaised], [OutcomeOverrun]). The other fields are then accurate
+	// only if the error or overrun turns out to be harmless.
 	Unpredictable bool
 	// Deferred indicates that the server stays in normal mode, in which it leaves all connections
 	// and listeners unchanged.
@@ -73,8 +73,8 @@ type Effect struct {
 	// change of cross_cluster_replconninfo<n> terminates the senders of replconninfo<n> instead of
 	// the senders of the changed setting, because the server compares only the numbers.
 	SendersEnded []Slot
-	// Kept lists the settings whose WAL senders keep running. Each of them had a channel before the
-	// reload, and is listed even if the reload removes that channel.
+	// Kept lists the settings whose WAL senders keep running. Only settings that defined a channel
+	// before the reload are listed, including those whose channel the reload removes.
 	Kept []Slot
 	// ReceiverRestarted indicates that the WAL receiver is restarted.
 	ReceiverRestarted bool

@@ -133,7 +133,7 @@ func (c command) gsCtl(verb string, started map[string]int) {
 	}
 }
 
-// wantDual reports a command that works only in a dual cluster.
+// wantDual reports a problem if this command, which requires a dual cluster, is used without one.
 func (c command) wantDual(fix string) {
 	for _, n := range c.site.nodes {
 		if mode, _ := c.l.disaster(n); mode == "single" && n.has() {

@@ -138,7 +138,7 @@ func isReachable(s Site) plan.Check {
 	}}}
 }
 
-// hasSteppedDown prevents a takeover from a site that may still accept writes.
+// hasSteppedDown returns a check that prevents a takeover from a site that may still accept writes.
 func hasSteppedDown(s Site) plan.Check {
 	return holds(s, s.Name()+" has stopped accepting writes", func(st State) string {
 		if st.Writable || st.Role != RoleYielded && st.Role != RoleStandby {

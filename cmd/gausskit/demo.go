@@ -211,7 +211,7 @@ func (d *demo) instructions(primary ha.MemberID) string {
 		shellWord(filepath.Join(d.dir, string(primary), "postmaster.pid")))
 }
 
-// shellWord quotes a word for the shell if it needs that.
+// shellWord quotes a word for the shell if necessary.
 func shellWord(text string) string {
 	if strings.Trim(strings.ToLower(text), "abcdefghijklmnopqrstuvwxyz0123456789/._-") == "" {
 		return text

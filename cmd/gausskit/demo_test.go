@@ -22,7 +22,7 @@ import (
 // members from that binary.
 const mainVariable = "GAUSSKIT_TEST_MAIN"
 
-// TestDemo runs what the demo suggests, and checks that Ctrl-C leaves nothing behind.
+// TestDemo runs the commands that the demo suggests, and checks that Ctrl-C leaves nothing behind.
 func TestDemo(t *testing.T) {
 	longtest.Skip(t, "three real servers take their time")
 	if _, err := postgres.FindBinaries(t.Context()); err != nil {

@@ -121,7 +121,7 @@ type linter struct {
 	pooled    []string // databases whose shared storage is checked
 	places    []place  // locations of the problems found in single files
 	found     []finding
-	unchecked []string // parameters whose values conf.Lint has no rule for
+	unchecked []string // parameters that conf.Lint cannot validate
 	unread    []error
 }
 
@@ -141,8 +141,9 @@ func (l *linter) add(fatal bool, text string) {
 	l.found = append(l.found, finding{severity, text})
 }
 
-// separately derives member names from the part of each path that differs from the others: m1 and
-// m2 for /data/m1/postgresql.conf and /data/m2/postgresql.conf.
+// separately returns a member name for each path. It derives the member names from the part of each
+// path that differs from the others: m1 and m2 for /data/m1/postgresql.conf and
+// /data/m2/postgresql.conf.
 func separately(paths []string) []string {
 	if len(paths) < 2 {
 		return paths

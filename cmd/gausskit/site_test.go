@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// secondSite is a cluster with its own store that follows the lab's cluster.
+// secondSite starts a standby cluster that follows the lab's cluster and has its own store.
 func (l *lab) secondSite(name string, members ...ha.MemberID) *lab {
 	l.t.Helper()
 	s := &lab{t: l.t, store: memory.New(), servers: l.servers, nodes: map[ha.MemberID]*ha.Node{}}
@@ -31,7 +31,7 @@ func (l *lab) secondSite(name string, members ...ha.MemberID) *lab {
 		s.nodes[m] = node
 		l.t.Cleanup(func() {
 			ctx, cancel := context.WithCancel(context.Background())
-			cancel() // immediately, because no switchover is needed
+			cancel() // stop immediately, because no switchover is needed
 			_ = node.Close(ctx)
 		})
 	}

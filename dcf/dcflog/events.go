@@ -17,8 +17,8 @@ import (
 // callback must not call [Node.Close], which waits for the callbacks to return.
 type Events struct {
 	// Entry receives each committed entry once, in log order, on leaders, followers and passive
-	// nodes. A logger receives none. Followers learn that an entry is committed with the next
-	// entry, or within a second.
+	// nodes. A logger receives none. A follower learns that an entry is committed when the next entry
+	// arrives, or after one second at most.
 	Entry func(Entry)
 	// Role is called when this node becomes leader or returns to follower.
 	Role func(stream int, role dcf.Role)
@@ -33,8 +33,8 @@ type Events struct {
 	// is set, no files are written. Lines are dropped if the callback is too slow.
 	Log func(LogLine)
 	// Stalled is called when an entry cannot be reread from the log. Entries are reread if more
-	// than 64 MiB were already waiting for Entry. The read is retried every second, and no entry is
-	// skipped.
+	// than 64 MiB of entries were already queued for the Entry callback. The read is retried every
+	// second, and no entry is skipped.
 	Stalled func(error)
 }
 
@@ -50,7 +50,7 @@ type Entry struct {
 // Exception is a fault of a node.
 type Exception uint8
 
-// The exceptions, with the library's numbers (dcf_exception_t).
+// The exceptions. The values match dcf_exception_t in the DCF library.
 const (
 	ExceptionNone       Exception = iota
 	ExceptionMissingLog           // the leader has truncated entries that this node needs; copy another node's data (see Config.Applied)
@@ -74,7 +74,7 @@ type LogKind uint8
 // LogLevel is the severity of a line.
 type LogLevel uint8
 
-// The kinds, with the library's numbers (log_type_t of DCF).
+// The kinds of log. The values match log_type_t in the DCF library.
 const (
 	LogRun LogKind = iota
 	LogDebug
@@ -86,7 +86,7 @@ const (
 	LogProfile
 )
 
-// The levels, with the library's numbers (log_level_t of DCF).
+// The log levels. The values match log_level_t in the DCF library.
 const (
 	LogError LogLevel = iota
 	LogWarning

@@ -147,8 +147,8 @@ func TestWrongSizings(t *testing.T) {
 	}
 }
 
-// TestErrors verifies that each error includes all of its messages, also under concurrent calls
-// from many threads.
+// TestErrors verifies that each error includes all of its messages, even with concurrent calls from
+// many threads.
 func TestErrors(t *testing.T) {
 	lib := build(t, dmsstub.Version{Fails: true})
 	var workers sync.WaitGroup

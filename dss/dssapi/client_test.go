@@ -157,8 +157,8 @@ func TestReadWriteSeek(t *testing.T) {
 	})
 }
 
-// TestInvalidCallsDoNotReachTheLibrary covers invalid calls that the library accepts. It would
-// write to the wrong location or report a false success.
+// TestInvalidCallsDoNotReachTheLibrary covers invalid calls that the library accepts. The library
+// would write to the wrong location or report a false success.
 func TestInvalidCallsDoNotReachTheLibrary(t *testing.T) {
 	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
 		ctx := t.Context()

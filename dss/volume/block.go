@@ -50,8 +50,8 @@ func (d *device) corrupt(off int64, structure, field, format string, args ...any
 	return &CorruptError{d.place(off, structure, field), fmt.Sprintf(format, args...)}
 }
 
-// read fills p from off. The error is a [*CorruptError] if the volume is too short, and a
-// [*ReadError] otherwise.
+// read fills p with the data at offset off. The error is a [*CorruptError] if the volume is too
+// short, and a [*ReadError] otherwise.
 func (d *device) read(p []byte, off int64, structure string) error {
 	if off < 0 || off > d.size || int64(len(p)) > d.size-off {
 		return d.corrupt(off, structure, "", "cannot read %d bytes: the volume ends at %d", len(p), d.size)
@@ -66,7 +66,7 @@ func (d *device) read(p []byte, off int64, structure string) error {
 	return &ReadError{d.place(off, structure, ""), err}
 }
 
-// readChecked fills p from off with a structure that carries a checksum.
+// readChecked reads the structure at offset off into p, and verifies its checksum.
 func (d *device) readChecked(p []byte, off int64, structure string) error {
 	for range rereads {
 		if err := d.read(p, off, structure); err != nil {

@@ -18,7 +18,7 @@ var (
 	ErrNotVolume = errors.New("dss/volume: not a DSS volume")
 	// ErrNoEntry means that the entry volume, which holds the group's metadata, was not provided.
 	ErrNoEntry = errors.New("dss/volume: the entry volume of the group is missing")
-	// ErrMissingVolume means that data is on a volume of the group that was not provided.
+	// ErrMissingVolume means that the requested data is on a volume that the caller did not provide.
 	ErrMissingVolume = errors.New("dss/volume: a volume of the group is missing")
 	// ErrUnsupported means that the volume was written by an unknown software version.
 	ErrUnsupported = errors.New("dss/volume: unsupported software version")
@@ -31,7 +31,7 @@ var (
 // Place identifies a location on a volume: an on-disk structure and, optionally, one of its fields.
 type Place struct {
 	Device    string // the name with which the volume was opened
-	Volume    int    // its number in the group; -1 if unknown
+	Volume    int    // the volume's number in its group; -1 if unknown
 	Offset    int64  // byte offset of the structure in the volume
 	Structure string // "core control", "file table block", ...
 	Field     string // "" for the structure as a whole
@@ -57,19 +57,19 @@ type CorruptError struct {
 	Reason string
 }
 
-// Error names volume, offset, structure, field and reason.
+// Error returns a message with the volume, offset, structure, field and reason.
 func (e *CorruptError) Error() string { return "dss/volume: " + e.Place.String() + ": " + e.Reason }
 
 // Unwrap returns [ErrCorrupt].
 func (e *CorruptError) Unwrap() error { return ErrCorrupt }
 
-// ReadError reports that a place on a volume could not be read.
+// ReadError reports that part of a volume could not be read.
 type ReadError struct {
 	Place
 	Err error // the reader's error, or ErrMissingVolume
 }
 
-// Error names volume, offset, structure and cause.
+// Error returns a message with the volume, offset, structure and cause.
 func (e *ReadError) Error() string {
 	return "dss/volume: " + e.Place.String() + ": " + strings.TrimPrefix(e.Err.Error(), "dss/volume: ")
 }
@@ -84,7 +84,7 @@ type NoticeError struct {
 	Reason string
 }
 
-// Error names volume, offset, structure, field and condition.
+// Error returns a message with the volume, offset, structure, field and condition.
 func (e *NoticeError) Error() string { return "dss/volume: " + e.Place.String() + ": " + e.Reason }
 
 // Severity distinguishes damage from conditions that are only noteworthy.
@@ -111,7 +111,7 @@ func (s Severity) String() string {
 // Finding is a problem in a volume group.
 type Finding struct {
 	Severity Severity
-	Path     string // "+group/dir/file" if it belongs to a file or directory
+	Path     string // the affected file or directory, if any, as "+group/dir/file"
 	Backup   bool   // the structure's backup copy is valid and is used instead
 	Err      error  // a [*CorruptError], [*ReadError] or [*NoticeError]
 }

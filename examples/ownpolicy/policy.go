@@ -14,8 +14,8 @@ import (
 // home is the zone where the application runs.
 const home = "east"
 
-// reports is a member that serves long queries. A failover may promote it, but a switchover may
-// not.
+// reports is the name of the member that serves long queries. A failover may promote it, but a
+// switchover may not.
 const reports ha.MemberID = "m3"
 
 // preferHome is an [ha.Policy] that ranks eligible members in the home zone first, even if another

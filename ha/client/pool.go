@@ -65,8 +65,9 @@ func (c *Cluster) newPool(base *pgxpool.Config, purpose route.Purpose) (*pgxpool
 	return pgxpool.NewWithConfig(context.Background(), cfg)
 }
 
-// connect opens the socket for a new connection, and directs cfg at it. The chosen member may change
-// while connect waits, so connect must run before pgx chooses the host's TLS settings.
+// connect opens the socket for a new connection, and configures cfg to use that socket. The chosen
+// member may change while connect waits, so connect must run before pgx chooses the host's TLS
+// settings.
 func (c *Cluster) connect(ctx context.Context, cfg *pgconn.Config, purpose route.Purpose) error {
 	ctx, cancel := context.WithTimeout(ctx, c.wait)
 	defer cancel()
@@ -84,7 +85,8 @@ func (c *Cluster) connect(ctx context.Context, cfg *pgconn.Config, purpose route
 	return nil
 }
 
-// attach adds the session's hooks to the configuration of one connection, whose first attempt uses socket.
+// attach adds the session's hooks to the configuration of one connection. The first connection
+// attempt uses the given socket.
 func (s *session) attach(cfg *pgconn.Config, socket net.Conn) {
 	dial, afterConnect, onNotice := route.DialFunc(cfg.DialFunc), cfg.AfterConnect, cfg.OnNotice
 	var used atomic.Bool
@@ -93,7 +95,7 @@ func (s *session) attach(cfg *pgconn.Config, socket net.Conn) {
 			return socket, nil
 		}
 		// pgx sends a cancel request when it abandons a connection. That would end the commit's wait
-		// for the standbys, and make a transaction visible that a failover can still lose.
+		// for the standbys, and make the transaction visible even though a failover could still lose it.
 		if s.committing.Load() {
 			return nil, errors.New("client: a commit must not be canceled")
 		}
@@ -115,7 +117,7 @@ func (s *session) attach(cfg *pgconn.Config, socket net.Conn) {
 	}
 }
 
-// errUnconfirmed means that a commit may or may not survive.
+// errUnconfirmed means that a commit has an unknown outcome: it may be kept or lost.
 var errUnconfirmed = errors.New("the commit was not confirmed")
 
 // commit commits a transaction. The error matches errUnconfirmed unless the outcome is certain.

@@ -31,7 +31,7 @@ type SimFile struct {
 // SimState is the content of a [SimFile].
 type SimState struct {
 	Reformer int    // the instance that leads, 0 to 63
-	Online   uint64 // bit n is instance n
+	Online   uint64 // bitmap in which bit n is set if instance n is online
 }
 
 // Has reports whether an instance is online.
@@ -63,11 +63,11 @@ func ParseSim(text string) (SimState, error) {
 	return s, err
 }
 
-// maxRewrites is how often a change is retried after a concurrent rewrite of the file. The database
-// kernel rewrites it once per switchover.
+// maxRewrites is how many times a change is retried after a concurrent rewrite of the file. The
+// database kernel rewrites it once per switchover.
 const maxRewrites = 10
 
-// parseSim also returns the line of each key.
+// parseSim is like ParseSim, but also returns the line number of each key.
 func parseSim(text string) (SimState, map[string]int, error) {
 	var s SimState
 	var bad []error

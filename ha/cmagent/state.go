@@ -9,15 +9,16 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// The record of a resource is a type of package ha. Nodes write it, and agents serve it.
+// Aliases for the resource record types of package ha. Managers write the records, and agents serve
+// them.
 type (
 	// State is the stored state of one resource.
 	State = ha.Resource
-	// Instance is one instance of a resource as the list shows it.
+	// Instance is one instance of a resource as shown in the resource's instance list.
 	Instance = ha.ResourceInstance
 	// Lock is a lock that an instance holds.
 	Lock = ha.ResourceLock
-	// Status is an instance's status in the list.
+	// Status is an instance's status in the resource's list of instances.
 	Status = ha.ResourceStatus
 )
 
@@ -28,7 +29,7 @@ const (
 	StatusOffline = ha.ResourceOffline
 )
 
-// Code is what the library's functions return.
+// Code is a return code of the CM client library.
 type Code uint32
 
 // The codes (cm_misc_res.h).

@@ -229,8 +229,8 @@ func TestFrozenManager(t *testing.T) {
 	_ = manager.Wait()
 }
 
-// TestGuardIsDelayed covers a guard that reads a timely feed only after its deadline. It must still
-// stop the server, and the manager must get an error.
+// TestGuardIsDelayed covers a feed that is sent in time, but that the guard reads only after the
+// deadline. The guard must still stop the server, and the manager must get an error.
 func TestGuardIsDelayed(t *testing.T) {
 	s := newServer(t)
 	g := s.open(t)
@@ -302,7 +302,8 @@ func TestDisarmedGuardExits(t *testing.T) {
 }
 
 // TestLastManagerDecides kills a manager right after it asks the guard to arm. The guard starts
-// slowly and receives that request together with the next manager's, which must win.
+// slowly and receives that request together with a request from the next manager. The newer request
+// must win.
 func TestLastManagerDecides(t *testing.T) {
 	for range 10 {
 		s := newServer(t)

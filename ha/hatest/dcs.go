@@ -20,8 +20,8 @@ type storeCase struct {
 	check func(storeTest)
 }
 
-// TestDCS checks that a store satisfies the dcs.Store contract. Each rule is a subtest named after
-// it. The subtests run in parallel, each on its own store.
+// TestDCS checks that a store satisfies the dcs.Store contract. Each rule of the contract has its
+// own subtest. The subtests run in parallel, each on its own store.
 //
 // open must return an empty store and register any teardown with Cleanup. Several stores may share
 // one server if their keys do not overlap. The suite requests one-second leases and waits for

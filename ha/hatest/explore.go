@@ -24,7 +24,7 @@ import (
 type Exploration struct {
 	Mode   string          // "lease" or "quorum"
 	Begin  []string        // commands that start the window
-	Window int             // events at which to deviate
+	Window int             // number of events at which a deviation is tried
 	Faults []string        // commands to inject
 	Delays []time.Duration // delays to apply to an event
 	// Pairs also tries every pair of deviations in which at least one is a delay.
@@ -39,8 +39,8 @@ type Explored struct {
 	Broken string
 }
 
-// Explorations returns the explorations that "make explore" runs: each fault that starts a
-// failover, in both modes.
+// Explorations returns the explorations that "make explore" runs. They cover each fault that starts
+// a failover, in both lease mode and quorum mode.
 func Explorations(window int, pairs bool) []Exploration {
 	begins := [][]string{
 		{"crash primary"}, {"kill-server primary"}, {"kill-node primary"}, {"freeze primary"},
@@ -74,8 +74,8 @@ func (d deviation) String() string {
 	return fmt.Sprintf("event %d comes %v late", d.at, d.delay)
 }
 
-// options uses short timeouts to keep runs short, and a watchdog, because lease mode without one
-// has a documented gap.
+// options returns the cluster options for an exploration. Short timeouts keep the runs short. A
+// watchdog is enabled, because lease mode has a documented safety gap without one.
 func (x Exploration) options() Options {
 	o := Options{Members: 3, Seed: 1, WriteEvery: 300 * time.Millisecond}
 	o.Settings = ha.Settings{
@@ -86,8 +86,8 @@ func (x Exploration) options() Options {
 	return o
 }
 
-// Run tries every deviation on the given number of goroutines, and stops at the first run that
-// violates a rule.
+// Run simulates every deviation, using the given number of worker goroutines. It stops at the first
+// run that violates a rule.
 func (x Exploration) Run(workers int) Explored {
 	plans := x.plans()
 	var next atomic.Int64

@@ -137,7 +137,7 @@ func checkSet(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	if a.Sync.K == 0 && c.Reign.Quorum {
 		return fmt.Errorf("Q6: replication becomes asynchronous during a term in quorum mode")
 	}
-	restart := a.Kind == ha.ActStart && a.Sync.K == 0 // it has no rule of its own, so the previous set applies
+	restart := a.Kind == ha.ActStart && a.Sync.K == 0 // a restart records no new rule, so the previous set applies
 	if !onRecord && !restart && (a.Sync.K > 0 || len(c.Rules) > 0) {
 		return fmt.Errorf("Q7: the synchronous set %v takes effect before it is recorded: %v", a.Sync, c.Rules)
 	}
@@ -151,8 +151,8 @@ func checkSet(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// observationIsCurrent reports whether the observation is current: no action on the server has run since, or is
-// running.
+// observationIsCurrent reports whether the observation is current, which means that no action on
+// the server is running or has run since the observation was made.
 func observationIsCurrent(in *ha.Input, d *ha.Decision) bool {
 	f := &in.Machine.Flights
 	return in.View.ObsKnown && in.View.ObsBegan >= d.Machine.ObsAfter && f[ha.LaneEngine].ID == 0 && f[ha.LaneStop].ID == 0
@@ -205,8 +205,8 @@ func forbidden(c *ha.Cluster, name ha.MemberID) bool {
 	})
 }
 
-// checkReliance checks that a primary keeps running past its lease deadline only if the store has
-// its active synchronous set and marks its term as a quorum term.
+// checkReliance checks that a primary keeps running past its lease deadline only if the store
+// records both its active synchronous set and the fact that its term uses quorum mode.
 func checkReliance(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	m, o := &d.Machine, &in.View.Obs
 	reigned := slices.ContainsFunc(in.Outcomes, func(o ha.Outcome) bool {
@@ -270,9 +270,9 @@ func checkAttach(d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkAcquire checks a transaction that takes the grant from the holder of a quorum term. It must
-// rely on enough promises for every synchronous set that may be active, and must fail if a promise
-// is withdrawn.
+// checkAcquire checks a transaction that takes the grant from the holder of a quorum term. The
+// transaction must rely on enough promises for every synchronous set that may be active, and must
+// fail if a promise is withdrawn.
 func checkAcquire(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	op, _ := put(a, "/state/reign")
 	next := decode[ha.Reign](op)

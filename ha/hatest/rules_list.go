@@ -42,7 +42,7 @@ func RuleOf(err error) (Rule, bool) {
 // rules is also the source of the table in docs/safety.md#the-rules. It has a series of codes for
 // each part of the safety argument, followed by the rules that have names.
 var rules = [...]Rule{ // read-only
-	// One writable server.
+	// Rules that ensure a single writable server.
 	{"R1", "two servers never accept writes at the same time; a server accepts writes only while its member holds the leader lock and an unexpired lease, except as E1 allows"},
 	{"R2", "each term number is assigned only once, and the leader lock and the term record show the same term"},
 	{"R3", "a manager makes its server writable only immediately after confirming in the store that it holds the leader lock"},
@@ -73,7 +73,7 @@ var rules = [...]Rule{ // read-only
 	{"V2", "a standby that receives no WAL suspects a failure within a bounded time, even if the primary's server answers pings"},
 	{"L1", "a server is promoted only after the required fencing level is reached, and the store keeps track of the members that still have to be fenced"},
 
-	// No needless loss of a primary.
+	// Rules that prevent the unnecessary loss of a primary.
 	{"N1", "a primary in quorum mode does not stop merely because its lease expires"},
 	{"N2", "a manager never releases the leader lock based on records that are older than the lock"},
 	{"N3", "in quorum mode, a standby does not detach from the primary if it is the only one to suspect a failure and another member is able to check the primary"},
@@ -96,7 +96,7 @@ var rules = [...]Rule{ // read-only
 	{"S3", "the first term begins on a writable server, after every other member has confirmed that its own server is not writable; the active synchronous set is recorded together with the term"},
 	{"S4", "a take-over leaves the running server untouched"},
 
-	// Databases that elect their own leader (ArbitrationDCF).
+	// Rules for databases that elect their own leader (ArbitrationDCF).
 	{"G0", "the manager requests a promotion only for a switchover to its own member, and never sets a synchronous set or an upstream, because the database manages those"},
 	{"G1", "a single record names the one member that may run in minority mode (the survivor), and each recovery step is applied only if that record is unchanged"},
 	{"G2", "the survivor enters minority mode only if all other servers are known to be stopped, and no running member has more WAL"},

@@ -11,11 +11,11 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Cascade standbys in the simulation: their tags, their rules and their faults.
+// This file simulates cascade standbys: their tags, their rules and their faults.
 
 // WithCascades turns members of a random cluster into cascade standbys: one or two for
-// ThemeCascade, and occasionally some for other themes. It uses its own random source, so it
-// changes nothing else about the seed.
+// ThemeCascade, and occasionally some for other themes. It uses its own random source, so the other
+// random choices for the seed stay the same.
 func WithCascades(o Options, theme Theme) Options {
 	d := dice{seed: mix(o.Seed ^ 0xca)}
 	if theme != ThemeCascade && !d.oneIn(8) {
@@ -60,8 +60,8 @@ func WithCascades(o Options, theme Theme) Options {
 	return o
 }
 
-// confirmers returns k, limited to the number of members that can confirm writes; cascade standbys
-// cannot. Without the limit, writes would block forever.
+// confirmers returns k, limited to the number of members that can confirm writes, which excludes
+// cascade standbys. Without the limit, writes would block forever.
 func (g *generator) confirmers(k int) int {
 	can := g.o.Members - 1
 	for _, t := range g.o.Tags {
@@ -79,7 +79,7 @@ func (c *Cluster) confirmable() {
 	if k := c.Records().Settings.Durability.K; k > 0 && k > g.confirmers(k) {
 		d := &c.set.Durability
 		if d.K = g.confirmers(k); d.K == 0 {
-			*d = ha.Durability{} // the other options need confirmations, and would be rejected
+			*d = ha.Durability{} // the other durability options require synchronous standbys, and would be rejected
 		}
 		c.Configure(c.set)
 	}
@@ -109,7 +109,7 @@ func (m *member) barred() bool { return m.cascade() && !m.c.opt.Tags[m.name].Pro
 // manager makes no decisions, and checkParent checks the decisions of the others.
 //
 // In a standby cluster, a short-lived main standby may still stream from a member that already
-// follows it. sourceSettled checks that this ends.
+// follows it. sourceSettled checks that such a cycle is eventually broken.
 func (j *judge) follows(m *member) {
 	if j.c.store.records().FollowingRev != 0 {
 		return
@@ -266,7 +266,7 @@ func (c *Cluster) parentOf(name ha.MemberID) ha.MemberID {
 
 // maxWithoutWAL is how long a cascade standby may receive no WAL when only its parent has failed. It
 // allows time to notice, to try another parent, and to rejoin once. It is twice the RejoinAfter of
-// random clusters. If a request raises RejoinAfter, only that wait grows.
+// random clusters. If a request raises RejoinAfter, only the wait before the rejoin grows.
 const maxWithoutWAL = 8 * time.Second
 
 func (c *Cluster) starving(d time.Duration) bool {
@@ -274,12 +274,12 @@ func (c *Cluster) starving(d time.Duration) bool {
 }
 
 // watchFeeding periodically checks that cascade standbys receive WAL during faults. The other
-// checks show only that they do at the end of a run.
+// checks verify this only at the end of a run.
 func (c *Cluster) watchFeeding() {
 	const every = 200 * time.Millisecond
 	for _, m := range c.members {
 		if m.stream.connected {
-			c.judge.follows(m) // a cycle may have formed since
+			c.judge.follows(m) // a cycle may have formed since the last check
 		}
 		if !m.cascade() {
 			continue

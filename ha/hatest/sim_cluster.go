@@ -30,8 +30,8 @@ type Options struct {
 	// Deprecated: use NodeHook, which accepts a node's hook unchanged.
 	Hook func(member ha.MemberID, phase ha.HookPhase, to ha.MemberID) error
 
-	// Decided, if set, is called with every decision of every member and its input. It must not
-	// retain either, because both are reused.
+	// Decided, if set, is called each time a member makes a decision. It must not retain the input or
+	// the decision, because both are reused.
 	Decided func(in *ha.Input, d *ha.Decision)
 
 	// Empty starts the cluster without a database, so the first members create one. Otherwise m1
@@ -51,10 +51,10 @@ type Options struct {
 	// servers can then be writable, as package ha documents. The simulation reports this but does
 	// not treat it as an error.
 	NoWatchdog bool
-	// Device gives each member a watchdog device that resets the machine. The manager arms, feeds
-	// and disarms it like the one in ha.Config. The watchdog mode is "required" if DeviceRequired
-	// is set, and "automatic" otherwise. Without Device, a simpler watchdog is modeled; see
-	// NoWatchdog.
+	// Device gives each member a watchdog device that resets the machine. The manager arms, feeds and
+	// disarms it as it would a real watchdog set in ha.Config. The watchdog mode is "required" if
+	// DeviceRequired is set, and "automatic" otherwise. Without Device, a simpler watchdog is modeled;
+	// see NoWatchdog.
 	Device, DeviceRequired bool
 	// Fencer gives the members a device that powers off another member's machine.
 	Fencer bool
@@ -63,8 +63,8 @@ type Options struct {
 	ClockDrift bool
 	// Sweep is how often the store checks for expired leases; default 500 ms, as in etcd.
 	Sweep time.Duration
-	// Loss is the percentage of messages that are lost and retransmitted as in TCP: after 200 ms,
-	// doubling each time.
+	// Loss is the percentage of messages that are lost. As in TCP, a lost message is retransmitted
+	// after 200 ms, and the delay doubles with each further loss.
 	Loss int
 	// WriteEvery is the mean interval between the client's writes; default 100 ms. RowSize is the
 	// size of a row in the WAL; default 8 KiB.
@@ -86,14 +86,14 @@ type Options struct {
 	// match.
 	Storage bool
 	// Source adds a second cluster with the same database. If Empty is set, the members' cluster
-	// starts as its standby cluster; otherwise the roles are reversed. With Storage, the second
-	// cluster is a site with its own storage, and the seed determines which one starts as the
+	// starts as the standby of the second cluster; otherwise the roles are reversed. With Storage, the
+	// second cluster is a site with its own storage, and the seed determines which one starts as the
 	// standby cluster.
 	Source bool
 	// Untaken applies to a new standby cluster (see Source). If it is set, the members start with
 	// servers that another tool has already set up as standbys.
 	Untaken bool
-	// Trace records every event. It accounts for most of the time of a run.
+	// Trace records every event. When enabled, tracing takes up most of the run time.
 	Trace bool
 }
 
@@ -148,7 +148,7 @@ type Cluster struct {
 	tracing bool
 	story   []string
 
-	restored int // number of restores of the whole group; each discards the messages in flight
+	restored int // number of times the whole group was restored; each restore discards the messages in flight
 }
 
 // NewCluster creates a cluster and starts its members. Nothing happens until the first call to Run.
@@ -179,7 +179,7 @@ func NewCluster(o Options) *Cluster {
 			m.db.copyOf(first)
 			m.db.clean = true
 		}
-		// No client has written to any of these copies, so each may found the cluster.
+		// No client has written to any of these copies, so any of them may be used to create the cluster.
 		m.db.unserved = !o.Empty && !o.Group && !o.Storage && !o.Shadow
 		m.boot()
 	}
@@ -287,7 +287,8 @@ func (c *Cluster) Term() ha.Term { return c.Records().Reign.Term }
 // Records returns the cluster's current records in the store.
 func (c *Cluster) Records() *ha.Cluster { return c.store.records() }
 
-// State returns the state of a member's node, [ha.StateStopped] when it has none.
+// State returns the state of a member's node, or [ha.StateStopped] if no node is running for the
+// member.
 func (c *Cluster) State(m ha.MemberID) ha.State {
 	if x := c.member(m); x != nil && x.run != 0 && x.alive {
 		return x.machine.State
@@ -302,8 +303,8 @@ func (c *Cluster) Acked() int { return c.writer.acked }
 // failover. With synchronous replication it must be 0.
 func (c *Cluster) Lost() int { return c.writer.lost }
 
-// Doubles returns the number of events at which two servers accepted writes in a situation where
-// the documentation allows it: without a watchdog, or after a lease was revoked manually.
+// Doubles counts the events during which two servers accepted writes. It counts only the documented
+// exceptions: running without a watchdog, and revoking a lease manually.
 func (c *Cluster) Doubles() int { return c.judge.doubles }
 
 // Trace returns the events so far, one per line; see [Options].Trace.
@@ -334,8 +335,8 @@ type store struct {
 	tree    *kvtree.Tree
 	ppm     int64
 	down    bool
-	stopped int64 // virtual time at which it went down
-	offset  int64 // total time that it was down
+	stopped int64 // virtual time at which the store went down
+	offset  int64 // total time for which the store was down
 
 	decoded *ha.Cluster
 	ends    map[dcs.LeaseID]time.Duration // expiry times on the store's clock
@@ -344,7 +345,7 @@ type store struct {
 	dirty   bool
 
 	backup   *kvtree.Backup
-	restores int // requests sent before a restore do not arrive after it
+	restores int // number of restores; used to drop requests that were sent before a restore
 }
 
 // Resets returns how many machines were reset by their watchdogs.

@@ -15,7 +15,7 @@ import (
 type damage struct {
 	present  bool
 	readable int  // number of records before the damage
-	unseen   bool // the engine notices it only after the server has begun the new timeline
+	unseen   bool // the engine notices the damage only after the server has begun the new timeline
 }
 
 // damageWAL makes the next record that a standby receives unreadable. The standby goes on
@@ -49,7 +49,7 @@ func (db *database) replayed() int {
 	return db.flushed
 }
 
-// dropUnreadable ends the WAL where replay ends.
+// dropUnreadable truncates the WAL after the last record that can be replayed.
 func (db *database) dropUnreadable() {
 	n := db.replayed()
 	db.log, db.flushed, db.control, db.damage = slices.Clip(db.log[:n]), n, min(db.control, n), damage{}

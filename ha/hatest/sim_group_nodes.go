@@ -11,12 +11,12 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// The membership of a group whose database elects its leader. It is stored in the log, and each
-// server uses the latest list in its own log. A server that was removed, or missed a change,
-// therefore still counts votes as before.
+// This file simulates the membership of a group whose database elects its leader. The member list
+// is stored in the log, and each server uses the latest list in its own log. A server that was
+// removed, or missed a change, therefore still counts votes as before.
 
-// roster gives each member's role in the group, starting at a record. GroupUnknown means not a
-// member.
+// roster gives each member's role in the group, from a given log record onwards. GroupUnknown means
+// that the member is not in the group.
 type roster struct {
 	from  int // log position, in records, at which the roster takes effect
 	roles [maxMembers]ha.GroupRole
@@ -53,8 +53,8 @@ func (m *member) weight() int { return m.weightOf(m) }
 // electable reports whether a member may ask for votes.
 func (m *member) electable() bool { return m.roleOf(m) == ha.GroupFollower }
 
-// votes returns the group's total votes according to this member's log, and quorum the number
-// needed.
+// votes returns the group's total number of votes, according to this member's log. The quorum
+// method returns how many of them are needed.
 func (m *member) votes() int {
 	n := 0
 	for _, o := range m.c.members {
@@ -65,7 +65,7 @@ func (m *member) votes() int {
 
 func (m *member) quorum() int { return m.votes()/2 + 1 }
 
-// enrol adopts the rosters that came with a log of the given length.
+// enrol copies from another member the rosters that lie within the given number of log records.
 func (m *member) enrol(from *member, records int) {
 	from.roleOf(from)
 	m.group.rosters = slices.DeleteFunc(slices.Clone(from.group.rosters), func(r roster) bool { return r.from > records })
@@ -156,9 +156,9 @@ func (c *Cluster) Starve(name ha.MemberID) {
 	}
 }
 
-// keepsLog reports whether a member can be counted on for both WAL and a vote. It must have WAL, or
-// get the leader's once its server runs. It must not be about to be rebuilt, be stopped to leave
-// the group, or be becoming passive.
+// keepsLog reports whether a member can be counted on for both WAL and a vote. The member must
+// either have WAL, or be able to get it from the leader once its server runs. Members that are
+// about to be rebuilt, are leaving the group or are becoming passive do not count.
 func (c *Cluster) keepsLog(o *member, r *ha.Cluster) bool {
 	copied := r.MinorityRev != 0 && o.name != r.Minority.Survivor && !slices.Contains(r.Minority.Rebuilt, o.name)
 	x := r.Member(o.name)
@@ -166,7 +166,7 @@ func (c *Cluster) keepsLog(o *member, r *ha.Cluster) bool {
 		copied = true
 	}
 	ch := &r.Regroup.Change
-	stopped := !o.db.running || x == nil || !x.Alive() // a server without a node is not waited for
+	stopped := !o.db.running || x == nil || !x.Alive() // do not wait for a server that has no manager
 	leaves := r.Regroup.Agreed && ch.Member == o.name && ((ch.Kind == ha.NodeLeaves && stopped) || (ch.Kind == ha.NodeRole && ch.Role == ha.GroupPassive))
 	return o.db.data == ha.DataPresent && !o.copying && !copied && !leaves
 }
@@ -196,8 +196,8 @@ func doNode(c *Cluster, args []string) error {
 	return nil
 }
 
-// regrouped is called when a leader has applied a change. That may happen late, but not after the
-// request was answered as not executed.
+// regrouped is called when a leader has applied a change. A change may be applied late, but never
+// after the operator was told that the request was not executed.
 func (j *judge) regrouped(ch ha.GroupChange) {
 	g := &j.groups
 	if r := &j.c.store.records().Regroup; r.ID != "" {

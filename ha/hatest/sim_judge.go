@@ -23,8 +23,8 @@ type judge struct {
 
 	holder   string   // current holder of the leader lock in the store
 	grant    ha.Grant // the most recently assigned grant
-	grantRev int64    // its revision
-	lease    int64    // the lease that it is bound to
+	grantRev int64    // revision of the grant
+	lease    int64    // the lease that the grant is bound to
 	term     ha.Term  // the most recently assigned term
 	excused  [maxMembers]excuse
 	byForce  ha.Term       // the latest term in which a forced failover made a server writable
@@ -40,13 +40,13 @@ type judge struct {
 	lost lostStoreJudge
 
 	bonds [maxMembers][]bond // pledges that each member has given
-	stray ha.Term            // the latest term that was forced on an unlisted member
+	stray ha.Term            // the latest term in which a forced failover promoted an unlisted member
 
 	groups  groupJudge
 	storage storageJudge
 
-	// led is the member whose server clients last saw as primary. Its return is not a role change,
-	// whatever its tags are.
+	// led is the member whose server clients last saw as primary. If it becomes primary again, that
+	// does not count as a role change, regardless of its tags.
 	led *member
 
 	following *ha.Cluster // records before the latest change
@@ -183,8 +183,8 @@ func circumstancesOf(r *ha.Cluster) circumstances {
 // writable at once, but only one can acknowledge writes.
 func (j *judge) byQuorum() bool { return j.quorum }
 
-// excuses reports whether a server may be writable alongside another, because it depends on its
-// lease and nothing is there to stop it.
+// excuses reports whether a second writable server is tolerated in this case. That is so if the
+// member depends on its lease, but has nothing that could stop its server when the lease expires.
 func (j *judge) excuses(m *member) bool {
 	return (!j.quorum || !m.machine.Quorum) && j.mayDouble(m)
 }
@@ -268,8 +268,8 @@ func (j *judge) mayDouble(m *member) bool {
 	return (e.double && j.c.now < e.until) || j.unguarded(m)
 }
 
-// unguarded reports whether nothing can stop the server, or its manager has only just returned and
-// may not have stopped it yet. A watchdog closes this gap.
+// unguarded reports whether the server may be running unsupervised: either nothing can stop it, or
+// its manager has only just returned and has not had time to stop it. A watchdog closes this gap.
 func (j *judge) unguarded(m *member) bool {
 	if (!j.c.opt.NoWatchdog && !m.self.HasWatchdog) || !m.guard.suspect {
 		return false

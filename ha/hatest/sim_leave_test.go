@@ -14,9 +14,9 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestLeavingBreaksNoRule makes managers leave their servers during all kinds of faults, some
-// without returning. Two writable servers may be tolerated after a manager is killed, but never
-// after one leaves.
+// TestLeavingBreaksNoRule makes managers exit and leave their servers running, during all kinds of
+// faults. Some managers never return. Two writable servers may be tolerated after a manager is
+// killed, but never after such a deliberate exit.
 func TestLeavingBreaksNoRule(t *testing.T) {
 	seeds := uint64(150)
 	if testing.Short() {
@@ -47,8 +47,9 @@ func TestLeavingBreaksNoRule(t *testing.T) {
 	}
 }
 
-// TestManagerLeavesItsPrimary checks that writes continue without a manager, and that the next one
-// adopts the server. If nothing would stop the server in time, the manager stays.
+// TestManagerLeavesItsPrimary checks that writes continue without a manager, and that the next
+// manager adopts the server. The manager must refuse to leave if nothing else could stop the server
+// in time.
 func TestManagerLeavesItsPrimary(t *testing.T) {
 	for _, c := range []struct {
 		device, quorum bool

@@ -66,7 +66,8 @@ func Play(script string) (string, error) {
 }
 
 // PlayedRule plays a script and returns the first rule violation, or nil. A "settle" command that
-// times out violates the recovery rule, because it states that the cluster should recover.
+// times out violates the recovery rule, because the command asserts that the cluster should
+// recover.
 func PlayedRule(script string) (broken, err error) {
 	story, err := Play(script)
 	if err != nil {
@@ -86,7 +87,8 @@ func PlayedRule(script string) (broken, err error) {
 	return nil, nil
 }
 
-// brief removes actions and their outcomes from a trace, which also shows their effects.
+// brief removes actions and their outcomes from a trace. They are redundant, because other trace
+// lines show their effects.
 func brief(line string) (string, bool) {
 	_, what, _ := strings.Cut(line, "  ")
 	verdict := strings.Contains(what, "--- BROKEN: ") || strings.Contains(what, "--- "+notSettled) // may quote an action

@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// profiles are the settings that the package recommends, in both modes, and
-// one quorum cluster whose lease is long.
+// profiles returns the recommended settings for both lease mode and quorum mode, plus a quorum mode
+// configuration with a long lease.
 func profiles() map[string]ha.Settings {
 	out := map[string]ha.Settings{}
 	for name, s := range map[string]ha.Settings{"fast": ha.Fast(), "balanced": ha.Balanced(), "careful": ha.Careful()} {
@@ -37,8 +37,8 @@ func gap(c *hatest.Cluster, limit time.Duration) time.Duration {
 }
 
 // TestProfilesKeepTheirBounds measures, for each profile and mode, the gap
-// between two acknowledged rows when the primary's machine is lost, its server
-// crashes, and its role is handed over.
+// between two acknowledged rows in three cases: loss of the primary's machine, a crash of its
+// server, and a switchover.
 func TestProfilesKeepTheirBounds(t *testing.T) {
 	const seeds = 8
 	for name, set := range profiles() {
@@ -109,8 +109,9 @@ func pausing(t *testing.T, o hatest.Options, pause time.Duration) ha.Term {
 	return c.Term() - before
 }
 
-// TestBalancedIsCalm checks that neither pauses of 1.5 s nor the loss of every fifth packet move
-// the primary. Such pauses do move it with the fast settings, which shows that the test can fail.
+// TestBalancedIsCalm checks that neither pauses of 1.5 s nor the loss of every fifth packet cause a
+// failover. The same pauses do cause one with the fast settings, which shows that the test can
+// fail.
 func TestBalancedIsCalm(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		set := ha.Balanced()

@@ -44,7 +44,7 @@ func (c *Cluster) draw(who int, what drawing) uint64 {
 	return mix(c.opt.Seed ^ mix(uint64(key)<<32|uint64(c.draws[key])))
 }
 
-// span draws a duration between lo and hi, favouring short ones.
+// span picks a random duration between lo and hi, favouring short ones.
 func (c *Cluster) span(who int, what drawing, lo, hi time.Duration) int64 {
 	x := c.draw(who, what)
 	f, g := x>>44, x>>24&0xfffff // two numbers below 2^20

@@ -9,15 +9,16 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Reforms, modelled on DMS. The owner of the database lock checks twice a second whether one is
-// due. None begins while a listed member is offline. A newly started server accepts no connection
-// until its first reform has finished, and exits if that reform fails. From the loss of a member
-// until the end of the reform without it, sessions on all other members block, because it held
-// pages that they need. Not modelled: a database exits after waiting for ten minutes.
+// This file simulates reforms, modelled on DMS. The owner of the database lock checks twice a
+// second whether a reform is due. No reform begins while a listed member is offline. A newly
+// started server accepts no connections until its first reform has finished, and exits if that
+// reform fails. When a member fails, sessions on all other members block, because they need pages
+// that the failed member held. They resume once a reform has removed that member. Not modelled: a
+// database exits after waiting for ten minutes.
 
 // judgeReform begins a reform if the list requires one: every listed member is online and
-// reachable, and the members, their runs or the primary have changed. The very first reform has a
-// single member.
+// reachable, and either the membership or the primary has changed, or a server has restarted. The
+// very first reform has a single member.
 func (m *member) judgeReform(r *ha.Cluster) {
 	c, v := m.c, &m.c.volume
 	set := uint64(0)
@@ -101,7 +102,7 @@ func (m *member) reformDue() bool {
 	return m.sharer.reforming || set != m.c.volume.stable
 }
 
-// leads gives the owner of the lock its role after a reform.
+// leads returns the role that the lock's owner takes after a reform.
 func (v *volume) leads() ha.Role {
 	if v.following {
 		return ha.RoleMainStandby
@@ -116,7 +117,8 @@ func ones(set uint64) (n int) {
 	return n
 }
 
-// reformFailed terminates the servers for which this was the first reform.
+// reformFailed handles a failed reform. It terminates the servers that had not taken part in an
+// earlier reform.
 func (m *member) reformFailed(set uint64, runs *[maxMembers]int) {
 	for _, o := range m.c.members {
 		if set&(1<<o.i) != 0 && o.db.served == runs[o.i] && o.serves() && !o.sharer.asleep && !o.sharer.joined {
@@ -131,7 +133,8 @@ func (m *member) together(o *member) bool {
 	return o == m || (o.serves() && !o.sharer.asleep && m.c.reaches(m.i, o.i) && m.c.reaches(o.i, m.i))
 }
 
-// stuck reports whether sessions wait for a reform, because a member of the last one is lost.
+// stuck reports whether sessions wait for a reform, because a member that took part in the previous
+// reform has failed.
 func (m *member) stuck() bool {
 	v := &m.c.volume
 	for _, o := range m.c.members {

@@ -131,9 +131,9 @@ func TestSeedsThatBrokeARule(t *testing.T) {
 	}
 }
 
-// TestHandOverThatFails covers asynchronous replication, where the target misses the end of the WAL
-// and the member that has it dies. The target takes over, and neither the record nor the answer
-// calls that a switchover.
+// TestHandOverThatFails covers a switchover with asynchronous replication. The target lacks the end
+// of the WAL, and the member that has that WAL dies. The target takes over, but neither the term's
+// record nor the response may call the change a switchover.
 func TestHandOverThatFails(t *testing.T) {
 	c := hatest.NewCluster(hatest.Options{Seed: 5})
 	do := func(commands ...string) {
@@ -201,7 +201,8 @@ func TestAbandonedWALIsNotCountedAsLag(t *testing.T) {
 
 // TestElectionWithoutCandidateWaitsQuietly covers servers that all delay their replay, so none can
 // replace a primary whose machine has crashed. The old primary also returns with delayed replay.
-// The members keep to one election, and finish it when one of them is eligible.
+// The members must not start further elections, and must finish the first one when a member becomes
+// eligible.
 func TestElectionWithoutCandidateWaitsQuietly(t *testing.T) {
 	const script = `cluster members=3 sync=1 quorum
 settle 20s

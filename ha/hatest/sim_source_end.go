@@ -10,7 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// The end of a run with a standby cluster: it settles, and then takes over the writes.
+// This file implements the end of a run that has a standby cluster. The standby cluster settles and
+// then becomes the primary cluster.
 
 // sourceSettled reports whether a standby cluster is healthy: it has one main standby, which
 // streams from the other cluster's primary if there is one, and all other members stream from the
@@ -34,7 +35,8 @@ func (c *Cluster) sourceSettled(r *ha.Cluster) bool {
 	return true
 }
 
-// switchBack ends a run with a standby cluster. Once it has settled, the two clusters switch over.
+// switchBack is the last step of a run that has a standby cluster. It waits for the cluster to
+// settle, and then swaps the roles of the two clusters.
 func (c *Cluster) switchBack(bound time.Duration) {
 	o := &c.other
 	if o.c == nil {
@@ -55,7 +57,7 @@ func (c *Cluster) switchBack(bound time.Duration) {
 			c.judge.fail("recovery: the standby cluster did not become stable within %v: %s", bound, c.unsettled())
 			return
 		}
-		if !c.allFit() { // an operator who sees that no member may be promoted does not request it
+		if !c.allFit() { // an operator would not request the switchover if no member can be promoted
 			c.runUntil(c.now+int64(bound), c.allFit)
 		}
 		o.split = false

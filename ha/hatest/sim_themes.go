@@ -11,7 +11,7 @@ import (
 // Themes are fault sequences that independent random faults produce too rarely. Their timing is
 // still random.
 
-// takeover is the approximate time from a primary's crash to the next primary.
+// takeover is the approximate time from a primary's crash until a new primary takes over.
 func (g *generator) takeover() time.Duration {
 	return g.o.Settings.TTL + g.between(100*time.Millisecond, 1500*time.Millisecond)
 }
@@ -56,8 +56,8 @@ func (g *generator) syncTheme() {
 	g.add(at+g.between(0, 4*time.Second), "restart all")
 }
 
-// tailTheme cuts a primary off from everything but the client. It keeps writing until its lease
-// expires, and returns when the next primary crashes.
+// tailTheme cuts a primary off from everything but the client. The primary keeps accepting writes
+// until its lease expires, and is reconnected when the next primary crashes.
 func (g *generator) tailTheme() {
 	at := g.between(time.Second, 4*time.Second)
 	if g.oneIn(3) {
@@ -158,7 +158,7 @@ func (g *generator) cutTheme() {
 			g.add(at, "hang primary")
 		case 1:
 			g.add(at, "freeze primary")
-		case 2, 3: // its standbys cannot reach it, but the store and the client can
+		case 2, 3: // the primary is cut off from its standbys, but not from the store or the client
 			for i := range g.o.Members {
 				g.add(at, "cut primary m%d", i+1)
 				if !g.oneIn(3) {
@@ -197,8 +197,8 @@ func (g *generator) cutTheme() {
 	}
 }
 
-// degradeTheme removes standbys until writes are confirmed by fewer or none, brings some back, and
-// crashes the primary at any point.
+// degradeTheme removes standbys until writes are confirmed by fewer standbys than configured, or by
+// none. It then brings some standbys back, and crashes the primary at a random point.
 func (g *generator) degradeTheme() {
 	limit := g.o.Settings.Durability.Degrade
 	at := g.between(time.Second, 3*time.Second)
@@ -278,7 +278,7 @@ func (g *generator) opsTheme() {
 }
 
 // shadowTheme injects faults under another HA tool while the nodes observe, then lets the nodes
-// take over, and injects more.
+// take over, and injects more faults.
 func (g *generator) shadowTheme() {
 	at := g.between(500*time.Millisecond, 3*time.Second)
 	for range g.below(3) {

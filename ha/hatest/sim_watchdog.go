@@ -13,7 +13,7 @@ import (
 // device is a watchdog that a manager arms, feeds and disarms. It belongs to the machine, and keeps
 // counting when the manager dies.
 type device struct {
-	fires int64 // 0: not armed
+	fires int64 // when the device fires; 0 if it is not armed
 	span  int64
 	armed uint64 // counts armings and feedings
 }
@@ -48,7 +48,7 @@ func (m *member) driveWatchdog(a *ha.Action) {
 		c.after(took, func() { m.strike(how) })
 		return
 	}
-	m.later(took, func() { // not while it is frozen, because the manager performs the call itself
+	m.later(took, func() { // deferred while the manager is frozen, because the manager makes the call itself
 		if c.now >= limit && a.Kind != ha.ActDisarm {
 			m.finish(a, failed(errors.New("the watchdog's deadline has passed")))
 			return

@@ -46,7 +46,7 @@ type route struct {
 	serve   endpoint
 	orders  bool // requires a client that may start operations
 	waits   bool // blocks until an operation finishes
-	changes bool // has side effects, so the query may contain only params
+	changes bool // the route has side effects, so only the query parameters in params are allowed
 	params  []string
 }
 

@@ -35,7 +35,7 @@ type Config struct {
 	Witness bool `json:"witness,omitempty" yaml:"witness,omitempty"`
 
 	// Store is the etcd that holds the cluster's state: embedded in the members, or external.
-	// Default: an embedded store of this member alone, on loopback.
+	// Default: a single-node embedded store that listens on loopback.
 	Store Store `json:"store,omitzero" yaml:"store,omitempty"`
 	// Replication configures the connections between the members' servers.
 	Replication Replication `json:"replication,omitzero" yaml:"replication,omitempty"`
@@ -78,15 +78,15 @@ type Config struct {
 	// Shorten it for short-lived certificates that are renewed automatically. Default 14 days.
 	CertificateWarning ha.Duration `json:"certificateWarning,omitempty" yaml:"certificateWarning,omitempty"`
 
-	// Guard runs this program again as the guard process. Get it from [guard.Helper] at the start
-	// of main. Without it there is no guard.
+	// Guard starts a second instance of this program as the guard process. Get it from [guard.Helper]
+	// at the start of main. Without it there is no guard.
 	Guard guard.Command `json:"-" yaml:"-"`
-	// StoreLauncher starts the node of the embedded store; embedded.Helper returns it. Without
-	// it only an external etcd can be used, and the program does not link etcd's server.
+	// StoreLauncher starts the node of the embedded store. Get one from embedded.Helper. If it is nil,
+	// only an external etcd can be used, and the program does not link etcd's server.
 	StoreLauncher control.Launcher `json:"-" yaml:"-"`
 	// OpenGauss modifies the configuration of the openGauss engine before the engine is created.
-	// Use it for options that have no key in the file, such as the release that a vendor's build is
-	// treated as. It may be nil.
+	// Use it for options that have no key in the file, for example to state which openGauss release a
+	// vendor's build corresponds to. It may be nil.
 	OpenGauss func(*opengauss.Config) `json:"-" yaml:"-"`
 	// SharedStorage modifies the engine's configuration for a member on shared storage. It is called
 	// after the OpenGauss function.
@@ -245,8 +245,8 @@ type Server struct {
 	// Copy is the program that creates the data directory of a new member instead of pg_basebackup,
 	// such as [pgbackrest, restore]. It runs as the server's user. WAL newer than the backup is
 	// streamed from the primary or fetched by restore_command. If the program fails, pg_basebackup
-	// is used. A member with this key does not create a new database; see setup.create. PostgreSQL
-	// only. It times out after 24 h by default.
+	// is used. A member that has this setting does not create a new database; see setup.create.
+	// PostgreSQL only. The program times out after 24 h by default.
 	Copy Program `json:"copy,omitzero" yaml:"copy,omitempty"`
 	// SavedWAL configures how a member saves WAL that a rewind or a new copy of the database would
 	// discard.
@@ -255,9 +255,9 @@ type Server struct {
 	KeepStandby bool `json:"keepStandby,omitempty" yaml:"keepStandby,omitempty"`
 	// WriteProbe is the action to take when a small test write, made every 5 s, keeps failing. The
 	// probe detects a full or hung disk, which read-only checks miss. If set to "handOver", a primary
-	// that cannot write for 10 s hands over, provided that another member can take its place. If set
-	// to "tell", the failure is only reported. A member that cannot write is not promoted. The probe
-	// does not apply to DCF or shared storage. Default handOver.
+	// that cannot write for 10 s switches over, provided that another member can take its place. If
+	// set to "tell", the failure is only reported. A member that cannot write is not promoted. The
+	// probe does not apply to DCF or shared storage. Default handOver.
 	WriteProbe WriteProbe `json:"writeProbe,omitzero" yaml:"writeProbe,omitempty"`
 }
 
@@ -269,12 +269,13 @@ type Storage struct {
 	// PlainFiles states that the volumes are plain files, which cannot fence a host. Default false.
 	PlainFiles bool `json:"plainFiles,omitempty" yaml:"plainFiles,omitempty"`
 	// Fence is a program that powers off another member's host when the storage cannot fence it. It
-	// must exit with 0 only if that host is off. It times out after 10 s by default, and at the
-	// latest after settings.switchoverLimit.
+	// must exit with 0 only if that host is off. Its timeout is 10 s by default, and is capped at
+	// settings.switchoverLimit.
 	Fence Program `json:"fence,omitzero" yaml:"fence,omitempty"`
 }
 
-// SavedWAL says where a member saves the WAL that a new primary lacks, and how much of it.
+// SavedWAL configures the saving of WAL that this member has but a new primary lacks: where it is
+// stored, and how much is kept.
 type SavedWAL struct {
 	// Dir is the directory for saved WAL, outside dataDir. Default: saved-wal in server.runDir.
 	Dir string `json:"dir,omitempty" yaml:"dir,omitempty"`
@@ -288,7 +289,7 @@ type SavedWAL struct {
 // existing database.
 type Setup struct {
 	// Create lets a member with server.copy create an empty database when the cluster has none.
-	// Without it such a member waits for the data, because a backup may exist. Default false.
+	// Otherwise, such a member waits for the data, because a backup may exist. Default false.
 	Create bool `json:"create,omitempty" yaml:"create,omitempty"`
 	// InitOptions are additional options for initdb or gs_initdb, such as --locale=C.UTF-8.
 	InitOptions []string `json:"initOptions,omitempty" yaml:"initOptions,omitempty"`
@@ -365,7 +366,8 @@ type Watchdog struct {
 	Device string `json:"device,omitempty" yaml:"device,omitempty"`
 }
 
-// HTTP configures the server for health checks, metrics and the API, and its clients.
+// HTTP configures the server for health checks, metrics and the API. It also lists the clients that
+// may use that server.
 type HTTP struct {
 	// Listen is the host:port to listen on, or "off" to disable HTTP. Default :8008.
 	Listen string `json:"listen,omitempty" yaml:"listen,omitempty"`

@@ -101,8 +101,8 @@ func (*sharedEngine) SetAccess(_ context.Context, rules []string) error {
 }
 
 // serveAgent answers dssserver and gaussdb in place of CM's agent. Both need the agent for their
-// whole lifetime, so it must run before the node starts them. serveAgent fails while CM or another
-// manager serves the socket.
+// whole lifetime, so the agent must run before the node starts them. serveAgent fails while CM or
+// another manager serves the socket.
 func (m *Member) serveAgent(store dcs.Store) error {
 	e, ok := m.engine.(*sharedEngine)
 	if !ok {

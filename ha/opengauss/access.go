@@ -86,8 +86,8 @@ func (e *Engine) recordAccess() error {
 }
 
 // SetAccess replaces all of [Config].Access while the server is running. New sessions use the rules
-// a moment later. After an error nothing has changed. A stopped server gets the rules when it
-// starts.
+// a moment later. If SetAccess returns an error, the old rules remain in effect. A stopped server
+// gets the rules when it starts.
 //
 // The rules apply only to this Engine. A restarted program must pass them in its Config.
 func (e *Engine) SetAccess(ctx context.Context, rules []string) error {

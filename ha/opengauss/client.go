@@ -280,7 +280,7 @@ func (c *Client) Position(ctx context.Context) (Position, error) {
 	return readPosition(row)
 }
 
-// readPosition reads received, term and lsn.
+// readPosition parses the columns "received", "term" and "lsn" of a row.
 func readPosition(row Row) (p Position, err error) {
 	if text := row.Field("received"); text != "" {
 		if p.Received, err = ha.ParseLSN(text); err != nil {

@@ -19,7 +19,7 @@ import (
 // Group is one member's view of its DCF group: the leader, the nodes and the log position.
 type Group struct {
 	Member ha.MemberID
-	State  HAState // Role is the database role that resulted from the election
+	State  HAState // the server's state; State.Role is the database role after the election
 	Paxos  Paxos
 	Leader ha.MemberID // "" if unknown, or if its address is not in Config.Peers
 }
@@ -41,7 +41,7 @@ var (
 	_ ha.GroupChanger = (*Engine)(nil)
 )
 
-// Elected reports whether this member was elected and the database has assumed the role, so that it
+// Elected reports whether this member was elected leader and its server has become the primary and
 // accepts writes. There is a short delay between the election and the role change.
 func (g Group) Elected() bool {
 	return g.State.Role == ha.RolePrimary && g.Paxos.Info != nil && g.Paxos.Info.Role == dcf.RoleLeader
@@ -93,9 +93,9 @@ func (e *Engine) leader(info dcf.StreamInfo) ha.MemberID {
 
 // SetRunMode sets how this member elects a leader. In minority mode, the given number of votes is
 // enough. In normal mode, a majority is required and votes must be 0. It returns when the library
-// has accepted the mode. The database has no safeguard: two members in minority mode are two
-// primaries. The caller must hold the cluster's grant and know that all other members are fenced.
-// See [Tool.SetRunMode].
+// has accepted the mode. The database has no safeguard: if two members are put in minority mode,
+// both become primary. The caller must hold the cluster's grant and know that all other members are
+// fenced. See [Tool.SetRunMode].
 func (e *Engine) SetRunMode(ctx context.Context, mode ha.RunMode, votes int) error {
 	if !e.cfg.DCF {
 		return e.failed("set run mode", errNoDCF)

@@ -10,9 +10,10 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// The server's "global stats" thread notices a shutdown request only while it sleeps, not while it
-// reads statistics just before (globalstats.cpp: GlobalStatsTrackerMain). A clean shutdown waits
-// for that thread, so its sleep is set to the minimum instead of the default of 20 s.
+// The server's "global stats" thread notices a shutdown request only while it sleeps. It misses a
+// request that arrives just before the sleep, while it is reading statistics (globalstats.cpp:
+// GlobalStatsTrackerMain). A clean shutdown waits for that thread, so its sleep is set to the
+// minimum instead of the default of 20 s.
 const (
 	napParam = "ustore_attr"
 	napKey   = "ustats_tracker_naptime"
@@ -34,8 +35,8 @@ func withShortNap(value string) string {
 	return value + napSep + shortNap
 }
 
-// shortenNap writes the short sleep for the next start, which is the only time that the thread
-// reads it. The rest of the value is preserved.
+// shortenNap configures the minimum sleep time for the "global stats" thread. The thread reads the
+// setting only at startup. Other parts of the setting's value are preserved.
 func (e *Engine) shortenNap(ctx context.Context) error {
 	if !e.knows(napParam) {
 		return nil

@@ -63,7 +63,7 @@ func (e *Engine) pendingRestart(ctx context.Context, pid int) ([]string, error) 
 		return k.names, k.err
 	}
 	main := e.path(confFile)
-	files := map[string]os.FileInfo{main: fileInfo(main)} // before the file is read
+	files := map[string]os.FileInfo{main: fileInfo(main)} // stat the file before reading it
 	c, broken := conf.Load(main)
 	if c == nil {
 		return nil, broken
@@ -148,8 +148,8 @@ func paramOf(row Row) conf.Param {
 	return p
 }
 
-// samePath reports whether two values are equal apart from letter case, which enums ignore, or
-// apart from the server's normalization of paths.
+// samePath reports whether two values are equal when letter case and path normalization are
+// ignored. The server ignores case in enums and normalizes paths.
 func samePath(a, b string) bool {
 	if strings.HasPrefix(a, "/") && strings.HasPrefix(b, "/") {
 		return path.Clean(a) == path.Clean(b)

@@ -88,14 +88,16 @@ func (e *Engine) promote(ctx context.Context, spec ha.PromoteSpec) error {
 	return nil
 }
 
-// promotionMarker exists in the run directory from a failed promotion until the next start. In that
-// time the server may remember the term, or still carry out the promotion.
+// promotionMarker is a file that stays in the run directory from a failed promotion until the next
+// server start. While it exists, the server may remember the term, or still carry out the
+// promotion.
 const promotionMarker = "promotion"
 
-// quieten stops a standby that is about to be promoted from starting more receivers. A promotion
-// waits for a running receiver to exit, and a receiver that is rejected immediately, as with a dead
-// upstream, can wait 20 s for its own writer (walreceiverfuncs.cpp: KillWalRcvWriter). This is only
-// an optimization; the promotion itself decides what is replayed and whether it may proceed.
+// quieten prevents a standby from starting new WAL receivers just before its promotion. A promotion
+// waits for any running receiver to exit. If the receiver's connection is rejected immediately, for
+// example because the upstream is dead, the receiver can spend 20 s waiting for its writer thread
+// (walreceiverfuncs.cpp: KillWalRcvWriter). This is only an optimization; the promotion itself
+// decides what is replayed and whether it may proceed.
 func (e *Engine) quieten(ctx context.Context) {
 	const limit = time.Second
 	ctx, cancel := context.WithTimeout(ctx, limit)
@@ -127,8 +129,8 @@ func (e *Engine) running(ctx context.Context) (HAState, error) {
 	return s, uncertain(err)
 }
 
-// reconfigure writes the settings of a duty, reloads the server, and waits until it has applied
-// them. The signal is repeated, because a server that finds the file locked ignores it.
+// reconfigure writes the settings for the given role, reloads the server, and waits until it has
+// applied them. The signal is repeated, because a server that finds the file locked ignores it.
 func (e *Engine) reconfigure(ctx context.Context, d duty) error {
 	want, err := e.settings(d)
 	if err != nil {
@@ -147,8 +149,8 @@ func (e *Engine) reconfigure(ctx context.Context, d duty) error {
 	return e.reload(ctx, changed, slices.Sorted(maps.Keys(changed)))
 }
 
-// reload reloads the server's configuration until the parameters have their values. Parameters that
-// need a restart are skipped.
+// reload reloads the server's configuration until the parameters have the wanted values. Parameters
+// that need a restart are skipped.
 func (e *Engine) reload(ctx context.Context, want map[string]string, names []string) error {
 	const again = 500 * time.Millisecond
 	var asked time.Time

@@ -24,10 +24,10 @@ import (
 // channel is configured.
 //
 // Data that belongs to a database other than the upstream's is never replaced (ErrForeignData),
-// unless Init created it and it was never written to. The servers' verdict identifies the database,
-// so the member tries to follow even before a requested copy. If no server can start on the data,
-// it is overwritten provided that a copy is requested and an earlier check showed it to be the same
-// database as an upstream's.
+// unless Init created it and it was never written to. An attempt to follow shows whether both
+// servers have the same database, so the member makes one even if a copy was requested. Data on
+// which no server can start is overwritten only if a copy was requested and an earlier check showed
+// that the data belongs to the same database as an upstream.
 func (e *Engine) Rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	return e.do(ctx, "rejoin", func(ctx context.Context) error { return e.rejoin(ctx, spec) })
 }
@@ -80,10 +80,10 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 }
 
 // rejoinGroup brings a member of a DCF group back. The library itself updates the WAL and removes
-// entries that no majority had, so without a copy the server is simply started. Before a copy the
-// server is not started, because a node with its own log has a vote. The caller must have checked
-// the database's identity (ha never requests a copy over another database's data,
-// docs/safeguards.md#whose-data-it-is).
+// entries that no majority had, so without a copy the server is simply started. If a copy is
+// requested, the server is not started first, because it could vote in elections with its old log.
+// The caller must have checked the database's identity (ha never requests a copy over another
+// database's data, docs/safeguards.md#whose-data-it-is).
 func (e *Engine) rejoinGroup(ctx context.Context, spec ha.RejoinSpec) error {
 	if spec.Copy {
 		return e.copy(ctx, spec, errors.New("a copy was requested"))
@@ -216,7 +216,7 @@ func (e *Engine) tryFollow(ctx context.Context, up ha.Upstream) (HAState, fittin
 
 // followRunning makes a running standby follow the upstream. A server that has another role or does
 // not respond is stopped, which affects its data like a crash. A server that needs a build is also
-// stopped, because that verdict may concern another upstream.
+// stopped, because it may have reached that conclusion with a different upstream.
 func (e *Engine) followRunning(ctx context.Context, up ha.Upstream) (done bool, err error) {
 	const patience = 2 * time.Second
 	asked, cancel := context.WithTimeout(ctx, patience)

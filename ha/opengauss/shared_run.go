@@ -22,9 +22,9 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// Start registers this host at the storage, starts dssserver, waits until it is open, and then
-// starts gaussdb. It returns when both are running, although the database may still be waiting for
-// its first reform. Running servers are left alone.
+// Start registers this host with the storage, starts dssserver, waits until dssserver reports the
+// status open, and then starts gaussdb. It returns when both are running, although the database may
+// still be waiting for its first reform. Running servers are left alone.
 func (e *SharedEngine) Start(ctx context.Context, _ ha.StartSpec) error {
 	return e.db.do(ctx, "start", func(ctx context.Context) error { return e.start(ctx, false) })
 }
@@ -160,8 +160,8 @@ func (e *SharedEngine) startDatabase(ctx context.Context, mode runMode) error {
 	})
 }
 
-// environment returns the servers' environment, which locates dssserver, the agent and log of CM's
-// library, and the socket.
+// environment returns the servers' environment. It tells them where to find dssserver, the socket,
+// and the agent and log that CM's library uses.
 func (e *SharedEngine) environment() []string {
 	env := append(e.db.in.environment(), "DSS_HOME="+e.cfg.DSS.Home, "GAUSSLOG="+e.db.runPath("log"), "PGHOST="+e.db.cfg.RunDir)
 	return append(env, e.cfg.DSS.Env...)

@@ -65,7 +65,8 @@ func (s Slot) Row() Row { return rowOf(slotColumns(), &s, s.Extra) }
 
 // ReadSlot reads a row of pg_replication_slots or pg_get_replication_slots().
 func ReadSlot(row Row) (s Slot, err error) {
-	// The function has no database name, and releases before 3.1.0 have no confirmed_flush.
+	// pg_get_replication_slots() does not return the database name, and releases before 3.1.0 have no
+	// confirmed_flush.
 	row = slices.Clone(row)
 	for _, name := range []string{"database", "confirmed_flush"} {
 		if !slices.ContainsFunc(row, func(f Field) bool { return f.Name == name }) {
@@ -98,10 +99,10 @@ func readAll[T any](ctx context.Context, c *Client, sql string, read func(Row) (
 	return found, nil
 }
 
-// DropSlot removes a slot, so that the WAL that it retained can be removed. It rejects a slot that
-// is in use; the server itself makes that check only for logical slots, and drops a standby's slot
-// with a warning (slot.cpp: ReplicationSlotAcquire). A returning standby gets a new slot, but needs
-// a copy if the WAL that it requires is gone.
+// DropSlot removes a slot and so releases the WAL that the slot retained. It refuses to drop a slot
+// that is in use. The server makes that check only for logical slots, and would drop an active
+// standby's slot with just a warning (slot.cpp: ReplicationSlotAcquire). A returning standby gets a
+// new slot, but needs a copy if the WAL that it requires is gone.
 func (c *Client) DropSlot(ctx context.Context, name string) error {
 	// The names that the server accepts (slot.cpp: ReplicationSlotValidateName).
 	if name == "" || len(name) > 63 || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789_?.-") != "" {

@@ -11,15 +11,16 @@ import (
 	"go.uber.org/zap"
 )
 
-// looseMarker exists in the run directory while statements that started without a synchronous set
-// may still be running.
+// looseMarker is a file that exists in the run directory while statements that started without a
+// synchronous set may still be running.
 const looseMarker = "loose"
 
 // activityQuery lists the sessions. The server's own threads have no client port.
 const activityQuery = "SELECT pid, sessionid, application_name, client_port, state, query_start FROM pg_stat_activity"
 
-// awaitStatements waits for all client statements that started before every session was signaled to
-// reload the configuration.
+// awaitStatements waits until the client statements that predate a configuration reload have
+// finished. These are the statements that started before the reload signal had reached all
+// sessions.
 func (e *Engine) awaitStatements(ctx context.Context) error {
 	// The postmaster signals the sessions one by one, and accepts new connections only afterwards.
 	// Statements that start after this connection therefore use the new configuration.

@@ -29,8 +29,8 @@ type script struct {
 	runs    []string
 }
 
-// answer describes one run: the text that its command line must contain, and the sample that it
-// prints.
+// answer describes one scripted program run: the text expected in the command line, and the sample
+// output to print.
 type answer struct {
 	holds string
 	file  string // path within testdata

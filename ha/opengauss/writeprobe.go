@@ -38,10 +38,11 @@ type WriteProbeConfig struct {
 //
 // On a primary it calls gs_write_term_log(), as CM does. That function writes and flushes one WAL
 // record with the term (slotfuncs.cpp: write_term_log), and touches no table. The session uses
-// synchronous_commit = local, so it does not wait for standbys. A primary without its quorum, whose
-// clients are blocked, therefore counts as healthy: it is configured to wait, and another primary
-// would do no better. Release 2.1 lacks the function, so its WAL is not checked. On every server
-// the probe also makes a query spill half a megabyte to a temporary file on the data disk.
+// synchronous_commit = local, so it does not wait for standbys. A primary therefore counts as
+// healthy even while missing standbys block its clients' commits. That wait is intended, and any
+// other primary would have to wait too. Release 2.1 lacks the function, so its WAL is not checked.
+// On every server the probe also makes a query spill half a megabyte to a temporary file on the
+// data disk.
 //
 // The verdict is suspect if a check takes Slow or longer, or if the server has reached its
 // connection limit. It is dead if the server reports that it cannot write (SQLSTATE classes 53, 58

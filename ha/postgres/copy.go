@@ -42,7 +42,7 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 		return err
 	}
 	if !pgdata.MayClear(e.cfg.DataDir) {
-		return engine.ClearMount(e.cfg.DataDir) // its error explains the cause
+		return engine.ClearMount(e.cfg.DataDir) // ClearMount's error explains the cause
 	}
 	spaces, err := e.reserveTablespaces(ctx, up)
 	if err != nil {
@@ -117,7 +117,8 @@ func noSpace(err error) bool {
 }
 
 // checkCopyCapacity checks, before the old data is removed, that the upstream has the two free WAL
-// senders and the free slot that pg_basebackup needs. This member has already released its own.
+// senders and the free slot that pg_basebackup needs. This member has already released its own
+// sender and slot.
 func (pc *peerClient) checkCopyCapacity(ctx context.Context, up ha.Upstream) error {
 	const timeout, every = 3 * time.Second, 250 * time.Millisecond // time for the upstream to notice that the senders and slot were released
 	began := time.Now()

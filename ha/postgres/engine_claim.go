@@ -45,11 +45,11 @@ func (e *Engine) SavedRecords(ctx context.Context) (string, error) {
 	return text, e.failed("read saved records", err)
 }
 
-// Notify returns a channel that is signaled whenever the postmaster exits or appears after Notify
-// returns. An exit is detected immediately if the kernel has pidfds (Linux 5.3) and within 50 ms
-// otherwise. A server started by another program is detected within 250 ms. With pidfds, the
-// channel is also signaled when the WAL receiver exits, or has received nothing for the standby's
-// timeout (ha.Observation.Watched and Alarm).
+// Notify returns a channel that is signaled on every subsequent start or exit of the postmaster. An
+// exit is detected immediately if the kernel has pidfds (Linux 5.3) and within 50 ms otherwise. A
+// server started by another program is detected within 250 ms. With pidfds, the channel is also
+// signaled when the WAL receiver exits, or has received nothing for the standby's timeout
+// (ha.Observation.Watched and Alarm).
 func (e *Engine) Notify(ctx context.Context) <-chan struct{} {
 	e.stream.Listen(ctx)
 	return postmaster.Watcher{PID: e.procs.postmaster, Ended: e.procs.reap, Also: e.stream.Ends(), Workers: &e.tasks.workers}.Notify(ctx, e.tasks.ctx)

@@ -113,7 +113,8 @@ func TestParametersChangeUnderWrites(t *testing.T) {
 	if now, err := m.pid(); err != nil || now != pid || w.failed != nil || w.count == 0 || w.pause > 3*time.Second {
 		t.Errorf("server %d, was %d: %v; %d writes, longest pause %v, %v", now, pid, err, w.count, w.pause, w.failed)
 	}
-	// A restart applies the rest, and the engine's next rewrite of the file keeps all of them.
+	// A restart applies the remaining parameters. All parameters must survive when the engine next
+	// rewrites the file.
 	m.restart(ctx, t)
 	must(t, m.engine.SetSync(ctx, set))
 	if got := m.ask(ctx, t, "SELECT current_setting('max_connections') || ' ' || current_setting('work_mem')"); got != "30 7MB" {
@@ -172,7 +173,8 @@ func TestParametersPreserveTheRoleSettings(t *testing.T) {
 	}
 }
 
-// TestParametersOfAnotherManagersServer verifies that the engine leaves such parameters unchanged.
+// TestParametersOfAnotherManagersServer verifies that the engine does not change the parameters of
+// a server that another manager controls.
 func TestParametersOfAnotherManagersServer(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

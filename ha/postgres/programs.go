@@ -159,11 +159,11 @@ func (p *programs) runControlData(ctx context.Context) (pgdata.Control, error) {
 	if err != nil {
 		return pgdata.Control{}, err
 	}
-	return pgdata.ParseControl(string(out.Stderr) + string(out.Stdout)) // the stream for warnings depends on the version
+	return pgdata.ParseControl(string(out.Stderr) + string(out.Stdout)) // warnings go to stdout or stderr, depending on the version
 }
 
 // explainControlError returns the real cause when pg_controldata fails on data of another major
-// version, whose control file it reports as damaged.
+// version. In that case, pg_controldata wrongly reports a damaged control file.
 func (p *programs) explainControlError(err error) error {
 	if major := p.dataMajor(); major != p.bin().Major {
 		return p.versionError("the data", major)

@@ -211,7 +211,7 @@ func TestOnlyMembersConfirm(t *testing.T) {
 	}
 	end()
 
-	// The clone has the member's role, password and slot. It only takes another route.
+	// The clone has the member's role, password and slot. Only its network path differs.
 	within(t, limit, "the end of all senders", func() bool { return primary.ask(ctx, t, "SELECT count(*)::text FROM pg_stat_replication") == "0" })
 	_, port, err := net.SplitHostPort(primary.way.address)
 	must(t, err)

@@ -37,7 +37,7 @@ func TestLateReceiverDeposesNoPrimary(t *testing.T) {
 }
 
 // TestRefusedPartialSegmentDoesNotBlockTheArchive covers the case in which an earlier promotion in
-// the same segment has archived a different file of that name.
+// the same segment has archived a partial segment with the same name but different content.
 func TestRefusedPartialSegmentDoesNotBlockTheArchive(t *testing.T) {
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)

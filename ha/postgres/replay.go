@@ -235,7 +235,7 @@ func (e *Engine) checkRewoundWAL(ctx context.Context, up ha.Upstream, log pgdata
 	}
 	size := ha.LSN(c.SegSize)
 	for at := begin.LSN - begin.LSN%size; at <= log.LSN; at += size {
-		last := at + size - 1 // a segment with a timeline switch is needed from the newest timeline
+		last := at + size - 1 // a segment that contains a timeline switch must come from the newest timeline
 		if _, err := os.Stat(e.dir.Path("pg_wal/" + c.WALName(log.TimelineAt(last), at))); errors.Is(err, fs.ErrNotExist) {
 			return e.checkWALAvailable(ctx, up, log, pgdata.Position{LSN: last}) // the rest is newer
 		}

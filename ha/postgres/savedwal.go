@@ -26,7 +26,8 @@ func (e *Engine) SavedWAL(context.Context) ([]ha.SavedWAL, error) {
 
 // saveWAL saves the WAL that the upstream lacks, and returns nil if the data may then be rewound or
 // replaced. The server must be stopped or detached. The measured argument is zero if the server
-// could not report the end of its WAL; only files are read, so damaged data is no obstacle.
+// could not report the end of its WAL. saveWAL only reads files, so it works even if the data is
+// damaged.
 func (e *Engine) saveWAL(ctx context.Context, spec ha.RejoinSpec, measured pgdata.Position) error {
 	// If a rejoin was interrupted, the WAL was already saved before that rejoin changed the data.
 	if begun, err := engine.Exists(e.dir.RunPath(pgdata.IncompleteMarker)); begun || err != nil || e.control.Unserved(ctx) {
@@ -36,7 +37,7 @@ func (e *Engine) saveWAL(ctx context.Context, spec ha.RejoinSpec, measured pgdat
 	if err != nil {
 		return err
 	}
-	c, _ := e.control.Read(ctx) // zero if it is damaged
+	c, _ := e.control.Read(ctx) // c is zero if the control file is damaged
 	tail := divergentTail(e.dir.Path("pg_wal"), measured, c, upstream)
 	return savedwal.New(e.cfg.SavedWAL, e.cfg.Member, e.cfg.RunDir, e.dir.Owner, e.log).Preserve(ctx, tail, spec.Reviewer)
 }

@@ -37,8 +37,8 @@ func (m *member) zeroWAL(t testing.TB, timeline uint32, at ha.LSN) {
 	must(t, errors.Join(err, f.Close()))
 }
 
-// blockReplay blocks a standby's replay with a reader, as a long report would, so that it confirms
-// WAL without applying it. A promotion terminates the reader.
+// blockReplay blocks a standby's replay with a read query, as a long-running report would. The
+// standby then confirms WAL without applying it. A promotion terminates the query.
 func (m *member) blockReplay(ctx context.Context, t testing.TB, primary *member) {
 	t.Helper()
 	primary.exec(ctx, t, "CREATE TABLE report ()")
@@ -49,23 +49,23 @@ func (m *member) blockReplay(ctx context.Context, t testing.TB, primary *member)
 	t.Cleanup(func() { reader.Close(context.Background()) })
 	_, err = reader.Exec(ctx, "BEGIN; SELECT FROM report")
 	must(t, err)
-	// Recovery reads ahead, and must not have reached what the test damages.
+	// Recovery reads ahead, so add filler WAL to keep it away from the part that the test damages.
 	primary.exec(ctx, t, "DROP TABLE report", "CREATE TABLE filler AS SELECT repeat('x', 1000) FROM generate_series(1, 700)")
 }
 
-// crashWith kills a server and stops its manager before it can restart the server.
+// crashWith kills a server and stops its manager before the manager can restart the server.
 func (m *member) crashWith(ctx context.Context, t testing.TB, node *ha.Node) {
 	t.Helper()
 	must(t, m.Freeze())
 	expired, cancel := context.WithCancel(ctx)
 	cancel()
-	_ = node.Close(expired) // reports that it was cut short
+	_ = node.Close(expired) // returns an error because the shutdown was cut short
 	must(t, m.engine.Stop(ctx, ha.StopKill))
 }
 
 // TestStandbyWithDamagedWALIsNotPromoted covers the case in which the standby that would win the
-// election has confirmed WAL that it cannot replay. The other one takes over with all acknowledged
-// rows, without the former primary.
+// election has confirmed WAL that it cannot replay. The other standby must take over with all
+// acknowledged rows, even though the former primary stays down.
 func TestStandbyWithDamagedWALIsNotPromoted(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

@@ -110,9 +110,9 @@ func (s *site) reaches(there *site) {
 	}
 }
 
-// TestStandbyCluster: one cluster of real servers is the standby cluster of another, through the
-// loss of the main standby, a switchover within the source, and a planned switchover of the
-// clusters in both directions.
+// TestStandbyCluster runs a primary cluster and a standby cluster on real servers. It covers the
+// loss of the main standby, a switchover within the source cluster, and a planned switchover
+// between the clusters in both directions.
 func TestStandbyCluster(t *testing.T) {
 	a := newSite(t, "north", 2, nil)
 	a.start("m-1")

@@ -28,8 +28,9 @@ import (
 // Start starts the server in its own session, so that it outlives this process, or takes over a
 // server that is already running. It first cleans up after a killed postmaster.
 //
-// To start a standby's data as primary, Start runs it as a standby and then promotes it. Otherwise
-// the server would write WAL on a timeline that its old primary may have extended.
+// When asked to start a primary on a standby's data directory, Start first runs the server as a
+// standby and then promotes it. Otherwise the server would write WAL on a timeline that its old
+// primary may have extended.
 func (e *Engine) Start(ctx context.Context, spec ha.StartSpec) error {
 	return e.do(ctx, "start", func(ctx context.Context) error { return e.start(ctx, spec) })
 }
@@ -119,8 +120,8 @@ func (e *Engine) takeOver(ctx context.Context, spec ha.StartSpec) error {
 	return e.follow(ctx, spec.Upstream)
 }
 
-// mayFollow returns ErrNeedsRejoin if the data is known to contain WAL that the upstream lacks. An
-// unresponsive upstream proves nothing.
+// mayFollow returns ErrNeedsRejoin if the data is known to contain WAL that the upstream lacks. If
+// the upstream does not respond, the data is not assumed to have diverged.
 func (e *Engine) mayFollow(ctx context.Context, left ha.Role, up ha.Upstream) error {
 	if up.Address == "" {
 		return nil
@@ -293,8 +294,8 @@ func (e *Engine) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.Star
 	return nil
 }
 
-// recoveryGrace is how long Start waits for a standby to accept connections. After that time, it is
-// enough that recovery is in progress.
+// recoveryGrace is how long Start waits for a standby to accept connections. After that time, Start
+// succeeds as long as recovery is in progress.
 const recoveryGrace = time.Second
 
 // awaitUp waits until the child's pid file shows that it is ready.
@@ -379,8 +380,8 @@ func transient(err error) bool {
 }
 
 // portFree checks that the port is free before the server tries to bind it. Host names that do not
-// resolve are left to the server. It waits briefly, because a killed server disappears slightly
-// before the kernel closes its sockets.
+// resolve are left to the server. If the port is in use, portFree waits briefly, because a killed
+// server disappears slightly before the kernel closes its sockets.
 func (e *Engine) portFree(ctx context.Context) error {
 	const timeout = 250 * time.Millisecond
 	began := time.Now()
@@ -409,9 +410,9 @@ func (e *Engine) portTaken(ctx context.Context) (bool, error) {
 	return false, nil
 }
 
-// markInUseBeforeStart removes pgdata.UnservedMarker before any start, except for unchanged data
-// that starts as a standby without an upstream. Data that another program has run as a primary must
-// not look unchanged again after recovery.
+// markInUseBeforeStart removes pgdata.UnservedMarker before the server starts. The marker is kept
+// only if unchanged data starts as a standby without an upstream. Otherwise, data that another
+// program has run as a primary could look unchanged again after recovery.
 func (e *Engine) markInUseBeforeStart(ctx context.Context, d pgconf.RoleSettings, mode ha.StartMode) error {
 	if _, err := os.Lstat(e.dir.RunPath(pgdata.UnservedMarker)); errors.Is(err, fs.ErrNotExist) {
 		return nil

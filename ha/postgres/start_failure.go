@@ -24,8 +24,8 @@ var readControlFile = regexp.MustCompile(`database system (was|shutdown was) |PA
 // internalPath matches paths in the data directory that administrators do not edit.
 var internalPath = regexp.MustCompile(`"(\./)?(base|global|pg_(commit_ts|dynshmem|logical|multixact|notify|replslot|serial|snapshots|stat|stat_tmp|subtrans|tblspc|twophase|wal|xact))["/]`) // read-only
 
-// machineFaults lists operating system errors that a copy cannot fix, and the server's hint for a
-// missing tablespace directory.
+// machineFaults lists messages about problems that a new copy of the data cannot fix. They are
+// operating system errors, plus the server's hint about a missing tablespace directory.
 var machineFaults = [...]string{ // read-only
 	"No space left on device", "Disk quota exceeded", "Read-only file system", "Cannot allocate memory",
 	"Too many open files", "Resource temporarily unavailable", "Permission denied", "Operation not permitted",
@@ -61,7 +61,7 @@ func copyMayHelp(err error) bool {
 	return true
 }
 
-// explainExit adds the reason that the server logged for its exit to an error.
+// explainExit extends err with the exit reason found in the server's log.
 func (e *Engine) explainExit(err error, begin int64) error {
 	if !errors.Is(err, errExited) {
 		return err

@@ -29,9 +29,10 @@ func (s *site) superseded(by *site) {
 	}
 }
 
-// TestSupersededCluster: the second site is promoted while the first has no power. The first
-// returns, detects this, and keeps its data until it is told to follow. The first site is then
-// promoted by force while the second is running. The second site's primary detects that and stops.
+// TestSupersededCluster promotes the second site while the first has no power. When the first site
+// returns, it detects the promotion and keeps its data until it is told to follow. The test then
+// promotes the first site by force while the second is running. The second site's primary must
+// detect this promotion and stop.
 func TestSupersededCluster(t *testing.T) {
 	a := newSite(t, "north", 2, nil)
 	a.start("m-1")
@@ -43,7 +44,7 @@ func TestSupersededCluster(t *testing.T) {
 	b.start("m-2")
 	b.follows("")
 	partner := b.asSource()
-	known := partner // the record lacks the server that will be promoted, but its standby points to it
+	known := partner // the recorded addresses omit the server that will be promoted; it is found through its standby
 	known.Addresses = slices.DeleteFunc(slices.Clone(partner.Addresses), func(at string) bool { return at == b.members[b.status().Source.Main].Upstream().Address })
 	must(t, a.admin.SetPartner(a.ctx, ha.PartnerSpec{Partner: &known, Reason: "two sites"}))
 	a.until("a partner that was seen", func() bool {

@@ -96,7 +96,7 @@ func copyElsewhere(t *testing.T, part []string) {
 	}
 }
 
-// fakeRelease creates programs of another major version, first in $PATH.
+// fakeRelease creates programs of another major version and puts their directory first in $PATH.
 func fakeRelease(t *testing.T, version string) string {
 	t.Helper()
 	dir := tempDir(t)
@@ -107,8 +107,8 @@ func fakeRelease(t *testing.T, version string) string {
 	return dir
 }
 
-// TestBinariesMatchTheDataVersion verifies that the data selects the programs if several versions
-// are installed.
+// TestBinariesMatchTheDataVersion verifies that the engine chooses the binaries that match the data
+// directory's version if several versions are installed.
 func TestBinariesMatchTheDataVersion(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

@@ -69,9 +69,9 @@ func (e *Engine) alignTimelines(ctx context.Context, up ha.Upstream) error {
 	return e.archive.AddHistory(ctx, c, cluster, history)
 }
 
-// followsWrongTimeline reports whether a running standby has the history file of a timeline above
-// its new upstream's, and no WAL of that timeline. Once the server has chosen such a timeline, only
-// a restart changes the choice.
+// followsWrongTimeline reports whether a running standby has a history file for a timeline that is
+// higher than its new upstream's, without having any WAL from that timeline. Once the server has
+// chosen such a timeline, only a restart changes the choice.
 func (e *Engine) followsWrongTimeline(ctx context.Context, up ha.Upstream) bool {
 	newer, err := e.dir.NewerHistories(0)
 	if err != nil || len(newer) == 0 {

@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// IsUnmanaged reports whether the data directory's configuration shows that no engine has ever run
-// its server. It returns false if that cannot be determined.
+// IsUnmanaged reports whether the data directory has never been managed by an Engine, judging by
+// its configuration files. It returns false if that cannot be determined.
 func (e *Engine) IsUnmanaged() bool {
 	main, err := os.ReadFile(e.dir.Path("postgresql.conf"))
 	if err != nil || pgconf.WithInclude(string(main)) == string(main) {

@@ -105,7 +105,7 @@ func TestWriteProbeOfAFrozenServer(t *testing.T) {
 	m.engine = m.newEngine()
 }
 
-// TestWriteProbeOfAFullDisk: an unwritable directory imitates a full disk. The server keeps
+// TestWriteProbeOfAFullDisk imitates a full disk with an unwritable directory. The server keeps
 // answering queries.
 func TestWriteProbeOfAFullDisk(t *testing.T) {
 	ctx, m := newPrimary(t)

@@ -24,8 +24,9 @@ const (
 	lingerTime = time.Second
 )
 
-// hold connects to a server for a client, and returns what the client has sent in the meantime.
-// It reads from the client so that one that disconnects does not count against the limit.
+// hold connects to a server on behalf of a client, and returns any data that the client sent while
+// waiting. It keeps reading from the client to detect a disconnect, so that clients that have left
+// do not count against the limit.
 func (p *Proxy) hold(ctx context.Context, client net.Conn, purpose route.Purpose) (server net.Conn, early []byte, err error) {
 	ctx, cancel := context.WithTimeout(ctx, p.cfg.Wait)
 	var reader sync.WaitGroup

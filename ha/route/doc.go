@@ -6,6 +6,7 @@
 // proxy in [github.com/gausskit/gausskit/ha/proxy]. Use it directly to integrate another driver.
 //
 // A [Router] keeps one HTTP request open to the manager of each member, which responds as soon as
-// its [Report] changes. The router follows the highest term, and closes the connections to a former
-// primary itself. It needs no access to the store, and connects only to configured addresses.
+// its [Report] changes. The router uses the primary with the highest term, and closes the
+// connections to a former primary itself. It needs no access to the store, and connects only to
+// configured addresses.
 package route

@@ -14,9 +14,10 @@ import (
 	"github.com/gausskit/gausskit/ha/wal"
 )
 
-// Thresholds are the limits of the analysis. A zero field means its default.
+// Thresholds are the limits above which [Analyze] reports a problem. A zero field means its
+// default.
 type Thresholds struct {
-	Lag             time.Duration // a replica's lag beyond its configured delay; default 10 s
+	Lag             time.Duration // tolerated replica lag, excluding any configured delay; default 10 s
 	LagBytes        wal.Bytes     // default 256 MiB
 	LagTransactions uint64        // default 10,000
 }
@@ -45,11 +46,11 @@ type rule struct {
 	check     func(*node) finding
 }
 
-// finding is the result of a check. Without evidence, the rule does not apply.
+// finding is the result of a check. A finding with no evidence means that the rule did not match.
 type finding struct {
 	evidence string
 	related  []*node
-	name     int // index in rule.names; past the end for none
+	name     int // index in rule.names; an index past the end means no name
 }
 
 func found(format string, args ...any) finding {
@@ -70,7 +71,7 @@ func (f finding) named(cases ...bool) finding {
 	return f
 }
 
-// rules returns the table, the most severe first.
+// rules returns the analysis rules, most severe first.
 var rules = sync.OnceValue(func() []rule {
 	table := slices.Concat(primaryRules(), replicaRules(), serverRules(), binlogRules())
 	slices.SortStableFunc(table, func(a, b rule) int { return b.severity.Rank() - a.severity.Rank() })

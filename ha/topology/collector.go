@@ -18,7 +18,7 @@ import (
 const (
 	DefaultTimeout  = 2 * time.Second
 	DefaultParallel = 256
-	// MaxMembers bounds the number of members that a collection adds to a cluster.
+	// MaxMembers bounds the number of members that one discovery run can add to a cluster.
 	MaxMembers = 10_000
 )
 
@@ -26,10 +26,10 @@ const (
 // fields must not change after the first call.
 type Collector struct {
 	Drivers []Driver
-	// Networks limits where the collector connects, and thus where credentials are sent, when it
-	// follows an address that a server reported. The addresses given to Discover are always
-	// allowed. An empty list allows the hosts of those addresses, loopback, and the private
-	// networks of RFC 1918 and RFC 4193.
+	// Networks restricts which server-reported addresses the collector connects to, and therefore
+	// where it sends credentials. The addresses given to Discover are always allowed. An empty list
+	// allows the hosts of those addresses, loopback, and the private networks of RFC 1918 and RFC
+	// 4193.
 	Networks []netip.Prefix
 	// Ports lists the ports to try on a replica's host when the upstream does not know the
 	// replica's port.
@@ -140,7 +140,7 @@ func each(n int, do func(i int)) {
 	wg.Wait()
 }
 
-// restrict returns a context in which [Dial] connects to address only if it is allowed.
+// restrict returns a context in which [Dial] connects to address only if that address is allowed.
 func (c *Collector) restrict(ctx context.Context, address string, seeds []string) context.Context {
 	onSeedHost := slices.ContainsFunc(seeds, func(seed string) bool { return hostOf(seed) == hostOf(address) })
 	if slices.Contains(seeds, address) || (onSeedHost && len(c.Networks) == 0) {
@@ -196,7 +196,7 @@ func (c *Collector) probe(ctx context.Context, address string, probe func(contex
 	return r
 }
 
-// canonical rewrites the addresses that a server reported.
+// canonical normalizes the addresses that a server reported.
 func canonical(m Member, address string) Member {
 	if m.Upstream != nil {
 		upstream := *m.Upstream
@@ -227,7 +227,7 @@ func (r result) ofCluster(kind Kind, systemID string) result {
 // updated returns the state of a member after a probe.
 func updated(old Member, r result) Member {
 	if r.err != nil {
-		// Time during which probes were merely denied or interrupted does not count as time down.
+		// Time during which probes were merely denied or interrupted does not count as downtime.
 		wasDown := old.Down()
 		old.Failure, old.Error = FailureOf(r.err), r.err.Error()
 		if old.FailedSince.IsZero() || old.Down() != wasDown {

@@ -89,7 +89,8 @@ func TestGTIDSetWrittenBy(t *testing.T) {
 	}
 }
 
-// TestGTIDSetAgreesWithBitSets maps 16 bits to each of four sources.
+// TestGTIDSetAgreesWithBitSets compares GTID sets with a bit set model that uses 16 bits for each
+// of four sources.
 func TestGTIDSetAgreesWithBitSets(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	set := func(mask uint64) topology.GTIDSet {

@@ -95,8 +95,8 @@ func (d Downstream) onHostOf(m *Member) bool {
 	})
 }
 
-// identifyDownstreams matches each server's list of replicas with its children, strongest evidence
-// first. Names alone are often not unique.
+// identifyDownstreams matches each server's list of replicas with the members that follow it,
+// trying the most reliable criteria first. Names alone are often not unique.
 func identifyDownstreams(members []*Member) {
 	children := map[string][]*Member{}
 	for _, m := range members {

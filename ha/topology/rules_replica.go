@@ -102,9 +102,9 @@ func (n *node) streamsTo(child *node) bool {
 	return false
 }
 
-// comparedWithMain returns where a member is relative to the primary. The collector reads the top
-// of a chain last, so only a position from another chain, or from a ring, can appear ahead merely
-// because it was read later.
+// comparedWithMain returns how a member's position compares with the primary's. The collector reads
+// the top of a replication chain last, so replicas in that chain cannot falsely appear to be ahead.
+// A member of another chain, or of a ring, can appear ahead just because it was read later.
 func (n *node) comparedWithMain(p Position) Order {
 	main := n.tree.main
 	if main == nil || n == main || !n.Up() || !main.Up() {
@@ -172,7 +172,7 @@ func replicaNotReceiving(n *node) finding {
 	if !n.linked() || n.Receiving() {
 		return finding{}
 	}
-	// Other rules name these causes.
+	// Skip the causes that other rules report.
 	parentDead := n.parent != nil && n.parent.Down() && !n.parent.extraPrimary() && n.parent.lostByChildren()
 	if parentDead || n.diverged() || n.purged() || n.NeedsRebuild != "" {
 		return finding{}

@@ -150,8 +150,8 @@ func TestArmFeedDisarm(t *testing.T) {
 }
 
 // TestFeedTooLate verifies that feeding after the deadline is refused, because the device could
-// then fire after the lease has expired. The clock decides, regardless of whether a timer has
-// fired.
+// then fire after the lease has expired. The refusal must depend on the current time, not on
+// whether a timer has fired.
 func TestFeedTooLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d, dev := newDog(t)

@@ -25,7 +25,7 @@ type Symbol struct {
 
 // SymbolError lists the functions that a library lacks.
 type SymbolError struct {
-	Library string   // the name that it was opened with
+	Library string   // the name that was used to open the library
 	Names   []string // the missing functions
 }
 

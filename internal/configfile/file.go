@@ -31,7 +31,7 @@ func ReadFile(path string, limit int64) ([]byte, error) {
 	}
 	done := make(chan result, 1)
 	deadline := time.Now().Add(readTimeout)
-	go func() { // it ends by the deadline, unless the kernel blocks it
+	go func() { // the goroutine exits by the deadline, unless it is stuck in a system call
 		text, err := readUntil(path, limit, deadline)
 		done <- result{text, err}
 	}()

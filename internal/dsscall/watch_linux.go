@@ -21,7 +21,7 @@ var errServer = errors.New("dsscall: helper: the server has closed the connectio
 // restarted server may have reassigned to other files, and a write that needs space blocks forever.
 type watch struct {
 	epoll  int
-	server string // name of its socket
+	server string // name of the server's socket
 	ended  chan struct{}
 }
 
@@ -50,7 +50,7 @@ func (w *watch) wait() {
 			return
 		}
 		if err != nil && err != syscall.EINTR {
-			return // calls still time out
+			return // without the watch, calls still fail by timing out
 		}
 	}
 }

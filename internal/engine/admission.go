@@ -47,8 +47,8 @@ func (l *login) failsFor(now time.Time, d time.Duration) bool {
 
 // Check returns why the server with this process ID admits no sessions, or nil if it admits them.
 // It never blocks: logins that are due are started through the run function. The try function logs
-// in once. Its "second" parameter is true only while the first login is failing, and it should then
-// use another database if there is one.
+// in once. Its "second" parameter is true only while the first login is failing, in which case try
+// should use another database if there is one.
 func (a *Admission) Check(now time.Time, server int, run func(func(context.Context)), try func(ctx context.Context, second bool) error) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -90,8 +90,9 @@ func (a *Admission) Check(now time.Time, server int, run func(func(context.Conte
 // function of [Admission.Check] returns it.
 var ErrUnreachable = errors.New("cannot connect to the server")
 
-// rejectsAllLogins reports whether a failed login shows that no client could log in. A full server,
-// a refused role and an error in the manager's own process do not show that.
+// rejectsAllLogins reports whether a failed login shows that no client could log in. It returns
+// false if the server has reached its connection limit, if it rejected only this role, or if the
+// error occurred in the manager's own process.
 func rejectsAllLogins(err error) bool {
 	const tooManyClients = "53300"
 	var answer *pgconn.PgError

@@ -11,7 +11,7 @@ import (
 )
 
 // Birth is the state of the control file just after a new database was created. It is kept in a
-// marker file for as long as the database cannot have been written to.
+// marker file until the database may have received writes.
 //
 // The marker alone does not make the data disposable; the control file must also be unchanged. A
 // server started as a primary, by any program, records "in production" before it accepts

@@ -11,8 +11,8 @@ import (
 )
 
 // Aged returns a copy of receivers that were observed some time ago, and adds the elapsed time to
-// the silence of each. If stale receivers were treated as current, a primary that has been voted out
-// would appear to keep its standbys forever (W3).
+// each receiver's period of silence. If stale receivers were treated as current, a primary that has
+// been voted out would appear to keep its standbys forever (W3).
 func Aged(receivers []ha.Receiver, by time.Duration) []ha.Receiver {
 	aged := slices.Clone(receivers)
 	for i := range aged {

@@ -14,7 +14,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// FsyncOff is the warning about a server with fsync off that takes part in synchronous replication.
+// FsyncOff is the warning for a server that takes part in synchronous replication while fsync is
+// off.
 const FsyncOff = "fsync is off: a power loss can destroy commits that this server has confirmed"
 
 // SyncGap tracks the period in which a primary acknowledged commits without its
@@ -27,7 +28,7 @@ type SyncGap struct {
 
 	cause       string // cause of the open gap; empty for none
 	from, until time.Time
-	end         ha.LSN // end of the WAL after the gap; 0 while it lasts
+	end         ha.LSN // end of the WAL when the gap ended; 0 while the gap lasts
 
 	summary string // summary of the last gap that was closed
 	closed  time.Time
@@ -40,7 +41,7 @@ const (
 	gapShown = 10 * time.Minute
 )
 
-// Suspect opens a gap at the next observation.
+// Suspect makes the next observation record a gap in synchronous replication, with the given cause.
 func (g *SyncGap) Suspect(cause string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

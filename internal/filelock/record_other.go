@@ -7,5 +7,5 @@ package filelock
 
 import "os"
 
-// TryRecord takes the same lock as Try. openGauss, which uses the other kind, runs only on Linux.
+// TryRecord takes the same lock as Try. openGauss, which uses record locks, runs only on Linux.
 func TryRecord(f *os.File) error { return Try(f) }

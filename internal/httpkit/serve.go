@@ -116,7 +116,7 @@ func (l *limited) give(host string) {
 	}
 }
 
-// counted is a connection that releases its place in the limits when it is closed.
+// counted is a connection that counts against the connection limits until it is closed.
 type counted struct {
 	net.Conn
 	end func()

@@ -106,7 +106,7 @@ func claimWord(f *os.File) (string, error) {
 	if word != "" {
 		return word, nil
 	}
-	_ = err // an empty file: end of file
+	_ = err // reading an empty file returns EOF, which is expected
 	word = rand.Text()
 	if _, err := f.WriteAt([]byte(word+"\n"), 0); err != nil {
 		return "", err

@@ -43,7 +43,7 @@ func Where(pid int, dir os.FileInfo, programs ...string) Place {
 	if here {
 		return Here
 	}
-	return Elsewhere // or it has exited in the meantime
+	return Elsewhere // the process runs elsewhere, or has exited in the meantime
 }
 
 func procPath(pid int, name string) string { return "/proc/" + strconv.Itoa(pid) + "/" + name }
@@ -94,11 +94,12 @@ func Alive(pid int) bool {
 	return err == nil && len(threads) > 1
 }
 
-// exists asks the kernel directly, because /proc may be restricted or not mounted.
+// exists reports whether a process exists. It asks the kernel directly, because /proc may be
+// restricted or not mounted.
 func exists(pid int) bool { return !errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) }
 
-// readStat returns the state of a process and the fields after it: the first is
-// its parent (proc(5), /proc/pid/stat, fields 3 and 4).
+// readStat returns the state of a process and the remaining fields of its stat file, starting with
+// the parent's PID (proc(5), /proc/pid/stat, fields 3 and 4).
 func readStat(pid int) (state byte, rest []string, err error) {
 	stat, err := os.ReadFile(procPath(pid, "stat"))
 	if err != nil {
@@ -167,7 +168,8 @@ func ProcessesIn(dir os.FileInfo, programs ...string) ([]int, error) {
 // pidfd_open has this number on all architectures; PIDFD_NONBLOCK is O_NONBLOCK.
 const sysPidfdOpen = 434
 
-// EndsAreTold reports whether the kernel notifies WaitGone of an exit, so that it need not poll.
+// EndsAreTold reports whether the kernel notifies WaitGone of an exit, so that WaitGone need not
+// poll.
 func EndsAreTold() bool {
 	fd, _, errno := syscall.Syscall(sysPidfdOpen, uintptr(os.Getpid()), syscall.O_NONBLOCK, 0)
 	if errno != 0 {
@@ -192,7 +194,7 @@ func WaitGone(ctx context.Context, pid int) error {
 }
 
 // WaitThreadGone returns nil once a thread of process pid has exited. Kernels before 6.9 provide no
-// notification, so there it polls five times a second.
+// notification, so on those kernels it polls five times a second.
 func WaitThreadGone(ctx context.Context, pid, tid int) error {
 	const pidfdThread = syscall.O_EXCL
 	return waitGone(ctx, tid, pidfdThread, 4*pollInterval, func() bool {
@@ -216,7 +218,7 @@ func waitGone(ctx context.Context, id int, flags uintptr, every time.Duration, a
 	if err != nil {
 		return pollGone(ctx, every, alive)
 	}
-	if f.SetReadDeadline(time.Time{}) != nil { // not in the poller
+	if f.SetReadDeadline(time.Time{}) != nil { // the runtime's poller does not support this descriptor
 		return pollGone(ctx, every, alive)
 	}
 	stop := context.AfterFunc(ctx, func() {

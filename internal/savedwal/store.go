@@ -25,11 +25,12 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// manifestName is the file in each set that describes it. It is written last.
+// manifestName is the name of the file that describes a saved set. It is written last.
 const manifestName = "saved-wal.json"
 
-// setName matches the directory of a set: member, time and ID. Nothing else is ever removed, so
-// the directory may be shared with other members and other files.
+// setName matches the directory name of a set, which consists of member, time and ID. Only matching
+// directories are ever removed, so the parent directory may be shared with other members and other
+// files.
 var setName = regexp.MustCompile(`^(.+)-\d{8}T\d{6}Z-[0-9a-f]{8}$`) // read-only
 
 // Store holds the saved WAL of one member.

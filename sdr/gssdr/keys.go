@@ -49,7 +49,7 @@ const (
 // Keys holds the two key files that encrypt a [Login] in the database. Both clusters must have the
 // same files. Printing Keys never reveals the key.
 type Keys struct {
-	cipher, rand []byte // the files
+	cipher, rand []byte // contents of the two key files
 	key          []byte
 }
 

@@ -46,7 +46,7 @@ func (p Problem) Error() string {
 // Is makes a Problem match [ErrInvalid].
 func (p Problem) Is(target error) bool { return target == ErrInvalid }
 
-// InputError lists all mistakes in a description. It matches [ErrInvalid].
+// InputError lists all mistakes in a description of two clusters. It matches [ErrInvalid].
 type InputError struct {
 	Problems []Problem // never empty, in the order of the text
 }

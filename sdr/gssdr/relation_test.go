@@ -26,7 +26,7 @@ func golden(t testing.TB, name string) string {
 	return string(text)
 }
 
-// pair is what cluster_conf_record and cluster.xml describe.
+// pair returns the relation that cluster_conf_record and cluster.xml describe.
 func pair() gssdr.Relation {
 	nodes := func(ips ...string) (all []gssdr.Node) {
 		for _, ip := range ips {
@@ -215,7 +215,7 @@ func TestRelationsRoundTrip(t *testing.T) {
 		}
 		for _, c := range []*gssdr.Cluster{&r.Local, &r.Remote} {
 			for i := range c.Nodes {
-				c.Nodes[i].Shard = "" // the XML file has none
+				c.Nodes[i].Shard = "" // the XML file does not record shards
 			}
 		}
 		text := fmt.Sprintf("<R><DEVICE><PARAM name='dataPortBase' value='%d'/>%s</DEVICE></R>", p, r.Params())

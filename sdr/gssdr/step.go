@@ -50,7 +50,7 @@ func ParseStep(text string) (Step, error) {
 }
 
 // Steps returns the steps that a tool writes to a task's step file, in order. For the start task of
-// gs_ddr, each also carries the storage type. The file can be missing during the first step.
+// gs_ddr, each step also carries the storage type. The file can be missing during the first step.
 func (t Tool) Steps(task Task) []Step {
 	promote := []Step{
 		{Number: 0, Name: "check_cluster_status_done_for_failover"}, {Number: 1, Name: "start_etcd_done_for_failover"},

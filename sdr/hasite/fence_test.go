@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// await waits for a status of the cluster.
+// await waits until the cluster's status satisfies holds.
 func (l *lab) await(c *cluster, holds func(ha.ClusterStatus) bool) {
 	for st := range c.admin.Watch(l.Context()) {
 		if holds(st) {
@@ -173,7 +173,7 @@ func TestUnresponsiveSource(t *testing.T) {
 
 // TestYieldedSiteKeepsItsWrites covers the case in which site north has stopped for a switchover,
 // but south is promoted without north's last row and without a fence. North keeps the row until the
-// operator confirms the return.
+// operator confirms that north may return as the standby site.
 func TestYieldedSiteKeepsItsWrites(t *testing.T) {
 	longtest.Skip(t, "it waits for sessions to expire")
 	t.Parallel()

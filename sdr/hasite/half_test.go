@@ -19,7 +19,7 @@ import (
 func (l *lab) abandon(c *cluster, name ha.MemberID) {
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
-	_ = c.nodes[slices.Index(c.names, name)].Close(ended) // it reports that the shutdown was not graceful
+	_ = c.nodes[slices.Index(c.names, name)].Close(ended) // Close returns an error because the shutdown is not graceful
 }
 
 // again restarts a member's manager.

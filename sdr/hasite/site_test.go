@@ -167,7 +167,7 @@ func (l *lab) writable(c *cluster) bool {
 	return slices.ContainsFunc(c.names, func(name ha.MemberID) bool { return l.servers.Server(name).Writable() })
 }
 
-// there identifies the site that currently accepts writes.
+// there returns the site that currently accepts writes.
 func (l *lab) there() *cluster {
 	if l.writable(l.north) {
 		return l.north

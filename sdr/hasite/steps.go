@@ -197,9 +197,9 @@ func (w work) source(ctx context.Context) (ha.Source, error) {
 
 // submit submits a request unless its goal is already met. If an earlier run has already submitted
 // the request, submit waits for that request to finish. If the cluster meanwhile discovers that its
-// partner was promoted, it may reject a request meant for a primary cluster, and the request is
-// submitted once more. If the store is unreachable, submit fails immediately, because the operator
-// may have to proceed without the site.
+// partner was promoted, it may reject a request meant for a primary cluster. In that case the
+// request is submitted once more. If the store is unreachable, submit fails immediately, because
+// the operator may have to proceed without the site.
 func (w work) submit(ctx context.Context, done func(*ha.ClusterStatus) bool, give func() error) error {
 	if _, err := w.status(ctx); err != nil {
 		return err

@@ -14,7 +14,8 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// onManaged runs a test on each kind of CM-managed cluster pair, in a relation and with clients.
+// onManaged runs a test on each kind of CM-managed cluster pair. Each pair has disaster recovery
+// set up, and has clients.
 func onManaged(t *testing.T, test func(*testing.T, *fake)) {
 	for name, build := range map[string]func(*testing.T) *fake{
 		"streaming": func(t *testing.T) *fake {
@@ -35,7 +36,7 @@ func onManaged(t *testing.T, test func(*testing.T, *fake)) {
 }
 
 // TestFailingCMQuery verifies that a failed "cm_ctl query" never makes CM count as stopped. The
-// task reports cm_ctl's error or retries, and has the same result.
+// task either reports cm_ctl's error or retries, and the failure must not change its final result.
 func TestFailingCMQuery(t *testing.T) {
 	t.Parallel()
 	onManaged(t, func(t *testing.T, begin *fake) {

@@ -33,8 +33,8 @@ const (
 	toolStaleAfter = 60 // seconds, for the tool's locks; the owner of a newer lock may not be visible yet
 )
 
-// lockPrefix returns the lock prefix of openGauss's tool, which refuses to start if any node has
-// such a file.
+// lockPrefix returns the prefix of the lock file names that openGauss's tool uses. The tool refuses
+// to start if any node has a file with that prefix.
 func (s *Site) lockPrefix() string { return s.procedures().tool().Names().LockPrefix }
 
 type progress struct {
@@ -235,7 +235,7 @@ func parseLocks(text string) []lockFile {
 		}
 		f := lockFile{age: age, name: describe[1]}
 		if len(describe) > 2 {
-			_ = json.Unmarshal([]byte(describe[2]), &f.holder) // on failure, the lock is not from this package
+			_ = json.Unmarshal([]byte(describe[2]), &f.holder) // a parse error means that another program wrote the lock
 		}
 		all = append(all, f)
 	}

@@ -53,7 +53,7 @@ func (s streaming) restart(ctx context.Context, n *Node, mode string) error {
 	return s.start(ctx, n, mode)
 }
 
-// The roles of a cluster in a relation.
+// The roles of a cluster in a disaster recovery pair.
 var (
 	asPrimary = roles{modePrimary, modeStandby} // read-only
 	asStandby = roles{modeMain, modeCascade}    // read-only
@@ -108,8 +108,8 @@ func (s streaming) stopAll(next roles) []plan.Op {
 // client explicitly requests writes. The file name is spelled as in openGauss.
 const maintenanceFile = "cluster_maintance"
 
-// maintenanceFiles returns the file's paths on a node. If the file exists in $GAUSSHOME/bin, CM
-// starts no build and promotes only the last primary.
+// maintenanceFiles returns the paths of the maintenance file on a node. If the file exists in
+// $GAUSSHOME/bin, CM starts no build and promotes only the last primary.
 func (s streaming) maintenanceFiles(n *Node) []string {
 	files := []string{path.Join(n.Dir, maintenanceFile)}
 	if s.c.HasCM {
@@ -118,7 +118,7 @@ func (s streaming) maintenanceFiles(n *Node) []string {
 	return files
 }
 
-// setMaintenance writes or removes the file on all nodes.
+// setMaintenance writes or removes the maintenance file on all nodes.
 func (s streaming) setMaintenance(ctx context.Context, on bool) error {
 	return s.onEach(ctx, func(ctx context.Context, n *Node) error {
 		if !on {

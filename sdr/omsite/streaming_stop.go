@@ -79,7 +79,7 @@ func (s streaming) endStream(ctx context.Context) error {
 }
 
 // leave stops replication from the other site. The servers keep their data and accept no writes.
-// Each waits for a primary in its own cluster, and gs_ctl failover can promote it.
+// Each server waits for a primary in its own cluster, and gs_ctl failover can promote it.
 func (s streaming) leave() []plan.Step {
 	if s.c.HasCM {
 		return s.leaveManaged()

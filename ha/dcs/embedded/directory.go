@@ -53,8 +53,8 @@ type identity struct {
 	Failures int `json:"failures,omitempty"`
 }
 
-// readIdentity also reports whether there is data to start from. Data with an unreadable
-// identity or without its log is returned as damaged.
+// readIdentity returns the node's identity, and reports whether there is data to start from. Data
+// with an unreadable identity or without its log is returned as damaged.
 func (d directory) readIdentity() (id identity, hasData bool) {
 	hasLog := wal.Exist(datadir.ToWALDir(d.data()))
 	text, err := os.ReadFile(filepath.Join(d.data(), identityFile))
@@ -105,8 +105,9 @@ func (d directory) installRecovered() error {
 	return d.rename(d.recovered(), d.data())
 }
 
-// acquire locks the directory for the life of the process, and records what the process
-// was started with. A POSIX lock is used because the kernel names its holder.
+// acquire locks the directory for the life of the process, and records a fingerprint of the
+// process's startup configuration. A POSIX lock is used because the kernel can report which process
+// holds it.
 func (d directory) acquire(fingerprint string) (*os.File, error) {
 	f, err := os.OpenFile(d.lock(), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
@@ -122,8 +123,8 @@ func (d directory) acquire(fingerprint string) (*os.File, error) {
 }
 
 // holder returns the ID and fingerprint of the process that has locked the directory. The ID is 0
-// if there is none. That process must not call holder, because closing the file would release its
-// lock.
+// if there is none. The process that holds the lock must not call holder, because closing the file
+// would release its lock.
 func (d directory) holder() (pid int, fingerprint string, err error) {
 	f, err := os.Open(d.lock())
 	if errors.Is(err, fs.ErrNotExist) {

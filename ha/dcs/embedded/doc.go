@@ -18,8 +18,9 @@
 //     lists the same peers. The peer with the lowest name creates it.
 //   - Every other node joins as a learner with a new ID, and is promoted when it has caught
 //     up, up to [control.MaxVoters] voters.
-//   - A node whose directory is empty, damaged, or older than the other nodes remember
-//     rejoins with a new ID. Its old data is set aside only after the leader accepted it.
+//   - A node rejoins with a new ID if its directory is empty or damaged, or is older than the state
+//     that the other nodes last saw. Its old data is set aside only after the leader has accepted
+//     the node.
 //   - A node does not stop on request while the majority depends on it.
 //   - All three ports require a client certificate.
 //
@@ -28,6 +29,6 @@
 // # Limits
 //
 // A restored directory is detected only if another node is reachable when the node starts,
-// and if the copy is at least half a minute old. Every holder of the secret, or of a
-// certificate of the authority, has full access. Nodes run on Linux.
+// and if the copy is at least half a minute old. Anyone who has the secret, or a certificate signed
+// by the CA, has full access. Nodes run on Linux.
 package embedded

@@ -79,9 +79,9 @@ type Config struct {
 	// is added if it is missing, so that "/c1" and "/c10" do not overlap. If it is empty, keys are
 	// used unchanged.
 	Prefix string
-	// Scope is the key prefix, relative to Prefix, for which [Open] checks access. For example, use
-	// "orders/" for a user that may access only that cluster. If Scope is empty, Open checks access
-	// directly below Prefix.
+	// Scope tells [Open] which key prefix to use for its permission check. It is relative to Prefix.
+	// For example, use "orders/" for a user that may access only that cluster. If Scope is empty, Open
+	// checks access directly below Prefix.
 	Scope string
 	// Logger receives the client library's messages, and a warning if a server is too old. Each
 	// message is logged at most once per minute, and those caused by a clean shutdown are dropped.
@@ -89,8 +89,7 @@ type Config struct {
 	Logger *zap.Logger
 }
 
-// Validate returns an error that names all problems, each with its field. It
-// matches dcs.ErrInvalid.
+// Validate returns an error that lists every invalid field. The error matches dcs.ErrInvalid.
 func (c Config) Validate() error {
 	var problems []error
 	add := func(format string, args ...any) { problems = append(problems, fmt.Errorf(format, args...)) }
@@ -136,7 +135,7 @@ func checkEndpoint(endpoint string) (string, error) {
 		u, err := url.Parse(endpoint)
 		switch {
 		case err != nil:
-			return "", errors.New("not a URL") // url's error would repeat a password in it
+			return "", errors.New("not a URL") // the error from package url would reveal any password in the endpoint
 		case u.Scheme != "http" && u.Scheme != "https":
 			return "", fmt.Errorf("scheme %q: want http or https", u.Scheme)
 		case u.User != nil:
@@ -160,9 +159,9 @@ func checkEndpoint(endpoint string) (string, error) {
 // password is detected immediately. An unreachable etcd is reported after DialTimeout. The store
 // owns the connection, and Close closes it.
 //
-// Open suits operator tools. A database manager should use [Dial], because a node monitors its
-// server only after ha.Start, and a manager that restarts while etcd is unreachable would fail
-// here.
+// Open suits operator tools. A database manager should use [Dial] instead. Open fails while etcd is
+// unreachable, so a manager that restarted during an outage would never reach ha.Start, and its
+// server would go unmonitored.
 func Open(ctx context.Context, cfg Config) (*Store, error) {
 	s, err := cfg.connect()
 	if err != nil {
@@ -207,7 +206,7 @@ func (c Config) client(life context.Context, secure func() *tls.Config) clientv3
 		MinConnectTimeout: c.DialTimeout,
 	})}
 	if c.TLS != nil && c.TLS.ServerName != "" {
-		// Otherwise gRPC replaces the name with each endpoint's host.
+		// Without this option, gRPC would use each endpoint's host instead of ServerName.
 		options = append(options, grpc.WithAuthority(c.TLS.ServerName))
 	}
 	if c.TLS != nil && c.ReloadTLS != nil {

@@ -18,9 +18,9 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// KeepAlive is described at dcs.Store. It sends one message on a stream that stays open between
-// calls. If the lease has expired but etcd has not yet removed its entries, the response arrives
-// after they are removed.
+// KeepAlive implements dcs.Store. It sends one message on a stream that stays open between calls.
+// If the lease has expired but etcd has not yet removed its entries, the response arrives after
+// they are removed.
 func (s *Store) KeepAlive(ctx context.Context, id dcs.LeaseID) error {
 	err := s.do(ctx, "keepalive", regardless, func(ctx context.Context, v *callError) error {
 		return s.renew(ctx, id, v)
@@ -31,8 +31,8 @@ func (s *Store) KeepAlive(ctx context.Context, id dcs.LeaseID) error {
 	return err
 }
 
-// renew sends one renewal. An idle stream may have broken unnoticed, so it tries the other idle
-// streams and then a new one.
+// renew sends one renewal. An idle stream may have broken unnoticed, so after a failure renew tries
+// the other idle streams and then a new one.
 func (s *Store) renew(ctx context.Context, id dcs.LeaseID, v *callError) error {
 	for tokens := 0; ; {
 		r := s.renewals.take()
@@ -66,13 +66,15 @@ func (s *Store) renew(ctx context.Context, id dcs.LeaseID, v *callError) error {
 	}
 }
 
-// renewal is a stream that renews any lease, one at a time.
+// renewal is a stream for renewing leases. It can serve any lease, but handles one request at a
+// time.
 type renewal struct {
 	stream pb.Lease_LeaseKeepAliveClient
 	cancel context.CancelFunc
 }
 
-// openRenewal opens a stream that lives as long as the store. ctx limits only the opening.
+// openRenewal opens a stream that lives as long as the store. ctx applies only while the stream is
+// being opened.
 func (s *Store) openRenewal(ctx context.Context) (*renewal, error) {
 	life, cancel := context.WithCancel(clientv3.WithRequireLeader(s.life))
 	stop := context.AfterFunc(ctx, cancel)

@@ -18,7 +18,7 @@ import (
 
 var _ dcs.Lister = (*Store)(nil)
 
-// Names is described at [dcs.Lister]. It costs one small request per name, regardless of how many
+// Names implements [dcs.Lister]. It costs one small request per name, regardless of how many
 // entries are under it.
 func (s *Store) Names(ctx context.Context, prefix string) ([]string, error) {
 	var names []string

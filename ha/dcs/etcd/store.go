@@ -141,7 +141,7 @@ func (s *Store) entry(kv *mvccpb.KeyValue) dcs.Entry {
 	}
 }
 
-// Commit is described at dcs.Store. The transaction is sent only once; see the package comment.
+// Commit implements dcs.Store. The transaction is sent only once; see the package comment.
 func (s *Store) Commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) {
 	if err := txn.Validate(); err != nil {
 		return 0, fmt.Errorf("dcs: commit: %w", err)
@@ -222,8 +222,8 @@ func names(ops []dcs.Op) string {
 	return strings.Join(keys, ", ")
 }
 
-// Grant is described at dcs.Store. The ttl is rounded up to whole seconds and to etcd's minimum. If
-// the response is lost, an empty lease remains until it expires.
+// Grant implements dcs.Store. The ttl is rounded up to whole seconds and to etcd's minimum. If the
+// response is lost, an empty lease remains until it expires.
 func (s *Store) Grant(ctx context.Context, ttl time.Duration) (dcs.LeaseID, error) {
 	if ttl <= 0 {
 		return 0, fmt.Errorf("dcs: grant: ttl %v: must be positive: %w", ttl, dcs.ErrInvalid)

@@ -26,7 +26,7 @@ import (
 // Config configures a [Monitor]. The caller closes the store and the drivers.
 type Config struct {
 	Settings
-	// Store holds the records. The monitor uses keys without a common prefix. Required.
+	// Store holds the records. The monitor does not add a prefix to its keys. Required.
 	Store dcs.Store
 	// Drivers are the supported databases. At least one is required.
 	Drivers []topology.Driver
@@ -53,9 +53,10 @@ type Settings struct {
 	Poll Poll `json:"poll,omitzero"`
 	// Recovery configures the operations.
 	Recovery Recovery `json:"recovery,omitzero"`
-	// Hooks are programs that run around operations.
+	// Hooks are programs that run before and after operations.
 	Hooks recovery.Hooks `json:"hooks,omitzero"`
-	// Lease is the time after which another instance replaces an active one that has failed. Default 3s.
+	// Lease is how long the other monitor instances wait before replacing a failed active instance.
+	// Default 3s.
 	Lease time.Duration `json:"lease,omitempty"`
 }
 
@@ -260,7 +261,7 @@ func (k *checker) hooks(key string, hooks *recovery.Hooks) {
 // selector is a compiled entry of Settings.Members.
 type selector struct {
 	MemberSettings
-	pattern *regexp.Regexp // nil if it selects by address
+	pattern *regexp.Regexp // nil if the selector matches by address
 }
 
 // apply changes traits if the entry selects the member.
@@ -282,7 +283,7 @@ func (s *selector) apply(m *topology.Member, traits *recovery.Traits) {
 	}
 }
 
-// overlay returns base with the fields that are set in top.
+// overlay returns a copy of base, overridden by the fields that are set in top.
 func overlay(base, top recovery.Traits) recovery.Traits {
 	out := recovery.Traits{
 		Zone: cmp.Or(top.Zone, base.Zone), Promotion: cmp.Or(top.Promotion, base.Promotion),

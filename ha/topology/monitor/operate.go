@@ -172,8 +172,8 @@ func (c *cluster) resume(t *term) {
 	}
 }
 
-// launch runs a job in a goroutine of the term. That goroutine then owns j, so the caller must read
-// the copy in c.running instead. launch requires c.mu.
+// launch runs a job in a goroutine that belongs to term t. That goroutine then owns j, so the
+// caller must read the copy in c.running instead. The caller must hold c.mu.
 func (c *cluster) launch(t *term, j *recovery.Job) bool {
 	settings := &c.m.cfg.Recovery
 	operator, _ := c.collector.Driver(j.Before.Snapshot.Kind).(topology.Operator)

@@ -240,7 +240,8 @@ func (r *request) wait(fallback time.Duration) (time.Duration, error) {
 	return d, nil
 }
 
-// await returns the record of an operation when it has ended, or else after the given time.
+// await waits for an operation to end, for at most the given time, and returns the operation's
+// record.
 func (r *request) await(id string, wait time.Duration) (recovery.Record, error) {
 	ctx, cancel := context.WithTimeout(r.Context(), wait)
 	defer cancel()

@@ -112,8 +112,8 @@ func threadError(c row, thread string) string {
 	return "error " + c["last_"+thread+"_errno"] + ": " + c["last_"+thread+"_error"]
 }
 
-// connectionErrors are the errors after which a receiver retries. If a stopped thread shows one, an
-// operator stopped it or it ran out of attempts.
+// connectionErrors are the errors after which a receiver retries. If a stopped receiver shows one
+// of them, then either an operator stopped the receiver or it ran out of retries.
 var connectionErrors = []uint64{2002, 2003, 2013}
 
 func (r *reading) upstream() *topology.Upstream {
@@ -144,7 +144,7 @@ func (r *reading) upstream() *topology.Upstream {
 	return u
 }
 
-// read-only: the session ID after each GTID in gtid_owned.
+// read-only: ownerSuffix matches the session ID after each GTID in gtid_owned.
 var ownerSuffix = regexp.MustCompile(`#\d+`)
 
 func (r *reading) positions() (received, applied, purged topology.Position, err error) {

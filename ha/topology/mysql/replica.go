@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 )
 
-// Detach stops the receiver only. With both threads stopped, MariaDB discards its relay log at the
-// next start.
+// Detach stops the replica's receiver thread and leaves the applier running. If both threads were
+// stopped, MariaDB would discard its relay log when replication next starts.
 func (d *Driver) Detach(ctx context.Context, m topology.Member) (received topology.Position, err error) {
 	err = d.operate(ctx, "detach", m, func(o *operation) error {
 		if err := o.stopReceiver(ctx); err != nil {
@@ -67,9 +67,9 @@ func (o *operation) stopReceiver(ctx context.Context) error {
 	return nil
 }
 
-// hastenStop saves two seconds on MariaDB. A semi-sync receiver that ends connects to its source
-// once more, and if the source is silent, only the next signal from STOP SLAVE interrupts that.
-// After a KILL, the first signal is enough.
+// hastenStop makes stopping the receiver two seconds faster on MariaDB. While it shuts down, a
+// semi-sync receiver connects to its source once more. If the source does not respond, that attempt
+// blocks until STOP SLAVE repeats its signal. After a KILL, the first signal is enough.
 func (o *operation) hastenStop(ctx context.Context) error {
 	if !o.mariaDB || !o.variables.on(replicaEnabled) || !o.connected() {
 		return nil
@@ -124,8 +124,9 @@ func (o *operation) awaitApplier(ctx context.Context, done func() bool) error {
 	})
 }
 
-// rescueRelayLog applies the relay log of a MariaDB replica whose threads are both stopped. Only a
-// replica that replicates by file position instead of GTID keeps the log when a thread starts.
+// rescueRelayLog applies the relay log of a MariaDB replica whose threads are both stopped. When a
+// thread starts, MariaDB discards that log unless the replica replicates by file position instead
+// of GTID.
 func (o *operation) rescueRelayLog(ctx context.Context) error {
 	c, received := o.channel(), o.received
 	err := o.onChannel(ctx, "CHANGE MASTER TO MASTER_USE_GTID = no, RELAY_LOG_FILE = %s, RELAY_LOG_POS = %d", quote(c["relay_log_file"]), c.number("relay_log_pos"))

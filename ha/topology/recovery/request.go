@@ -50,7 +50,7 @@ type Action string
 const (
 	ActHook       Action = "hook"
 	ActReconnect  Action = "reconnect"
-	ActCatchUp    Action = "catch-up" // wait until Member has applied what Parent has now
+	ActCatchUp    Action = "catch-up" // wait until Member has applied changes up to Parent's current position
 	ActApply      Action = "apply"    // wait until Member has applied Position
 	ActReadOnly   Action = "read-only"
 	ActWritable   Action = "writable"
@@ -77,8 +77,8 @@ type Step struct {
 	Position topology.Position `json:"position,omitzero"`
 	Moment   Moment            `json:"moment,omitempty"` // which hooks to run, for a hook step
 	Text     string            `json:"text"`
-	Optional bool              `json:"optional,omitempty"` // its failure does not stop the plan
-	Together bool              `json:"together,omitempty"` // it runs concurrently with the previous step
+	Optional bool              `json:"optional,omitempty"` // the plan continues even if this step fails
+	Together bool              `json:"together,omitempty"` // the step runs concurrently with the previous step
 	Copy     bool              `json:"copy,omitempty"`     // a rejoin may fall back to a rebuild
 }
 
@@ -88,10 +88,11 @@ type Verdict struct {
 	Reason string `json:"reason"`
 }
 
-// Plan is what a request would do. The steps after [ActElect] are a forecast from the last poll.
+// Plan is what a request would do. The steps after [ActElect] are only a prediction, based on the
+// last poll.
 type Plan struct {
 	Request  Request   `json:"request"`
-	Primary  string    `json:"primary,omitempty"` // before the operation
+	Primary  string    `json:"primary,omitempty"` // the primary before the operation
 	Target   string    `json:"target,omitempty"`  // the new primary, or the member's new upstream
 	Steps    []Step    `json:"steps,omitempty"`
 	Verdicts []Verdict `json:"verdicts,omitempty"`
@@ -102,8 +103,8 @@ type Plan struct {
 	Refusal string `json:"refusal,omitempty"`
 	// Forcible reports that Force would overrule the refusal.
 	Forcible bool `json:"forcible,omitempty"`
-	// State is a fingerprint of the steps and the risks. It ensures that the plan that runs is the one
-	// that the operator confirmed.
+	// State is a fingerprint of the steps and the risks. It is used to verify that the plan has not
+	// changed since the operator confirmed it.
 	State string `json:"state,omitempty"`
 }
 
@@ -185,7 +186,8 @@ func (p *planner) refuse(format string, args ...any) {
 	}
 }
 
-// object rejects the request unless it is forced, in which case the reason becomes a risk.
+// object raises an objection to the request. A normal request is rejected; for a forced request,
+// the objection is listed as a risk.
 func (p *planner) object(format string, args ...any) {
 	if p.Request.Force {
 		p.risk(format, args...)

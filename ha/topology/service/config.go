@@ -34,8 +34,8 @@ const (
 	DefaultFile    = "/etc/gausskit/monitor.yaml"
 	DefaultDataDir = "/var/lib/gausskit-monitor"
 	DefaultPrefix  = "/gausskit-monitor"
-	// DefaultStorePort is the first of the three ports of a single instance's store. It differs from
-	// a member's, so that both can run on one host.
+	// DefaultStorePort is the first of the three ports that a standalone monitor's embedded store
+	// uses. It differs from the default for members, so that a monitor and a member can share a host.
 	DefaultStorePort = 7389
 )
 
@@ -58,12 +58,13 @@ type Config struct {
 	// SSH configures how programs run on the database hosts.
 	SSH SSH `json:"ssh,omitzero"`
 
-	// Store has the keys of a member's store section. Default: an embedded store of this instance
-	// alone, on 127.0.0.1:7389.
+	// Store configures the monitor's store. It has the same keys as the store section of a member
+	// file. Default: a single-node embedded store on 127.0.0.1:7389.
 	Store member.Store `json:"store,omitzero"`
-	// HTTP has the keys of a member's http section. The listen key defaults to :8010.
+	// HTTP configures the HTTP server. It has the same keys as the http section of a member file. The
+	// listen key defaults to :8010.
 	HTTP member.HTTP `json:"http,omitzero"`
-	// Log has the keys of a member's log section.
+	// Log configures logging. It has the same keys as the log section of a member file.
 	Log member.Log `json:"log,omitzero"`
 
 	document *configfile.Document
@@ -79,24 +80,24 @@ type Cluster struct {
 	Password member.Secret `json:"password,omitzero"`
 	// Programs replaces the directory of the database's programs for this cluster.
 	Programs string `json:"programs,omitempty"`
-	// MemberFile is a member's configuration file, if gausskit members run the cluster. Its cluster
-	// and store keys let the monitor pass requests to them.
+	// MemberFile is a member's configuration file, if gausskit members run the cluster. The monitor
+	// uses the file's cluster and store settings to forward requests to those members.
 	MemberFile string `json:"memberFile,omitempty"`
 }
 
-// Database configures the access to the servers of one database.
+// Database configures access to all servers of one database product, such as PostgreSQL.
 type Database struct {
 	// User is the database user. Default: from the environment and the client's usual files.
 	User string `json:"user,omitempty"`
 	// Password is the user's password, as {file: PATH} or {env: NAME}. Default: as for user.
 	Password member.Secret `json:"password,omitzero"`
-	// OSUser is the account on the database hosts that ssh logs in to. Without it, operations that
-	// run a program on a host are not available.
+	// OSUser is the user name for ssh logins to the database hosts. Without it, operations that run a
+	// program on a host are not available.
 	OSUser string `json:"osUser,omitempty"`
 	// Programs is the directory of the database's programs on the hosts. Default: the directory from
 	// which the server was last started, then PATH.
 	Programs string `json:"programs,omitempty"`
-	// Env is the environment of those programs, as NAME=value.
+	// Env is the environment of the database's programs, as NAME=value.
 	Env []string `json:"env,omitempty"`
 }
 
@@ -126,8 +127,8 @@ type SSH struct {
 	Local bool `json:"local,omitempty"`
 }
 
-// Load reads and validates a YAML or JSON file, or the file of Orchestrator or Ham4DB. A validation
-// error has one [*member.Problem] per mistake, and matches [member.ErrConfig].
+// Load reads and validates a YAML or JSON file, or an Orchestrator or Ham4DB configuration file. A
+// validation error has one [*member.Problem] per mistake, and matches [member.ErrConfig].
 func Load(path string) (Config, error) {
 	text, err := configfile.ReadFile(path, configfile.MaxSize)
 	if errors.Is(err, configfile.ErrTooLarge) {
@@ -243,8 +244,8 @@ func (c *Config) secrets() map[string]member.Secret {
 	return all
 }
 
-// Warnings returns what is valid but probably not intended, including files that are missing on
-// this host.
+// Warnings returns a warning for each setting that is valid but probably unintended, including
+// references to files that are missing on this host.
 func (c *Config) Warnings() []error {
 	list := slices.Clone(c.notes)
 	add := func(wrong bool, key, format string, args ...any) {
@@ -300,14 +301,15 @@ func (c *Config) InstanceName() string {
 
 func (c *Config) dataDir() string { return cmp.Or(c.DataDir, DefaultDataDir) }
 
-// ownsSecret reports whether the store is private to this instance, which then generates its secret.
+// ownsSecret reports whether the store is private to this instance. If so, the instance generates
+// the store's secret itself.
 func (c *Config) ownsSecret() bool {
 	e := cmp.Or(c.Store.Embedded, &member.Embedded{})
 	return len(c.Store.Endpoints) == 0 && len(e.Peers) <= 1 && e.Secret.IsZero() && c.Store.TLS == member.TLS{}
 }
 
-// asMember returns a member's configuration with the same store, http and log sections. A witness
-// is a member that consists of just those.
+// asMember returns a member's configuration with the same store, http and log sections. This is a
+// valid configuration for a witness, which needs only those sections.
 func (c *Config) asMember() *member.Config {
 	m := &member.Config{Cluster: "gausskit-monitor", Name: ha.MemberID(c.InstanceName()), Witness: true, Store: c.Store, HTTP: c.HTTP, Log: c.Log}
 	m.Store.Prefix = cmp.Or(m.Store.Prefix, DefaultPrefix)

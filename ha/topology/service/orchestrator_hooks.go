@@ -16,8 +16,9 @@ import (
 // legacyHookTimeout is generous because Orchestrator runs hooks without a timeout.
 const legacyHookTimeout = 5 * time.Minute
 
-// convertHooks fills the lists that are empty. Orchestrator runs a graceful takeover as a failover,
-// and users rely on that to move their virtual IP address.
+// convertHooks converts Orchestrator's hooks, filling only those lists in h that are still empty.
+// Orchestrator runs a graceful takeover as a failover, and users rely on that to move their virtual
+// IP address.
 func (f *legacyFile) convertHooks(h *recovery.Hooks) {
 	shell := cmp.Or(get[string](f, "ProcessesShellCommand"), "bash")
 	fill := func(list *[]recovery.Hook, keys ...string) {
@@ -61,8 +62,8 @@ func expansionOf(name string) string {
 	return "${ORC_" + strings.ToUpper(wordStart.ReplaceAllString(name, "${1}_${2}")) + "}"
 }
 
-// shellCommand replaces each placeholder with its variable, quoted for the place where it stands.
-// The shell therefore never parses text from a server.
+// shellCommand replaces each placeholder with a reference to the corresponding variable, quoted to
+// suit its position in the command. The shell therefore never parses text from a server.
 func shellCommand(command string) string {
 	command = strings.TrimSpace(command)
 	var out strings.Builder

@@ -181,7 +181,7 @@ func (s *Service) admin(path, actor string) (*ha.Admin, error) {
 	return ha.NewAdmin(store, file.Cluster, actor), nil
 }
 
-// drivers creates a driver for each database, with a cluster's own keys in place of the common ones.
+// drivers creates a driver for each database. The cluster's own settings override the common ones.
 func (s *Service) drivers(c *Config, cluster Cluster, clusterKey string) ([]topology.Driver, error) {
 	var errs []error
 	login := func(key, user string, secret member.Secret) topology.Credentials {

@@ -23,8 +23,8 @@ const patience = 3 * time.Minute
 // Cluster is a running, healthy cluster of real servers that a test may change.
 type Cluster struct {
 	Driver topology.Driver
-	// Parents maps each member's address to its parent's, and the primary's to "". The primary needs at
-	// least two direct replicas.
+	// Parents maps each member's address to the address of its parent. The primary maps to "". The
+	// primary needs at least two direct replicas.
 	Parents map[string]string
 	Ports   []uint16 // see [topology.Collector].Ports
 	// Write commits one row on a server as an ordinary user, and Count returns the number of rows.
@@ -54,7 +54,7 @@ func (s *suite) must(err error) {
 	}
 }
 
-// twice runs an operation two times, because each must be idempotent.
+// twice runs an operation two times, because every operation must be idempotent.
 func (s *suite) twice(do func(context.Context) error) {
 	s.Helper()
 	ctx, cancel := context.WithTimeout(s.Context(), patience)

@@ -13,7 +13,7 @@ type Sizes struct {
 // Answer is the library's memory estimate.
 type Answer struct {
 	Total   uint64 // bytes
-	Unknown bool   // the offset of the sizes in its profile is unknown
+	Unknown bool   // the offset of the size fields in the library's profile struct is unknown
 	Failed  bool   // the estimate failed; the error fields are set
 	Code    int
 	Text    string

@@ -41,7 +41,7 @@ type cluster struct {
 	dir     string
 	program string
 	engine  engine
-	hosts   []*host // can run a member
+	hosts   []*host // the hosts that can run a member
 	spare   *host   // runs servers that gausskit does not manage
 	store   *store
 	app     *application
@@ -153,8 +153,8 @@ func (c *cluster) configure(h *host) {
 
 func quorumMode() bool { return *modeFlag == "quorum" }
 
-// onHost returns a command that has the host's network, and the host's own directory at the
-// tablespace location that all hosts share.
+// onHost returns a command that runs in the host's network. All hosts use the same tablespace path,
+// so the command sees the host's own directory mounted there.
 func (c *cluster) onHost(h *host, args ...string) *exec.Cmd {
 	mount := []string{"-m", "sh", "-c", `mount --bind "$1" "$2" && shift 2 && exec "$@"`, "sh", filepath.Join(h.disk(), "tablespace"), c.path("tablespace")}
 	if c.engine.name == "opengauss" {
@@ -240,7 +240,8 @@ func (c *cluster) gausskit(args ...string) (output string, exitCode int) {
 	return string(out), cmd.ProcessState.ExitCode()
 }
 
-// request runs a command that changes the cluster, and repeats it while it is refused.
+// request runs a command that changes the cluster, and retries it for as long as the cluster
+// refuses it.
 func (c *cluster) request(args ...string) {
 	c.Helper()
 	c.logf("gausskit %s", strings.Join(args, " "))
@@ -286,7 +287,7 @@ func (c *cluster) start(cmd *exec.Cmd, logName string) chan struct{} {
 	exited := make(chan struct{})
 	go func() {
 		defer close(exited)
-		_ = cmd.Wait() // most are killed, at the latest by the cleanup
+		_ = cmd.Wait() // most programs are killed, either by the test or by its cleanup
 	}()
 	return exited
 }

@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package drill tests gausskit as a black box, against what operators and machines do to a
-// cluster. It uses only the gausskit command, member files, an etcd process and database
+// Package drill tests gausskit as a black box, by subjecting a cluster to operator actions and
+// machine failures. It uses only the gausskit command, member files, an etcd process and database
 // servers, each on a host of its own (a network namespace), so it can test any build.
 //
 // The drill draws scenarios at random while an application writes. Throughout, it checks that:

@@ -116,7 +116,7 @@ func trial(b *testing.B, c *mysqltest.Cluster, who contestant, inject func(*mysq
 			}
 		})
 	}
-	<-time.After(2*time.Second + rand.N(5*time.Second)) // at any phase of the polling cycle
+	<-time.After(2*time.Second + rand.N(5*time.Second)) // inject the fault at a random point in the polling cycle
 	failed := time.Now()
 	inject(c.Servers[0])
 	clients.Wait()

@@ -33,7 +33,7 @@ type Server struct {
 	// Address is where replicas and monitors connect. Direct bypasses [Server.Cut], like a
 	// client on the server's side of a partition.
 	Address, Direct string
-	Port            int // of Address
+	Port            int // the port in Address
 	DB              *sql.DB
 
 	t       testing.TB
@@ -83,7 +83,7 @@ func (s *Server) wipe() {
 	must(s.t, os.CopyFS(data, os.DirFS(s.Flavor.template(s.t))))
 }
 
-// Open returns a connection pool for an account, which is closed when the test ends.
+// Open returns a connection pool for an account. The pool is closed when the test ends.
 func Open(t testing.TB, address, user string) *sql.DB {
 	t.Helper()
 	config := mysql.NewConfig()

@@ -22,7 +22,7 @@ const (
 	SegmentSize = 8 * PageSize
 )
 
-// Builder is WAL in memory. It begins in the second segment, as that of a server does.
+// Builder builds WAL in memory. Like a real server's WAL, it begins in the second segment.
 type Builder struct {
 	format walfile.Format
 	bytes  []byte

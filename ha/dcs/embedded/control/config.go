@@ -29,7 +29,7 @@ const (
 	MaxElectionTimeout     = 10 * time.Second
 	MaxVoters              = 5  // further nodes replicate the store as learners
 	MaxPeers               = 32 // voters and learners
-	MinSecret              = 16 // characters, unless all peers are on loopback
+	MinSecret              = 16 // minimum secret length in characters; not enforced if all peers are on loopback
 )
 
 // ports is the number of consecutive ports that a node uses.
@@ -39,7 +39,7 @@ const ports = 3
 type Peer struct {
 	Name string `json:"name"`
 	Host string `json:"host"` // IP address or DNS name
-	Port int    `json:"port"` // client port; the peer port and the control port follow it
+	Port int    `json:"port"` // client port; the peer port is Port+1 and the control port is Port+2
 }
 
 var (
@@ -134,8 +134,8 @@ type Config struct {
 	Name string
 	// Dir is the node's directory, an absolute path. Only a node needs it.
 	Dir string
-	// Listen is the IP address that the node binds. If Listen is empty, the node binds its host in
-	// Peers, or all addresses if that host is a DNS name.
+	// Listen is the IP address that the node binds. If Listen is empty, the node binds the address in
+	// its own Peers entry. If that entry has a DNS name, the node binds all addresses.
 	Listen string
 	// ElectionTimeout is how long a node waits for the store's leader before it starts an
 	// election. Zero means DefaultElectionTimeout.
@@ -203,12 +203,12 @@ type Launcher interface {
 type Process interface {
 	// Status returns what the node reported last.
 	Status() Node
-	// SetPrimary says whether this host runs the primary. If it does, the store's leadership moves
-	// to another host, so that losing the primary needs no election in the store.
+	// SetPrimary tells the node whether this host runs the primary. If it does, the store's leadership
+	// moves to another host, so that losing the primary needs no election in the store.
 	SetPrimary(bool)
-	// Stop stops the node. A node that the majority depends on keeps running, and exits
-	// by itself once another voter is back or all nodes have been asked to stop. Stop
-	// waits for neither.
+	// Stop stops the node. If the store would lose its majority without this node, the node keeps
+	// running until another voter is back or all nodes have been asked to stop. In that case, Stop
+	// returns without waiting for the node to exit.
 	Stop(ctx context.Context) error
 	// Detach ends the supervision and leaves the node running for the next manager.
 	Detach()

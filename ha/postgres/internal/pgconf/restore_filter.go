@@ -20,7 +20,8 @@ import (
 // itself, and restores only the segments of those timelines.
 
 // memberMarker is a file that shows that the data belongs to a member. It is in pg_wal, which base
-// backups leave out, so a restored backup that inherits restore_command does get history files.
+// backups leave out. A restored backup therefore has no marker, and can fetch history files from
+// the archive even though it inherits restore_command.
 const memberMarker = "pg_wal/gausskit.member"
 
 // historyFilter is put in front of restore_command. The server fetches history files to
@@ -30,7 +31,8 @@ const historyFilter = `case "%p" in *RECOVERYHISTORY) test -e ` + memberMarker +
 // RestoreSetting is the setting with the command that fetches WAL from the archive.
 const RestoreSetting = "restore_command"
 
-// Filtered returns a restore command that fetches no history files for a member.
+// Filtered wraps a restore command so that it skips history files when it runs on a member's
+// server.
 func Filtered(command string) string {
 	if command == "" || strings.HasPrefix(command, historyFilter) {
 		return command
@@ -83,5 +85,5 @@ func (cf *Files) MarkMember(follows bool) error {
 	if err := cf.dir.Write(memberMarker, ""); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return nil // the server reports that pg_wal is missing
+	return nil // if pg_wal is missing, the server itself reports that
 }

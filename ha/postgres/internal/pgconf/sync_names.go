@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// See package engine. With the guard, a promoted server makes commits wait even before it has
-// loaded the real synchronous set.
+// These constants are documented in package engine. The guard value makes commits wait on a
+// promoted server even before the server has loaded the real synchronous set.
 const (
 	GuardName  = engine.GuardName
 	GuardNames = engine.GuardNames

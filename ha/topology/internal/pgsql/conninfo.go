@@ -24,7 +24,7 @@ var (
 	hostAndPort   = regexp.MustCompile(`(?s)^(?:\[(.*)\]|([^:]*))(?::(.*))?$`)                                                              // read-only
 	keyword       = regexp.MustCompile(`^[a-zA-Z_0-9]+$`)                                                                                   // read-only
 
-	errConninfo = errors.New("invalid connection string") // its text may contain a password
+	errConninfo = errors.New("invalid connection string") // omits the string, which may contain a password
 )
 
 // ParseConninfo parses the keyword form or the URI form. A later keyword overrides an earlier one.

@@ -33,7 +33,7 @@
 // # Promised
 //
 // If the testbed is killed, each manager kills its server and removes the directory. The checkers
-// report only what is certain: they assume no more than that a response was true at some moment
+// report only what is certain: their only assumption is that a response was true at some moment
 // between request and reply.
 //
 // # Not promised

@@ -21,8 +21,8 @@
 // also recover fully by itself, with every acknowledged row.
 //
 // With -store embedded each member has a node of the embedded store instead. The
-// nodes are killed, frozen and wiped, and share the fate of an isolated or vanished
-// member; stopping etcd kills all three.
+// nodes are killed, frozen and wiped. When a member is isolated or vanishes, the same happens to
+// its node. The fault that stops etcd kills all three nodes.
 //
 // # Calm
 //
@@ -56,9 +56,9 @@
 // servers may be writable for at most 0.2 s; this section applies to the test without guards.
 // Killing or freezing only a manager breaks the assumption. So does freezing a whole machine for
 // longer than its lease, because its server resumes before its manager can stop it. The effects are
-// counted separately, with narrow limits so that they cannot excuse anything else: only from the
-// earliest possible expiry of the lease, only while the manager was absent or had just returned,
-// and only for its own server.
+// counted separately. To avoid hiding other bugs, an effect is tolerated only if it involves that
+// manager's own server, occurs after the earliest possible expiry of the lease, and occurs while
+// the manager is absent or has just returned.
 //
 // In this window two servers are writable, and even synchronous replication does not protect what
 // the former primary acknowledges. A standby that has reported its position for the election keeps

@@ -55,7 +55,7 @@ func (s *stage) hitStore(ctx context.Context, k kind, victim ha.MemberID) (undo 
 	}, node.Wipe()
 }
 
-// hitHost isolates a member and its store node. For the fault vanish, it also kills both.
+// hitHost isolates a member and its store node. For the "vanish" fault, it also kills both.
 func (s *stage) hitHost(ctx context.Context, k kind, m *testbed.Real) (undo func() error, err error) {
 	heal := s.cluster.Isolate(m.Name())
 	undoStore, err := s.hitStore(ctx, k, m.Name())

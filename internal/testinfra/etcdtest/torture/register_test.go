@@ -78,7 +78,7 @@ func TestRegisterHistories(t *testing.T) {
 }
 
 // TestManyUnknownWritesAreCheckedQuickly covers writes with an unknown outcome. If passed to the
-// checker unchanged, each one would double its work.
+// checker unchanged, each one would double the checker's work.
 func TestManyUnknownWritesAreCheckedQuickly(t *testing.T) {
 	var history []access
 	for i := range int64(400) {
@@ -98,8 +98,8 @@ type copies struct {
 	former map[int64]int64 // the former primary's data at the time of the failover
 }
 
-// copyClient is a client of copies. It loses some responses and, if stale is set, occasionally
-// queries the former primary.
+// copyClient is a client of the fake database, type copies. It loses some responses and, if stale
+// is set, occasionally queries the former primary.
 type copyClient struct {
 	*copies
 	rng   *rand.Rand

@@ -282,8 +282,8 @@ func (c *consensus) take(e entries) entriesAnswer {
 	return a
 }
 
-// join writes the leader's entries, and truncates any local entries that conflict with them. c.mu
-// is held.
+// join writes the leader's entries, and truncates any local entries that conflict with them. The
+// caller must hold c.mu.
 func (c *consensus) join(e entries) error {
 	l := c.s.log
 	records, err := l.Records(e.Prev.LSN, e.Bytes)

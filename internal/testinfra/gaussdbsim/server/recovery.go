@@ -18,7 +18,7 @@ import (
 // afterwards it starts the next receiver, a thread that lasts for one connection (xlog.cpp:
 // XLogPageRead; walreceiverfuncs.cpp: RequestXLogStreaming; walreceiver.cpp: WalReceiverMain).
 
-// The durations of those phases on the real server.
+// The durations of the recovery phases on the real server.
 const (
 	endNoticed     = 5 * time.Millisecond   // from the end of a receiver to "redo done"
 	beforeReceiver = 50 * time.Millisecond  // from "redo done" to the request for a receiver
@@ -169,7 +169,7 @@ func (r *receiver) next() int {
 	return last
 }
 
-// allowed applies disable_conn.
+// allowed reports whether the lock set by disable_conn permits a connection on this channel.
 func (r *receiver) allowed(ch replconn.ServerChannel) bool {
 	r.s.mu.Lock()
 	defer r.s.mu.Unlock()

@@ -81,7 +81,8 @@ func (s *Server) failover() {
 // promotion by that duration, as if a lot of WAL had to be applied.
 const SlowPromotion = "simulated_slow_promotion"
 
-// reload handles SIGHUP. A file that is locked or has an error changes nothing.
+// reload handles SIGHUP. The reload is ignored if the configuration file is locked or contains an
+// error.
 func (s *Server) reload() {
 	if err := s.cfg.reload(); err != nil {
 		s.out.printf("the configuration was not reloaded: %v", err)

@@ -30,8 +30,8 @@ func (s *Server) heartbeat() time.Duration {
 type sender struct {
 	s       *Server
 	conn    net.Conn
-	id      int64 // as SQL shows it
-	thread  int64 // as gs_ctl shows it
+	id      int64 // the sender's ID as shown in SQL views
+	thread  int64 // the thread ID as shown by gs_ctl
 	began   time.Time
 	writing sync.Mutex
 	// reloaded is signaled after a configuration reload.

@@ -5,5 +5,5 @@
 
 package server
 
-// nameThread needs Linux, as the simulated server does.
+// nameThread does nothing on this platform. The simulated server runs only on Linux.
 func nameThread(string) bool { return true }

@@ -136,7 +136,7 @@ func (r *run) total(e call, sc *scope, rows [][]any) (any, error) {
 	return best, nil
 }
 
-// join is string_agg(text, separator ORDER BY text); NULL without rows.
+// join implements string_agg(text, separator ORDER BY text). It returns NULL if there are no rows.
 func (r *run) join(e call, sc *scope, rows [][]any) (any, error) {
 	if len(e.args) != 2 {
 		return nil, noFunction(e.name)

@@ -176,7 +176,7 @@ func (p *parser) source() (*source, error) {
 			return nil, err
 		}
 		s.alias = n
-		if p.sym("(") { // a column alias; only one, for a function
+		if p.sym("(") { // a column alias; a function may have only one
 			if s.alias, err = p.ident(); err != nil {
 				return nil, err
 			}

@@ -16,7 +16,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/datadir"
 )
 
-// start is "gs_ctl start".
+// start implements "gs_ctl start".
 func (c *ctl) start() int {
 	c.log("gs_ctl started,datadir is %s ", c.dir)
 	if !c.lock("start") {
@@ -113,7 +113,7 @@ func (c *ctl) isUp(pid int, begun time.Time) bool {
 	return false
 }
 
-// stop is "gs_ctl stop".
+// stop implements "gs_ctl stop".
 func (c *ctl) stop() int {
 	c.log("gs_ctl stopped ,datadir is %s ", c.dir)
 	p, err := c.dir.ReadPID()
@@ -154,7 +154,7 @@ func (c *ctl) halt(p datadir.PID) int {
 	return 0
 }
 
-// restart is "gs_ctl restart". Without -M the server keeps its command line.
+// restart implements "gs_ctl restart". Without -M the server keeps its command line.
 func (c *ctl) restart() int {
 	c.log("gs_ctl restarted ,datadir is %s ", c.dir)
 	if !c.lock("restart") {
@@ -185,7 +185,7 @@ func (c *ctl) restart() int {
 	return c.launch(args)
 }
 
-// reload is "gs_ctl reload".
+// reload implements "gs_ctl reload".
 func (c *ctl) reload() int {
 	c.log("gs_ctl reload ,datadir is %s ", c.dir)
 	pid, ok := c.serverPID("")
@@ -200,7 +200,7 @@ func (c *ctl) reload() int {
 	return 0
 }
 
-// status is "gs_ctl status".
+// status implements "gs_ctl status".
 func (c *ctl) status() int {
 	c.log("gs_ctl status,datadir is %s ", c.dir)
 	p, err := c.dir.ReadPID()
@@ -219,7 +219,7 @@ func (c *ctl) status() int {
 	return 0
 }
 
-// kill is "gs_ctl kill".
+// kill implements "gs_ctl kill".
 func (c *ctl) kill() int {
 	c.log("gs_ctl kill ,datadir is %s ", orNull(string(c.dir)))
 	signals := map[string]syscall.Signal{"ABRT": syscall.SIGABRT, "HUP": syscall.SIGHUP, "INT": syscall.SIGINT,

@@ -33,8 +33,8 @@ func (c *ctl) abroad(ctx context.Context, ch replconn.ServerChannel) (*pgconn.Pg
 	return pgconn.ConnectConfig(ctx, &cfg.Config)
 }
 
-// copySecureFiles is "gs_ctl build -b copy_secure_files". Its last line is the same
-// whether it succeeds or not.
+// copySecureFiles implements "gs_ctl build -b copy_secure_files". Its last line of output is the
+// same whether it succeeds or not.
 func (c *ctl) copySecureFiles() int {
 	text, named := c.flags["C"]
 	if !named || c.flags["U"] == "" || c.flags["P"] == "" {

@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/hadrkey"
 )
 
-// generate is "gs_guc generate -S default -o hadr -D directory".
+// generate implements "gs_guc generate -S default -o hadr -D directory".
 func (g *guc) generate() int {
 	if g.prefix != "hadr" {
 		return g.advice("ERROR: the simulated openGauss makes keys of the kind hadr only")
@@ -30,7 +30,7 @@ func (g *guc) generate() int {
 	return 0
 }
 
-// gsEncrypt is "gs_encrypt -f hadr text".
+// gsEncrypt implements "gs_encrypt -f hadr text".
 func gsEncrypt(argv []string, stdout, stderr io.Writer) int {
 	if len(argv) != 4 || argv[1] != "-f" || argv[2] != "hadr" {
 		fmt.Fprintln(stderr, "gs_encrypt: the simulated one takes -f hadr and a text")

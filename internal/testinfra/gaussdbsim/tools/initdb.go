@@ -113,7 +113,7 @@ func (i *initdb) parse(args []string) error {
 	return nil
 }
 
-// isNodeName is is_valid_nodename.
+// isNodeName mirrors openGauss's is_valid_nodename.
 func isNodeName(name string) bool {
 	const first = "abcdefghijklmnopqrstuvwxyz_"
 	return len(name) <= 64 && strings.IndexByte(first, name[0]) >= 0 && strings.Trim(name, first+"0123456789#$") == ""
