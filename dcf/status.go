@@ -24,7 +24,7 @@ type StreamInfo struct {
 	HeartbeatInterval time.Duration
 	ElectionTimeout   time.Duration
 	AutoPriority      bool // the library sets priorities automatically
-	SwitchThreshold   int  // seconds, dcf_election_switch_threshold
+	SwitchThreshold   int  // dcf_election_switch_threshold, in seconds
 	Group             int
 	Priority          int64
 	LeaderGroup       int
@@ -97,7 +97,7 @@ var (
 		"leader_port", "nodes"}
 )
 
-// ParseStreamInfo parses one JSON object from dcf_query_stream_info. Unknown members are kept in
+// ParseStreamInfo parses one JSON object from dcf_query_stream_info. Unknown JSON fields are kept in
 // Extra. Errors match [ErrInvalid].
 func ParseStreamInfo(text string) (StreamInfo, error) {
 	var all map[string]json.RawMessage
@@ -150,7 +150,7 @@ func (w wireInfo) info() StreamInfo {
 	return s
 }
 
-// String formats the object as the library does, followed by the members in Extra.
+// String formats the object as the library does, followed by the JSON fields in Extra.
 func (s StreamInfo) String() string {
 	w := wireInfo{
 		StreamID: s.StreamID, LocalNodeID: s.LocalNodeID, Role: s.Role, Term: s.Term,

@@ -16,7 +16,7 @@ import (
 func TestSteps(t *testing.T) {
 	tests := []struct {
 		name     string
-		from, to string // in the notation of voters
+		from, to string // in the notation that the function voters parses
 		change   func(*dcf.Config)
 		want     []string
 		refused  []string
@@ -64,7 +64,8 @@ func TestSteps(t *testing.T) {
 	}
 }
 
-// TestStepsReachTheTarget applies the steps between random groups.
+// TestStepsReachTheTarget computes the steps from one random group to another, and checks that
+// applying them yields the second group.
 func TestStepsReachTheTarget(t *testing.T) {
 	complete := 0
 	for seed := range uint64(2000) {

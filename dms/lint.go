@@ -19,10 +19,10 @@ const (
 // confLine is the setting's line in postgresql.conf without its value.
 const confLine = ParamURL + " = ''"
 
-// Lint reports three kinds of findings for an interconnect URL: text that [Parse] rejects, along
-// with how the server of the given release treats that text; valid text that the server reads
-// differently; and problems that would occur in gs_initdb and configuration files. A canonical URL
-// with IDs below 10 has no findings.
+// Lint checks an interconnect URL. It reports text that [Parse] rejects, and explains how the server
+// of the given release treats that text. It also reports valid text that the server reads
+// differently, and problems that the URL would cause in gs_initdb and in configuration files. A
+// canonical URL with IDs below 10 has no findings.
 //
 // If there are no findings, Parse and [ParseServer] accept the text and agree on every instance.
 // Use [URL.Check] for the rules that span entries.

@@ -22,7 +22,7 @@ var ErrUnsupported = errors.New("dms: not supported by this release")
 //	row, err := q.Row(values) // the row's columns as strings
 type Query[T any] struct {
 	SQL     string
-	Args    []any // for $1, $2 and so on; nil for most
+	Args    []any // values for $1, $2 and so on; nil for most queries
 	columns []column[T]
 }
 

@@ -27,7 +27,7 @@ const (
 	ParamSocket       = "ss_dss_conn_path"
 	ParamDataVG       = "ss_dss_data_vg_name"
 	ParamXLogVG       = "ss_dss_xlog_vg_name"
-	ParamVG           = "ss_dss_vg_name" // for both data and WAL, up to 6.0.0-RC1
+	ParamVG           = "ss_dss_vg_name" // the volume group for both data and WAL, up to 6.0.0-RC1
 	ParamSSL          = "ss_enable_ssl"
 	ParamDisasterMode = "ss_disaster_mode"
 	ParamOnDemand     = "ss_enable_ondemand_recovery"

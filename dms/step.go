@@ -24,7 +24,7 @@ const (
 	StepStart           Step = "START"              // the database is notified of the reform
 	StepDRCInaccess     Step = "DRC_INACCESS"       // the directory of pages and locks is closed
 	StepLockInstance    Step = "LOCK_INSTANCE"      // further changes to the directory are blocked
-	StepFullClean       Step = "FULL_CLEAN"         // the directory is emptied
+	StepFullClean       Step = "FULL_CLEAN"         // the resource directory is emptied
 	StepDemote          Step = "DEMOTE"             // switchover: the primary becomes standby
 	StepMigrate         Step = "MIGRATE"            // directory partitions move to their new masters
 	StepRebuild         Step = "REBUILD"            // the directory is rebuilt from what each instance holds
@@ -32,7 +32,7 @@ const (
 	StepRepair          Step = "REPAIR"             // inconsistent entries are repaired
 	StepFailoverPromote Step = "F_PROMOTE"          // failover: a standby becomes primary
 	StepStartup         Step = "STARTUP"            // the database begins its recovery
-	StepDRCAccess       Step = "DRC_ACCESS"         // the directory is open again
+	StepDRCAccess       Step = "DRC_ACCESS"         // the resource directory is accessible again
 	StepRecovery        Step = "RECOVERY_OPENGAUSS" // the log is replayed
 	StepDRCRcyClean     Step = "DRC_RCY_CLEAN"      // recovery marks are removed from the directory
 	StepPageAccess      Step = "PAGE_ACCESS"        // pages can be used again
@@ -83,11 +83,11 @@ func (s Step) IsFailure() bool { return s == StepSelfFail || s == StepReformFail
 type Judgement struct {
 	Instance    int
 	Role        Role
-	Centralized bool // the primary keeps the whole directory (ss_enable_catalog_centralized)
+	Centralized bool // the primary keeps the whole resource directory (ss_enable_catalog_centralized)
 	Type        ReformType
-	FullClean   bool   // the directory is emptied first
+	FullClean   bool   // the resource directory is emptied first
 	TwoPhaseDDL bool   // not used by openGauss
-	Steps       []Step // in their order
+	Steps       []Step // the reform's steps, in order
 }
 
 // judgementKeys are the fields of the line, in their order

@@ -64,7 +64,7 @@ type Cmd struct {
 type CommandError struct {
 	Verb     string // "kickh"
 	ExitCode int    // -1 if the program was killed or did not start
-	Signal   string // the signal that terminated it
+	Signal   string // the signal that terminated the command
 	Line     string // the output line that gives the cause; may be empty
 	// Uncertain indicates that the command was interrupted and may have changed something.
 	Uncertain bool
@@ -321,9 +321,10 @@ func (c Cmd) Unregister(ctx context.Context) error {
 	return err
 }
 
-// Registration returns whether an instance is registered. [RegNone] covers only the entry volumes:
-// in that case dsscmd checks neither the other volumes nor whether a reservation is held. It also
-// reports RegNone for every instance if dss_vg_conf.ini is empty.
+// Registration returns whether an instance is registered. The result [RegNone] means only that the
+// instance is not registered on the entry volumes; dsscmd then skips the other volumes and does not
+// check for a reservation. dsscmd also reports RegNone for every instance if dss_vg_conf.ini is
+// empty.
 func (c Cmd) Registration(ctx context.Context, instance int) (Registration, error) {
 	id, err := instanceArg("inq_reg", instance)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 // FileType is the type of a file in a volume group.
 type FileType uint8
 
-// The types.
+// The file types.
 const (
 	TypeDir FileType = iota
 	TypeFile
@@ -84,8 +84,8 @@ func ParseEntries(text string, m Measure, loc *time.Location) ([]Entry, error) {
 func parseEntry(line outputLine, header []string, m Measure, loc *time.Location) (Entry, error) {
 	fields := strings.Fields(line.text)
 	if n := len(header); n > 1 && len(fields) == n && header[n-2] == "fid" && header[n-1] == "node_id" {
-		// The line has one field too few, given that the time takes two. This happens when dsscmd
-		// prints the two IDs without a space between them.
+		// The line has one field too few (the timestamp counts as two fields). This happens when
+		// dsscmd prints the two IDs without a space between them.
 		header, fields = header[:n-2], fields[:n-1]
 	}
 	if len(fields) < len(header)+1 {

@@ -123,9 +123,9 @@ func (l *instLinter) setting(s Setting) {
 	l.found = append(l.found, found.at(s)...)
 }
 
-// shownKey returns the part of a name that is safe to show. If the '=' was forgotten, a secret may
-// follow the name or be alone on the line, and the '=' at which the line was split may be part of
-// the secret's base64.
+// shownKey returns the part of a name that is safe to show. If the user forgot the '=', the apparent
+// name may include a secret. That is possible even if the line has an '=', because a base64-encoded
+// secret can contain one.
 func shownKey(name string, split bool) string {
 	word := name
 	if i := strings.IndexAny(name, " \t"); i >= 0 {

@@ -22,7 +22,7 @@ type Reason uint8
 
 // Problems with a file.
 const (
-	ReasonFileSize     Reason = iota + 1 // more than 64 KiB
+	ReasonFileSize     Reason = iota + 1 // the file is larger than 64 KiB
 	ReasonLineLength                     // a line of 2 KiB or more
 	ReasonNoEquals                       // a line of dss_inst.ini without '='
 	ReasonNoKey                          // '=' without a name before it
@@ -31,12 +31,12 @@ const (
 	ReasonDebugKey                       // only debug builds know the parameter
 	ReasonDuplicateKey                   // a parameter is set twice
 	ReasonInclude                        // an included file is unreadable, has its own include, or is included twice
-	ReasonNoDSS                          // the release has no DSS that this package knows
+	ReasonNoDSS                          // this package knows no DSS version for the release
 
-	// Values of dss_inst.ini.
-	ReasonValueLength  // 1024 bytes or more
+	// Problems with values in dss_inst.ini.
+	ReasonValueLength  // a value is 1024 bytes or longer
 	ReasonBadCharacter // a control character
-	ReasonNotNumber    // not decimal digits
+	ReasonNotNumber    // the value is not a decimal number
 	ReasonRange        // a number outside the parameter's range
 	ReasonBadSize      // not a number with an optional suffix K, M, G, T, P or E
 	ReasonBadBool      // not TRUE or FALSE
@@ -45,8 +45,8 @@ const (
 	ReasonBadMode      // not octal digits
 	ReasonBadPath      // a path that the server refuses
 	ReasonRelativePath // a path that is not absolute
-	ReasonPathLength   // longer than the server's buffer
-	ReasonBadPair      // not device=value
+	ReasonPathLength   // a path is too long for the server's buffer
+	ReasonBadPair      // an entry is not in the form device=value
 
 	// Combinations of parameters in one file.
 	ReasonSelfNotListed // INST_ID is not in DSS_NODES_LIST
@@ -73,7 +73,7 @@ const (
 
 	// dss_vg_conf.ini.
 	ReasonNoColon       // a line without ':'
-	ReasonNoName        // no name, or no path
+	ReasonNoName        // a line lacks the group name or the volume path
 	ReasonNameLength    // a name that would be truncated
 	ReasonBadName       // a name with characters that are invalid in paths
 	ReasonDuplicateVG   // a duplicate name, ignoring case
@@ -83,11 +83,11 @@ const (
 	ReasonXlogVG        // XLOG_VG_ID names no volume group
 
 	// Conflicts between the instances of a cluster.
-	ReasonNoSettings   // an instance without a file to compare
+	ReasonNoSettings   // an instance has no settings file to compare with the others
 	ReasonSameID       // two instances have the same INST_ID
 	ReasonNodeUnseen   // a listed instance whose files were not provided
 	ReasonNotListed    // an instance is missing from another instance's list
-	ReasonNodesDiffer  // the lists have different entries
+	ReasonNodesDiffer  // the node lists of the instances have different entries
 	ReasonTextDiffers  // the lists are equivalent but formatted differently
 	ReasonParamDiffers // a parameter that must be equal on all instances differs
 	ReasonParamUnlike  // a parameter that should be equal on all instances differs
@@ -98,7 +98,7 @@ const (
 	ReasonLockPath     // STORAGE_MODE=DISK with several lock directories
 	ReasonSSLDiffers   // only some instances use SSL
 
-	// Changes to a running server.
+	// Problems with changes to a running server.
 	ReasonReadOnly    // setcfg cannot change the parameter
 	ReasonFewerNodes  // instances cannot be removed from DSS_NODES_LIST at run time
 	ReasonOnlyDefault // setcfg accepts only one value
@@ -189,7 +189,7 @@ func (r Reason) String() string {
 	return fmt.Sprintf("Reason(%d)", uint8(r))
 }
 
-// MarshalText implements [encoding.TextMarshaler] with the code.
+// MarshalText implements [encoding.TextMarshaler] by returning the reason's code.
 func (r Reason) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
 func (r Reason) text() string {
@@ -206,7 +206,7 @@ func (r Reason) IsWarning() bool { return r > 0 && r < numReasons && reasons[r].
 type Problem struct {
 	Reason Reason
 	Node   string // the affected instance of a cluster; empty for a standalone file
-	File   string // empty for a standalone value
+	File   string // the affected file; empty if the value did not come from a file
 	Line   int    // starting at 1; 0 if no line is affected
 	Key    string // the parameter or volume group; empty if the whole file is affected
 	Text   string // the offending text; never a secret

@@ -26,8 +26,8 @@ type Admin struct {
 	keys    Keys
 }
 
-// NewAdmin returns an Admin for a cluster. The actor, the name of a person or program, is stored in
-// each record that a request writes.
+// NewAdmin returns an Admin for a cluster. The actor argument names the person or program that makes
+// the requests. It is stored in each record that a request writes.
 func NewAdmin(store dcs.Store, cluster, actor string) *Admin {
 	return &Admin{store: store, cluster: cluster, actor: actor, keys: KeysOf(cluster)}
 }
@@ -52,7 +52,7 @@ var (
 type RefusedError struct {
 	Order    OrderKind
 	Why      string
-	Failed   bool      // the request was started
+	Failed   bool      // the request was started, but did not succeed
 	Doubt    bool      // the request may have taken effect, or still may
 	Verdicts []Verdict // one verdict for each member that was considered
 	// Obstacles lists everything that blocks a take-over.
@@ -84,7 +84,7 @@ func (e *RefusedError) Unwrap() error {
 	return ErrRefused
 }
 
-// Is matches ErrOtherWrites.
+// Is makes the error match ErrOtherWrites if e.OtherWrites is true.
 func (e *RefusedError) Is(target error) bool { return e.OtherWrites && target == ErrOtherWrites }
 
 // ClusterStatus is the status of a cluster according to its records in the store.
@@ -107,7 +107,7 @@ type ClusterStatus struct {
 	Failovers []Failover `json:"failovers,omitempty"`
 	// NeedsApproval is true while an automatic failover is waiting for Admin.Approve.
 	NeedsApproval bool           `json:"needsApproval,omitempty"`
-	Settings      Settings       `json:"settings"` // defaults filled in
+	Settings      Settings       `json:"settings"` // the cluster's settings, with defaults filled in
 	Bound         Bound          `json:"bound"`
 	Members       []MemberReport `json:"members"`
 	// SystemID identifies the cluster's database. It is empty until one exists.
@@ -331,9 +331,9 @@ func (a *Admin) Plan(ctx context.Context, o Order) (Plan, error) {
 // request may still be executed, and the error is [Uncertain]. If the answer has an ID, the request
 // was stored, and [Admin.AwaitAnswer] can wait for its result.
 //
-// Apply returns [ErrPlanStale] if the cluster has changed since the plan was created, a
-// [*RefusedError] if the plan or the managers reject the request or if it fails, or an error from
-// the store.
+// Apply returns [ErrPlanStale] if the cluster has changed since the plan was created, and a
+// [*RefusedError] if the request fails or is rejected by the plan or the managers. It can also
+// return an error from the store.
 func (a *Admin) Apply(ctx context.Context, p Plan) (Answer, error) {
 	p.checkTime(time.Now())
 	if p.Refused != "" {

@@ -56,8 +56,8 @@ func (l *lab) noAlarms() {
 	l.eventually(time.Minute, "no alarms", func() bool { return len(l.status().Alarms()) == 0 })
 }
 
-// TestBlockedCommitsAreTheFirstAlarm checks that every cause raises the alarm within ten seconds,
-// with the default timing and with the slowest profile.
+// TestBlockedCommitsAreTheFirstAlarm checks that every cause of blocked commits raises the alarm
+// within ten seconds, with the default timing and with the slowest profile.
 func TestBlockedCommitsAreTheFirstAlarm(t *testing.T) {
 	causes := map[string]func(*ha.Observation){
 		"0 of 1 required synchronous standbys are streaming": func(o *ha.Observation) { o.Receivers = nil },
@@ -156,8 +156,8 @@ func TestSingleSynchronousMemberIsBlocked(t *testing.T) {
 	})
 }
 
-// TestLostStandbysBlockWrites checks that the alarm comes first even for a primary in downtime, and
-// does not hide that no member could take over.
+// TestLostStandbysBlockWrites checks that the alarm for blocked writes is listed first, even for a
+// primary in downtime. The status must also still report that no member could take over.
 func TestLostStandbysBlockWrites(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3, withSettings(ha.Settings{}, ha.Durability{K: 1, Quorum: true}))
@@ -220,8 +220,8 @@ func TestDeadPrimaryWithLiveLease(t *testing.T) {
 	})
 }
 
-// TestBlockedAlarmHasNoGapAtFailover covers two members with K of 1, where the new primary cannot
-// commit either.
+// TestBlockedAlarmHasNoGapAtFailover covers a failover in a two-member cluster with K = 1. The new
+// primary has no standby, so commits stay blocked.
 func TestBlockedAlarmHasNoGapAtFailover(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(2, withSettings(ha.Careful(), ha.Durability{K: 1}))
@@ -353,7 +353,8 @@ func TestForgottenPauseAndDowntime(t *testing.T) {
 	})
 }
 
-// TestFirstStartRaisesOnlyInformation also covers a slow copy, during which the data is incomplete.
+// TestFirstStartRaisesOnlyInformation checks that the first start raises only informational alarms.
+// This includes a slow copy, during which the data is incomplete.
 func TestFirstStartRaisesOnlyInformation(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.members(3, func(c *ha.Config) {

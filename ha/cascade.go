@@ -76,7 +76,7 @@ const (
 	ParentKept                          // the current parent is acceptable
 	ParentPreferred                     // the cascade standby's tag names this parent
 	ParentBest                          // the best eligible standby
-	ParentPrimary                       // no standby is fit
+	ParentPrimary                       // the primary was chosen because no standby is fit
 	ParentHeir                          // the cascade standby is the target of a switchover, so it streams from the primary
 	ParentNobody                        // no standby is fit, and Settings.CascadeWaits is set
 )
@@ -135,7 +135,7 @@ func (f *ParentFault) UnmarshalText(text []byte) error {
 }
 
 // passes reports whether the fault usually clears by itself. Such faults appear in every failover,
-// and are no reason to change parents at first.
+// so they do not cause an immediate change of parent.
 func (f ParentFault) passes() bool { return f == ParentIsPrimary || f >= ParentUnreachable }
 
 // forms reports whether following the member could create a replication cycle.
@@ -146,15 +146,15 @@ func (f ParentFault) forms() bool {
 // ParentInput is the input of [ChooseParent].
 type ParentInput struct {
 	Cluster  *Cluster
-	Settings Settings // defaults filled in
+	Settings Settings // the cluster's settings, with defaults filled in
 	Member   MemberID // the cascade standby
 	Tags     Tags
 	Current  MemberID // the current parent, if any
-	Streams  bool     // WAL arrives from Current
+	Streams  bool     // the member is receiving WAL from its current parent
 	// Shunned is a member that appears fit but has sent no WAL.
 	Shunned MemberID
 	// If Patient is true, the current parent is kept while it has a fault that may clear. If Settled
-	// is true, a better parent replaces the current one even if that is acceptable.
+	// is true, a better parent replaces the current one even if the current one has no fault.
 	Patient, Settled bool
 }
 
@@ -163,11 +163,12 @@ type ParentChoice struct {
 	Parent MemberID        `json:"parent,omitempty"` // empty for none
 	Reason ParentReason    `json:"reason"`
 	Former MemberID        `json:"former,omitempty"` // the previous parent
-	Fault  ParentFault     `json:"fault"`            // the previous parent's fault
+	Fault  ParentFault     `json:"fault"`            // why the previous parent can no longer be used
 	Others []ParentVerdict `json:"others,omitempty"` // a verdict on each member; set when the parent changes
 
-	// Better is the member to switch to once it has been fit for long enough: the one named in the
-	// tag, or a standby instead of the primary.
+	// Better is a preferred parent, which the cascade standby switches to once that member has been
+	// fit for long enough. It is the member named in the tag, or a standby if the current parent is
+	// the primary.
 	Better MemberID `json:"better,omitempty"`
 }
 
@@ -175,7 +176,7 @@ type ParentChoice struct {
 type ParentVerdict struct {
 	Member MemberID    `json:"member"`
 	Fault  ParentFault `json:"fault"`
-	Load   int         `json:"load,omitempty"` // other cascade standbys that stream from it
+	Load   int         `json:"load,omitempty"` // number of other cascade standbys that stream from this member
 }
 
 // String returns the parent and the reason, such as "m2, preferred", followed by the former parent
@@ -200,8 +201,8 @@ func (p ParentChoice) String() string {
 //   - the primary, unless Settings.CascadeWaits is set.
 //
 // A standby is fit if it is running, streams from the primary on its timeline within MaxLag, and is
-// not a cascade standby itself. Edges therefore lead only from tagged to untagged members, so there
-// are no chains or cycles (C2).
+// not a cascade standby itself. A member with the cascade tag therefore follows only members without
+// that tag, so there are no chains or cycles (C2).
 func ChooseParent(in *ParentInput) ParentChoice {
 	c, lead := in.Cluster, in.Cluster.lead()
 	out := ParentChoice{Parent: in.Current, Reason: ParentKept, Former: in.Current, Fault: in.fault(c.Member(in.Current), in.Current)}
@@ -241,8 +242,8 @@ func ChooseParent(in *ParentInput) ParentChoice {
 	return out
 }
 
-// lead returns the latest primary: the holder of the grant, or of a quorum reign whose lease has
-// expired.
+// lead returns the latest primary: the member that holds the grant or, in quorum mode, the holder of
+// the latest term even if its lease has expired.
 func (c *Cluster) lead() *Member {
 	switch {
 	case c.GrantRev != 0:
@@ -295,7 +296,7 @@ func (in *ParentInput) soon() bool {
 	return false
 }
 
-// before ranks two eligible members.
+// before reports whether member a is a better parent than member b. Both must be eligible.
 func (in *ParentInput) before(a, b *Member, loadA, loadB int) bool {
 	zone := func(m *Member) bool { return in.Tags.Zone != "" && m.Status.Tags.Zone == in.Tags.Zone }
 	return cmp.Or(-cmpBool(zone(a), zone(b)), cmp.Compare(loadA, loadB), strings.Compare(string(a.Name), string(b.Name))) < 0
@@ -363,7 +364,8 @@ func (in *ParentInput) feeds(m *Member) bool {
 	return false
 }
 
-// Verdicts returns each member's fault as a parent.
+// Verdicts returns a verdict for each member, which says whether the member can be the parent and,
+// if not, why.
 func (in *ParentInput) Verdicts() []ParentVerdict {
 	out := make([]ParentVerdict, 0, len(in.Cluster.Members))
 	for i := range in.Cluster.Members {

@@ -84,7 +84,8 @@ func (l *lab) start(cfg ha.Config) *ha.Node {
 	return n
 }
 
-// members starts a node for each of m1 to mn, after changes to their configs.
+// members starts a node for each of m1 to mn, after applying the given changes to each
+// configuration.
 func (l *lab) members(n int, changes ...func(*ha.Config)) {
 	l.Helper()
 	for i := range n {
@@ -230,7 +231,7 @@ type line struct {
 		sync.Mutex
 		down    bool
 		lost    int           // number of changes whose responses will be lost
-		changed chan struct{} // closed and replaced when down changes
+		changed chan struct{} // closed and replaced when the down field changes
 		calls   int
 	}
 }

@@ -65,8 +65,9 @@ func TestStandbyRestartBlocksNothing(t *testing.T) {
 	}
 }
 
-// TestLogKeepsWhatCounts checks that automatic failovers still count towards the limit, and a
-// member's crashes towards its cool-down, after any number of requested failovers.
+// TestLogKeepsWhatCounts checks that requested failovers do not push other entries out of the
+// failover log. Automatic failovers must still count towards the limit, and a member's crashes must
+// still count towards its cool-down.
 func TestLogKeepsWhatCounts(t *testing.T) {
 	in := election()
 	c, now := in.View.Cluster, in.View.Wall

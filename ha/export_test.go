@@ -10,7 +10,7 @@ import (
 )
 
 // Elect runs one member's election. The free argument is the time at which the grant became free. A
-// nil policy means the default. q applies if it is a failover.
+// nil policy means the default. The request q is used only if it is a failover request.
 func Elect(c *Cluster, set Settings, policy Policy, free time.Duration, q Request, me MemberID) *Election {
 	e := elector{c: c, set: set.WithDefaults(), policy: policy, free: free, freeFrom: Instant(time.Hour)}
 	if policy == nil {

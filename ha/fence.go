@@ -10,17 +10,17 @@ import (
 	"slices"
 )
 
-// FenceLevel is the evidence on which a promotion relies to know that the former primary can no
+// FenceLevel describes how a member knows, before its promotion, that the former primary can no
 // longer acknowledge writes. Higher levels rely on fewer assumptions.
 type FenceLevel uint8
 
-// The levels.
+// The fencing levels.
 const (
 	// FenceNone means that there is no evidence that the former primary is fenced. No promotion
 	// happens at this level.
 	FenceNone FenceLevel = iota
 	// FenceLease means that the former primary's lease has expired, and its manager stops the server
-	// before expiry. This fails if only the manager is frozen.
+	// before expiry. This protection fails if the manager is frozen while the server keeps running.
 	FenceLease
 	// FenceLockedOut means that so many standbys have permanently detached from the former primary
 	// that it cannot acknowledge writes (quorum mode).
@@ -53,10 +53,11 @@ func (f *FenceLevel) UnmarshalText(text []byte) error { return unmarshalName(f, 
 type Fencer interface {
 	// Level returns what a successful Fence proves: FenceStorage or FenceDevice. It is called once.
 	Level() FenceLevel
-	// Fence returns nil once the server of info.Old certainly cannot write until an operator or its
-	// manager brings it back. It also returns nil if the server was already fenced. A node calls
-	// Fence before it promotes its own server, except in a handover. It must return soon after ctx
-	// is done. After an error, a promotion that requires fencing is abandoned.
+	// Fence returns nil once it is certain that the server of info.Old cannot write. The server must
+	// stay fenced until an operator or its manager brings it back. Fence also returns nil if the
+	// server was already fenced. A node calls Fence before it promotes its own server, except in a
+	// handover. It must return soon after ctx is done. After an error, a promotion that requires
+	// fencing is abandoned.
 	Fence(ctx context.Context, info FenceInfo) error
 }
 
@@ -64,7 +65,7 @@ type Fencer interface {
 type FenceInfo struct {
 	Cluster string
 	Member  MemberID // member whose manager calls the Fencer
-	Term    Term     // that member's term
+	Term    Term     // term of the member whose manager calls the Fencer
 	Old     MemberID // member that must stop writing
 	Address string   // host:port of its server; empty when it is not known
 }
@@ -100,13 +101,13 @@ func (n *Node) kick(ctx context.Context, a Action, e Engine) error {
 	return err
 }
 
-// Fencing. L1: a server is promoted, or continues as primary after a promotion, only if the former
-// primary is fenced at the required level or was stopped by its own manager. Members that are not
-// fenced yet are recorded in Reign.ToFence. The next term inherits the list if a promotion is
-// abandoned, so a failed attempt never counts as fencing.
+// The code below enforces the fencing rule L1: a server is promoted, or continues as primary after a
+// promotion, only if the former primary is fenced at the required level or was stopped by its own
+// manager. Members that are not fenced yet are recorded in Reign.ToFence. The next term inherits the
+// list if a promotion is abandoned, so a failed attempt never counts as fencing.
 
-// fenceOf returns how the holder of the latest reign is fenced according to the records, at a moment
-// when the given member may take the grant.
+// fenceOf returns the level at which the records show the latest holder to be fenced. It assumes
+// that the given member is now allowed to take the grant.
 func fenceOf(c *Cluster, me MemberID) FenceLevel {
 	r := &c.Reign
 	if r.Term == 0 || r.Released || r.Holder == me {
@@ -149,7 +150,7 @@ func fenceDebt(c *Cluster, me MemberID) (FenceLevel, []MemberID) {
 }
 
 // reachableFenceLevel returns the level that this member could reach in the next term. If that is below the
-// required level, it does not take the grant.
+// required level, the member does not take the grant.
 func (d grantArbiter) reachableFenceLevel() FenceLevel {
 	level, debt := fenceDebt(d.c, d.in.Self.Name)
 	if len(debt) > 0 {

@@ -78,8 +78,8 @@ func (a *Admin) Forget(ctx context.Context, name string) error {
 // all is the prefix of all of a cluster's keys, including those of other releases.
 func (k Keys) all() string { return k.cluster + "/" }
 
-// salvage decodes the records that it can. Deleting a cluster does not require understanding each
-// one.
+// salvage decodes the cluster's records and skips those that cannot be parsed. A cluster can be
+// deleted even if some of its records are unreadable.
 func (k Keys) salvage(s dcs.Snapshot) *Cluster {
 	c := &Cluster{Revision: s.Revision}
 	for _, e := range s.Entries {
@@ -220,9 +220,8 @@ func (a *Admin) forget(ctx context.Context, p Plan) (Answer, error) {
 	return Answer{Code: AnswerDone}, nil
 }
 
-// sweep deletes a cluster's remaining records. Records that were written between the revision at
-// which the cluster was read and the revision at which it was deleted are deleted too, unless they
-// belong to a running manager.
+// sweep deletes a cluster's remaining records. This includes records that were written after the
+// cluster was read but before it was deleted, unless they belong to a running manager.
 func (a *Admin) sweep(ctx context.Context, read, gone dcs.Revision) error {
 	for {
 		rest, err := a.leftovers(ctx)

@@ -5,22 +5,24 @@ package ha
 
 import "time"
 
-// The watchdog. W1: while the holder's lease protects the cluster, an armed device fires before that
-// lease can expire, unless the holder has renewed the lease or its server is stopped. W2: where a
-// watchdog is required, a server is writable only while the device is armed.
+// This file enforces the two watchdog rules. W1: while the holder's lease protects the cluster, an
+// armed device fires before that lease can expire, unless the holder has renewed the lease or its
+// server is stopped. W2: where a watchdog is required, a server is writable only while the device is
+// armed.
 
-// FireBy is the instant by which a watchdog must have reset the machine. The deadline of R1 is one
-// margin before the lease expires, and the node gets three quarters of that margin to stop its
-// server itself.
+// FireBy is the instant by which a watchdog must have reset the machine. The node must begin to stop
+// its server one margin before the lease expires (rule R1). It gets three quarters of that margin to
+// do so before the watchdog fires.
 func (m *Machine) FireBy() Instant { return m.rightEnds().Add(-m.LeaseMargin / 4) }
 
 // armed reports whether the device is known to be armed. After an unconfirmed request to disarm,
 // its state is unknown.
 func (m *Machine) armed() bool { return m.Guard == GuardArmed && !m.GuardDoubt }
 
-// MayDisarm reports whether a node that has exited should disarm its watchdog. That is the case if
-// this run has used the device or stopped the server. Otherwise an earlier run may have armed the
-// device, which is then the only protection against a server that this run has not assessed (W1).
+// MayDisarm reports whether a node that has exited should disarm its watchdog. It should if this run
+// of the node has used the device or stopped the server. Otherwise an earlier run may have armed the
+// device. The device must then stay armed, because this run has not checked the server and nothing
+// else would stop it (W1).
 func (m *Machine) MayDisarm() bool {
 	usedDevice := m.Guard != GuardUnknown || m.GuardDoubt || m.ArmAt != 0 || m.Flights[LaneGuard].ID != 0
 	return usedDevice || m.Stopped
@@ -34,8 +36,8 @@ func (d *decider) guardSpan() time.Duration {
 	return max(whole/2, min(time.Second, whole-2*d.set.StoreLimit))
 }
 
-// boundByLease reports whether the device must fire when the lease expires. It need not in quorum
-// mode, where only a required watchdog is armed.
+// boundByLease reports whether the device must fire when the lease expires. That is not necessary in
+// quorum mode, where the watchdog is armed only if the configuration requires it.
 func (d *decider) boundByLease() bool { return !d.m.Quorum || d.m.State != StatePrimary }
 
 // watched reports whether this node's server may be, or is about to become, writable, so that the
@@ -66,8 +68,8 @@ func (d grantArbiter) guarded() bool {
 }
 
 // needsNoWatchdog reports whether arming the watchdog during or just after a promotion would be
-// pointless: the term is recorded as a quorum term from its first write, and its synchronous set is
-// recorded too.
+// pointless. That is the case if the term has been in quorum mode since it was first recorded, and
+// its synchronous set is recorded too.
 func (d *decider) needsNoWatchdog() bool {
 	r, m := &d.c.Reign, &d.m
 	off := !d.in.Self.NeedsWatchdog && m.Guard == GuardOff && !m.GuardDoubt
@@ -117,7 +119,7 @@ func (d *decider) guard() {
 		}
 		d.at(d.m.FeedAt)
 		if armed {
-			d.feed(false) // disarming failed, and the server is harmless
+			d.feed(false) // disarming failed, but the server needs no watchdog, so keep feeding the device
 		}
 	}
 }

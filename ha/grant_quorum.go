@@ -5,43 +5,44 @@ package ha
 
 import "time"
 
-// Quorum mode: the synchronous standbys decide which member is primary, not the primary's lease
-// (docs/safety.md#promise-election).
+// In quorum mode, the synchronous standbys, rather than the primary's lease, determine which member
+// is primary (docs/safety.md#promise-election).
 //
 // A standby that receives nothing from the holder's server publishes its suspicion (Suspect). Once
 // enough standbys do so to outvote every synchronous set that may be in effect, they detach from
 // the old holder, finalize the end of their WAL, and promise that position (Final). With promises
 // from all but K-1 members of each set, the old holder can acknowledge no more writes, and every
-// write that it has acknowledged is in the furthest promised WAL.
+// write that it has acknowledged is on the standby that promised the furthest position.
 
 // needsPromises reports whether ending the current term requires the standbys' votes.
 func needsPromises(c *Cluster) bool { return c.Reign.Quorum && !c.Reign.Released }
 
-// suspects reports whether the member suspects the holder of the latest reign, or is that holder
-// and reports that it is no longer primary.
+// suspects reports whether the member suspects that the holder of the latest term has failed. For
+// the holder itself, it returns true if the holder reports that it is no longer primary.
 func (m *Member) suspects(c *Cluster) bool {
 	return m.Alive() && c.Reign.Term != 0 && m.Status.Suspect == c.Reign.Term
 }
 
 // holderGivesUp reports whether the holder of a quorum reign is running and reports that it is no
-// longer primary. No WAL can then be expected from it, so a member whose server is down need not
-// wait for silence. Such a member is a former primary awaiting a rejoin, and a rule may still rely
-// on its data.
+// longer primary. The holder then sends no more WAL, so a member whose server is down need not wait
+// for a period of silence before it suspects the holder. This matters for a former primary that
+// awaits a rejoin, because a synchronous rule may still rely on its data.
 func holderGivesUp(c *Cluster) bool {
 	old := c.Member(c.Reign.Holder)
 	return old != nil && old.suspects(c)
 }
 
-// canOutvote reports whether an election against the holder of a quorum reign can succeed, so that
-// detaching from it makes sense: enough members suspect it, and an operator has approved if
-// required. A holder that has given up has nothing to lose, so no approval is needed.
+// canOutvote reports whether an election against the holder of a quorum reign can succeed; only then
+// is it useful to detach from the holder. Enough members must suspect the holder, and an operator
+// must have approved if the settings require that. No approval is needed if the holder has already
+// given up.
 func canOutvote(c *Cluster) bool {
 	approved := !c.Settings.Approve || c.Approved() || c.RequestRev != 0
 	return suspected(c) && (approved || holderGivesUp(c))
 }
 
-// suspected reports whether the members that suspect the holder of a quorum reign satisfy every
-// rule. At least two must agree if two are able to judge.
+// suspected reports whether enough members suspect the holder of a quorum reign to satisfy every
+// synchronous rule. If two or more members can assess the holder, at least two must suspect it.
 func suspected(c *Cluster) bool {
 	if !needsPromises(c) {
 		return false
@@ -109,18 +110,18 @@ func (d *decider) suspect() bool {
 		return (d.m.State == StateStandby || d.m.State == StateElecting) && d.fresh() && !d.mayWrite()
 	}
 	if d.m.State != StateElecting && d.cascades() && (d.staysOut() || !replacementRequested(d.c)) {
-		return false // it receives from its parent, not from the holder
+		return false // a cascade standby receives WAL from its parent, not from the holder
 	}
 	switch d.m.State {
 	case StateElecting:
-		return d.m.Doubt == r.Term // it has detached, or is about to
+		return d.m.Doubt == r.Term // this member has detached, or is about to
 	case StateStandby:
 		if d.observationObsolete() && d.m.Published.Suspect == r.Term {
 			return true // keep the suspicion until the next observation; withdrawing it briefly would abort an election
 		}
 		silent := !o.Answers && (o.Running || !holderGivesUp(d.c))
 		if !d.fresh() || o.Data != DataPresent || o.Writable || silent {
-			return false // its observation says nothing about the holder
+			return false // this member's observation says nothing about the holder
 		}
 	case StateRebuilding:
 		if !d.fresh() || o.Data != DataPresent {
@@ -134,11 +135,11 @@ func (d *decider) suspect() bool {
 	case holderGivesUp(d.c), replacementRequested(d.c):
 		return true
 	case !r.Promoted:
-		return old == nil || !old.Alive() // no WAL was expected from its server yet
+		return old == nil || !old.Alive() // no WAL was expected from the holder's server yet
 	}
 	last, limit := d.lastSeen(), patience(old, r, &d.set)+d.switchoverGrace(old)
 	if limit == d.set.SuspectAfter && d.serverGone() {
-		limit /= 2 // a running manager has had the time to announce a restart
+		limit /= 2 // half the time is enough for a running manager to announce a restart
 	}
 	return (d.alarmed() || d.reached(last.Add(limit))) && d.in.View.ObsBegan.Sub(last) >= limit
 }
@@ -188,18 +189,18 @@ func (d grantArbiter) electionFailed() bool {
 }
 
 // mayAttach reports whether this member may receive WAL from the holder. Receiving is forbidden
-// while the member's stored status may contain a promise not to, and while the cached records
-// predate the withdrawal of that promise.
+// while the member's stored status may contain a promise to stay detached. It is also forbidden
+// while the cached records predate the withdrawal of that promise.
 //
-// This applies to all reigns, because one may become a quorum reign again while other members still
-// count the promise.
+// This applies to all reigns, because any reign may become a quorum reign again while other members
+// still count the promise.
 func (d *decider) mayAttach() bool {
 	return d.m.PublishedRev != 0 && d.c.Revision >= d.m.PublishedRev && d.m.Promised <= d.c.Reign.Term && d.keepsUpstream()
 }
 
 // reliesOnStandbys reports whether this node's server may accept writes even if its lease has
-// expired. It can acknowledge only what its standbys confirm, and the records state that only their
-// promises end the reign.
+// expired. It can acknowledge only what its standbys confirm, and the records state that the reign
+// can end only through the standbys' promises.
 func (d *decider) reliesOnStandbys() bool {
 	return d.m.Quorum && (d.m.State == StatePrimary || d.m.State == StateDemoting)
 }
@@ -218,9 +219,9 @@ func (d grantArbiter) resume() {
 	}
 }
 
-// quorumNext reports whether this node's next reign may be a quorum reign from the start. A server
-// that is, or was left as, a primary may have any synchronous set in effect, unless its reign was
-// already a quorum reign.
+// quorumNext reports whether this node's next reign may be a quorum reign from the start. If the
+// server is a primary, or last ran as one, its active synchronous set could be anything. The set is
+// known only if the previous reign was already a quorum reign.
 func (d grantArbiter) quorumNext() bool {
 	r := &d.c.Reign
 	if d.m.Quorum && d.lapsed() {
@@ -229,9 +230,9 @@ func (d grantArbiter) quorumNext() bool {
 	return d.set.Durability.Quorum && (d.in.View.Obs.Role != RolePrimary || (r.Quorum && r.Holder == d.in.Self.Name))
 }
 
-// recorded reports whether the active synchronous set requires confirmations and is recorded, and
-// no rule still marks part of this primary's WAL as asynchronous. The standbys then have all
-// acknowledged writes.
+// recorded reports whether the standbys have all acknowledged writes. Three conditions must hold:
+// the active synchronous set requires confirmations, that set is recorded in the store, and no rule
+// marks any of this primary's WAL as asynchronous.
 func (d *decider) recorded() bool {
 	o, me := &d.in.View.Obs, d.in.Self.Name
 	if o.Unconfirmed {
@@ -254,7 +255,7 @@ func (d grantArbiter) reignKept() bool {
 func (d grantArbiter) keepReign() {
 	m, want := &d.m, d.byQuorum()
 	if m.Quorum && !d.recorded() {
-		m.Quorum = false // the set was changed externally
+		m.Quorum = false // the synchronous set was changed externally
 		d.again()        // the deadline applies again
 	}
 	if m.Quorum && !want && !d.lapsed() {
@@ -277,22 +278,23 @@ func (d grantArbiter) keepReign() {
 	}
 }
 
-// A second check of the primary (Settings.AskPrimary). The WAL stream can fail while the primary is
-// healthy, for example if the receiver hangs or a firewall drops an idle connection. A standby that
-// receives nothing therefore pings the server over a client session before suspecting it.
+// The code below is a second check of the primary (Settings.AskPrimary). The WAL stream can fail
+// while the primary is healthy, for example if the receiver hangs or a firewall drops an idle
+// connection. A standby that receives nothing therefore pings the server over a client session
+// before suspecting it.
 //
-// Unless the host refuses the connection (see serverGone), the ping can only prevent suspicion (V1),
-// and for at most HangLimit after the stream fell silent (V2), because a server that responds but
-// sends no WAL acknowledges nothing. So neither a missing nor a false response can move the primary.
-// A false sign of life from a dead server only delays the failover.
+// Unless the host refuses the connection (see serverGone), the ping can only prevent suspicion (V1).
+// It does so for at most HangLimit after the stream fell silent (V2), because a server that responds
+// but sends no WAL acknowledges nothing. So neither a missing nor a false response can cause a
+// failover. A false sign of life from a dead server only delays the failover.
 //
-// Without that setting, the server is checked only after the stream has ended, and only a rejection
-// counts. A server that rejects its standbys because the role has expired, or the access rules or
-// password were changed, is otherwise healthy. A rejection does not show whether the server can
-// write, so it counts only while the holder's manager reports it writable and no probe disagrees.
-// It counts for HangLimit (V2), because nothing is acknowledged meanwhile, and the next primary has
-// its own access rules. A member whose own server would also reject the others cannot help, and
-// waits for an operator.
+// Without Settings.AskPrimary, the server is checked only after the stream has ended, and only a
+// rejected login counts as a sign of life. A server that rejects its standbys because the role has
+// expired, or the access rules or password were changed, is otherwise healthy. A rejection does not
+// show whether the server can write, so it counts only while the holder's manager reports it
+// writable and no probe disagrees. A rejection delays suspicion by at most HangLimit (V2), because
+// nothing is acknowledged meanwhile, and the next primary has its own access rules. A member whose
+// own server would also reject the others cannot help, and waits for an operator.
 
 // lastSeen returns the last sign of life of the holder's server, from the stream or a ping.
 func (d *decider) lastSeen() Instant {

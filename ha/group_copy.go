@@ -11,22 +11,23 @@ import (
 	"time"
 )
 
-// Copying over a complete database in normal mode
+// This file replaces a member's complete database with a copy while the group is in normal mode
 // (docs/dcf-safety.md#copying-a-follower-that-has-data-g8). The member may have confirmed writes
-// that only one other member has, for a leader that is not recorded yet. It therefore polls the
-// others twice, and each answers with an observation that began after the poll. During the first
-// poll its server is still running, and a majority must exist without it. Its server is then
-// stopped, and a majority must follow the recorded leader in one term. From then on that majority
-// has every acknowledged write, so the copy loses nothing.
+// that only one other member has, for a leader that is not recorded yet. The member therefore polls
+// the others twice, and each answers with an observation that began after the poll. During the first
+// poll its server is still running, and a majority must exist without this member. The server is
+// then stopped, and a majority must follow the recorded leader in one term. From then on that
+// majority has every acknowledged write, so the copy loses nothing.
 
 // Prefixes of the polls that a member publishes in Group.Held.
 const (
-	askMark   = "needs a copy: " // its server runs
-	asideMark = "copy of "       // its server is stopped
+	askMark   = "needs a copy: " // the first poll, while the member's server is still running
+	asideMark = "copy of "       // the second poll, after the member has stopped its server
 )
 
-// question returns the poll that all members answer now: that of an unrecorded leader, of a
-// membership change, or of the first member that needs a copy. Only one member proceeds at a time.
+// question returns the poll that all members must answer now. The poll comes from a leader that is
+// not recorded yet, from a membership change, or from the first member that needs a copy. Only one
+// member proceeds at a time.
 func question(c *Cluster) string {
 	if q := cmp.Or(leaderPoll(c), c.Regroup.question()); q != "" {
 		return q
@@ -56,8 +57,8 @@ func (d groupArbiter) notePoll() {
 	}
 }
 
-// spareable reports whether a majority without this member has confirmed, since the poll, that it
-// follows the leader in one term.
+// spareable reports whether the group can do without this member. It can if other members that form
+// a majority have answered the poll by confirming that they follow the leader, all in the same term.
 func (d groupArbiter) spareable(question string) bool {
 	if r := &d.c.Minority; d.c.MinorityRev != 0 && r.Step < MinorityDone {
 		return r.alone() // no write is acknowledged without the survivor, which is the source of the copy
@@ -70,7 +71,7 @@ func (d groupArbiter) spareable(question string) bool {
 	for i := range d.c.Members {
 		m := &d.c.Members[i]
 		if r := &d.c.Regroup; r.ID != "" && r.Change.Member == m.Name {
-			continue // the others must be a majority with or without its vote
+			continue // the other members must form a majority whether or not this vote counts
 		}
 		if m.Name != d.in.Self.Name && m.vouches(question, g.Node, g.Term) {
 			sum += m.Status.Group.Weight
@@ -80,7 +81,7 @@ func (d groupArbiter) spareable(question string) bool {
 }
 
 // receivesNoWAL reports whether this member's server is in contact with its leader but has received no WAL
-// for RejoinAfter. Only a copy fixes that.
+// for RejoinAfter. Only a new copy of the data can fix that.
 func (d groupArbiter) receivesNoWAL() bool {
 	m, o := &d.m.Group, &d.in.View.Obs
 	if d.m.State == StateRebuilding {
@@ -118,7 +119,8 @@ func (d groupArbiter) replaceDue() bool {
 	return asked != "" && d.needsCopy() && d.spareable(asked)
 }
 
-// askForCopy starts the poll, and withdraws it when the copy is no longer needed.
+// askForCopy polls the other members before this member's data is replaced by a copy. It withdraws
+// the poll when the copy is no longer needed.
 func (d groupArbiter) askForCopy() {
 	m := &d.m.Group
 	switch {
@@ -136,7 +138,7 @@ func (d groupArbiter) askForCopy() {
 }
 
 // giveWay withdraws the poll for a while if there is no majority without this member and others are
-// also waiting. Copying one of them may restore that majority.
+// also waiting. Giving one of those members a new copy of the data may restore that majority.
 func (d groupArbiter) giveWay() {
 	m, waiting := &d.m.Group, time.Duration(0)
 	for i := range d.c.Members {
@@ -161,7 +163,7 @@ func (d groupArbiter) isAside() bool {
 	return d.m.Group.Mark != "" && d.m.Stopped && !d.in.View.Obs.Running && d.spareable(d.m.Group.Mark)
 }
 
-// setAside stops the server and starts the second poll.
+// setAside stops the server and polls the other members a second time, before the data is replaced.
 func (d groupArbiter) setAside() {
 	m := &d.m.Group
 	if m.Mark == "" {
@@ -199,11 +201,12 @@ func (d groupArbiter) giveUpAside() {
 }
 
 // A group that was restored from a backup continues from a term that is lower than the recorded
-// term. Its leader is still recorded if a majority of the votes confirms, by observations that began
-// after that record was read, that it follows this leader in this term. A majority also voted for
-// the recorded term, so some member is in both majorities and once knew the later term. Servers do
-// not forget terms, so its data must have been replaced. This preserves the guarantee of
-// recordElected: unless data is restored, an older election never follows a newer one.
+// term. Its leader is recorded anyway if members with a majority of the votes confirm that they
+// follow this leader in this term. They must base that on observations that began after the recorded
+// term was read. A majority also voted for the recorded term, so some member is in both
+// majorities and once knew the later term. Servers do not forget terms, so that member's data must
+// have been replaced. This preserves the guarantee of recordElected: unless data is restored, an
+// older election never follows a newer one.
 
 // termMark is the prefix, in Group.Held, of the poll that confirms a restored group's leader.
 const termMark = "leads in an earlier term: "
@@ -222,9 +225,9 @@ func (d groupArbiter) earlier() string {
 	return fmt.Sprintf("%s%s, %d after %d at %d", termMark, d.in.Self.Instance, d.in.View.Obs.Group.Term, r.Elected, d.c.ReignRev)
 }
 
-// leaderPoll returns the poll of a member that leads in an earlier term than the recorded one. If
-// there are several, the latest term wins. This poll precedes all other polls, which need a recorded
-// leader.
+// leaderPoll returns the poll started by a leader whose term is older than the recorded term. If
+// there are several such leaders, it chooses the one with the latest term. This poll takes priority,
+// because all other polls need a recorded leader.
 func leaderPoll(c *Cluster) string {
 	best := (*Member)(nil)
 	for i := range c.Members {

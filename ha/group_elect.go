@@ -9,8 +9,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// DCF: the database elects its leader (docs/dcf-safety.md#the-guarantee). A manager never makes its
-// server writable or read-only, except when an operator lets one survivor of a lost majority run
+// With DCF, the database elects its leader (docs/dcf-safety.md#the-guarantee). A manager never makes
+// its server writable or read-only, except when an operator lets one survivor of a lost majority run
 // alone; see group_minority.go.
 
 func (d groupArbiter) trigger() Trigger {
@@ -91,8 +91,8 @@ func (d groupArbiter) learn() {
 	}
 }
 
-// copied reports whether a member that is to be copied has a complete database, and it is not its
-// turn to be replaced.
+// copied applies to a member whose data is to be replaced by a copy. It reports whether the member
+// has a complete database and is not currently due for that replacement.
 func (d groupArbiter) copied() bool {
 	return d.fresh() && d.in.View.Obs.Data == DataPresent && !d.unusedDatabase() && !d.myTurn()
 }
@@ -141,7 +141,7 @@ func (d groupArbiter) inGroupRebuilding() Trigger {
 	case d.m.Rejoined:
 		return TriggerRejoined
 	case d.copied() && !d.replaceDue():
-		return TriggerRejoined // the copy is no longer wanted, and its vote is needed
+		return TriggerRejoined // the copy is no longer wanted, and the group needs this member's vote
 	}
 	return TriggerSteady
 }
@@ -159,9 +159,9 @@ func (d groupArbiter) isRecordedLeader() bool {
 	return d.grantMine() && r.Holder == d.in.Self.Name && r.Elected == d.in.View.Obs.Group.Term
 }
 
-// leaseSure reports whether this node's session is certainly alive and the records were read under
-// it. Only then can no other member consider this one gone and accept a declaration that its server
-// is stopped.
+// leaseSure reports whether this node's session is certainly alive and the records were read during
+// that session. Otherwise another member might consider this one gone, and accept an operator's
+// declaration that its server is stopped.
 func (d databaseArbiter) leaseSure() bool {
 	return d.m.Lease != 0 && d.m.SessionRev != 0 && d.m.Loaded && d.now < d.m.Deadline()
 }
@@ -241,7 +241,8 @@ func (d groupArbiter) dutyNode() {
 	}
 }
 
-// groupProblem sets the member's problem, unless a failed action has a more specific one.
+// groupProblem sets the member's problem, unless a failed action has already reported a more
+// specific problem.
 func (d groupArbiter) groupProblem(why string) {
 	o := &d.in.View.Obs
 	if d.m.Fails > 0 {
@@ -325,8 +326,8 @@ func (d groupArbiter) nextElected(g *Group) Reign {
 	return next
 }
 
-// The causes of terms that begin with an election in the database: by a majority, after a restore
-// from a backup, or because an operator let one member run alone.
+// These are the possible causes of a term that begins with the database's own election: a majority
+// elected the leader, the group was restored from a backup, or an operator let one member run alone.
 const (
 	causeElected  = "elected"
 	causeRestored = "restored"

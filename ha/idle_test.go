@@ -27,7 +27,7 @@ func park(tb testing.TB, clusters int) {
 		cancel()
 		var all errgroup.Group
 		for _, n := range nodes {
-			all.Go(func() error { _ = n.Close(ended); return nil }) // it fails because the context has expired
+			all.Go(func() error { _ = n.Close(ended); return nil }) // Close fails because the context has expired
 		}
 		_ = all.Wait()
 	})
@@ -61,7 +61,7 @@ func park(tb testing.TB, clusters int) {
 	}
 }
 
-// footprint is the memory of heap and stacks in use.
+// footprint returns the amount of heap and stack memory in use.
 func footprint() uint64 {
 	var m runtime.MemStats
 	runtime.GC()
@@ -73,9 +73,9 @@ func footprint() uint64 {
 // settle waits in real time, which an idle benchmark cannot avoid.
 func settle(d time.Duration) { <-time.After(d) }
 
-// BenchmarkIdleClusters runs 1,000 idle three-member clusters in one process, with in-memory
-// servers and store and default intervals. It reports the share of one core, and goroutines and
-// bytes per node. One operation is a period of idling.
+// BenchmarkIdleClusters runs 1,000 idle three-member clusters in one process, using in-memory
+// servers, an in-memory store and the default intervals. It reports CPU use as a share of one core,
+// and the number of goroutines and bytes per node. One operation is a period of idling.
 func BenchmarkIdleClusters(b *testing.B) {
 	const clusters, window = 1000, 10 * time.Second
 	goroutines, bytes := runtime.NumGoroutine(), footprint()

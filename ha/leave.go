@@ -15,13 +15,13 @@ var (
 	// ErrUnguarded means that the node was asked to leave a primary running in lease mode, but no
 	// watchdog would stop its server when the lease expires.
 	ErrUnguarded = errors.New("ha: nothing would stop the primary when its lease expires: use a watchdog (package ha/guard) or quorum mode, or close the node")
-	// ErrLeave, as the cancellation cause of the context passed to [Run], requests that the server
-	// be left running.
+	// ErrLeave tells [Run] to leave the server running. Use it as the cause when you cancel the
+	// context that was passed to Run.
 	ErrLeave = errors.New("ha: leave the server running")
 )
 
-// leaver represents a call of Leave. The caller advances the step field when it times out, and the
-// loop advances it when it exits. Whichever does so first decides the result.
+// leaver represents a call of Leave. The step field is advanced either by the caller, on a timeout,
+// or by the node's loop, on exit. Whichever does so first decides the result.
 type leaver struct {
 	step   atomic.Int32
 	refuse chan error
@@ -91,7 +91,7 @@ func (n *Node) answerLeaver() int32 {
 	return leaveGivenUp
 }
 
-// askedToLeave accepts a call of Leave, one at a time.
+// askedToLeave handles a call to Leave. Only one such call can be pending at a time.
 func (n *Node) askedToLeave(l *leaver) {
 	if n.leaver != nil {
 		l.refuse <- errors.New("Leave was already called")
@@ -112,14 +112,14 @@ func (n *Node) leave() error {
 	return n.leaveWatchdog()
 }
 
-// How a node exits while leaving its server running for the next run. Nothing is stopped or
-// released: to the cluster it looks like a killed manager, except that no operation is half done.
-// Whatever keeps the cluster safe afterwards must be in place first.
+// The code below lets a node exit while leaving its server running for the next run. Nothing is
+// stopped or released: to the cluster it looks like a killed manager, except that no operation is
+// half done. Whatever keeps the cluster safe afterwards must be in place first.
 
 // Leaving reports whether a node that was asked to leave its server running may exit now.
 type Leaving uint8
 
-// The possible answers.
+// The values of Leaving.
 const (
 	// LeaveNot means that leaving was not requested, or an operation must finish first.
 	LeaveNot Leaving = iota
@@ -141,8 +141,9 @@ func (l Leaving) MarshalText() ([]byte, error) { return marshalName(l, leavingNa
 // UnmarshalText parses the text that String returns.
 func (l *Leaving) UnmarshalText(text []byte) error { return unmarshalName(l, leavingNames[:], text) }
 
-// leaving decides whether the node may exit. Q1 protects a primary that relies on its standbys, and
-// W1 protects a primary whose watchdog is armed. A sole member cannot be replaced.
+// leaving decides whether the node may exit. A primary is safe without its manager if it is in
+// quorum mode (Q1), if its watchdog is armed (W1), or if the cluster has no other member that could
+// replace it.
 func (d *decider) leaving() Leaving {
 	m := &d.m
 	if d.in.View.Closing || m.Job.Step != JobSeen {

@@ -10,8 +10,8 @@ import (
 )
 
 // The enumerations of this package (states, reasons, results, ...) are small integers with a table
-// of names. JSON uses the names. Every value that is written can be read back, and a value without
-// a name is an error, except that an unnamed zero value is the empty string.
+// of names. JSON uses the names. Every value that is written can be read back. Encoding a value that
+// has no name is an error, but an unnamed zero value is encoded as the empty string.
 
 // nameOf returns the name of a value, or Type(n) if it has none.
 func nameOf[T ~uint8](v T, names []string) string {
@@ -84,8 +84,8 @@ type Term uint64
 // String returns the term in decimal.
 func (t Term) String() string { return strconv.FormatUint(uint64(t), 10) }
 
-// MemberID names a member of a cluster for its whole life. It is part of keys
-// in the store: 1 to 63 lower-case letters, digits, '-' and '_', beginning
+// MemberID names a member of a cluster for its whole life. The name is used in the store's keys. It
+// must consist of 1 to 63 lower-case letters, digits, '-' and '_', beginning
 // with a letter or a digit.
 type MemberID string
 

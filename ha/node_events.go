@@ -20,13 +20,13 @@ import (
 type Events struct {
 	// StateChanged is called when the node changes state.
 	StateChanged func(StateChange)
-	// Decided is called for each decision that changes the state or starts more than the routine
-	// renewals, observations and status reports. The record has the input, the actions and the
-	// reason, and after an election a verdict on each member. It may share memory with the node, so
-	// do not modify it.
+	// Decided is called for each decision that changes the state or starts a non-routine action.
+	// Lease renewals, observations and status reports are routine. The record has the input, the
+	// actions and the reason, and after an election a verdict on each member. It may share memory
+	// with the node, so do not modify it.
 	Decided func(Record)
 	// DurabilityChanged is called when a primary enters degraded mode, changes the number of
-	// confirmations within it, or leaves it; see [Durability].Degrade.
+	// confirmations while degraded, or leaves degraded mode; see [Durability].Degrade.
 	DurabilityChanged func(DurabilityChange)
 	// ParentChanged is called when a cascade standby chooses another upstream.
 	ParentChanged func(ParentChange)
@@ -48,21 +48,22 @@ type StateChange struct {
 	At      time.Time `json:"at"`
 }
 
-// DurabilityChange is a primary's step into degraded mode, within it, or out of it. It is reported
-// when it is decided, so it precedes the change on the server.
+// DurabilityChange reports that a primary enters degraded mode, changes the number of confirming
+// standbys while degraded, or leaves degraded mode. The event is sent when the manager makes the
+// decision, before the server is changed.
 type DurabilityChange struct {
 	Member   MemberID  `json:"member"`
-	From     int       `json:"from"` // standbys that confirmed a write before the change
-	To       int       `json:"to"`   // standbys that confirm it afterwards; 0 is asynchronous
-	Want     int       `json:"want"` // the configured number
+	From     int       `json:"from"` // number of standbys that had to confirm a write before the change
+	To       int       `json:"to"`   // number of confirming standbys after the change; 0 means asynchronous
+	Want     int       `json:"want"` // number of confirming standbys that the settings require
 	Degraded bool      `json:"degraded"`
 	Term     Term      `json:"term"`
 	LSN      LSN       `json:"lsn"`
 	At       time.Time `json:"at"`
 }
 
-// ParentChange is a cascade standby's change of upstream. It is reported when it is decided; the
-// server follows a moment later.
+// ParentChange is a cascade standby's change of upstream. The event is sent when the manager makes
+// the decision; the server switches a moment later.
 type ParentChange struct {
 	Member MemberID     `json:"member"`
 	Choice ParentChoice `json:"choice"`
@@ -79,7 +80,7 @@ type eventQueue struct {
 	to   Events
 	ch   chan func()
 	done sync.WaitGroup
-	lost int // owned by the loop
+	lost int // number of dropped events; only the node's loop uses it
 }
 
 func newEventQueue(to Events) *eventQueue {
@@ -115,13 +116,13 @@ func (q *eventQueue) parentChanged(c ParentChange) {
 	}
 }
 
-// ShadowEvent reports that a shadow node's journal entry has started or, if Entry.End is set,
-// ended.
+// ShadowEvent reports a journal entry of a node in shadow mode. It is sent when the entry starts; if
+// Entry.End is set, it reports that the entry has ended.
 type ShadowEvent struct {
-	Member MemberID    `json:"member"` // the member that reports it
+	Member MemberID    `json:"member"` // the member that reports the event
 	Entry  ShadowEntry `json:"entry"`
-	// Record is the decision that the node would have made. It is set when an entry about such a
-	// decision starts, and can be stored and replayed.
+	// Record is the decision that the node would have made. It is set when the node adds a journal
+	// entry for such a decision. A Record can be stored and replayed.
 	Record *Record `json:"record,omitempty"`
 }
 
@@ -133,7 +134,7 @@ func (q *eventQueue) shadowed(e ShadowEvent) {
 
 func (q *eventQueue) decided(in *Input, d *Decision) {
 	if q.to.Decided != nil {
-		record := new(Record) // never on the loop's stack
+		record := new(Record) // allocate on the heap, to keep the record off the loop's stack
 		record.Input, record.Decision = *in, *d
 		record.Input.Outcomes = slices.Clone(in.Outcomes) // the loop reuses the slice
 		q.push(func() { q.to.Decided(*record) })
@@ -175,15 +176,15 @@ type journal struct {
 
 	problems  logLimiter
 	failures  map[ActionKind]*logLimiter // for each kind of action that has failed
-	greeted   bool                       // the configuration was compared with the records
+	greeted   bool                       // true once the configuration has been compared with the records
 	pause     dcs.Revision
 	pauseSeen bool
 
 	incident incidentLog
 }
 
-// How often a persistent failure is logged again, and how soon a failure is logged if it recurs
-// after a recovery.
+// These intervals set how often a persistent failure is logged again, and how soon a failure is
+// logged if it recurs after a recovery.
 const (
 	repeatAfter   = 10 * time.Minute
 	logAgainAfter = 10 * time.Second
@@ -225,8 +226,8 @@ func (s *logLimiter) note(now Instant, text string) {
 
 // lastingCondition debounces a condition: its start and its end are logged only after they have persisted.
 type lastingCondition struct {
-	since Instant // when it began; 0 for never
-	over  Instant // when it ended, until that is logged
+	since Instant // when the condition began; 0 if it has not occurred
+	over  Instant // when the condition ended; cleared once the end is logged
 	told  bool
 }
 
@@ -329,8 +330,8 @@ func (n *Node) logOutcome(o *Outcome, superseded bool) {
 	}
 }
 
-// outcomeLevel returns the log level for a failure. It is an error if the server is not in the state
-// that it should be in.
+// outcomeLevel returns the log level for a failure. The level is Error if the failure leaves the
+// server in the wrong state.
 func outcomeLevel(o *Outcome) zapcore.Level {
 	switch o.Fault {
 	case FaultConflict, FaultLeaseGone: // the node rereads the records or opens a new session
@@ -347,7 +348,7 @@ func outcomeLevel(o *Outcome) zapcore.Level {
 	switch o.Kind {
 	case ActInit, ActStart, ActStop, ActPromote, ActRejoin, ActFence, ActKick:
 		return zapcore.ErrorLevel
-	case ActAsk: // a probe that "fails" also when all is well; its findings are logged separately
+	case ActAsk: // this check can fail even in a healthy cluster; its findings are logged separately
 		return zapcore.DebugLevel
 	}
 	return zapcore.WarnLevel

@@ -34,8 +34,9 @@ func (v ProbeVerdict) MarshalText() ([]byte, error) { return marshalName(v, prob
 // UnmarshalText parses the text that String returns.
 func (v *ProbeVerdict) UnmarshalText(text []byte) error { return unmarshalName(v, probeNames[:], text) }
 
-// ProbeUse is a set of flags that select the effects of a dead verdict. If no flag is set, the
-// verdict is only shown in the status and ranks the member behind others in an election.
+// ProbeUse is a set of flags that select the effects of a dead verdict. If no flag is set, a dead
+// verdict has only two effects: it is shown in the status, and the member ranks behind others in an
+// election.
 type ProbeUse uint8
 
 // The effects that a dead probe can have.
@@ -61,10 +62,10 @@ type Probe struct {
 	// Limit is the timeout for one check. A check that exceeds it counts as dead, whatever the
 	// cause. Default 10 s.
 	Limit time.Duration
-	// Patience is how long the verdict must stay dead before it triggers a failover. Default 10 s,
-	// negative for none.
+	// Patience is how long the verdict must stay dead before it triggers a failover. Default 10 s; a
+	// negative value means no delay.
 	Patience time.Duration
-	// Uses selects the effects of a dead verdict.
+	// Uses selects what the manager does when the probe's verdict is "dead".
 	Uses ProbeUse
 	// Check runs the check once. Calls never overlap. It should return soon after ctx is done; a
 	// call that hangs in the operating system is abandoned when the node is closed.
@@ -85,16 +86,18 @@ type ProbeStatus struct {
 	Age     time.Duration `json:"age"` // time since the check finished or timed out
 }
 
-// Health is the combined result of a member's probes. It is part of what a
-// decision sees, and of the member's status.
+// Health is the combined result of a member's probes. It is an input to the manager's decisions, and
+// is published in the member's status.
 type Health struct {
-	// Lost holds the reason once a probe with ProbeTriggers has been dead for its Patience.
+	// Lost is set when a probe that uses ProbeTriggers has been dead for the duration of
+	// Probe.Patience. It holds the reason for the failure.
 	Lost string `json:"lost,omitempty"`
 	// Unfit holds the reason why the member must not be promoted, if there is one.
 	Unfit string `json:"unfit,omitempty"`
-	// Objects holds the reason why no other member may be promoted, if there is one.
+	// Objects is set if a probe blocks the promotion of all other members (see ProbeObjects). It
+	// holds the probe's reason.
 	Objects string `json:"objects,omitempty"`
-	// Unwritable holds the reason if a write probe is dead.
+	// Unwritable explains why a write probe is dead. It is empty if none is.
 	Unwritable string `json:"unwritable,omitempty"`
 	// Weak is true if any probe is suspect or dead.
 	Weak bool `json:"weak,omitempty"`
@@ -140,7 +143,7 @@ type probed struct {
 	detail  string
 	at      time.Time // when the check ended
 	since   time.Time // when the verdict last changed
-	why     string    // the detail at that time
+	why     string    // the probe's detail text when the verdict last changed
 }
 
 // judgeProbes combines the verdicts of all probes.
@@ -178,7 +181,7 @@ const maxProbeDetail = 120
 // prober runs a node's probes, one goroutine for each.
 type prober struct {
 	probes []Probe
-	news   chan struct{} // something changed
+	news   chan struct{} // signals a change in the probes' results
 	group  sync.WaitGroup
 
 	mu struct {

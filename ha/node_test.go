@@ -97,8 +97,8 @@ func TestCrashOfANode(t *testing.T) {
 	})
 }
 
-// TestDivergedPrimaryIsRejoined checks that WAL that only the lost primary had is discarded, and
-// that the record states the amount.
+// TestDivergedPrimaryIsRejoined covers a failed primary with WAL that no standby received. That WAL
+// must be discarded, and the record must state how much was lost.
 func TestDivergedPrimaryIsRejoined(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)
@@ -175,9 +175,9 @@ func TestFrozenServer(t *testing.T) {
 	})
 }
 
-// TestLateAnswer checks that a server that misses one query still takes writes, because load
-// balancers would otherwise close all sessions whenever a machine is busy. A hung server stops
-// taking writes.
+// TestLateAnswer checks that a server that misses one query is still reported as taking writes,
+// because load balancers would otherwise close all sessions whenever a machine is busy. A hung
+// server must no longer be reported that way.
 func TestLateAnswer(t *testing.T) {
 	for name, durability := range map[string]ha.Durability{"lease": {}, "quorum": {K: 1, Quorum: true}} {
 		t.Run(name, func(t *testing.T) {
@@ -243,8 +243,8 @@ func TestPauseAndResume(t *testing.T) {
 	})
 }
 
-// TestPauseKeepsR1 checks that a paused primary that cannot renew its lease still stops, and takes
-// its grant back afterwards.
+// TestPauseKeepsR1 checks that a primary stops when it cannot renew its lease, even if the cluster
+// is paused. The primary must take its grant back afterwards.
 func TestPauseKeepsR1(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
@@ -332,7 +332,7 @@ func TestCloseAll(t *testing.T) {
 				l.Errorf("%s is still writable", name)
 			}
 		}
-		l.members(3) // and again
+		l.members(3) // start the members again
 		l.settled(3)
 	})
 }
@@ -443,7 +443,7 @@ func TestPrimaryContext(t *testing.T) {
 		if err := l.nodes[to].Close(l.Context()); err != nil {
 			l.Error(err)
 		}
-		<-again.Done() // a moment later
+		<-again.Done() // the context is cancelled a moment later
 		if !errors.Is(context.Cause(again), ha.ErrNotPrimary) {
 			l.Errorf("after Close: %v", context.Cause(again))
 		}
@@ -547,9 +547,9 @@ func TestManagerRestart(t *testing.T) {
 }
 
 // TestManagerRestartTooLate covers a manager that returns after another member has become primary.
-// Its writable server is stopped and rejoined. Only synchronous replication would keep it from
-// acknowledging writes in between, and the lab would see two writable servers, so the test removes
-// the server for that time.
+// Its writable server is stopped and rejoined. Without synchronous replication, that server would
+// keep acknowledging writes while its manager is away, and the lab would report two writable
+// servers. So the test kills the server too.
 func TestManagerRestartTooLate(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)

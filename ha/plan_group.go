@@ -93,8 +93,8 @@ func (p *Plan) planRunMode(c *Cluster) {
 	p.refuseObstacles()
 }
 
-// planReturn lists what the return to normal mode is waiting for. It needs no request, because the
-// survivor's manager performs it automatically.
+// planReturn lists what the return to normal mode is waiting for. No request has to be stored,
+// because the survivor's manager returns to normal mode automatically.
 func (p *Plan) planReturn(c *Cluster) {
 	r := &c.Minority
 	p.Target = r.Survivor
@@ -118,7 +118,8 @@ func (p *Plan) planReturn(c *Cluster) {
 	}
 }
 
-// planConfirmation adds members that the operator declares stopped to a request in progress.
+// planConfirmation extends a request in progress with the members that the operator now declares
+// stopped.
 func (p *Plan) planConfirmation(c *Cluster) {
 	r, o := &c.Minority, &p.Order
 	p.Target = r.Survivor
@@ -281,8 +282,8 @@ func (p *Plan) planProofs(c *Cluster, s *Member) {
 	}
 }
 
-// survivorLoss assesses the data loss from the current records. Members may report more once they
-// have stopped.
+// survivorLoss assesses the data loss from the current records. Members may report more WAL once
+// they have stopped.
 func (p *Plan) survivorLoss(c *Cluster, s *Member) Loss {
 	g, before := Group{Node: s.Status.Group.Node}, (*Minority)(nil)
 	if c.MinorityRev != 0 && c.Minority.alone() {

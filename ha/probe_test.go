@@ -49,8 +49,8 @@ func (v *vets) set(m ha.MemberID, say ha.ProbeVerdict) {
 	v.say[m] = say
 }
 
-// TestDeadProbeMovesThePrimary checks that the primary moves once, and does not move back before
-// the disk works.
+// TestDeadProbeMovesThePrimary checks that a dead disk probe causes one failover, and that the
+// former primary is not promoted again until its disk works.
 func TestDeadProbeMovesThePrimary(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var v vets
@@ -83,7 +83,7 @@ func TestDeadProbeMovesThePrimary(t *testing.T) {
 	})
 }
 
-// TestHangingProbeIsDead checks that a check that does not return is abandoned, also when the node
+// TestHangingProbeIsDead verifies that the node abandons a hung probe, including when the node
 // is closed.
 func TestHangingProbeIsDead(t *testing.T) {
 	inLab(t, func(l *lab) {
@@ -105,8 +105,8 @@ func TestHangingProbeIsDead(t *testing.T) {
 	})
 }
 
-// TestProbeVetoes checks that the best candidate is passed over, and that a forced failover
-// overrides the veto.
+// TestProbeVetoes checks that the best candidate is not promoted if its probe vetoes the promotion,
+// and that a forced failover overrides the veto.
 func TestProbeVetoes(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var v vets

@@ -7,21 +7,23 @@ import "fmt"
 
 // A server can restart with less WAL than it had, because a disk snapshot was restored, the disk
 // lied about a flush, or the server has a bug. It has lost writes that it confirmed, so its
-// position no longer bounds what was acknowledged. Elections must not count it, and must not
-// promote it on the basis of what it once had.
+// position may be before writes that were acknowledged. An election must not count this server's
+// position, and must not promote the server based on the position that it had earlier.
 
 // Reached is the furthest position that a standby has applied. Unlike the end of the received WAL,
-// it is the end of a record, and a restarted server reaches it on its own.
+// this position is always the end of a complete record, so a restarted server can reach it from its
+// local WAL.
 type Reached struct {
 	Timeline uint32 `json:"timeline,omitempty"`
 	LSN      LSN    `json:"lsn,omitempty"`
-	// Short is true if the server has since been seen with less WAL. It stays true until the server
-	// reaches LSN again or its data is replaced.
+	// Short is true if the server was later seen at a WAL position before LSN. It stays true until
+	// the server reaches LSN again or its data is replaced.
 	Short bool `json:"short,omitempty"`
 	// Asked is true once the engine has been asked to check again for local WAL.
 	Asked bool `json:"asked,omitempty"`
-	// Elected is true if LSN is not an applied position, but the one with which the member won an
-	// election before a short promotion. Void is the timeline that this promotion may have created.
+	// Elected is true if the member won an election with the position LSN, but its promotion ended
+	// before that position. LSN is then not an applied position. Void is the timeline that this
+	// promotion may have created.
 	Elected bool   `json:"elected,omitempty"`
 	Void    uint32 `json:"void,omitempty"`
 }
@@ -45,7 +47,8 @@ func (d *decider) noteReached() {
 	}
 }
 
-// short returns the position that this standby once had if it now has less, and 0 otherwise.
+// short detects a standby that has lost WAL. It returns the position that the standby had reached
+// before the loss, or 0 if no WAL was lost.
 func (d *decider) short() LSN {
 	if d.m.Reached.Short {
 		return d.m.Reached.LSN
@@ -53,15 +56,15 @@ func (d *decider) short() LSN {
 	return 0
 }
 
-// lacksWhatItHad reports whether this member must neither promise its position nor be promoted.
-// With asynchronous replication only MaxLag matters, and an operator who forces a promotion has
-// been shown the loss.
+// lacksWhatItHad reports whether this member has lost WAL, and therefore must not promise its
+// position or be promoted. There are two exceptions: asynchronous replication, where only MaxLag
+// matters, and a forced promotion, where the operator has been shown the loss.
 func (d *decider) lacksWhatItHad() bool {
 	return d.short() != 0 && confirming(d.c.Rules) && !d.c.forcedOn(d.in.Self.Name)
 }
 
-// knowsWhatItConfirmed reports whether the position in this member's status bounds all that it has
-// confirmed. Only then may the member vote with that position.
+// knowsWhatItConfirmed reports whether the position in this member's status is at or after every
+// write that the member has confirmed. Only then may the member vote with that position.
 func (d *decider) knowsWhatItConfirmed() bool { return !d.lacksWhatItHad() || d.m.Reached.Elected }
 
 // shortProblem returns the message that tells operators about this member's missing WAL.

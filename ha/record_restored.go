@@ -51,16 +51,16 @@ func (c *Cluster) outdated() bool {
 }
 
 // unknownTimeline reports whether this cluster's data is on a later timeline than any in the
-// records. A holder whose promotion is not recorded may have created several.
+// records. A holder whose promotion is not recorded may have created several timelines.
 func (c *Cluster) unknownTimeline(systemID string, timeline uint32) bool {
 	newest := max(c.Identity.Timeline+uint32(c.Reign.Term), c.Reign.Timeline)
 	recordsAllTimelines := c.Identity.Timeline != 0 && c.Reign.Promoted && c.PartnerRev == 0 && c.FollowingRev == 0
 	return recordsAllTimelines && systemID == c.Identity.SystemID && timeline > newest
 }
 
-// renumbered returns an identity that gives the term a higher timeline than all known ones. Terms
-// that a restored store has lost also created timelines, and two promotions must never choose the
-// same one, because their WAL would be indistinguishable.
+// renumbered returns an identity that gives the term a higher timeline than all known ones. A
+// restored store may have lost terms that already created timelines. Two promotions must never
+// choose the same timeline, because their WAL would be indistinguishable.
 func (c *Cluster) renumbered(term Term, own uint32) Identity {
 	id, newest := c.Identity, max(own, c.Reign.Timeline)
 	for i := range c.Members {

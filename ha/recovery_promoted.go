@@ -6,9 +6,9 @@ package ha
 import "fmt"
 
 // The configuration of a promoted standby cluster often still names its source. When the store is
-// empty and no saved records refill it, that configuration would make it a standby cluster again,
-// and the rewind would discard all that it wrote since the promotion. So a member with such data
-// is fenced until an operator decides.
+// empty and no saved records refill it, that configuration would turn the cluster into a standby
+// cluster again, and the rewind would discard everything written since the promotion. So a member
+// with such data is fenced until an operator decides.
 
 // followsByConfig reports whether a member's configuration, rather than an operator's request, made
 // this a standby cluster.
@@ -18,8 +18,9 @@ func (c *Cluster) followsByConfig() bool {
 }
 
 // hasPromotedData reports whether this member's data may have writes of its own, which following
-// the configured source would discard. Every promotion begins a timeline, so a copy of the
-// source's primary on the source's timeline has none.
+// the configured source would discard. Every promotion begins a new timeline. So data that was
+// copied from the source's primary has no such writes as long as it is still on the source's
+// timeline.
 func (d *decider) hasPromotedData() bool {
 	c, o, source := d.c, &d.in.View.Obs, &d.m.Source
 	if d.set.Arbitration != ArbitrationGrant || !d.m.Loaded || o.Data != DataPresent {
@@ -48,7 +49,8 @@ func (d *decider) hasPromotedData() bool {
 	return source.Best.Writable && o.SystemID == source.Best.SystemID && o.Timeline > source.Best.Timeline
 }
 
-// fencePromotedData replaces a trigger that would let a promoted cluster's data follow the source.
+// fencePromotedData keeps the data of a promoted cluster from following the source cluster again. It
+// overrides any trigger that would allow that.
 func (d *decider) fencePromotedData(t Trigger) Trigger {
 	if t == TriggerClosing || t == TriggerShadow || !d.hasPromotedData() {
 		return t

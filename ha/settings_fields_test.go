@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// settingPaths are the fields of Settings, and those within them.
+// settingPaths returns the index path of each field of Settings, including nested fields.
 func settingPaths(t reflect.Type, name string) map[string][]int {
 	all := map[string][]int{}
 	for i := range t.NumField() {

@@ -44,7 +44,7 @@ func TestDefaultsAreConsistent(t *testing.T) {
 func TestSettingsRules(t *testing.T) {
 	for _, c := range []struct {
 		set  ha.Settings
-		want []string // one part of each violation
+		want []string // a substring of each expected violation
 	}{
 		{ha.Settings{TTL: 499 * time.Millisecond, ElectionWait: 1}, []string{"TTL 499ms: below 500ms"}},
 		{ha.Settings{TTL: time.Hour + 1}, []string{"TTL 1h0m0.000000001s: above 1h"}},
@@ -65,8 +65,8 @@ func TestSettingsRules(t *testing.T) {
 		{ha.Settings{Durability: ha.Durability{K: -1}, TTL: -1, Margin: -1}, []string{"Durability.K -1: negative", "TTL -1ns: negative", "Margin -1ns: negative"}},
 		{ha.Settings{TTL: time.Second, Margin: 10 * time.Millisecond, Heartbeat: time.Millisecond, ElectionWait: 2 * time.Second, PromoteLimit: 1},
 			[]string{"Margin 10ms: below 2%", "Heartbeat 1ms: below", "ElectionWait 2s: above", "PromoteLimit 1ns: below"}},
-		// The first problem hides no other, and nothing is reported that depends on an invalid
-		// value.
+		// All independent problems are reported, but not those that merely result from another
+		// invalid value.
 		{ha.Settings{Durability: ha.Durability{Quorum: true}, Margin: 6 * time.Second},
 			[]string{"Durability.Quorum: needs", "Heartbeat 1.666666666s + 2 x StoreLimit 1s: above TTL 5s - Margin 6s"}},
 		{ha.Settings{TTL: -1, Heartbeat: time.Millisecond, StopLimit: 2 * time.Second, ElectionWait: 6 * time.Second, FailoverWindow: 1},
@@ -165,7 +165,7 @@ func FuzzSettingsJSON(f *testing.F) {
 	})
 }
 
-// TestBound checks the worst cases of the defaults, which the README names.
+// TestBound checks the worst-case times that the README gives for the default settings.
 func TestBound(t *testing.T) {
 	b := (ha.Settings{}).Bound()
 	for _, c := range []struct {
@@ -202,8 +202,8 @@ func randomSettings(r *rand.Rand) ha.Settings {
 	}
 }
 
-// TestBoundCoversItsParts checks that no part is omitted for any settings, and that a longer
-// timeout never shortens a bound.
+// TestBoundCoversItsParts checks that each bound includes all of its components, whatever the
+// settings, and that a longer timeout never shortens a bound.
 func TestBoundCoversItsParts(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 5_000 {
@@ -286,7 +286,7 @@ func ExampleSettings_Validate() {
 	// settings: ElectionWait 3s: above TTL 2s
 }
 
-// The worst case from the loss of a node to the first write.
+// This example computes the worst-case time from the loss of a node to the first write.
 func ExampleSettings_Bound() {
 	set := ha.Settings{TTL: 3 * time.Second, PromoteLimit: 5 * time.Second}
 	b := set.Bound().NodeCrash

@@ -20,13 +20,13 @@ import (
 // WouldKind is a kind of action that a manager in shadow mode would take.
 type WouldKind uint8
 
-// The kinds, the most important last.
+// The kinds of action, in order of increasing importance.
 const (
 	WouldNothing WouldKind = iota
 	WouldSync              // change the active synchronous set
 	WouldFollow            // let its standby follow another member
-	WouldStart             // start its server: a primary's in place, or as a standby
-	WouldRejoin            // rejoin its data to the primary, or copy it
+	WouldStart             // restart its server as primary, or start it as a standby
+	WouldRejoin            // rejoin the primary, with its existing data or a new copy
 	WouldStop              // stop its server, which must not be writable
 	WouldWait              // an election is due but cannot succeed yet; see Would.Hold
 	WouldPromote           // take the grant and promote its server
@@ -101,13 +101,14 @@ func (k *ShadowKind) UnmarshalText(text []byte) error {
 type ShadowEntry struct {
 	Kind ShadowKind `json:"kind"`
 	By   MemberID   `json:"by"`            // member whose manager recorded it
-	Wall int64      `json:"wall"`          // start, in Unix nanoseconds by that manager's clock
+	Wall int64      `json:"wall"`          // start time in Unix nanoseconds, by the recording manager's clock
 	End  int64      `json:"end,omitempty"` // end of a ShadowWould or ShadowSplit entry; 0 while it lasts
-	// Would is what the manager would have done. In entries of other kinds, it is the promotion
-	// that was due before the event, if any.
+	// Would is what the manager would have done. If the entry records an observed event, Would is
+	// the promotion that the manager would have made before that event, if any.
 	Would Would `json:"would,omitzero"`
-	// After is the time from when the promotion in Would was due until the current HA tool's primary
-	// took writes, by this manager's monotonic clock.
+	// After is how much later the current HA tool's primary took writes, counted from when this
+	// manager would have made the promotion in Would. It is measured on this manager's monotonic
+	// clock.
 	After    time.Duration `json:"after,omitempty"`
 	From     MemberID      `json:"from,omitempty"`     // the previous primary, for ShadowChanged, ShadowBack and ShadowSplit
 	To       MemberID      `json:"to,omitempty"`       // the new primary, or the second primary for ShadowSplit
@@ -137,31 +138,33 @@ func (e ShadowEntry) String() string {
 	return fmt.Sprintf("would have, for %v: %s", time.Duration(e.End-e.Wall).Round(100*time.Millisecond), e.Would)
 }
 
-// KeptShadowEntries is how many entries the store keeps of each node's journal.
+// KeptShadowEntries is the number of journal entries that the store keeps for each node.
 const KeptShadowEntries = 32
 
-// ShadowRecord is what a manager in shadow mode reports besides its member's status:
-// what it would report and do if it were in charge. Managers in charge never read it.
+// ShadowRecord describes what a manager in shadow mode would report and do if it were in charge. The
+// manager publishes it in addition to the member's status. Managers outside shadow mode never read
+// it.
 type ShadowRecord struct {
 	Instance string `json:"instance"` // identifies this run of the manager
 
 	As       State   `json:"as"`                 // the state that the manager would be in if it were in charge
-	Suspect  Term    `json:"suspect,omitempty"`  // as in MemberStatus; terms are timelines here
-	Final    Term    `json:"final,omitempty"`    // as in MemberStatus; terms are timelines here
-	Released Term    `json:"released,omitempty"` // term in which it would have released the grant
-	End      LSN     `json:"end,omitempty"`      // the end of the WAL that the release would have recorded
+	Suspect  Term    `json:"suspect,omitempty"`  // like MemberStatus.Suspect, but holds a timeline number
+	Final    Term    `json:"final,omitempty"`    // like MemberStatus.Final, but holds a timeline number
+	Released Term    `json:"released,omitempty"` // term in which this manager would have released the grant
+	End      LSN     `json:"end,omitempty"`      // end of WAL that would have been recorded on releasing the grant
 	Exact    bool    `json:"exact,omitempty"`
 	Lost     bool    `json:"lost,omitempty"`
-	Start    LSN     `json:"start,omitempty"` // primary: latest possible start of its timeline
-	Sync     SyncSet `json:"sync,omitzero"`   // primary: the active set, with member names
+	Start    LSN     `json:"start,omitempty"` // on a primary, an upper bound on where its timeline began
+	Sync     SyncSet `json:"sync,omitzero"`   // on a primary, the active synchronous set, by member name
 	// Alien is true if the active set has names that match no member.
 	Alien bool `json:"alien,omitempty"`
 	// Strangers is the number of this server's standbys that have no manager in shadow mode.
 	Strangers int      `json:"strangers,omitempty"`
-	Alias     MemberID `json:"alias,omitempty"` // this member's name at its upstream
+	Alias     MemberID `json:"alias,omitempty"` // the name by which the upstream knows this member
 
-	// Saw is the ID of the take-over request after which the manager has observed its server.
-	// Writes is true if that server accepts writes, or would as soon as it resumes.
+	// Saw is the ID of a take-over request. It confirms that the manager observed its server after
+	// reading that request. Writes is true if that server accepts writes, or would as soon as it
+	// resumes.
 	Saw    string `json:"saw,omitempty"`
 	Writes bool   `json:"writes,omitempty"`
 
@@ -191,10 +194,11 @@ type TakeOver struct {
 	ID      string   `json:"id"`
 	Primary MemberID `json:"primary"` // member that takes writes, and whose manager begins the first term
 	Manager string   `json:"manager"` // the HA tool that the operator has declared stopped
-	// Without lists members that are taken over although their managers are not running.
+	// Without lists the members that the take-over should include even though their managers are not
+	// running.
 	Without []MemberID `json:"without,omitempty"`
-	// Settings are the cluster's settings after the take-over. If nil, those in the store are used,
-	// or else those in the configuration of the primary's manager.
+	// Settings are the cluster's settings after the take-over. If nil, the settings in the store are
+	// used. If the store has none, the primary's manager uses its configured settings.
 	Settings *Settings `json:"settings,omitempty"`
 	By       string    `json:"by"`
 	Why      string    `json:"why,omitempty"`
@@ -202,7 +206,7 @@ type TakeOver struct {
 }
 
 // TakeOverLimit is how long a take-over request may wait for the primary's manager, by the wall
-// clock. After that it is void, because it would take operators by surprise.
+// clock. After that the request expires, because a late take-over would surprise operators.
 const TakeOverLimit = 30 * time.Second
 
 // shadowKeys returns the only keys that a shadow node may change.
@@ -237,8 +241,8 @@ func shadowed(self *Self, c *Cluster) bool {
 	return self.Shadow || c.Shadowed()
 }
 
-// adopting reports whether this node is to take the cluster over: to adopt its
-// running primary, and begin term 1.
+// adopting reports whether this node must take the cluster over, by adopting its running primary and
+// beginning term 1.
 func (d *decider) adopting() bool {
 	return d.c.TakeOverRev != 0 && d.c.Reign.Term == 0 && d.c.TakeOver.Primary == d.in.Self.Name
 }
@@ -250,11 +254,11 @@ func (c *Cluster) Shadowed() bool {
 	})
 }
 
-// Isolation of a shadow node: whatever is decided, its actions run with restricted access to the
-// engine and the store.
+// The code below isolates a node in shadow mode. Whatever the node decides, its actions run with
+// restricted access to the engine and the store.
 
-// errShadow means that a node in shadow mode was about to act. The table of duties prevents
-// decisions from requesting that.
+// errShadow means that a node in shadow mode was about to act. This should not happen, because the
+// table of duties allows no such action in shadow mode.
 var errShadow = errors.New("ha: shadow mode: not allowed")
 
 // observerEngine is the part of an engine that observation needs.
@@ -277,14 +281,15 @@ func (n *Node) resourcesFor(s State) runResources {
 	return runResources{eyes: n.cfg.Engine, hands: n.cfg.Engine, store: n.cfg.Store}
 }
 
-// shadowStore lets a node change nothing but its own session, status and record.
+// shadowStore is a store wrapper that lets a node change only its own session, status and record.
 type shadowStore struct {
 	dcs.Store
 	keys Keys
 	name MemberID
 }
 
-// Commit refuses transactions that change anything else.
+// Commit refuses transactions that change anything other than the node's own session, status and
+// shadow record.
 func (s shadowStore) Commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) {
 	if !shadowTxn(s.keys, s.name, txn) {
 		return 0, fmt.Errorf("%w: cannot change other members' records", errShadow)

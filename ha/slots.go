@@ -12,7 +12,7 @@ import (
 	"go.uber.org/zap"
 )
 
-// SlotKeeper is an optional ability of an [Engine] whose server has replication slots.
+// SlotKeeper is an optional interface for an [Engine] whose server has replication slots.
 type SlotKeeper interface {
 	// KeepSlots brings the server's slots in line with spec: it drops the idle slots that were
 	// created for members of this cluster and are no longer needed. It leaves the slots of other
@@ -80,7 +80,7 @@ func (m *Member) needsSlotOn(name MemberID, leads bool) bool {
 	s := &m.Status
 	switch {
 	case !m.Known:
-		return true // it has just started
+		return true // the member has just started
 	case !s.Tags.Cascade:
 		return leads
 	case s.Parent == name, s.Upstream == name:

@@ -6,14 +6,15 @@ package ha
 // State describes what a node is doing with its member. It is not the server's [Role].
 type State uint8
 
-// The states of a node. [Duties] lists the actions of each, and [Transition] the transitions
-// between them.
+// The states of a node. [Duties] lists the actions of each state, and [Transition] defines the
+// transitions between states.
 const (
-	// StateStarting means that the node is inspecting its server and the store. It touches neither
-	// server nor data, except to stop a writable server whose right to accept writes cannot be
-	// verified in time.
+	// StateStarting means that the node is inspecting its server and the store. It does not change
+	// the server or its data, with one exception: it stops a writable server if it cannot verify in
+	// time that the server may accept writes.
 	StateStarting State = iota
-	// StateStandby means that the server follows the holder of the grant, or waits.
+	// StateStandby means that the server follows the holder of the grant, or is waiting for a
+	// primary to follow.
 	StateStandby
 	// StateElecting means that the grant is free. The node finalizes and publishes the end of its
 	// WAL, and takes the grant if it is the best candidate.
@@ -25,8 +26,8 @@ const (
 	// StateDemoting means that the server is being stopped. The grant is then released, if it is
 	// still held.
 	StateDemoting
-	// StateRebuilding means that the data is being turned into a standby of the primary by following,
-	// rewinding or copying. An empty directory is filled with a copy.
+	// StateRebuilding means that the member is rejoining the primary as a standby, which may require
+	// rewinding or copying its data. An empty directory is filled with a copy.
 	StateRebuilding
 	// StateFenced means that the data belongs to another database, or is not a database. The node
 	// does not touch it, and an operator must intervene.
@@ -43,11 +44,12 @@ const (
 	// writes.
 	StateLeading
 	// StateMinority means that an operator has requested that this member run alone, because its
-	// group has lost the majority. The node manages that until the group is in normal mode again.
+	// group has lost the majority. The node stays in this state until the group is in normal mode
+	// again.
 	StateMinority
-	// StateHeld means that another member runs alone, or this member's node is not in the group. The
-	// server stays stopped until its data has been copied, the request is cancelled, or its node has
-	// joined.
+	// StateHeld means that another member runs in minority mode, or that this member's node is not
+	// in the DCF group. The server stays stopped until its data has been copied, the request is
+	// cancelled, or its node has joined.
 	StateHeld
 	// StateJoining means that the server is not on the member list of the shared storage
 	// (ArbitrationStorage). The node ensures that the server is stopped, registers it, and starts it.
@@ -90,8 +92,8 @@ type Trigger uint8
 const (
 	// TriggerSteady means that nothing calls for a change of state.
 	TriggerSteady Trigger = iota
-	// TriggerReady means that the server, its data and the records are known, and this member is a
-	// standby.
+	// TriggerReady means that the node has inspected its server and data, has read the records, and
+	// has found that this member is a standby.
 	TriggerReady
 	// TriggerOutside means that the server is not attached to the shared storage
 	// (ArbitrationStorage), because it is not running, was fenced, or is not on the member list.
@@ -125,7 +127,7 @@ const (
 	// TriggerDiverged means that the data is missing or cannot follow the primary as it is. This
 	// includes a newly created database that is not the cluster's and was never written to.
 	TriggerDiverged
-	// TriggerRejoined means that the data is a standby of the primary.
+	// TriggerRejoined means that the member has rejoined the primary as a standby.
 	TriggerRejoined
 	// TriggerForeign means that the data belongs to another database, or is not a database.
 	TriggerForeign
@@ -135,14 +137,14 @@ const (
 	TriggerClosed
 	// TriggerShadow means that another HA tool is in charge.
 	TriggerShadow
-	// TriggerTakeOver means that this node is to take over from the other HA tool.
+	// TriggerTakeOver means that this node has been asked to take over from the other HA tool.
 	TriggerTakeOver
 	// TriggerElected means that the database has elected this member and the result has been saved in
 	// the store.
 	TriggerElected
 	// TriggerDeposed means that this member is not, or is no longer, the elected leader.
 	TriggerDeposed
-	// TriggerAlone means that the records require this member to run alone.
+	// TriggerAlone means that the records require this member to run alone, in DCF minority mode.
 	TriggerAlone
 	// TriggerMajority means that the records show that the group is in normal mode again.
 	TriggerMajority

@@ -13,8 +13,8 @@ import (
 // StorageMember is an engine whose database is on storage that all members share.
 // [ArbitrationStorage] requires it. In such a cluster:
 //
-//   - Observe fills in Observation.Storage. Running requires both the database and the
-//     storage's own server. Answers is true for any response, even one that rejects the
+//   - Observe fills in Observation.Storage. Running is true only if both the database and the
+//     storage's own server are running. Answers is true for any response, even one that rejects the
 //     session. Writable means that a reform has made the database primary and it serves
 //     sessions.
 //   - Start always starts a standby, regardless of the spec. It first gives this host
@@ -32,8 +32,9 @@ type StorageMember interface {
 	// registered, so none of its writes arrives until a Start there restores its access. Fencing a
 	// host without write access is not an error.
 	//
-	// A member that is about to start also fences if no other member can. While no server of this
-	// member is running, FenceHost may therefore give this host write access, as Start does.
+	// If no other member can fence the host, a member may call FenceHost before it starts its own
+	// server. While no server of the calling member is running, FenceHost may therefore give the
+	// caller's host write access, as Start does.
 	FenceHost(ctx context.Context, instance int) error
 }
 
@@ -47,16 +48,18 @@ type Attachment struct {
 	Fenced bool `json:"fenced,omitempty"`
 	// Dual is true if the servers are configured as one of two clusters that can follow each other.
 	Dual bool `json:"dual,omitempty"`
-	// Follows is true if the storage marks its database as a standby cluster's.
+	// Follows is true if the storage marks its database as belonging to a standby cluster.
 	Follows bool `json:"follows,omitempty"`
 	// Together is the number of servers in the last reform, or 0 if unknown.
 	Together int `json:"together,omitempty"`
 }
 
-// StorageMemory is the part of a [Machine] for [ArbitrationStorage].
+// StorageMemory is the part of a [Machine] that holds the state used with shared storage
+// ([ArbitrationStorage]).
 type StorageMemory struct {
-	// Mine is the ResourceInstance.Since value from this manager's last write to its own instance,
-	// or 0 if nothing depends on it any longer. Asked is the value for a write in progress.
+	// Mine is the ResourceInstance.Since value that this manager last wrote for its own instance, or
+	// 0 if the value is no longer needed. Asked is the Since value of a write that is still in
+	// progress.
 	Mine   uint64  `json:"mine,omitempty"`
 	Asked  uint64  `json:"asked,omitempty"`
 	Begun  bool    `json:"begun,omitempty"`  // a start has succeeded
@@ -65,28 +68,28 @@ type StorageMemory struct {
 	// Answered is true once the server has responded since its start. Until then it is waiting for
 	// its first reform and accepts no connections.
 	Answered bool `json:"answered,omitempty"`
-	// Stirred is when this manager last saw a reason for a reform: a change of the list or its locks,
-	// or a lost member that is still listed. Rev is the list's revision at that time.
+	// Stirred is the last time at which this manager saw a reason for a reform: the member list or
+	// its locks changed, or a lost member was still listed. Rev is the list's revision at that time.
 	Stirred Instant      `json:"stirred,omitempty"`
 	Rev     dcs.Revision `json:"rev,omitempty"`
 
-	// Fence is the ResourceInstance.Since value of the instance that is being fenced. Proof is that
-	// value for an instance that was marked and then fenced.
+	// Fence is the ResourceInstance.Since value of the instance that is being fenced. Proof is the
+	// Since value of an instance that was marked for fencing and has been fenced.
 	Fence   uint64  `json:"fence,omitempty"`
 	Proof   uint64  `json:"proof,omitempty"`
-	FenceAt Instant `json:"fenceAt,omitempty"` // earliest time for the next attempt
+	FenceAt Instant `json:"fenceAt,omitempty"` // earliest time for the next fencing attempt
 	// Vacant is when this manager first saw that there is no leader with a running manager.
 	Vacant Instant `json:"vacant,omitempty"`
-	// Chosen is the start of the period in which this member has held the lock without accepting
+	// Chosen is the time since which this member has held the lock without accepting
 	// writes.
 	Chosen Instant `json:"chosen,omitempty"`
 	// Barren is true if this member held the lock but its last start did not make it primary.
 	Barren bool `json:"barren,omitempty"`
 }
 
-// Shared storage (docs/shared-storage.md#why-it-is-safe): the database makes the owner of its lock
-// the primary. A manager registers and deregisters its member, and moves the lock when its owner is
-// stopped or fenced; see storage_lists.go.
+// On shared storage (docs/shared-storage.md#why-it-is-safe), the member that owns the database's
+// lock becomes the primary. A manager registers and deregisters its member, and reassigns the lock
+// when the lock's owner is stopped or fenced; see storage_lists.go.
 
 func (d storageArbiter) trigger() Trigger {
 	switch d.m.State {
@@ -109,7 +112,7 @@ func (d storageArbiter) trigger() Trigger {
 	}
 	switch {
 	case d.otherDatabase():
-		return TriggerForeign // even if it was never written to, because no copy can replace it
+		return TriggerForeign // even an unused database is foreign, because no copy can replace it
 	case d.in.View.Closing:
 		return TriggerClosing
 	}
@@ -157,7 +160,7 @@ func (d storageArbiter) inStorageStarting() Trigger {
 	case o.Data != DataPresent, o.SystemID == "", o.Storage == nil:
 		return TriggerSteady
 	case o.Running && !o.Storage.Fenced && d.place() != nil:
-		return TriggerReady // started by an earlier run of this manager, and still valid
+		return TriggerReady // an earlier run of this manager started the server, and it may keep running
 	}
 	return TriggerOutside
 }
@@ -265,7 +268,7 @@ func (d storageArbiter) dutySharing() {
 	}
 	switch {
 	case x == nil:
-		return // its removal is not confirmed yet
+		return // this member's removal from the list is not confirmed yet
 	case x.Since != s.Mine, x.Fencing, x.Status != ResourceOnline:
 		d.register(ResourceOnline)
 		return
@@ -325,13 +328,13 @@ func (d storageArbiter) enter(s State, why Trigger) {
 		m.StopMode = StopImmediate // the server would be unable to write a checkpoint
 	}
 	if d.c.turning() && !d.chosen() {
-		m.StopMode = StopImmediate // it has nothing to write, and all other members are waiting for it
+		m.StopMode = StopImmediate // the server has nothing to write, and all other members are waiting for it
 	}
 }
 
 // dutyJoining stops any running server, registers the member, and starts its server. Each start
-// gets its own version of the list entry, so late changes and proofs about an earlier start do not
-// apply to it.
+// gets its own version of the list entry, so that a delayed list change or fencing result for an
+// earlier start does not affect the new start.
 //
 // No server can start while the master dssserver is dead. So this member first removes any lost
 // member that holds a lock, unless a running member can do that.
@@ -350,7 +353,7 @@ func (d storageArbiter) dutyJoining() {
 		return
 	}
 	if o.Running {
-		m.forgetStop() // fenced, or started externally
+		m.forgetStop() // the server was fenced, or another program started it
 		d.again()
 		return
 	}
@@ -417,7 +420,8 @@ func (d storageArbiter) givesUp() bool {
 	return d.reached(down.Add(d.restartLimit())) || s.Barren || d.m.SilentSince != 0 || d.in.View.Health.Unfit != ""
 }
 
-// dutyDeregistering stops the server, leaves the list, and then ends the session.
+// dutyDeregistering stops the server, removes this member from the storage's member list, and then
+// ends the session.
 func (d storageArbiter) dutyDeregistering() {
 	m := &d.m
 	if !m.Stopped && !d.otherDatabase() {
@@ -441,7 +445,7 @@ func (d storageArbiter) absorb(o *Outcome) {
 	switch o.Kind {
 	case ActStart:
 		if s.Begun = o.Result == ResultDone; !s.Begun {
-			d.m.forgetStop() // stop whatever it started before the next attempt
+			d.m.forgetStop() // before the next attempt, stop whatever the failed attempt started
 		}
 	case ActKick:
 		if o.Result == ResultDone {

@@ -11,7 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// inStorage puts the cluster of an input on shared storage, with lists and proofs at any stage.
+// inStorage puts the cluster of an input on shared storage, with member lists and fencing results in
+// a random state.
 func inStorage(r *rand.Rand, in *ha.Input) {
 	c := in.View.Cluster
 	if c == nil || in.Self.Shadow || in.Machine.State == ha.StateShadow {
@@ -82,7 +83,7 @@ func inStorage(r *rand.Rand, in *ha.Input) {
 	if some(2) {
 		s.Vacant = in.Now.Add(-10 * time.Second)
 	}
-	for i := range c.Members { // whose node is gone, and whose server runs
+	for i := range c.Members { // choose which members have lost their node, and which have a running server
 		if x := &c.Members[i]; x.Name != in.Self.Name && some(2) {
 			x.SessionRev = 0
 		}

@@ -33,7 +33,7 @@ func (d Document) Value() Value { return d.value.Clone() }
 // String returns the text. Unedited parts are identical to the input.
 func (d Document) String() string { return d.text }
 
-// MarshalText implements [encoding.TextMarshaler] with the text.
+// MarshalText implements [encoding.TextMarshaler] by returning the document's text.
 func (d Document) MarshalText() ([]byte, error) { return []byte(d.text), nil }
 
 // UnmarshalText implements [encoding.TextUnmarshaler] with [ParseDocument]. On

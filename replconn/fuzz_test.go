@@ -127,7 +127,8 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) { readingsHold(t, text) })
 }
 
-// FuzzDocument edits one text so that it has the value of another.
+// FuzzDocument takes two texts, and edits the first so that it parses to the same value as the
+// second.
 func FuzzDocument(f *testing.F) {
 	f.Add(base, base+" iscascade=true")
 	f.Add("  remoteport=2   localport = 1 x=y localhost=10.0.0.1 remotehost= 10.0.0.2 ", base)
@@ -153,7 +154,7 @@ func FuzzDocument(f *testing.F) {
 	})
 }
 
-// FuzzReload looks for texts on which the prediction fails or contradicts
+// FuzzReload looks for texts for which the predicted result of a reload fails or contradicts
 // itself.
 func FuzzReload(f *testing.F) {
 	f.Add(base, base+" iscascade=true iscrossregion=true", "", uint8(1))

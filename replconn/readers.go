@@ -53,13 +53,13 @@ var readers = labels{ // read-only
 // String returns the reader's name in lower case.
 func (r Reader) String() string { return readers.code("Reader", uint8(r)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the name.
+// MarshalText implements [encoding.TextMarshaler] by returning the reader's name.
 func (r Reader) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
 // Poll holds the local host and port that the cluster manager reads from replconninfo1.
 type Poll struct {
-	Host string // without zone
-	Port string // unchecked text
+	Host string // the address without its IPv6 zone
+	Port string // the port as written; it is not validated
 }
 
 // Sizes of read_disable_conn_file's buffers, in bytes.
@@ -154,7 +154,7 @@ type SDREndpoint struct{ Host, Port, HeartbeatPort, ServicePort string }
 // MatchSDR parses a replconninfo value as gs_sdr does when it sets up or removes streaming disaster
 // recovery. gs_sdr requires exactly the eight fields in order, separated by single spaces. Ports
 // must have four or five digits, and hosts must be IPv4 addresses or IPv6 addresses in eight
-// lower-case groups. False means that gs_sdr stops with an error.
+// lower-case groups. MatchSDR returns false if gs_sdr would stop with an error.
 func MatchSDR(text string) (SDRMatch, bool) {
 	m := sdrPattern().FindStringSubmatch(text)
 	if m == nil {

@@ -27,7 +27,7 @@ type Cluster struct {
 	Members []Member `json:"members"`
 	// Groups are the volume groups, in the order of dss_vg_conf.ini.
 	Groups []Group `json:"groups"`
-	Data   string  `json:"data"` // the group for data
+	Data   string  `json:"data"` // name of the volume group for data
 	Log    string  `json:"log"`  // the group for WAL; empty means the data group
 	// Storage is STORAGE_MODE. Empty means [StorageDisk].
 	Storage Storage `json:"storage,omitempty"`
@@ -58,8 +58,8 @@ type Member struct {
 	DSSHome string     `json:"dssHome"` // DSS_HOME, and the directory of the socket
 	DataDir string     `json:"dataDir"`
 	Port    uint16     `json:"port"`    // the database port; the next port is also used
-	DSSPort uint16     `json:"dssPort"` // port between the dssservers; 0 means Port+10
-	DMSPort uint16     `json:"dmsPort"` // port between the databases; 0 means Port+20
+	DSSPort uint16     `json:"dssPort"` // port for traffic between dssservers; 0 means Port+10
+	DMSPort uint16     `json:"dmsPort"` // port for DMS traffic between the database servers; 0 means Port+20
 	ShmKey  int        `json:"shmKey"`  // _SHM_KEY; 0 means 1
 }
 
@@ -77,11 +77,11 @@ type Group struct {
 // Storage specifies how DSS locks volume groups (parameter STORAGE_MODE).
 type Storage string
 
-// The modes.
+// The storage modes.
 const (
 	StorageDisk   Storage = "DISK"         // lock files on one host; no fencing
-	StorageShared Storage = "SHARE_DISK"   // a lock area on the volume; SCSI reservations
-	StorageRAID   Storage = "CLUSTER_RAID" // the array's compare-and-write command; SCSI reservations
+	StorageShared Storage = "SHARE_DISK"   // uses a lock area on the volume, and SCSI reservations
+	StorageRAID   Storage = "CLUSTER_RAID" // uses the array's compare-and-write command, and SCSI reservations
 )
 
 // Manager specifies the cluster manager that provides membership and locks to DSS and DMS.
@@ -113,7 +113,7 @@ type Install struct {
 	User string   `json:"user"`           // the initial database user
 	Logs string   `json:"logs"`           // GAUSSLOG
 	OS   string   `json:"os"`             // the operating system user; must not be root
-	Root string   `json:"root"`           // HOME of that user
+	Root string   `json:"root"`           // home directory of the operating system user
 	Init []string `json:"init,omitempty"` // additional gs_initdb options; must not contain passwords
 }
 

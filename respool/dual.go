@@ -20,10 +20,10 @@ import (
 // DisasterMode specifies how the WAL of one cluster reaches the other.
 type DisasterMode string
 
-// The modes.
+// The disaster recovery modes.
 const (
 	Dorado DisasterMode = "dorado" // the storage array replicates the WAL volume group
-	Stream DisasterMode = "stream" // over a replication connection
+	Stream DisasterMode = "stream" // the WAL is sent over a replication connection
 )
 
 // Dual describes two clusters, the second of which follows the first.
@@ -37,7 +37,8 @@ type Dual struct {
 	Shared *SharedLog `json:"shared,omitempty"`
 }
 
-// SharedLog is the replicated device, or a file that simulates it.
+// SharedLog is the replicated device that carries the WAL between two clusters, or a file that
+// simulates such a device.
 type SharedLog struct {
 	Path        string `json:"path"`        // xlog_file_path, the same on all members of both clusters
 	Size        int64  `json:"size"`        // xlog_file_size in bytes, a multiple of 1 GiB
@@ -87,7 +88,7 @@ func (s *side) remote() []netip.Addr {
 	return addrs
 }
 
-// runMode returns CLUSTER_RUN_MODE, cluster_run_mode and the value of -z.
+// runMode returns the value to use for CLUSTER_RUN_MODE, cluster_run_mode and the option -z.
 func (s *side) runMode() string {
 	if s.standby {
 		return runStandby

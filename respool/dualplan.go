@@ -23,9 +23,9 @@ import (
 // Without the build, an independently created cluster reports invalid values when started as a
 // standby.
 //
-// With [ManagerNodes], the plan leaves both clusters stopped, except that it asks the operator to
-// start the managers of the primary cluster before the build. Start the managers of the standby
-// cluster after the build, with the primary cluster as Config.Source.
+// With [ManagerNodes], the plan leaves both clusters stopped. The one exception is a step that asks
+// the operator to start the managers of the primary cluster before the build. Start the managers of
+// the standby cluster after the build, with the primary cluster as Config.Source.
 func (d Dual) Plan() (plan.Plan, error) {
 	if err := d.Check(); err != nil {
 		return plan.Plan{}, err
@@ -111,7 +111,7 @@ func (d Dual) warnings() []string {
 // part identifies one of the two clusters.
 type part uint8
 
-// The parts.
+// The two clusters of a pair.
 const (
 	partPrimary part = iota
 	partStandby

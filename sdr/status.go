@@ -32,7 +32,7 @@ type Status struct {
 	// Safe is the snapshot time (At) minus RPO.Time. Every commit acknowledged before this time
 	// survives a failover to the standby site, whatever happens later. Safe is zero if unknown.
 	Safe time.Time `json:"safe,omitzero"`
-	// Targets are the targets of the [Monitor].
+	// Targets are the recovery objectives configured in the [Monitor].
 	Targets Targets `json:"targets,omitzero"`
 	// Alarms describe inconsistencies, unfinished work and missed targets, in human-readable form.
 	Alarms []string `json:"alarms,omitempty"`
@@ -48,7 +48,7 @@ type Seen struct {
 type TaskStatus struct {
 	Name string    `json:"name"`
 	Done int       `json:"done"`           // number of completed steps
-	Of   int       `json:"of,omitempty"`   // total number of steps; 0 if this version builds a different plan
+	Of   int       `json:"of,omitempty"`   // total number of steps; 0 if this version's plan differs from the recorded one
 	Step string    `json:"step,omitempty"` // the step that was started and has not finished
 	At   time.Time `json:"at,omitzero"`    // time of the last change
 }
@@ -86,8 +86,8 @@ type Targets struct {
 }
 
 // Monitor measures the replication between two sites. It computes the time lag by comparing with
-// earlier observations, so the first observation reports none. A Monitor is safe for concurrent
-// use.
+// earlier observations, so the first observation reports no time lag. A Monitor is safe for
+// concurrent use.
 type Monitor struct {
 	A, B    Site
 	Targets Targets

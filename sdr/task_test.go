@@ -119,8 +119,9 @@ func TestKilledTasksResume(t *testing.T) {
 	}
 }
 
-// TestUndoOfTasks kills the program, or makes all its actions fail, at each point, and then undoes
-// the task. Either the sites are restored, or one has taken over and the task can be resumed.
+// TestUndoOfTasks interrupts a task at each possible point, by killing the program or making all its
+// actions fail, and then undoes the task. Either both sites return to their original state, or one
+// site has taken over and the task can be resumed.
 func TestUndoOfTasks(t *testing.T) {
 	for _, j := range jobs() {
 		t.Run(j.name, func(t *testing.T) {

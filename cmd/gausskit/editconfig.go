@@ -133,7 +133,7 @@ type settingsEdit struct {
 }
 
 // plan reads the settings before and after planning, to ensure that the plan is based on the
-// settings that were passed to the next function. A later change makes the plan stale.
+// settings that were passed to the callback e.next. A later change makes the plan stale.
 func (e *settingsEdit) plan(ctx context.Context) (ha.Plan, error) {
 	now, err := e.p.settings(ctx, e.store)
 	for err == nil {

@@ -154,7 +154,7 @@ func concernsMonitorStore(key string) bool {
 	return key == "" || key == "dataDir" || key == "cluster" || strings.HasPrefix(key, "store")
 }
 
-// monitorError gives an error its exit code and advice.
+// monitorError adds an exit code and advice to an error.
 func monitorError(err error) error {
 	var coded *codedError
 	switch {

@@ -43,12 +43,12 @@
 // copy of the library file counts as a separate library, and up to eight can be open at once; tests
 // use this to run a group in one process. From its first start on, the library ignores SIGPIPE.
 //
-// Unlike the DSS library, libdcf runs in the program's own process and not in a helper. It
-// deliberately exits only if a certificate is accessible to other users, which is checked
-// beforehand, but it can still crash the process. A helper would keep the program alive, but every
-// entry would pass through it (twice on the leader), and the node would be down anyway. A group is
-// designed to tolerate the loss of a node. A program that must outlive its node should run the node
-// in a separate process.
+// Unlike the DSS library, libdcf runs in the program's own process and not in a helper. The library
+// calls exit only if a certificate is accessible to other users, and this package checks for that
+// beforehand. The library can still crash the process. A helper would keep the program alive, but
+// every entry would pass through it (twice on the leader), and the node would be down anyway. A
+// group is designed to tolerate the loss of a node. A program that must outlive its node should run
+// the node in a separate process.
 //
 // # Not promised
 //

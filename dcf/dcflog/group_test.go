@@ -135,7 +135,7 @@ func configOf(t testing.TB, group dcf.Config, id int) dcflog.Config {
 	}
 }
 
-// member is an in-process node and its machine.
+// member is an in-process node and its state machine.
 type member struct {
 	*dcflog.Node
 	*machine

@@ -186,8 +186,8 @@ func (l *Log) Barrier(ctx context.Context) (uint64, error) {
 	question := libdcf.Call{Op: libdcf.OpCommitIndex, X: consensus}
 	applied := l.Applied()
 	r, err := l.node.ask("barrier", l.stream, question)
-	// This may be a late response to an earlier request. It must be one if the index that it
-	// reports is lower than the index that this node has already applied.
+	// This may be a late response to an earlier request. The response is certainly late if its index
+	// is lower than the index that this node has already applied.
 	for late := l.node.late.Load(); err == nil && ctx.Err() == nil && (late || r.N != 0 && r.N < applied); late = false {
 		first := r.N
 		r, err = l.node.ask("barrier", l.stream, question)

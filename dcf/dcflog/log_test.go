@@ -269,7 +269,7 @@ func testPromote(t *testing.T, members []*member) {
 	if _, err := leader.log().Write(ctx, []byte("back")); err != nil { // blocks until the node is writable
 		t.Fatal(err)
 	}
-	for _, m := range members { // shorten the timeout so that they elect a leader soon
+	for _, m := range members { // shorten the timeout so that the nodes elect a leader soon
 		if err := m.Set(dcf.Settings{"dcf_election_timeout": "1"}); err != nil {
 			t.Fatal(err)
 		}

@@ -27,8 +27,8 @@ type Checked struct {
 }
 
 // Check reads all metadata of the group, calls report for every problem, and returns statistics.
-// File data has no checksum and is not read. Check verifies only that it can be located, that it
-// lies inside the volumes, and that no two files share it. The first 1000 links are followed.
+// File data has no checksum and is not read. Check verifies only that the data can be located, that
+// it lies inside the volumes, and that no two files share it. The first 1000 links are followed.
 //
 // If a server modifies the group during the check, reads from different moments can look like
 // damage. In that case Check reopens the group and checks again, up to six times within a few
@@ -129,7 +129,8 @@ func (g *Group) reopen() (*Group, error) {
 	return Open(sources...)
 }
 
-// check runs one pass. add reports whether a finding counts.
+// check runs one pass. It passes each finding to the add callback, which reports whether the finding
+// should be counted.
 func (g *Group) check(ctx context.Context, add func(Finding) bool) (Checked, error) {
 	c := &checker{ctx: ctx, g: g, report: add, units: map[ID]*unitUse{}, fs: g.FS()}
 	for _, f := range g.notes {

@@ -9,7 +9,7 @@ import (
 )
 
 // TestCheckOfALiveVolume opens a group just before a file grows. The new units lie beyond the limit
-// in the core control that was read at open, which must not be reported as damage.
+// in the core control that was read when the group was opened. Check must not report them as damage.
 func TestCheckOfALiveVolume(t *testing.T) {
 	for _, damaged := range []bool{false, true} {
 		img := writeImage(sample())

@@ -14,7 +14,7 @@ const (
 	unitData
 )
 
-// String describes the content of such a unit.
+// String describes the content of an allocation unit of this kind.
 func (k unitKind) String() string {
 	return [...]string{"redo log", "file table", "file space", "auxiliary blocks", "data"}[k]
 }

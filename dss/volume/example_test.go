@@ -130,8 +130,8 @@ func ExampleGroup_Redo() {
 	//   core control []
 }
 
-// A damaged copy of the core control is only a warning, because it has a backup. A damaged node is
-// a fault.
+// Damage to the core control structure is only a warning, because that structure has a backup copy.
+// A damaged node is reported as a fault.
 func ExampleGroup_Check() {
 	group := open(true)
 	checked, err := group.Check(context.Background(), func(f volume.Finding) {

@@ -19,8 +19,8 @@ import (
 // the root directory, and "dir/file" is what servers call "+group/dir/file". Open and Stat follow
 // links; Lstat and ReadLink do not.
 //
-// For a damaged directory, ReadDir returns the readable entries together with an error. Looking up
-// any other name in it returns that error instead of [fs.ErrNotExist].
+// For a damaged directory, ReadDir returns the readable entries together with an error. Looking up a
+// name that is not among the readable entries returns that error instead of [fs.ErrNotExist].
 type FS struct {
 	g       *Group
 	root    *Node
@@ -52,7 +52,7 @@ func (g *Group) FS() *FS { return &FS{g: g, root: g.root.dir, cache: map[ID]*lis
 // RecycleFS returns the remains of deleted files, which are readable until their space is reused.
 // It contains the recycle area and, at its root, the deleted files that are still in their
 // directories. A server leaves them there for a few seconds, or as long as they are open. If the
-// server exits before that, they stay until the next one starts.
+// server exits before that, they stay until a server starts again.
 //
 // Deleted files may share a name, so each is named name#fid. When a file is truncated, the removed
 // part appears as a separate file, whose name ends in _sz followed by the size and the time. Such a

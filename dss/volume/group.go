@@ -212,8 +212,8 @@ type Usage struct {
 	Used     int64
 }
 
-// Usage adds up the volumes in use and the recycle area. If it returns an error, the result covers
-// only what could be read.
+// Usage returns the total space usage of the active volumes and of the recycle area. If it returns
+// an error, the result covers only what could be read.
 func (g *Group) Usage() (Usage, error) {
 	var u Usage
 	for _, v := range g.Volumes() {

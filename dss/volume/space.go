@@ -107,8 +107,8 @@ func auxPage(auSize int64, bitmap uint32) int64 {
 	return 0
 }
 
-// written returns the length of the range, starting at off in the unit, whose pages are either all
-// written or all unwritten. It also reports whether they are written.
+// written reports whether the page at offset off in the unit has been written. It also returns the
+// length of the range from off in which all pages have that same state.
 func (a *auxBlock) written(off, end int64) (int64, bool) {
 	if a.whole {
 		return end - off, true

@@ -25,7 +25,7 @@ const (
 	freezeNode
 	stopEtcd
 	switchover // not a failure, but it blocks writes briefly
-	nothing    // baseline: the write gaps that this machine has anyway
+	nothing    // baseline: measures the write gaps that occur without any fault
 	numFaults
 )
 

@@ -36,8 +36,8 @@ type Options struct {
 	Managers []string
 	// ManagerTLS configures https connections to the managers.
 	ManagerTLS *tls.Config
-	// MaxLag excludes from [Cluster.Standbys] the standbys that are more than this many bytes behind,
-	// or are not streaming. 0 means no limit.
+	// MaxLag is the largest acceptable lag in bytes. [Cluster.Standbys] skips standbys that are
+	// further behind or are not streaming. 0 means no limit.
 	MaxLag uint64
 	// ReadFromPrimary lets [Cluster.Standbys] use the primary while no standby qualifies.
 	ReadFromPrimary bool
@@ -70,9 +70,9 @@ func Open(connString string, opts Options) (*Cluster, error) {
 	return OpenConfig(cfg, opts)
 }
 
-// OpenConfig is like [Open] for a parsed configuration. Both pools use its sizes and hooks, except
-// for ValidateConnect (target_session_attrs), because the managers report the roles, and
-// LookupFunc, because DialFunc receives the host names.
+// OpenConfig is like [Open] for a parsed configuration. Both pools use the pool sizes and hooks of
+// cfg, with two exceptions. ValidateConnect (target_session_attrs) is ignored because the managers
+// report the roles. LookupFunc is ignored because host names are passed directly to DialFunc.
 func OpenConfig(cfg *pgxpool.Config, opts Options) (*Cluster, error) {
 	if cfg == nil || cfg.ConnConfig == nil || cfg.ConnConfig.BuildFrontend == nil {
 		return nil, errors.New("client: open: the configuration must come from pgxpool.ParseConfig or gausspgx.ParsePoolConfig")
@@ -150,8 +150,8 @@ func (c *Cluster) Status() route.Status { return c.router.Status() }
 // Close closes both pools. It waits until all acquired connections have been released.
 func (c *Cluster) Close() { c.close() }
 
-// acquire returns a connection to the primary. It waits for the primary itself, because the pool
-// reports only that the context ended, without the reason.
+// acquire returns a connection to the primary. It waits for a primary before it uses the pool,
+// because the pool would report only that the context ended, without the reason.
 func (c *Cluster) acquire(ctx context.Context) (*pgxpool.Conn, error) {
 	waiting, cancel := context.WithTimeout(ctx, c.wait)
 	defer cancel()

@@ -37,8 +37,8 @@ var (
 	ErrClosed = errors.New("dcs: store closed")
 )
 
-// Uncertain reports whether the request that returned err may still have been executed, or may be
-// later. It is false for nil and for errors that guarantee that nothing changed.
+// Uncertain reports whether the request that returned err may have been executed despite the error,
+// or may be executed later. It is false for nil and for errors that guarantee that nothing changed.
 func Uncertain(err error) bool {
 	var u interface{ Uncertain() bool }
 	return errors.As(err, &u) && u.Uncertain()

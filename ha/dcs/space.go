@@ -21,7 +21,7 @@ func (s Space) NearlyFull() bool { return s.Quota > 0 && s.Size >= s.Quota-s.Quo
 
 // SpaceReporter is an optional interface of a [Store] that has a quota.
 type SpaceReporter interface {
-	// Space returns the store's use of its quota without writing to it. The result
+	// Space reports how much of its quota the store uses. It does not write to the store. The result
 	// may be a few seconds old.
 	Space(ctx context.Context) (Space, error)
 }

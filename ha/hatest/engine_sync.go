@@ -14,8 +14,8 @@ import (
 // The additional conformance tests that quorum elections rely on.
 
 // detachSurvivesRestarts checks that only a follow, a start with an upstream, or a rejoin attaches a
-// detached standby again. Restarting its server, after any kind of stop, or replacing its manager
-// must not.
+// detached standby again. The standby must stay detached when its server restarts after any kind of
+// stop, and when its manager is replaced.
 func detachSurvivesRestarts(l *lab) {
 	primary, standby := l.pair()
 	setter := l.sync(primary)
@@ -82,7 +82,7 @@ func syncAppliesToRunningStatements(l *lab) {
 	go func() { ended <- wait() }()
 	l.must("set sync", setter.SetSync(l.ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{standby.Upstream().Member}}))
 	select {
-	case <-ended: // before the set took effect
+	case <-ended: // the statement finished before the synchronous set took effect
 		return
 	default:
 	}

@@ -36,8 +36,8 @@ func knowsOfLease(in *ha.Input) bool {
 	return in.Self.Note.ByLease
 }
 
-// checkNeedless checks N1 to N5 and N8 on one decision: no primary is given up without need. Safety
-// does not depend on these rules.
+// checkNeedless checks N1 to N5 and N8 on one decision: a primary is never stopped or replaced
+// unnecessarily. Safety does not depend on these rules.
 func checkNeedless(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	m, r := &d.Machine, &c.Reign
 	switch {

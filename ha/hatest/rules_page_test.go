@@ -17,8 +17,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/mutation"
 )
 
-// withoutBug gives the file of package ha that implements a rule for which there is no planted bug.
-// Rules that are not here either concern the whole cluster or the database.
+// withoutBug maps each rule that has no planted bug to the file of package ha that implements it. If
+// such a rule is not listed, it concerns the whole cluster or the database rather than one file.
 var withoutBug = map[string]string{
 	"N4": "leave.go", "N5": "leave.go", "G6": "group_survivor.go",
 }
@@ -58,8 +58,9 @@ func decidedIn(t *testing.T) map[string][]string {
 	return where
 }
 
-// TestRulesPage checks that the table in docs/safety.md matches [hatest.Rules]. -update rewrites
-// it. It lists at most three files per rule, and a new planted bug does not invalidate them.
+// TestRulesPage checks that the table in docs/safety.md matches [hatest.Rules]. The -update flag
+// rewrites the table. The table lists at most three files per rule, and adding a planted bug does
+// not require an update.
 func TestRulesPage(t *testing.T) {
 	const page, begin, end, most = "../../docs/safety.md", "<!-- rules:begin -->\n", "<!-- rules:end -->", 3
 	text, err := os.ReadFile(page)

@@ -16,9 +16,9 @@ import (
 //
 // V1: the standby suspects a holder with a running node only after SuspectAfter without WAL, or
 // after half of that if the holder's host has since refused a connection. V2: after a further
-// HangLimit without WAL, it reports its suspicion as soon as it can. N6: it waits for a server that
-// is being restarted for as long as that server's node asks, and no longer. N7: a server that has
-// rejected the member is alive.
+// HangLimit without WAL, it reports its suspicion as soon as it can. N6: during a restart of the
+// holder's server, the standby waits exactly as long as the holder's node requests. N7: a server
+// that has rejected the member is alive.
 func checkSuspicion(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	m, o, r := &d.Machine, &in.View.Obs, &c.Reign
 	holder := c.Member(r.Holder)

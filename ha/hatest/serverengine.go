@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// The [ha.Engine] of a simulated server.
+// This file implements [ha.Engine] for a simulated server.
 
 // Observe implements ha.Engine.
 func (v *Server) Observe(ctx context.Context) (ha.Observation, error) {

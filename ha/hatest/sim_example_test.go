@@ -11,7 +11,7 @@ import (
 )
 
 // Three members run in one goroutine and in virtual time. The primary's machine crashes, and
-// another member takes over when its lease has expired.
+// another member takes over when the primary's lease has expired.
 func Example() {
 	c := hatest.NewCluster(hatest.Options{Members: 3})
 	c.Run(10 * time.Second)
@@ -21,8 +21,8 @@ func Example() {
 	// Output: m2 is primary in term 2, lost 0
 }
 
-// A random cluster with random faults. If a rule is violated, the report has the shortest schedule
-// that still violates it, and a trace.
+// This example runs a random cluster with random faults. If a rule is violated, the report has the
+// shortest schedule that still violates it, and a trace.
 func ExampleRunSeed() {
 	r := hatest.RunSeed(42, 3)
 	if r.Broken != nil {

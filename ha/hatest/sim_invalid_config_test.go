@@ -12,9 +12,9 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestRestartWithInvalidSettings checks that a primary that would not restart is not stopped, if
-// the engine can detect that. Otherwise another member takes over, and both the answer and the new
-// term's record give the reason.
+// TestRestartWithInvalidSettings checks a restart request for a primary whose settings are invalid.
+// If the engine detects the problem, the primary is not stopped. Otherwise another member takes
+// over, and both the answer and the new term's record give the reason.
 func TestRestartWithInvalidSettings(t *testing.T) {
 	for seed, checks := range map[uint64]bool{2: true, 3: false} {
 		c := hatest.NewCluster(hatest.Options{Seed: seed, Settings: ha.Settings{Durability: ha.Durability{K: 1}}})

@@ -36,8 +36,9 @@ func (c *Cluster) Cut(from, to ha.MemberID) {
 	}
 }
 
-// Partition allows communication only within each group of members, "store" and "client". All
-// endpoints that are not listed form one additional group.
+// Partition splits the network so that only endpoints in the same group can communicate. An endpoint
+// is a member name, "store" or "client". All endpoints that are not listed form one additional
+// group.
 func (c *Cluster) Partition(groups ...[]ha.MemberID) {
 	c.tell("partition %v", groups)
 	var in [maxMembers + 2]int
@@ -66,7 +67,7 @@ func (c *Cluster) Heal() {
 }
 
 // SlowStore delays a member's store requests, responses and watch events by up to the given
-// duration; 0 is normal.
+// duration; 0 removes the delay.
 func (c *Cluster) SlowStore(name ha.MemberID, by time.Duration) {
 	if m := c.member(name); m != nil {
 		m.tell("store is up to %v slower", by)
@@ -175,8 +176,8 @@ func (c *Cluster) Configure(s ha.Settings) string {
 	return c.Order(ha.Order{Kind: ha.OrderConfig, Settings: &s})
 }
 
-// HealAll ends all faults at once: power, network, store and clock faults, hung servers and pending
-// fates. Late members join.
+// HealAll ends all faults at once: power, network, store and clock faults, hung servers and any Fate
+// that has not taken effect yet. Members that were set up to join late now join the cluster.
 func (c *Cluster) HealAll() {
 	c.tell("all faults end")
 	c.healed = true
@@ -185,7 +186,7 @@ func (c *Cluster) HealAll() {
 	c.cut = [maxMembers + 2][maxMembers + 2]bool{}
 	c.writer.big = false
 	for _, m := range c.members {
-		c.GiveBack(m.name) // first, because its server may have faults too
+		c.GiveBack(m.name) // do this first, because the restored server may have faults too
 		c.FillDisk(m.name, false)
 		c.Spoil(m.name, false)
 		m.hidden, m.crowded = false, nil

@@ -13,8 +13,8 @@ import (
 )
 
 // TestStandbyThatReceivesNoWAL checks that a standby that receives no WAL leaves the synchronous
-// set, so that the other one can take over alone if the primary dies too, and that it returns to
-// the set.
+// set, so that the other standby can take over alone if the primary dies. The first standby must
+// return to the set when it receives WAL again.
 func TestStandbyThatReceivesNoWAL(t *testing.T) {
 	for name, harm := range map[string]struct {
 		do, undo func(*hatest.Cluster, ha.MemberID)

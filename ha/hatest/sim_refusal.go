@@ -16,8 +16,8 @@ var (
 )
 
 // TurnAway makes a member's otherwise healthy server reject logins from other members and close
-// their streams, as if its access rules had been replaced. An expired role affects every member's
-// server, because roles are replicated.
+// their streams, as if its access rules had been replaced. To simulate an expired role, call it for
+// every member, because roles are replicated.
 func (c *Cluster) TurnAway(name ha.MemberID, on bool) {
 	m := c.member(name)
 	if m == nil || m.refuses == on {
@@ -25,7 +25,7 @@ func (c *Cluster) TurnAway(name ha.MemberID, on bool) {
 	}
 	m.tell("server rejects standbys: %v", on)
 	if m.refuses = on; !on {
-		return // they keep retrying
+		return // the rejected standbys keep retrying by themselves
 	}
 	for _, s := range c.members {
 		if s.stream.up == m {
@@ -39,8 +39,9 @@ func (c *Cluster) TurnAway(name ha.MemberID, on bool) {
 // simulated engines can.
 func (m *member) asksRefusal() bool { return mix(m.c.opt.Seed^0x4ef0^uint64(m.i))%4 != 0 }
 
-// refusals makes healthy servers reject their standbys in some seeds: one server because its access
-// rules were replaced, or all because a role has expired. It then injects faults into the primary.
+// refusals makes healthy servers reject their standbys, for some seeds. Either one server's access
+// rules are replaced, or a role expires on all servers. The schedule then injects faults into the
+// primary.
 func (g *generator) refusals(seed uint64) {
 	d := aside(seed, 0x4ef)
 	if !d.oneIn(5) {

@@ -12,7 +12,7 @@ import (
 
 // stream is a standby's connection to its upstream.
 type stream struct {
-	up        *member // nil: none
+	up        *member // the upstream, or nil if there is none
 	connected bool
 	gen       int  // counts connections; what was sent on an old one is lost
 	inflight  bool // WAL is in transit to the standby
@@ -35,8 +35,8 @@ func (m *member) meets(up *member) bool {
 	return m != up && !m.quiet && m.up && up.up && up.db.running && !up.db.hung && m.c.reaches(m.i, up.i) && m.c.reaches(up.i, m.i)
 }
 
-// reconnect closes the connection of a server whose role, upstream or run has changed, and opens
-// the one that it should have.
+// reconnect closes a server's replication connection if its role or upstream has changed, or if it
+// has restarted. It then opens the connection that the server now needs.
 func (m *member) reconnect() {
 	m.disconnect()
 	m.connect()
@@ -60,7 +60,7 @@ func (m *member) disconnect() {
 // endedStream is a connection that a standby has closed.
 type endedStream struct {
 	standby, up *member
-	served      int // the run of the upstream's server
+	served      int // identifies which run of the upstream's server served the stream
 	acked       int
 	heard       int64
 }
@@ -90,8 +90,8 @@ func (m *member) serverGone() {
 // simulated engines do.
 func (m *member) watches() bool { return mix(m.c.opt.Seed^uint64(m.i))%2 == 0 }
 
-// alarm returns the length of silence after which the member's engine signals. Half of the engines
-// that watch their stream send this signal.
+// alarm returns how long the upstream must be silent before the member's engine notifies its node.
+// Half of the engines that watch their stream send this notification.
 func (m *member) alarm() time.Duration {
 	if !m.watches() || mix(m.c.opt.Seed^uint64(m.i))%4 != 0 {
 		return 0
@@ -233,7 +233,7 @@ func (m *member) ack() {
 	})
 }
 
-// stall records that a message was lost. The connection is closed if that persists.
+// stall records that a message was lost. The connection is closed if messages keep getting lost.
 func (m *member) stall() {
 	st, c := &m.stream, m.c
 	if st.stalled != 0 {

@@ -40,8 +40,9 @@ func TestSchedulesDrawEveryKind(t *testing.T) {
 	}
 }
 
-// TestWatchdogThatMayBeDisarmed checks that a member is not promoted without a watchdog (W2) if a
-// disarm took effect but reported failure, or was confirmed just before the promotion.
+// TestWatchdogThatMayBeDisarmed checks that a member is not promoted without a watchdog (W2). It
+// covers two cases: disarming took effect but reported a failure, and disarming was confirmed just
+// before the promotion.
 func TestWatchdogThatMayBeDisarmed(t *testing.T) {
 	for _, how := range []string{"denied", "unanswered", "late", "slow", "fail", "lost"} {
 		for seed := range uint64(3) {
@@ -63,8 +64,8 @@ func TestWatchdogThatMayBeDisarmed(t *testing.T) {
 	}
 }
 
-// TestSafeguardsThatFail checks that a cluster that needs a device keeps the rules and recovers,
-// whatever happens to the device's actions.
+// TestSafeguardsThatFail checks a cluster that requires a safeguard device. The cluster must obey
+// the safety rules and recover, however the device's operations fail.
 func TestSafeguardsThatFail(t *testing.T) {
 	for _, kind := range []string{"arm-watchdog", "feed-watchdog", "disarm-watchdog", "fence"} {
 		for _, how := range []string{"fail", "lost", "unanswered", "late", "slow", "denied", "crash-before", "kill-after"} {

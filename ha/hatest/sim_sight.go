@@ -55,7 +55,7 @@ func (c *Cluster) InStep(name ha.MemberID, on bool) {
 	}
 }
 
-// unhang finally ends an action that got no response.
+// unhang ends an action that got no response, after the given delay.
 func (m *member) unhang(a *ha.Action, after int64) {
 	if m.flying(a) && m.flights[a.Kind.Lane()].hangs {
 		m.later(after+int64(time.Millisecond), func() { m.finish(a, failed(context.DeadlineExceeded)) })

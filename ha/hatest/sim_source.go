@@ -16,13 +16,13 @@ type other struct {
 	c       *Cluster
 	servers []*member
 	lead    int  // the server that is primary or main standby
-	follows bool // it follows the members' cluster
-	idle    bool // no client writes to it
-	lags    bool // its second server receives nothing
-	stopped bool // it was shut down cleanly, and has accepted no writes since
-	unled   bool // the members' cluster was forced to follow it while the grant was free
+	follows bool // the other cluster follows the cluster under test
+	idle    bool // no client writes to the other cluster
+	lags    bool // the other cluster's second server receives no WAL
+	stopped bool // the other cluster was shut down cleanly, and has accepted no writes since
+	unled   bool // the cluster under test was forced to follow this one while no member held the grant
 	split   bool // an operator has accepted that both clusters may accept writes
-	end     int  // number of records that it had at its clean shutdown
+	end     int  // number of records that the other cluster had at its clean shutdown
 	last    record
 }
 
@@ -77,8 +77,8 @@ func (o *other) source() *ha.Source {
 	return o.named()
 }
 
-// named returns the other cluster as an operator specifies it. Some seeds omit one server, which
-// was added later or forgotten.
+// named returns the other cluster as an operator specifies it. With some seeds, one server is
+// omitted, as if it had been added later or forgotten.
 func (o *other) named() *ha.Source {
 	s := &ha.Source{Cluster: otherName}
 	without := mix(o.c.opt.Seed^0x7a40) % 8
@@ -211,8 +211,8 @@ func (o *other) stop() {
 	p.tell("of the other cluster: stopped in order at %s, and follows now", p.db.end())
 }
 
-// hasLogTo reports whether the other cluster has the members' WAL up to the given end. WAL of the
-// same length may have diverged earlier.
+// hasLogTo reports whether the other cluster has the members' WAL up to the given end. Comparing
+// positions is not enough, because the two WALs may have diverged before that position.
 func (o *other) hasLogTo(end ha.LSN) bool {
 	log := o.servers[o.lead].db.log
 	last := slices.IndexFunc(log, func(r record) bool { return r.end == end })
@@ -232,8 +232,9 @@ func (o *other) givenUpBy(kind ha.RequestKind) bool {
 	return r.RequestRev != 0 && r.Request.Kind == kind
 }
 
-// yield stops writes on the other cluster once the members' cluster is seen to have been promoted
-// in its place, as real nodes would. The other cluster's operator then makes it a standby cluster.
+// yield stops writes on the other cluster when that cluster sees that the cluster under test was
+// promoted to replace it. Real nodes do the same. The other cluster's operator then makes it a
+// standby cluster.
 func (o *other) yield() {
 	p := o.primary()
 	if p == nil {

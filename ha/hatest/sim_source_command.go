@@ -95,7 +95,7 @@ func doFollowCluster(c *Cluster, args []string) error {
 	case force && r.FollowingRev != 0 && r.Following.Rival.Address != "":
 		c.writer.giveUp()
 	case force && r.FollowingRev == 0 && r.GrantRev == 0:
-		c.other.unled = true // a primary that does not know yet keeps writing, and those writes are lost too
+		c.other.unled = true // the primary keeps writing until it learns of the change, and those writes are lost too
 	}
 	c.Order(ha.Order{Kind: ha.OrderFollowCluster, Source: c.other.named(), Force: force, Reason: "move"})
 	return nil

@@ -19,8 +19,9 @@ func sourceOptions(o Options, seed uint64) Options {
 	return o
 }
 
-// rivals promotes the other cluster in some seeds while the members' cluster is running, usually
-// while they cannot reach each other. Its own random source leaves other seeds unchanged.
+// rivals adds a step, for some seeds, that promotes the other cluster while the cluster under test
+// is running. Usually the two cannot reach each other at that time. It uses a separate random
+// source, so the schedules of other seeds do not change.
 func (g *generator) rivals(seed uint64) {
 	d := dice{seed: mix(seed ^ 0x71fa1)}
 	if !g.o.Source || d.oneIn(2) {
@@ -50,8 +51,8 @@ func (g *generator) rivals(seed uint64) {
 	}
 }
 
-// sourceTheme stops and restarts main standbys and the other cluster's primary, and moves the
-// writes between the clusters at good and bad moments.
+// sourceTheme stops and restarts main standbys and the other cluster's primary, and switches the
+// roles of the two clusters, at both safe and unsafe moments.
 func (g *generator) sourceTheme() {
 	at := g.between(500*time.Millisecond, 3*time.Second)
 	for range 2 + g.below(4) {

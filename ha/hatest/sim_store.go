@@ -213,7 +213,7 @@ func (m *member) watch() {
 	})
 }
 
-// rewatch delivers what was missed.
+// rewatch delivers the store changes that the members' watches have missed.
 func (c *Cluster) rewatch() {
 	for _, m := range c.members {
 		if m.missed && m.alive && !c.store.down && c.reaches(atStore, m.i) {
@@ -223,7 +223,7 @@ func (c *Cluster) rewatch() {
 	}
 }
 
-// see accepts newer records and reports whether they were newer.
+// see replaces the member's records if the given ones are newer, and reports whether it did.
 func (m *member) see(news *ha.Cluster) bool {
 	if old := m.view.Cluster; (old != nil && old.Revision >= news.Revision) || m.wentBack {
 		return false

@@ -73,17 +73,19 @@ func (j *judge) restored(r *ha.Cluster) {
 
 // lostStoreJudge is what the judge remembers of a store that was wiped or restored.
 type lostStoreJudge struct {
-	recovery dcs.Revision // revision of the newest refill
+	recovery dcs.Revision // revision at which a member last repopulated the store
 	snapshot bool         // the records are those of a backup, and no member has refilled them
 	backedUp dcs.Revision // when that backup was taken
 	// unchecked is a member that became primary on restored records and could not tell that they
-	// were restored. Nothing is lost until it acknowledges a write or another member rejoins it.
+	// were restored. Nothing is lost until it acknowledges a write or another member rejoins as its
+	// standby.
 	unchecked *member
 	// successors are the members whose pledges the last primary needs. An empty store no longer has
 	// this list.
 	successors *ha.FailSafe
 
-	// The newest term before the loss, its holder, and the revision of the grant right afterwards.
+	// The newest term before the store lost its records, that term's holder, and the grant's
+	// revision just after the loss.
 	term     ha.Term
 	holder   ha.MemberID
 	grantRev int64
@@ -104,14 +106,15 @@ func (j *judge) refilled(r *ha.Cluster) {
 	if r.RecoveryRev == j.lost.recovery {
 		return
 	}
-	j.groups.elected, j.storage.versions = r.Reign.Elected, nil // a copy may be stale
+	j.groups.elected, j.storage.versions = r.Reign.Elected, nil // the saved records that refilled the store may be stale
 	if j.lost.recovery, j.lost.snapshot = r.RecoveryRev, false; r.GrantRev == 0 && j.holder != "" {
 		j.excuseHolder(j.c.member(ha.MemberID(j.holder)), false)
 	}
 }
 
-// postpones reports whether a new primary's rows are checked later: the store is a snapshot, and
-// the member has saved no newer records that would reveal the restore.
+// postpones reports whether the check of a new primary's rows must be postponed. That is the case if
+// the store was restored from a snapshot and the member has saved no newer records that would reveal
+// the restore.
 func (j *judge) postpones(m *member) bool {
 	unaware := m.self.CanSave && (m.self.Saved == nil || m.self.Saved.Revision <= j.lost.backedUp)
 	if j.lost.unchecked = nil; j.lost.snapshot && unaware {
@@ -120,7 +123,8 @@ func (j *judge) postpones(m *member) bool {
 	return j.lost.unchecked != nil
 }
 
-// checkPostponed is called before a member acknowledges a row, and before another rejoins it.
+// checkPostponed runs the postponed check of a new primary's rows. It is called before that primary
+// acknowledges a row, and before another member rejoins as its standby.
 func (j *judge) checkPostponed(m *member) {
 	if m != nil && j.lost.unchecked == m {
 		j.lost.unchecked = nil
@@ -129,7 +133,7 @@ func (j *judge) checkPostponed(m *member) {
 }
 
 // startNewRun does what an ha.Node does when the store has reverted to an older state: it starts a
-// new run, immediately on a primary, and otherwise when the engine is idle.
+// new run. A primary does so immediately; other members wait until the engine is idle.
 func (m *member) startNewRun() bool {
 	k := &m.machine
 	busy := k.Flights[ha.LaneEngine].ID != 0 || k.Flights[ha.LaneStop].ID != 0
@@ -159,14 +163,14 @@ func (m *member) save(d *ha.Decision) {
 	}
 }
 
-// lostStore wipes the store in some schedules, either under running managers or during a power loss
-// after which the members start in any order. It has its own random source.
+// lostStore wipes the store in some schedules, either while the managers are running or during a
+// power loss. After a power loss, the members start in random order. It has its own random source.
 func (g *generator) lostStore(seed uint64) {
 	d := dice{seed: mix(seed ^ 0x10575)}
 	if !d.oneIn(8) || g.o.Shadow || g.o.Source {
 		return
 	}
-	// A member on an empty or wrong disk may found another cluster, which only an operator can
+	// A member on an empty or wrong disk may bootstrap another cluster, which only an operator can
 	// resolve.
 	if g.o.Empty || g.o.Late > 0 || slices.ContainsFunc(g.steps, func(s Step) bool { return strings.HasPrefix(s.Do, "exchange") }) {
 		return

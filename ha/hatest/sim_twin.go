@@ -19,15 +19,15 @@ type twin struct {
 	c      *Cluster
 	log    []int32 // rows on the storage; those written by the other site are negative
 	own    int32
-	writes bool // its cluster accepts writes
+	writes bool // the other site's cluster accepts writes
 	array  bool
 	near   bool // the members' site may write to the log that an array copies
-	far    bool // the other site may write to that log
+	far    bool // the other site may write to the replicated WAL
 	cut    bool
 	down   bool
 	idle   bool
 	lags   bool
-	closed bool // it was shut down cleanly, and has accepted no writes since
+	closed bool // the other site was shut down cleanly, and has accepted no writes since
 	split  bool // an operator has accepted that both clusters may accept writes
 	tool   bool // another tool has configured the members' storage for a standby cluster
 }
@@ -89,8 +89,8 @@ func (t *twin) copy(last bool) {
 	}
 }
 
-// takes reports whether the members' storage accepts a row. If an array has assigned it to the
-// other site, the write fails and the server exits.
+// takes reports whether the members' storage accepts a row. If an array has assigned that storage to
+// the other site, the write fails and the server exits.
 func (t *twin) takes(m *member, row int32) bool {
 	if t.c == nil {
 		return true
@@ -143,7 +143,7 @@ func (t *twin) do(what string) error {
 			t.turn(true, true)
 			t.promote()
 		}
-	case "take": // by an operator who knows that all servers here are lost, and prevents two writers
+	case "take": // the operator knows that all servers here are lost, and ensures that only one site writes
 		if slices.ContainsFunc(t.c.members, func(m *member) bool { return m.db.running }) {
 			return errors.New("this command requires all servers to be stopped")
 		}
@@ -202,7 +202,7 @@ func (t *twin) switchBack(bound time.Duration) {
 	}
 	ahead := !begins(t.log, c.volume.log)
 	if left := !c.follows() && !t.writes; t.split || (ahead && (left || !begins(c.volume.log, t.log))) {
-		t.writes, t.log, t.split = false, slices.Clone(c.volume.log), false // its storage is copied again
+		t.writes, t.log, t.split = false, slices.Clone(c.volume.log), false // the other site gets a new copy of the storage
 	}
 	if !c.follows() && mix(c.opt.Seed)%3 == 0 {
 		t.turn(true, false)
@@ -228,7 +228,7 @@ func (t *twin) switchBack(bound time.Duration) {
 			return
 		}
 		if c.follows() && t.end() >= c.Records().Following.End {
-			_ = t.do("promote") // refused: the other site resumes, and the next attempt finds the log here
+			_ = t.do("promote") // if refused, the other site resumes; the WAL has arrived by the next attempt
 		}
 	}
 	if c.follows() {
@@ -277,8 +277,8 @@ func (j *judge) twinStored(r *ha.Cluster) {
 	}
 }
 
-// twinHasAll checks, when the other site takes over as planned, that it has every row that was
-// acknowledged here.
+// twinHasAll checks that after a planned switchover, the other site has every row that this cluster
+// acknowledged.
 func (j *judge) twinHasAll() {
 	has := map[int32]bool{}
 	for _, row := range j.c.twin.log {

@@ -35,11 +35,11 @@ type OrderResult struct {
 }
 
 const (
-	maxRetries  = 20 // when the cluster changes between planning and applying
+	maxRetries  = 20 // retry limit for when the cluster changes between planning and applying
 	paramReason = "reason"
 )
 
-// existing returns the admin of a cluster, or an error if the cluster does not exist.
+// existing returns the Admin for a cluster, or an error if the cluster does not exist.
 func (h *Handler) existing(ctx context.Context, cluster string) (*ha.Admin, error) {
 	admin, err := h.admin(cluster)
 	if err != nil || admin == h.own {

@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/internal/httpkit"
 )
 
-// Serve serves HTTP on l, with TLS unless secure is nil, until ctx is canceled or the listener
-// fails. It then closes the listener. On cancellation, requests in progress get two seconds to
+// Serve serves HTTP on l until ctx is canceled or the listener fails, and then closes the listener.
+// It uses TLS if secure is not nil. On cancellation, requests in progress get two seconds to
 // finish, and streams end immediately. Serve does not call Close.
 func (h *Handler) Serve(ctx context.Context, l net.Listener, secure *tls.Config) error {
 	h.checksClients.Store(httpkit.VerifiesClients(secure))

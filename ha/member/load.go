@@ -54,7 +54,7 @@ const (
 
 // Load reads and validates a member's configuration from a YAML or JSON file. A validation error
 // lists every problem with its line, and matches [ErrConfig]. A file system error does not match
-// it.
+// ErrConfig.
 func Load(path string) (Config, error) {
 	text, err := readFile(path, maxFile)
 	if errors.Is(err, configfile.ErrTooLarge) {

@@ -46,9 +46,9 @@ func (c *Config) gaussWarnings() (list []*Problem) {
 }
 
 // Check runs [Config.Validate], and also reports problems that would keep an openGauss server from
-// running on this host. These are unknown parameters and, if there is no database yet, unmet
-// requirements for creating one. Check changes nothing, and does not require the server's programs
-// or the secrets.
+// running on this host. It reports unknown parameters. If there is no database yet, it also reports
+// anything that would prevent creating one. Check changes nothing, and does not require the server's
+// programs or the secrets.
 func (c *Config) Check() error {
 	if err := c.Validate(); err != nil || c.Engine != OpenGauss || c.Witness {
 		return err
@@ -62,11 +62,12 @@ func (c *Config) Check() error {
 	return joined(k.list)
 }
 
-// knownParameters checks the names against the installed release, or else against all releases.
+// knownParameters checks that the installed release has the configured parameters. If the release is
+// unknown, it checks the names against all releases.
 func (k *checker) knownParameters() {
 	e, err := NewEngine(k.c, nil)
 	if err == nil {
-		_ = e.Close() // it has opened nothing
+		_ = e.Close() // the engine has not opened anything yet
 		return
 	}
 	for _, part := range parts(err) {
@@ -82,7 +83,8 @@ func (k *checker) knownParameters() {
 	}
 }
 
-// passwords checks the passwords of a new database. A standby cluster copies its users.
+// passwords checks the passwords of a new database. A standby cluster creates no users, because it
+// copies them from its source.
 func (k *checker) passwords() {
 	if k.c.StandbyOf != nil {
 		return

@@ -27,11 +27,11 @@ const memberClient = "the other members"
 
 // memberKeys are derived from the replication password, which all members share.
 type memberKeys struct {
-	signing httpapi.Secret // never sent
+	signing httpapi.Secret // signs messages; the key itself is never sent
 	token   httpapi.Secret // for older releases, which authenticate by sending a token
 }
 
-// memberKeys returns the keys that were fixed at the start, or else derives them.
+// memberKeys returns the keys that were stored at startup. If none were stored, it derives them.
 func (c *Config) memberKeys() (memberKeys, error) {
 	if c.keys != nil {
 		return *c.keys, nil
@@ -92,7 +92,7 @@ func (a *asker) load(c *Config) error {
 	return nil
 }
 
-// AskPledge is described at [ha.PledgeAsker].
+// AskPledge implements [ha.PledgeAsker].
 func (a *asker) AskPledge(ctx context.Context, q ha.PledgeRequest) (ha.PledgeAnswer, error) {
 	return a.members.Load().AskPledge(ctx, q)
 }
@@ -118,8 +118,8 @@ func (m *Member) checkFailSafe() {
 	}
 }
 
-// askSuccessors sends each running member a request that names no cluster, so the member must
-// decline it.
+// askSuccessors checks that each running member can be asked for a pledge. The test request names no
+// cluster, so the member declines it.
 func (m *Member) askSuccessors() error {
 	s, _ := m.node.Cluster()
 	if s.Reign.FailSafe == nil || s.Primary != m.Config().Name {

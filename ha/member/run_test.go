@@ -198,7 +198,7 @@ func TestSetup(t *testing.T) {
 		Program:   member.Program{Run: []string{"/bin/sh", "-c", `echo "$PGUSER $GAUSSKIT_MEMBER $APP_SECRET" > ` + seen}},
 	}
 	t.Setenv("APP_SECRET", "not for programs")
-	t.Setenv("PGSERVICE", "nowhere") // intended for psql
+	t.Setenv("PGSERVICE", "nowhere") // a setting for psql, which the manager must ignore
 	t.Setenv("PGOPTIONS", "-c nothing=1")
 	e, err := member.NewEngine(&cfg, nil)
 	must(t, err)
@@ -319,8 +319,8 @@ func TestHooksVeto(t *testing.T) {
 	}
 }
 
-// TestServeRetries verifies that the member starts listening as soon as an address in use becomes
-// free.
+// TestServeRetries verifies that the member starts listening as soon as its address is no longer in
+// use.
 func TestServeRetries(t *testing.T) {
 	cfg := newConfig(t)
 	taken, err := net.Listen("tcp", cfg.HTTP.Listen)

@@ -23,8 +23,8 @@ import (
 	"github.com/gausskit/gausskit/internal/configfile"
 )
 
-// Validate checks everything that does not depend on the host. It returns one [Problem] per
-// mistake, joined, or nil.
+// Validate checks everything that does not depend on the host. It returns an error that joins one
+// [Problem] per mistake, or nil if there are no mistakes.
 func (c *Config) Validate() error { return joined(c.problems()) }
 
 // Warnings reports settings that are valid but probably unintended: keys that have no effect, and
@@ -333,7 +333,7 @@ var (
 	}
 )
 
-// field matches the start of such an error: a field path and an optional index.
+// field matches the start of another package's validation error: a field path and an optional index.
 var field = regexp.MustCompile(`^(settings: |source: )?([A-Z]\w*(?:\.[A-Z]\w*)*)(\[\d+\])?(?:, [A-Z]\w*)*:? ?`) // read-only
 
 // take records another package's errors, one problem per line, under the configuration's keys.

@@ -42,10 +42,10 @@ func (e notPrimaryError) Error() string {
 }
 
 // AskPeer implements ha.PeerAsker. It queries the role of another member's server, as Config.User
-// in database postgres, over a session that is kept for ten seconds. A server counts as responding
-// if it rejects the session because of its rules or its connection limit, or if it requests a
-// password and none is configured. A server that is starting, stopping, stepping down or waiting
-// for its role does not count as responding.
+// in database postgres, over a session that is kept for ten seconds. A server still counts as
+// responding when its access rules or its connection limit reject the session. It also counts as
+// responding when it requests a password and none is configured. A server that is starting,
+// stopping, stepping down or waiting for its role does not count as responding.
 //
 // If a server rejects the password, AskPeer does not send the password to that server for ten
 // minutes, because openGauss locks accounts. During that time, the server's request for a password
@@ -58,10 +58,10 @@ func (e *Engine) AskPeer(ctx context.Context, peer ha.Upstream) error {
 	return e.failed("ask", fmt.Errorf("%s at %s: %w", peer.Member, peer.Address, err))
 }
 
-// AskRefusal implements ha.RefusalAsker. It runs the same query as [Engine.AskPeer], because a WAL
-// receiver is admitted by its address, so there is no receiver login to imitate. After a start or a
-// disconnection, a standby needs more than a second to start a receiver. During that time, the
-// query shows that the primary is running.
+// AskRefusal implements ha.RefusalAsker. It runs the same query as [Engine.AskPeer]. openGauss
+// admits a WAL receiver by its address, so there is no replication login that AskRefusal could test.
+// After a start or a disconnection, a standby needs more than a second to start a receiver. During
+// that time, the query shows that the primary is running.
 func (e *Engine) AskRefusal(ctx context.Context, peer ha.Upstream) (shared bool, err error) {
 	switch err = e.askPrimary(ctx, peer); {
 	case refusesSession(err):
@@ -174,9 +174,9 @@ func connectOnce(ctx context.Context, cfg *pgconn.Config) (*pgconn.PgConn, error
 	return pgconn.ConnectConfig(ctx, cfg)
 }
 
-// refusesSession reports whether err is a rejection by a running server: by its authentication
-// rules (class 28), by its connection limit (53300), or because it requires credentials that are
-// unavailable or withheld.
+// refusesSession reports whether err is a rejection by a running server. The cause can be its
+// authentication rules (class 28), its connection limit (53300), or a request for credentials that
+// the engine lacks or withholds.
 func refusesSession(err error) bool {
 	return hasCode(err, "28000", "28P01", "53300") ||
 		errors.Is(err, gausspgx.ErrNoPassword) || errors.Is(err, gausspgx.ErrDowngrade)

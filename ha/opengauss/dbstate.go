@@ -11,8 +11,8 @@ import (
 // DBState is a server's state as the server reports it. Values from later releases are preserved;
 // see [DBState.IsKnown].
 //
-// Source: postmaster.cpp (wal_get_db_state_string, get_local_dbstate); the last eight are CM's
-// (cm_misc.cpp).
+// Source: postmaster.cpp (wal_get_db_state_string, get_local_dbstate); the last eight states are
+// defined by CM (cm_misc.cpp).
 type DBState string
 
 // The states that a server reports.
@@ -45,8 +45,8 @@ var dbStates = [...]DBState{
 	StateBuilding, StateCatchup, StateCoredump,
 }
 
-// IsKnown reports whether the state is one of this package's constants. CM's spelling "CoreDump" is
-// not, because CM never shows it for a server.
+// IsKnown reports whether the state is one of this package's constants. It returns false for CM's
+// spelling "CoreDump", because CM never shows that state for a server.
 func (s DBState) IsKnown() bool {
 	return slices.Contains(dbStates[:], s) || slices.Contains([]DBState{StateManuallyStopped, StateDiskDamaged,
 		StatePortConflicting, StateBuildFailed, StateReadOnly}, s)
@@ -56,7 +56,7 @@ func (s DBState) IsKnown() bool {
 // HaRebuildReason).
 type Rebuild int32
 
-// The reasons, with the server's numbers.
+// The reasons for a rebuild, numbered as in the server.
 const (
 	RebuildNone       Rebuild = iota // nothing is wrong, or nothing is known yet
 	RebuildWAL                       // the upstream no longer has, or never had, the WAL that this standby needs
@@ -97,7 +97,7 @@ func (r Rebuild) NeedsBuild() bool {
 // reason why the server did not respond.
 type Detail string
 
-// Details that do not call for a rebuild.
+// These detail values do not mean that the standby must be rebuilt.
 const (
 	DetailNormal       Detail = "Normal"
 	DetailConnecting   Detail = "Connecting..." // no receiver is running

@@ -44,8 +44,8 @@
 //
 // Errors name the command, its exit code and the decisive output line ([CommandError]). If
 // ha.Uncertain is true for an error, the operation may have happened. Options that a release lacks
-// are rejected ([ErrUnsupported]). Passwords never appear in argument lists, so commands for which
-// gs_ctl accepts one only there are rejected ([ErrPasswordArgument]).
+// are rejected ([ErrUnsupported]). Passwords never appear in argument lists, so a command is
+// rejected if gs_ctl accepts its password only as an argument ([ErrPasswordArgument]).
 //
 // # The engine
 //
@@ -66,8 +66,9 @@
 // An openGauss standby streams only from a primary. To follow a standby, the engine starts the
 // server as a cascade standby; it learns the upstream's role over SQL, with Config.Password. An
 // upstream standby that is not streaming itself may be about to be promoted, and is treated as a
-// primary, as is every upstream if no password is configured. A server that turns out to be the
-// wrong kind reports no upstream address, so that the manager tells it to follow again.
+// primary. If no password is configured, every upstream is treated as a primary. If the server was
+// started as the wrong kind of standby, the engine reports no upstream address, so that the manager
+// calls Follow again.
 //
 // The servers themselves detect whether a former primary's data matches its upstream, by the
 // checksum of the last record. On a mismatch the standby reports "Need repair" with a reason.

@@ -114,10 +114,10 @@ func (e *Engine) fill(ctx context.Context) error {
 	return err
 }
 
-// createUser creates the engines' user in a database that has never been started. It uses "gaussdb
-// --single", as gs_initdb does, which reads statements from its input, opens no port and needs no
-// DCF majority. That command succeeds even if a statement fails, so createUser checks that the user
-// exists.
+// createUser creates the engines' user in a database that has never been started. Like gs_initdb, it
+// uses "gaussdb --single". In that mode the server reads statements from its input, opens no port
+// and needs no DCF majority. That command succeeds even if a statement fails, so createUser checks
+// that the user exists.
 func (e *Engine) createUser(ctx context.Context) error {
 	name, quote := e.user(), strings.NewReplacer("'", "''")
 	cmd := e.in.cmd(Program{Name: serverProgram, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "enable_dcf=off", "postgres"}})

@@ -16,9 +16,10 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// Follow gives the standby a channel to the upstream if it has none, and restricts it to that
-// upstream with the connection lock that CM uses. The server keeps both across restarts. A standby
-// that follows a standby must be a cascade standby, so the server is restarted if its kind changes.
+// Follow adds a replication channel to the upstream, unless one exists. It also sets the connection
+// lock that CM uses, so that the standby connects only to that upstream. The server keeps the
+// channel and the lock across restarts. A standby that follows a standby must be a cascade standby,
+// so the server is restarted if it has to change between an ordinary standby and a cascade standby.
 func (e *Engine) Follow(ctx context.Context, up ha.Upstream) error {
 	ctx, leave, err := e.ops.Enter(ctx)
 	if err != nil {
@@ -60,8 +61,8 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 		return e.detach(ctx)
 	}
 	e.log.Info("following", zap.String("upstream", string(up.Member)), zap.String("address", up.Address))
-	// A server that has just been promoted may reject logins for a second. Point the standby at it
-	// immediately, and check in the meantime whether the standby is of the right kind.
+	// A server that has just been promoted may reject logins for a second. Point the standby at that
+	// server immediately, and check in the meantime whether the standby is of the right kind.
 	last, why := e.lastRoleBehind(up), e.mustForget(ctx, s, lock, up)
 	if why == "" {
 		if err := e.turnTo(ctx, up, lock); err != nil {
@@ -104,8 +105,8 @@ func (e *Engine) turnTo(ctx context.Context, up ha.Upstream, lock ConnLock) erro
 // there is none. A restart clears that state. There are three cases:
 //
 //   - The server needs a build. In that state it starts no receiver, even for a new upstream
-//     (walreceiverfuncs.cpp: RequestXLogStreaming), although the state says nothing about an
-//     upstream that it has not tried.
+//     (walreceiverfuncs.cpp: RequestXLogStreaming), although it might be able to follow the new
+//     upstream without a build.
 //   - The server remembers the term of a promotion that did not happen, and follows no
 //     upstream with a lower term (libpqwalreceiver.cpp: IdentifyRemoteVersion). The
 //     promotion may also still take place.
@@ -136,8 +137,8 @@ func (e *Engine) calledItself() (name string, known bool) {
 	return s.Value, true
 }
 
-// wake interrupts the sleep of recovery, which checks for an upstream only every half second while
-// it has none (walreceiverfuncs.cpp: RequestXLogStreaming). Any signal will do.
+// wake wakes the server's recovery thread. Without an upstream, that thread checks for one only
+// every half second (walreceiverfuncs.cpp: RequestXLogStreaming). Any signal will do.
 func (e *Engine) wake() error {
 	srv, err := findServer(e.cfg.DataDir)
 	if err != nil || srv.pid == 0 {
@@ -168,8 +169,8 @@ func (e *Engine) detach(ctx context.Context) error {
 }
 
 // Detach disconnects the standby and forbids all upstreams, with the connection lock that CM uses
-// for its elections. The server grants the lock once it has replayed all of its WAL, so its
-// position is then final.
+// for its elections. The server grants the lock once it has replayed all of its WAL, so the
+// standby's position is then final.
 func (e *Engine) Detach(ctx context.Context) error {
 	ctx, leave, err := e.ops.Enter(ctx)
 	if err != nil {

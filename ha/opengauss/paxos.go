@@ -66,7 +66,7 @@ type Follower struct {
 	LocalNode, PeerNode                          dcf.Role // the roles of the two nodes in the DCF group
 	PeerState                                    DBState  // last reported; may be stale
 	Write, Commit, Flush, Replay                 ha.LSN   // positions on this server
-	PeerWrite, PeerCommit, PeerFlush, PeerReplay ha.LSN   // last reported; 0 is unknown
+	PeerWrite, PeerCommit, PeerFlush, PeerReplay ha.LSN   // positions that the follower last reported; 0 if unknown
 	SyncPercent                                  int
 	Election                                     dcf.ElectionMode
 	Channel                                      Channel // the two ends of the connection, with their DCF ports

@@ -23,7 +23,7 @@ const pidFileName = "postmaster.pid"
 // killed.
 type PIDFile struct {
 	PID       int    // process id; negative for a server in single-user mode
-	DataDir   string // as passed to the server
+	DataDir   string // the data directory, as passed to the server
 	Started   int64  // Unix time in seconds
 	Port      int
 	SocketDir string

@@ -13,7 +13,7 @@ import (
 // Source is the origin of the output of "gs_ctl query".
 type Source uint8
 
-// The sources.
+// The values of Source.
 const (
 	// SourceServer means that the server itself responded over SQL.
 	SourceServer Source = iota
@@ -39,7 +39,7 @@ func (s Source) String() string {
 type Query struct {
 	Source   Source
 	HA       HAState
-	IsSync   bool      // replicates synchronously; known only from the state file
+	IsSync   bool      // the server replicates synchronously; known only from the state file
 	Senders  []Sender  // the server's WAL senders; none in DCF mode
 	Receiver *Receiver // the server's WAL receiver; nil if there is none, and in DCF mode
 	DCF      bool      // the output has the DCF section instead of senders and receiver
@@ -67,7 +67,7 @@ func (q Query) isFailed(s Section) bool {
 // Section is the title of a part of gs_ctl's output.
 type Section string
 
-// The sections.
+// The sections of the output of "gs_ctl query".
 const (
 	SectionHA        Section = "HA state:"
 	SectionSenders   Section = "Senders info:"
@@ -80,14 +80,14 @@ const (
 	serverTitleWidth         = 20
 )
 
-// HAState is the first section, with the server's role and state. The view
-// pg_stat_get_stream_replications() has the same columns.
+// HAState is the first section of the output of "gs_ctl query". It holds the server's role and
+// state. The view pg_stat_get_stream_replications() has the same columns.
 type HAState struct {
 	Role     ha.Role
 	Channels int // configured replconninfo channels ("static_connections"), not live ones
 	State    DBState
 	Detail   Detail
-	Extra    Row // fields of a later release
+	Extra    Row // additional fields from a later openGauss release
 }
 
 // NeedsBuild reports whether the server says that only a build can repair it.
@@ -105,7 +105,7 @@ func haColumns() []column[HAState] {
 }
 
 // Locations are the eight positions in the WAL that both ends of a channel
-// report. 0/0 is unknown.
+// report. The value 0/0 means that a position is unknown.
 type Locations struct {
 	Sent, SenderWrite, SenderFlush, SenderReplay           ha.LSN // WAL positions on the sending server
 	Received, ReceiverWrite, ReceiverFlush, ReceiverReplay ha.LSN // WAL positions on the receiving server

@@ -20,8 +20,9 @@ import (
 // (postmaster.cpp: GaussdbThreadGate).
 const receiverThread = "WALreceiver"
 
-// hasReceiver reports whether a server has a receiver thread, including one that is starting or
-// connecting, which no view shows. known is false if the threads of a process cannot be inspected.
+// hasReceiver reports whether a server has a receiver thread, even if the thread is still starting
+// or connecting and so appears in no view. known is false if the threads of a process cannot be
+// inspected.
 func hasReceiver(pid int) (has, known bool) {
 	tid, known := findReceiver(pid)
 	return tid != 0, known
@@ -101,7 +102,7 @@ func unmodifiedFor(dir string, limit time.Duration) time.Duration {
 	return limit
 }
 
-// recoveryThread reads the WAL on a standby.
+// recoveryThread is the name of the thread that reads the WAL on a standby.
 const recoveryThread = "startup"
 
 // wakeRecovery interrupts a sleep of the thread that reads the WAL. It uses the signal with which

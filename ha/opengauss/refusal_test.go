@@ -17,8 +17,8 @@ import (
 func TestRefusalIsAnAnswer(t *testing.T) {
 	c := newMembers(t, 2)
 	c.pair(t)
-	// Earlier data must not count as current: neither a standby's position nor a primary's last
-	// contact with its standbys.
+	// Values from before the rejection must not be reported as current. This applies to a standby's
+	// position and to a primary's last contact with its standbys.
 	if o := turnAway(t, c[1], ha.RoleStandby); !o.Recovering {
 		t.Errorf("a standby's old position counts: %+v", o)
 	}

@@ -58,7 +58,7 @@ func (p PeerRole) Role() ha.Role {
 // ServerMode is the role in gaussdb.state (replicainternal.h: ServerMode).
 type ServerMode int32
 
-// The modes, with the server's numbers.
+// The modes, numbered as in the server.
 const (
 	ModeUnknown        ServerMode = iota // set when the postmaster starts
 	ModeNormal                           // a standalone server
@@ -66,8 +66,8 @@ const (
 	ModeStandby                          // receives from the primary
 	ModeCascade                          // receives from a standby
 	ModePending                          // waiting to be assigned a role
-	ModeRecovery                         // inside the server only
-	ModeStandbyCluster                   // inside the server only
+	ModeRecovery                         // used only internally by the server
+	ModeStandbyCluster                   // used only internally by the server
 	ModeMainStandby                      // first standby of a standby cluster
 	numModes
 )
@@ -90,8 +90,8 @@ func ModeOf(r ha.Role) ServerMode {
 	return ServerMode(max(slices.Index(modeRoles[:], r), 0))
 }
 
-// String returns the text that gs_ctl shows for the mode, or the mode's name for the two that it
-// never shows.
+// String returns the text that gs_ctl shows for the mode. For the two modes that gs_ctl never shows,
+// it returns the mode's name.
 func (m ServerMode) String() string {
 	switch {
 	case m == ModeRecovery:

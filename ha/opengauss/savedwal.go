@@ -61,8 +61,9 @@ func (e *Engine) haltAndSave(ctx context.Context, spec ha.RejoinSpec) error {
 }
 
 // forkPoint returns the position up to which the upstream has this member's WAL, or 0 if that is
-// unknown. openGauss keeps no history of its terms, so only the manager knows where one ended. The
-// manager does not know that for another cluster, or for a DCF group, which runs its own elections.
+// unknown. openGauss keeps no history of its terms, so only the manager knows where a term ended.
+// The manager does not know that for another cluster, or for a DCF group, which runs its own
+// elections.
 func (e *Engine) forkPoint(ctx context.Context, spec ha.RejoinSpec, o *ha.Observation) (ha.LSN, error) {
 	const timeout = 2 * time.Second
 	if o.Timeline == 0 || spec.GivenUp != "" {

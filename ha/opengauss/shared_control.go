@@ -123,17 +123,17 @@ func SystemIDOnVolume(entry string) (id uint64, err error) {
 }
 
 // The layout of pg_control on shared storage (pg_control.h, ss_dms_recovery.h). The control data is
-// on the first page, and the reform data is on the page after those of the 64 instances.
+// on the first page, and the reform data is on the page that follows the 64 per-instance pages.
 const (
-	controlSize   = 228 // with its checksum
+	controlSize   = 228 // size in bytes, including the checksum
 	controlPage   = 8192
 	reformAt      = 64 * controlPage
 	reformSize    = 40
 	reformStandby = 1 // RUN_MODE_STANDBY
 )
 
-// readControlFile reads and concatenates both parts. Older releases lack the second part. The
-// result has at least 8 bytes.
+// readControlFile reads and concatenates the control data and the reform data in pg_control. Older
+// releases lack the reform data. The result has at least 8 bytes.
 func readControlFile(dir fs.FS) (b []byte, err error) {
 	f, err := dir.Open("pg_control")
 	if err != nil {

@@ -113,7 +113,8 @@ func (c *sharers) wasStandby() bool {
 	return o.Storage.Follows
 }
 
-// simulate creates both clusters with simulated programs. The volume of south is a copy of north's.
+// simulate creates both clusters with simulated programs. The south cluster's volume is a copy of
+// the north cluster's.
 func (s sites) simulate(members int) {
 	s.north.t.Helper()
 	for _, c := range []*sharers{s.north, s.south} {

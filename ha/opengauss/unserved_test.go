@@ -119,7 +119,7 @@ func TestCopyOverDataThatDoesNotStart(t *testing.T) {
 	if err := os.Remove(system); err != nil && !errors.Is(err, os.ErrNotExist) {
 		t.Fatal(err)
 	}
-	later := c[1].newEngine() // did not observe the first connection to the upstream
+	later := c[1].newEngine() // this engine did not observe the first connection to the upstream
 	await(t, "the database to be known as the upstream's", func() bool {
 		_, err := later.Observe(ctx)
 		_, serr := os.Stat(system)

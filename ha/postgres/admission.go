@@ -25,7 +25,7 @@ type loginInfo struct {
 	role      uint32 // OID of the members' role; 0 if it does not exist
 	commit    string // synchronous_commit that a client gets
 	pinned    bool   // replication was synchronous before the login, so the commit level should wait for standbys
-	source    string // where that value comes from
+	source    string // where the clients' synchronous_commit value was set
 	overrides string // roles and databases with a synchronous_commit that does not wait
 }
 
@@ -38,7 +38,8 @@ SELECT coalesce((SELECT oid FROM pg_roles WHERE rolname = $1), 0), setting, sour
     WHERE lower(split_part(c, '=', 1)) = 'synchronous_commit' AND lower(split_part(c, '=', 2)) <> ALL ($2))
 FROM pg_settings WHERE name = 'synchronous_commit'`
 
-// checkAdmission marks a server that answers the engine's open session but admits no new one.
+// checkAdmission notes in the observation if a server still answers on the engine's open session but
+// accepts no new sessions.
 func (e *Engine) checkAdmission(srv server, o *ha.Observation) {
 	engine.MarkClosed(o, e.admission.Check(time.Now(), srv.pid, e.tasks.run, func(ctx context.Context, second bool) error {
 		return e.tryLogin(ctx, srv, second)
@@ -85,7 +86,7 @@ func (s *localServer) loginTo(ctx context.Context, database string) (*pgx.Conn, 
 	if err != nil {
 		return nil, err
 	}
-	delete(cfg.RuntimeParams, pgconf.SyncCommit) // to see what clients get
+	delete(cfg.RuntimeParams, pgconf.SyncCommit) // so that the session shows the value that clients get
 	return connectOnce(ctx, cfg)
 }
 
@@ -98,8 +99,8 @@ func (e *Engine) loginInfoOf(srv server) loginInfo {
 	return loginInfo{}
 }
 
-// loginHangs reports whether a new session gets no answer at all. Such a postmaster does not
-// forward a reload signal to its children, so a wait for a reload would never end.
+// loginHangs reports whether a new session gets no answer at all. A postmaster in that state does
+// not forward a reload signal to its children, so a wait for a reload would never end.
 func (s *localServer) loginHangs(ctx context.Context) bool {
 	const timeout = 15 * time.Second
 	try, cancel := context.WithTimeout(ctx, timeout)

@@ -42,17 +42,17 @@ func (r replay) waitsForPromotion() bool {
 }
 
 // blocked reports whether a session is blocking replay (src/backend/storage/ipc/standby.c).
-// PostgreSQL 12 reports no wait event for a snapshot conflict, so this method also considers its
-// still argument, which is the time since replay last advanced.
+// PostgreSQL 12 reports no wait event for a snapshot conflict, so blocked also considers how long
+// replay has been stalled (the argument "still").
 func (r replay) blocked(still time.Duration) bool {
 	const silent = 500 * time.Millisecond
 	return r.Kind == "Lock" || r.Kind == "BufferPin" || slices.Contains([]string{"RecoveryConflictSnapshot", "RecoveryConflictTablespace"}, r.Event) ||
 		r.Event == "" && !r.Paused && still > silent
 }
 
-// catchUp waits until a standby has replayed all its WAL. A promotion cannot finish before that and
-// cannot be canceled once it is requested, so the slow part comes first. Sessions that block replay
-// are terminated, because clients cannot write in the meantime.
+// catchUp waits until a standby has replayed all its WAL. This slow step runs before the promotion
+// is requested, because a promotion also has to wait for replay but cannot be canceled. Sessions
+// that block replay are terminated, because clients cannot write in the meantime.
 func (e *Engine) catchUp(ctx context.Context, srv server, restore *restoreMonitor) error {
 	const between = 50 * time.Millisecond // terminated sessions take a moment to exit
 	var last string

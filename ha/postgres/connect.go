@@ -19,8 +19,9 @@ import (
 // applicationName is the application_name of the engine's sessions. It is not a valid member name.
 const applicationName = "gausskit:manager"
 
-// engineSettings are set in each of the engine's sessions. Otherwise the user's file, role and
-// database settings could change the meaning of the engine's statements or interrupt them.
+// engineSettings are set in each of the engine's sessions. Otherwise settings that the user made in
+// a file, or for a role or database, could change the meaning of the engine's statements or
+// interrupt them.
 var engineSettings = [...]struct { // read-only
 	name, value string
 	since       int // the first major version with the setting; 0 for all
@@ -33,7 +34,7 @@ var engineSettings = [...]struct { // read-only
 	{name: "event_triggers", value: "off", since: 17, super: true}, // disables login triggers
 	{name: "client_encoding", value: "UTF8"},
 	{name: "standard_conforming_strings", value: "on"},
-	{name: "statement_timeout", value: "0"}, // contexts set the timeouts
+	{name: "statement_timeout", value: "0"}, // the engine uses Go contexts for timeouts instead
 	{name: "lock_timeout", value: "0"},
 	{name: "idle_in_transaction_session_timeout", value: "0"},
 	{name: "idle_session_timeout", value: "0", since: 14},

@@ -63,7 +63,8 @@ func (e *Engine) Knock(ctx context.Context, up ha.Upstream) {
 	e.slots.isLost(ctx, up, e.slots.nameAt(up))
 }
 
-// DropPartialSegments removes the segments that hide WAL, and returns where that ends.
+// DropPartialSegments removes the segments that hide WAL, and returns the position at which the
+// hidden WAL ends.
 func (e *Engine) DropPartialSegments(ctx context.Context, tail bool) (hidden ha.LSN, err error) {
 	c, err := e.control.Read(ctx)
 	if err != nil {

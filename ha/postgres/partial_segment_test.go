@@ -16,8 +16,9 @@ import (
 )
 
 // hollow creates a standby that has all WAL of a lost primary and has started to receive the next
-// primary's timeline. That primary is also lost after the first 128 kB, which is what a sender
-// sends at once. The file is written manually, because a receiver cannot be stopped at that point.
+// primary's timeline. That primary is also lost after the first 128 kB, the amount that a WAL sender
+// sends in one message. The file is written manually, because a receiver cannot be stopped at that
+// point.
 func hollow(ctx context.Context, t testing.TB) (standby, next *member) {
 	t.Helper()
 	needPostgres(t)
@@ -85,7 +86,7 @@ func TestOnlyPartialSegmentsAreRemoved(t *testing.T) {
 	for _, cut := range []int{0, 1, 23, page, 100<<10 + 7, part - page, part - 60, part, part + 1, len(whole)} {
 		for what, rest := range map[string][]byte{"zeros": make([]byte, len(whole)), "an old segment": used} {
 			if what != "zeros" && cut%page != 0 {
-				continue // a receiver leaves such a page only where it has not started one
+				continue // a receiver never leaves old content in a page that it has begun to write
 			}
 			for _, tail := range []bool{false, true} {
 				must(t, os.WriteFile(path, append(append([]byte(nil), whole[:cut]...), rest[cut:]...), 0o600))

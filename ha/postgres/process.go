@@ -32,7 +32,7 @@ type processes struct {
 	cfg   *Config
 	dir   *pgdata.Dir
 	log   *zap.Logger
-	seen  engine.Seen      // the server, in case its directory is moved
+	seen  engine.Seen      // remembers the server, in case its directory is moved
 	child postmaster.Child // the postmaster, if this engine started it
 }
 

@@ -31,13 +31,14 @@ func (m *member) receive(ctx context.Context, t *testing.T, dir string) (pid int
 	}
 	must(t, cmd.Start())
 	return cmd.Process.Pid, func() {
-		_ = cmd.Process.Signal(syscall.SIGINT) // it may have exited with its server
+		_ = cmd.Process.Signal(syscall.SIGINT) // pg_receivewal may have exited when its server stopped
 		_ = cmd.Wait()
 	}
 }
 
-// TestArchiveByStreaming: pg_receivewal fetches the history of each timeline that it follows, but
-// not of skipped ones. A restore works if it is given the timeline or the missing files.
+// TestArchiveByStreaming restores from an archive that pg_receivewal wrote. That program fetches the
+// history file of each timeline that it follows, but none for skipped timelines. The restore works
+// if the target timeline is specified or the missing files are supplied.
 func TestArchiveByStreaming(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -80,8 +81,9 @@ func TestArchiveByStreaming(t *testing.T) {
 	}
 }
 
-// TestProgramsMayStall: a backup, subscriber or archiver may read nothing for several seconds,
-// because of its disk or a large transaction. The timeout for members must not apply to it.
+// TestProgramsMayStall checks that the members' replication timeout does not apply to backups,
+// subscribers or archivers. Such a client may read nothing for several seconds, because of a slow
+// disk or a large transaction.
 func TestProgramsMayStall(t *testing.T) {
 	ctx, primary, standby := newPair(t)
 	a := newArchive(t, filepath.Dir(primary.cfg.DataDir))

@@ -13,12 +13,13 @@ import (
 	"time"
 )
 
-// logReceiver finds the child of a pg_basebackup into dir that receives the WAL.
+// logReceiver finds the pg_basebackup that is copying into dir, and returns its WAL receiver child
+// process.
 func logReceiver(t testing.TB, dir string) int {
 	t.Helper()
 	stats, err := filepath.Glob("/proc/[0-9]*/stat")
 	must(t, err)
-	copies := map[string]string{} // process by parent
+	copies := map[string]string{} // process IDs, keyed by the parent's ID
 	for _, path := range stats {
 		line, err := os.ReadFile(filepath.Join(filepath.Dir(path), "cmdline"))
 		if err != nil || !strings.HasPrefix(filepath.Base(strings.Split(string(line), "\x00")[0]), "pg_basebackup") || !strings.Contains(string(line), dir) {

@@ -13,7 +13,8 @@ import (
 // Path is the HTTP path at which a manager serves its [Report].
 const Path = "/route"
 
-// MaxWait is how long a manager holds a request whose If-None-Match header matches its report.
+// MaxWait is how long a manager delays its response, waiting for a change, if the request's
+// If-None-Match header matches the current report.
 const MaxWait = 2 * time.Second
 
 // Report is a manager's view of where clients should connect.
@@ -24,9 +25,10 @@ type Report struct {
 	SystemID string `json:"systemId,omitempty"`
 	// Term is the latest term that the manager knows, or 0 until it has read the store.
 	Term uint64 `json:"term"`
-	// Holder is the member that was elected for that term.
+	// Holder is the member that was elected for the term in Report.Term.
 	Holder string `json:"holder,omitempty"`
-	// Promoted is true from the holder's promotion until it hands over.
+	// Promoted is true if the member that holds the grant has been promoted and has not yet handed
+	// over to another member.
 	Promoted bool `json:"promoted,omitempty"`
 	// Primary is true if this member accepts writes. A report with a higher term overrides it.
 	Primary bool `json:"primary,omitempty"`
@@ -51,7 +53,7 @@ const none = -1
 // choice is the routing decision derived from the reports of all managers.
 type choice struct {
 	term     uint64
-	holder   int   // the member whose connections for writes stay open
+	holder   int   // the member to which existing write connections may stay open
 	ready    bool  // the holder accepts new connections for writes
 	standbys []int // the members that serve reads
 	problem  string

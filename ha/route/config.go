@@ -32,14 +32,14 @@ type Config struct {
 	Members []Member
 	// TLS configures the connections to the managers. If it is set, the default scheme is https.
 	TLS *tls.Config
-	// MaxLag excludes from reads the standbys that are more than this many bytes behind, or are not
-	// streaming. 0 means no limit.
+	// MaxLag is the largest acceptable lag in bytes. Reads are not sent to standbys that are further
+	// behind or are not streaming. 0 means no limit.
 	MaxLag uint64
 	// ReadFromPrimary sends reads to the primary while no standby qualifies. Otherwise they wait.
 	ReadFromPrimary bool
 	// TCPTimeout closes a connection whose peer has acknowledged neither data nor keepalives for this
-	// long. A failover does not wait for it. On Linux it also expires when a server reads nothing for
-	// this long while the client has filled the socket's buffer.
+	// long. A failover does not wait for this timeout. On Linux the timeout also expires when a
+	// server reads nothing for this long while the client has filled the socket's buffer.
 	TCPTimeout time.Duration
 	// Changed, if set, is called when the primary or the set of standbys changes. It must return
 	// quickly and must not call the router.

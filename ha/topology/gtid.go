@@ -16,8 +16,8 @@ import (
 //
 // MariaDB reports only the last GTID of each domain and server (gtid_binlog_state). Such a GTID
 // stands for all transactions of that domain and server up to its sequence number. A server that
-// was restored from a backup does not know which servers wrote its older transactions. A floor,
-// written "0-*-43", stands for those; see [GTIDSet.Floor].
+// was restored from a backup does not know which servers wrote its older transactions. Those
+// transactions are represented by a floor, which is written like "0-*-43"; see [GTIDSet.Floor].
 type GTIDSet struct {
 	ranges []gtidRange // sorted, disjoint and not adjacent
 }
@@ -27,12 +27,13 @@ type gtidRange struct {
 	first, last uint64
 }
 
-// uuidLength is longer than any "domain-server" of MariaDB.
+// uuidLength is the length of a MySQL server UUID. MariaDB's "domain-server" identifiers are always
+// shorter.
 const uuidLength = 36
 
 func (r gtidRange) mariaDB() bool { return len(r.source) < uuidLength }
 
-// anyServer replaces the server ID in a floor.
+// anyServer is the wildcard server ID in a floor such as "0-*-43"; see GTIDSet.Floor.
 const anyServer = "*"
 
 var (

@@ -36,7 +36,7 @@ const (
 	DeadPrimaryAndReplicas     Code = "dead-primary-and-replicas"
 	DeadPrimaryWithoutReplicas Code = "dead-primary-without-replicas"
 	UnreachablePrimary         Code = "unreachable-primary" // the primary appears down, but the replicas do not confirm that
-	DeadFormerPrimary          Code = "dead-former-primary" // down, and another primary has replaced it
+	DeadFormerPrimary          Code = "dead-former-primary" // a former primary is down, and another primary has replaced it
 	UnavailablePrimary         Code = "unavailable-primary"
 	NoReplicas                 Code = "no-replicas"
 	SyncNotStrict              Code = "sync-not-strict"

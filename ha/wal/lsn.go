@@ -13,7 +13,7 @@ import (
 // such as "16/B374D848". Compare LSNs as numbers: as text, 2/5C8 would sort after 2/1000.
 type LSN uint64
 
-// ParseLSN reads the form X/Y: one to eight hexadecimal digits on each side.
+// ParseLSN parses an LSN in the form X/Y, with one to eight hexadecimal digits on each side.
 func ParseLSN(s string) (LSN, error) {
 	hi, lo, ok := strings.Cut(s, "/")
 	if !ok {

@@ -1,8 +1,9 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package configfile reads YAML and JSON configuration files into structs. It accepts files as
-// people save them, and reports every mistake with its line and, if possible, a correction.
+// Package configfile reads YAML and JSON configuration files into structs. It tolerates common
+// variations in encoding and indentation, and reports every mistake with its line and, if possible,
+// a correction.
 package configfile
 
 import (

@@ -16,7 +16,7 @@ import (
 // number and the state that both ends share.
 const (
 	boxNumber = 4 * iota // sequence number of the message
-	boxSize              // its length
+	boxSize              // length of the message
 	boxTaken             // number of the last message that its reader has taken
 	boxAsleep            // 1 if the reader is asleep and needs a wake-up
 	boxHead   = 64
@@ -35,7 +35,7 @@ type mailbox struct {
 	taken   uint32 // number of the last message taken from the incoming box
 	called  bool   // a wake-up was requested and has not arrived yet
 	skip    int    // number of waits that skip spinning
-	misses  int    // backoff for skip after unsuccessful spins
+	misses  int    // backoff counter that determines the skip field after unsuccessful spins
 }
 
 // newMailbox creates one end of a channel from its two boxes. The first box holds requests.
@@ -50,7 +50,7 @@ func newMailbox(memory []byte, helper bool, bell io.ReadWriter, awake *spinners)
 // room returns an empty slice to which the caller appends the next message.
 func (m *mailbox) room() []byte { return m.out[boxHead:boxHead:boxBytes] }
 
-// send publishes b, which must have been built by appending to room.
+// send publishes b, which must have been built by appending to the buffer from mailbox.room.
 func (m *mailbox) send(b []byte) error {
 	m.out.word(boxSize).Store(uint32(len(b)))
 	m.out.word(boxNumber).Add(1)
@@ -69,7 +69,7 @@ func (m *mailbox) wasTaken() bool {
 func (m *mailbox) hasMessage() bool { return m.in.word(boxNumber).Load() != m.taken }
 
 // watch spins briefly while waiting for a message. If spinning keeps failing, because calls are
-// slow or all processors are busy, it backs off to one attempt in maxSkip.
+// slow or all processors are busy, watch backs off until it spins only once in maxSkip calls.
 func (m *mailbox) watch() bool {
 	if m.hasMessage() {
 		return true
@@ -132,8 +132,8 @@ func (m *mailbox) take() []byte {
 	return m.in[boxHead : boxHead+size]
 }
 
-// maxSpin is the maximum time spent spinning. Sleeping and waking costs about 10 us, which is less
-// than 15 % of any longer call.
+// maxSpin is the maximum time spent spinning. Sleeping and waking costs about 10 us, which adds less
+// than 15% to a call that takes longer than maxSpin.
 const maxSpin = 80 * time.Microsecond
 
 const maxSkip = 63

@@ -139,8 +139,9 @@ func (s *session) do(c Call) Result {
 	return r
 }
 
-// more copies the directory listing, starting at the given offset, into the slot. Data is not sent,
-// but its length is the total; N is the number of bytes in the slot.
+// more copies the directory listing, starting at the given offset, into the slot. In the result,
+// only the length of Data is sent, which is the size of the whole listing. N is the number of bytes
+// in the slot.
 func (s *session) more(from int64) Result {
 	if from < 0 || from > int64(len(s.dir)) {
 		return Result{Failed: true, Missing: true, Text: "to resume a directory listing at this offset"}

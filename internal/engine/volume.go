@@ -50,8 +50,8 @@ func deviceOf(path string) (uint64, error) {
 	return uint64(st.Dev), nil
 }
 
-// Remember creates the marker for a running server on a mount point, or removes it if the data has
-// moved.
+// Remember creates the marker if a running server's data directory is a mount point. It removes the
+// marker if the data has moved off the mount point.
 func (v Volume) Remember() error {
 	own, err := v.own()
 	noted, nerr := Exists(v.Note)

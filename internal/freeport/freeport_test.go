@@ -17,8 +17,8 @@ import (
 	"github.com/gausskit/gausskit/internal/freeport"
 )
 
-// variable tells the test binary how many ports to reserve. It prints them and holds them until
-// standard input is closed.
+// variable names the environment variable that tells the test binary how many ports to reserve. The
+// binary prints the ports and holds them until standard input is closed.
 const variable = "GAUSSKIT_TEST_PORTS"
 
 func TestMain(m *testing.M) {

@@ -45,15 +45,15 @@ type Caller struct {
 	MayChange bool
 	Member    bool
 
-	bearer bool // authenticated in a way that a browser never uses for another site
+	bearer bool // used credentials that a browser never adds to a cross-site request
 }
 
 func (c *Client) caller(bearer bool) Caller {
 	return Caller{Name: c.Name, MayChange: !c.ReadOnly && !c.Member, Member: c.Member, bearer: bearer}
 }
 
-// Admit authorizes a request, or returns the reason for rejecting it. The changes argument says
-// that the request has side effects. Rejected changes and invalid tokens are logged.
+// Admit authorizes a request, or returns the reason for rejecting it. Set the argument "changes" to
+// true if the request has side effects. Rejected changes and invalid tokens are logged.
 func (g *Gate) Admit(r *http.Request, changes bool) (Caller, error) {
 	c, err := g.allow(r, changes)
 	if err != nil && (changes || r.Header.Get("Authorization") != "") && g.MayLogDenial() {
@@ -63,8 +63,9 @@ func (g *Gate) Admit(r *http.Request, changes bool) (Caller, error) {
 	return c, err
 }
 
-// Linger reports whether an anonymous request may wait for an event. Such requests get half of the
-// connections, so that they cannot lock out health checks. The caller calls free afterwards.
+// Linger reports whether an anonymous request may wait for an event. Such requests may use at most
+// half of the connections, so that they cannot lock out health checks. The caller must call the
+// returned function when the request ends.
 func (g *Gate) Linger(r *http.Request) (free func(), ok bool) {
 	host, _, _ := net.SplitHostPort(r.RemoteAddr) // other kinds of address share one limit
 	freeAddress, err := g.lingeringFrom.Take(host)
@@ -79,7 +80,8 @@ func (g *Gate) Linger(r *http.Request) (free func(), ok bool) {
 	return func() { freeAddress(); freeTotal() }, true
 }
 
-// MayLogDenial limits the rate of log lines about rejected requests.
+// MayLogDenial reports whether a rejected request may be logged now. Such log lines are
+// rate-limited.
 func (g *Gate) MayLogDenial() bool { return g.denials.take("", time.Now()) }
 
 func (g *Gate) allow(r *http.Request, changes bool) (Caller, error) {

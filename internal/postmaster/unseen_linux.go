@@ -110,8 +110,8 @@ func workingDir(pid int) (os.FileInfo, error) {
 	return dir, err
 }
 
-// byLockFile locates a server by the data directory in its arguments, which is trusted if the lock
-// file there contains its PID. A child process has the same location as its parent.
+// byLockFile locates a server by the data directory in its arguments. That directory is trusted only
+// if its lock file contains the server's PID. A child process has the same location as its parent.
 func byLockFile(pid int, dir os.FileInfo, programs []string) Place {
 	for {
 		_, rest, err := readStat(pid)

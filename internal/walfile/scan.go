@@ -66,7 +66,8 @@ func (s *Summary) add(rec record, gap wal.LSN) {
 	}
 }
 
-// firstRecord returns where the first record begins on a page or on a later one, or 0.
+// firstRecord returns the position of the first record that begins on or after the given page, or 0
+// if there is none.
 func (r *reader) firstRecord(ctx context.Context, page wal.LSN) wal.LSN {
 	if page == 0 {
 		return 0 // no WAL begins there; the position has wrapped around

@@ -7,10 +7,10 @@ package gssdr
 // values are those of gs_ddr's --disaster_type option and of the parameter ss_disaster_mode.
 type Storage string
 
-// The types.
+// The storage types.
 const (
 	Dorado Storage = "dorado" // the storage array replicates the WAL volumes
-	Stream Storage = "stream" // over a replication connection
+	Stream Storage = "stream" // the WAL is sent over a replication connection
 )
 
 // Done returns the last line that gs_ddr prints for a successful task, without a newline. task is

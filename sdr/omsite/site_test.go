@@ -101,7 +101,7 @@ func TestRoundTrip(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	if w == nil {
-		return // the test has run in its own network
+		return // the test has already run in a separate network namespace
 	}
 	is := func(want ...string) {
 		t.Helper()

@@ -29,7 +29,8 @@ import (
 // database with gs_ctl, and then dssserver with SIGKILL.
 type realCM struct {
 	there
-	// listsOnly is a stand-in for CM that provides the instance list but does not run the servers.
+	// If listsOnly is true, this simulated CM provides the instance list but does not run the
+	// servers.
 	listsOnly atomic.Bool
 
 	t     *testing.T
@@ -217,7 +218,7 @@ func (cm *realCM) look(ctx context.Context, i int) {
 		cm.must(cm.dms.Expel(ctx, member, cm.gone(i, "gaussdb")))
 	}
 	if owner, code, _ := cm.dss.Owner(ctx, cmagent.LockDSS); !storage && code == cmagent.CodeDone && owner == uint32(i) {
-		_ = cm.dss.Expel(ctx, owner, cm.gone(i, "dssserver")) // a database needs it first, and it may have only just started
+		_ = cm.dss.Expel(ctx, owner, cm.gone(i, "dssserver")) // a database needs dssserver first, and dssserver may have only just started
 		cm.admitStorage(ctx, i)
 	}
 	if cm.listsOnly.Load() && !(storage && database) {

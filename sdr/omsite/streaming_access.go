@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// channels returns the step that adds channels to the other site's servers and marks the local
-// ones.
+// channels returns the step that adds channels to the other site's servers and marks the existing
+// channels between this site's servers.
 func (s streaming) channels(other sdr.Site) plan.Step {
 	return plan.Step{Name: "channels", Why: "a main standby needs channels to the other site, and the other servers need channels to their own cluster",
 		Do: s.forEach(func(n *Node) string {

@@ -56,15 +56,16 @@ func nextStep(self control.Node, failures int, r *control.Report) (step, string)
 	return stepJoin, obsolete
 }
 
-// wasRestored reports whether another node has seen a later state of this node's directory.
-// Such a node has forgotten votes and log entries that the others rely on.
+// wasRestored reports whether this node's directory was restored from an older copy, which shows
+// when another node has seen a later state of it. A restored node has forgotten votes and log
+// entries that the others rely on.
 func wasRestored(self control.Node, nodes []control.Node) bool {
 	later := func(m control.Member) bool { return m.ID == self.ID && m.Generation > self.Generation }
 	return slices.ContainsFunc(nodes, func(n control.Node) bool { return n.Name != self.Name && slices.ContainsFunc(n.Members, later) })
 }
 
-// stepWithoutData chooses the next step for a node without data. It creates a store only if every
-// peer is known to have none.
+// stepWithoutData chooses the next step for a node without data. It creates a store only if it is
+// known that no peer has data.
 func stepWithoutData(self control.Node, r *control.Report) (step, string) {
 	if newest := r.Newest(); newest != nil {
 		for _, n := range r.Nodes {

@@ -196,8 +196,8 @@ func TestTransactionIsSentOnce(t *testing.T) {
 	t.Logf("etcd's client sent the same transaction %d times", f.calls.Load())
 }
 
-// TestRejectedRequestIsRetried verifies that a request that etcd rejects temporarily is retried. It
-// is known not to have been applied, so it can be sent to another member.
+// TestRejectedRequestIsRetried verifies that a request is retried if etcd rejects it temporarily.
+// Such a request is known not to have been applied, so it can be sent to another member.
 func TestRejectedRequestIsRetried(t *testing.T) {
 	f, client := fake(t)
 	store := etcd.New(client, "c1")

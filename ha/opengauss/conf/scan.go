@@ -29,7 +29,7 @@ const (
 	tokenEnd    token = iota // end of line or a comment
 	tokenID                  // a word
 	tokenDotted              // a word with one dot: the name of a parameter of an extension
-	tokenValue               // unquoted text, number
+	tokenValue               // unquoted text or a number
 	tokenString              // between single quotes
 	tokenEqual
 	tokenBad
@@ -94,7 +94,8 @@ func dotted(kind token, dots int) token {
 	return kind
 }
 
-// quoted reads a string: doubled quotes and backslash escapes, on one line.
+// quoted reads a quoted string, which must end on the same line. It may contain doubled quotes and
+// backslash escapes.
 func quoted(line string, i int) (token, span) {
 	for end := i + 1; end < len(line) && line[end] != '\n'; end++ {
 		switch line[end] {
@@ -234,8 +235,8 @@ func escaped(text string, i *int) byte {
 	return byte(n)
 }
 
-// Quote puts a value in single quotes for postgresql.conf, doubling quotes and backslashes. It
-// returns an error if the value contains a line break or NUL byte.
+// Quote puts a value in single quotes for postgresql.conf, doubling embedded quotes and backslashes.
+// It returns an error if the value contains a line break or NUL byte.
 func Quote(value string) (string, error) {
 	if strings.ContainsAny(value, "\x00\n\r") {
 		return "", errors.New("a value must not contain a line break or NUL byte")

@@ -15,7 +15,8 @@ import (
 )
 
 // TestVerdictReaderPassesAllElse verifies that everything except a password rejection reaches pgx
-// byte for byte, however it is split into reads, and that a subsequent read error does too.
+// byte for byte, however it is split into reads. A read error that follows the data must also reach
+// pgx.
 func TestVerdictReaderPassesAllElse(t *testing.T) {
 	encode := func(messages ...pgproto3.BackendMessage) []byte {
 		var out []byte

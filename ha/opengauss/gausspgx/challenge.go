@@ -19,23 +19,24 @@ const (
 	codePassword  = 3
 	codeMD5       = 5
 	codeGSS       = 7
-	codeSHA256    = 10 // PostgreSQL: SASL
-	codeMD5SHA256 = 11 // PostgreSQL: SASL, continued
-	codeSHA256RFC = 12 // PostgreSQL: SASL, end
+	codeSHA256    = 10 // in PostgreSQL, this code means AuthenticationSASL
+	codeMD5SHA256 = 11 // in PostgreSQL, this code means AuthenticationSASLContinue
+	codeSHA256RFC = 12 // in PostgreSQL, this code means AuthenticationSASLFinal
 	codeSM3       = 13
 	codeIAM       = 14
 )
 
-// Password storage methods, the number after code 10 or 13 (PASSWORD_... in
-// src/include/libpq/crypt.h).
+// Password storage methods. The server sends the method after authentication code 10 or 13
+// (PASSWORD_... in src/include/libpq/crypt.h).
 const (
 	storedMD5    = 1
 	storedSHA256 = 2
 	storedSM3    = 3
 )
 
-// openGauss's minor versions of protocol 3. Up to gaussMinor, a challenge has no iteration count.
-// Below gaussMinor, a challenge has the server's signature instead (PG_PROTOCOL_GAUSS_BASE).
+// openGauss's minor versions of protocol 3. In versions up to and including gaussMinor, a challenge
+// has no iteration count. In versions before gaussMinor, it carries the server's signature instead
+// (PG_PROTOCOL_GAUSS_BASE).
 const (
 	plainMinor = 0
 	gaussMinor = 50
@@ -48,10 +49,10 @@ type challenge struct {
 	md5Salt    [4]byte         // MD5
 	salt       [saltSize]byte  // SHA256, SM3
 	token      [tokenSize]byte // SHA256, SM3
-	iterations int             // SHA256, SM3; 0 if the server does not send it
-	signed     bool            // signature holds the server's proof
+	iterations int             // iteration count for SHA256 and SM3; 0 if the server does not send it
+	signed     bool            // true if the signature field holds the server's proof
 	signature  [keySize]byte
-	mechanisms []string // SCRAM and OAuth: what the server offers
+	mechanisms []string // the mechanisms that the server offers, for SCRAM and OAuth
 }
 
 // parseChallenge decodes the body of an 'R' message sent to a client of protocol 3.minor. The body

@@ -40,9 +40,9 @@ type cluster struct {
 	mu         sync.Mutex
 	rec        record
 	dirty      bool
-	unreadable bool // the stored record must not be replaced
+	unreadable bool // the stored record cannot be parsed, so it must not be overwritten
 	queued     []dcs.Op
-	edits      int                        // counts changes to the snapshot other than by a poll
+	edits      int                        // number of changes to the snapshot that did not come from a poll
 	polls      int                        // the number of polls that have begun
 	barrier    int                        // polls up to this number may contradict rec.State
 	polled     int                        // the number of the last poll that was accepted
@@ -192,7 +192,7 @@ func (c *cluster) poll(ctx context.Context, answeringOnly bool) {
 	var err error
 	switch {
 	case len(before.Members) == 0 && !c.configured():
-		return // its record is being adopted
+		return // the cluster's record is being adopted
 	case len(before.Members) == 0:
 		now, err = c.collector.Discover(ctx, c.settings.Seeds...)
 	case answeringOnly:
@@ -294,7 +294,7 @@ func (c *cluster) report(t *term) {
 	}
 	before, problems := c.reported, c.problems
 	if c.running != nil && c.running.Plan.Request.Operation != recovery.Verify {
-		// Problems that an operation causes on its own members are not reported.
+		// Problems that an operation causes on the members that it is changing are not reported.
 		involved := func(p topology.Problem) bool {
 			return slices.ContainsFunc(c.running.Plan.Steps, func(s recovery.Step) bool { return s.Member == p.Member || s.Parent == p.Member })
 		}
@@ -326,7 +326,7 @@ func reportsDeath(p topology.Problem) bool {
 	}, p.Code)
 }
 
-// detected must be called with c.mu held.
+// detected handles a newly detected problem. The caller must hold c.mu.
 func (c *cluster) detected(t *term, p topology.Problem) {
 	c.audit(c.m.cfg.Name, "detection", p.Member, "%s on %s: %s", p.Code, p.Member, p.Evidence)
 	now := time.Now()

@@ -111,7 +111,7 @@ func (b *bench) last() recovery.Record {
 	return history[0]
 }
 
-// hangAt makes the first operation with a prefix hang until it is cancelled.
+// hangAt makes the first operation that starts with the given prefix hang until it is cancelled.
 func (b *bench) hangAt(prefix string) {
 	var hung atomic.Bool
 	b.intercept(func(ctx context.Context, call string) error {
@@ -345,7 +345,7 @@ func TestOldPrimaryIsFencedWithoutRecords(t *testing.T) {
 		b.fail("db0:1", "")
 		b.edit("db0:1", func(s *server) { s.position.LSN += 5 })
 		b.start(b.store)
-		b.expect("promote db1:1", "fence db0:1") // its extra WAL may have been acknowledged, so it is kept
+		b.expect("promote db1:1", "fence db0:1") // the old primary's data is kept, because its extra WAL may hold acknowledged commits
 	})
 }
 

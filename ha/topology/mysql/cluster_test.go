@@ -60,7 +60,8 @@ func (b *bed) reusesSessions() {
 	b.Servers[2].Await(sessions+newest, "0")
 }
 
-// namesMissingRights runs the statements that a probe suggests, and expects them to be enough.
+// namesMissingRights runs the statements that a probe suggests for missing privileges, and checks
+// that no privilege is missing afterwards.
 func (b *bed) namesMissingRights() {
 	config := configFor("newcomer")
 	_, err := newDriver(b.t, config).Probe(b.ctx, b.Servers[1].Address)

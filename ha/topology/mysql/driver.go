@@ -23,19 +23,20 @@ type Config struct {
 	// MYSQL_PWD and the name of the operating system user.
 	Credentials topology.Credentials
 	// Replication is the login that a former primary uses for its new source. Existing replicas keep
-	// their own. The default is the driver's login.
+	// their current login. The default is the driver's login.
 	Replication topology.Credentials
-	// OptionFiles replaces the default files: /etc/my.cnf, /etc/mysql/my.cnf and ~/.my.cnf. They are
-	// read for each new connection, and also provide the TLS options.
+	// OptionFiles replaces the default files: /etc/my.cnf, /etc/mysql/my.cnf and ~/.my.cnf. The
+	// files are read for each new connection, and also provide the TLS options.
 	OptionFiles []string
 	// Hosts runs StartCommand and RebuildCommand on a member's host, with the member's address in
 	// GAUSSKIT_MEMBER. BinDir is not used.
 	Hosts topology.Hosts
 	// StartCommand starts the server on its host, for example {"sudo", "systemctl", "start", "mysql"}.
-	// Without it, Start is unsupported.
+	// If StartCommand is not set, Start is unsupported.
 	StartCommand []string
 	// RebuildCommand replaces a member's data with a copy of the server at GAUSSKIT_DONOR. It leaves the
-	// server running, with the GTID position of the copy. Without it, Rebuild uses MySQL's clone plugin.
+	// server running, with the GTID position of the copy. If RebuildCommand is not set, Rebuild uses
+	// MySQL's clone plugin.
 	RebuildCommand []string
 }
 
@@ -65,7 +66,7 @@ type server struct {
 
 const (
 	maxIdleSessions = 2
-	// idleTimeout is how long the sessions of an address that is no longer probed stay open.
+	// idleTimeout is how long sessions stay open after their address was last probed.
 	idleTimeout = 5 * time.Minute
 )
 

@@ -16,10 +16,11 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 )
 
-// Follow points a replica or a former primary at parent. A former primary is fenced first. If m has
-// transactions that parent will never get, or needs some that parent has purged, the error is
-// [topology.ErrNeedsRebuild] and the link stays as it was. The exception is a replica's own errant
-// transactions, which did not keep it from replicating before.
+// Follow points a replica or a former primary at parent. A former primary is fenced first. Follow
+// returns [topology.ErrNeedsRebuild] and leaves the replication link unchanged if m has transactions
+// that parent will never get, or if m needs transactions that parent has purged. A replica's own
+// errant transactions do not cause this error, because the replica was already replicating despite
+// them.
 func (d *Driver) Follow(ctx context.Context, m, parent topology.Member) error {
 	return d.operate(ctx, "repoint", m, func(o *operation) error {
 		return d.inspect(ctx, parent, func(source *operation) error {
@@ -103,8 +104,9 @@ func (o *operation) secureLogin(ctx context.Context, source *operation) error {
 	return o.onChannel(ctx, "CHANGE REPLICATION SOURCE TO %s", option)
 }
 
-// securityOption returns the option that protects the replication password: TLS if the driver's own
-// connection to the source uses it, or else the source's public key where the release needs one.
+// securityOption returns the option that protects the replication password. It selects TLS if the
+// driver's own connection to the source uses TLS. Otherwise it selects the source's public key, if
+// this release needs one.
 func (o *operation) securityOption(ctx context.Context, source *operation) (string, error) {
 	status, err := source.pairs(ctx, "SHOW SESSION STATUS LIKE 'Ssl_cipher'")
 	switch {
@@ -116,8 +118,8 @@ func (o *operation) securityOption(ctx context.Context, source *operation) (stri
 	return o.sql("SOURCE_SSL = 0"), err
 }
 
-// streamsFrom reports whether the source has started to send. The receiver says "Yes" earlier, before
-// the source has accepted its position.
+// streamsFrom reports whether the source has started to send events. The receiver's status "Yes" is
+// not enough, because it appears before the source has accepted the replica's position.
 func (o *operation) streamsFrom(source *operation) bool {
 	c := o.channel()
 	sameSource := sourceAddress(c) == source.address && c["source_server_id"] == source.variables["server_id"]
@@ -161,7 +163,7 @@ func (o *operation) awaitSource(ctx context.Context, source *operation) error {
 	})
 }
 
-// catchUpPatience is how long a new source that is behind may go without progress.
+// catchUpPatience is how long to wait for a lagging new source that makes no progress.
 const catchUpPatience = 10 * time.Second
 
 // repoint changes the source of an existing channel, and keeps its login and other options.
@@ -182,8 +184,9 @@ func (o *operation) repoint(ctx context.Context, source *operation) error {
 		}
 		return err
 	}
-	// MySQL keeps the relay log if the applier runs during the change. Otherwise the log is lost, so
-	// it is applied first. A delayed replica cannot do that, and fetches the transactions again.
+	// MySQL keeps the relay log if the applier runs during the change. Otherwise the relay log is
+	// discarded, so the replica applies it first. A delayed replica cannot apply it early, and
+	// fetches the transactions again.
 	if o.mariaDB || !connectsByGTID(c) {
 		if c.number("sql_delay") == 0 {
 			if err := o.drain(ctx); err != nil {
@@ -222,10 +225,10 @@ func (o *operation) demote(ctx context.Context, source *operation, semiSync bool
 	if err := o.fence(ctx); err != nil {
 		return err
 	}
-	if err := o.awaitSource(ctx, source); err != nil { // the fence completes waiting commits
+	if err := o.awaitSource(ctx, source); err != nil { // check again, because fencing lets waiting commits complete
 		return err
 	}
-	if err := o.set(ctx, sourceEnabled, "OFF"); err != nil { // the applier would wait for acknowledgements
+	if err := o.set(ctx, sourceEnabled, "OFF"); err != nil { // otherwise the applier would wait for acknowledgements
 		return err
 	}
 	if semiSync || source.variables.on(sourceEnabled) {

@@ -21,7 +21,7 @@ const (
 )
 
 // Reconnect restarts a streaming receiver, and returns when it streams again or after about a second.
-// It does nothing if the applier is stopped, because that would endanger the relay log.
+// It does nothing if the applier is stopped, because a restart could then discard the relay log.
 func (d *Driver) Reconnect(ctx context.Context, m topology.Member) error {
 	return d.operate(ctx, "reconnect", m, func(o *operation) error {
 		if !o.connected() || !applierRuns(o.channel()) {
@@ -32,8 +32,9 @@ func (d *Driver) Reconnect(ctx context.Context, m topology.Member) error {
 		if o.mariaDB {
 			return o.restartReceiver(ctx, connectPatience)
 		}
-		// MySQL needs two seconds to stop a receiver whose attempt to connect hangs, which would delay
-		// a failover. With a short timeout, the attempt is over by then.
+		// If a receiver hangs while connecting, MySQL needs two seconds to stop it, which would
+		// delay a failover. A short timeout ends the connection attempt before the failover has to
+		// stop the receiver.
 		timeout, err := o.row(ctx, "SELECT @@global."+o.netTimeout()+" AS seconds")
 		if err != nil {
 			return err
@@ -61,8 +62,8 @@ func (r release) netTimeout() string {
 
 func (o *operation) connected() bool { return o.channel()["replica_io_running"] == "Yes" }
 
-// restartReceiver returns when the receiver has connected or failed, or when the given time has
-// passed.
+// restartReceiver restarts the receiver. It returns when the receiver has connected or failed, or
+// when the given time has passed.
 func (o *operation) restartReceiver(ctx context.Context, patience time.Duration) error {
 	if err := o.stopReceiver(ctx); err != nil {
 		return err

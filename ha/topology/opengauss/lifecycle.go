@@ -38,7 +38,8 @@ stamp() { date -u +%Y%m%dT%H%M%SZ; }
 // exitNoRewind is the status of rewindScript when the incremental build fails.
 const exitNoRewind = 9
 
-// The scripts first save what may be the only copy of committed transactions.
+// These scripts save the old files before they replace them, because those files may hold the only
+// copy of committed transactions.
 const (
 	rewindScript = `stop; saved=$data.gausskit-wal-$(stamp); mkdir -p "$saved"; cp -pR "$data/pg_xlog/." "$saved"
 ctl build -b incremental -M "$1" -t 86400 || exit 9`

@@ -108,7 +108,8 @@ func hexField(name string, from, to int) uint64 {
 	return n
 }
 
-// timeline returns the timeline of the newest WAL. A standby's control file lags behind it.
+// timeline returns the timeline of the newest WAL. A standby's control file may still show an older
+// timeline.
 func (s state) timeline() uint32 {
 	switch {
 	case !s.server.Bool("standby"):

@@ -18,7 +18,7 @@ import (
 func (x *execution) act(ctx context.Context, s Step) error {
 	m, parent := x.member(s.Member), x.member(s.Parent)
 	if s.Parent != "" && s.Parent == x.job.Plan.Target && x.job.Plan.Request.Operation.ChangesPrimary() {
-		parent = x.Probe(ctx, parent) // its role has changed
+		parent = x.Probe(ctx, parent) // probe again, because the parent's role has changed
 	}
 	switch s.Action {
 	case ActHook:
@@ -198,7 +198,7 @@ func (x *execution) fence(ctx context.Context, m topology.Member) error {
 		if j.Plan.Request.Operation != Fence {
 			return
 		}
-		// An operator who fences one of two primaries has chosen the other.
+		// An operator who fences one of two primaries has chosen to keep the other one.
 		others := j.Before.where(func(other *topology.Member) bool {
 			return other.Address != m.Address && isPrimary(other) && other.Writable
 		})
@@ -273,7 +273,8 @@ func (x *execution) follow(ctx context.Context, m, parent topology.Member) error
 		return errors.New("the server has become a primary")
 	}
 	return x.then(x.Operator.Follow(ctx, m, parent), func(j *Job) {
-		// A replica that catches up from another before its promotion is still cut off from the primary.
+		// Before its promotion, the candidate may catch up from another replica. It then remains cut
+		// off from the primary.
 		if catchesUp := j.Cursor.Stage == stagePromote && !j.Promoted(); !catchesUp {
 			j.State.settle(m.Address)
 		}

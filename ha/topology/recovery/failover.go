@@ -28,8 +28,8 @@ func (p *planner) runningPrimary() *topology.Member {
 	return m
 }
 
-// alone refuses the request, unless it is forced, if a member other than the recorded primary may
-// accept writes.
+// alone refuses the request if a member other than the recorded primary may accept writes. A forced
+// request is not refused.
 func (p *planner) alone() {
 	for _, m := range p.where(func(m *topology.Member) bool { return m.Address != p.Plan.Primary }) {
 		_, former := p.Cluster.State.Former[m.Address]
@@ -125,7 +125,7 @@ func (p *planner) detachAndElect(old *topology.Member, expected findings) {
 	p.elect(old, expected)
 }
 
-// Rehearse returns the plan that an automatic failover would have if the primary died now.
+// Rehearse returns the plan that an automatic failover would follow if the primary died now.
 func (c *Cluster) Rehearse() Plan {
 	dead := *c
 	dead.Snapshot.Members = slices.Clone(c.Snapshot.Members)
@@ -200,7 +200,7 @@ func (p *planner) switchover() {
 	p.add(Step{Action: ActFence, Member: old.Address})
 	p.add(catchUp)
 	if !p.supports(topology.OpFollow, old) && p.supports(topology.OpStop, old) {
-		p.add(Step{Action: ActStop, Member: old.Address}) // after a clean stop it needs no rewind
+		p.add(Step{Action: ActStop, Member: old.Address}) // after a clean stop, the old primary needs no rewind
 	}
 	p.detachAndElect(old, findings{Fenced: true, Final: old.Received})
 }

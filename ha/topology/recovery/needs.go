@@ -17,13 +17,14 @@ const quietBeforeVerify = 500 * time.Millisecond
 type Need struct {
 	Request Request
 	Cause   topology.Code
-	// Always reports that this operation completes an earlier operation, and so applies even if
+	// Always is true if this operation completes an earlier one. Such an operation is needed even if
 	// automatic recovery is off.
 	Always bool
 }
 
-// Needs lists the automatic operations that the cluster calls for, most urgent first. Their plans
-// may still be refused. Members in downtime are left alone, except that a former primary is fenced.
+// Needs lists the automatic operations that the cluster calls for, most urgent first. An operation
+// may still be refused when it is planned. Members in downtime are skipped, but a former primary is
+// fenced even during its downtime.
 func (c *Cluster) Needs() []Need {
 	primary := c.Snapshot.Member(c.State.Primary)
 	if primary == nil || c.Snapshot.Manager != "" {
@@ -33,7 +34,7 @@ func (c *Cluster) Needs() []Need {
 	for _, m := range c.where(isPrimary) {
 		former, ok := c.State.Former[m.Address]
 		if followers(c.Snapshot, m) > 0 && followers(c.Snapshot, primary) == 0 && isPrimary(primary) {
-			continue // the replicas contradict the state, which may come from a restored store
+			continue // the replicas contradict the recorded state, which may come from a restored store
 		}
 		if ok && !former.Fenced {
 			urgent = append(urgent, Need{Request{Operation: Fence, Member: m.Address}, topology.MultiplePrimaries, !former.Inferred})

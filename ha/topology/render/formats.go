@@ -79,8 +79,9 @@ func Mermaid(w io.Writer, s topology.Snapshot, problems []topology.Problem) erro
 	return err
 }
 
-// mermaidText writes all punctuation that Mermaid, Markdown or HTML could interpret as entity codes. A
-// colon stays only before a digit, because Mermaid expands "fa:fa-name" and treats "style ...:" specially.
+// mermaidText uses entity codes to escape all punctuation that Mermaid, Markdown or HTML could
+// interpret. A colon is left unescaped only before a digit, because Mermaid expands "fa:fa-name" and
+// treats "style ...:" specially.
 func mermaidText(text string) string {
 	var b strings.Builder
 	for i, r := range text {
@@ -96,7 +97,7 @@ func mermaidText(text string) string {
 
 // Dimensions of the SVG image, in pixels.
 const (
-	columnWidth = 8 // of one character at the font size of 13
+	columnWidth = 8 // width of one character at font size 13
 	lineHeight  = 18
 	padding     = 10
 	gap         = 48

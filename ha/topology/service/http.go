@@ -21,8 +21,8 @@ import (
 // and a member can run on one host.
 const DefaultHTTP = ":8010"
 
-// Listen opens the address of the http section. The caller must call the returned function, which
-// serves the monitor's page, API and metrics until its context is done.
+// Listen listens on the address given in the http section of the configuration. The caller must call
+// the returned function, which serves the monitor's page, API and metrics until its context is done.
 func (c *Config) Listen(ctx context.Context, m *monitor.Monitor, log *zap.Logger) (serve func(context.Context) error, err error) {
 	if c.HTTP.Listen == "off" {
 		return func(context.Context) error { return nil }, nil

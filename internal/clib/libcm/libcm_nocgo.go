@@ -13,20 +13,20 @@ type Library struct{}
 // Open returns clib.ErrNoCgo.
 func Open(string) (*Library, error) { return nil, clib.ErrNoCgo }
 
-// Init is never called, like the other methods, because Open fails.
+// Init is a stub that is never called, because Open fails without cgo.
 func (*Library) Init(uint32, string) int { return -1 }
 
-// Stats is not called.
+// Stats is a stub that is never called, because Open fails without cgo.
 func (*Library) Stats() string { return "" }
 
-// Lock is not called.
+// Lock is a stub that is never called, because Open fails without cgo.
 func (*Library) Lock(string) int { return 1 }
 
-// Unlock is not called.
+// Unlock is a stub that is never called, because Open fails without cgo.
 func (*Library) Unlock(string) int { return 1 }
 
-// Owner is not called.
+// Owner is a stub that is never called, because Open fails without cgo.
 func (*Library) Owner(string) (uint32, int) { return 0, 1 }
 
-// Transfer is not called.
+// Transfer is a stub that is never called, because Open fails without cgo.
 func (*Library) Transfer(string, uint32) int { return 1 }

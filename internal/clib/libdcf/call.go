@@ -13,35 +13,35 @@ type Op int
 
 // The functions. Each comment lists the fields of [Call] that the function uses.
 const (
-	OpStart       Op = iota // Node; Buf: the list of nodes and a NUL byte
+	OpStart       Op = iota // takes Node, and the NUL-terminated list of nodes in Buf
 	OpStop                  //
-	OpSetParam              // Buf: name, NUL, value, NUL
-	OpGetParam              // Buf: X bytes for the value, name, NUL
-	OpWrite                 // Buf; X: key. N: index
-	OpForward               // Buf; X: key. N: index
-	OpRead                  // Buf; X: index, Y: bytes at most. Data: the entry
-	OpTruncate              // X: the first index to keep
-	OpSetApplied            // X: index, before OpStart
-	OpLastIndex             // N: index
-	OpLeaderIndex           // N: index
-	OpMinApplied            // N: index
-	OpCommitIndex           // X: 1 for this node, 2 for the leader, 3 for the leader with a leadership check. N: index
-	OpNodeIndex             // Node. N: index
-	OpRole                  // Role, Ready, N: term
-	OpClusterInfo           // Buf gets the text, N: its length with a NUL byte
+	OpSetParam              // takes the name and the value in Buf, each NUL-terminated
+	OpGetParam              // Buf holds X bytes of space for the value, followed by the NUL-terminated name
+	OpWrite                 // takes the entry in Buf and its key in X; returns its index in N
+	OpForward               // takes the entry in Buf and its key in X; returns its index in N
+	OpRead                  // takes Buf, the index in X and the size limit in Y; returns the entry in Data
+	OpTruncate              // takes the first index to keep in X
+	OpSetApplied            // takes the applied index in X; call it before OpStart
+	OpLastIndex             // returns the index in N
+	OpLeaderIndex           // returns the index in N
+	OpMinApplied            // returns the index in N
+	OpCommitIndex           // X selects this node (1), the leader (2) or a verified leader (3); returns the index in N
+	OpNodeIndex             // takes Node; returns the index in N
+	OpRole                  // returns Role, Ready, and the term in N
+	OpClusterInfo           // returns the text in Buf, and its length including the NUL in N
 	OpStreamInfo            // same fields as OpClusterInfo
 	OpStatistics            // same fields as OpClusterInfo
-	OpConnected             // Node. Ret: 0 if connected
-	OpWorkMode              // X: mode, Y: votes
-	OpPromote               // Node; X: milliseconds to wait
+	OpConnected             // takes Node; Ret is 0 if that node is connected
+	OpWorkMode              // takes the mode in X and the number of votes in Y
+	OpPromote               // takes Node, and a timeout in milliseconds in X
 	OpDemote                //
-	OpChange                // Buf: JSON and a NUL byte; X: milliseconds to wait
-	OpAdd                   // Node; Buf: IP and a NUL byte; Y: port and, from bit 16, role; X: milliseconds to wait
-	OpRemove                // Node; X: milliseconds to wait
-	OpPriority              // X
-	OpPause                 // Node; X: microseconds
-	OpSend                  // Node, Buf
-	OpBroadcast             // Buf
+	OpChange                // takes NUL-terminated JSON in Buf, and a timeout in milliseconds in X
+	OpAdd                   // takes Node, the NUL-terminated IP in Buf, role<<16 | port in Y, and a timeout in ms in X
+	OpRemove                // takes Node, and a timeout in milliseconds in X
+	OpPriority              // takes the priority in X
+	OpPause                 // takes Node, and a duration in microseconds in X
+	OpSend                  // takes Node, and the message in Buf
+	OpBroadcast             // takes the message in Buf
 	OpResume                //
 	NumOps
 )
@@ -77,15 +77,15 @@ const (
 // EventKind is the type of an [Event].
 type EventKind uint32
 
-// The kinds.
+// The kinds of events.
 const (
-	EventWritten   EventKind = iota // an entry that this node wrote in its current term as leader: Index, Key, Data
+	EventWritten   EventKind = iota // this node wrote an entry in its current term as leader; sets Index, Key and Data
 	EventAgreed                     // any other entry, with the same fields
-	EventRole                       // Index: this node's new role
-	EventLeader                     // Index: the new leader's node
-	EventException                  // Index: the kind of exception
-	EventMessage                    // Index: the node that sent Data
-	EventLog                        // Index: line; Key: type<<32 | level; Data: file, NUL, text
+	EventRole                       // Index is this node's new role
+	EventLeader                     // Index is the new leader's node
+	EventException                  // Index is the kind of exception
+	EventMessage                    // Index is the node that sent Data
+	EventLog                        // Index is the line number, Key is type<<32 | level, and Data is the file name, a NUL and the text
 )
 
 // Event is a notification from the library's threads.

@@ -24,8 +24,8 @@ type Version struct {
 	Fails  bool // the estimate fails with an error
 }
 
-// Build compiles the library into dir, which must not contain one yet, and returns its path. flags,
-// such as "-fsanitize=address", are passed to the compiler. The error is cc.ErrMissing if no
+// Build compiles the library into dir, which must not contain one yet, and returns its path. Any
+// flags, such as "-fsanitize=address", are passed to the compiler. The error is cc.ErrMissing if no
 // compiler is installed.
 func Build(ctx context.Context, dir string, v Version, flags ...string) (string, error) {
 	c, path := filepath.Join(dir, "dms.c"), filepath.Join(dir, "libdms.so")

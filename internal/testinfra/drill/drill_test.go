@@ -118,7 +118,8 @@ func TestDrill(t *testing.T) {
 			count++
 		}
 	} else {
-		// Scenarios are dealt like cards, so that a long run plays all of them.
+		// Scenarios are drawn from a shuffled list without repetition, so that a long run plays all
+		// of them.
 		var deck []scenario
 		for end := time.Now().Add(*durationFlag); time.Now().Before(end); count++ {
 			fits := func(s scenario) bool { return s.fits(c) }

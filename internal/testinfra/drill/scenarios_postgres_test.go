@@ -15,8 +15,8 @@ import (
 	"syscall"
 )
 
-// archiveScript is an archive_command as PostgreSQL's manual asks for: it never overwrites a
-// file, and succeeds if the same content is archived already.
+// archiveScript is an archive_command that follows the advice in PostgreSQL's manual: it never
+// overwrites a file, and succeeds if the same content is archived already.
 const archiveScript = `#!/bin/sh
 to=%s/$2
 [ -e "$to" ] || { cp "$1" "$to.$$" && mv "$to.$$" "$to"; }
@@ -73,8 +73,8 @@ func foreignStandby(c *cluster) {
 	c.powerOff(c.spare)
 }
 
-// restoreIntoArchive tests a backup on the spare host without switching archiving off, which
-// puts a foreign timeline into the cluster's archive. Then one or all members restart.
+// restoreIntoArchive restores a backup on the spare host with archiving still on. This puts a
+// foreign timeline into the cluster's archive. Then one or all members restart.
 func restoreIntoArchive(c *cluster) {
 	histories := func() []string {
 		names, err := filepath.Glob(c.path("archive/*.history"))

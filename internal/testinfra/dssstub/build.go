@@ -22,7 +22,7 @@ type Files struct {
 	Server  string // path of the server executable
 }
 
-// Build compiles the library and the server into dir. flags, such as "-fsanitize=address", are
+// Build compiles the library and the server into dir. Any flags, such as "-fsanitize=address", are
 // passed to the compiler. The error is cc.ErrMissing if no compiler is installed.
 func Build(ctx context.Context, dir string, flags ...string) (Files, error) {
 	f := Files{Library: filepath.Join(dir, "libdssapi.so"), Server: filepath.Join(dir, "dssstub")}

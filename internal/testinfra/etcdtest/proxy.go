@@ -24,7 +24,7 @@ type Proxy struct {
 		sync.Mutex
 		conns  map[net.Conn]struct{}
 		fault  fault
-		change chan struct{} // closed when fault changes
+		change chan struct{} // closed when the injected fault changes
 		made   uint64        // number of connections
 		closed bool
 	}
@@ -76,9 +76,9 @@ func (p *Proxy) HoldAsks() { p.set(fault{holdAsks: true}) }
 // Delay delays all data by the given time, in each direction.
 func (p *Proxy) Delay(d time.Duration) { p.set(fault{delay: d}) }
 
-// Lose makes connections behave as if packets were lost with probability p in each direction, so
-// data arrives late but is never missing. loss.go describes the model. p must be at least 0 and
-// less than 1.
+// Lose makes connections behave as if packets were lost with the given probability in each
+// direction, so data arrives late but is never missing. loss.go describes the model. The probability
+// must be at least 0 and less than 1.
 func (p *Proxy) Lose(share float64) { p.set(fault{loss: min(max(share, 0), 0.99)}) }
 
 // Heal removes all faults and forwards any held data.

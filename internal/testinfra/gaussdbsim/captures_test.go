@@ -188,7 +188,8 @@ func TestCapturesOfAStoppedServer(t *testing.T) {
 	}
 }
 
-// TestCapturesOfInitdb ignores the output of the server that gs_initdb runs.
+// TestCapturesOfInitdb compares the simulated gs_initdb's output with that of the real one. It
+// ignores the output of the server that gs_initdb runs.
 func TestCapturesOfInitdb(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "n1")

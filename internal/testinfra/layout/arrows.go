@@ -18,9 +18,9 @@ type Arrow struct {
 	May     []string // directories of this module, or import paths of others; a path that ends in "/..." includes all below it
 }
 
-// Arrows finds imports in non-test files that no arrow allows. Packages below the directories in
-// free may import anything. Any other package without an arrow is also a finding, so that the list
-// stays complete.
+// Arrows finds imports in non-test files that no arrow allows. The argument "free" lists
+// directories whose packages may import anything. Any other package without an arrow is also a
+// finding, so that the list stays complete.
 func Arrows(module string, arrows []Arrow, free []string, files []*File) []Finding {
 	byDir := make(map[string]Arrow, len(arrows))
 	for _, a := range arrows {

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package monitortest starts monitors for tests of what is built on them.
+// Package monitortest starts monitors for tests of code that uses a monitor.
 package monitortest
 
 import (
@@ -19,8 +19,8 @@ import (
 	"github.com/gausskit/gausskit/ha/wal"
 )
 
-// Start runs a monitor until the test ends. Without a store in cfg it uses its own, and returns when
-// it is active.
+// Start runs a monitor until the test ends. If cfg has no store, Start creates one and waits until
+// the monitor is active.
 func Start(t testing.TB, cfg monitor.Config) *monitor.Monitor {
 	t.Helper()
 	alone := cfg.Store == nil
@@ -67,8 +67,9 @@ func AwaitCluster(t testing.TB, m *monitor.Monitor, name, what string, holds fun
 	return c
 }
 
-// Canned is a driver that answers probes from a table, for more clusters than a test could run. It
-// supports no operations, and opens no connections. The zero value has no servers.
+// Canned is a driver that answers probes from a table, so that a test can simulate more clusters
+// than it could really run. It supports no operations, and opens no connections. The zero value has
+// no servers.
 type Canned struct {
 	mu      sync.Mutex
 	servers map[string]topology.Member
@@ -98,7 +99,8 @@ func (c *Canned) Add(name string, kind topology.Kind) monitor.ClusterSettings {
 	return monitor.ClusterSettings{Name: name, Seeds: []string{address(1)}}
 }
 
-// Edit changes the answer of a server. With a Failure, its probes fail.
+// Edit changes the answer of a server. If edit sets the member's Failure field, probes of that
+// server fail.
 func (c *Canned) Edit(address string, edit func(*topology.Member)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -123,7 +125,7 @@ func (c *Canned) Probe(_ context.Context, address string) (topology.Member, erro
 	if !ok || !m.Up() {
 		return topology.Member{}, &topology.ProbeError{Failure: cmp.Or(m.Failure, topology.Refused), Err: syscall.ECONNREFUSED}
 	}
-	m.Downstreams = append([]topology.Downstream(nil), m.Downstreams...) // the collector fills them in
+	m.Downstreams = append([]topology.Downstream(nil), m.Downstreams...) // copy the slice, because the collector modifies its elements
 	return m, nil
 }
 

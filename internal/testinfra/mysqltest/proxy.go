@@ -18,11 +18,11 @@ type Traffic int32
 const (
 	Nothing    Traffic = 0
 	Replicas   Traffic = 1 // connections of the account Replication, without TLS
-	Clients    Traffic = 2 // all others
+	Clients    Traffic = 2 // all other connections
 	Everything         = Replicas | Clients
 )
 
-// proxy forwards connections, and holds their data back while they are cut.
+// proxy forwards connections, and holds their data back while a network cut is simulated.
 type proxy struct {
 	target string
 	stop   context.CancelFunc
@@ -30,7 +30,7 @@ type proxy struct {
 
 	mu      sync.Mutex
 	stalled Traffic
-	changed chan struct{} // closed when stalled changes
+	changed chan struct{} // closed when the stalled field changes
 }
 
 func (p *proxy) cut(traffic Traffic) {

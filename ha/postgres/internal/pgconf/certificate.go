@@ -44,8 +44,9 @@ func (cf *Files) certificatePath(setting, usual string) string {
 	return path
 }
 
-// SaveCertificate copies the files to certificateDir. Files saved by an earlier attempt are kept,
-// because the data directory may already contain the upstream's.
+// SaveCertificate copies the member's certificate and key to certificateDir. Files saved by an
+// earlier attempt are kept, because the data directory may already contain the upstream's
+// certificate.
 func (cf *Files) SaveCertificate() error {
 	if kept, err := engine.Exists(cf.dir.RunPath(certificateDir)); kept || err != nil {
 		return err

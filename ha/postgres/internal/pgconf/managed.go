@@ -56,8 +56,8 @@ const ReceiverTimeout = "wal_receiver_timeout"
 // The rest derives from Config.
 type RoleSettings struct {
 	Upstream ha.Upstream
-	// Sync is the value of synchronous_standby_names. It names the guard unless the server is primary
-	// or is about to be promoted.
+	// Sync is the value of synchronous_standby_names. It names the guard, a nonexistent standby that
+	// blocks commits, unless the server is primary or is about to be promoted.
 	Sync string
 	// NoDelay disables the replay delay.
 	NoDelay bool

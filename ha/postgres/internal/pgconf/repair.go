@@ -35,7 +35,7 @@ type BadLine struct {
 // String returns the location of the line and the reason.
 func (l BadLine) String() string { return fmt.Sprintf("%s, line %d: %s", l.File, l.Line, l.Reason) }
 
-// disabledPrefix is the prefix that comments out such a line.
+// disabledPrefix is the prefix that comments out a line that the server rejects.
 const disabledPrefix = "# left out by the member's manager, the server cannot read it: "
 
 // lineFault and includeFault match the configuration errors that a server logs before it exits.
@@ -86,9 +86,9 @@ func (cf *Files) includesOf(path, why string) (lines []BadLine) {
 }
 
 // DisableLines comments out lines of files in the data directory. Lines elsewhere are left to the
-// operator and named in the error. The managed file is edited only while the server is running:
-// Config.Parameters must be valid before a start, but must not block the promotion of a running
-// server.
+// operator and named in the error. The managed file is edited only while the server is running. An
+// invalid entry in Config.Parameters therefore prevents a start, but does not block the promotion of
+// a running server.
 func (cf *Files) DisableLines(lines []BadLine, runs bool) (repaired bool, err error) {
 	var failures []error
 	for _, l := range lines {

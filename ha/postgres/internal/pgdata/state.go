@@ -58,7 +58,7 @@ func (d *Dir) State() (ha.DataState, error) {
 	case version && slices.Contains(names, "base") && slices.Contains(names, "global"):
 		return ha.DataBroken, nil // pg_basebackup writes the control file last
 	case slices.Contains(names, ManagedFile) && (version || control):
-		return ha.DataPresent, nil // a member's data with parts missing, which a reinit replaces
+		return ha.DataPresent, nil // the member's data is incomplete; a reinit will replace it
 	}
 	return ha.DataForeign, nil
 }

@@ -10,12 +10,13 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// UnservedMarker exists in the run directory for as long as the database that Init created cannot
-// have been written to. It is outside the data directory so that base backups and manual copies do
-// not include it.
+// UnservedMarker is a file in the run directory. Init creates it with the database, and it exists
+// only while no client can have written to that database. It is outside the data directory so that
+// base backups and manual copies do not include it.
 const UnservedMarker = "unserved"
 
-// MarkUnserved writes the marker. Init calls it before marking the data as complete.
+// MarkUnserved writes the marker that says the database has not served clients yet. Init calls it
+// before marking the data as complete.
 func (cf *ControlFile) MarkUnserved(ctx context.Context) error {
 	c, err := cf.Read(ctx)
 	if err != nil {
@@ -49,6 +50,6 @@ func (c Control) unchangedSince(b engine.Birth) bool {
 	return false
 }
 
-// MarkInUse permanently removes the marker before starting a server that a client or an upstream
-// could write to.
+// MarkInUse permanently removes the marker. Call it before starting a server that a client or an
+// upstream could write to.
 func (d *Dir) MarkInUse() error { return atomicfile.Remove(d.RunPath(UnservedMarker)) }

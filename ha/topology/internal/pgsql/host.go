@@ -23,7 +23,7 @@ func HasHost(hosts topology.Hosts, m topology.Member) bool {
 // ScriptError is a script that ended with a non-zero status.
 type ScriptError struct {
 	Exit   int
-	Output string // its last lines
+	Output string // the last lines of the script's output
 }
 
 // Error returns the output and the status.

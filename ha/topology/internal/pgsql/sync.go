@@ -76,8 +76,8 @@ func SyncOf(settings Row, overrides Rows) topology.Sync {
 // NameOf returns the name that a member uses as a standby. A primary may have none yet.
 func NameOf(m topology.Member) string { return cmp.Or(m.Name, m.Address) }
 
-// PromotedSync returns synchronous_standby_names for a promoted member. It keeps the required number,
-// and lists the former primary in place of the promoted member.
+// PromotedSync returns synchronous_standby_names for a promoted member. It keeps the number of
+// required acknowledgements, and lists the former primary in place of the promoted member.
 func PromotedSync(m topology.Member, p topology.Promotion) string {
 	sync := p.Sync
 	parsed := ParseSync(sync.Setting)
@@ -105,7 +105,7 @@ func PromotedSync(m topology.Member, p topology.Promotion) string {
 	for i := range p.Replicas {
 		if sync.Admits(&p.Replicas[i]) {
 			admitted++
-			add(p.Replicas[i].Name) // it may share the promoted member's name
+			add(p.Replicas[i].Name) // a replica may have the same name as the promoted member
 		}
 	}
 	for i := range p.Replicas {

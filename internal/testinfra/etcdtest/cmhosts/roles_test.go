@@ -140,7 +140,7 @@ func agentMain(args []string) error {
 // memberMain uses the CM library as instance args[2] of resource args[1], and runs one command per
 // input line.
 func memberMain(args []string) error {
-	signal.Ignore(syscall.SIGPIPE) // like both servers, because the library may write to a dead agent
+	signal.Ignore(syscall.SIGPIPE) // as gaussdb and dssserver do, because the library may write to a dead agent
 	lib, err := libcm.Open(args[0])
 	if err != nil {
 		return err

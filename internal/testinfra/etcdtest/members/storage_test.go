@@ -37,7 +37,8 @@ server: {programs: %[3]s/app}
 http: {listen: off}
 `
 
-// readSimulatedVolume lets the engine identify the database on the volume of addInstance.
+// readSimulatedVolume lets the engine identify the database on the simulated volume that addInstance
+// uses.
 func readSimulatedVolume(c *opengauss.SharedConfig) {
 	c.SystemID = func() (uint64, error) {
 		v, err := disk.Read(filepath.Join(c.DSS.Home, "../../volume"))
@@ -65,7 +66,8 @@ func (s *site) addInstance(id, port int, endpoint string) {
 	}))
 }
 
-// sharedPrimary waits for a primary other than not, with this many standbys.
+// sharedPrimary waits until there is a primary with the given number of standbys. The first argument
+// names a member that must not be that primary.
 func (s *site) sharedPrimary(not ha.MemberID, standbys int) (name ha.MemberID) {
 	s.Helper()
 	s.eventually("a primary on shared storage", func() bool {
@@ -81,8 +83,8 @@ func (s *site) sharedPrimary(not ha.MemberID, standbys int) (name ha.MemberID) {
 	return name
 }
 
-// TestSharedStorage runs two members on simulated shared storage from their files, through a
-// switchover, a replaced manager and a lost one.
+// TestSharedStorage starts two members on simulated shared storage from their member files. It tests
+// a switchover, the replacement of a manager, and the loss of a manager.
 func TestSharedStorage(t *testing.T) {
 	longtest.Skip(t, "it waits for leases to expire")
 	dir, err := os.MkdirTemp("", "gkm") // short, for Unix sockets

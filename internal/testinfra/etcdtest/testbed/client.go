@@ -38,8 +38,8 @@ type Session struct {
 // which does not count as an acknowledgement.
 var ErrWarned = errors.New("committed with a warning: standbys may not have it")
 
-// Connect opens a session. ports identifies the members by their server's own port, regardless of
-// any proxy.
+// Connect opens a session. The ports argument maps each server's own port (not a proxy's port) to
+// its member.
 func Connect(ctx context.Context, config *pgx.ConnConfig, ports map[string]ha.MemberID) (*Session, error) {
 	s, cfg := &Session{}, config.Copy()
 	cfg.OnNotice = func(_ *pgconn.PgConn, n *pgconn.Notice) { s.warned = s.warned || n.SeverityUnlocalized == "WARNING" }
@@ -91,7 +91,7 @@ func hangUp(conn *pgx.Conn) {
 }
 
 // NewLoyalClient returns a client that stays with the server in cfg, even while it is a standby.
-// ports is as in Connect, and now is the clock of the run.
+// See Connect for the ports argument. The last argument is the clock of the run.
 func NewLoyalClient(cfg *pgx.ConnConfig, table string, ports map[string]ha.MemberID, now func() time.Duration) *PostgresClient {
 	return &PostgresClient{table: table, config: cfg, ports: ports, now: now, loyal: true}
 }

@@ -46,7 +46,8 @@ func FindGauss(ctx context.Context, dir string) (Gauss, error) {
 	return g, nil
 }
 
-// gaussPorts lists the additional ports that an openGauss server uses.
+// gaussPorts lists the additional ports that an openGauss server uses, as offsets from its main
+// port.
 func gaussPorts() []int { return []int{1, 4, 5} }
 
 // addGauss creates two proxies from one member to another, for SQL and for replication. Their ports

@@ -12,8 +12,8 @@ import (
 )
 
 // MakeDir creates a temporary directory that the servers' user can access. The servers' own
-// directories in it are private. With inMemory it prefers a sufficiently large memory file system
-// unless TMPDIR is set, because a short run spends most of its time copying small files.
+// directories in it are private. If inMemory is true and TMPDIR is not set, MakeDir prefers a memory
+// file system with enough space, because a short run spends most of its time copying small files.
 func MakeDir(pattern string, inMemory bool) (string, error) {
 	const memory, enough = "/dev/shm", 2 << 30
 	var fs syscall.Statfs_t

@@ -103,7 +103,8 @@ func (m *Real) KillManager() error {
 // KillServer sends SIGKILL to all processes of the server.
 func (m *Real) KillServer() error { return m.Server.Kill() }
 
-// Crash kills the manager first, because it would restart the server.
+// Crash kills the manager and the server. The manager is killed first so that it cannot restart the
+// server.
 func (m *Real) Crash() error { return errors.Join(m.KillManager(), m.Server.Kill()) }
 
 // FreezeManager suspends the manager (SIGSTOP). The returned function resumes it.
@@ -146,7 +147,7 @@ func (m *Real) Destroy() error {
 		err = errors.Join(err, m.engine.Stop(ctx, ha.StopKill))
 	}
 	m.Server.Note()
-	if dog, gerr := m.spec.guard(); gerr == nil { // an armed guard would wait for its deadline
+	if dog, gerr := m.spec.guard(); gerr == nil { // otherwise an armed guard would wait for its deadline
 		err = errors.Join(err, dog.Disarm(ctx), dog.Close())
 	}
 	return errors.Join(err, m.engine.Close(), m.Server.Clear())

@@ -45,8 +45,8 @@ func (n *Network) AddAt(port int, from, to Party, addr string) error {
 	return err
 }
 
-// build creates the proxies to the servers of a cluster. between creates the proxy from one member
-// to another.
+// build creates the proxies to the servers of a cluster. The callback named between creates the
+// proxy from one member to another.
 func (n *Network) build(members []ha.MemberID, address map[ha.MemberID]string, between func(from, to ha.MemberID) error) error {
 	var errs []error
 	for _, m := range members {
@@ -60,7 +60,7 @@ func (n *Network) build(members []ha.MemberID, address map[ha.MemberID]string, b
 	return errors.Join(errs...)
 }
 
-// Way returns the host:port at which the party from reaches the party to.
+// Way returns the host:port that the first party uses to reach the second.
 func (n *Network) Way(from, to Party) string {
 	for _, l := range n.links {
 		if l.From == from && l.To == to {

@@ -54,7 +54,7 @@ func (s *ServerProcess) postmaster() (int, error) {
 	return pid, nil
 }
 
-// Note records the segment of the current or last server.
+// Note records the shared memory segment of the current or last server.
 func (s *ServerProcess) Note() {
 	lines, err := s.pidLines()
 	if err != nil || len(lines) < 7 {
@@ -186,8 +186,8 @@ func (s *ServerProcess) FreezeReceiver() (thaw func() error, err error) {
 // ipcRemove is IPC_RMID of shmctl(2).
 const ipcRemove = 0
 
-// Clear removes the segments of killed servers, as their next start would. It removes a segment
-// only if both its key and its ID match.
+// Clear removes the shared memory segments of killed servers, as their next start would. It removes
+// a segment only if both its key and its ID match.
 func (s *ServerProcess) Clear() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -31,7 +31,7 @@ const (
 )
 
 func main() {
-	embedded.Helper() // in a store node it does not return
+	embedded.Helper() // does not return if this process is a store node
 	if testbed.IsManager() {
 		os.Exit(testbed.ManagerMain(os.Stdin, os.Stdout, os.Stderr))
 	}
@@ -51,7 +51,7 @@ type options struct {
 	calm     *calm              // pauses and lost packets instead of random faults
 	script   func(*stage) error // if set, runs instead of random faults
 	embedded control.Launcher   // nil for an external etcd
-	bare     bool               // without guards for the servers
+	bare     bool               // run the servers without guards
 }
 
 // settingsOf returns the cluster's settings. They differ from the defaults in three ways: one

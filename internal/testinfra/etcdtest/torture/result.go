@@ -16,9 +16,9 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// result is the outcome of a run. Events while the former primary's manager was killed or frozen
-// are counted separately, because lease mode guarantees nothing then (see "Assumed" in the package
-// comment of ha).
+// result is the outcome of a run. Violations that occur while the former primary's manager was
+// killed or frozen are counted separately, because lease mode guarantees nothing then (see "Assumed"
+// in the package comment of ha).
 type result struct {
 	Seed     uint64
 	Quorum   bool
@@ -27,10 +27,10 @@ type result struct {
 	Duration time.Duration
 
 	Acknowledged int
-	Lost         tally // acknowledged rows
+	Lost         tally // acknowledged rows that were lost
 	Overlaps     tally // periods with two writable servers
 	Overlap      [2]time.Duration
-	Behind       tally // rows that a former primary acknowledged after its successor had acknowledged one
+	Behind       tally // rows acknowledged by a former primary after the new primary's first acknowledgement
 	Registers    registerVerdict
 	Asked        int
 	Term         ha.Term

@@ -135,7 +135,7 @@ func newConsensus(s *Server) (*consensus, error) {
 
 func (c *consensus) file() string { return filepath.Join(c.dir, "vote.json") }
 
-// persist writes the persistent state. c.mu is held.
+// persist writes the persistent state. The caller must hold c.mu.
 func (c *consensus) persist() {
 	b, err := json.Marshal(vote{c.mu.term, c.mu.voted, c.mu.commit})
 	if err == nil {
@@ -175,7 +175,7 @@ func (c *consensus) scanMembers() error {
 	return nil
 }
 
-// member finds a member. c.mu is held.
+// member finds a member. The caller must hold c.mu.
 func (c *consensus) member(id int) (member, bool) {
 	i := slices.IndexFunc(c.mu.members, func(m member) bool { return m.ID == id })
 	if i < 0 {
@@ -186,7 +186,7 @@ func (c *consensus) member(id int) (member, bool) {
 
 func (m member) votes() bool { return m.Role != dcf.RolePassive }
 
-// needed returns the number of votes that a decision requires. c.mu is held.
+// needed returns the number of votes that a decision requires. The caller must hold c.mu.
 func (c *consensus) needed() int {
 	if c.mu.minority {
 		return max(c.mu.votes, 1)
@@ -200,7 +200,8 @@ func (c *consensus) needed() int {
 	return n/2 + 1
 }
 
-// resting returns the role of a node that is neither leader nor candidate. c.mu is held.
+// resting returns the role of a node that is neither leader nor candidate. The caller must hold
+// c.mu.
 func (c *consensus) resting() dcf.Role {
 	m, ok := c.member(c.self)
 	switch {
@@ -214,7 +215,7 @@ func (c *consensus) resting() dcf.Role {
 
 // single reports whether the group has only one node. The library treats that node as the leader
 // from the start but sends no notification (DCF, elc_stream.c: get_current_node_role), so the
-// server remains a standby forever. c.mu is held.
+// server remains a standby forever. The caller must hold c.mu.
 func (c *consensus) single() bool { return len(c.mu.members) == 1 }
 
 // start joins the group, unless the server was started as a primary. Such a server does not run DCF
@@ -254,7 +255,7 @@ func (c *consensus) close() {
 	c.persist()
 }
 
-// demote terminates the process when a leader loses its leadership. c.mu is held.
+// demote terminates the process when a leader loses its leadership. The caller must hold c.mu.
 func (c *consensus) demote(why string) {
 	if c.mu.role == dcf.RoleLeader {
 		c.s.out.printf("dcf: not leader any more: %s", why)
@@ -263,7 +264,7 @@ func (c *consensus) demote(why string) {
 	c.mu.role = c.resting()
 }
 
-// meet handles a term seen from another node. c.mu is held.
+// meet handles a term seen from another node. The caller must hold c.mu.
 func (c *consensus) meet(term uint64) {
 	if term > c.mu.term {
 		c.demote(fmt.Sprintf("term %d is over", c.mu.term))

@@ -125,7 +125,7 @@ func (c *consensus) greeter() {
 	}
 }
 
-// link connects this node to all members. c.mu is held.
+// link connects this node to all members. The caller must hold c.mu.
 func (c *consensus) link() {
 	before := c.mu.linked
 	c.mu.linked = map[int]bool{}
@@ -137,8 +137,8 @@ func (c *consensus) link() {
 }
 
 // part closes the connections to removed members. The library does not check that a connection
-// exists, and crashes the process if there is none (DCF, mec_api.c: mec_close_node_pipe). c.mu is
-// held.
+// exists, and crashes the process if there is none (DCF, mec_api.c: mec_close_node_pipe). The caller
+// must hold c.mu.
 func (c *consensus) part(before []member) {
 	for _, m := range before {
 		if _, still := c.member(m.ID); !still && m.ID != c.self && !c.mu.linked[m.ID] {

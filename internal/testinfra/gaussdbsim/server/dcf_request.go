@@ -91,7 +91,7 @@ func (c *consensus) wantLead() {
 		s.save()
 		err := c.call(addr, frameTransfer, wish{ID: c.self}, frameTransfer, &a)
 		// A leader that hands over exits as soon as it is outvoted, possibly without responding, so
-		// the role decides the result.
+		// success is judged by this node's role afterwards.
 		ok = err != nil || a.OK
 		s.out.printf("dcf: the leader at %s hands over: %v, %v", addr, a.OK, err)
 	}

@@ -10,8 +10,8 @@ import (
 
 // In streaming disaster recovery, the main standby is a standby that was started with -M
 // hadr_main_standby, or a promoted cascade standby. It has that role only if a channel has
-// iscrossregion=true. On shared storage the term has a different meaning, and a reform selects the
-// main standby (sharedlog.go).
+// iscrossregion=true. On shared storage "main standby" has a different meaning, and a reform selects
+// the main standby (sharedlog.go).
 
 // hadrPrefix is the name prefix of a main standby's sender. Commits never wait for such a sender.
 const hadrPrefix = "hadr_"
@@ -26,7 +26,8 @@ func (c *config) crossesRegions() bool {
 	return false
 }
 
-// isMainLocked is AM_HADR_WAL_RECEIVER of the real server.
+// isMainLocked reports whether this server is a main standby, like the real server's macro
+// AM_HADR_WAL_RECEIVER.
 func (s *Server) isMainLocked() bool {
 	return s.mu.main && s.mu.mode == opengauss.ModeStandby && (s.dms != nil || s.cfg.crossesRegions())
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/sql"
 )
 
-// Single implements "gaussdb --single". It runs each line of in as the initial user, accepts no
+// Single implements "gaussdb --single". It runs each input line as the initial user, accepts no
 // connections, and ends with a checkpoint. It prints errors and continues, and its exit status does
 // not reflect them.
 func Single(o Options, in io.Reader, stdout, stderr io.Writer) int {

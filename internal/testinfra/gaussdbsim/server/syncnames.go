@@ -105,7 +105,7 @@ func place(groups []syncGroup, name string) (group, priority int) {
 // standby is a connected standby with its position.
 type standby struct {
 	name string
-	at   uint64 // its position for the requested level
+	at   uint64 // the standby's WAL position for the requested synchronous_commit level
 	live bool   // the standby is streaming
 }
 
@@ -116,8 +116,8 @@ type syncState struct {
 }
 
 // judge returns which standbys are synchronous, and the position up to which the WAL satisfies all
-// groups. ok is false if nothing more may be acknowledged. With lenient (most_available_sync), only
-// connected standbys count.
+// groups. ok is false if nothing more may be acknowledged. If lenient is true (most_available_sync),
+// only connected standbys count.
 func judge(groups []syncGroup, standbys []standby, end uint64, lenient bool) (states []syncState, at uint64, ok bool) {
 	states = make([]syncState, len(standbys))
 	at, ok = end, true

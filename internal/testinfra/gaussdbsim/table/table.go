@@ -42,7 +42,7 @@ type Row struct {
 	begin, end uint64
 }
 
-// Table is a table.
+// Table holds the columns and row versions of one table.
 type Table struct {
 	Name string
 	Cols []Column
@@ -156,7 +156,7 @@ func (db *DB) Scan(name string, at uint64) ([]*Row, bool) {
 	return rows, true
 }
 
-// Do applies a change in the writing transaction. NextID numbers its rows.
+// Do applies a change in the writing transaction. Use NextID to get IDs for the rows of the change.
 func (db *DB) Do(op Op) error {
 	db.mu.Lock()
 	defer db.mu.Unlock()
