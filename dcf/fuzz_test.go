@@ -12,9 +12,9 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 )
 
-// FuzzParse checks every accepted text. It must print back byte for byte and be valid JSON. Its
-// canonical form must be equivalent and have no findings except for its length. The library must
-// agree on every node, unless Lint reports the difference.
+// FuzzParse checks every accepted text. The text must be valid JSON, and printing it must reproduce
+// the input byte for byte. Its canonical form must be equivalent and have no findings except for
+// its length. The library must agree on every node, unless Lint reports the difference.
 func FuzzParse(f *testing.F) {
 	for _, text := range realValues(f) {
 		f.Add(text)
@@ -121,7 +121,7 @@ func FuzzEdit(f *testing.F) {
 	})
 }
 
-// FuzzGroups verifies that accepted text prints back unchanged, except for leading zeros.
+// FuzzGroups verifies that accepted text is unchanged when printed, except for leading zeros.
 func FuzzGroups(f *testing.F) {
 	f.Add("1,2")
 	f.Add("")

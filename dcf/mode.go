@@ -77,7 +77,7 @@ func (m ElectionMode) String() string { return enum.Name(m, electionModeNames[:]
 // Setting returns the mode as dcf_run_mode holds it: "0", "1", "2".
 func (m ElectionMode) Setting() string { return fmt.Sprint(uint8(m)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the name.
+// MarshalText implements [encoding.TextMarshaler] by returning the mode's name.
 func (m RunMode) MarshalText() ([]byte, error) {
 	if int(m) >= len(runModeNames) {
 		return nil, fmt.Errorf("dcf: marshal run mode: %s is not a valid mode", m)
@@ -85,7 +85,7 @@ func (m RunMode) MarshalText() ([]byte, error) {
 	return []byte(m.String()), nil
 }
 
-// MarshalText implements [encoding.TextMarshaler] with the name.
+// MarshalText implements [encoding.TextMarshaler] by returning the mode's name.
 func (m ElectionMode) MarshalText() ([]byte, error) {
 	if int(m) >= len(electionModeNames) {
 		return nil, fmt.Errorf("dcf: marshal election mode: %s is not a valid mode", m)

@@ -234,7 +234,7 @@ func (k *settingsChecker) compression() {
 	}
 }
 
-// Change is one parameter whose value differs between two settings.
+// Change is one parameter whose value differs between two [Settings] maps.
 type Change struct {
 	Param    Param
 	Old, New string
@@ -274,8 +274,8 @@ func (p Param) same(a, b string) bool {
 	return false
 }
 
-// ApplyOf returns when all of the changes will have taken effect. For example, it returns
-// [ApplyRestart] if one change needs a reload and another needs a restart.
+// ApplyOf returns the action that is needed for all of the changes to take effect. For example, it
+// returns [ApplyRestart] if one change needs a reload and another needs a restart.
 func ApplyOf(changes []Change) Apply {
 	latest := ApplyReload
 	for _, c := range changes {

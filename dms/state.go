@@ -7,7 +7,7 @@ package dms
 // (ClusterNodeState in replicainternal.h).
 type NodeState uint8
 
-// The states.
+// The node states.
 const (
 	NodeNormal                 NodeState = iota // no role change is in progress
 	NodeSmartDemoteRequested                    // the server was asked to demote itself after its clients disconnect
@@ -49,7 +49,7 @@ func ParseNodeState(s string) (NodeState, error) {
 // String returns the name, for example "smart-demote-requested".
 func (n NodeState) String() string { return nodeStateWords.name("NodeState", int(n)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the name.
+// MarshalText implements [encoding.TextMarshaler] by returning the state's name.
 func (n NodeState) MarshalText() ([]byte, error) { return nodeStateWords.marshal("node state", int(n)) }
 
 // UnmarshalText implements [encoding.TextUnmarshaler] with [ParseNodeState].
@@ -61,7 +61,7 @@ func (n *NodeState) UnmarshalText(text []byte) error {
 // (SSGlobalClusterState in ss_common_attr.h).
 type ClusterState uint8
 
-// The states.
+// The recovery states of a cluster.
 const (
 	ClusterOnDemandBuild ClusterState = iota // on-demand recovery reads the log; no writes yet
 	ClusterOnDemandRedo                      // pages are replayed when they are needed; clients are served
@@ -83,7 +83,7 @@ func ParseClusterState(s string) (ClusterState, error) {
 // String returns the name, for example "on-demand-redo".
 func (c ClusterState) String() string { return clusterStateWords.name("ClusterState", int(c)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the name.
+// MarshalText implements [encoding.TextMarshaler] by returning the state's name.
 func (c ClusterState) MarshalText() ([]byte, error) {
 	return clusterStateWords.marshal("cluster state", int(c))
 }
@@ -115,7 +115,7 @@ func ParseRunMode(s string) (RunMode, error) { return parseWord[RunMode](runMode
 // String returns the name, for example "standby".
 func (r RunMode) String() string { return runModeWords.name("RunMode", int(r)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the name.
+// MarshalText implements [encoding.TextMarshaler] by returning the mode's name.
 func (r RunMode) MarshalText() ([]byte, error) { return runModeWords.marshal("run mode", int(r)) }
 
 // UnmarshalText implements [encoding.TextUnmarshaler] with [ParseRunMode].
@@ -127,7 +127,7 @@ func (r *RunMode) UnmarshalText(text []byte) error {
 // the library (dms_api.h, dms_lock_mode_t).
 type LockMode uint8
 
-// The modes.
+// The lock modes.
 const (
 	LockNone      LockMode = iota // not held
 	LockShare                     // held for reading
@@ -149,7 +149,7 @@ func ParseLockMode(s string) (LockMode, error) {
 // String returns the name, for example "share".
 func (l LockMode) String() string { return lockModeWords.name("LockMode", int(l)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the name.
+// MarshalText implements [encoding.TextMarshaler] by returning the mode's name.
 func (l LockMode) MarshalText() ([]byte, error) { return lockModeWords.marshal("lock mode", int(l)) }
 
 // UnmarshalText implements [encoding.TextUnmarshaler] with [ParseLockMode].
@@ -161,13 +161,13 @@ func (l *LockMode) UnmarshalText(text []byte) error {
 // (ondemand_realtime_build_status_t in ss_dms_recovery.h).
 type BuildState uint8
 
-// The states.
+// The build states.
 const (
 	BuildDisabled   BuildState = iota // off
-	BuildNormal                       // follows the primary's log
+	BuildNormal                       // the build is following the primary's WAL
 	BuildReady                        // ready to start
 	BuildToDisabled                   // the build is being switched off
-	BuildToRedo                       // is switching to replay in a failover
+	BuildToRedo                       // the standby is switching to WAL replay during a failover
 )
 
 var buildStateWords = words{ // read-only
@@ -187,7 +187,7 @@ func ParseBuildState(s string) (BuildState, error) {
 // String returns the name, for example "normal".
 func (b BuildState) String() string { return buildStateWords.name("BuildState", int(b)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the name.
+// MarshalText implements [encoding.TextMarshaler] by returning the state's name.
 func (b BuildState) MarshalText() ([]byte, error) {
 	return buildStateWords.marshal("build state", int(b))
 }
@@ -201,7 +201,7 @@ func (b *BuildState) UnmarshalText(text []byte) error {
 // ondemand_recovery_pause_status_t).
 type PauseState uint8
 
-// The states.
+// The reasons for a pause.
 const (
 	PauseNone      PauseState = iota // not paused
 	PauseSync                        // a record must wait until all earlier records are done
@@ -227,7 +227,7 @@ func ParsePauseState(s string) (PauseState, error) {
 // String returns the name, for example "sync-record".
 func (p PauseState) String() string { return pauseStateWords.name("PauseState", int(p)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the name.
+// MarshalText implements [encoding.TextMarshaler] by returning the state's name.
 func (p PauseState) MarshalText() ([]byte, error) {
 	return pauseStateWords.marshal("pause state", int(p))
 }

@@ -37,7 +37,7 @@ type Fenced struct {
 	Attempts     int
 	Elapsed      time.Duration
 	Registration Registration
-	Volumes      []Reservation // every volume; nil with EntryVolumesOnly
+	Volumes      []Reservation // the reservation of each volume; nil if EntryVolumesOnly is set
 }
 
 // FenceError reports that fencing could not be verified. It holds the results of the last attempt
@@ -195,7 +195,7 @@ func (f *fencing) attempt(ctx context.Context) bool {
 	return true
 }
 
-// permanent returns an error that a retry cannot fix, or nil.
+// permanent returns the error if a retry cannot fix it, and nil otherwise.
 func (f *fencing) permanent() error {
 	for _, err := range []error{f.err.KickErr, f.err.RegErr, f.err.VolumesErr} {
 		var failed *CommandError

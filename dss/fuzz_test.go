@@ -15,7 +15,7 @@ import (
 )
 
 // FuzzInst verifies that a parsed file is written back unchanged, that setting a parameter changes
-// only that parameter and reads back, and that problems have correct positions.
+// only that parameter, that the new value can be read back, and that problems have correct positions.
 func FuzzInst(f *testing.F) {
 	for _, name := range []string{"stand/dss_inst.inst0.ini", "recipe/dss_inst.inst1.ini"} {
 		f.Add(read(f, name), "_SHM_KEY", "7")
@@ -98,8 +98,8 @@ func FuzzVGs(f *testing.F) {
 	})
 }
 
-// FuzzNodes verifies that an accepted list contains no spaces and prints back unchanged, and that a
-// rejected list has a problem whose offset is inside the text.
+// FuzzNodes verifies that an accepted list contains no spaces and is unchanged when printed, and
+// that a rejected list has a problem whose offset is inside the text.
 func FuzzNodes(f *testing.F) {
 	for _, text := range []string{"0:127.0.0.1:17102,1:127.0.0.1:18102", "0:127.0.0.1:17102, 1:127.0.0.1:18102", ",", "63:1.2.3.4:65535"} {
 		f.Add(text)

@@ -24,7 +24,7 @@ type Inst struct {
 	failed   map[int]error // IFILE lines whose file could not be read
 }
 
-// Setting is one line of a file that gives a parameter a value.
+// Setting is a configuration file line that sets a parameter.
 type Setting struct {
 	File  string
 	Line  int    // from 1

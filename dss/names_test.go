@@ -12,7 +12,7 @@ import (
 )
 
 // TestEveryNumberHasAName verifies that each enumeration value has a unique name, and that an
-// undefined value prints as such.
+// undefined value is printed as undefined.
 func TestEveryNumberHasAName(t *testing.T) {
 	for kind, name := range map[string]func(uint8) fmt.Stringer{
 		"Kind":          func(n uint8) fmt.Stringer { return dss.Kind(n) },

@@ -37,7 +37,7 @@ type Alarm struct {
 	Code     AlarmCode `json:"code"`
 	Severity Severity  `json:"severity"`
 	Member   MemberID  `json:"member,omitempty"` // empty if the alarm is about the whole cluster
-	Text     string    `json:"text"`             // one line for people, including the member's name
+	Text     string    `json:"text"`             // one human-readable line, including the member's name
 	Since    time.Time `json:"since,omitzero"`   // when the condition began; zero if unknown
 }
 
@@ -137,7 +137,8 @@ func wallTime(wall int64) time.Time {
 	return time.Unix(0, wall).UTC()
 }
 
-// alarms adds the alarms about a member. A stale report raises only the alarm that it is stale.
+// alarms adds the alarms about a member. If the member's report is stale, that is the only
+// condition reported.
 func (m *MemberReport) alarms(l *alarmList, s *ClusterStatus) {
 	st := &m.Status
 	switch {
@@ -186,8 +187,8 @@ func (m *MemberReport) alarms(l *alarmList, s *ClusterStatus) {
 // member's status has the full text.
 const maxProblemText = 700
 
-// secondWriter reports whether the member's server accepts writes in addition to the primary, and
-// its manager is not stopping it.
+// secondWriter reports whether a member other than the primary has a writable server that its
+// manager is not already stopping.
 func (m *MemberReport) secondWriter(s *ClusterStatus) bool {
 	idle := m.Status.State == StateStandby || m.Status.State == StateElecting || m.Status.State == StateRebuilding
 	return idle && m.Status.Writable && s.Writable && m.Name != s.Primary
@@ -201,10 +202,10 @@ func (s *ClusterStatus) primaryStale() bool {
 // candidateAlarm reports that no member could take over from the primary.
 func (s *ClusterStatus) candidateAlarm(l *alarmList) {
 	if !s.Writable || s.primaryStale() {
-		return // the standbys are judged by their stream from a working primary
+		return // standbys can be assessed only while there is a working primary to stream from
 	}
 	var why []string
-	waiting := true // true if the members only await copies, which have their own alarm
+	waiting := true // true if the members are merely waiting for a copy, which has its own alarm
 	for i := range s.Members {
 		m := &s.Members[i]
 		switch {

@@ -111,7 +111,7 @@
 //   - A server stops within Margin, or the operating system kills it within Margin.
 //   - The manager runs as long as its server is writable. A killed or frozen manager cannot stop its
 //     server when the lease expires; only a watchdog closes that gap ([Config].Watchdog, package
-//     ha/guard). Without one, two servers are writable for a while, and writes that the former
+//     ha/guard). Without a watchdog, two servers are writable for a while, and writes that the former
 //     primary acknowledges after its lease has expired can be lost, even with Durability.K of 1 or
 //     more. This is because a standby that has reported its position for the election keeps
 //     confirming the former primary's writes until it follows the new primary. A restarted manager

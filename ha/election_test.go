@@ -15,9 +15,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// records returns the records of members m1 to mn in term 7, whose primary m1 is lost. It was last
-// seen at 0/5000, which is the final position of all others. The changes turn that into a test
-// case.
+// records returns the records of members m1 to mn in term 7, whose primary m1 is lost. m1 was last
+// seen at 0/5000, which is also the final position of all other members. The functions in changes
+// adapt the records to a test case.
 func records(n int, changes ...func(*ha.Cluster)) *ha.Cluster {
 	c := &ha.Cluster{
 		Revision: 100, SettingsRev: 1, IdentityRev: 2, ReignRev: 3,
@@ -77,7 +77,7 @@ func cutShort(c *ha.Cluster) {
 	c.Reign.Promoted, c.Reign.Loss = false, ha.Loss{Kind: ha.LossSafe}
 }
 
-// later gives m2 and m3 data from a primary that the records do not know.
+// later gives m2 and m3 data from a primary that is not recorded in the store.
 func later(c *ha.Cluster) {
 	c.Identity.Timeline = 1
 	for _, name := range []ha.MemberID{"m2", "m3"} {
@@ -89,7 +89,7 @@ func tagged(s *ha.MemberStatus) { s.Tags.NeverPromote = true }
 
 func dead(m *ha.Member) { m.SessionRev, m.Session = 0, ha.Session{} }
 
-// word describes an election: each member's verdict, then the hold, then the winner.
+// wordOf describes an election: each member's verdict, then the hold, then the winner.
 func wordOf(e *ha.Election) string {
 	var b strings.Builder
 	for _, v := range e.Verdicts {
@@ -291,7 +291,8 @@ func TestLossIsReported(t *testing.T) {
 	}
 }
 
-// TestCustomPolicy checks that a policy ranks eligible members but makes none eligible.
+// TestCustomPolicy checks that a policy ranks eligible members but cannot make an ineligible member
+// eligible.
 func TestCustomPolicy(t *testing.T) {
 	last := func(a, b ha.Candidate) int { return -strings.Compare(string(a.Member), string(b.Member)) }
 	c := records(4, of("m4", func(s *ha.MemberStatus) { s.Tags.NeverPromote = true }))
@@ -468,7 +469,7 @@ func TestDefaultPolicyIsATotalOrder(t *testing.T) {
 	}
 }
 
-// The default policy puts data before preference.
+// The default policy ranks a member with more WAL above a preferred member.
 func ExampleDefaultPolicy() {
 	all := []ha.Candidate{
 		{Member: "m1", LSN: 0x500, Tags: ha.Tags{Priority: 1}},
@@ -481,7 +482,7 @@ func ExampleDefaultPolicy() {
 }
 
 // TestTimelinesAreNumberedOnce checks that the next term's timeline is later than all known ones,
-// even if the store has lost some.
+// even if the store has lost its record of some of them.
 func TestTimelinesAreNumberedOnce(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*ha.Cluster)
@@ -503,8 +504,8 @@ func TestTimelinesAreNumberedOnce(t *testing.T) {
 	}
 }
 
-// TestRestoredRecords checks that only a record that has become older indicates a backup. A deleted
-// record or a superseded update does not.
+// TestRestoredRecords checks that a restore from a backup is detected only when a record reverts to
+// an older version. A deleted record or a superseded update is not treated as a restore.
 func TestRestoredRecords(t *testing.T) {
 	known := &ha.Cluster{Revision: 20, ReignRev: 10, Members: []ha.Member{{Name: "m1", StatusRev: 18, SessionRev: 5}}}
 	for name, c := range map[string]struct {

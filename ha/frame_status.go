@@ -5,8 +5,8 @@ package ha
 
 import "cmp"
 
-// The status that a node publishes for its member. The frame fills in what all modes share, and the
-// arbiter adds the rest.
+// This file builds the status that a node publishes for its member. The frame fills in what all
+// modes share, and the arbiter adds the rest.
 
 // status builds the status that this node publishes for its member.
 func (d *decider) status() MemberStatus {
@@ -76,7 +76,7 @@ func (d grantArbiter) status(st *MemberStatus) {
 	}
 }
 
-// addReplicationStatus adds how a primary replicates, or what a standby thinks of its primary.
+// addReplicationStatus adds a primary's replication state, or a standby's assessment of its primary.
 func (d grantArbiter) addReplicationStatus(st *MemberStatus) {
 	o := &d.in.View.Obs
 	st.WaitFor, st.Dry = d.worthWaiting(), d.notStreaming()
@@ -107,8 +107,8 @@ func (d grantArbiter) positionIsFinal() bool {
 	return d.isDetached() && !d.myself().abstains(d.c) && d.knowsWhatItConfirmed()
 }
 
-// status adds the state of replication and, for the main standby, of the other cluster. Members of
-// a standby cluster promise no position.
+// status adds the state of replication to the status. For the main standby, it also adds the state
+// of the other cluster. Members of a standby cluster do not promise a final WAL position.
 func (d sourceArbiter) status(st *MemberStatus) {
 	if !d.in.View.ObsKnown {
 		return

@@ -3,7 +3,7 @@
 
 package ha
 
-// What a node knows about stopping its server. Decisions change Machine.Stopped only here.
+// This file tracks whether a node has stopped its server. Decisions change Machine.Stopped only here.
 
 // noteStopped records that the engine has stopped the server.
 func (m *Machine) noteStopped() { m.Stopped = true }

@@ -59,7 +59,7 @@ func (d grantArbiter) enter(s State, why Trigger) {
 		}
 		m.forgetRequest()
 		m.DownSince, m.SilentSince, m.ToldDown, m.SyncLSN = 0, 0, false, 0
-		m.SyncDoubt = !m.Promoted // found writable: an earlier run may have been changing the set
+		m.SyncDoubt = !m.Promoted // an earlier manager may have been changing an adopted primary's synchronous set
 		m.SyncAt, m.LackSince, m.Degraded, m.DegradedK, m.DegradedWall = 0, 0, false, 0, 0
 	case StateDemoting:
 		d.enterDemoting(why)
@@ -97,16 +97,17 @@ func (d grantArbiter) absorb(*Outcome) {} // the frame records all outcomes that
 // touch it.
 func (d *decider) foreign() bool { return d.otherDatabase() && !d.unusedDatabase() }
 
-// unusedDatabase reports whether the data is a different database that may be replaced: one that
-// this node created and that was never written to, or one that a request has given up.
+// unusedDatabase reports whether the data is a different database that may be replaced. Either this
+// node created the database and it was never written to, or an operator's request allows it to be
+// discarded.
 func (d *decider) unusedDatabase() bool {
 	o := &d.in.View.Obs
 	unserved := o.Data == DataPresent && o.Unserved && !o.Writable
 	return d.otherDatabase() && (unserved || d.givenUp() || d.replacesForeign())
 }
 
-// givenUp reports whether the data is the database that this cluster had before it was requested to
-// follow a cluster with a different one.
+// givenUp reports whether the data is this cluster's former database. A cluster gives up its
+// database when an operator tells it to follow a cluster that has a different database.
 func (d *decider) givenUp() bool {
 	id, o := &d.c.Identity, &d.in.View.Obs
 	replaced := id.GivenUp != "" && id.SystemID != id.GivenUp
@@ -130,7 +131,7 @@ func (d *decider) otherDatabase() bool {
 func (d grantArbiter) writable() bool { return d.fresh() && d.in.View.Obs.Writable }
 
 // mayWrite reports whether the server accepts writes, or would as soon as it resumes. An
-// unresponsive server on a primary's data may only be frozen.
+// unresponsive server with a primary's data directory might merely be frozen.
 func (d *decider) mayWrite() bool {
 	o := &d.in.View.Obs
 	frozenPrimary := o.Running && !o.Answers && o.Role == RolePrimary
@@ -150,14 +151,15 @@ func (d grantArbiter) pausedOut() bool {
 	return d.c.Paused() && !d.ordered() && d.c.Reign.Holder != d.in.Self.Name
 }
 
-// ordered reports whether an operator requests another primary, or did when the grant was released.
+// ordered reports whether an operator's request for another primary is pending, or was pending when
+// the grant was released.
 func (d *decider) ordered() bool {
 	r := &d.c.Reign
 	return d.c.RequestRev != 0 || (r.Released && r.To != "")
 }
 
-// mayLead reports whether a pause allows this member to take the grant: as the target of a request
-// or, without a request, as the last holder.
+// mayLead reports whether this member may take the grant during a pause. If there is a request, the
+// member must be its target. Otherwise the member must be the last holder.
 func (d grantArbiter) mayLead() bool {
 	me, r, q := d.in.Self.Name, &d.c.Reign, &d.c.Request
 	switch {
@@ -196,8 +198,8 @@ func (d grantArbiter) inStandby() Trigger {
 	return TriggerSteady
 }
 
-// diverged reports whether this member's data cannot become a standby of the
-// promoted holder by following alone.
+// diverged reports whether this member's data must be rewound or copied before the member can
+// follow the newly promoted grant holder.
 func (d grantArbiter) diverged() bool {
 	o, r := &d.in.View.Obs, &d.c.Reign
 	if !d.fresh() || d.c.Grant.Term != r.Term || !r.Promoted {
@@ -229,7 +231,7 @@ func (d grantArbiter) notStreamingSince() Instant {
 }
 
 // endedBeforeFork reports whether a former primary shut down cleanly before the latest timeline
-// branched off its own, so it has no WAL that the holder lacks.
+// branched off from that member's timeline. If so, the grant holder has all of the member's WAL.
 func (d grantArbiter) endedBeforeFork() bool {
 	o, r := &d.in.View.Obs, &d.c.Reign
 	beforeFork := o.Timeline == r.Parent && o.Timeline < r.Timeline && o.LSN <= r.Start
@@ -310,7 +312,7 @@ func (d grantArbiter) serverLost() bool {
 		return false
 	}
 	if d.serverResponds() && !o.Writable && d.m.Promoted && o.Role == RoleStandby {
-		return true // it was turned into a standby externally
+		return true // the server was turned into a standby externally
 	}
 	if d.m.NeedsRejoin {
 		return true
@@ -331,8 +333,8 @@ func (d *decider) lasts(since Instant, limit time.Duration) bool {
 	return since != 0 && d.reached(since.Add(limit)) && d.in.View.ObsBegan >= since.Add(limit/2)
 }
 
-// restartLimit returns how long the server may be down. A requested restart gets at least the
-// default.
+// restartLimit returns how long the server may be down. For a requested restart, the limit is never
+// shorter than its default value.
 func (d *decider) restartLimit() time.Duration {
 	if d.restarting() {
 		return max(d.set.RestartLimit, DefaultRestartLimit)
@@ -340,7 +342,7 @@ func (d *decider) restartLimit() time.Duration {
 	return max(d.set.RestartLimit, 0) // AtOnce means no wait
 }
 
-// readyToHandOver reports whether all preparation for the stop in a switchover is complete.
+// readyToHandOver reports whether a switchover is fully prepared, so that the primary can be stopped.
 func (d grantArbiter) readyToHandOver() bool {
 	if d.m.HandID == "" || d.m.HandID != d.c.Request.ID || d.m.requestIsVetoed() || d.c.RequestRev == 0 {
 		return false

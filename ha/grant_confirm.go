@@ -30,8 +30,8 @@ func (c *Cluster) qualifies(name MemberID) bool {
 	return m != nil && m.Status.QualifiedNames
 }
 
-// syncConfigured reports whether the engine has configured the primary, and its set lists
-// each member under the name that the member uses.
+// syncConfigured reports whether the engine has configured the primary, and whether the primary's
+// synchronous set lists each member under the name that the member uses.
 func (d *decider) syncConfigured() bool {
 	o, supported := &d.in.View.Obs, d.c.qualifies(d.in.Self.Name)
 	for _, name := range o.Sync.Members {
@@ -42,13 +42,13 @@ func (d *decider) syncConfigured() bool {
 	return !o.NeedsSetUp
 }
 
-// followsOtherwise reports whether a standby has to be told its upstream again, because its name is
-// to change, or because quorum mode or a shorter SuspectAfter was configured after it connected.
+// followsOtherwise reports whether a standby needs another Follow call. It does if its connection
+// name must change, or if quorum mode or a shorter SuspectAfter was configured after it connected.
 func followsOtherwise(o *Observation, up Upstream) bool {
 	return o.Qualified != up.Qualified || (up.Patience != 0 && receiverTimeoutTooLong(o, up.Patience))
 }
 
-// receiverTimeoutTooLong reports whether a standby tolerates a longer silence than it should.
+// receiverTimeoutTooLong reports whether a standby's WAL receiver timeout is too long.
 func receiverTimeoutTooLong(o *Observation, want time.Duration) bool {
 	const shortest = 100 * time.Millisecond // the shortest timeout that engines set
 	return o.Patience > max(want, shortest)
@@ -63,7 +63,7 @@ func (d *decider) bypassed() bool {
 
 // recordUnconfirmed stores an asynchronous rule (K is 0) in addition to the rule for the active set,
 // and drops older rules as dropRules does. The asynchronous rule goes first, because a restart in
-// place uses the last one.
+// place uses the last rule in the list.
 func (d grantArbiter) recordUnconfirmed() {
 	o, alone := &d.in.View.Obs, SyncRule{Primary: d.in.Self.Name}
 	want := []SyncRule{alone, ruleOf(d.in.Self.Name, o.Sync)}

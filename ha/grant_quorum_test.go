@@ -74,7 +74,7 @@ func inQuorum(r *rand.Rand, in *ha.Input) {
 	}
 }
 
-// electing biases an input towards an election against a holder.
+// electing biases an input towards an election that takes place while the grant is still held.
 func electing(r *rand.Rand, in *ha.Input) {
 	some := func(n int) bool { return r.IntN(n) == 0 }
 	c, m, o := in.View.Cluster, &in.Machine, &in.View.Obs

@@ -9,8 +9,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// The synchronous set of a primary and its recorded rules. A set is always recorded before it takes
-// effect (Q7). quorum.go chooses the set.
+// This file manages a primary's synchronous set and the rules that record the set in the store. A
+// set is always recorded before it takes effect (Q7). quorum.go chooses the set.
 
 // syncActive returns a set that may be in effect now: the latest one recorded for this primary.
 func (d grantArbiter) syncActive() SyncSet {
@@ -23,8 +23,8 @@ func (d grantArbiter) syncActive() SyncSet {
 }
 
 // keepSync changes the synchronous set in two phases. A set is recorded before it takes effect, and
-// the old one stays recorded until enough members of the new set have all writes that were
-// acknowledged under it.
+// the old set stays recorded until enough members of the new set have all writes that were
+// acknowledged under the old set.
 func (d grantArbiter) keepSync() {
 	m, o, k := &d.m, &d.in.View.Obs, d.copies()
 	if !d.in.Self.CanSetSync || (k == 0 && d.c.Reign.Quorum) {
@@ -57,8 +57,9 @@ func (d grantArbiter) keepSync() {
 }
 
 // dropRules removes recorded rules that the active set has superseded. A rule for asynchronous
-// replication stays until a set covers the whole WAL. If replication is asynchronous only because
-// standbys are missing, their earlier rules stay too, because that guarantee was never given up.
+// replication stays until a synchronous set covers the whole WAL. If replication is asynchronous
+// only because standbys are missing, their earlier rules stay too, because synchronous replication
+// was never deliberately turned off.
 func (d grantArbiter) dropRules() {
 	o := &d.in.View.Obs
 	if o.Sync.K == 0 {
@@ -105,10 +106,10 @@ func (d grantArbiter) endRules() {
 	d.commitRules([]SyncRule{lone})
 }
 
-// rulesServeBetter reports whether the rules should be kept instead of being reduced to a position.
-// While no standby has reached that position, it would exclude a standby that the rules allow to be
-// elected. The rules are not kept for this reason while a member's reinit is waiting for their
-// removal.
+// rulesServeBetter reports whether the rules should be kept instead of being replaced by a minimum
+// WAL position. Until a standby has reached that position, the replacement would exclude standbys
+// that the current rules allow to be elected. The result is false while a member's reinit is
+// waiting for the rules to be removed.
 func (d grantArbiter) rulesServeBetter() bool {
 	o, others := &d.in.View.Obs, false
 	for i := range d.c.Members {
@@ -128,8 +129,8 @@ func (d grantArbiter) rulesServeBetter() bool {
 }
 
 // commitRules stores synchronous rules, on condition that the grant is still held and no newly
-// included member has changed its status. So a member that has withdrawn for a reinit, and then
-// sees no rule that includes it, cannot be included by a later one. No data is discarded before the
+// included member has changed its status. This protects a member that has withdrawn for a reinit:
+// once it sees that no rule includes it, no later rule can add it. No data is discarded before the
 // promotion is recorded, so the condition is not needed until then.
 func (d grantArbiter) commitRules(rules []SyncRule) {
 	if !d.storeReady() || !d.holding() || d.lapsed() {
@@ -150,16 +151,16 @@ func (d grantArbiter) commitRules(rules []SyncRule) {
 }
 
 // rulesSure reports whether the stored rules match this node's view and will stay that way. A
-// change that is in progress, or unanswered, could remove a rule after a set was activated on the
-// strength of it.
+// change that is in progress, or unanswered, could remove a rule that a newly activated synchronous
+// set depends on.
 func (d grantArbiter) rulesSure() bool { return !d.rulesChanging() && !d.m.RulesDoubt }
 
 func (d grantArbiter) rulesChanging() bool {
 	return d.inProgress(ActSyncRules) || d.m.Wrote != 0 || d.m.NeedLoad
 }
 
-// settleRules rewrites the rules if an unanswered change may still arrive, which makes that change
-// fail.
+// settleRules rewrites the rules if an earlier, unanswered update may still reach the store. After
+// the rewrite, the store rejects that delayed update.
 func (d grantArbiter) settleRules() {
 	switch {
 	case d.rulesChanging():

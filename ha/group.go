@@ -15,8 +15,9 @@ const (
 	ArbitrationGrant Arbitration = iota
 	// ArbitrationDCF means that the servers form a group that elects its own leader by majority vote,
 	// as openGauss does with DCF. Managers start servers, publish the result of elections, and
-	// execute requests. Tags, probes and downtimes affect only requests. If no member has data, one
-	// creates the database and leads alone until a majority has a copy.
+	// execute requests. Tags, probes and downtimes affect only those requests, not the group's own
+	// elections. If no member has data, one creates the database and leads alone until a majority
+	// has a copy.
 	ArbitrationDCF
 	// ArbitrationStorage means that all members share one database on shared storage, as openGauss
 	// does with DSS and DMS. The database makes the owner of its lock ([LockReformer]) the primary,
@@ -27,7 +28,7 @@ const (
 
 var arbitrationNames = [...]string{"grant", "dcf", "shared storage"} // read-only
 
-// String returns the arbitration in lower case.
+// String returns the name of the arbitration mode in lower case.
 func (a Arbitration) String() string { return nameOf(a, arbitrationNames[:]) }
 
 // MarshalText returns the same text as String.
@@ -38,8 +39,8 @@ func (a *Arbitration) UnmarshalText(text []byte) error {
 	return unmarshalName(a, arbitrationNames[:], text)
 }
 
-// RunMode selects whether a DCF group runs on its majority or, on an operator's request, on a
-// single survivor of a lost majority.
+// RunMode selects whether a DCF group needs a majority or runs on a single surviving member. An
+// operator requests the second mode after the majority is lost.
 type RunMode uint8
 
 // The run modes.
@@ -92,30 +93,31 @@ func (r *GroupRole) UnmarshalText(text []byte) error {
 //     entry has been committed, so a Writable server can commit.
 //   - While there is no data, Observation.Group holds the member's configuration: its
 //     Node, Role and Nodes, from which Alone is derived.
-//   - Start starts the server as its node of the group, regardless of StartSpec.Mode.
+//   - Start starts the server as this member's node in the group, regardless of StartSpec.Mode.
 //   - Promote asks the group to elect this member, and returns when it is the leader.
 //   - Rejoin with Copy copies the data of the upstream, which is the leader.
 //
 // Follow, Detach and SetSync are not called.
 type GroupMember interface {
-	// SetRunMode lets this member's node be elected, and commit, with the given number of votes
-	// (minority mode) or with a majority again (normal mode, votes 0). It returns when the group
-	// has accepted the change. The database has no safeguard: two nodes in minority mode are two
-	// leaders. Restarting the server ends minority mode.
+	// SetRunMode sets how many votes this member's node needs to be elected and to commit. In
+	// minority mode, the given number of votes is enough. In normal mode, a majority is required
+	// and votes is 0. It returns when the group has accepted the change. The database has no
+	// safeguard: two nodes in minority mode both become leaders. Restarting the server ends minority
+	// mode.
 	SetRunMode(ctx context.Context, mode RunMode, votes int) error
 }
 
 // Group is a DCF group as the server of one member sees it.
 type Group struct {
 	Node     int       `json:"node"`             // this member's number in the group
-	Role     GroupRole `json:"role"`             // its current role
-	Term     Term      `json:"term"`             // latest election term that it knows; not the term of [Reign]
-	Leader   int       `json:"leader,omitempty"` // number of the leader; 0 when it knows none
+	Role     GroupRole `json:"role"`             // this member's current role
+	Term     Term      `json:"term"`             // latest election term known to this member; not the term of [Reign]
+	Leader   int       `json:"leader,omitempty"` // the leader's node number; 0 if no leader is known
 	Majority bool      `json:"majority"`         // this node knows of a leader that has enough votes
 	Mode     RunMode   `json:"mode"`             // run mode of this node only
-	Index    uint64    `json:"index"`            // number of the last entry of its WAL
-	// Alone is the number of votes with which this node can run alone in minority mode. It is 0 if
-	// the node has no vote, cannot be elected, or already holds a majority of the votes.
+	Index    uint64    `json:"index"`            // index of the last entry in this member's WAL
+	// Alone is the number of votes to set for minority mode so that this node can run alone. It is
+	// 0 if the node has no vote, cannot be elected, or already holds a majority of the votes.
 	Alone int         `json:"alone,omitempty"`
 	Nodes []GroupNode `json:"nodes,omitempty"` // all nodes, including this one, sorted by number
 }
@@ -147,8 +149,9 @@ func (g *Group) weight(node int) int {
 	return 0
 }
 
-// GroupStatus is a member's status in its DCF group, in a [MemberStatus]; see [Group]. While the
-// server is stopped, it keeps the fields that cannot change meanwhile.
+// GroupStatus is the part of a [MemberStatus] that describes the member in its DCF group; see
+// [Group]. Fields that cannot change while the server is stopped keep their last values during that
+// time.
 type GroupStatus struct {
 	Node     int       `json:"node,omitempty"`
 	Role     GroupRole `json:"role,omitempty"`
@@ -158,13 +161,13 @@ type GroupStatus struct {
 	Mode     RunMode   `json:"mode,omitempty"`
 	Index    uint64    `json:"index,omitempty"`
 	Weight   int       `json:"weight,omitempty"` // weight of the node's vote
-	Voters   int       `json:"voters,omitempty"` // the voting nodes that this server knows of
+	Voters   int       `json:"voters,omitempty"` // number of voting nodes that this server knows of
 	Total    int       `json:"total,omitempty"`  // sum of all votes
 	Alone    int       `json:"alone,omitempty"`
 	// Held is the ID of the [Minority] or [Regroup] record that keeps the member's server stopped.
-	// It can also hold a poll, with which the member asks the others whether its data may be
-	// replaced by a copy. Exact is true if LSN is the end of the member's log. Saw is the latest
-	// poll that the member had seen before the observation in this status.
+	// It can also hold a poll: a request to the other members to confirm that this member's data
+	// may be replaced by a copy. Exact is true if LSN is the end of the member's log. Saw is the
+	// latest poll that the member had seen before the observation in this status.
 	Held  string `json:"held,omitempty"`
 	Saw   string `json:"saw,omitempty"`
 	Exact bool   `json:"exact,omitempty"`
@@ -181,21 +184,21 @@ func (s *GroupStatus) quorum() int { return s.Total/2 + 1 }
 // MinorityStep is a step in the recovery from a lost majority.
 type MinorityStep uint8
 
-// The steps.
+// The steps of a recovery in minority mode.
 const (
-	// MinorityHold means that all other members stop their servers and confirm it. The survivor's
-	// server has not been reconfigured yet.
+	// MinorityHold means that all other members stop their servers and report that they have done
+	// so. The survivor's server has not been reconfigured yet.
 	MinorityHold MinorityStep = iota + 1
-	// MinorityAlone means that all others are known to be stopped; the survivor is, or is being, set
-	// to minority mode.
+	// MinorityAlone means that all other servers are known to be stopped. The survivor is switching
+	// to minority mode or is already in it.
 	MinorityAlone
-	// MinorityRebuild means that the survivor accepts writes. Other members are copied from it, one
-	// at a time, until they form a majority with it.
+	// MinorityRebuild means that the survivor accepts writes. Other members copy its data, one at a
+	// time, until they and the survivor form a majority.
 	MinorityRebuild
 	// MinorityReturn means that a majority has all WAL and the survivor is being set to normal mode.
 	MinorityReturn
-	// MinorityDone means that the group is in normal mode again. Members that were not rebuilt are
-	// kept stopped until they are, one at a time. The record is then deleted.
+	// MinorityDone means that the group is in normal mode again. The remaining members are rebuilt
+	// one at a time, and each stays stopped until it has been rebuilt. The record is then deleted.
 	MinorityDone
 )
 
@@ -212,16 +215,17 @@ func (s *MinorityStep) UnmarshalText(text []byte) error {
 	return unmarshalName(s, minorityStepNames[:], text)
 }
 
-// Minority records the survivor that runs alone, and the progress of the return to normal mode. A
-// cluster has at most one such record, so only one survivor can be in minority mode. Each step is
-// saved only if the record is unchanged, and restarted managers resume from the saved step.
+// Minority records which member of a DCF group (the survivor) runs without a majority, and the
+// progress of the return to normal mode. A cluster has at most one such record, so only one
+// survivor can be in minority mode. Each step is saved only if the record is unchanged, and
+// restarted managers resume from the saved step.
 type Minority struct {
 	ID       string       `json:"id"`
 	Survivor MemberID     `json:"survivor"`
 	Votes    int          `json:"votes"` // number of votes that the survivor needs in minority mode
 	Step     MinorityStep `json:"step"`
-	// Stopped lists members whose servers the operator has declared stopped, until their managers
-	// start them.
+	// Stopped lists members whose servers the operator has declared stopped. The declaration holds
+	// until the member's manager starts the server.
 	Stopped []MemberID `json:"stopped,omitempty"`
 	// Fenced lists members that a [Fencer] has fenced.
 	Fenced []MemberID `json:"fenced,omitempty"`
@@ -229,17 +233,17 @@ type Minority struct {
 	// is being copied.
 	Rebuilt []MemberID `json:"rebuilt,omitempty"`
 	Turn    MemberID   `json:"turn,omitempty"`
-	// Mark is the end of the survivor's WAL after it was seen in normal mode again. A majority must
-	// reach it before the step becomes MinorityDone.
+	// Mark is the end of the survivor's WAL once the survivor is seen to be back in normal mode. A
+	// majority must reach this position before the step becomes MinorityDone.
 	Mark LSN `json:"mark,omitempty"`
-	// Founding is true if the survivor created the cluster's first database. No other member can
-	// then run on that database, except the members listed in Had, which have had their turn to be
-	// copied.
+	// Founding is true if the survivor created the cluster's first database. In that case, the only
+	// other members that can have this database are those in the Had field, which lists the members
+	// that have had their turn to copy it.
 	Founding bool       `json:"founding,omitempty"`
 	Had      []MemberID `json:"had,omitempty"`
 	// Before is the record that this one replaced. Either the earlier record was replaced by force
-	// while its survivor ran alone, or it still had members waiting to be copied. It is restored if
-	// this record is cancelled.
+	// while its survivor ran alone, or it still had members waiting to be copied. The earlier
+	// record is restored if this record is cancelled.
 	Before *Minority `json:"before,omitempty"`
 	// Force allows the survivor to have less WAL than another member.
 	Force bool   `json:"force,omitempty"`
@@ -249,18 +253,19 @@ type Minority struct {
 	Wall  int64  `json:"wall"` // Unix nanoseconds by the requester's clock
 }
 
-// alone reports whether the survivor runs alone, or may already do so.
+// alone reports whether the survivor is, or may already be, in minority mode.
 func (r *Minority) alone() bool { return r.Step >= MinorityAlone && r.Step < MinorityDone }
 
-// GroupMemory is the part of a [Machine] for [ArbitrationDCF].
+// GroupMemory is the state that a [Machine] keeps when the cluster uses [ArbitrationDCF].
 type GroupMemory struct {
-	Rebuilt string  `json:"rebuilt,omitempty"` // record under which this member's data was copied
-	Copying string  `json:"copying,omitempty"` // record under which the current copy is being made
+	Rebuilt string  `json:"rebuilt,omitempty"` // ID of the record that required this member's completed rebuild
+	Copying string  `json:"copying,omitempty"` // ID of the record that requires the rebuild in progress
 	StartAt Instant `json:"startAt,omitempty"` // earliest time to start the server
-	Starts  int     `json:"starts,omitempty"`  // starts that were soon followed by an exit
+	Starts  int     `json:"starts,omitempty"`  // number of times that the server exited soon after starting
 	ModeAt  Instant `json:"modeAt,omitempty"`  // earliest time to set the run mode
-	// Normal identifies the record under which this run successfully switched to normal mode, with
-	// no later switch to minority mode. ToNormal is the record of such a switch in progress.
+	// Normal identifies the Minority record for which this manager process switched the server to
+	// normal mode. A later switch to minority mode clears it. ToNormal identifies the record while
+	// the switch to normal mode is in progress.
 	Normal   string `json:"normal,omitempty"`
 	ToNormal string `json:"toNormal,omitempty"`
 
@@ -268,14 +273,16 @@ type GroupMemory struct {
 	Seen    string   `json:"seen,omitempty"`    // ID of the current record
 	AskedID string   `json:"askedId,omitempty"` // ID of the switchover that was first seen at AskedAt
 	AskedAt Instant  `json:"askedAt,omitempty"`
-	Asked   bool     `json:"asked,omitempty"`  // the group was asked to elect this member for that switchover
+	Asked   bool     `json:"asked,omitempty"`  // the group was asked to elect this member as the switchover target
 	NoWhy   string   `json:"noWhy,omitempty"`  // why this member was not elected
 	Fence   MemberID `json:"fence,omitempty"`  // member that the Fencer was asked to fence
-	Fenced  MemberID `json:"fenced,omitempty"` // member that was fenced but is not recorded yet
+	Fenced  MemberID `json:"fenced,omitempty"` // member whose fencing is done but not yet saved in the store
 
-	// These fields track a copy that replaces a complete database. They record whether the server
-	// receives no WAL, the polls before and after the server is stopped, when the second poll began,
-	// and when to retry. They also hold the current poll of any member, and when it was seen.
+	// These fields track the rebuild of a member that already has a complete database. Starved is
+	// true if the server receives no WAL. Ask and Mark identify the polls of the other members
+	// before and after the server is stopped. MarkAt is when the second poll began, and CopyAt is
+	// when to retry. Saw identifies the current poll, whichever member started it, and SawAt is
+	// when that poll was seen.
 	Starved bool    `json:"starved,omitempty"`
 	Ask     string  `json:"ask,omitempty"`
 	Mark    string  `json:"mark,omitempty"`
@@ -285,21 +292,21 @@ type GroupMemory struct {
 	SawAt   Instant `json:"sawAt,omitempty"`
 
 	// These fields track a membership change: its ID, when it was first seen, the time of the next
-	// attempt, and the log entry that a majority must have. They also show whether this run has
-	// recorded that the group is being asked, whether the change may have happened, and why it
-	// failed.
+	// attempt, and the log entry that a majority must have. They also show whether this manager
+	// process has recorded that it is sending the request to the group, whether the change may have
+	// taken effect, and why the change failed.
 	ChangeID        string  `json:"changeId,omitempty"`
 	ChangeSince     Instant `json:"changeSince,omitempty"`
 	ChangeAsked     Instant `json:"changeAsked,omitempty"` // when the poll of the members began
 	ChangeAt        Instant `json:"changeAt,omitempty"`
-	ChangeFrom      uint64  `json:"changeFrom,omitempty"`      // end of the WAL when the request was seen, and again at ChangeReady
+	ChangeFrom      uint64  `json:"changeFrom,omitempty"`      // end of the WAL when the request was seen; read again after ChangeReady
 	ChangeReady     Instant `json:"changeReady,omitempty"`     // when the leaving member was first seen stopped
-	ChangeIdle      uint64  `json:"changeIdle,omitempty"`      // end of the WAL at that time
+	ChangeIdle      uint64  `json:"changeIdle,omitempty"`      // end of the WAL when ChangeReady was set
 	ChangeWrote     bool    `json:"changeWrote,omitempty"`     // the WAL did not advance, so a checkpoint was requested
-	ChangeUnwritten string  `json:"changeUnwritten,omitempty"` // why that checkpoint failed
+	ChangeUnwritten string  `json:"changeUnwritten,omitempty"` // why the requested checkpoint failed
 	ChangeIndex     uint64  `json:"changeIndex,omitempty"`
 	ChangeMine      bool    `json:"changeMine,omitempty"`
-	ChangeSure      bool    `json:"changeSure,omitempty"` // since its last attempt, this run has confirmed that a majority remains
+	ChangeSure      bool    `json:"changeSure,omitempty"` // this manager has verified since its last attempt that a majority remains
 	ChangeDoubt     bool    `json:"changeDoubt,omitempty"`
 	ChangeNo        string  `json:"changeNo,omitempty"`
 	StayAt          Instant `json:"stayAt,omitempty"` // when a member that was about to leave may run again
@@ -308,10 +315,10 @@ type GroupMemory struct {
 // ChangeKind is the kind of a [GroupChange].
 type ChangeKind uint8
 
-// The kinds.
+// The kinds of group change.
 const (
 	NodeJoins  ChangeKind = iota + 1 // the node is added to the group, as passive or as a logger
-	NodeLeaves                       // it is removed from the group
+	NodeLeaves                       // the node is removed from the group
 	NodeRole                         // a follower becomes passive, or a passive node becomes a follower
 )
 
@@ -332,8 +339,8 @@ func (k *ChangeKind) UnmarshalText(text []byte) error {
 type GroupChange struct {
 	Kind   ChangeKind `json:"kind"`
 	Member MemberID   `json:"member,omitempty"` // the node's member; may be empty if it has none
-	// Node is the node's number in the group, 1 to 255. With 0, the number that Member reports is
-	// used. A joining node that has not reported yet needs an explicit number.
+	// Node is the node's number in the group, 1 to 255. If Node is 0, the number reported by the
+	// member is used. A joining node that has not reported yet needs an explicit number.
 	Node int `json:"node,omitempty"`
 	// Address is the IP address and port at which the node's server listens for the group. It
 	// applies only to NodeJoins.
@@ -350,8 +357,8 @@ func (g GroupChange) Order(reason string) Order {
 
 // GroupChanger is an engine that can change its group's membership. [OrderGroup] requires it.
 // Adding or removing a node is done on the leader, and a role change on the member itself.
-// ChangeGroup returns once the group has been asked; the result appears in Observation.Group. An
-// error that is not [Uncertain] means that the change will not happen.
+// ChangeGroup returns once it has sent the request to the group; the result appears in
+// Observation.Group. An error that is not [Uncertain] means that the change will not happen.
 type GroupChanger interface {
 	ChangeGroup(ctx context.Context, change GroupChange) error
 }
@@ -361,9 +368,9 @@ type GroupChanger interface {
 type Regroup struct {
 	ID     string      `json:"id,omitempty"` // ID of the request in progress, if any
 	Change GroupChange `json:"change,omitzero"`
-	// Agreed is true once a majority that remains after the change has answered the poll; a leaving
-	// member then stops its server. Asked is true once the group has been, or is about to be, asked
-	// for the change, so it may have happened.
+	// Agreed is true once the poll has been answered by enough members to form a majority after the
+	// change. A leaving member then stops its server. Asked is set just before the request is sent
+	// to the group. From then on, the change may have taken effect.
 	Agreed bool `json:"agreed,omitempty"`
 	Asked  bool `json:"asked,omitempty"`
 	// Again is true if the last poll is too old, so all members are polled again before the next
@@ -381,8 +388,8 @@ type Regroup struct {
 // changed.
 func (c *Cluster) alone() bool { return c.MinorityRev != 0 && c.Minority.Step != MinorityDone }
 
-// question returns the poll that all managers answer in their status before the group is asked for
-// the change, or "" if there is none.
+// question returns the current poll, or "" if there is none. All managers answer the poll in their
+// status before the change request is sent to the group.
 func (r *Regroup) question() string {
 	switch {
 	case r.ID != "" && r.Again:
@@ -402,8 +409,8 @@ func (r *Regroup) question() string {
 // the database does not support: a follower can become a logger only by leaving and joining again.
 //
 // A rejection is a [*RefusedError] that lists all Obstacles. An error for which [Uncertain] is true
-// means that the group was asked and the result is unknown; the status shows the change if it
-// happens.
+// means that the request was sent to the group and the result is unknown; the status shows the
+// change if it happens.
 func (a *Admin) ChangeGroup(ctx context.Context, change GroupChange, reason string) (Answer, error) {
 	return a.do(ctx, change.Order(reason))
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// inGroup turns an input into one of a DCF cluster, at any step of the recovery from a lost
+// inGroup changes an input so that it describes a DCF cluster at any step of the recovery from a lost
 // majority.
 func inGroup(r *rand.Rand, in *ha.Input) {
 	c := in.View.Cluster
@@ -20,14 +20,14 @@ func inGroup(r *rand.Rand, in *ha.Input) {
 	}
 	some := func(n int) bool { return r.IntN(n) == 0 }
 	c.Settings, c.SettingsRev, c.Rules = ha.Settings{Arbitration: ha.ArbitrationDCF}, 1, nil
-	c.TakeOverRev, c.TakeOver = 0, ha.TakeOver{} // a cluster that elects is not taken over
+	c.TakeOverRev, c.TakeOver = 0, ha.TakeOver{} // take-over does not apply if the database elects its own leader
 	c.Reign.Quorum, c.Reign.Elected = false, ha.Term(5+r.IntN(3))
 	in.Self.CanElect, in.Self.HasWatchdog, in.Self.NeedsWatchdog = true, false, false // Config.Validate rejects a watchdog with DCF
 	states := []ha.State{ha.StateStarting, ha.StateStandby, ha.StateStandby, ha.StateRebuilding, ha.StateFenced, ha.StateStopping,
 		ha.StateLeading, ha.StateLeading, ha.StateMinority, ha.StateMinority, ha.StateHeld, ha.StateHeld}
 	m := &in.Machine
 	m.State = states[r.IntN(len(states))]
-	m.Quorum = false // only terms of another arbitration set it, and the arbitration never changes
+	m.Quorum = false // only other arbitration modes set Quorum, and the mode never changes
 	if !some(4) {
 		m.Lease, m.LeaseSent, m.SessionRev, m.Loaded = 7, in.Now, 20, true
 	}

@@ -11,12 +11,13 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Locking out a fixed half. Outside its two-site modes, openGauss's cluster manager (CM) tells the
-// standbys to reject the old primary (disable_conn('prohibit_connection')). It promotes the most
-// advanced of them as soon as HALF_COUNT(vaildCount + 1) have done so
-// (cm_server/cms_arbitrate_datanode_pms.cpp, SendFailoverInQuarm). vaildCount counts all members in
-// its sync list that are not cascade standbys, including the old primary, whether they report or
-// not (InstanceIsCandicate, GetCandiCondInfo). No condition uses K.
+// These tests examine elections that lock out a fixed half of the members. Outside its two-site
+// modes, openGauss's cluster manager (CM) tells the standbys to reject the old primary
+// (disable_conn('prohibit_connection')). It promotes the most advanced of them as soon as
+// HALF_COUNT(vaildCount + 1) have done so (cm_server/cms_arbitrate_datanode_pms.cpp,
+// SendFailoverInQuarm). vaildCount counts all members in its sync list that are not cascade
+// standbys, including the old primary, whether they report or not (InstanceIsCandicate,
+// GetCandiCondInfo). No condition uses K.
 
 // lockedHalf is how many standbys are locked out in a group of n members when
 // one of them is promoted.
@@ -24,10 +25,10 @@ func lockedHalf(n int) int { return (n + 1) / 2 }
 
 // leastSafeK finds, by enumeration, the smallest K for which the most advanced locked-out standby
 // has every acknowledged write. This must hold for every set of standbys that lockOut accepts. The
-// set is all standbys, and the old primary does not report.
+// synchronous set contains all standbys, and the old primary does not report.
 func leastSafeK(t *testing.T, n, lockOut int) int {
 	var in ha.LossInput
-	least := n // no K
+	least := n // n means that no value of K is safe
 	for k := n - 1; k >= 1; k-- {
 		rule := modelRule{0, k, set(1<<n - 2)}
 		loses := false
@@ -55,9 +56,10 @@ func leastSafeK(t *testing.T, n, lockOut int) int {
 	return least
 }
 
-// TestHalfLockOut determines the K for which a fixed half is enough: at least half of the members,
-// rounded down. With ANY 1 it is enough for two and three members, and loses writes with four or
-// more. Locking out as many as K requires is enough for every K.
+// TestHalfLockOut determines when it is safe to lock out a fixed half of the members. K must be at
+// least half of the members, rounded down. ANY 1 is therefore safe with two or three members, but
+// loses writes with four or more. If the number of locked-out standbys is derived from K, every K
+// is safe.
 func TestHalfLockOut(t *testing.T) {
 	for n := 2; n <= 9; n++ {
 		least := leastSafeK(t, n, lockedHalf(n))
@@ -77,7 +79,7 @@ func TestHalfLockOut(t *testing.T) {
 type streamed struct {
 	k      int
 	logs   [][]string
-	locked set // refuse the first primary
+	locked set // the standbys that reject the first primary
 }
 
 func newStreamed(n, k int) *streamed { return &streamed{k: k, logs: make([][]string, n)} }
@@ -96,8 +98,7 @@ func (s *streamed) write(primary int, value string, reached set) bool {
 	return acks >= s.k
 }
 
-// lockOut locks out the standbys and returns the furthest of them if they are
-// enough.
+// lockOut locks out the standbys and, if there are enough of them, returns the one with the most WAL.
 func (s *streamed) lockOut(standbys set) (int, error) {
 	s.locked |= standbys
 	if n := s.locked.size(); n < lockedHalf(len(s.logs)) {
@@ -112,7 +113,7 @@ func (s *streamed) lockOut(standbys set) (int, error) {
 	return best, nil
 }
 
-// judge is the verdict on promoting a member after the lock-out.
+// judge returns the possible data loss from promoting a member after the lock-out.
 func (s *streamed) judge(chosen int) ha.Loss {
 	n := len(s.logs)
 	m := &lossModel{rules: []modelRule{{0, s.k, set(1<<n - 2)}}, seen: s.locked}
@@ -124,12 +125,12 @@ func (s *streamed) judge(chosen int) ha.Loss {
 	return ha.JudgeLoss(in)
 }
 
-// TestHalfLockOutLosesWrites has the two counterexamples, with four and five members and ANY 1. The
-// last standby is on the old primary's side.
+// TestHalfLockOutLosesWrites shows two ways in which locking out half of the members loses writes.
+// It uses ANY 1, with four and with five members. The last standby is on the old primary's side.
 func TestHalfLockOutLosesWrites(t *testing.T) {
 	for n := 4; n <= 5; n++ {
 		last := n - 1
-		others := set(1<<last - 2) // all standbys except the last, which CM counts as half
+		others := set(1<<last - 2) // all standbys except the last; CM counts this set as half
 		all := others | 1<<last
 
 		t.Run(fmt.Sprintf("%d members, primary and a standby crash", n), func(t *testing.T) {
@@ -174,9 +175,10 @@ func TestHalfLockOutLosesWrites(t *testing.T) {
 	}
 }
 
-// TestHalfLockOutSuffices repeats the scenarios of TestHalfLockOutLosesWrites with three members,
-// where a half is all standbys, and with four and five members and ANY 2. The old primary
-// acknowledges nothing after the lock-out, and the new one has all earlier writes.
+// TestHalfLockOutSuffices repeats the scenarios of TestHalfLockOutLosesWrites in safe
+// configurations. With three members, the lock-out covers all standbys. With four or five members,
+// the test uses ANY 2. The old primary acknowledges nothing after the lock-out, and the new one has
+// all earlier writes.
 func TestHalfLockOutSuffices(t *testing.T) {
 	for _, c := range []struct{ n, k int }{{2, 1}, {3, 1}, {4, 2}, {5, 2}} {
 		standbys := set(1<<c.n - 2)

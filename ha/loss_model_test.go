@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// A model of acknowledged writes that uses no bounds or counts, but enumerates everything that may
-// have happened. Members are bits, and 0 is the last primary.
+// This file models acknowledged writes. The model uses no bounds or counts, but enumerates
+// everything that may have happened. Each member is a bit in a set, and bit 0 is the last primary.
 
 // set is a set of members.
 type set uint16
@@ -20,7 +20,7 @@ func (s set) has(m int) bool { return s&(1<<m) != 0 }
 
 func (s set) size() int { return bits.OnesCount16(uint16(s)) }
 
-// modelRule is a rule of the model.
+// modelRule is a synchronous replication rule in the model.
 type modelRule struct {
 	primary int
 	k       int
@@ -50,8 +50,8 @@ func (r modelRule) copies(yield func(set) bool) bool {
 	}
 }
 
-// canBeOutOfSight reports whether an acknowledged write may be missing on all members that
-// reported. If not, the most advanced of them has every write.
+// canBeOutOfSight reports whether an acknowledged write may be missing on every member that
+// reported its position. If not, the reporting member with the most WAL has every write.
 func (m *lossModel) canBeOutOfSight() bool {
 	for _, r := range m.rules {
 		if r.copies(func(c set) bool { return c&m.seen == 0 }) {
@@ -62,8 +62,8 @@ func (m *lossModel) canBeOutOfSight() bool {
 }
 
 // furthestAck returns the highest position, up to limit, of a write that may have been
-// acknowledged, or 0 for none. A member that reported has a write exactly if its end is not before
-// it.
+// acknowledged, or 0 for none. A member that reported has a write if and only if its WAL ends at or
+// after that write.
 func (m *lossModel) furthestAck(limit int) int {
 	for at := limit; at > 0; at-- {
 		var has set
@@ -116,7 +116,7 @@ func (m *lossModel) input(in *ha.LossInput, chosen int) {
 	in.Chosen, in.Old.Member = modelNames[chosen], modelNames[0]
 }
 
-// furthest returns a member with the highest end among those that reported.
+// furthest returns a member with the most WAL among the members that reported a position.
 func (m *lossModel) furthest() int {
 	best := -1
 	for i := range m.ends {

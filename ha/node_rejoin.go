@@ -146,7 +146,8 @@ func (k Keys) withSavedWAL(ctx context.Context, store dcs.Store, terms []TermEnt
 	return terms, nil
 }
 
-// holdText returns the text of a refusal without what the engine has added to it.
+// holdText returns the text of a refusal without the context that the engine added when it wrapped
+// the error.
 func holdText(err error) string {
 	if hold := (*holdError)(nil); errors.As(err, &hold) {
 		return hold.Error()

@@ -82,8 +82,8 @@ func TestAlarmsPage(t *testing.T) {
 	}
 }
 
-// alarmTexts returns the fixed parts of the texts without a code of their own: the problems
-// of members, and the alarms of two sites.
+// alarmTexts returns the fixed parts of the messages that have no alarm code of their own. These
+// are members' problems and alarms about a pair of sites.
 func alarmTexts(t *testing.T) []string {
 	t.Helper()
 	paths, err := filepath.Glob("*.go")

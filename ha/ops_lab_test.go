@@ -12,7 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestPauseExpires checks that the nodes end the pause, and that the status shows when.
+// TestPauseExpires checks that the nodes end a pause when it expires, and that the status shows the
+// expiry time.
 func TestPauseExpires(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)
@@ -135,7 +136,8 @@ func TestFailoverBeforeScheduledSwitchover(t *testing.T) {
 	})
 }
 
-// TestDowntime checks that the member is left alone, and is back in service afterwards.
+// TestDowntime checks that a member in downtime is left alone, and that it is back in service
+// afterwards.
 func TestDowntime(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3, func(c *ha.Config) { c.Settings.Durability.K = 1 })
@@ -177,7 +179,7 @@ func TestDowntime(t *testing.T) {
 	})
 }
 
-// TestFlapping checks that automation waits for an operator once the limit is reached, that
+// TestFlapping checks that automation waits for an operator once the failover limit is reached, that
 // requests still work, and that resuming resets the count.
 func TestFlapping(t *testing.T) {
 	inLab(t, func(l *lab) {

@@ -11,9 +11,10 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Partner is the cluster that can replace this writable one, and vice versa. Members query the
-// partner's servers to detect a promotion that happened without them. A standby cluster's partner is
-// its source. When the standby cluster is promoted, the source is recorded as its partner.
+// Partner is the cluster that can take over from this writable cluster. The relationship is mutual.
+// Members query the partner's servers to detect whether the partner was promoted without their
+// knowledge. A standby cluster's partner is its source. When the standby cluster is promoted, the
+// source is recorded as its partner.
 type Partner struct {
 	Source
 	By   string `json:"by,omitempty"`
@@ -24,11 +25,11 @@ type Partner struct {
 // PartnerReport describes the recorded partner, in a [ClusterStatus].
 type PartnerReport struct {
 	Partner
-	// Status is the primary's last observation of the partner. Writable is true if one of its
-	// servers accepts writes, and Address identifies that server.
+	// Status is the primary's last observation of the partner. Writable is true if one of the
+	// partner's servers accepts writes, and Address identifies that server.
 	Status SourceStatus `json:"status,omitzero"`
-	// Newer is true if that server was promoted to replace this cluster. The primary here then
-	// stops, unless the cluster is paused.
+	// Newer is true if the reported server was promoted to replace this cluster. This cluster's
+	// primary then stops, unless the cluster is paused.
 	Newer bool `json:"newer,omitempty"`
 }
 
@@ -45,8 +46,8 @@ func partnerReport(c *Cluster) *PartnerReport {
 }
 
 // ownTimelines returns the highest timeline that a member of this cluster may have created, or may
-// be about to create. A server on a later one was promoted as part of another cluster, which skips
-// timelines; see clusterGap.
+// be about to create. A server on a later timeline was promoted as part of another cluster, which
+// skips timelines; see clusterGap.
 func (c *Cluster) ownTimelines() uint32 {
 	return max(c.Identity.Timeline+uint32(c.Reign.Term), c.Reign.Timeline) + 1
 }
@@ -64,9 +65,9 @@ func (s PartnerSpec) Order() Order {
 }
 
 // SetPartner records which cluster follows this one, or that none does. With a recorded partner,
-// the primary stops when it sees that the partner was promoted to replace it, and no other member
-// becomes primary; see [Following]. [ClusterStatus].Partner shows the record. A switchover between
-// the two clusters keeps it up to date.
+// the primary stops when it sees that the partner was promoted to replace this cluster, and no
+// other member becomes primary; see [Following]. [ClusterStatus].Partner shows the record. A
+// switchover between the two clusters keeps the record up to date.
 func (a *Admin) SetPartner(ctx context.Context, spec PartnerSpec) error {
 	_, err := a.do(ctx, spec.Order())
 	return err

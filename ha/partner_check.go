@@ -5,14 +5,14 @@ package ha
 
 import "github.com/gausskit/gausskit/ha/dcs"
 
-// How a cluster detects and handles the promotion of its partner. No transaction spans the stores
+// This file detects and handles the promotion of a cluster's partner. No transaction spans the stores
 // of two clusters, so each relies on what the other's servers report. If both accept writes, the
 // one on the newer timeline was promoted later, by an operator. It stays primary, and the other is
 // superseded: it becomes a standby cluster without a source, in which no server accepts writes and
 // all data is kept until an operator decides.
 //
-// An unreachable partner changes nothing, because one that is far away or powered off must not stop
-// this cluster.
+// An unreachable partner changes nothing, because a partner that is far away or powered off must
+// not stop this cluster.
 
 // watchesPartner reports whether queries to another cluster go to the partner, and not to a source
 // that this cluster follows or is preparing to follow.
@@ -46,9 +46,9 @@ func (d grantArbiter) yieldsToPartner() bool {
 	return d.rival() && !d.writable() && d.m.State != StatePrimary
 }
 
-// mustQueryPartner reports whether this member must query the partner before it takes the grant. It need
-// not if it heard from the last primary until just now, because that primary was monitoring the
-// partner.
+// mustQueryPartner reports whether this member must query the partner before it takes the grant.
+// The query is unnecessary if the member was in contact with the last primary until just now,
+// because that primary was monitoring the partner.
 func (d grantArbiter) mustQueryPartner() bool {
 	heard := d.m.Sign != 0 && d.m.FreeSince != 0 && d.m.FreeSince.Sub(d.m.Sign) <= 2*d.set.TTL
 	isPrimary := d.writable() || d.m.State == StatePrimary

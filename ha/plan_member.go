@@ -13,15 +13,16 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// MemberOrder is a stored operator request for one member, whose manager executes and answers it.
-// Each member has at most one at a time, in addition to the cluster's single [Request]. A change of
-// primary takes precedence.
+// MemberOrder is a stored operator request for one member. That member's manager executes the
+// request and records the result. Each member has at most one at a time, in addition to the
+// cluster's single [Request]. A change of primary takes precedence.
 type MemberOrder struct {
 	ID       string    `json:"id"`
 	Kind     OrderKind `json:"kind"`     // OrderReinit or OrderRestart
-	Instance string    `json:"instance"` // run of the manager that the request is addressed to
-	// Force lets a reinit proceed even if the member is the last standby whose copy the synchronous
-	// rules rely on. It also lets a restart proceed even if none is pending.
+	Instance string    `json:"instance"` // identifies the manager process that the request is addressed to
+	// Force lets a reinit proceed even if the member is the last standby that holds the data
+	// required by the synchronous replication rules. It also lets a restart proceed even if the
+	// member has no pending restart.
 	Force bool `json:"force,omitempty"`
 	// Primary allows restarting the primary's server in place.
 	Primary bool `json:"primary,omitempty"`
@@ -53,8 +54,9 @@ func (m *Member) given() bool {
 
 // Reinit discards a standby's data, copies it again from the primary, and returns when the standby
 // streams. The member is first removed from the synchronous set, so that other members have all
-// writes that it has confirmed. If too few of them remain, the request is rejected, unless force is
-// true, which accepts the risk of losing the primary before the copy has finished.
+// writes that it has confirmed. If too few synchronous standbys would remain, the request is
+// rejected. Setting force overrides this check and accepts the risk of losing the primary before
+// the copy has finished.
 //
 // Data that does not belong to the cluster is replaced only with force, and is moved aside instead
 // of being deleted (see [DataMover]).
@@ -73,7 +75,7 @@ func (a *Admin) Restart(ctx context.Context, member MemberID, always, primary bo
 }
 
 // spared reports whether the cluster can do without a member's data: enough other standbys confirm
-// writes, or the rules show that others have all confirmed writes.
+// writes, or the rules show that other members have every confirmed write.
 func spared(c *Cluster, name MemberID) bool {
 	switch c.Settings.Arbitration {
 	case ArbitrationDCF:
@@ -96,9 +98,10 @@ func confirmed(c *Cluster, name MemberID) bool {
 	return n >= c.Settings.Durability.K
 }
 
-// vouched reports whether the rules show that other members have all confirmed writes: no rule
-// includes the given member, and all members in the rules still have their data. A member that is
-// being copied has lost its data, and may have been one of the K.
+// vouched reports whether the rules show that other members have every confirmed write. This
+// requires that no rule includes the given member, and that all members in the rules still have their
+// data. A member that is being copied has lost its data, and may have been one of the K standbys
+// that confirmed a write.
 func vouched(c *Cluster, name MemberID) bool {
 	gone := func(m MemberID) bool { return m == name || !c.Member(m).keeps(&c.Reign) }
 	return !slices.ContainsFunc(c.Rules, func(r SyncRule) bool {

@@ -18,7 +18,7 @@ func pending(name ha.MemberID) func(*ha.Cluster) {
 	return of(name, func(s *ha.MemberStatus) { s.PendingRestart = true })
 }
 
-// bidden gives a member a request.
+// bidden returns a function that adds a pending request for a member.
 func bidden(name ha.MemberID, q ha.MemberOrder) func(*ha.Cluster) {
 	return member(name, func(m *ha.Member) {
 		q.ID, q.Instance, q.By = "j1", m.Session.Instance, "ann"
@@ -219,7 +219,7 @@ func TestMemberRequestsStepByStep(t *testing.T) {
 }
 
 // TestReinit runs a whole reinit in both modes: the data is deleted and copied, and no confirmed
-// write depends on it meanwhile.
+// write depends on that member's data in the meantime.
 func TestReinit(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		t.Run(fmt.Sprintf("quorum %v", quorum), func(t *testing.T) {

@@ -22,8 +22,8 @@ func wallOf(t time.Time) int64 {
 // maxAhead is how far in the future an operation may be scheduled.
 const maxAhead = 366 * 24 * time.Hour
 
-// checkFields rejects fields that do not apply to the kind of request, because the caller expects
-// them to have an effect.
+// checkFields rejects fields that do not apply to the kind of request. Ignoring them would mislead
+// a caller that expects them to have an effect.
 func (p *Plan) checkFields() {
 	o, not := &p.Order, ""
 	switch {
@@ -246,9 +246,9 @@ func (p *Plan) downtimeRisk(c *Cluster, m *Member) {
 	}
 }
 
-// planRemove plans the removal of a member. Its status is only informational; the safety of an
-// election comes from the synchronous rules. A rule that names the member stays as strict as
-// before, unless the request is meant to relax it.
+// planRemove plans the removal of a member. The member's status record is only informational; the
+// safety of an election comes from the synchronous rules. A rule that names the member stays as
+// strict as before, unless the request is meant to relax it.
 func (p *Plan) planRemove(c *Cluster) {
 	o := &p.Order
 	m := c.Member(o.Member)

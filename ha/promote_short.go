@@ -9,10 +9,10 @@ import (
 )
 
 // A standby wins an election with the position up to which it has received WAL. If it cannot replay
-// that much, its promotion is short, and must not acknowledge a write or become the reason for a
-// rewind. The member gives up the leader lock and the election is held again. It keeps voting with
-// the position that it had received, because that still bounds what it has confirmed: another member
-// with as much WAL can win at once, but a member with less cannot.
+// that much, its promotion is called short. The server must then not acknowledge a write or cause
+// another member to be rewound. The member gives up the leader lock and the election is held again.
+// The member keeps voting with the position that it had received, because that still bounds what it
+// has confirmed: another member with as much WAL can win at once, but a member with less cannot.
 
 // ErrShortPromotion is returned by a promotion that cannot apply the WAL up to PromoteSpec.LSN. The
 // server has not acknowledged any write, but may have started the new timeline.
@@ -48,9 +48,10 @@ func (r *Reached) stillShort(o *Observation) bool {
 	return o.Timeline <= r.Timeline && o.Applied < r.LSN
 }
 
-// voteAsElected adjusts the status after a short promotion: the member reports the position that it
-// has confirmed, and that it cannot be promoted. With asynchronous replication it has confirmed
-// nothing, so it remains a candidate with the WAL that it really has.
+// voteAsElected adjusts the status after a promotion that could not apply all WAL. The member
+// reports the WAL position that it had confirmed, and marks itself as not promotable. With
+// asynchronous replication it has confirmed nothing, so it remains a candidate with the WAL that it
+// really has.
 func (d *decider) voteAsElected(st *MemberStatus) {
 	r := &d.m.Reached
 	if !r.Elected || !confirming(d.c.Rules) {
@@ -63,8 +64,9 @@ func (d *decider) voteAsElected(st *MemberStatus) {
 	st.Unfit = fmt.Sprintf("its WAL is damaged and cannot be replayed up to %v, which it had received", r.LSN)
 }
 
-// recordShortPromotion corrects the term of a short promotion when it is released: the verdict
-// of its election is void, and so is its timeline if the server has begun it.
+// recordShortPromotion corrects the term's record when the grant is released after a short
+// promotion. The election's verdict no longer applies. If the server has started the new timeline,
+// that timeline is marked as void.
 func (d *decider) recordShortPromotion(r *Reign) {
 	if !d.m.Reached.Elected || r.Promoted {
 		return
@@ -79,7 +81,8 @@ func (d *decider) recordShortPromotion(r *Reign) {
 }
 
 // recordTimelineStart replaces the elected position by the point at which the server has begun the
-// new timeline. The difference is the first part of a record that never arrived completely.
+// new timeline. Any WAL between the two positions is the first part of a record that never arrived
+// completely.
 func (d *decider) recordTimelineStart(r *Reign) {
 	r.Received, r.Void = 0, 0
 	start := d.in.View.Obs.TimelineStart
@@ -87,7 +90,7 @@ func (d *decider) recordTimelineStart(r *Reign) {
 		return
 	}
 	if d.m.Promoted && start < r.Start {
-		r.Received = r.Start // the engine has verified that
+		r.Received = r.Start // the engine has verified this position
 	}
 	r.Start = start
 }

@@ -76,7 +76,7 @@ func TestRulesHold(t *testing.T) {
 	}
 }
 
-// TestEachRuleCounts checks that all of several rules must hold.
+// TestEachRuleCounts checks that when there are several rules, every one must be satisfied.
 func TestEachRuleCounts(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	for range 20_000 {

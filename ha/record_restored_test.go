@@ -9,8 +9,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestSnapshotOfAnEarlierStoreIsRecognized covers a refilled store, which counts revisions from 1
-// again, so that a snapshot from before the refill has higher ones.
+// TestSnapshotOfAnEarlierStoreIsRecognized covers a refilled store. Such a store counts revisions
+// from 1 again, so a snapshot from before the refill has higher revisions.
 func TestSnapshotOfAnEarlierStoreIsRecognized(t *testing.T) {
 	id := ha.Identity{SystemID: "7312"}
 	known := &ha.Cluster{Revision: 40, Identity: id, Reign: ha.Reign{Term: 28}, ReignRev: 12}

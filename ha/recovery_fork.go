@@ -5,8 +5,9 @@ package ha
 
 // A primary that was elected from a restored snapshot of the store reuses a term number, and
 // therefore a timeline number. A standby that streams from the other side of such a [Fork]
-// overwrites its own WAL and applies records that do not belong to its data. So members rejoin
-// first, which compares the histories and saves what the primary lacks.
+// overwrites its own WAL and applies records that do not belong to its data. Members therefore
+// rejoin before they stream. The rejoin compares the histories and saves the WAL that the primary
+// lacks.
 
 // sharesPromotion reports whether two terms are on a timeline created by the same promotion.
 func (r *Reign) sharesPromotion(other *Reign) bool {
@@ -14,8 +15,9 @@ func (r *Reign) sharesPromotion(other *Reign) bool {
 	return r.Timeline == other.Timeline && r.Start == other.Start && !rivals
 }
 
-// mayHaveLostFork reports whether this member's WAL may be on a timeline that both sides of a
-// resolved fork have used, and it does not follow the primary yet.
+// mayHaveLostFork reports whether this member does not follow the primary yet and may have WAL from
+// the losing side of a resolved fork. That is possible if both sides of the fork used the member's
+// timeline.
 func (d *decider) mayHaveLostFork() bool {
 	c, o, rec := d.c, &d.in.View.Obs, &d.c.Recovery
 	if rec.Fork.Primary == "" || c.recovering() || !c.numbered() {

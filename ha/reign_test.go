@@ -34,7 +34,7 @@ func TestPrimaryContextHasEndedOnAStandby(t *testing.T) {
 	}
 }
 
-// TestLastPrimary checks that a failed promotion makes no member the last primary, and that
+// TestLastPrimary checks that a failed promotion does not make a member the last primary, and that
 // first-release records, which name only the previous holder, are read as before.
 func TestLastPrimary(t *testing.T) {
 	for _, test := range []struct {

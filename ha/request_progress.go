@@ -5,8 +5,8 @@ package ha
 
 import "fmt"
 
-// The progress of the operator's current request: when this node first saw it, when it times out,
-// and whether the hook has vetoed it. All modes track their requests here.
+// This file tracks the progress of the operator's current request: when this node first saw it,
+// when it times out, and whether the hook has vetoed it. All modes track their requests here.
 
 // requestTask is a node's role in executing a request.
 type requestTask uint8
@@ -53,7 +53,7 @@ func (d *decider) trackRequest(task requestTask) requestProgress {
 // endRequest records that no request is pending.
 func (m *Machine) endRequest() { m.HandID = "" }
 
-// forgetRequest also discards the preparation of a handover.
+// forgetRequest is like endRequest, but also discards the preparation of a handover.
 func (m *Machine) forgetRequest() {
 	m.HandID, m.HandTo, m.HandSince, m.HandReady, m.Hooked = "", "", 0, false, HookNone
 }
@@ -73,13 +73,14 @@ func (d *decider) vetoRequest(why string) {
 // requestIsVetoed reports whether the hook has rejected the request.
 func (m *Machine) requestIsVetoed() bool { return m.HandSince <= requestVetoed }
 
-// refuseVetoed answers a vetoed request with the hook's reason.
+// refuseVetoed rejects a vetoed request with the hook's reason.
 func (p requestProgress) refuseVetoed() { p.d.answer(AnswerRefused, p.d.m.Problem) }
 
 // deadline returns when the request times out.
 func (p requestProgress) deadline() Instant { return p.since.Add(p.d.set.SwitchoverLimit) }
 
-// expired reports whether the request has timed out. If not, it schedules a decision for that time.
+// expired reports whether the request has timed out. If not, it schedules a decision for the
+// deadline.
 func (p requestProgress) expired() bool { return p.d.reached(p.deadline()) }
 
 // refuseIfExpired refuses the request if it has timed out, and otherwise lets it wait.

@@ -25,7 +25,7 @@ const (
 )
 
 // ResourceStatus is the status of an instance in a list. The library that reads the list knows only
-// these values, and aborts its program on a larger one.
+// these values, and aborts the calling program if it reads a larger value.
 type ResourceStatus uint32
 
 // The states of an instance.
@@ -55,13 +55,14 @@ type ResourceInstance struct {
 	Member bool           `json:"member"`
 	Status ResourceStatus `json:"status"`
 
-	// Name is the member that the instance belongs to, with ArbitrationStorage.
+	// Name is the member that the instance belongs to. It is set if the cluster uses
+	// ArbitrationStorage.
 	Name MemberID `json:"name,omitempty"`
 	// Fencing is true while the instance is being fenced. The ownership of its locks is hidden until
 	// fencing is complete, so that no server can use those locks to become primary.
 	Fencing bool `json:"fencing,omitempty"`
-	// Since is the version of the list in which the entry last changed. It is unique for each
-	// change, so a proof about one version does not apply to the next.
+	// Since is the version that the instance list had when this entry last changed. It is unique
+	// for each change, so a proof about one version does not apply to the next.
 	Since uint64 `json:"since,omitempty"`
 }
 
@@ -71,12 +72,12 @@ type ResourceLock struct {
 	Owner uint32 `json:"owner"` // ID of the instance
 }
 
-// Resource is the record for one program that shares a storage: its working set and the owners of
-// its locks. Both lists are sorted. The rules are CM's: only members of the working set take locks,
-// and an instance that leaves loses them.
+// Resource is the record of a program whose instances use shared storage. It has two sorted lists:
+// the working set of instances, and the owners of locks. As in CM, only instances in the working
+// set can take locks, and an instance that leaves the set loses its locks.
 type Resource struct {
 	// Version increases with every change of Instances, and is never reused. 0 means that there is
-	// no list yet, and the library then returns none.
+	// no list yet, and the library then returns no list.
 	Version   uint64             `json:"version"`
 	Instances []ResourceInstance `json:"instances"`
 	Locks     []ResourceLock     `json:"locks,omitempty"`
@@ -130,7 +131,7 @@ func (r *Resource) Holder(lock string) *ResourceInstance {
 	return nil
 }
 
-// Doubtful reports whether a lock's owner must be hidden because it is being fenced.
+// Doubtful reports whether a lock's owner must be hidden because that owner is being fenced.
 func (r *Resource) Doubtful(lock string) bool {
 	x := r.Holder(lock)
 	return x != nil && x.Fencing
@@ -140,8 +141,8 @@ func (r *Resource) lock(name string) (int, bool) {
 	return slices.BinarySearchFunc(r.Locks, name, func(l ResourceLock, name string) int { return cmp.Compare(l.Name, name) })
 }
 
-// Take gives a free lock to the requesting member. It fails for a lock that is held, even by the
-// requester, and always for the reserved lock.
+// Take gives a free lock to the requesting member. It fails if the lock is already held, even by
+// the requester. It never assigns the reserved lock.
 func (r *Resource) Take(lock string, who uint32) bool {
 	return lock != r.Reserved && r.Give(lock, who)
 }
@@ -197,8 +198,8 @@ func (r *Resource) Put(x ResourceInstance) error {
 	return nil
 }
 
-// Renew gives an instance a new version, which invalidates all proofs about it and all late changes
-// that depend on it.
+// Renew gives an instance a new version. Proofs about the old version become invalid, as do delayed
+// changes that depend on the old version.
 func (r *Resource) Renew(id uint32) {
 	if x := r.Instance(id); x != nil {
 		x.Since = 0

@@ -12,8 +12,9 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestSharedStorageFollowsForNewManagersOnly guards against a first-release manager, which cannot
-// read that the cluster follows another and would start its server for a primary cluster.
+// TestSharedStorageFollowsForNewManagersOnly covers managers of the first release. Such a manager
+// cannot tell that its cluster follows another, and would start its server as part of a primary
+// cluster.
 func TestSharedStorageFollowsForNewManagersOnly(t *testing.T) {
 	c := hatest.NewCluster(hatest.Options{Seed: 3, Members: 2, Storage: true, Source: true, Settings: ha.Settings{Arbitration: ha.ArbitrationStorage}})
 	c.Settle(5 * 60e9)
@@ -29,7 +30,7 @@ func TestSharedStorageFollowsForNewManagersOnly(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var released struct { // as the first release has it
+	var released struct { // the format that the first release uses
 		ha.Source
 		End  ha.LSN `json:"end,omitempty"`
 		Wall int64  `json:"wall,omitempty"`
@@ -42,8 +43,8 @@ func TestSharedStorageFollowsForNewManagersOnly(t *testing.T) {
 	}
 }
 
-// TestSharedStorageFollowsWithAllMembers checks that a cluster cannot follow another if a member's
-// manager is not running, or cannot run a standby cluster's server.
+// TestSharedStorageFollowsWithAllMembers checks that a cluster cannot follow another cluster if any
+// member's manager is either stopped or unable to run a standby cluster's server.
 func TestSharedStorageFollowsWithAllMembers(t *testing.T) {
 	order := ha.Order{Kind: ha.OrderFollowCluster, Source: &ha.Source{Cluster: "far", Addresses: []string{"far:1"}}}
 	member := func(name ha.MemberID, session, follows bool) ha.Member {

@@ -12,12 +12,13 @@ import (
 	"time"
 )
 
-// Which member reports that it takes writes (W3, docs/safety.md#one-member-takes-writes).
+// This file decides which member reports that it takes writes (W3,
+// docs/safety.md#one-member-takes-writes).
 
-// WritesUntil returns until when a member may report that clients should send their writes to it,
-// based on what its node knows now. An instant in the past means that it may not. At any moment
-// this holds for at most one member, even in quorum mode while an isolated former primary does not
-// know that it was replaced:
+// WritesUntil returns the deadline until which a member may advertise that it accepts writes, based
+// on what its node knows now. If the deadline is in the past, the member must not do so. At any
+// moment, at most one member has a deadline that has not passed, even in quorum mode while an
+// isolated former primary does not know that it was replaced:
 //
 //   - In lease mode, the holder of the grant takes writes until its deadline (R1).
 //   - In quorum mode, the holder takes writes for a short time after each confirmation
@@ -40,8 +41,8 @@ func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
 	case m.State == StateLeading, m.State == StateMinority:
 		return never // its group or its storage allows only one leader
 	case foundWritable && self.expectsQuorum(v.Cluster) && !m.othersWrite(now, self, c):
-		// This is a new run of the node; see standbysDecide. The records show whether it must wait
-		// for an earlier primary, and they arrive in a moment unless the store is unreachable.
+		// The node has just restarted; see standbysDecide. The records show whether it must wait
+		// for an earlier primary. The records arrive shortly unless the store is unreachable.
 		if c.Reign.Hush != 0 || (v.Cluster == nil && now < Instant(set.StoreLimit)) {
 			return 0
 		}
@@ -93,9 +94,9 @@ func lastsUntil(sign Instant, lasts time.Duration) Instant {
 	return sign.Add(lasts)
 }
 
-// noteVouched records the confirmations in an observation of the primary's server. A later
-// unanswered observation does not revoke them: a busy server occasionally responds late, and a
-// failed health check makes a load balancer close all sessions.
+// noteVouched records the confirmations in an observation of the primary's server. They stay valid
+// even if the server fails to answer a later observation, because a busy server occasionally
+// responds late, and a failed health check makes a load balancer close all sessions.
 func (d *decider) noteVouched() {
 	if d.m.State != StatePrimary {
 		return
@@ -106,8 +107,8 @@ func (d *decider) noteVouched() {
 	}
 }
 
-// presumedUntil returns until when a running primary that did not answer the last query is presumed
-// writable. The next response is due by then.
+// presumedUntil applies to a running primary that did not answer the last query. It returns the
+// time until which that primary is still presumed writable. The next response is due by then.
 func presumedUntil(m *Machine, v *View, set *Settings) Instant {
 	o := &v.Obs
 	stateKnown := v.ObsKnown && (!o.Running || o.Answers || o.Recovering)
@@ -117,9 +118,9 @@ func presumedUntil(m *Machine, v *View, set *Settings) Instant {
 	return lastsUntil(m.AnsweredAt, set.Heartbeat+signLasts(set))
 }
 
-// vouchedAt returns when, by the latest observation, enough standbys for a commit were last
-// connected to a primary. Another member is elected only after so many have detached that too few
-// remain.
+// vouchedAt returns the last time at which a primary had enough connected standbys to commit,
+// according to the latest observation. Another member can be elected only after so many standbys
+// have detached that the primary can no longer commit.
 func vouchedAt(v *View) Instant {
 	o := &v.Obs
 	if !v.ObsKnown || o.Sync.K == 0 {
@@ -161,8 +162,8 @@ func (m *Machine) othersWrite(now Instant, self *Self, c *Cluster) bool {
 	return false
 }
 
-// drifted returns a duration on this node's clock in which any other node's clock has advanced by
-// at least d.
+// drifted returns d plus an allowance for clock drift. Once that much time has passed on this
+// node's clock, at least d has passed on every other node's clock.
 func drifted(d time.Duration) time.Duration { return d + d*2*MaxDrift/1000 }
 
 // holdOffFor returns how long after the start of a term an earlier primary may still report that it
@@ -174,7 +175,7 @@ func (d *decider) holdOffFor(next *Reign) time.Duration {
 	}
 	old := d.c.Member(r.Holder)
 	var lasts, short time.Duration
-	for i := range d.c.Members { // includes a primary that was outvoted before the holder and does not know it
+	for i := range d.c.Members { // includes an earlier primary that does not know that it was outvoted
 		if x := &d.c.Members[i]; x == old || x.Status.Writable {
 			lasts = max(lasts, x.Status.SignLasts)
 			short = max(short, cmp.Or(x.Status.ShortSign, x.Status.SignLasts))
@@ -200,8 +201,9 @@ func (d *decider) writesFor() time.Duration {
 	return 0
 }
 
-// publishedSignLifetime returns the longest time for which this member may count a confirmation, under both
-// the current settings and those that a new run uses until it reaches the store.
+// publishedSignLifetime returns the longest time for which this member may rely on a confirmation
+// that it is primary. It considers both the current settings and the settings that a restarted
+// manager uses until it reaches the store.
 func (d *decider) publishedSignLifetime() time.Duration {
 	if !d.set.Durability.Quorum && !d.m.Quorum {
 		return 0
@@ -232,7 +234,8 @@ func (d *decider) ownStale() Instant { return d.m.OwnAt.Add(d.set.SuspectAfter /
 // replyInterval is how often a primary looks for its standbys' replies while it depends on them.
 func (d *decider) replyInterval() time.Duration { return d.set.SuspectAfter / 10 }
 
-// needsReplies reports whether only its standbys' replies confirm that this member is primary.
+// needsReplies reports whether replies from the standbys are this member's only evidence that it is
+// still primary.
 func (d *decider) needsReplies() bool {
 	if o := &d.in.View.Obs; d.m.State == StateStarting {
 		return o.Writable && o.Hears && d.set.Durability.Quorum
@@ -291,10 +294,10 @@ func (r *reign) current() context.Context {
 	return r.mu.ctx
 }
 
-// PrimaryContext returns a context that is cancelled when parent is done, or with the cause
-// [ErrNotPrimary] when this member stops being primary. It is already cancelled if the member is
-// not primary. At most one member has live contexts at a time; see [WritesUntil]. Call the returned
-// function when the work is done.
+// PrimaryContext returns a context that is cancelled when parent is done or when this member stops
+// being primary. In the second case, the cause is [ErrNotPrimary]. The context is already cancelled
+// if the member is not primary. At most one member has live contexts at a time; see [WritesUntil].
+// Call the returned function when the work is done.
 func (n *Node) PrimaryContext(parent context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(parent)
 	reign := n.reign.current()

@@ -9,8 +9,9 @@ import (
 )
 
 // A forced failover does not outvote the old primary. A primary that is cut off from the store may
-// keep enough standbys, which continue to confirm it. Such a failover waits for the lease to expire,
-// so from that point the primary checks the servers that do not stream from it (W3).
+// keep enough standbys, which continue to confirm it as primary. A forced failover waits for the
+// lease to expire, so from that point the primary checks the servers that do not stream from it
+// (W3).
 //
 // If the primary finds a successor, it only stops reporting that it takes writes. A manually
 // promoted standby looks the same, and is no reason to stop a primary.
@@ -19,11 +20,12 @@ import (
 type SuccessorMemory struct {
 	Flight uint64  `json:"flight,omitempty"` // ID of the latest check
 	AskAt  Instant `json:"askAt,omitempty"`  // earliest time for the next check
-	// ClearAt is the last time that there was no sign of a successor: the start of a finished
-	// check, or a moment when all other members were streaming.
+	// ClearAt is the latest time at which nothing suggested that this primary had been replaced. It
+	// is either the start time of a completed check, or a moment when all other members were
+	// streaming.
 	ClearAt Instant  `json:"clearAt,omitempty"`
 	Member  MemberID `json:"member,omitempty"` // the member whose server accepted writes on a later timeline
-	SeenAt  Instant  `json:"seenAt,omitempty"` // when that was detected
+	SeenAt  Instant  `json:"seenAt,omitempty"` // when the successor was detected
 }
 
 // succeeded reports whether this primary has seen a newer primary. Only information from the store
@@ -32,8 +34,9 @@ func (m *Machine) succeeded() bool { return m.Successor.SeenAt > m.OwnAt }
 
 // unsucceededUntil returns the time until which the standbys' confirmations remain usable without
 // another check for a successor. The lasts argument is the validity period of one confirmation. A
-// forced successor waits twice that long after its promotion. That promotion must have come after
-// the deadline, and after every check that found no successor. This also holds for a frozen manager.
+// successor chosen by a forced failover waits twice that long after its promotion. That promotion
+// must have come after the deadline, and after every check that found no successor. This also holds
+// for a frozen manager.
 func (m *Machine) unsucceededUntil(self *Self, lasts time.Duration) Instant {
 	if !self.CanSeek {
 		return never
@@ -41,7 +44,7 @@ func (m *Machine) unsucceededUntil(self *Self, lasts time.Duration) Instant {
 	return max(m.Deadline(), m.Successor.ClearAt).Add(4*lasts - drifted(2*lasts))
 }
 
-// seekSuccessor starts the next check.
+// seekSuccessor starts the next check for a server that has replaced this primary.
 func (d grantArbiter) seekSuccessor() {
 	m, o := &d.m, &d.in.View.Obs
 	mayBeReplaced := m.Quorum && d.now >= m.Deadline()

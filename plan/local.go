@@ -107,9 +107,9 @@ func (s SSH) remote(c Command) string {
 	return strings.Join(append(words, Quote(c.Args...)), " ")
 }
 
-// Run implements [Executor]. A failure of ssh itself (exit status 255) is an error, because it is
-// then unknown what ran. The remote program can also exit with 255, so it runs in a wrapper shell
-// that reports this case with a marker.
+// Run implements [Executor]. A failure of ssh itself (exit status 255) is an error, because the
+// remote program may or may not have run. The remote program can also exit with 255, so it runs in
+// a wrapper shell that reports this case with a marker.
 func (s SSH) Run(ctx context.Context, host string, c Command) (Result, error) {
 	if host == "" {
 		return Local{}.Run(ctx, "", c)

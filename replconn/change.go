@@ -5,8 +5,8 @@ package replconn
 
 import "strings"
 
-// Change is how a server classifies the difference between the old and new text of a setting when
-// it reloads its configuration.
+// Change is the kind of difference between the old and new text of a setting, as the server
+// classifies it during a configuration reload.
 type Change uint8
 
 // The kinds of change; the first six are those of ReplConnInfoChangeType in
@@ -16,13 +16,14 @@ const (
 	// differ: if the old text contains iscascade and the new text is a prefix of it, the server
 	// detects no change but uses the new channel.
 	Unchanged Change = iota
-	// ChangedAddress is any difference that no other kind covers.
+	// ChangedAddress means that the values differ in a way that no other Change constant describes.
 	ChangedAddress
 	// AddedOldLocal means that the setting was empty and its new local endpoint equals that of
 	// replconninfo1, so no listener is opened. Adding replconninfo1 itself is always AddedOldLocal,
 	// because the server compares the setting with itself.
 	AddedOldLocal
-	// AddedNewLocal means that the setting was empty and now has a different local endpoint.
+	// AddedNewLocal means that the setting was empty and now has a local endpoint that differs from
+	// that of replconninfo1.
 	AddedNewLocal
 	// AddedRecovery means that iscascade and iscrossregion were added. Nothing is restarted.
 	AddedRecovery
@@ -46,7 +47,7 @@ var changes = labels{ // read-only
 // String returns the kind's code, for example "changed-address".
 func (c Change) String() string { return changes.code("Change", uint8(c)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the code.
+// MarshalText implements [encoding.TextMarshaler] by returning the same text as String.
 func (c Change) MarshalText() ([]byte, error) { return []byte(c.String()), nil }
 
 // classify mirrors IsReplConnInfoChanged (guc_storage.cpp) and the comparison in

@@ -50,7 +50,8 @@ const (
 )
 
 // DeriveEndpoint returns the endpoint of a member from its SQL port (GUC
-// "port", 1 to 65530): HA port+1, service port+4, heartbeat port+5.
+// "port", 1 to 65530). The HA port is port+1, the service port is port+4, and the heartbeat port is
+// port+5.
 func DeriveEndpoint(host Host, port uint16) (Endpoint, error) {
 	if port == 0 || port > 65535-heartbeatPortOffset {
 		return Endpoint{}, fmt.Errorf("replconn: cannot derive the endpoint of %s: port %d is not between 1 and %d (three more ports, up to port+%d, are needed)",

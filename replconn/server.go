@@ -42,7 +42,7 @@ var outcomes = labels{ // read-only
 // String returns the outcome's code, for example "overrun".
 func (o Outcome) String() string { return outcomes.code("Outcome", uint8(o)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the code.
+// MarshalText implements [encoding.TextMarshaler] by returning the same text as String.
 func (o Outcome) MarshalText() ([]byte, error) { return []byte(o.String()), nil }
 
 // ServerChannel is a channel as the server stores it (struct replconninfo in replicainternal.h),
@@ -71,12 +71,13 @@ type Reading struct {
 	// Key is the key at which the scanner rejected the value, raised an error or overran its
 	// buffer.
 	Key string
-	// Offset is the position of the channel for OutcomeRefused, and of the host otherwise.
+	// Offset is a position in the parsed text. It points to the channel if the outcome is
+	// OutcomeRefused, and to the host otherwise.
 	Offset int
 }
 
-// Effective returns the channel that is actually used: element 0 of the server's array, which all
-// server code reads, or the channel that gs_ctl keeps.
+// Effective returns the channel that is actually used. For the server, this is element 0 of its
+// channel array, which all server code reads. For gs_ctl, it is the channel that gs_ctl keeps.
 func (r Reading) Effective() (ServerChannel, bool) {
 	if len(r.Channels) == 0 {
 		return ServerChannel{}, false

@@ -20,9 +20,9 @@ import (
 
 // Look collects the input for [Lint] from the machines: each node's [Facts], and its files unless
 // they are already provided. Each node needs a name, a host that exec can reach, DSSHome and
-// DataDir. Its Env must be the environment of its servers, which is used to find dsscmd, the
-// libraries and the simulated CM's file. exec must run programs as the servers' user; use
-// [plan.SSH], or [plan.Local] for this machine.
+// DataDir. A node's Env must be the environment that its servers run in. Look uses that environment
+// to find dsscmd, the libraries and the simulated CM's file. exec must run programs as the servers'
+// user; use [plan.SSH], or [plan.Local] for this machine.
 //
 // Look changes nothing on the machines and contacts no server. Pass both clusters of a [Dual] in
 // one call, because clocks are comparable only within a call. Look cannot determine Facts.DMSTest,

@@ -34,10 +34,11 @@ type Site interface {
 	Progress() plan.Store
 }
 
-// Preflight is an optional interface of a [Site]. A start, switchover or failover consults it
-// before it changes either site.
+// Preflight is an optional interface of a [Site]. Its methods are called before a start, switchover
+// or failover changes either site.
 type Preflight interface {
-	// Ready returns an error if the site could not complete the part now. It changes nothing.
+	// Ready returns an error if the site is currently unable to complete p, its part of a task. It
+	// changes nothing.
 	Ready(ctx context.Context, p Part) error
 	// FenceAdvice returns advice for the operator about servers that a failover could not fence:
 	// which software would restart them on this kind of site, and how to prevent the restart. The
@@ -73,7 +74,7 @@ const (
 // Role is a site's role in its disaster recovery relation.
 type Role string
 
-// The roles.
+// The roles of a site.
 const (
 	RoleUnknown Role = ""           // too little is known to determine the role
 	RoleAlone   Role = "alone"      // the site has no disaster recovery partner
@@ -129,7 +130,7 @@ type State struct {
 type Member struct {
 	Name    string `json:"name"`
 	Address string `json:"address,omitempty"` // host:port
-	Role    string `json:"role"`              // in the database's own terms
+	Role    string `json:"role"`              // the role, as the database names it
 	State   string `json:"state,omitempty"`   // the state, as the database names it
 	Seen    bool   `json:"seen"`
 	Main    bool   `json:"main,omitempty"` // true for the main standby, which streams from the other site

@@ -79,7 +79,7 @@ func explanation(text string, found []remedy.Remedy) alarmExplanation {
 	return e
 }
 
-// explain prints explanations. It fails if one of them has no advice.
+// explain prints explanations. It fails if there is no advice for one of the alarms.
 func (p *program) explain(all []alarmExplanation) error {
 	unknown := 0
 	for _, e := range all {

@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/docs"
 )
 
-// TestRemediesNameCommands verifies that the advice names no Go identifier, and each command and
+// TestRemediesNameCommands verifies that the advice names no Go identifier, and that each command and
 // flag that it names exists.
 func TestRemediesNameCommands(t *testing.T) {
 	if found := regexp.MustCompile(`\b(Admin|Config|Settings|ha|opengauss)\.[A-Z]\w+|\b[A-Z][a-z]\w+\(\)`).FindAllString(docs.Alarms, -1); found != nil {

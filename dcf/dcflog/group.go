@@ -44,7 +44,7 @@ func left(ctx context.Context, limit time.Duration) uint64 {
 //
 // An added node may be started afterwards, with a Group that lists all nodes. A removed node is not
 // notified and must be closed. A removal takes at least 5 s, because the library would crash on any
-// node that has not yet connected to the removed one. The leader can neither leave nor become
+// node that has not yet connected to the removed node. The leader can neither leave nor become
 // passive; make another node the leader first. After [ErrUncertain] the change may still take
 // effect, so check Info.
 func (l *Log) ChangeGroup(ctx context.Context, step dcf.Step) error {
@@ -85,7 +85,7 @@ func (l *Log) ChangeGroup(ctx context.Context, step dcf.Step) error {
 }
 
 // awaitConnections waits for all nodes to connect to a node that is about to be removed and may
-// have only just joined. The library would crash on any node without a connection to it
+// have only just joined. The library would crash on any node without a connection to the removed node
 // (mec_close_node_pipe in mec_api.c). Nodes connect within a second or two.
 func (l *Log) awaitConnections(ctx context.Context, step dcf.Step) error {
 	if step.Kind != dcf.StepRemove {
@@ -263,8 +263,8 @@ func (l *Log) send(c libdcf.Call) error {
 }
 
 // Connected reports whether this node has a connection to another node. Use it to detect failed
-// nodes, which the group's reports still list. For a node that was added after this one started, it
-// returns [errors.ErrUnsupported], because the library would crash.
+// nodes, because the group's reports continue to list them. For a node that was added after this
+// one started, it returns [errors.ErrUnsupported], because the library would crash.
 func (l *Log) Connected(node int) (bool, error) {
 	if !l.node.early[node] {
 		return false, fmt.Errorf("dcflog: query connection: stream %d: node %d was not in the group when the local node started: %w",
@@ -277,7 +277,7 @@ func (l *Log) Connected(node int) (bool, error) {
 	return err == nil, err
 }
 
-// Resume stops the reports of an exception. Call it after the cause is fixed.
+// Resume tells the library to stop reporting an exception. Call it after the cause is fixed.
 func (l *Log) Resume() error {
 	_, err := l.node.call("resume", l.stream, false, libdcf.Call{Op: libdcf.OpResume})
 	return err

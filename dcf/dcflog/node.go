@@ -32,7 +32,7 @@ type Node struct {
 	lib   *libdcf.Library
 	logs  map[int]*Log
 	queue *queue
-	early map[int]bool // the nodes of the group when this one was started
+	early map[int]bool // the nodes of the group when this node was started
 
 	calls   sync.RWMutex // read-locked during each library call
 	once    sync.Once
@@ -110,8 +110,9 @@ func (n *Node) start() error {
 	return err
 }
 
-// setParam passes a parameter to the library. A failure is ignored unless the user set the
-// parameter, because an old version may not know it. Errors omit the value, which may be a secret.
+// setParam passes a parameter to the library. An old library may not know the parameter, so a
+// failure is reported only if the user set that parameter. Errors omit the value, which may be a
+// secret.
 func (n *Node) setParam(p param) error {
 	r := n.lib.Do(libdcf.Call{Op: libdcf.OpSetParam, Buf: []byte(p.library + "\x00" + p.value + "\x00")})
 	if r.Ret != 0 && p.given {
@@ -165,8 +166,8 @@ func (n *Node) call(op string, stream int, leaderOnly bool, c libdcf.Call) (libd
 }
 
 // ask wraps the call method for requests that the library sends to the leader. The library abandons
-// a request after 3 s and may mistake a late response for that of another request, because it has
-// only 256 request numbers (universal_write_ack_proc in dcf_interface.c).
+// a request after 3 s and may mistake a late response for the response to another request, because
+// it has only 256 request numbers (universal_write_ack_proc in dcf_interface.c).
 func (n *Node) ask(op string, stream int, c libdcf.Call) (libdcf.Result, error) {
 	r, err := n.call(op, stream, false, c)
 	if r.Ret == timedOut {

@@ -10,12 +10,12 @@ import (
 )
 
 // File is an open file. It implements [fs.File], [io.ReaderAt] and [io.Seeker], and ReadAt is safe
-// for concurrent use. A read that reaches a damaged or missing place returns the data before it,
-// and an [*fs.PathError] that wraps a [*CorruptError] or [*ReadError].
+// for concurrent use. A read that reaches a damaged or missing part of the file returns the data up
+// to that point, and an [*fs.PathError] that wraps a [*CorruptError] or [*ReadError].
 type File struct {
 	g    *Group
 	node *Node
-	name string // for errors
+	name string // file name to use in error messages
 	info fileInfo
 	size int64
 

@@ -78,7 +78,7 @@ func (g *Group) locate(id ID, size int64, structure string, at Place) (*device, 
 	return d, off, nil
 }
 
-// node reads the node id. The at argument is the location from which id was read.
+// node reads the node with the given ID. The at argument is the location from which that ID was read.
 func (g *Group) node(id ID, at Place) (*Node, error) {
 	b := make([]byte, sizeTable)
 	place, err := g.readTable(b, id, at)
@@ -96,7 +96,8 @@ func (g *Group) node(id ID, at Place) (*Node, error) {
 	return n, err
 }
 
-// readTable reads the block of node id into b, 512 bytes, and returns its place.
+// readTable reads the 512-byte block of the node with the given ID into b, and returns the block's
+// location.
 func (g *Group) readTable(b []byte, id ID, at Place) (Place, error) {
 	const structure = "file table block"
 	d, off, err := g.locate(id, sizeTable, structure, at)

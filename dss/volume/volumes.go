@@ -32,10 +32,10 @@ func (s VolumeState) String() string {
 // Volume is one volume of a group. Sizes are in bytes.
 type Volume struct {
 	ID        int
-	Path      string // its path on the group's servers
+	Path      string // path of the volume on the servers that use the group
 	Device    string // the name with which it was opened; "" if it was not provided
 	State     VolumeState
-	Size      int64 // as recorded in the group
+	Size      int64 // size recorded in the group's metadata
 	HighWater int64 // space from this offset on was never allocated
 	Free      int64 // space beyond the high-water mark, excluding recycled files
 }

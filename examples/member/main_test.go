@@ -118,7 +118,7 @@ func TestThreeMembers(t *testing.T) {
 }
 
 // awaitPrimary waits until the load balancer health check succeeds on a member other than the one
-// named by not.
+// in the "not" argument.
 func awaitPrimary(t *testing.T, checks map[string]string, not string) string {
 	t.Helper()
 	for until := time.Now().Add(3 * time.Minute); time.Now().Before(until); <-time.After(50 * time.Millisecond) {

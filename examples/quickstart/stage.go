@@ -24,9 +24,9 @@ const (
 )
 
 const (
-	writePause = 2 * time.Millisecond  // after an acknowledged write
-	retryPause = 20 * time.Millisecond // after a write that failed
-	loyalPause = 50 * time.Millisecond // for a client pinned to one member
+	writePause = 2 * time.Millisecond  // pause after an acknowledged write
+	retryPause = 20 * time.Millisecond // delay before a failed write is retried
+	loyalPause = 50 * time.Millisecond // pause between the writes of a client pinned to one member
 	writeLimit = 5 * time.Second       // timeout for one write, including the time to connect
 	longGap    = 100 * time.Millisecond
 )

@@ -17,7 +17,7 @@ import (
 const (
 	calm      = 500 * time.Millisecond // how long the writer runs undisturbed before each step
 	pauseFor  = 2 * time.Second        // how long the paused cluster is left alone
-	stopLimit = time.Minute            // for a member's clean shutdown
+	stopLimit = time.Minute            // timeout for a member's clean shutdown
 )
 
 // step is one step of the demonstration.
@@ -28,13 +28,13 @@ type step struct {
 	// fromNow measures the write gap from the start of the step, instead of from the last
 	// acknowledged write.
 	fromNow bool
-	// still means that writes are not possible at the end of the step.
+	// still is true if writes are not possible at the end of the step.
 	still bool
 	// goesOn means that writes must continue without a failover.
 	goesOn bool
 	// founds means that the step creates and copies a database.
 	founds bool
-	// over means that the writer has stopped as well.
+	// over is true if the writing client has also stopped.
 	over bool
 }
 
@@ -42,8 +42,8 @@ type step struct {
 type walker struct {
 	*stage
 	result *result
-	down   ha.MemberID // member that has crashed
-	pairs  int         // times at which two members were writable, counted so far
+	down   ha.MemberID // the member that has crashed
+	pairs  int         // how often two members have been writable at once
 	acking int         // rows acknowledged by a former primary, counted so far
 }
 

@@ -32,9 +32,9 @@ const (
 	requestTimeout = 4500 * time.Millisecond
 
 	// idleTimeout is how long a client may stay silent; it sends a heartbeat every second. CM's
-	// agent waits one second longer. Because this is shorter than the library's own 5 s, the agent
-	// also closes a connection that it has not read for that long. The response to a request still
-	// waiting on such a connection could be mistaken for the response to a later one.
+	// agent waits one second longer. Because idleTimeout is shorter than the library's 5 s timeout,
+	// the agent also closes a connection that it has not read for that long. The response to a
+	// request still waiting on such a connection could be mistaken for the response to a later one.
 	idleTimeout = 4 * time.Second
 	// writeTimeout is how long a client may leave a response unread.
 	writeTimeout = time.Second
@@ -49,7 +49,7 @@ var ErrInUse = errors.New("cmagent: another process is listening on the socket")
 // SocketPath returns the path at which the client library expects its agent.
 func SocketPath(gausshome string) string { return filepath.Join(gausshome, "bin", "agent.socket") }
 
-// Local is an instance of this host that an agent serves.
+// Local is a resource instance that runs on this host and is served by the agent.
 type Local struct {
 	Group *Group
 	ID    uint32 // the instance ID that the library's users pass to CmInit

@@ -20,7 +20,7 @@ import (
 // request at a time, and treats the next response as the answer.
 type client struct {
 	socket net.Conn
-	every  time.Duration // heartbeat interval
+	every  time.Duration // interval between heartbeats
 
 	asking  sync.Mutex
 	answers chan answer

@@ -130,7 +130,7 @@ func (c *conn) read(ctx context.Context) error {
 		}
 		last = now
 		since := in.empty
-		// Anything sent after the response to this message arrives after now.
+		// Anything sent after the response to this message cannot have arrived yet.
 		if err := in.peek(); err != nil {
 			return err
 		}

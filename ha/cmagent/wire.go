@@ -14,9 +14,9 @@ import (
 
 // Limits of CM's protocol (cm_misc_res.h).
 const (
-	MaxName      = 31              // bytes in the name of a resource or a lock
-	MaxInstances = ha.MaxInstances // per resource
-	MaxClients   = 16              // per agent
+	MaxName      = 31              // maximum length of a resource or lock name, in bytes
+	MaxInstances = ha.MaxInstances // maximum number of instances per resource
+	MaxClients   = 16              // maximum number of clients per agent
 )
 
 // kind is the type of a message (cm_msg.h).
@@ -112,7 +112,7 @@ func parseLock(body []byte) (lockMessage, error) {
 	return lockMessage{lockOp(binary.LittleEndian.Uint32(body)), binary.LittleEndian.Uint32(body[4:]), name}, err
 }
 
-// initAck answers an init.
+// initAck builds the response to a client's init message.
 func initAck(ok bool) []byte {
 	body := []byte{0}
 	if ok {

@@ -9,7 +9,8 @@ import (
 )
 
 // LeaseAger is an optional interface of a [Store] that can report on a lease without
-// renewing it. It lets a status show a silent member before the member's lease expires.
+// renewing it. The cluster status can then show that a member has stopped renewing its lease before
+// that lease expires.
 type LeaseAger interface {
 	// LeaseAge returns the time since the lease was granted or last renewed, accurate to
 	// one second. It returns [ErrLeaseNotFound] for a lease that has expired.

@@ -33,7 +33,7 @@ var (
 	errRefused = errors.New("refused")
 )
 
-// Command starts the program as a guard. [Helper] returns it.
+// Command describes how to start this program as a guard process. [Helper] returns it.
 type Command struct {
 	path string
 }
@@ -42,7 +42,7 @@ type Command struct {
 type Config struct {
 	Helper  Command // required; the result of Helper
 	DataDir string  // required; the server's data directory, absolute
-	// RunDir holds the guard's socket and its log, guard.log, which records when it killed a
+	// RunDir holds the guard's socket and its log, guard.log, which records when the guard killed a
 	// server. Default DataDir + ".run", as for the engines.
 	RunDir string
 	// Device is the machine's watchdog, which is armed, fed and disarmed along with the guard. May
@@ -52,7 +52,8 @@ type Config struct {
 
 // Device is a watchdog with the methods of ha.Watchdog.
 type Device interface {
-	// Arm starts the watchdog and returns the maximum time from the last feeding until it fires.
+	// Arm starts the watchdog and returns the longest time that the watchdog can take to fire after
+	// it was last fed.
 	Arm(ctx context.Context, within time.Duration) (time.Duration, error)
 	// Feed restarts the watchdog's timer.
 	Feed(ctx context.Context) error
@@ -149,7 +150,7 @@ func (g *Guard) Feed(ctx context.Context) error {
 func (g *Guard) set(ctx context.Context, op string) error {
 	now, _ := monotime.Uptime()
 	if end, ok := ctx.Deadline(); ctx.Err() != nil || ok && (time.Now().After(end) || time.Now().Round(0).After(end.Round(0))) {
-		return ErrLate // by either clock, with or without time spent suspended
+		return ErrLate // late by either clock; only one of them counts time spent suspended
 	}
 	return g.request(ctx, message{Op: op, Until: now + g.span - slack(g.span), DataDir: g.cfg.DataDir}, true)
 }
@@ -168,8 +169,8 @@ func (g *Guard) Disarm(ctx context.Context) error {
 	return err
 }
 
-// shutDown disconnects and waits briefly for the guard to exit, so that no process remains if this
-// one exits next.
+// shutDown disconnects and waits briefly for the guard to exit, so that no guard is left behind if
+// the current process exits next.
 func (g *Guard) shutDown(ctx context.Context) {
 	const timeout = time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)

@@ -11,8 +11,8 @@ import (
 )
 
 // leaseCases are the tests of Grant, KeepAlive and Revoke. They require that an entry is deleted
-// after its lease expires, but not how soon. They wait with a watch, so they also test that watches
-// report the deletion.
+// after its lease expires, but set no deadline for the deletion. They wait with a watch, so they
+// also test that watches report the deletion.
 func leaseCases() []storeCase {
 	return []storeCase{
 		{"a lease never ends early and its entries vanish with it", checkLeaseEnds},

@@ -140,7 +140,7 @@ func checkConflicts(t storeTest) {
 		{{Key: "a", Modified: a + 1000}},
 		{{Key: "a"}},
 		{{Key: "absent", Modified: a}},
-		{{Key: "a", Modified: a}, {Key: "b", Modified: a}}, // one of two
+		{{Key: "a", Modified: a}, {Key: "b", Modified: a}}, // only one of the two conditions holds
 		{{Key: "b", Modified: a}, {Key: "a", Modified: a}},
 	} {
 		t.refused(dcs.Txn{If: conds, Then: ops}, dcs.ErrConflict)
@@ -196,7 +196,7 @@ func checkEndedContext(t storeTest) {
 			t.Errorf("%s: error %v reports an uncertain outcome, but the request was never sent", name, err)
 		}
 	}
-	for range t.store.Watch(ctx, "") { // must be closed: this loop ends
+	for range t.store.Watch(ctx, "") { // the channel must be closed, or this loop would never end
 	}
 	if len(t.load("").Entries) != 0 {
 		t.Error("a commit was applied although its context was cancelled")

@@ -37,7 +37,7 @@ func watchCases() []storeCase {
 				t.put("b/"+strconv.Itoa(n), "other")
 				t.put("a", "shorter")
 			}
-			t.put("a/1", "mine") // until checks that nothing else is in any snapshot
+			t.put("a/1", "mine") // the until method checks that no snapshot contains other keys
 			w.until("the entry", holds("a/1", "mine"))
 		}},
 		{"a slow receiver gets the last value", checkSlowReceiver},
@@ -78,8 +78,8 @@ func checkWatchKinds(t storeTest) {
 	w.until("a revocation", lacks("b"))
 }
 
-// checkWatchEqualsLoad compares, after every change, the watch's snapshot of
-// that revision with a load.
+// checkWatchEqualsLoad checks after every change that Watch and Load return the same snapshot for
+// that revision.
 func checkWatchEqualsLoad(t storeTest) {
 	w := t.watch(t.Context(), "m/")
 	id := t.grant(time.Hour)

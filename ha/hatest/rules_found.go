@@ -27,7 +27,8 @@ func checkFounding(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	return checkSole(c, in.Self.Name, decode[ha.Identity](identity).SystemID)
 }
 
-// checkOnlyCopy checks that the founder runs alone only with the only copy of the database.
+// checkOnlyCopy checks that the founder runs alone only if no other member has a copy of the
+// database.
 func checkOnlyCopy(in *ha.Input, c *ha.Cluster, founder ha.MemberID) error {
 	if g := in.View.Obs.Group; g == nil || (g.Majority && g.Leader != 0) {
 		return fmt.Errorf("G6: %s creates a group that already has a leader", founder)

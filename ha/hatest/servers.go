@@ -89,8 +89,8 @@ func (s *Servers) Server(name ha.MemberID) *Server {
 	return v
 }
 
-// Twin returns a second engine on the same server and data, as a second manager on the same machine
-// would have.
+// Twin returns a second engine for the same server and data. Use it to simulate a second manager on
+// the same machine.
 func (v *Server) Twin() *Server { return &Server{serverState: v.serverState} }
 
 // Address returns the host:port at which the other servers reach this one.

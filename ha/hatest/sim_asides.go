@@ -25,7 +25,7 @@ func (g *generator) brokenHandOver(seed uint64) {
 	}
 	at := d.between(2*time.Second, 4*time.Second)
 	for i := range g.o.Members {
-		g.add(at, "cut m1 m%d", i+1) // most often the primary
+		g.add(at, "cut m1 m%d", i+1) // m1 is usually the primary
 	}
 	at += d.between(200*time.Millisecond, 2500*time.Millisecond)
 	g.add(at, "switchover standby")
@@ -44,7 +44,7 @@ func (g *generator) shownSync(seed uint64) {
 	if !d.oneIn(4) || (g.o.NoWatchdog && g.o.Settings.Durability.Quorum) {
 		return
 	}
-	at := d.between(7*time.Second, 10*time.Second) // when most of the theme is over
+	at := d.between(7*time.Second, 10*time.Second) // after most of the theme's faults
 	from := d.below(2)
 	g.add(at, "heal")
 	g.add(at, "restart all")

@@ -11,8 +11,8 @@ import (
 )
 
 // safeguardActions are the kinds of actions that the fate method never selects, because they occur
-// only with a watchdog, a fencing device, pings of the primary, or shadow mode. Together the two
-// lists cover all kinds.
+// only with a watchdog, a fencing device, pings of the primary, or shadow mode. This list and the
+// one that fate uses together cover all kinds.
 func safeguardActions(o *Options) []ha.ActionKind {
 	var kinds []ha.ActionKind
 	if o.Device || o.DeviceRequired {
@@ -30,8 +30,8 @@ func safeguardActions(o *Options) []ha.ActionKind {
 	return kinds
 }
 
-// safeguardFates are the possible fates of those actions, beginning with those of devices that report
-// false results.
+// safeguardFates returns the possible outcomes of a safeguard action. They include those of devices
+// that report false results.
 func safeguardFates(k ha.ActionKind) []Fate {
 	fates := []Fate{FateFail, FateLost, FateUnanswered, FateLate, FateSlow, FateCrashBefore, FateCrashAfter, FateKillBefore, FateKillAfter}
 	if k == ha.ActFence || k.Lane() == ha.LaneGuard {
@@ -40,8 +40,9 @@ func safeguardFates(k ha.ActionKind) []Fate {
 	return fates
 }
 
-// safeguardFaults makes those actions fail, once or until a broken device is replaced, and soon afterwards
-// injects the fault that they guard against. It has its own random source.
+// safeguardFaults makes the actions from safeguardActions fail, either once or until a broken
+// device is replaced. Soon afterwards, it injects the fault that the failed action guards against.
+// It has its own random source.
 func (g *generator) safeguardFaults(seed uint64) {
 	d := aside(seed, 0x3e)
 	kinds := safeguardActions(&g.o)

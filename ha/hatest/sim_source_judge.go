@@ -9,7 +9,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// The rules for a cluster that follows another, checked independently of its members' decisions.
+// This file checks the rules for a standby cluster, independently of its members' decisions.
 
 // sourceCheck checks rule F1 after every event.
 func (j *judge) sourceCheck() {
@@ -66,7 +66,7 @@ func (j *judge) sourceStored(r *ha.Cluster) {
 			}
 		}
 		if r.Following.Rival.Address == "" && (unled || j.c.other.split) {
-			j.c.writer.giveUp() // accepted by the operator who requested it without a primary, or who promoted the other cluster
+			j.c.writer.giveUp() // the operator accepted the loss, by making the request without a primary or by promoting the other cluster
 		}
 	}
 	if was == nil || was.FollowingRev == 0 || r.FollowingRev != 0 {
@@ -82,8 +82,8 @@ func (j *judge) sourceStored(r *ha.Cluster) {
 	j.promotes = &was.Request
 }
 
-// sourcePromoted is called when a server begins to accept writes: after a planned
-// switchover it has every row of the source (F3).
+// sourcePromoted is called when a server begins to accept writes. It checks that, after a planned
+// switchover, the server has every row of the source (F3).
 func (j *judge) sourcePromoted(m *member) {
 	o := &j.c.other
 	if o.c == nil || j.promotes == nil {

@@ -14,9 +14,9 @@ import (
 )
 
 // TestLostHostIsReplacedSoon checks that another member has the database's lock one second after
-// the session of the primary's host has expired. The following reform is the database's own work,
-// and took two seconds on a real one. Each failed attempt to fence the host costs a second, so such
-// runs are not counted.
+// the session of the primary's host has expired. The database itself then runs a reform, which took
+// two seconds on a real server. Each failed attempt to fence the host costs a second, so such runs
+// are not counted.
 func TestLostHostIsReplacedSoon(t *testing.T) {
 	set := ha.Settings{Arbitration: ha.ArbitrationStorage}.WithDefaults()
 	const sweep = 500 * time.Millisecond

@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Healthy servers that their managers can observe only partly, or not at all.
+// This file simulates healthy servers that their managers can observe only partly, or not at all.
 
 var (
 	errHidden  = errors.New("hatest: the server's processes cannot be inspected")
@@ -29,7 +29,7 @@ func (c *Cluster) hide(name ha.MemberID, on bool) {
 }
 
 // crowd makes clients use all connections of a member's server while it runs as primary. The server
-// rejects its manager, whose engine reports what it last observed.
+// rejects its manager's connections, so the engine reports the last state that it observed.
 func (c *Cluster) crowd(name ha.MemberID, on bool) {
 	m := c.member(name)
 	switch {
@@ -42,7 +42,7 @@ func (c *Cluster) crowd(name ha.MemberID, on bool) {
 	}
 }
 
-// crowding is a run of a server that has no free connection for its manager.
+// crowding identifies a server process that has no connection slot left for its manager.
 type crowding struct {
 	served int
 	last   ha.Observation
@@ -64,8 +64,8 @@ func (m *member) shutOut() *ha.Observation {
 	return &o
 }
 
-// unseen hides a server, or exhausts the primary's connections, for longer than the hang limit in
-// some seeds. It then forces a role change.
+// unseen makes a server unobservable, or exhausts the primary's connections, for longer than the
+// hang limit. It applies only to some seeds. It then forces a role change.
 func (g *generator) unseen(seed uint64) {
 	d := aside(seed, 0x5ee)
 	if !d.oneIn(8) {

@@ -22,8 +22,8 @@ func watchedCluster(t *testing.T, o hatest.Options) *hatest.Cluster {
 	return c
 }
 
-// TestWatchdogSparesHealthyServers checks that hours of work, switchovers, server restarts and a
-// store outage reset no machine.
+// TestWatchdogSparesHealthyServers checks that no machine is reset during hours of operation that
+// include switchovers, server restarts and a store outage.
 func TestWatchdogSparesHealthyServers(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		o := hatest.Options{DeviceRequired: true, ClockDrift: true}
@@ -59,8 +59,8 @@ func TestWatchdogSparesHealthyServers(t *testing.T) {
 }
 
 // TestWatchdogStopsUnmanagedServers checks that a primary whose manager is killed or frozen is
-// reset before its lease can expire, so that two servers are never writable, and that there is a
-// primary again soon.
+// reset before its lease can expire. Two servers must never be writable at once, and the cluster
+// must soon have a primary again.
 func TestWatchdogStopsUnmanagedServers(t *testing.T) {
 	for name, harm := range map[string]func(*hatest.Cluster, ha.MemberID){
 		"killed": (*hatest.Cluster).KillNode,
@@ -90,8 +90,9 @@ func TestWatchdogStopsUnmanagedServers(t *testing.T) {
 	}
 }
 
-// TestWatchdogInQuorumMode checks that in automatic mode a primary with a frozen manager keeps
-// running, because its standbys decide. In required mode the primary is stopped.
+// TestWatchdogInQuorumMode checks that a primary with a frozen manager keeps running if the
+// watchdog mode is "automatic", because the standbys decide which member is primary. If the mode is
+// "required", the primary is stopped.
 func TestWatchdogInQuorumMode(t *testing.T) {
 	for _, required := range []bool{false, true} {
 		o := hatest.Options{DeviceRequired: required}
@@ -146,8 +147,8 @@ func TestRequiredWatchdogThatFails(t *testing.T) {
 	}
 }
 
-// TestWatchdogThatMayBeArmed checks that a watchdog that was armed but reported failure does not
-// reset the machine of a healthy member, in any mode.
+// TestWatchdogThatMayBeArmed checks that a healthy member's machine is not reset when arming the
+// watchdog reports an error but takes effect. It tests every mode.
 func TestWatchdogThatMayBeArmed(t *testing.T) {
 	for _, durability := range []ha.Durability{{}, {K: 1, Quorum: true}} {
 		for _, how := range []hatest.Fate{hatest.FateDenied, hatest.FateLate} {

@@ -21,15 +21,15 @@ import (
 type Config struct {
 	// Node is the local member. The health checks report on it, and the API serves its cluster.
 	Node *ha.Node
-	// Store makes the API also serve every cluster in that store.
+	// Store is a store whose clusters are all served by the API as well.
 	Store dcs.Store
 
 	// Clients may use the API under /api/. Health checks need no authentication.
 	Clients []Client
 	// OpenRead allows reading the API without authentication. Operations still require authentication.
 	OpenRead bool
-	// Hosts are the domain names to accept in the Host header of requests without a token, which
-	// prevents DNS rebinding. IP addresses and names without a dot are always accepted.
+	// Hosts are the domain names to accept in the Host header of requests without a token. Checking
+	// this header prevents DNS rebinding. IP addresses and names without a dot are always accepted.
 	Hosts []string
 
 	// Tags are name-value pairs that a health check can require with tag_NAME=VALUE. With
@@ -41,7 +41,7 @@ type Config struct {
 	// Metrics serves /metrics, for example the handler from ha/metrics. It may be nil.
 	Metrics http.Handler
 	// Sites returns the latest status of the node's cluster and its partner, for example from
-	// [sdr.Monitor.Watch], or false if there is none yet. Leave it nil without a partner.
+	// [sdr.Monitor.Watch], or false if there is none yet. Leave it nil if the cluster has no partner.
 	Sites func() (sdr.Status, bool)
 	// Page serves "/" to browsers. Other clients get the /primary check at that path, and so do
 	// browsers if Page is nil.
@@ -91,7 +91,8 @@ func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 // ErrConfig is wrapped by the error for an invalid configuration, which lists all violations.
 var ErrConfig = errors.New("httpapi: invalid configuration")
 
-// Validate returns all violations at once, joined, or nil.
+// Validate checks the configuration. It returns one error that joins all violations, or nil if
+// there are none.
 func (c *Config) Validate() error {
 	var errs []error
 	bad := func(wrong bool, format string, args ...any) {

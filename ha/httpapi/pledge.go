@@ -27,7 +27,7 @@ func (c *Client) signingKey() Secret {
 	return cmp.Or(c.PledgeKey, c.Token)
 }
 
-// serveChallenge starts a signed pledge. It is open to all, like a health check.
+// serveChallenge starts a signed pledge. Like a health check, it requires no authentication.
 func (h *Handler) serveChallenge(w http.ResponseWriter, _ *http.Request) {
 	if h.cfg.Node == nil || !slices.ContainsFunc(h.cfg.Clients, func(c Client) bool { return c.signingKey() != "" }) {
 		writeError(w, problem(CodeNotFound, "send the request to a member", "this handler accepts no signed pledge requests"))

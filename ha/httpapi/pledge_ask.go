@@ -46,7 +46,7 @@ func (m *Members) SignedWith(key Secret) *Members {
 
 var _ ha.PledgeAsker = (*Members)(nil)
 
-// AskPledge asks the manager at q.Address.
+// AskPledge requests a fail-safe pledge from the manager at q.Address.
 func (m *Members) AskPledge(ctx context.Context, q ha.PledgeRequest) (ha.PledgeAnswer, error) {
 	// An idle connection may be dead, and detecting that would take too long, so each call opens a new
 	// one.
@@ -87,7 +87,7 @@ type pledgeCall struct {
 }
 
 func (c pledgeCall) askSigned(ctx context.Context, s signer, challenge string, q ha.PledgeRequest) (a ha.PledgeAnswer, err error) {
-	q.Claim = "" // part of the key
+	q.Claim = "" // the claim is not sent, because it is part of the signing key
 	body, err := json.Marshal(q)
 	if err != nil {
 		return a, err

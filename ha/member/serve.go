@@ -127,11 +127,12 @@ func (s *site) show(c *Config) error {
 		s.handler.Replace(next)
 		s.secure = secure
 	}
-	s.cfg = c // a later restart of the server uses it
+	s.cfg = c // a later restart of the server uses this configuration
 	return nil
 }
 
-// takes reports whether a configuration has the same address and the same use of TLS.
+// takes reports whether a configuration can be applied to the running server: it must keep the
+// address, and must not turn TLS on or off.
 func (s *site) takes(c *Config) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

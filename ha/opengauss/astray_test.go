@@ -11,9 +11,10 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// TestServerOfAMovedDirectoryIsStopped covers a server whose data directory was moved, which keeps
-// running and accepting writes. The server must be reported as running, also to the next manager,
-// until it is stopped. The same applies if the directory cannot be read, as on a failed disk.
+// TestServerOfAMovedDirectoryIsStopped covers a server whose data directory was moved while the
+// server keeps running and accepting writes. The server must be reported as running, also to the
+// next manager, until it is stopped. The same applies if the directory cannot be read, as on a
+// failed disk.
 func TestServerOfAMovedDirectoryIsStopped(t *testing.T) {
 	t.Run("nothing is there", func(t *testing.T) { stopsMovedServer(t, false) })
 	t.Run("nobody can look there", func(t *testing.T) { stopsMovedServer(t, true) })

@@ -96,15 +96,16 @@ type Config struct {
 	// Setup returns the scripts that Init runs in a new database before any client can connect, for
 	// example to create roles and databases. If the setup fails, Init fails and leaves no data.
 	// Members that start at the same time may each call Setup, but only one of their databases
-	// becomes the cluster's.
+	// is kept as the cluster's database.
 	Setup func(ctx context.Context) ([]Script, error)
 
 	// InitOptions are additional options for gs_initdb, such as --locale=C.
 	InitOptions []string
 
 	// Release is the release to assume for a server that is unknown to the release package, such as a
-	// vendor's build or a newer release. It has no effect on known releases. Parameters that no known
-	// release has are passed to an unknown server unchecked. Default: an unknown server is rejected.
+	// vendor's build or a newer release. It has no effect on known releases. On such a server,
+	// unrecognized parameters are passed through without validation. Default: an unknown server is
+	// rejected.
 	Release release.Release
 
 	// ReadRecord reads the WAL of a stopped server. Default ReadRecord, which reads pg_xlog. Set
@@ -134,7 +135,7 @@ type Peer struct {
 
 func (p Peer) address() string { return net.JoinHostPort(p.Host, strconv.Itoa(p.Port)) }
 
-// maxPort leaves room for the derived ports.
+// maxPort is the highest client port that leaves room for the ports derived from it.
 const maxPort = 65530
 
 func (p Peer) endpoint() (replconn.Endpoint, error) {

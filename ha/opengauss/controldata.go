@@ -25,7 +25,7 @@ type ControlData struct {
 	CatalogVersion   uint64
 	SystemID         uint64 // the same on all members of a cluster
 	State            ControlState
-	Modified         time.Time // the machine's wall clock, read as UTC because the output has no zone
+	Modified         time.Time // the machine's local time; parsed as UTC because no time zone is printed
 	Checkpoint       ha.LSN
 	PriorCheckpoint  ha.LSN
 	Redo             ha.LSN // where replay would begin
@@ -39,8 +39,8 @@ type ControlData struct {
 	OldestXIDDB      uint64
 	OldestActiveXID  uint64
 	RemoveLSN        ha.LSN
-	CheckpointTime   time.Time // the machine's wall clock, read as UTC like Modified
-	MinRecovery      ha.LSN    // a standby is consistent from here on
+	CheckpointTime   time.Time // the machine's local time, parsed as if it were UTC (see Modified)
+	MinRecovery      ha.LSN    // position that a standby must replay to become consistent
 	BackupStart      ha.LSN
 	BackupEnd        ha.LSN
 	BackupEndNeeded  bool
@@ -60,7 +60,7 @@ type ControlData struct {
 	Float4Passing    string
 	Float8Passing    string
 	DatabaseTimeline uint64
-	Reform           *dms.Control // only with shared storage
+	Reform           *dms.Control // the reform page; set only with shared storage
 	Extra            Row          // lines that this package does not know
 	Warnings         []string
 }
@@ -145,7 +145,8 @@ func reformColumns() []column[dms.Control] {
 	}
 }
 
-// isReformRequired reports whether every release prints the field. 5.0.0 prints no others.
+// isReformRequired reports whether every release prints the field. Release 5.0.0 prints only these
+// fields.
 func isReformRequired(name string) bool {
 	return name == "Stable instances list" || name == "Primary instance ID"
 }

@@ -43,7 +43,7 @@ type Engine struct {
 	own    *logins // logins to this member's server
 	client *Client // kept open for the operations
 	watch  *Client // kept open for Observe
-	asker  *asker  // for AskPeer
+	asker  *asker  // runs the queries of AskPeer
 
 	ops       *postmaster.Gate
 	claim     postmaster.Claim
@@ -63,7 +63,7 @@ type Engine struct {
 	stream    *postmaster.Stream
 	syncSure  atomic.Int64  // PID of the server whose commits are known to wait for standbys
 	known     atomic.Int64  // PID of the server whose database is recorded as matching an upstream's; see knowSystem
-	patience  time.Duration // see halt
+	patience  time.Duration // timeout for a clean shutdown before a restart; see halt
 
 	// background is canceled by Close, which waits for the work that uses it.
 	background context.Context
@@ -116,7 +116,7 @@ func New(cfg Config) (*Engine, error) {
 	return e, nil
 }
 
-// install finds the programs, the user that runs them, and their release.
+// install finds the programs, their release, and the user that runs them.
 func (e *Engine) install() error {
 	v := &problems{}
 	if err := e.findUser(); err != nil {

@@ -12,7 +12,7 @@ import (
 
 // LogLine is one message of gs_ctl. Lines from other programs and libraries have no time.
 type LogLine struct {
-	Time time.Time // the machine's wall clock, read as UTC; zero for lines without a prefix
+	Time time.Time // the machine's local time, parsed as if it were UTC; zero for lines without a prefix
 	PID  int       // process ID of the tool
 	Node string    // pgxc_node_name; empty for most commands
 	Text string    // without the prefix and newline

@@ -114,7 +114,7 @@ func TestNativeFailover(t *testing.T) {
 	if err := n.SetRunMode(ctx, dcf.RunMinority, 1); !errors.Is(err, opengauss.ErrRefused) {
 		t.Errorf("run mode without DCF: %v", err)
 	}
-	// Restart the former primary as a standby, which uses gs_ctl.
+	// Restart the former primary as a standby. The engine uses gs_ctl for this.
 	if err := c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: c[1].Upstream()}); err != nil {
 		t.Errorf("the former primary: %v", err)
 	}
@@ -275,8 +275,8 @@ func BenchmarkObserve(b *testing.B) {
 	}
 }
 
-// TestNotifyOfAPendingServer covers a pending server, which accepts no session that could query its
-// role.
+// TestNotifyOfAPendingServer covers a pending server. Such a server accepts no sessions, so its
+// role cannot be queried.
 func TestNotifyOfAPendingServer(t *testing.T) {
 	m := newMembers(t, 1)[0]
 	ctx := t.Context()

@@ -24,8 +24,8 @@ import (
 // A server keeps three things for another cluster: channels, pg_hba.conf rules and the slot of that
 // cluster's main standby. The code in this file removes them when they are no longer needed.
 
-// revokedMarker, in the run directory, lists the servers of Config.OtherCluster whose access was
-// revoked, so that a start does not depend on the store.
+// revokedMarker is a file in the run directory. It lists the servers of Config.OtherCluster whose
+// access was revoked, so that a start does not depend on the store.
 const revokedMarker = "revoked"
 
 // admittedServers returns the servers of the other cluster whose access is not revoked.

@@ -164,8 +164,8 @@ func TestFailedPromotionIsForgotten(t *testing.T) {
 	c[1].streams(t)
 }
 
-// TestEndOfTheStreamIsReported verifies that a listener is notified when the stream ends, and that the
-// standby then reports that the upstream was alive until just before.
+// TestEndOfTheStreamIsReported verifies that a listener is notified when the stream ends. The
+// standby must then report that its upstream was alive until just before the stream ended.
 func TestEndOfTheStreamIsReported(t *testing.T) {
 	c := newMembers(t, 2)
 	c.pair(t)

@@ -18,13 +18,13 @@ type Redo struct {
 	Start       ha.LSN    // where replay began at startup
 	StartedAt   time.Time // zero if replay never started
 	Caught      ha.LSN    // the last WAL record that the server had at startup; 0 until that is replayed
-	CaughtAt    time.Time // when Caught was replayed
+	CaughtAt    time.Time // when replay reached the position in the Caught field
 	Oldest      int64     // number of the oldest remaining WAL segment
-	Consistent  ha.LSN    // the data is consistent from here on
+	Consistent  ha.LSN    // position at which the data becomes consistent
 	Read        ha.LSN    // the record that was read last
 	Applied     ha.LSN    // end of the last replayed record; 0 on a server that was started as a primary
 	Received    ha.LSN    // end of the WAL that the server has received; 0 on a primary
-	Written     ha.LSN    // end of its own WAL on a primary, 0 on a standby
+	Written     ha.LSN    // end of the written WAL on a primary; 0 on a standby
 	BytesPerSec int64     // replay speed over the most recent WAL
 	Workers     string    // a human-readable table of the parallel replay workers
 	ReadLog     RedoWait
@@ -38,7 +38,7 @@ type Redo struct {
 // RedoWait is how often and how long WAL replay has waited for something.
 type RedoWait struct {
 	Count int64
-	Total time.Duration // whole microseconds
+	Total time.Duration // total wait time, with microsecond precision
 }
 
 // Left returns the number of bytes of WAL that are received but not replayed.
@@ -87,7 +87,7 @@ func ReadRedo(row Row) (r Redo, err error) {
 	return r, err
 }
 
-// Row returns the row that [ReadRedo] reads.
+// Row converts r to a result row. It is the inverse of [ReadRedo].
 func (r Redo) Row() Row { return rowOf(redoColumns(), &r, r.Extra) }
 
 // Redo queries the server's WAL replay position and speed.
@@ -99,8 +99,8 @@ func (c *Client) Redo(ctx context.Context) (Redo, error) {
 	return ReadRedo(row)
 }
 
-// Recovery is the time that a standby would need before it can be promoted, as its upstream
-// estimates it from the standby's reports (walsender.cpp: LogCtrlCalculateCurrentRTO).
+// Recovery is an estimate of the time that a standby needs before it can be promoted. The upstream
+// server calculates it from the standby's reports (walsender.cpp: LogCtrlCalculateCurrentRTO).
 type Recovery struct {
 	Node, Standby string  // pgxc_node_name of the upstream; the standby's application_name
 	Channel       Channel // the connection to the upstream
@@ -134,7 +134,7 @@ func ReadRecovery(row Row) (r Recovery, err error) {
 	return r, err
 }
 
-// Row returns the row that [ReadRecovery] reads.
+// Row converts r to a result row. It is the inverse of [ReadRecovery].
 func (r Recovery) Row() Row { return rowOf(recoveryColumns(), &r, r.Extra) }
 
 // Recoveries queries the recovery time of each of the server's standbys.

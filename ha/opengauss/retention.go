@@ -22,9 +22,9 @@ import (
 
 // A primary expects one WAL sender for each channel without iscascade=true, including the
 // cross-cluster channels (walsender.cpp: WalSndAllInProgress). While it has fewer senders, it
-// retains exactly max_size_for_xlog_prune of WAL, whatever its physical slots need. Otherwise the
-// slots decide, without a limit (xlog.cpp: KeepLogSeg). The engine therefore leaves one channel
-// unflagged for each standby that should stream from the primary.
+// retains exactly max_size_for_xlog_prune of WAL, whatever its physical slots need. Otherwise it
+// retains as much WAL as the slots need, without a limit (xlog.cpp: KeepLogSeg). The engine
+// therefore leaves one channel unflagged for each standby that should stream from the primary.
 
 const (
 	pruneParameter = "max_size_for_xlog_prune"
@@ -32,7 +32,8 @@ const (
 )
 
 // defaultPrune adds a retention limit to the wanted settings unless one is configured, because the
-// server's default is 2 TiB. The limit overrides wal_keep_segments, so it must not be lower.
+// server's default is 2 TiB. The limit overrides wal_keep_segments, so it must cover at least that
+// many segments.
 func (e *Engine) defaultPrune(f *conf.File, want map[string]string) {
 	_, inFile := f.Get(pruneParameter)
 	_, wanted := want[pruneParameter]

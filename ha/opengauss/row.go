@@ -17,10 +17,10 @@ import (
 // damaged or from another program.
 var ErrFormat = errors.New("opengauss: unexpected format")
 
-// Field is a name and its value, as gs_ctl prints it and as a view returns it.
+// Field is a name-value pair from the output of gs_ctl or from a row of a system view.
 type Field struct{ Name, Value string }
 
-// Row is the fields of one record, in their order.
+// Row holds the fields of one record, in order.
 type Row []Field
 
 // column describes how to read and write one field of T. Each section of gs_ctl's output has a

@@ -40,8 +40,8 @@ type SharedConfig struct {
 	DSS dss.Cmd
 	// Instance is the INST_ID of the dssserver and the ss_instance_id of the database.
 	Instance int
-	// Unfenced states that the volumes are plain files, which do not track hosts. The engine then
-	// neither registers nor fences hosts. See ha.Config.Fencer.
+	// Unfenced states that the volumes are plain files, which do not support host registration. The
+	// engine then neither registers nor fences hosts. See ha.Config.Fencer.
 	Unfenced bool
 	// SystemID returns the system identifier of the database on the storage. Default: read
 	// pg_control from the data volume group, without a server. The default is always used if the
@@ -256,7 +256,7 @@ func speaks(ctx context.Context, cfg *pgconn.Config) bool {
 		return false
 	}
 	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })() // then the read fails, too
+	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })() // if this call fails, the read fails too
 	request, err := (&pgproto3.SSLRequest{}).Encode(nil)
 	if err == nil {
 		_, err = conn.Write(request)
@@ -299,7 +299,7 @@ func (e *SharedEngine) Promote(ctx context.Context, spec ha.PromoteSpec) error {
 	return e.db.failed("promote", err)
 }
 
-// FenceHost evicts a host from the storage, and returns nil only if that is verified. Only a
+// FenceHost evicts a host from the storage, and returns nil only if the eviction is verified. Only a
 // registered host can evict another, so this host is registered first if no server is running on
 // it.
 func (e *SharedEngine) FenceHost(ctx context.Context, instance int) error {
@@ -341,7 +341,7 @@ func (e *SharedEngine) Rejoin(context.Context, ha.RejoinSpec) error { return err
 // Claim locks the file "claim" in the run directory.
 func (e *SharedEngine) Claim(ctx context.Context) (string, error) { return e.db.Claim(ctx) }
 
-// Release releases the lock of Claim.
+// Release releases the lock taken by Claim.
 func (e *SharedEngine) Release() error { return e.db.Release() }
 
 // KeepNote implements ha.NoteKeeper.
@@ -362,8 +362,8 @@ func (e *SharedEngine) SavedRecords(ctx context.Context) (string, error) {
 	return e.db.SavedRecords(ctx)
 }
 
-// Notify signals the channel when gaussdb exits or appears. gaussdb exits soon after its dssserver
-// does.
+// Notify signals the channel when gaussdb starts or exits. Note that gaussdb exits soon after its
+// dssserver does.
 func (e *SharedEngine) Notify(ctx context.Context) <-chan struct{} { return e.db.Notify(ctx) }
 
 // ConnString returns a connection string for this member's database as the engine's own

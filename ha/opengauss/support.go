@@ -20,7 +20,7 @@ import (
 // givenParameters reads the values of Config.Parameters as the server does.
 type givenParameters map[string]string
 
-// is reports whether a Boolean parameter is set to the given value.
+// is reports whether the named Boolean parameter is set to the given value.
 func (g givenParameters) is(name string, want bool) bool {
 	v, err := conf.Param{Name: name, Kind: conf.KindBool}.Parse(g[name])
 	return err == nil && v.Bool() == want
@@ -75,13 +75,14 @@ func (c Config) unsupported(name string) string {
 	return ""
 }
 
-// UnknownParameters returns the names in Parameters that no known release has, sorted.
+// UnknownParameters returns a sorted list of the names in Parameters that do not exist in any known
+// release.
 func (c Config) UnknownParameters() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.Parameters)), func(name string) bool { return conf.Known(name) != 0 })
 }
 
-// ParameterWarnings returns, by name, the parameters that the engine accepts but that have no
-// effect or weaken the cluster, each with the reason.
+// ParameterWarnings returns a warning for each parameter that the engine accepts but that has no
+// effect or weakens the cluster. The map is keyed by parameter name.
 func (c Config) ParameterWarnings() map[string]string {
 	warnings := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(c.Parameters)) {

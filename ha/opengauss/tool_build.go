@@ -27,8 +27,8 @@ type BuildOptions struct {
 	// or main standby.
 	As ha.Role
 	// From is the channel to copy from, for any kind of full build. By default the tool tries the
-	// configured channels in turn, starting with those to another cluster for BuildStandbyFull.
-	// Setting From also disables the tool's refusal to build over a running primary.
+	// configured channels in turn. For BuildStandbyFull, it starts with the channels to another
+	// cluster. Setting From also disables the tool's refusal to build over a running primary.
 	From *replconn.Channel
 	// Term is the term of the primary to copy from, or 0 for any.
 	Term ha.Term
@@ -40,7 +40,7 @@ type BuildOptions struct {
 	// KeepStopped leaves the server stopped afterwards.
 	KeepStopped bool
 	// Discard allows the build to discard this member's data even if the data belongs to a primary.
-	// gs_ctl refuses to build over a running primary, but destroys a stopped one.
+	// gs_ctl refuses to build over a running primary, but overwrites the data of a stopped primary.
 	Discard bool
 	// Progress is called about twice per second with the progress that the tool reports. It must
 	// return quickly.
@@ -55,8 +55,9 @@ var buildWords = map[BuildMode]string{
 }
 
 // Build rebuilds this member's data from the primary or a standby, and starts the server. A running
-// server is stopped first, even for [BuildCheck]. An interrupted build leaves data on which no
-// server starts until a build succeeds; this may be the case after an uncertain error.
+// server is stopped first, even for [BuildCheck]. After an interrupted build, the server cannot
+// start until another build succeeds. If the error reports an uncertain outcome, the build may have
+// been interrupted.
 //
 // [BuildCopySecureFiles] fails with ErrPasswordArgument, because gs_ctl accepts its password only
 // on the command line. Use [Native.CopySecureFiles] instead.
@@ -174,7 +175,7 @@ func (t *Tool) refusePrimary(ctx context.Context) error {
 
 const controlFile = "global/pg_control"
 
-// isStandby reports whether the data was last a standby's.
+// isStandby reports whether the data was last used by a standby.
 func (s ControlState) isStandby() bool {
 	return s == ControlShutDownRecovery || s == ControlArchiveRecovery
 }

@@ -64,7 +64,7 @@ func TestClientsCanConnect(t *testing.T) {
 }
 
 // TestAccessChangesUnderWrites verifies that a new client can connect while a session keeps
-// writing, and invalid rules change nothing.
+// writing, and that invalid rules change nothing.
 func TestAccessChangesUnderWrites(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -251,7 +251,7 @@ func TestPasswordsWithAnyCharacters(t *testing.T) {
 	}
 }
 
-// TestGroupReadsAllFiles verifies that a database created with group access keeps it on all
+// TestGroupReadsAllFiles verifies that a database created with group access keeps that access on all
 // members.
 func TestGroupReadsAllFiles(t *testing.T) {
 	needPostgres(t)

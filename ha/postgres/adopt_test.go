@@ -15,7 +15,7 @@ import (
 )
 
 // TestRunningServerIsSetUp verifies that a manually started server is adopted with asynchronous
-// replication, and a member with an empty directory joins it.
+// replication, and that a member with an empty directory joins it.
 func TestRunningServerIsSetUp(t *testing.T) {
 	needPostgres(t)
 	for _, set := range []string{"", `"pg3.example"`, "*"} {

@@ -164,7 +164,7 @@ func TestArchiveIsNotPolledContinuously(t *testing.T) {
 			must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
 			want := "5s"
 			if name == "none" {
-				want = "250ms" // writes wait for a standby that comes back
+				want = "250ms" // writes are blocked until a returning standby reconnects
 			}
 			if got := m.ask(ctx, t, "SELECT current_setting('wal_retrieve_retry_interval')"); got != want {
 				t.Errorf("asks again after %s, want %s", got, want)

@@ -20,8 +20,8 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// TestStopOnAReadOnlyDisk: the kernel remounts a file system read-only when its disk fails. The
-// server counts as stopped even if its files cannot be removed.
+// TestStopOnAReadOnlyDisk covers a file system that the kernel has remounted read-only after a disk
+// failure. The server counts as stopped even if its files cannot be removed.
 func TestStopOnAReadOnlyDisk(t *testing.T) {
 	ctx, m := newPrimary(t)
 	m.observe(ctx, t)

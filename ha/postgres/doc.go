@@ -36,8 +36,8 @@
 // session, logs to RunDir/server.log, and keeps running when the manager exits. A restarted manager
 // finds it through postmaster.pid, which is trusted only if the process exists and has the data
 // directory as its working directory. Processes that outlive a killed postmaster count as a running
-// server until they exit; Start and Stop terminate them. The same applies to a server whose
-// directory was moved or mounted over: it keeps running in the old directory, and RunDir/server
+// server until they exit; Start and Stop terminate them. A server whose directory was moved or
+// mounted over also counts as running: it keeps running in the old directory, and RunDir/server
 // identifies its process. If the manager lacks permission to inspect a process, it reports an
 // error, never "stopped". If the disk is unresponsive, the server is identified by its process
 // alone.
@@ -56,8 +56,9 @@
 //
 // # Files
 //
-// Before a start, the engine removes the permissions that the server would reject from the data
-// directory, the run directory, private keys and the password file, and logs each change.
+// Before a start, the engine checks the permissions of the data directory, the run directory,
+// private keys and the password file. It removes any permission that the server would reject, and
+// logs each change.
 //
 // All settings that the engine manages are in gausskit.conf in the data directory. The file is
 // replaced atomically (temporary file, sync, rename) and included at the end of postgresql.conf.
@@ -72,8 +73,8 @@
 //
 // postgresql.auto.conf holds a second copy of synchronous_standby_names and, on a primary with a
 // synchronous set, synchronous_commit = 'true'. Remove both from a restored backup that is to run
-// standalone. Other managed settings are removed from that file. A primary restores its lines in
-// all these files if they are overwritten.
+// standalone. Other managed settings are removed from that file. On a primary, the engine restores
+// its own lines if any of these files is overwritten.
 //
 // A certificate and key (ssl_cert_file, ssl_key_file) in the data directory are preserved when the
 // member's data is rewound or copied. RunDir contains the claim, the note, the password file, the
@@ -92,9 +93,9 @@
 //
 // Members connect as Replication.User. On a primary, Start, Promote and SetSync create that role
 // with this member's password if it is missing, and grant any missing privileges. The engine keeps
-// checking them while the server is primary, because a locked or expired role, or a replaced
-// pg_hba.conf, would prevent every standby from reconnecting. On a server that the engine only
-// observes, create the role manually in database postgres:
+// checking the role and its access while the server is primary, because a locked or expired role,
+// or a replaced pg_hba.conf, would prevent every standby from reconnecting. On a server that the
+// engine only observes, create the role manually in database postgres:
 //
 //	CREATE ROLE gausskit LOGIN REPLICATION PASSWORD '...';
 //	GRANT EXECUTE ON FUNCTION pg_catalog.pg_ls_dir(text, boolean, boolean) TO gausskit;
@@ -105,8 +106,8 @@
 // # The engine's sessions
 //
 // Each session sets search_path, the timeouts and every other setting that its statements depend
-// on. File, role and database settings therefore cannot affect them, and user-defined functions
-// cannot shadow built-in ones. Environment variables such as PGSERVICE are ignored.
+// on. File, role and database settings therefore cannot affect those statements, and user-defined
+// functions cannot shadow built-in ones. Environment variables such as PGSERVICE are ignored.
 //
 // The sessions connect to database postgres. If it was dropped, they use short-lived connections to
 // template1. If clients occupy all connection slots, the engine connects as a WAL sender, which has
@@ -120,9 +121,9 @@
 //
 // A server that is not meant to be primary is configured with a nonexistent synchronous standby,
 // called the guard. A standby that is promoted without the manager's knowledge therefore
-// acknowledges no commits (to take over manually, set synchronous_standby_names with ALTER SYSTEM),
-// and a promoted server never acknowledges a write before the synchronous set of its PromoteSpec is
-// in effect.
+// acknowledges no commits. (To take over manually, set synchronous_standby_names with ALTER
+// SYSTEM.) Likewise, a promoted server never acknowledges a write before the synchronous set of its
+// PromoteSpec is in effect.
 //
 // A standby that is disconnected just as it starts to receive a new timeline is left with a partial
 // segment that hides WAL which the standby has already acknowledged. PostgreSQL panics if such a
@@ -131,7 +132,7 @@
 //
 // restart_after_crash stays on. When a backend crashes, the same postmaster recovers in place and
 // in the same role, which is faster than any manager. If the manager's lease expires during that
-// recovery, it stops the server as usual.
+// recovery, the manager stops the server as usual.
 //
 // Replication slots named gausskit_<member> retain the WAL that a standby still needs, up to
 // max_slot_wal_keep_size (8GB unless set in Parameters). A member that falls further behind needs a
@@ -186,8 +187,9 @@
 // member, or set recovery_target_timeline to the newest timeline.
 //
 // A member's server restores segments from the archive, but not timeline history files, because a
-// restored backup may have archived its own. The engine prefixes restore_command with a test that
-// enforces this, and a promotion skips timeline IDs that are already used in the archive.
+// restored backup may have archived history files of its own. The engine prefixes restore_command
+// with a test that enforces this, and a promotion skips timeline IDs that are already used in the
+// archive.
 //
 // Data that is being restored to a recovery target, or along an older timeline, is rejected with
 // [ErrUnfinishedRestore] until the server has reached the target. If the server ran as a member, it
@@ -201,8 +203,8 @@
 //	write.Uses = ha.ProbeTriggers // a primary that cannot write releases the grant
 //
 // [Engine.AskPeer] queries another member's server; nodes use it if AskPrimary is on in the
-// cluster's settings. Each of the two uses one connection. [Engine.AskRefusal] checks whether that
-// server rejects this member.
+// cluster's settings. WriteProbe and AskPeer each use one connection. [Engine.AskRefusal] checks
+// whether that server rejects this member.
 //
 // # Full copies
 //

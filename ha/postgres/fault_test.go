@@ -85,7 +85,7 @@ func (m *member) ask(ctx context.Context, t testing.TB, sql string) string {
 	return answer
 }
 
-// newPrimary is one server that accepts writes.
+// newPrimary starts one server that accepts writes.
 func newPrimary(t testing.TB) (context.Context, *member) {
 	t.Helper()
 	needPostgres(t)
@@ -95,7 +95,7 @@ func newPrimary(t testing.TB) (context.Context, *member) {
 	return ctx, m
 }
 
-// newPair is a primary and a standby that streams from it.
+// newPair starts a primary and a standby that streams from it.
 func newPair(t testing.TB) (ctx context.Context, primary, standby *member) {
 	t.Helper()
 	needPostgres(t)
@@ -107,7 +107,8 @@ func newPair(t testing.TB) (ctx context.Context, primary, standby *member) {
 	return ctx, primary, standby
 }
 
-// crashedPair is a crashed primary with a row that its promoted standby lacks.
+// crashedPair returns a crashed primary and its promoted standby. The old primary has a row that
+// the standby lacks.
 func crashedPair(ctx context.Context, t testing.TB) (old, heir *member) {
 	t.Helper()
 	_, old, heir = newPair(t)
@@ -321,7 +322,7 @@ func TestOlderReleasesRestartToFollow(t *testing.T) {
 	}
 }
 
-// TestSeparatePromotionsGetDistinctTimelines: two members that are promoted independently must not
+// TestSeparatePromotionsGetDistinctTimelines verifies that two independently promoted members do not
 // write different WAL on the same timeline. Otherwise the second could follow the first, and the
 // divergence would go unnoticed.
 func TestSeparatePromotionsGetDistinctTimelines(t *testing.T) {
@@ -411,7 +412,7 @@ func TestSlotsAreCreatedAndDropped(t *testing.T) {
 	must(t, c.engine.Follow(ctx, b.Upstream()))
 	c.streams(ctx, t)
 	eventually(ctx, t, func() bool { return a.ask(ctx, t, slots) == "gausskit_m_d2" })
-	// If the former upstream is down, the slot is dropped when it returns.
+	// If the former upstream is down, the slot is dropped when that server returns.
 	must(t, b.engine.Stop(ctx, ha.StopFast))
 	must(t, c.engine.Follow(ctx, a.Upstream()))
 	c.streams(ctx, t)

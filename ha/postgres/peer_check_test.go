@@ -80,8 +80,8 @@ func TestAskPeer(t *testing.T) {
 	m.ask(ctx, t, "SELECT pg_reload_conf()::text")
 }
 
-// TestAskPeerThatDoesNotRespond verifies that a server that accepts connections but never responds
-// costs one connection at a time, and no more than the timeout.
+// TestAskPeerThatDoesNotRespond verifies that a query to a server that accepts connections but
+// never responds returns within its timeout, and that only one connection is open at a time.
 func TestAskPeerThatDoesNotRespond(t *testing.T) {
 	needPostgres(t)
 	m := newCopy(t, tempDir(t), "m1")
@@ -98,9 +98,9 @@ func TestAskPeerThatDoesNotRespond(t *testing.T) {
 	}
 }
 
-// TestAskRefusal verifies that only a server that rejects its standbys counts as refusing, not one
-// that admits them, hangs, starts, stops or is down. A cause in the replicated data applies to all
-// members.
+// TestAskRefusal verifies that a server counts as refusing only if it rejects its standbys. A
+// server that admits them does not count, nor does one that is hung, starting, stopping or down. A
+// cause in the replicated data applies to all members.
 func TestAskRefusal(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

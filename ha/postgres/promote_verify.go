@@ -57,7 +57,7 @@ func (e *Engine) replayable(ctx context.Context, srv server, elected ha.LSN) (re
 // checkBacklog marks a standby as unfit if it is not streaming and the next WAL to apply is
 // damaged. Such a standby must not win an election: the other standbys follow the winner before it
 // is promoted, and would overwrite their intact copy of the current segment with the damaged one.
-// An observation must be quick, so damage further ahead is left to the promotion.
+// An observation must be quick, so damage further ahead is detected only during the promotion.
 func checkBacklog(ctx context.Context, walDir string, o *ha.Observation) {
 	const window = 32 << 20
 	if o.Streaming || o.Recovering || o.Applied >= o.LSN || o.Unfit != "" {
@@ -65,7 +65,7 @@ func checkBacklog(ctx context.Context, walDir string, o *ha.Observation) {
 	}
 	dir, err := walfile.Open(walDir, walfile.PostgreSQL)
 	if err != nil {
-		return // the promotion reports it
+		return // the promotion reports the error
 	}
 	if end, intact, err := pgdata.LogIn(dir, o.Timeline).Reach(ctx, o.Applied, min(o.LSN, o.Applied+window)); err == nil && !intact {
 		o.Unfit = fmt.Sprintf("its WAL is damaged at %v and cannot be replayed up to %v, which it has received", end, o.LSN)

@@ -19,9 +19,9 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// TestArchiveRestoresToAnyMoment: after a manager crash, a lost primary, an interrupted promotion
-// and another role change, one backup and the archive restore the database to its final state, to a
-// time between two failovers, and to a named point.
+// TestArchiveRestoresToAnyMoment goes through a manager crash, a lost primary, an interrupted
+// promotion and another role change. One backup and the archive must then be enough to restore the
+// database to its final state, to a time between two failovers, and to a named point.
 func TestArchiveRestoresToAnyMoment(t *testing.T) {
 	for _, fetch := range []bool{true, false} { // whether the members have a restore_command
 		t.Run(fmt.Sprintf("restore_command %v", fetch), func(t *testing.T) {
@@ -151,8 +151,8 @@ func restored(t testing.TB, base string, name ha.MemberID, backup, settings stri
 	return r
 }
 
-// TestRestoreKeepsItsTarget verifies that data that is being restored to the moment before a
-// mistake does not replay that mistake when it is started as a member.
+// TestRestoreKeepsItsTarget covers a restore to the moment before a mistake. Starting the restored
+// data as a member must not replay that mistake.
 func TestRestoreKeepsItsTarget(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

@@ -16,9 +16,9 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// TestStopDoesNotWaitForAClientThatHangs covers the case in which a subscriber has stopped reading,
-// and without a timeout its sender would wait forever. The standby receives all WAL, and the
-// client's slot keeps its position.
+// TestStopDoesNotWaitForAClientThatHangs covers a subscriber that has stopped reading. Without a
+// timeout, its WAL sender would wait forever. The standby receives all WAL, and the client's slot
+// keeps its position.
 func TestStopDoesNotWaitForAClientThatHangs(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

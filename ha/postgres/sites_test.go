@@ -100,7 +100,7 @@ func (m *member) stallReceiver(ctx context.Context, t testing.TB) (end func()) {
 	pid := m.background(ctx, t, "walreceiver")
 	must(t, syscall.Kill(pid, syscall.SIGSTOP))
 	end = sync.OnceFunc(func() { // the process may have exited
-		_ = syscall.Kill(pid, syscall.SIGTERM) // delivered first
+		_ = syscall.Kill(pid, syscall.SIGTERM) // delivered as soon as the process resumes
 		_ = syscall.Kill(pid, syscall.SIGCONT)
 	})
 	t.Cleanup(end)
@@ -233,8 +233,8 @@ func TestSiteTasks(t *testing.T) {
 	})
 }
 
-// TestFencedSiteKeepsItsWrites: after a failover with a fence, the old site keeps its unreplicated
-// rows until the operator confirms its return.
+// TestFencedSiteKeepsItsWrites verifies that a site that was fenced in a failover keeps its
+// unreplicated rows until the operator confirms that the site may rejoin.
 func TestFencedSiteKeepsItsWrites(t *testing.T) {
 	a := newSite(t, "north", 2, nil)
 	a.start("m-1")
@@ -289,8 +289,8 @@ func TestFencedSiteKeepsItsWrites(t *testing.T) {
 	b.reaches(a)
 }
 
-// TestStartReplacesADatabase: once the operator confirms, all members of a cluster with its own
-// database become a copy of another cluster.
+// TestStartReplacesADatabase verifies that, once the operator confirms, all members of a cluster
+// with its own database become a copy of another cluster.
 func TestStartReplacesADatabase(t *testing.T) {
 	base := tempDir(t) // removed last
 	a, b := newSite(t, "north", 2, nil), newSite(t, "south", 2, nil)

@@ -37,7 +37,8 @@ func (f *family) switchOver(to ha.MemberID) {
 	}
 }
 
-// hasSlots waits until a member's server has exactly the slots that match a condition.
+// hasSlots waits until the slots on a member's server that match the where condition are exactly
+// the named ones.
 func (f *family) hasSlots(on ha.MemberID, where string, names ...string) {
 	f.Helper()
 	slices.Sort(names)

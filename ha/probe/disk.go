@@ -71,7 +71,7 @@ func Disk(cfg DiskConfig) (ha.Probe, error) {
 	return ha.Probe{Name: cfg.Name, Limit: 2 * cfg.Dead, Check: d.check}, nil
 }
 
-// disk probes a disk. Its system calls are behind two function fields.
+// disk probes a disk. It makes its system calls through two function fields.
 type disk struct {
 	cfg   DiskConfig
 	write func(dir string) error

@@ -52,7 +52,8 @@ type counters struct {
 	sent, received                atomic.Int64
 }
 
-// New returns a proxy that already follows the cluster. Call Close when done with it.
+// New returns a proxy that immediately starts tracking the roles of the cluster's members. Call
+// Close when done with it.
 func New(cfg Config) (*Proxy, error) {
 	if cfg.MaxConnections < 0 || cfg.Wait < 0 {
 		return nil, fmt.Errorf("proxy: the connection limit (%d) and the wait (%v) must not be negative", cfg.MaxConnections, cfg.Wait)
@@ -87,8 +88,8 @@ func (p *Proxy) Status() route.Status { return p.router.Status() }
 // Close stops following the cluster, and closes all connections to servers.
 func (p *Proxy) Close() { p.router.Close() }
 
-// Serve forwards the connections of l until ctx is done or l is closed. It closes l and those
-// connections before it returns. The error is nil if ctx is done.
+// Serve forwards the connections that it accepts on l until ctx is done or l is closed. It closes l
+// and those connections before it returns. The error is nil if ctx is done.
 func (p *Proxy) Serve(ctx context.Context, l net.Listener, purpose route.Purpose) error {
 	defer l.Close()
 	if int(purpose) >= len(p.ports) {

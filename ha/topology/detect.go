@@ -26,9 +26,9 @@ type greetingKey struct{}
 
 var errNoDatabase = errors.New("the service on this port is not a supported database")
 
-// detect probes a server of unknown kind. The order of the drivers avoids failed handshakes, for
-// which MySQL blocks a host: MySQL's driver only listens at first, and openGauss's driver can also
-// log in to PostgreSQL.
+// detect probes a server of unknown kind. MySQL blocks a host after failed handshakes, so the
+// drivers are tried in an order that avoids such failures. MySQL's driver only listens at first,
+// and openGauss's driver can also log in to PostgreSQL.
 func (c *Collector) detect(ctx context.Context, address string) (Member, error) {
 	if len(c.Drivers) == 1 {
 		return c.Drivers[0].Probe(ctx, address)
@@ -83,9 +83,9 @@ func (c *Collector) detect(ctx context.Context, address string) (Member, error) 
 	return Member{}, cmp.Or(denied, error(&ProbeError{Foreign, errNoDatabase}))
 }
 
-// awaitGreeting applies only to a context that comes from detect. It then fails unless the server
-// sends MySQL's greeting. If the server speaks first, awaitGreeting records whether the message was
-// such a greeting.
+// awaitGreeting has an effect only if ctx was created by the detect method. In that case, it fails
+// unless the server sends MySQL's greeting. If the server speaks first, awaitGreeting records
+// whether the message was such a greeting.
 func awaitGreeting(ctx context.Context, conn net.Conn) (net.Conn, error) {
 	greeted, ok := ctx.Value(greetingKey{}).(*atomic.Value)
 	if !ok {
@@ -97,8 +97,8 @@ func awaitGreeting(ctx context.Context, conn net.Conn) (net.Conn, error) {
 	if err == nil {
 		head, err = reader.Peek(5)
 	}
-	// MySQL sends a short packet with number 0: its protocol version or an error. PostgreSQL speaks
-	// first only with an error, if it cannot fork.
+	// MySQL sends a short packet with number 0: its protocol version or an error. PostgreSQL waits
+	// for the client, unless it cannot fork and sends an error.
 	switch {
 	case err != nil:
 	case head[2] == 0 && head[3] == 0 && (head[4] == 10 || head[4] == 0xff):

@@ -42,7 +42,7 @@ const (
 	Unresolved  Failure = "unresolved"  // the host name cannot be resolved
 	Denied      Failure = "denied"      // the server rejected the credentials
 	Unavailable Failure = "unavailable" // the server answered with an error: starting, stopping, out of connections
-	Foreign     Failure = "foreign"     // another kind of server, or a server of another cluster, answers
+	Foreign     Failure = "foreign"     // the responding server is of another kind or belongs to another cluster
 	NotAllowed  Failure = "not-allowed" // outside the allowed networks; no connection was attempted
 )
 
@@ -66,7 +66,7 @@ type Member struct {
 	Aliases []string      `json:"aliases,omitempty"` // other addresses of the same server
 	Parent  string        `json:"parent,omitempty"`  // address of the member that this one follows or last followed
 	Seen    time.Time     `json:"seen,omitzero"`     // start of the last successful probe
-	Took    time.Duration `json:"took_ns,omitempty"` // duration of that probe
+	Took    time.Duration `json:"took_ns,omitempty"` // duration of the last successful probe
 	Failure Failure       `json:"failure,omitempty"`
 	Error   string        `json:"error,omitempty"`
 	// FailedSince is the time at which the current series of failed probes began. It is reset when
@@ -84,7 +84,7 @@ type Member struct {
 	Name    string    `json:"name,omitempty"`
 	Kind    Kind      `json:"kind,omitempty"`
 	Version string    `json:"version,omitempty"` // starts with major.minor, such as "8.4.2"
-	Started time.Time `json:"started,omitzero"`  // changes at a restart
+	Started time.Time `json:"started,omitzero"`  // when the server started; changes at a restart
 	DataDir string    `json:"data_dir,omitempty"`
 	Role    Role      `json:"role,omitempty"`
 	State   string    `json:"state,omitempty"` // as reported by the server, such as "Need repair (Disconnected)"
@@ -99,7 +99,8 @@ type Member struct {
 
 	Upstream    *Upstream    `json:"upstream,omitempty"` // nil on a primary
 	Downstreams []Downstream `json:"downstreams,omitempty"`
-	// Peers are the addresses of other members that the server's configuration or group lists.
+	// Peers are the addresses of other members that are listed in the server's configuration or in
+	// its group.
 	Peers   []string `json:"peers,omitempty"`
 	Sync    Sync     `json:"sync,omitzero"`
 	Group   *Group   `json:"group,omitempty"`
@@ -112,7 +113,7 @@ type Member struct {
 	NeedsRebuild string `json:"needs_rebuild,omitempty"`
 	// Settings are the parameters that should be equal on all members of a cluster.
 	Settings map[string]string `json:"settings,omitempty"`
-	// MissingRights lists the statements that would grant the privileges that the probe lacked.
+	// MissingRights lists the statements to run to give the probe its missing privileges.
 	MissingRights []string `json:"missing_rights,omitempty"`
 }
 
@@ -145,7 +146,7 @@ const (
 
 // Upstream is a replica's view of its replication link.
 type Upstream struct {
-	Address  string    `json:"address,omitempty"` // host:port as the replica reaches it; empty if unknown
+	Address  string    `json:"address,omitempty"` // host:port that the replica connects to; empty if unknown
 	ID       string    `json:"id,omitempty"`      // the upstream's Member.ID, if the replica knows it
 	State    LinkState `json:"state,omitempty"`
 	Error    string    `json:"error,omitempty"` // the receiver's last error
@@ -216,8 +217,8 @@ type Sync struct {
 // Strict reports whether every acknowledged commit is on at least the required number of replicas.
 func (s Sync) Strict() bool { return s.Required > 0 && !s.FellBack && len(s.Gaps) == 0 }
 
-// Admits reports whether the acknowledgements of a direct replica can count. If the replica's name
-// or link is unknown, it assumes that they can.
+// Admits reports whether the acknowledgements of a direct replica can count towards synchronous
+// commits. If the replica's name or link is unknown, it assumes that they can.
 func (s Sync) Admits(m *Member) bool {
 	if s.Required == 0 || (m.Upstream != nil && !m.Upstream.Acknowledges) {
 		return false

@@ -140,7 +140,8 @@ func unavailablePrimary(n *node) finding {
 	return found("The primary cannot be probed: %s.", n.Error)
 }
 
-// noPrimary is reported on the first member. A standby site has no primary by design.
+// noPrimary detects a cluster without a primary, and attaches the finding to the first member. A
+// standby site has no primary by design.
 func noPrimary(n *node) finding {
 	t := n.tree
 	if n != t.nodes[0] || t.main != nil {
@@ -241,7 +242,8 @@ func syncNotStrict(n *node) finding {
 	return found("Acknowledged commits can be missing on the replicas: %s.", list(n.Sync.Gaps, "; "))
 }
 
-// noneReplicates reports whether a member has replicas, and all are known not to replicate.
+// noneReplicates reports whether a member has replicas, and replication is known to have stopped on
+// all of them.
 func (n *node) noneReplicates() bool {
 	uncertain := func(c *node) bool { return !c.Up() && !c.Down() }
 	if len(n.children) == 0 || n.replicating+n.unknown > 0 || n.Group != nil {

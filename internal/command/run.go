@@ -47,8 +47,8 @@ func (e *ExitError) Error() string {
 }
 
 // Run runs the program and waits for it to exit. When ctx is done, the program's whole process
-// group is killed and the error wraps that of ctx. If the program fails, Run returns its output and
-// an *ExitError.
+// group is killed and the error wraps the context's error. If the program fails, Run returns its
+// output and an *ExitError.
 func (c Cmd) Run(ctx context.Context) (Output, error) {
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, c.Path, c.Args...)

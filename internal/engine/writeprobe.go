@@ -26,7 +26,7 @@ const Spill = "SELECT count(*) FROM generate_series(1, 40000)"
 type WriteProbe[C comparable] struct {
 	Slow    time.Duration   // how long a check may take before the server is suspect
 	Life    context.Context // canceled when the engine is closed
-	Workers *sync.WaitGroup // the engine's goroutines, which it waits for
+	Workers *sync.WaitGroup // tracks the goroutines that the engine waits for
 	Runs    func() (bool, error)
 	Connect func(context.Context) (C, error)
 	Wire    func(C) *pgconn.PgConn
@@ -34,7 +34,7 @@ type WriteProbe[C comparable] struct {
 
 	// Owned by the goroutine that runs the check.
 	conn C
-	keep func() bool // stops the callback that closes conn with the engine
+	keep func() bool // stops the callback that closes conn when the engine is closed
 
 	mu    sync.Mutex
 	asked *pendingWrite // the pending check, or nil

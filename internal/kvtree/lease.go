@@ -20,7 +20,7 @@ type lease struct {
 	deadline time.Duration // the time after which renewals are rejected
 	sweep    time.Duration // when the entries are removed: deadline, rounded up to Options.Sweep
 	keys     []string      // sorted keys of the entries attached to the lease
-	index    int           // in the heap
+	index    int           // position in the heap
 }
 
 func (l *lease) attach(key string) {

@@ -63,7 +63,7 @@ func (t *Tree) Backup() *Backup {
 }
 
 // Restore reverts to a backup, as etcd does with --bump-revision: entries keep their old revisions,
-// the tree gets a new one, and every lease's TTL restarts. The OnChange function is not called.
+// the tree gets a new revision, and every lease's TTL restarts. The OnChange function is not called.
 func (t *Tree) Restore(b *Backup, now time.Duration) {
 	t.revision++
 	t.entries, t.queue = slices.Clone(b.entries), nil

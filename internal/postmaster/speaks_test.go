@@ -68,8 +68,8 @@ func closedPort(t *testing.T) string {
 	return l.Addr().String()
 }
 
-// TestExitOfASilentReceiver verifies that the duration of the upstream's silence is queried when
-// the receiver exits.
+// TestExitOfASilentReceiver verifies that the exit of the WAL receiver triggers a query for how
+// long the upstream has been silent.
 func TestExitOfASilentReceiver(t *testing.T) {
 	var workers sync.WaitGroup
 	defer workers.Wait()

@@ -10,9 +10,9 @@ import (
 	"strconv"
 )
 
-// Most returns the index of the member with the most common value, preferring the first in a tie,
-// or -1 if no member equals itself. Callers treat the value that most members of a cluster have as
-// the correct one.
+// Most returns the index of the member with the most common value. In a tie, the first such member
+// wins. Most returns -1 if same(m, m) is false for every member m. Callers treat the value that
+// most members of a cluster have as the correct one.
 func Most[M any](members []M, same func(a, b M) bool) int {
 	found, most := -1, 0
 	for i, m := range members {

@@ -38,8 +38,8 @@ func forReplication(r conf.HBARule) bool {
 	return r.Type != "local" && slices.Contains(r.Databases, conf.HBAToken{Text: "replication"})
 }
 
-// Admit lets the other cluster connect with the password of user. It adds a rule for each of that
-// cluster's servers before all other replication rules. It is idempotent.
+// Admit lets the other cluster connect with the password of user. It adds one rule for each server
+// of that cluster, and places these rules before all other replication rules. It is idempotent.
 func (r Relation) Admit(h *conf.HBA, user string) error { return r.lead(h, user, methodPassword) }
 
 // Bar locks the other cluster out when the relation ends. It turns the rules of [Relation.Admit]
@@ -53,8 +53,9 @@ func (r Relation) Bar(h *conf.HBA, user, osUser string) error {
 	return r.lead(h, user, methodReject)
 }
 
-// Withdraw removes the rules of [Relation.Admit] and [Relation.Bar] when setting up a relation is
-// abandoned. Connections between clusters are then authenticated by the same rule as before.
+// Withdraw removes the rules written by [Relation.Admit] and [Relation.Bar]. Use it to abandon the
+// setup of a relation. Connections between clusters are then authenticated by the same rule as
+// before.
 func (r Relation) Withdraw(h *conf.HBA, user string) {
 	for _, method := range []string{methodPassword, methodReject} {
 		for _, rule := range r.rules(user, method) {

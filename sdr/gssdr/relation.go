@@ -26,13 +26,14 @@ type Cluster struct {
 
 // Node is a machine with a database server.
 type Node struct {
-	IP     netip.Addr // address used by its own cluster's tools
+	IP     netip.Addr // address that tools use within the node's own cluster
 	DataIP netip.Addr // address used by the other cluster for replication; often equal to IP
 	// Shard is the tools' "shardNum", or empty if they omit it.
 	Shard string
 }
 
-// MaxPort is the highest port of a cluster, because its servers also use the next five.
+// MaxPort is the highest client port that a cluster can use, because its servers also need the next
+// five ports.
 const MaxPort = 65530
 
 // maxNodes is the maximum number of servers in both clusters together, because each server needs a
@@ -51,7 +52,7 @@ func (r Relation) Check() error {
 
 // rawCluster is a cluster whose values have not been validated.
 type rawCluster struct {
-	value // the cluster as a whole
+	value // the input value that holds the whole cluster
 	port  value
 	nodes []rawNode
 }

@@ -56,7 +56,7 @@ func hasAddresses(st *sdr.State) bool {
 	return len(st.Addresses()) > 0 && !slices.ContainsFunc(st.Members, func(m sdr.Member) bool { return m.Seen && m.Address == "" })
 }
 
-// same compares two sets of addresses without duplicates.
+// same reports whether two lists hold the same addresses. Neither list may contain duplicates.
 func same(a, b []string) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(one string) bool { return !slices.Contains(b, one) })
 }

@@ -16,7 +16,7 @@ import (
 )
 
 // Copying a database can take days. A build therefore runs detached on its node and survives the
-// process that started it. The next run waits for it.
+// process that started it. The next run of the task waits for that build.
 
 const (
 	// $1 is the job's file, and the remaining arguments are the command. The exit status is

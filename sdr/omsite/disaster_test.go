@@ -49,7 +49,7 @@ func (w *fake) addThirdNodes(cascade bool) {
 	w.replicate()
 }
 
-// onKinds runs a test on related sites of three machines each, with clients.
+// onKinds runs a test on two partner sites of three machines each, with clients.
 func onKinds(t *testing.T, kinds []siteKind, test func(*testing.T, *fake)) {
 	t.Parallel()
 	for _, k := range kinds {

@@ -455,7 +455,7 @@ func TestDualClustersSwapRoles(t *testing.T) {
 }
 
 // TestDualWithoutTheEndOfTheWAL verifies that a site that has not applied the last record is not
-// promoted, and the old primary is restored.
+// promoted, and that the old primary is restored.
 func TestDualWithoutTheEndOfTheWAL(t *testing.T) {
 	t.Parallel()
 	w := newDual(t, gssdr.Stream, false)

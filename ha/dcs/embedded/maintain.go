@@ -175,7 +175,7 @@ func (n *node) reclaimSpace(ctx context.Context, s *etcdserver.EtcdServer, r *co
 	return n.client.Defragment(ctx, largest.Peer)
 }
 
-// compact drops old revisions. It goes by their number and size rather than by time, so
+// compact drops old revisions. It is triggered by their number and size, not by their age, so
 // the store's size does not depend on the rate of writes.
 func compact(ctx context.Context, s *etcdserver.EtcdServer) error {
 	kept := int64(keptRevisions)

@@ -57,7 +57,7 @@ func (c Config) connect() (*Store, error) {
 		client, err := clientv3.New(settings)
 		if err != nil {
 			end()
-			_ = disconnect() // reports only the cancellation
+			_ = disconnect() // its only error is the cancellation
 			return nil, &configError{fmt.Errorf("etcd: dial %s: %w", endpoint, err)}
 		}
 		clients, conns = append(clients, client), append(conns, client.ActiveConnection())
@@ -85,8 +85,8 @@ func (c Config) connect() (*Store, error) {
 	return s, nil
 }
 
-// latest returns a function that yields the most recent successful result of reload. Until there is
-// one, it yields the argument named first. reload may be nil.
+// latest returns a function that yields the most recent successful result of reload. Until reload
+// has succeeded, the function yields the initial value, first. reload may be nil.
 func latest[T any](first T, reload func() (T, error)) func() T {
 	var mu sync.Mutex
 	return func() T {

@@ -28,10 +28,10 @@ const (
 	leaseGone              // the lease has expired
 )
 
-// classes lists the etcd errors whose gRPC code is not specific enough. An error returned before
-// etcd proposes a change, or instead of applying it, is definite (etcdserver/v3_server.go,
-// etcdserver/apply). An error returned while it waits for a proposed change leaves the outcome
-// unknown: timeouts, a server shutdown and a leader change.
+// classes lists the etcd errors whose gRPC code is not specific enough. The change has definitely
+// not happened if etcd returns the error before proposing the change, or instead of applying it
+// (etcdserver/v3_server.go, etcdserver/apply). An error returned while it waits for a proposed
+// change leaves the outcome unknown: timeouts, a server shutdown and a leader change.
 //
 // read-only
 var classes = map[string]class{
@@ -105,7 +105,7 @@ func code(err error) codes.Code {
 // callError is the outcome of a request across all attempts.
 type callError struct {
 	err       error // error of the last attempt
-	uncertain bool  // an attempt may have been executed, or may be later
+	uncertain bool  // an attempt may have been executed, or may still be executed
 	closed    bool  // the store or its client was closed
 }
 

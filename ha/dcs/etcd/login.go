@@ -132,8 +132,8 @@ func (l *loginConn) record(token *string, err error) {
 	}
 }
 
-// await returns a token. After a failed login it waits for the next one only if the caller
-// waits for connections and the failure was not a rejection by etcd.
+// await returns a token. After a failed login it waits for the next login only if the caller is
+// willing to wait for a connection and the failure was not a rejection by etcd.
 func (l *loginConn) await(ctx context.Context, opts []grpc.CallOption) (*string, error) {
 	patient := slices.ContainsFunc(opts, func(o grpc.CallOption) bool {
 		failFast, ok := o.(grpc.FailFastCallOption)

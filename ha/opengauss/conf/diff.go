@@ -22,7 +22,7 @@ type Member struct {
 // Rule is the constraint on a parameter's values across the members of a cluster.
 type Rule uint8
 
-// The rules.
+// The rules for a parameter's values across members.
 const (
 	// RuleOwn means that each member has its own value, which may or may not equal the others.
 	RuleOwn Rule = iota
@@ -56,7 +56,7 @@ var equalOnAll = [...]string{
 	"ss_enable_ondemand_realtime_build", "ss_enable_scrlock", "ss_enable_bcast_snapshot", "ss_enable_bcast_getoldestxmin",
 }
 
-// RuleOf returns the rule for a parameter.
+// RuleOf returns the rule that governs how a parameter's value may differ between members.
 func RuleOf(name string) Rule {
 	name = strings.ToLower(name)
 	switch name {

@@ -18,15 +18,15 @@ import (
 	"github.com/gausskit/gausskit/internal/filelock"
 )
 
-// lockSize is the number of zero bytes that gs_guc writes to a new lock file. Without them, it
+// lockSize is the number of zero bytes that gs_guc writes to a new lock file. Without them, gs_guc
 // reports the file as damaged.
 const lockSize = 1024
 
 // lock locks the lock file next to the file being changed. gs_guc, ALTER SYSTEM, the server's
 // reload and configuration sync take the same lock. It is an fcntl(2) lock, although their sources
-// call it flock (pgut_flock in flock.cpp). The server never waits for it and gs_guc waits two
-// seconds; lock keeps trying until ctx is done. A newly created lock file is assigned to the given
-// owner, because a server that cannot open it ignores every reload.
+// call it flock (pgut_flock in flock.cpp). The server never waits for the lock, and gs_guc waits
+// two seconds. This function keeps trying until ctx is done. A newly created lock file is assigned
+// to the given owner, because a server that cannot open it ignores every reload.
 func lock(ctx context.Context, path string, owner atomicfile.Owner) (unlock func() error, err error) {
 	f, err := openLock(path, owner)
 	if err != nil {
@@ -49,8 +49,8 @@ func lock(ctx context.Context, path string, owner atomicfile.Owner) (unlock func
 }
 
 // openLock opens the lock file, creating it if necessary. It never changes the owner of an existing
-// file, because as root that would hand over whatever file a user of the directory has put in its
-// place.
+// file. Otherwise a user who can write to the directory could substitute any file, and root would
+// give that file away.
 func openLock(path string, owner atomicfile.Owner) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	switch {

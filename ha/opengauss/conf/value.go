@@ -26,16 +26,16 @@ type Value struct {
 	text string  // for texts and enums; enums are in lower case
 }
 
-// Kind returns the type.
+// Kind returns the type of the value.
 func (v Value) Kind() Kind { return v.kind }
 
-// Bool returns the value of a bool.
+// Bool returns the value of a boolean parameter.
 func (v Value) Bool() bool { return v.kind == KindBool && v.n != 0 }
 
 // Int returns the value of an integer, in the parameter's unit.
 func (v Value) Int() int64 { return v.n }
 
-// Float returns the value of a number.
+// Float returns the value of a numeric parameter.
 func (v Value) Float() float64 {
 	if v.kind == KindReal {
 		return v.f
@@ -43,7 +43,7 @@ func (v Value) Float() float64 {
 	return float64(v.n)
 }
 
-// Text returns the value of a text or an enum.
+// Text returns the value of a string or enum parameter.
 func (v Value) Text() string { return v.text }
 
 // Duration returns the value of an integer that has a time unit, and 0 for other values. On
@@ -139,8 +139,8 @@ func unitsOf(u Unit) []factor {
 	return nil
 }
 
-// Parse parses an unquoted value as the server does. Units are case-sensitive, and a fraction of
-// the parameter's unit is truncated. Errors wrap [ErrInvalid].
+// Parse parses an unquoted value as the server does. Units are case-sensitive, and the value is
+// truncated to a whole number of the parameter's base unit. Errors wrap [ErrInvalid].
 func (p Param) Parse(text string) (Value, error) {
 	v := Value{kind: p.Kind, unit: p.Unit}
 	var err error

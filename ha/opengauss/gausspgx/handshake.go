@@ -134,7 +134,8 @@ func (h *handshake) request(body []byte) (done bool, err error) {
 		return false, err
 	}
 	if h.state != whileRequest {
-		// Answering a second request would give any peer another password-derived response.
+		// Answering a second request would let any peer collect a second value derived from the
+		// password.
 		if c.method == MethodTrust && h.state == whileAuthResult {
 			h.state = whileReady
 			return false, nil

@@ -79,9 +79,9 @@ type Options struct {
 	// server waste the client's CPU time.
 	MinIterations, MaxIterations int
 
-	// NoKeyCache recomputes the slow hash for each connection. By default the derived keys, which
-	// are sufficient to log in, are cached in memory, where the configuration already holds the
-	// password.
+	// NoKeyCache recomputes the slow hash for each connection. By default the derived keys are
+	// cached in memory. They are sufficient to log in, but so is the password, which the
+	// configuration already keeps in memory.
 	NoKeyCache bool
 }
 
@@ -122,7 +122,7 @@ func (o Options) merge(cfg *pgconn.Config) (Options, error) {
 }
 
 // fromRequireAuth translates libpq's list, which pgx has already validated. libpq does not know
-// openGauss's methods, so a positive list excludes them.
+// openGauss's methods, so a list of allowed methods excludes them.
 func fromRequireAuth(list string) []Method {
 	var named []Method
 	negative := false

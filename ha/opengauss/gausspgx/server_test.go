@@ -360,7 +360,8 @@ func (s *server) challenge(minor int, user string) ([]byte, func(answer string) 
 	}
 }
 
-// saltedPassword computes K only once, because a real server stores the keys derived from it.
+// saltedPassword computes the salted password only once, because a real server stores the keys
+// derived from it.
 func (s *server) saltedPassword() []byte {
 	s.once.Do(func() {
 		var err error

@@ -41,7 +41,7 @@ var loginInside = regexp.MustCompile(`(?i)://[^/]*:.*@|\bpassword=`)
 // parseURL rewrites a connection string so that pgx reads it as intended. pgx treats any string
 // without one of its two schemes as keywords and values, and would send another driver's URL,
 // including its password, to the default server as a parameter name. In a URL, pgx ends the
-// password at the first @ and would look up a host name that starts with the rest.
+// password at the first @ and would send the rest of the password to DNS as part of the host name.
 func parseURL(connString string) (string, error) {
 	text := strings.TrimSpace(connString)
 	scheme, rest, ok := strings.Cut(text, "://")

@@ -18,7 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/recovery"
 )
 
-// command is a call of a [Client]. The active instance executes it.
+// command is a request made through a [Client]. The active monitor instance executes it.
 type command struct {
 	Kind    string           `json:"kind"`
 	Actor   string           `json:"actor"`

@@ -53,7 +53,7 @@ type Summary struct {
 	Primary  string            `json:"primary,omitempty"`
 	Members  int               `json:"members"`
 	Up       int               `json:"up"`
-	Severity topology.Severity `json:"severity,omitempty"` // of the worst problem
+	Severity topology.Severity `json:"severity,omitempty"` // severity of the worst problem
 	Worst    topology.Code     `json:"worst,omitempty"`
 	Recovery bool              `json:"recovery"` // automatic recovery is enabled
 	// Error says why the cluster cannot be monitored, such as a wrong password.
@@ -89,7 +89,7 @@ type Instance struct {
 	URL  string `json:"url,omitempty"`
 }
 
-// Status describes a monitor. Its counters start at 0 with the process.
+// Status describes a monitor. Its counters are reset to 0 when the process starts.
 type Status struct {
 	Instance
 	Active       bool     `json:"active"`
@@ -124,7 +124,7 @@ func (m *Monitor) Changed() <-chan struct{} {
 	return m.changed
 }
 
-// notify changes the status, if edit is not nil, and wakes the callers of Changed.
+// notify wakes the callers of Changed. If edit is not nil, it is first applied to the status.
 func (m *Monitor) notify(edit func(*Status)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -18,8 +18,8 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/recovery"
 )
 
-// NewCollector returns the metrics of a monitor, for a registry of your own. A scrape reads only
-// the monitor's memory.
+// NewCollector returns a collector of the monitor's metrics, which you can add to your own
+// Prometheus registry. A scrape reads only the monitor's memory.
 func NewCollector(m *monitor.Monitor) prometheus.Collector {
 	c := &collector{monitor: m, descs: map[string]*prometheus.Desc{}}
 	for _, f := range families() {

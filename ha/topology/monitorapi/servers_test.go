@@ -31,7 +31,7 @@ func watch(t *testing.T, driver topology.Driver, seeds ...string) *bed {
 	return b
 }
 
-// awaitTree waits until a primary has that many direct replicas that are replicating.
+// awaitTree waits until a primary has the given number of direct replicas that are replicating.
 func (b *bed) awaitTree(primary string, replicas int) {
 	b.Helper()
 	b.await("shop", fmt.Sprint(replicas, " replicas of ", primary), func(c monitor.Cluster) bool {

@@ -82,7 +82,8 @@ func (b *bed) index(address string) int {
 	return slices.IndexFunc(b.Servers, func(s *mysqltest.Server) bool { return s.Address == address })
 }
 
-// expect waits until the cluster has exactly the given problems, in the form of describe.
+// expect waits until the cluster has exactly the given problems, in the format that the describe
+// method returns.
 func (b *bed) expect(want string) (problems []topology.Problem) {
 	b.t.Helper()
 	sorted := strings.Join(slices.Sorted(strings.FieldsSeq(want)), " ")

@@ -18,7 +18,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/mysqltest"
 )
 
-// TestTLSModes relies on MySQL generating a certificate, which names no host, and on MariaDB 10 having none.
+// TestTLSModes relies on two server defaults: MySQL generates a certificate without a host name,
+// and MariaDB 10 has no certificate.
 func TestTLSModes(t *testing.T) {
 	eachLong(t, mysqltest.Options{}, func(b *bed) {
 		s := b.Servers[0]

@@ -17,9 +17,10 @@ import (
 )
 
 // functions defines the shell functions that all scripts share. Only the statuses 3 (stopped) and 4
-// (no data) of pg_ctl show that no server runs. start reuses the options of the last start, such as
-// the location of the configuration file, but not a relative data directory. A fast shutdown waits
-// for the standbys, or for a frozen server, so it is followed by an immediate one.
+// (no data) of pg_ctl show that no server runs. The start function reuses the options of the last
+// start, such as the location of the configuration file, but not a relative data directory. A fast
+// shutdown can be blocked by the standbys or by a frozen server, so an immediate shutdown follows
+// it.
 const functions = `
 running() {
 	status=0; pg_ctl status -D "$data" >/dev/null || status=$?
@@ -58,8 +59,8 @@ password() { IFS= read -r PGPASSWORD; export PGPASSWORD; }
 const exitNoRewind = 9
 
 // rewindScript first saves the WAL, which may hold the only copy of committed transactions. It
-// does not save it again if the server has not run since the latest copy, so retries cannot fill the disk.
-// A backup_label means that an interrupted run has already rewound the directory.
+// does not save the WAL again if the server has not run since the latest copy, so retries cannot
+// fill the disk. A backup_label means that an interrupted run has already rewound the directory.
 //
 // The script runs crash recovery itself. pg_rewind would not find a configuration file outside the data
 // directory, and would let the final checkpoint remove WAL that it needs.
@@ -112,7 +113,7 @@ func (d *Driver) Stop(ctx context.Context, m topology.Member) error {
 type source struct {
 	member   topology.Member
 	conninfo string // connection string for the driver's login, without the password
-	password string // a line for the scripts
+	password string // the password, as a line of input for the scripts
 	settings string // lines for postgresql.auto.conf
 }
 

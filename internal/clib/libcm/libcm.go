@@ -78,7 +78,7 @@ func (l *Library) Stats() string {
 	return C.GoString(s)
 }
 
-// Lock acquires a lock. It and the following methods return the codes of ha/cmagent.
+// Lock acquires a lock. Like the methods below, it returns a result code of ha/cmagent.
 func (l *Library) Lock(name string) int { return l.call(l.table.lock, name) }
 
 // Unlock releases a lock.

@@ -85,9 +85,10 @@ func (l *Library) Memory(s Sizes) (Answer, error) {
 	return Answer{Failed: true, Code: int(a.code), Text: C.GoString(&a.text[0])}, nil
 }
 
-// places returns the offsets at which the sizes can start in a version's profile (data_buffer_size
-// in dms_profile_t, dms_api.h; on x86_64 and arm64, built for openGauss). There can be several,
-// because callbacks were added before them without a change of the version number.
+// places returns the offsets at which the size fields can start in a version's profile
+// (data_buffer_size in dms_profile_t, dms_api.h; on x86_64 and arm64, built for openGauss). There
+// can be several, because callbacks were added before those fields without a change of the version
+// number.
 func places(version int) []int32 {
 	switch version {
 	case 135: // 6.0.0-RC1

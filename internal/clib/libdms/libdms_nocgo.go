@@ -7,20 +7,21 @@ package libdms
 
 import "github.com/gausskit/gausskit/internal/clib"
 
-// Library is unavailable without cgo and on systems other than Linux, which DMS does not support.
+// Library is a placeholder for builds without cgo and for systems other than Linux. DMS runs only
+// on Linux.
 type Library struct{}
 
 // Open returns clib.ErrNoCgo.
 func Open(string) (*Library, error) { return nil, clib.ErrNoCgo }
 
-// Name is never called, like the other methods, because Open fails.
+// Name and the other methods are never called, because Open always fails.
 func (*Library) Name() string { return "" }
 
-// Version is not called.
+// Version is never called, because Open always fails.
 func (*Library) Version() int { return 0 }
 
-// Build is not called.
+// Build is never called, because Open always fails.
 func (*Library) Build() string { return "" }
 
-// Memory is not called.
+// Memory is never called, because Open always fails.
 func (*Library) Memory(Sizes) (Answer, error) { return Answer{}, clib.ErrNoCgo }

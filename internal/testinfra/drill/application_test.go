@@ -20,7 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 )
 
-// application writes to every host that lets it, without asking which one is the primary.
+// application writes to every host that accepts writes, without asking which one is the primary.
 // A second writable server therefore shows up as lost rows.
 type application struct {
 	c      *cluster
@@ -29,7 +29,7 @@ type application struct {
 
 	mu    sync.Mutex
 	acks  []ack
-	since time.Time // of the newest acknowledgement, or of the end of a pause; zero while paused
+	since time.Time // when the last write was acknowledged or the last pause ended; zero while paused
 }
 
 type ack struct {
@@ -172,7 +172,7 @@ func (a *application) lastHost() *host {
 	return a.acks[len(a.acks)-1].host
 }
 
-// scan calls visit with the text of each row's columns, in the order of the column id.
+// scan calls visit with the text of each row's columns. The rows are sorted by id.
 func scan(ctx context.Context, h *host, table string, visit func(columns [][]byte)) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()

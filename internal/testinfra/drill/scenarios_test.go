@@ -12,7 +12,8 @@ import (
 	"syscall"
 )
 
-// victim draws a member, the primary half of the time. A fault of a standby must not affect the primary.
+// victim picks a random member. Half of the time it picks the primary. A fault of a standby must
+// not affect the primary.
 func (c *cluster) victim() *host {
 	standbys := c.others(c.primary())
 	if c.rand.IntN(2) == 0 || len(standbys) == 0 {
@@ -22,7 +23,8 @@ func (c *cluster) victim() *host {
 	return standbys[0]
 }
 
-// survive observes a cluster without one member. With three or more, writes must resume.
+// survive observes a cluster that has lost one member. If the cluster had three or more members,
+// writes must resume.
 func (c *cluster) survive(lost *host) {
 	c.observe(lost.name + "|standby")
 	if len(c.members()) > 2 {
@@ -177,7 +179,8 @@ func replaceStore(c *cluster) {
 	}
 }
 
-// overwriteMemberFile reloads a manager with files that an editor or a configuration tool can leave.
+// overwriteMemberFile reloads a manager after overwriting its member file, as an editor or a
+// configuration tool might.
 func overwriteMemberFile(c *cluster) {
 	c.primaryStays()
 	h := c.others(nil)[0]
@@ -238,8 +241,8 @@ func addMember(c *cluster) {
 	}
 }
 
-// removeMember forgets to lower durability.k before the last standby goes, and does so when
-// status reports the blocked writes.
+// removeMember simulates an operator who removes the last standby without lowering durability.k.
+// The operator lowers it only after the status reports that writes are blocked.
 func removeMember(c *cluster) {
 	c.primaryStays()
 	h := c.others(c.primary())[0]

@@ -57,8 +57,8 @@ func startMonitor(b *testing.B, c *mysqltest.Cluster) (stop func()) {
 	}
 }
 
-// orchestratorWarmUp exceeds the first 15 s after startup, during which Orchestrator performs no
-// recovery.
+// orchestratorWarmUp is how long to wait after starting Orchestrator, which performs no recovery in
+// its first 15 s.
 const orchestratorWarmUp = 16 * time.Second
 
 // startOrchestrator configures only what Orchestrator needs to run on loopback with recovery

@@ -45,8 +45,8 @@ func sentinels() []error {
 // callLimit is the timeout for a call. Creating a database takes minutes on a busy machine.
 const callLimit = 4 * time.Minute
 
-// Serve executes the requests from in, one at a time, until EOF. query runs a statement on the
-// engine's server and returns the first value.
+// Serve executes the requests that it reads from its input, one at a time, until EOF. The query
+// function runs a statement on the engine's server and returns the first value.
 func Serve(ctx context.Context, e Server, query func(ctx context.Context, sql string) (string, error), in io.Reader, out io.Writer) error {
 	requests, answers := json.NewDecoder(in), json.NewEncoder(out)
 	for {
@@ -121,7 +121,7 @@ type Engine struct {
 	cmd *exec.Cmd
 	in  io.WriteCloser
 
-	mu      sync.Mutex // one call at a time
+	mu      sync.Mutex // allows only one call at a time
 	writes  *json.Encoder
 	answers *json.Decoder
 }

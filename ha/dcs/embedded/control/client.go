@@ -22,7 +22,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// The paths of the control port.
+// The URL paths that the control port serves.
 const (
 	PathStatus     = "/v1/status"
 	PathJoin       = "/v1/join"
@@ -70,7 +70,8 @@ func NewClient(cfg Config) (*Client, error) {
 // Close closes idle connections. The client remains usable.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-// Status asks one node. A node that does not answer has [RoleUnreachable].
+// Status requests the status of one node. A node that does not answer is reported with
+// [RoleUnreachable].
 func (c *Client) Status(ctx context.Context, p Peer) Node {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
@@ -82,7 +83,7 @@ func (c *Client) Status(ctx context.Context, p Peer) Node {
 	if err != nil {
 		return Node{Peer: p, Role: RoleUnreachable, Problem: explain(err)}
 	}
-	n.Peer = p // the address that works from here
+	n.Peer = p // keep the address that is reachable from this host
 	if n.Name == c.cfg.Name && n.HasData {
 		c.mu.Lock()
 		c.local = n
@@ -144,7 +145,8 @@ func (c *Client) Join(ctx context.Context, leader, node Peer) (Node, error) {
 	return after, err
 }
 
-// Remove asks the leader to remove a member. The leader refuses while that node is running.
+// Remove asks the leader to remove a member. The leader refuses while the member to be removed is
+// running.
 func (c *Client) Remove(ctx context.Context, leader Peer, name string) error {
 	return c.post(ctx, leader, PathRemove, name, nil)
 }

@@ -30,7 +30,7 @@ var (
 type Dir struct {
 	DataDir, RunDir string
 	User            *command.User    // account that runs the server; nil for the current user
-	UserName        string           // name of that account
+	UserName        string           // name of the account that owns the directories
 	Owner           atomicfile.Owner // owner of created files
 	Log             *zap.Logger
 }
@@ -58,8 +58,8 @@ func (d *Dir) MakePrivate(dir string) error {
 }
 
 // ReadFile reads a file in the data directory whose content will be copied to another file there.
-// The file may be a link, through which root could expose content that the server's user may not
-// read.
+// Care is needed because the file may be a link. By following it, root could expose content that
+// the server's user is not allowed to read.
 func (d *Dir) ReadFile(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {

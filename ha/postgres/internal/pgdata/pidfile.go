@@ -20,7 +20,7 @@ const PidFileName = "postmaster.pid"
 type PidFile struct {
 	PID     int    // process id of the postmaster
 	DataDir string // as passed to the server
-	Start   int64  // Unix time of its start, in seconds
+	Start   int64  // Unix time of the server's start, in seconds
 	Port    int
 	Socket  string // first directory with a Unix socket
 	Listens bool   // the server listens on a TCP address, not only on the Unix socket

@@ -42,8 +42,8 @@ func IsPlaceholder(text string) bool {
 	return err == nil && (len(branches) == 0 || len(branches) == 1 && branches[0].End <= 1)
 }
 
-// Histories returns the sorted timelines that have a local history file, and which of those files
-// are placeholders.
+// Histories returns a sorted list of the timelines that have a local history file. It also reports
+// which of those files are placeholders.
 func (d *Dir) Histories() (all []uint32, empty map[uint32]bool, err error) {
 	entries, err := os.ReadDir(d.Path("pg_wal"))
 	if err != nil {
@@ -72,7 +72,7 @@ func (d *Dir) Histories() (all []uint32, empty map[uint32]bool, err error) {
 
 // FillHistoryGaps creates the missing history files below the newest one. A copy of a primary
 // includes only the newest, but a standby that has been down for a long time requests all of them
-// from its upstream. Other members have already archived them.
+// from its upstream. Other members have already archived these files.
 func (d *Dir) FillHistoryGaps() error {
 	all, _, err := d.Histories()
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(all) == 0 {
@@ -98,8 +98,9 @@ func (d *Dir) FillHistoryGaps() error {
 	return nil
 }
 
-// HistoryOf derives the history file of a timeline from that of a newer one. For an ancestor it
-// returns the preceding lines; otherwise it returns a placeholder.
+// HistoryOf derives the history file of a timeline from the history file of a newer timeline. If
+// tli is an ancestor of the newer timeline, it returns the lines before the entry for tli;
+// otherwise it returns a placeholder.
 func HistoryOf(newer string, tli uint32) string {
 	var before strings.Builder
 	for line := range strings.Lines(newer) {
@@ -127,8 +128,8 @@ func (d *Dir) PutHistory(tli uint32, text string) (made bool, err error) {
 	return true, errors.Join(err, werr, f.Close())
 }
 
-// DropPlaceholders removes the placeholders that no newer timeline follows. They remain after an
-// interrupted promotion, or if a standby had not yet fetched all history files.
+// DropPlaceholders removes the placeholders that are not followed by a newer timeline. They remain
+// after an interrupted promotion, or if a standby had not yet fetched all history files.
 func (d *Dir) DropPlaceholders() error {
 	all, empty, err := d.Histories()
 	if errors.Is(err, fs.ErrNotExist) {
@@ -152,8 +153,8 @@ func (d *Dir) DropPlaceholders() error {
 	return nil
 }
 
-// RenewPlaceholder rewrites a placeholder from an older version of this engine with the text that
-// all programs can parse.
+// RenewPlaceholder rewrites a placeholder that an older version of this engine created. The new
+// text has a format that all programs can parse.
 func (d *Dir) RenewPlaceholder(path string) error {
 	text, err := os.ReadFile(d.Path(path))
 	if err != nil || !IsPlaceholder(string(text)) || string(text) == Placeholder {

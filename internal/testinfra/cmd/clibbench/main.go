@@ -11,7 +11,7 @@
 // It runs the benchmarks of dss/dssapi and dcf/dcflog on the stand-ins, or on the real libraries
 // that the environment names (CONTRIBUTING.md). The DSS stand-in accesses the disk, like the real
 // library. "-benchtime 2000x" gives a quick result. The exit status is 1 if a benchmark failed. A
-// missed target is only marked in the table, because it depends on the machine.
+// missed target is only marked in the table, because the results depend on the machine.
 package main
 
 import (

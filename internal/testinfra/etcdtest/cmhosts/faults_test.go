@@ -101,7 +101,7 @@ func TestAgentIsKilled(t *testing.T) {
 
 // TestStaleRequests covers requests that timed out while the agent was down. The library still
 // sends them when the agent returns, and could mistake their replies for the reply to the next
-// request: "the lock has an owner" for "lock acquired".
+// request. For example, it could read "the lock has an owner" as "lock acquired".
 func TestStaleRequests(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -30,7 +30,7 @@ import (
 	"github.com/gausskit/gausskit/sdr/omsite"
 )
 
-// there runs programs on the hosts of a cluster's members.
+// there is an executor that runs programs on the hosts of a cluster's members.
 type there map[string]string
 
 // Run implements [plan.Executor].

@@ -12,7 +12,7 @@ import (
 type Gaps struct {
 	mu      sync.Mutex
 	last    time.Duration // time of the latest acknowledgement, or of the start of the measurement
-	longest time.Duration // since the mark
+	longest time.Duration // longest gap since the start of the measurement
 	number  int           // acknowledgements since the mark
 	all     Histogram
 }

@@ -26,7 +26,8 @@ type database interface {
 	ConnString(database string) string
 }
 
-// open creates a member's engine, and the engine for its node, which connects through the proxies.
+// open creates two engines for a member. The second one is for the member's node, and connects
+// through the proxies.
 func (s spec) open(log *zap.Logger) (database, ha.Engine, error) {
 	if s.Gauss.Home != "" {
 		e, err := s.openGauss(log)

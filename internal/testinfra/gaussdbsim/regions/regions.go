@@ -27,7 +27,7 @@ import (
 	simulated "github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/tools"
 )
 
-// Cluster is one cluster.
+// Cluster is an openGauss cluster created for a test.
 type Cluster struct {
 	t       testing.TB
 	Name    string

@@ -13,15 +13,15 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/sql"
 )
 
-// The planned switchover between two clusters (streaming disaster recovery). The old primary is
-// started with a file in its data directory that makes transactions read-only by default. It then
-// writes a barrier to its WAL, after which the process can write nothing more. Finally, it and the
-// main standby confirm that the standby has all WAL.
+// This file simulates the planned switchover between two clusters (streaming disaster recovery).
+// The old primary is started with a file in its data directory that makes transactions read-only by
+// default. It then writes a barrier to its WAL, after which the process can write nothing more.
+// Finally, the old primary and the main standby confirm that the standby has all WAL.
 
 // maintenanceFile is checked once, at startup. The spelling is openGauss's.
 const maintenanceFile = "cluster_maintance"
 
-// kindBarrier is the record of that barrier.
+// kindBarrier is the kind of the WAL record that marks a switchover barrier.
 const kindBarrier = 'b'
 
 // parting is a server's progress in a switchover between clusters. A restart resets it.

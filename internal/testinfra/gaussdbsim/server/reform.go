@@ -14,9 +14,9 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/disk"
 )
 
-// Reforms. Real servers coordinate them over their interconnect, and simulated ones through the
-// volume. GAUSSDBSIM_REFORM is the duration of a reform, and also how long a standby that has just
-// joined delays its first client.
+// This file simulates reforms. Real servers coordinate them over their interconnect, and simulated
+// ones through the volume. GAUSSDBSIM_REFORM is the duration of a reform, and also how long a
+// standby that has just joined delays its first client.
 
 func reformTime() time.Duration {
 	took, err := time.ParseDuration(os.Getenv("GAUSSDBSIM_REFORM"))
@@ -130,7 +130,7 @@ func (d *sharing) reforms() bool {
 	return err == nil && d.lacks(&v)
 }
 
-// lacks reports whether another member of the last reform has disappeared.
+// lacks reports whether another member that took part in the last reform has disappeared.
 func (d *sharing) lacks(v *disk.State) bool {
 	for id, pid := range v.Stable {
 		if id != d.id && !postmaster.Alive(pid) {

@@ -107,11 +107,12 @@ type Server struct {
 // Options holds the command line of gaussdb.
 type Options struct {
 	Dir  string
-	Mode opengauss.ServerMode // ModeNormal without -M; ModeMainStandby is a standby that was started as such
+	Mode opengauss.ServerMode // ModeNormal without -M; ModeMainStandby means that it was started as a main standby
 	Argv []string
 	Port int               // -p; 0 means the configured port
 	Set  map[string]string // -c
-	// Following is -z cluster_standby: all servers of the storage follow another cluster.
+	// Following corresponds to the option -z cluster_standby: all servers of the storage follow
+	// another cluster.
 	Following bool
 }
 
@@ -150,11 +151,11 @@ func open(o Options, stderr io.Writer) (*Server, error) {
 	if o.Port != 0 {
 		s.cfg.now["port"], s.cfg.atStart["port"] = fmt.Sprint(o.Port), fmt.Sprint(o.Port)
 	}
-	maps.Copy(s.cfg.now, o.Set) // these are also its values at startup
+	maps.Copy(s.cfg.now, o.Set) // these are also the server's values at startup
 	if s.control, err = s.dir.ReadControl(); err != nil {
 		return nil, fmt.Errorf("control file: %w", err)
 	}
-	if i, err := os.Stat(s.dir.Path(datadir.ArchiveStatus)); err == nil && !i.IsDir() { // a missing one is created
+	if i, err := os.Stat(s.dir.Path(datadir.ArchiveStatus)); err == nil && !i.IsDir() { // a missing directory is created
 		return nil, fmt.Errorf("required WAL directory %q does not exist", datadir.ArchiveStatus)
 	}
 	if s.cfg.bool("ss_enable_dms") {

@@ -51,7 +51,7 @@ type run struct {
 	types  []uint32 // parameter types; 0 if unknown
 }
 
-// scope is the row that names refer to.
+// scope is the row against which column names are resolved.
 type scope struct {
 	alias  string
 	fields []Field

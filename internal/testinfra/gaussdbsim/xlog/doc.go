@@ -5,5 +5,6 @@
 // terms and a hash chain. It is written before anything else and read back after a crash.
 //
 // As in openGauss, a position (LSN) refers to the byte after a record. The chain shows whether two
-// logs are equal up to a position: two servers with the same chain there have the same records.
+// logs are equal up to a position: two servers with the same hash at that position have the same
+// records.
 package xlog
