@@ -40,7 +40,7 @@
 //   - [github.com/gausskit/gausskit/ha/client] provides pgx pools that follow the primary, and
 //     transactions that survive a failover.
 //   - [github.com/gausskit/gausskit/ha/proxy] forwards TCP connections to the primary or the standbys.
-//   - [github.com/gausskit/gausskit/ha/route] tracks the members' roles for both.
+//   - [github.com/gausskit/gausskit/ha/route] tracks the members' roles for the client and the proxy.
 //
 // Clusters that gausskit did not build:
 //

@@ -109,9 +109,10 @@ func (n Node) Extra(key string) (string, bool) {
 	return "", false
 }
 
-// WithExtra returns the node with an unknown key set to a JSON value. An existing key keeps its
-// position, a new key is appended, and an empty value removes the key. It returns an error if the
-// library knows the key or if the value is not valid JSON.
+// WithExtra returns a copy of the node in which an extra key, one that the DCF library does not
+// use, is set to a JSON value. An existing key keeps its position, a new key is appended, and an
+// empty value removes the key. It returns an error if the library knows the key or if the value is
+// not valid JSON.
 func (n Node) WithExtra(key, value string) (Node, error) {
 	for _, known := range knownKeys {
 		if strings.EqualFold(key, known) {
@@ -148,7 +149,7 @@ func (n Node) WithExtra(key, value string) (Node, error) {
 	return n, nil
 }
 
-// members calls each for every JSON member of the node's parsed text.
+// members calls the given function for every JSON member of the node's parsed text.
 func (n Node) members(each func(member)) {
 	if n.form != "" {
 		sc := scanner{s: n.form}

@@ -72,7 +72,7 @@ func (u Unit) String() string {
 // Apply specifies when a changed parameter takes effect.
 type Apply uint8
 
-// When a change takes effect.
+// These values say when a change to a parameter takes effect.
 const (
 	ApplyReload     Apply = iota // at the next reload (SIGHUP)
 	ApplyRestart                 // at the next server restart
@@ -84,7 +84,7 @@ var applyNames = [...]string{"reload", "restart", "first-start"}
 // String returns the code: "reload", "restart" or "first-start".
 func (a Apply) String() string { return enum.Name(a, applyNames[:]) }
 
-// MarshalText implements [encoding.TextMarshaler] with the code.
+// MarshalText implements [encoding.TextMarshaler] and returns the same text as String.
 func (a Apply) MarshalText() ([]byte, error) { return []byte(a.String()), nil }
 
 // Param describes a parameter of postgresql.conf that concerns DCF. It is
@@ -92,13 +92,13 @@ func (a Apply) MarshalText() ([]byte, error) { return []byte(a.String()), nil }
 type Param struct {
 	Name     string    // "dcf_election_timeout"
 	Kind     ParamKind // its type
-	Unit     Unit      // for an integer
+	Unit     Unit      // unit of an integer parameter
 	Default  string    // as pg_settings shows it
-	Min, Max int64     // for an integer
-	Values   string    // for an enum, separated by '|': "600|640"
+	Min, Max int64     // allowed range of an integer parameter
+	Values   string    // allowed values of an enum, separated by '|': "600|640"
 	Apply    Apply     // when a change takes effect
 	Local    bool      // differs between nodes; configuration sync copies all other parameters from the primary
-	Library  string    // its name in dcf_set_param; "" if it is not passed to the library
+	Library  string    // the parameter's name in dcf_set_param; "" if it is not passed to the library
 }
 
 // params is the table of parameters, by name.
@@ -228,7 +228,7 @@ func (p Param) checkInt(text string, bad func(Reason, string) Problems) Problems
 	return nil
 }
 
-// checkLevels accepts what parse_log_level_cfg in md_param.c does.
+// checkLevels accepts the same values as parse_log_level_cfg in md_param.c.
 func (p Param) checkLevels(text string, bad func(Reason, string) Problems) Problems {
 	if text == "" || strings.EqualFold(text, "NONE") {
 		return nil

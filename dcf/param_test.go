@@ -136,7 +136,7 @@ func good(t testing.TB) dcf.Settings {
 func TestSettingsCheck(t *testing.T) {
 	tests := []struct {
 		name string
-		set  dcf.Settings // overrides for the result of good
+		set  dcf.Settings // overrides for the settings that good() returns
 		want []dcf.Reason
 	}{
 		{"good", nil, nil},

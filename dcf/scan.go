@@ -104,8 +104,8 @@ func (sc *scanner) value() (kind, bool) {
 	return kindNone, sc.fail("want a value")
 }
 
-// array consumes an array. It calls element at the start of each element, and element must consume
-// it.
+// array consumes an array. At the start of each element it calls the given function, which must
+// consume that element.
 func (sc *scanner) array(element func() bool) bool {
 	if !sc.enter('[') {
 		return false
@@ -129,7 +129,7 @@ func (sc *scanner) array(element func() bool) bool {
 	}
 }
 
-// object consumes an object and calls each for every member.
+// object consumes an object and calls the given function for every member.
 func (sc *scanner) object(each func(member)) bool {
 	if !sc.enter('{') {
 		return false

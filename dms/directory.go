@@ -24,7 +24,7 @@ var resourceKindWords = words{{}, {"page"}, {"lock"}} // read-only
 // String returns "page" or "lock".
 func (k ResourceKind) String() string { return resourceKindWords.name("ResourceKind", int(k)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the name.
+// MarshalText implements [encoding.TextMarshaler] and returns the same text as String.
 func (k ResourceKind) MarshalText() ([]byte, error) {
 	return resourceKindWords.marshal("kind of resource", int(k))
 }
@@ -40,7 +40,7 @@ type Resource struct {
 	LastEDP      int         // instance with the most recent past copy of the page
 	Kind         int         // number of the kind; see [ResourceKind]
 	InRecovery   bool        // unusable until recovery has finished
-	CopyPromote  bool        // a copy of the page was promoted to owner and may have to be written
+	CopyPromote  bool        // a holder of a copy became the page's owner, and may have to write the page
 	Partition    int         // partition of the directory
 	EDPs         InstanceSet // instances with an older copy of the page
 	LSN          uint64      // LSN of the most recent past copy of the page
@@ -54,7 +54,8 @@ type Resource struct {
 
 // ResourceQuery returns the query for all directory entries of one kind. With a large buffer pool,
 // the result is large. An instance returns only the entries that it keeps; with
-// ss_enable_catalog_centralized the primary keeps all of them. A standby issues a warning.
+// ss_enable_catalog_centralized the primary keeps all of them. On a standby, the query raises a
+// warning.
 //
 // The result has one column, which holds each entry as an SQL record literal. Since 6.0.2 the
 // function's declared column types do not match what it returns, so it cannot be used in a FROM

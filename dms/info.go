@@ -17,7 +17,7 @@ import (
 // Fact is a name and its value: one row of [InfoQuery], or one member of the library's JSON.
 type Fact struct{ Name, Value string }
 
-// Info is the library's report on the last completed or the current reform of its instance
+// Info is the library's report on an instance's current reform, or on its last completed one
 // (dms_info_reform in dms_info.c). Every instance provides it.
 //
 // The fields after Progress are meaningful only if HasReform is true.
@@ -25,18 +25,18 @@ type Info struct {
 	Instance  int
 	Role      Role     // RoleReformer on the reformer; RolePartner on all others, even non-members
 	Current   bool     // true for the current reform; false for the last completed one
-	InProcess bool     // a reform is in progress; set only if Current
+	InProcess bool     // a reform is in progress; set only if the Current field is true
 	Progress  Progress // the progress of the reform
 
 	Start     time.Time // the machine's wall-clock time, treated as UTC because the text has no zone
 	Type      ReformType
 	FullClean bool
 	Promote   int           // instance that becomes primary in a switchover, -1 otherwise
-	Demote    int           // instance that was primary, -1 otherwise
+	Demote    int           // ID of the former primary instance, or -1 if there is none
 	LastStep  Step          // the step before the current one
 	Step      Step          // the current or most recent step
 	NextStep  Step          // StepNone after the last step
-	InStep    time.Duration // time spent in the step; set only if Current
+	InStep    time.Duration // time spent in the step; set only if the Current field is true
 	DDL       bool          // DDL is allowed
 	Files     bool          // files may be created and dropped
 
@@ -176,9 +176,10 @@ func parseMicroseconds(s string) (time.Duration, error) {
 	return time.Duration(n) * time.Microsecond, nil
 }
 
-// ParseInfo parses facts by name, in any order. Unknown facts and unknown reform types are kept in
-// Extra. It returns an error that wraps [ErrFormat] if a fact is duplicated or malformed, or if a
-// fact that every version reports is missing.
+// ParseInfo builds an Info from facts, which are identified by name and may be in any order.
+// Unknown facts and unknown reform types are kept in Extra. It returns an error that wraps
+// [ErrFormat] if a fact is duplicated or malformed, or if a fact that every version reports is
+// missing.
 func ParseInfo(facts []Fact) (Info, error) {
 	i := Info{Promote: -1, Demote: -1}
 	fields := infoFields()
@@ -209,8 +210,8 @@ func ParseInfo(facts []Fact) (Info, error) {
 	return i, nil
 }
 
-// ParseInfoJSON parses the JSON that the library's dms_info writes. The library writes an empty
-// text before it is initialized, which results in an error that wraps [ErrFormat].
+// ParseInfoJSON parses the JSON that the library's dms_info writes. An uninitialized library writes
+// empty output, for which ParseInfoJSON returns an error that wraps [ErrFormat].
 func ParseInfoJSON(text []byte) (Info, error) {
 	facts, err := parseFacts(text)
 	if err != nil {

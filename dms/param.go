@@ -52,7 +52,7 @@ func (u Unit) String() string { return unitWords.name("Unit", int(u)) }
 // Apply specifies when a changed parameter takes effect.
 type Apply uint8
 
-// When a change takes effect.
+// These values say when a change to a parameter takes effect.
 const (
 	ApplyReload  Apply = iota // at the next reload (SIGHUP)
 	ApplySession              // in sessions that begin after the next reload
@@ -64,7 +64,7 @@ var applyWords = words{{"reload"}, {"session"}, {"restart"}} // read-only
 // String returns the code: "reload", "session" or "restart".
 func (a Apply) String() string { return applyWords.name("Apply", int(a)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the code.
+// MarshalText implements [encoding.TextMarshaler] and returns the same text as String.
 func (a Apply) MarshalText() ([]byte, error) { return applyWords.marshal("Apply", int(a)) }
 
 // Scope is the constraint on a parameter's values across the nodes of a cluster.
@@ -84,7 +84,7 @@ var scopeWords = words{{"any"}, {"equal"}, {"alike"}, {"unique"}, {"host"}} // r
 // String returns the code: "any", "equal", "alike", "unique" or "host".
 func (s Scope) String() string { return scopeWords.name("Scope", int(s)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the code.
+// MarshalText implements [encoding.TextMarshaler] and returns the same text as String.
 func (s Scope) MarshalText() ([]byte, error) { return scopeWords.marshal("Scope", int(s)) }
 
 // Build specifies which server builds support a parameter.
@@ -107,12 +107,12 @@ func (b Build) String() string { return buildWords.name("Build", int(b)) }
 type Param struct {
 	Name     string    // "ss_work_thread_count"
 	Kind     ParamKind // its type
-	Unit     Unit      // for an integer
+	Unit     Unit      // unit of an integer parameter
 	Default  string    // as pg_settings shows it
-	Min, Max int64     // for an integer or count, in Unit
-	Values   string    // for an enum or word, separated by '|'
+	Min, Max int64     // allowed range of an integer or count, measured in Unit
+	Values   string    // allowed values of an enum or word, separated by '|'
 	Apply    Apply     // when a change takes effect
-	Scope    Scope     // the constraint across nodes
+	Scope    Scope     // whether the value must be equal or different across nodes
 	Kept     bool      // configuration sync keeps each node's value instead of copying the primary's
 	Build    Build     // which builds support it
 	Since    Release   // first release to which this description applies

@@ -26,7 +26,7 @@ var params = [...]Param{
 	{Name: "ss_enable_bcast_getoldestxmin", Default: "off", Apply: ApplyRestart, Scope: ScopeEqual, Since: V600},
 	{Name: "ss_enable_bcast_snapshot", Default: "off", Apply: ApplyRestart, Scope: ScopeEqual, Since: V510},
 	{Name: "ss_enable_catalog_centralized", Default: "on", Apply: ApplyRestart, Scope: ScopeAlike, Kept: true, Since: V311},
-	// The misspelling is the server's.
+	// The server itself misspells this name.
 	{Name: "ss_enable_distirbution_storage", Default: "off", Apply: ApplyRestart, Scope: ScopeEqual, Since: V700RC2},
 	{Name: "ss_enable_dms", Default: "off", Apply: ApplyRestart, Scope: ScopeEqual, Kept: true, Since: V311},
 	{Name: "ss_enable_dorado", Default: "off", Apply: ApplyRestart, Scope: ScopeEqual, Since: V510, Until: V602},

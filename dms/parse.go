@@ -37,7 +37,7 @@ func (p *parser) add(r Reason, key, text string, offset int) {
 	p.problems = append(p.problems, Problem{Reason: r, Index: p.index, Key: key, Text: text, Offset: offset})
 }
 
-// The parts of an entry, as problems name them.
+// The parts of an entry, as they are named in problem reports.
 const (
 	keyID   = "id"
 	keyIP   = "ip"

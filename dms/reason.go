@@ -45,10 +45,10 @@ const (
 	ReasonOtherRelease // the release does not know the parameter: the server does not start
 	ReasonOtherBuild   // the parameter exists only in special builds (advice)
 	ReasonBadUnit      // a unit that the parameter does not have
-	ReasonOctal        // a leading zero makes the server read it as octal
+	ReasonOctal        // a leading zero makes the server read the number as octal
 	ReasonParamRange   // a number outside the parameter's range
 	ReasonBadValue     // not one of the parameter's values
-	ReasonMissingParam // must be set with shared storage
+	ReasonMissingParam // a parameter that shared storage requires is not set
 	ReasonNotEnabled   // ss_enable_dss and ss_enable_dms are not both on
 	ReasonNeedsParam   // requires a different value of another parameter
 	ReasonSelfUnlisted // ss_instance_id is not in ss_interconnect_url
@@ -137,7 +137,7 @@ func (r Reason) String() string {
 	return fmt.Sprintf("Reason(%d)", uint8(r))
 }
 
-// MarshalText implements [encoding.TextMarshaler] with the code.
+// MarshalText implements [encoding.TextMarshaler] and returns the same text as String.
 func (r Reason) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
 // IsAdvice reports whether a cluster works despite the problem. [Problems.Err] omits advice.

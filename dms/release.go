@@ -62,7 +62,7 @@ func Releases() iter.Seq[Release] {
 // String returns the version, "newest" for the zero Release.
 func (r Release) String() string { return enum.Name(r, releaseNames[:]) }
 
-// MarshalText implements [encoding.TextMarshaler] with the version.
+// MarshalText implements [encoding.TextMarshaler] and returns the version number.
 func (r Release) MarshalText() ([]byte, error) {
 	if r >= numReleases {
 		return nil, fmt.Errorf("dms: marshal release: %s is not a known release", r)

@@ -12,7 +12,7 @@ import (
 // Outcome is the result of starting a server with a given URL and ss_enable_dms = on.
 type Outcome uint8
 
-// The outcomes.
+// The possible results of starting a server with a URL.
 const (
 	OutcomeInstances Outcome = iota // the server starts and uses the instances
 	OutcomeRefused                  // the setting is refused as invalid: the server does not start
@@ -24,7 +24,7 @@ var outcomeWords = words{{"instances"}, {"refused"}, {"fatal"}} // read-only
 // String returns "instances", "refused" or "fatal".
 func (o Outcome) String() string { return outcomeWords.name("Outcome", int(o)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the name.
+// MarshalText implements [encoding.TextMarshaler] and returns the same text as String.
 func (o Outcome) MarshalText() ([]byte, error) { return []byte(o.String()), nil }
 
 // ServerInstance is an instance as a server stores it. It is comparable.
@@ -37,13 +37,13 @@ type ServerInstance struct {
 // String returns the instance as an entry of a URL.
 func (i ServerInstance) String() string { return fmt.Sprintf("%d:%s:%d", i.ID, i.IP, i.Port) }
 
-// Reading is a server's interpretation of a text.
+// Reading describes how a server interprets an interconnect URL.
 type Reading struct {
 	Outcome   Outcome
-	Instances []ServerInstance // in their order; nil unless the outcome is OutcomeInstances
+	Instances []ServerInstance // in the order of the URL; nil unless the outcome is OutcomeInstances
 	Index     int              // entry at which the text was refused; -1 for the text as a whole
-	Key       string           // part at which it was refused: "id", "ip", "port"; may be empty
-	Offset    int              // byte offset at which it was refused; 0 if unknown
+	Key       string           // the part of the entry that was rejected: "id", "ip", "port"; may be empty
+	Offset    int              // byte offset at which the text was rejected; 0 if unknown
 }
 
 // checksURL and takesID describe differences between releases. Before 6.0.0, the ID in an entry is

@@ -26,8 +26,8 @@ func (i Instance) String() string {
 // lists every instance of the cluster with its address, in ID order, and is the same on every
 // instance. The zero URL has no instances.
 //
-// A standby that forwards writes finds the primary by comparing the primary's address in the URL,
-// as text, with remotehost in its replconninfoN (SSStandbySetLibpqswConninfo in
+// A standby that forwards writes finds the primary by a text comparison between the primary's
+// address in the URL and remotehost in the standby's replconninfoN (SSStandbySetLibpqswConninfo in
 // ss_reform_common.cpp). Spell the two identically.
 type URL struct {
 	Instances []Instance

@@ -13,7 +13,7 @@ import (
 // primary reports the times and the type only for itself.
 type NodeReform struct {
 	Instance     int
-	Own          bool       // the primary's own row, the only one that has times and a type
+	Own          bool       // true for the primary's row; only that row has timestamps and a reform type
 	Type         ReformType // ReformUnknown if the server has no name for the type
 	Start, End   time.Time
 	Success      bool      // the outcome of the reform as a whole
@@ -24,12 +24,12 @@ type NodeReform struct {
 	Action       Action    // unreliable for IDs above 30, because the server shifts a 32-bit number
 }
 
-// NodeReformQuery returns the query for one [NodeReform] per instance that was a member before or
-// after the last reform. It works only on the primary; a standby returns an error.
+// NodeReformQuery returns a query that yields one [NodeReform] for each instance that was a member
+// before or after the last reform. It works only on the primary; a standby returns an error.
 //
 // Release 5.1.0 reports the times in the server's zone without naming it, so they are treated as
-// UTC. That release also repeats the previous column's time where a time is missing, and repeats
-// rows if lower IDs are unused.
+// UTC. In that release, a missing time is shown as the time from the previous column, and rows are
+// duplicated if a lower instance ID is unused.
 func NodeReformQuery(r Release) (Query[NodeReform], error) {
 	if !r.since(V510) {
 		return Query[NodeReform]{}, unsupported("query_node_reform_info", r, V510)
@@ -57,8 +57,8 @@ func NodeReformQuery(r Release) (Query[NodeReform], error) {
 	return ask(call, columns, "reform_start_time", "reform_end_time", "redo_start_time", "redo_end_time", "hashmap_construct_time"), nil
 }
 
-// setType parses the server's texts (query_node_reform_info in pgstatfuncs.cpp), which differ from
-// the library's.
+// setType parses the server's names for reform types (query_node_reform_info in pgstatfuncs.cpp),
+// which differ from the library's.
 func (n *NodeReform) setType(s string) error {
 	n.Own = s != null // the server's own text
 	switch s {
@@ -108,12 +108,12 @@ func InfoQuery(current bool, r Release) (Query[Fact], error) {
 // comparable.
 type PageHolder struct {
 	Instance int
-	Master   bool // keeps the page's entry in the directory
+	Master   bool // whether this instance holds the directory entry for the page
 	Owner    bool // holds the page and serves it to other instances
 	Copy     bool // holds a read-only copy
 	Lock     LockMode
 	MemLSN   uint32 // the page's LSN in memory; the server reports only the low 32 bits
-	DiskLSN  uint32 // the page's LSN on disk; also the low 32 bits
+	DiskLSN  uint32 // the page's LSN on disk (low 32 bits only)
 	Dirty    bool   // the page in memory is newer than on disk
 }
 
@@ -161,11 +161,11 @@ type OnDemand struct {
 	State         ClusterState
 	Build         BuildState
 	Pause         PauseState
-	RecordItems   uint64 // 0 in 6.0.0-RC1, which does not count them
+	RecordItems   uint64 // number of record items; always 0 in 6.0.0-RC1, which does not count them
 	RecordItemsMB uint64 // memory used by the record items
 }
 
-// OnDemandQuery returns the query for the state of on-demand recovery, which has one row. An
+// OnDemandQuery returns the query for the state of on-demand recovery. The result has one row. An
 // instance without ss_enable_ondemand_recovery returns an error.
 func OnDemandQuery(r Release) (Query[OnDemand], error) {
 	if !r.since(V600RC1) {
@@ -197,14 +197,14 @@ type TxnCache struct {
 	VarCacheGets  uint64  // lookups answered from the most recently requested transaction
 	HashCacheGets uint64  // lookups answered from the cache (ss_txnstatus_cache_size)
 	NetworkGets   uint64  // lookups answered by another instance
-	HashCacheTime float64 // average, microseconds
-	NetworkTime   float64 // average, microseconds
+	HashCacheTime float64 // average duration of a cache lookup, in microseconds
+	NetworkTime   float64 // average duration of a lookup over the network, in microseconds
 	HitRate       float64 // 0 to 1
 	Evictions     uint64
 	EvictionRefs  float64 // average number of uses of an entry before it was dropped
 }
 
-// TxnCacheQuery returns the query for the instance's counters, which has one row.
+// TxnCacheQuery returns the query for the instance's counters. The result has one row.
 func TxnCacheQuery(r Release) (Query[TxnCache], error) {
 	if !r.since(V510) {
 		return Query[TxnCache]{}, unsupported("ss_txnstatus_cache_stat", r, V510)
@@ -223,8 +223,8 @@ func TxnCacheQuery(r Release) (Query[TxnCache], error) {
 
 // StorageIO is an instance's I/O activity through DSS. It is comparable.
 type StorageIO struct {
-	ReadKB  uint64 // per second
-	WriteKB uint64 // per second
+	ReadKB  uint64 // kilobytes read per second
+	WriteKB uint64 // kilobytes written per second
 	IOs     int    // total count
 }
 

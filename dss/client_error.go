@@ -21,12 +21,12 @@ type UnfinishedError struct {
 	Op, Path string
 	// Uncertain indicates that the interrupted request may have changed something.
 	Uncertain bool
-	// Ended indicates that the server or the helper exited. Otherwise the request timed out.
+	// Ended is true if the server or the helper process exited, and false if the request timed out.
 	Ended bool
 	Err   error // the cause
 }
 
-// Error returns operation, object and reason.
+// Error returns a message with the operation, its object and the cause.
 func (e *UnfinishedError) Error() string {
 	text := "dss: " + label(e.Op, e.Path) + ": cut off: " + strings.TrimPrefix(e.Err.Error(), "dss: ")
 	if e.Uncertain {
@@ -47,7 +47,7 @@ func (e *UnfinishedError) Is(target error) bool {
 // closed.
 type LeakError struct{ Paths []string }
 
-// Error names up to five of the files.
+// Error returns a message that lists up to five of the files.
 func (e *LeakError) Error() string {
 	paths := e.Paths
 	more := ""

@@ -15,7 +15,7 @@ import (
 // Kind is the type of a parameter.
 type Kind uint8
 
-// The types.
+// The types of parameters.
 const (
 	KindText  Kind = iota
 	KindBool       // TRUE or FALSE, case-insensitive
@@ -57,7 +57,7 @@ func (u Unit) String() string { return enum.Name(u, unitNames[:]) }
 // Apply specifies when a changed parameter takes effect.
 type Apply uint8
 
-// When a change takes effect.
+// These values say when a change to a parameter takes effect.
 const (
 	ApplyRestart Apply = iota // at the next restart of dssserver
 	ApplySetcfg               // immediately with "dsscmd setcfg"; a file edit still needs a restart
@@ -93,11 +93,11 @@ type Param struct {
 	Kind     Kind
 	Unit     Unit
 	Default  string // the value if the file does not set it
-	Min, Max int64  // for integers, sizes (in bytes) and modes (as decimal digits)
-	Values   string // for an enum, separated by '|'
+	Min, Max int64  // allowed range for integers, sizes (in bytes) and modes (as decimal digits)
+	Values   string // allowed values of an enum, separated by '|'
 	AnyCase  bool   // the enum's values are case-insensitive
 	Apply    Apply  // when a change takes effect
-	Rule     Rule   // the constraint across the instances of a cluster
+	Rule     Rule   // whether the value must be equal or different across instances
 	Secret   bool   // the value must not appear in messages
 	Debug    bool   // supported only by debug builds; a release build fails to start if it is set
 }

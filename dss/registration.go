@@ -14,7 +14,7 @@ import (
 // RegState is the extent to which an instance's key is registered on the volumes.
 type RegState uint8
 
-// The states, with the numbers of "dsscmd inq_reg".
+// The registration states, numbered as in "dsscmd inq_reg".
 const (
 	RegNone   RegState = iota // not registered on any entry volume
 	RegPartly                 // registered on only some volumes, or on all while no reservation is held
@@ -73,7 +73,7 @@ func ParseRegistration(text string) (Registration, error) {
 }
 
 // regLine parses "The node 1 is not registered, inq_result = 0.". ok reports whether the line has
-// this form. The ID is -1 if its content is invalid.
+// this form. The ID is -1 if the line's content is invalid.
 func regLine(line string) (id int, state RegState, noHolder, ok bool) {
 	rest, ok := strings.CutPrefix(line, "The node ")
 	node, rest, ok2 := strings.Cut(rest, " is ")
@@ -100,7 +100,7 @@ func regLine(line string) (id int, state RegState, noHolder, ok bool) {
 	return id, state, noHolder, true
 }
 
-// instanceKeys reads "0,1," or "-1" for none.
+// instanceKeys parses a list of keys such as "0,1,". The text "-1" means that there are none.
 func instanceKeys(text string) ([]int, error) {
 	keys := []int{}
 	if text == "-1" {
@@ -216,7 +216,7 @@ func column(rest *string, width int) string {
 // Latches is the result of "dsscmd query_latch_remain": the locks that an instance did not release.
 type Latches struct {
 	Instance int
-	Disk     bool   // a lock on the disk
+	Disk     bool   // whether an on-disk lock is still held
 	VG       string // the volume group that is still locked; "" if none
 }
 

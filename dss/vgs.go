@@ -22,7 +22,7 @@ type VG struct {
 	ID   int    // zero-based position in the file; XLOG_VG_ID refers to it
 	Name string // without '+'
 	Path string // path of the entry volume, a device or a plain file
-	Line int    // in the file, from 1
+	Line int    // line number in the file, starting at 1
 }
 
 // ParseVGs parses a file. name is used in messages. Parsing never fails; [VGs.Lint] reports what a
@@ -151,7 +151,7 @@ func isName(name string) bool {
 }
 
 // Set changes the entry volume of the named volume group, or appends the group if it does not
-// exist. The error is [Problems]; on an error nothing is changed.
+// exist. Any error is of type [Problems]; on an error nothing is changed.
 func (v *VGs) Set(name, path string) error {
 	found := checkVG(name, path).Fatal()
 	if s := trimmed(path, 0, len(path)); s.of(path) != path {
@@ -174,7 +174,7 @@ func (v *VGs) Set(name, path string) error {
 
 // Remove comments out the line of the last volume group. Other groups cannot be removed, because
 // the groups after them would be renumbered, and locks and XLOG_VG_ID refer to groups by number.
-// The error is [Problems].
+// Any error is of type [Problems].
 func (v *VGs) Remove(name string) error {
 	groups := v.Groups()
 	if n := len(groups); n > 0 && groups[n-1].Name == strings.TrimPrefix(name, "+") {

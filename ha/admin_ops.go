@@ -10,21 +10,21 @@ import (
 )
 
 // PauseUntil suspends all automatic role changes until Resume is called or the given time is
-// reached. Any manager may end the pause, by its own wall clock, so a wrong clock ends it early or
-// late.
+// reached. Any manager ends the pause when its own wall clock reaches that time, so a wrong clock
+// can end the pause early or late.
 func (a *Admin) PauseUntil(ctx context.Context, reason string, until time.Time) error {
 	_, err := a.do(ctx, Order{Kind: OrderPause, Reason: reason, Until: until})
 	return err
 }
 
-// ScheduleSwitchover schedules a switchover, which starts no earlier than at and at most
+// ScheduleSwitchover schedules a switchover, which starts at the given time or up to
 // [ScheduleGrace] later. It returns once the request is stored; use [Admin.AwaitAnswer] to wait for
 // the result.
 //
 // A cluster has at most one scheduled switchover. It is validated when it is due, and rejected with
 // the reasons if it would lose data or the cluster is paused. A switchover with a target survives a
-// change of primary; one without a target is dropped if another member has become primary. It does
-// not block other requests.
+// change of primary; one without a target is dropped if another member has become primary. A
+// scheduled switchover does not block other requests.
 func (a *Admin) ScheduleSwitchover(ctx context.Context, to MemberID, at time.Time) (Answer, error) {
 	return a.do(ctx, Order{Kind: OrderSwitchover, To: to, At: at})
 }
@@ -63,29 +63,29 @@ func (a *Admin) EndDowntime(ctx context.Context, m MemberID) error {
 	return err
 }
 
-// Remove deletes the records of a member that is permanently gone. It is rejected while the
-// member's manager is running. Unless force is set, it is also rejected while the synchronous rules
-// include the member, or if it was the last primary and has not been replaced. [Admin.Plan] with
-// OrderRemove describes the risk.
+// Remove deletes the records of a member that is permanently gone. The request is rejected while
+// the member's manager is running. Unless force is set, it is also rejected while the synchronous
+// rules include the member, or if the member was the last primary and has not been replaced.
+// [Admin.Plan] with OrderRemove describes the risk.
 func (a *Admin) Remove(ctx context.Context, m MemberID, force bool) error {
 	_, err := a.do(ctx, Order{Kind: OrderRemove, Member: m, Force: force})
 	return err
 }
 
-// RunModeSpec selects whether a DCF group runs on its majority or on a single survivor.
+// RunModeSpec selects whether a DCF group requires a majority or runs on a single surviving member.
 type RunModeSpec struct {
 	Mode RunMode
 	// Survivor is the member that will run alone. It applies only to RunMinority. If it is empty,
 	// the running member with the most WAL is chosen.
 	Survivor MemberID
-	// Stopped lists members without a running manager whose servers you know to be stopped. The
-	// managers cannot verify this. If such a server is running and clients can reach it, two servers
-	// acknowledge writes. A node of the group that is not a cluster member can be listed under any
-	// name.
+	// Stopped lists members that have no running manager. By listing a member, you assert that its
+	// server is stopped. The managers cannot verify this. If such a server is running and clients can
+	// reach it, two servers acknowledge writes. A node of the group that is not a cluster member can
+	// be listed under any name.
 	Stopped []MemberID
-	// Force accepts a survivor that has less WAL than another running member, is in downtime, is
-	// tagged never to be promoted, or replaces another member that runs alone. WAL that only the
-	// other members have is lost.
+	// Force accepts the surviving member even if it has less WAL than another running member, is in
+	// downtime, is tagged never to be promoted, or replaces another member that runs alone. WAL that
+	// only the other members have is lost.
 	Force  bool
 	Reason string
 }
@@ -96,11 +96,11 @@ type RunModeSpec struct {
 // With RunMinority, one survivor is recorded as the only member that may run alone. All other
 // managers stop their servers and confirm it, and the survivor is then switched to minority mode.
 // SetRunMode returns when the survivor accepts writes. The managers continue automatically: they
-// copy the other members from the survivor one at a time, and switch it to normal mode once a
-// majority has all WAL. A pause suspends this process. Each step is stored, so restarted managers
-// resume it.
+// copy the other members from the survivor one at a time, and switch the survivor to normal mode
+// once a majority has all WAL. A pause suspends this process. Each step is stored, so restarted
+// managers resume it.
 //
-// RunNormal cancels such a request if the survivor's server has not been reconfigured yet.
+// RunNormal cancels a RunMinority request if the survivor's server has not been reconfigured yet.
 // Otherwise it waits until the group is in normal mode again.
 //
 // The plan for the same request (an [Order] with OrderRunMode) previews these steps and the data
@@ -135,11 +135,11 @@ type GroupReport struct {
 	Term     Term     `json:"term"`             // latest election term of the group that any member knows
 	Majority bool     `json:"majority"`         // a running member is in contact with a leader that has enough votes
 	Mode     RunMode  `json:"mode"`             // the leader's run mode
-	// Minority is the recovery from a lost majority, or nil if none is in progress. At MinorityDone
-	// its only effect is that members which still need a copy stay stopped.
+	// Minority is the recovery from a lost majority, or nil if none is in progress. Once the recovery
+	// has reached MinorityDone, it only keeps members stopped if they still need a copy of the data.
 	Minority *Minority `json:"minority,omitempty"`
-	// Change is the membership change in progress, and the servers that are kept stopped because
-	// their nodes are not in the group. It is nil if there are neither.
+	// Change describes the membership change in progress. It also lists the servers that are kept
+	// stopped because their nodes are not in the group. It is nil if there is nothing to report.
 	Change *Regroup `json:"change,omitempty"`
 }
 

@@ -6,7 +6,7 @@ package ha
 import "slices"
 
 // AlarmCode identifies a kind of alarm. Codes are stable across releases, so programs and
-// alert rules can match them; the text of an alarm is not. docs/alarms.md has a section
+// alert rules can match them. The text of an alarm may change. docs/alarms.md has a section
 // for each code.
 type AlarmCode string
 
@@ -110,8 +110,8 @@ type alarmKind struct {
 	shared bool
 	// blocks marks an alarm that means that clients cannot commit.
 	blocks bool
-	// derived marks a warning that is not listed itself. The reader derives the alarm from
-	// all records, and takes its cause or start time from the warning.
+	// derived marks a warning that is not listed itself. Instead, the status report derives an alarm
+	// from the cluster's records, and takes its cause or start time from the warning.
 	derived bool
 }
 

@@ -34,8 +34,9 @@ func TestSecondManagerOnTheSameData(t *testing.T) {
 	})
 }
 
-// TestSecondManagerUnderTheSameName checks that a second manager with other data, or none, waits,
-// reports why, and changes nothing. It takes over once the first one is gone.
+// TestSecondManagerUnderTheSameName checks that a second manager waits, reports why, and changes
+// nothing, whether its data directory is empty or holds other data. It takes over once the first
+// one is gone.
 func TestSecondManagerUnderTheSameName(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
@@ -79,7 +80,7 @@ func TestWritableServerUnderATakenName(t *testing.T) {
 		twin.Name = primary
 		begin := time.Now()
 		l.start(twin)
-		for stray.Writable() { // does not use pass, which would see two writable servers
+		for stray.Writable() { // do not call pass here, because it would see two writable servers
 			<-time.After(time.Millisecond)
 			if time.Since(begin) > 2*time.Second {
 				l.Fatal("still writable")
@@ -310,8 +311,8 @@ func TestPrimaryWhoseEngineAlwaysFails(t *testing.T) {
 	})
 }
 
-// TestLostStoreResponses checks that requests whose responses were lost lead to the same result,
-// with one term per grant.
+// TestLostStoreResponses checks that lost responses from the store do not change the outcome, and
+// that each grant still creates exactly one term.
 func TestLostStoreResponses(t *testing.T) {
 	for n := 1; n <= 12; n++ {
 		inLab(t, func(l *lab) {

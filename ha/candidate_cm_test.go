@@ -13,7 +13,7 @@ import (
 
 // TestCandidatesBesideCM compares elections with those of openGauss's cluster manager
 // (cms_arbitrate_datanode_pms.cpp). On openGauss the timeline is the term, and a final position is
-// that of a locked standby.
+// the position of a standby that CM has locked.
 func TestCandidatesBesideCM(t *testing.T) {
 	newer := func(s *ha.MemberStatus) { s.Timeline, s.LSN = 5, 0x4000 }
 	deaf := func(s *ha.MemberStatus) { s.Final = 0 }
@@ -36,7 +36,8 @@ func TestCandidatesBesideCM(t *testing.T) {
 		{name: "the former primary goes first among equals for CM, healthier servers for us", cm: "m1", chosen: "m2",
 			c: records(3, back, reign(func(r *ha.Reign) { r.Lost = true }))},
 		// Only one of four standbys must confirm a write, so the confirmation may have come from
-		// either of the two members that did not report. CM counts half of those that report.
+		// either of the two members that did not report. CM only requires half of the members that
+		// report.
 		{name: "half of them is not enough", cm: "m2", hold: ha.HoldSeen,
 			c: records(5, of("m4", deaf), of("m5", deaf), member("m4", dead), member("m5", dead), rule("m1", 1, "m2", "m3", "m4", "m5"))},
 	} {

@@ -25,8 +25,9 @@ func servers(members ...ha.MemberStatus) *ha.Cluster {
 	return c
 }
 
-// TestRestartOrder checks that standbys go first when a value rises, and the primary when it falls.
-// A premature restart is refused with the name of the member that must go first.
+// TestRestartOrder checks that standbys restart first when a limit is raised, and that the primary
+// restarts first when it is lowered. A premature restart is refused with the name of the member
+// that must go first.
 func TestRestartOrder(t *testing.T) {
 	room := func(connections, locks int) ha.Capacity {
 		return ha.Capacity{Connections: connections, Workers: 8, Senders: 10, Locks: locks}
@@ -84,7 +85,7 @@ func TestRestartOrder(t *testing.T) {
 			if want := c.refused[m.Name]; want == "" && p.Refused != "" || !strings.Contains(p.Refused, want) {
 				t.Errorf("%s: restart of %s: refused %q, want %q", name, m.Name, p.Refused, want)
 			}
-			// A standby may be restarted at any time, even without need. The primary must wait for
+			// A standby may be restarted at any time, even if it needs no restart. The primary must wait for
 			// its standbys, which could not replay its WAL otherwise.
 			p = ha.MakePlan("c1", cluster, ha.Order{Kind: ha.OrderRestart, Member: m.Name, Primary: true, Force: true}, nil)
 			if early := m.Name == "m1" && strings.Contains(c.refused["m1"], "first"); early != (p.Refused != "") {
@@ -94,8 +95,9 @@ func TestRestartOrder(t *testing.T) {
 	}
 }
 
-// TestRestartsInOrderTerminate checks that following the order always completes, and that no
-// standby ever has lower limits than the primary, for any initial and target values.
+// TestRestartsInOrderTerminate checks that restarting members in the suggested order always
+// terminates, and that no standby ever has lower limits than the primary, for any initial and
+// target values.
 func TestRestartsInOrderTerminate(t *testing.T) {
 	values := []int{50, 100, 200}
 	for n := range 3 * 3 * 3 * 3 {
@@ -109,7 +111,7 @@ func TestRestartsInOrderTerminate(t *testing.T) {
 					s.Configured = will
 				}
 				next := will
-				if i > 0 { // its WAL needs the primary's limits
+				if i > 0 { // a standby needs the primary's limits to replay its WAL
 					next = ha.Capacity{Connections: max(will.Connections, now[0].Connections), Locks: max(will.Locks, now[0].Locks)}
 				}
 				s.PendingRestart = next != has

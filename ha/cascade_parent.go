@@ -9,11 +9,11 @@ import "time"
 type CascadeMemory struct {
 	Parent MemberID     `json:"parent,omitempty"` // the chosen parent
 	Why    ParentReason `json:"why,omitempty"`
-	Wall   int64        `json:"wall,omitempty"` // when the parent was chosen, by View.Wall
+	Wall   int64        `json:"wall,omitempty"` // when the parent was chosen, on the View.Wall clock
 
 	FaultSince  Instant  `json:"faultSince,omitempty"`  // when the parent's fault began
 	Better      MemberID `json:"better,omitempty"`      // a better parent
-	BetterSince Instant  `json:"betterSince,omitempty"` // when Better became the better parent
+	BetterSince Instant  `json:"betterSince,omitempty"` // since when the member in the Better field has been preferable
 	Unfed       Instant  `json:"unfed,omitempty"`       // start of the period in which a primary exists but no WAL arrives
 	Shunned     MemberID `json:"shunned,omitempty"`     // a parent that sent no WAL
 	ShunUntil   Instant  `json:"shunUntil,omitempty"`
@@ -33,8 +33,8 @@ func (d grantArbiter) parentTimeout() time.Duration {
 // shunFor is how long a parent that sent no WAL is avoided, as a multiple of parentTimeout.
 const shunFor = 10
 
-// parent chooses this cascade standby's upstream. It requires a fresh observation, and records that
-// show this run's own tags.
+// parent chooses this cascade standby's upstream. It requires a fresh observation. The cached store
+// records must also already show this member's current tags.
 func (d grantArbiter) parent() Upstream {
 	m, o := &d.m.Cascade, &d.in.View.Obs
 	in := ParentInput{
@@ -65,8 +65,8 @@ func (d grantArbiter) parent() Upstream {
 	return d.upstream(d.c.Member(m.Parent))
 }
 
-// weighParent applies the timers: for a transient fault, for silence, and for a better parent that
-// must prove stable.
+// weighParent applies three timers: how long the parent may have a transient fault, how long it may
+// be silent, and how long a better parent must be stable before the member switches.
 func (d grantArbiter) weighParent(in *ParentInput, choice *ParentChoice) {
 	m, timeout := &d.m.Cascade, d.parentTimeout()
 	since := func(t *Instant, is bool, limit time.Duration) bool {

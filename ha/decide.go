@@ -13,9 +13,10 @@ import (
 // actions. It is a pure function: the same input gives the same decision on any machine, in a
 // simulator, or from a stored record.
 //
-// Its steps are absorb and learn (update the memory; frame_learn.go), trigger (pick the most urgent
-// condition that holds), the table in transition.go, and duty (pick the state's next action).
-// Trigger and duty belong to the arbiter; see arbiter.go.
+// Decide works in four steps. First, absorb and learn update the memory (frame_learn.go). Second,
+// trigger picks the most urgent condition that holds. Third, the table in transition.go gives the
+// next state. Finally, duty picks the next action for that state. The arbiter implements trigger
+// and duty; see arbiter.go.
 //
 // A program with its own loop instead of a [Node] calls Decide after every outcome, snapshot and
 // observation, and at Decision.Wake. It executes the actions, and keeps Decision.Machine for the
@@ -105,8 +106,8 @@ func (d *decider) at(t Instant) {
 	}
 }
 
-// reached reports whether t has been reached. If not, it schedules a decision at t, so the caller
-// need not.
+// reached reports whether t has been reached. If not, it schedules a decision at t on the caller's
+// behalf.
 func (d *decider) reached(t Instant) bool {
 	d.at(t)
 	return d.now >= t
@@ -124,8 +125,8 @@ func (d *decider) inProgress(k ActionKind) bool {
 	return f.ID != 0 && f.Kind == k
 }
 
-// order starts an action. Its lane must be idle, and its kind must be a duty of the state. The
-// tests check the latter on every simulated decision.
+// order starts an action. Its lane must be idle, and its kind must be allowed in the current state.
+// The tests check the kind on every simulated decision.
 func (d *decider) order(a Action) {
 	d.m.Seq++
 	a.ID = d.m.Seq
@@ -160,7 +161,7 @@ func (d *decider) holding() bool {
 }
 
 // grantMine reports whether the records show this run of the node as the holder. Records that
-// predate its own release do not count.
+// were written before this node released the grant do not count.
 func (d *decider) grantMine() bool {
 	return d.c.GrantRev > d.m.GaveRev && d.c.Grant.Holder == d.in.Self.Name && d.c.Grant.Instance == d.in.Self.Instance
 }
@@ -235,7 +236,7 @@ func (d *decider) enter(s State, why Trigger) {
 	m.State, m.Since = s, d.now
 }
 
-// session maintains the lease and the session record in every state except the last.
+// session maintains the lease and the session record in every state except the final one.
 func (d *decider) session() {
 	m := &d.m
 	sessionEnded := m.State == StateStopped || (m.State == StateStopping && m.Revoked)
@@ -261,7 +262,7 @@ func (d *decider) session() {
 		case m.Lease == 0:
 			d.at(m.RenewAt)
 		case d.in.View.Closing && m.Stopped && m.State == StateDemoting, m.State == StateStopping && (m.Stopped || d.in.Self.KeepServer):
-			d.at(m.RenewAt) // about to be revoked, so no renewal is needed
+			d.at(m.RenewAt) // the lease is about to be revoked, so no renewal is needed
 		case d.now >= m.RenewAt:
 			m.RenewSent = d.now
 			d.order(Action{Kind: ActRenew, Lease: m.Lease, Limit: d.renewLimit()})

@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// lacking returns a primary with ANY 1 (m2,m3) active and recorded, whose standbys were lost some
-// time ago.
+// lacking returns the input of a primary that lost its standbys the given time ago. The synchronous
+// set ANY 1 (m2,m3) is both active and recorded.
 func lacking(since time.Duration, changes ...func(*ha.Input)) *ha.Input {
 	in := idlePrimary()
 	c := in.View.Cluster
@@ -32,7 +32,7 @@ func lacking(since time.Duration, changes ...func(*ha.Input)) *ha.Input {
 	return in
 }
 
-// ordered names the actions of a decision, with the rules and sets in them.
+// ordered lists the actions of a decision as text, including their synchronous rules and sets.
 func ordered(d *ha.Decision) string {
 	var words []string
 	for i := range d.Actions {
@@ -125,7 +125,8 @@ func TestDegradeStepByStep(t *testing.T) {
 	}
 }
 
-// TestAsynchronousPeriodIsRecorded checks that a later rule does not make an election safe.
+// TestAsynchronousPeriodIsRecorded checks that an election after an asynchronous period is not
+// considered safe, even if a synchronous rule was recorded later.
 func TestAsynchronousPeriodIsRecorded(t *testing.T) {
 	c := records(3, of("m1", at(0x5400)), rule("m1", 0), rule("m1", 1, "m2", "m3"))
 	e := ha.Elect(c, ha.Settings{}, nil, time.Minute, ha.Request{}, "m2")
@@ -142,8 +143,8 @@ func TestAsynchronousPeriodIsRecorded(t *testing.T) {
 	}
 }
 
-// TestWALOnAnotherTimelineIsBehind checks that WAL that a former primary wrote after its
-// successor's promotion does not count as the successor's.
+// TestWALOnAnotherTimelineIsBehind covers a former primary that kept writing after its successor
+// was promoted. That WAL must not count as progress on the successor's timeline.
 func TestWALOnAnotherTimelineIsBehind(t *testing.T) {
 	c := records(2, of("m1", at(0x5000)), of("m2", func(s *ha.MemberStatus) { s.Timeline, s.LSN = 3, 0x5000 }))
 	c.Reign.Start = 0x2000
@@ -153,7 +154,7 @@ func TestWALOnAnotherTimelineIsBehind(t *testing.T) {
 }
 
 // TestDegradeAndBack runs the whole cycle with real nodes: writes resume after the limit, the
-// change is reported, and it ends when the standbys return.
+// change is reported, and degraded mode ends when the standbys return.
 func TestDegradeAndBack(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		t.Run(fmt.Sprintf("quorum %v", quorum), func(t *testing.T) {
@@ -198,7 +199,8 @@ func TestDegradeAndBack(t *testing.T) {
 	}
 }
 
-// TestDurabilityText checks the round trip, and that errors name the problem.
+// TestDurabilityText checks that formatted values parse back unchanged, and that errors name the
+// problem.
 func TestDurabilityText(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"durability":{"k":2,"quorum":true,"degrade":"30s"}}`: "",

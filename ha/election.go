@@ -16,7 +16,7 @@ type Election struct {
 	Verdicts []Verdict `json:"verdicts"`
 	Chosen   MemberID  `json:"chosen,omitempty"`
 	Hold     Hold      `json:"hold"`
-	Until    Instant   `json:"until,omitempty"` // when the hold may expire
+	Until    Instant   `json:"until,omitempty"` // when the election may stop waiting
 	Behind   Bytes     `json:"behind"`          // WAL that may be lost by promoting Chosen; 0 with synchronous replication
 	Loss     Loss      `json:"loss,omitzero"`   // whether promoting Chosen may lose data
 	Forced   bool      `json:"forced,omitempty"`
@@ -25,16 +25,16 @@ type Election struct {
 // Hold is the reason why an election is still waiting and has not chosen a member.
 type Hold uint8
 
-// The holds, in the order in which they are checked.
+// The reasons why an election may wait, in the order in which they are checked.
 const (
 	HoldNone        Hold = iota
-	HoldOldPrimary       // the former primary's manager is running and has not reported its server stopped
+	HoldOldPrimary       // the former primary's manager is running and has not yet reported that its server is stopped
 	HoldSettle           // running members have not reported their final position
 	HoldSeen             // too few members of the synchronous set have reported to cover all acknowledged writes
 	HoldNoCandidate      // no member may be promoted
 	HoldTurn             // another member is better and gets its chance first
 	HoldApproval         // an operator has to approve the failover
-	HoldOutdated         // the records are older than the databases, and not all members have reported
+	HoldOutdated         // the store's records are older than the databases, and not all members have reported
 )
 
 var holdTexts = [...]string{ // read-only
@@ -43,7 +43,7 @@ var holdTexts = [...]string{ // read-only
 	"waiting for an operator's approval", "the store has older records than the databases, and not all members are there",
 }
 
-// String returns a short description of the hold.
+// String returns a short description of why the election is on hold.
 func (h Hold) String() string { return nameOf(h, holdTexts[:]) }
 
 // MarshalText returns the same text as String.
@@ -52,8 +52,8 @@ func (h Hold) MarshalText() ([]byte, error) { return marshalName(h, holdTexts[:]
 // UnmarshalText parses the text that String returns.
 func (h *Hold) UnmarshalText(text []byte) error { return unmarshalName(h, holdTexts[:], text) }
 
-// problem returns the message for operators during the hold. It is empty for holds that clear by
-// themselves.
+// problem returns the message for operators while the election is on hold. It is empty if the hold
+// will end without intervention.
 func (h Hold) problem() string {
 	switch h {
 	case HoldOldPrimary, HoldSeen, HoldNoCandidate, HoldApproval, HoldOutdated:
@@ -67,12 +67,12 @@ type elector struct {
 	c        *Cluster
 	set      Settings
 	policy   Policy
-	free     time.Duration // how long this node has seen the grant free
+	free     time.Duration // how long this node has seen that no member holds the grant
 	freeFrom Instant
 	last     LSN // last known position of the former primary
 	wall     int64
 	force    bool // a forced failover
-	again    bool // no other member is eligible, so the last holder is, regardless of its tags
+	again    bool // the last holder may be re-elected despite its tags, because no other member is eligible
 	to       MemberID
 }
 
@@ -104,7 +104,7 @@ func (e elector) elect(me MemberID) *Election {
 	e.hold(out, able, me)
 	if out.Chosen != "" {
 		if out.Loss = JudgeLoss(e.lossInput(out.Chosen)); onForeignTimeline(e.c, e.c.Member(out.Chosen)) {
-			out.Loss.Kind = LossUnknown // its WAL may have diverged, whatever its length
+			out.Loss.Kind = LossUnknown // the member's WAL may have diverged, even if it is long enough
 		}
 		if s := &e.c.Member(out.Chosen).Status; s.Short != 0 && confirming(e.c.Rules) {
 			out.Loss = Loss{Bytes: max(out.Loss.Bytes, s.Applied.Behind(s.Short))} // only a forced failover chooses such a member
@@ -159,8 +159,8 @@ func (e elector) lossInput(chosen MemberID) LossInput {
 // final reports whether the member has reported its final position for this election.
 func (e elector) final(m *Member) bool { return m.Alive() && m.Status.Final == e.c.Reign.Term+1 }
 
-// position is a point in the history of the WAL: the later timeline wins,
-// then the later byte.
+// position is a point in the history of the WAL. Positions are ordered by timeline, and then by
+// byte offset.
 type position struct {
 	timeline uint32
 	lsn      LSN
@@ -207,7 +207,7 @@ func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 		return ReasonBehindSeen
 	case m.position().compare(confirmedEnd(e.c.Rules)) < 0:
 		return ReasonBehindSeen
-	case behind == 0 && r.Released && r.Exact && r.Promoted: // it has all WAL, whatever its earlier lag
+	case behind == 0 && r.Released && r.Exact && r.Promoted: // the member has all WAL, whatever its earlier lag
 	case asynchronous(e.c.Rules) && (behind > e.set.MaxLag || (e.set.MaxLagTime > 0 && s.LagTime > e.set.MaxLagTime)):
 		return ReasonLag
 	case r.To == m.Name && r.Exact && s.LSN < r.End && e.free < e.reserveFor():
@@ -217,12 +217,12 @@ func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 }
 
 // onForeignTimeline reports whether a member is on a different timeline than an adopted primary and has not
-// followed it yet. Its WAL may be left over from a split under the previous HA tool, whatever its
-// timeline number and length. A later holder's unrecorded writes have a higher timeline than any
-// that the previous tool left.
+// followed it yet. The member's WAL may come from a split brain under the previous HA tool,
+// regardless of its timeline and length. If a later holder wrote WAL without recording its
+// promotion, that WAL is on a higher timeline than any that the previous tool created.
 //
-// A member has also strayed if it followed the partner cluster's promotion while its manager was
-// not running. It is then on a timeline that this cluster cannot have created.
+// A member is also on a foreign timeline if it followed the partner cluster's promotion while its
+// manager was not running. It is then on a timeline that this cluster cannot have created.
 func onForeignTimeline(c *Cluster, m *Member) bool {
 	r, at := &c.Reign, m.Status.Timeline
 	if r.Void != 0 && at == r.Void {
@@ -236,12 +236,12 @@ func onForeignTimeline(c *Cluster, m *Member) bool {
 // promoted. If there is no partner, a member whose timeline is higher than all recorded ones was
 // promoted by hand and still belongs to this cluster.
 func (c *Cluster) partners(at uint32) bool {
-	own := c.Reign.Promoted || c.Reign.Timeline > c.Identity.Timeline // a promotion has been recorded since the cluster was promoted
+	own := c.Reign.Promoted || c.Reign.Timeline > c.Identity.Timeline // a member was promoted after this cluster stopped being a standby cluster
 	return c.PartnerRev != 0 && own && at > c.ownTimelines()
 }
 
-// adopted returns the timeline that this cluster took over. A main standby whose promotion of the
-// cluster did not complete has continued on the source's timeline.
+// adopted returns the timeline that this cluster took over. If a main standby began to promote the
+// cluster but did not finish, it stays on the source cluster's timeline.
 func (c *Cluster) adopted() uint32 {
 	r := &c.Reign
 	if m := c.Member(r.Holder); m != nil && m.Alive() && !r.Promoted && r.Cause == causeClusterPromoted {
@@ -259,8 +259,8 @@ func shared(r *Reign, m *Member) LSN {
 	return m.Status.LSN
 }
 
-// leftBehind reports whether a member is on an older timeline than the last primary. A term whose
-// holder was not promoted records that primary's timeline.
+// leftBehind reports whether a member is on an older timeline than the last primary. If the holder
+// of a term was never promoted, the term records the previous primary's timeline.
 func (r *Reign) leftBehind(m *Member) bool {
 	recordsPrimary := r.Promoted || (r.Parent != 0 && !r.Main && !r.Adopted)
 	return recordsPrimary && m.Status.Timeline < r.Timeline
@@ -272,10 +272,10 @@ func (e elector) reserveFor() time.Duration { return 4 * e.set.StoreLimit }
 // hold decides whether the best candidate may proceed, and whose turn it is.
 func (e elector) hold(out *Election, able []Candidate, me MemberID) {
 	r := &e.c.Reign
-	// targetEligible is true if the designated successor is eligible. If it has all WAL up to an
-	// exact end, no member can be better, and there is no need to wait for the others. If the holder
-	// was never promoted and the primary before it may have written more, the holder's end position
-	// is not exact.
+	// targetEligible is true if the designated successor is eligible. If the end of the old primary's
+	// WAL is known exactly and the successor has reached it, no member can be better, and there is no
+	// need to wait for the others. If the holder was never promoted and the primary before it may have
+	// written more, the holder's end position is not exact.
 	targetEligible := e.to == "" && slices.ContainsFunc(able, func(c Candidate) bool { return c.Member == r.To })
 	hadAllWAL := r.Promoted || r.Main || r.Loss.Kind == LossSafe
 	exact := r.Released && r.Exact && hadAllWAL
@@ -323,10 +323,10 @@ func (e elector) hold(out *Election, able []Candidate, me MemberID) {
 	}
 }
 
-// oldPrimaryStopped reports whether the last holder's server is known not to accept writes: the
-// holder released the grant, which it does only after the stop; its session has expired, so its
-// deadline has passed (R1); or its manager reports so. A grant that was merely deleted proves
-// nothing.
+// oldPrimaryStopped reports whether the last holder's server is known not to accept writes. This is
+// known if (1) the holder has released the grant, which it does only after stopping the server; (2)
+// its session has expired, so its deadline has passed (R1); or (3) its manager reports that the
+// server accepts no writes. A grant that was merely deleted proves nothing.
 func oldPrimaryStopped(c *Cluster) bool {
 	r := &c.Reign
 	if r.Term == 0 || r.Released {
@@ -346,10 +346,10 @@ func (e elector) unsettled() bool {
 	for i := range e.c.Members {
 		m := &e.c.Members[i]
 		if needsPromises(e.c) && !m.suspects(e.c) {
-			continue // it still receives from the old holder, or is the old holder
+			continue // the member still receives WAL from the old holder, or is the old holder
 		}
 		if (m.Down() && !m.Status.Running) || m.staysOut(e.c) || m.abstains(e.c) {
-			continue // its server is left stopped, or it has no vote
+			continue // the member's server is kept stopped, or the member has no vote
 		}
 		hasData := m.Status.Data != DataNone && m.Status.Data != DataBroken
 		if m.Alive() && !e.final(m) && hasData && !oneOf(m.Status.State, StateFenced, StateStopping) {
@@ -359,14 +359,14 @@ func (e elector) unsettled() bool {
 	return false
 }
 
-// lastHasAll reports whether the last holder has reported its position and has all acknowledged
-// writes by itself. It has the writes of its own term and, because it was elected, all earlier ones.
-// The exception is writes that were given up when a forced failover made this member primary.
+// lastHasAll reports whether the last holder has reported its position and is known to have all
+// acknowledged writes. A holder has the writes of its own term, and its election showed that it has
+// all earlier ones. Writes that a forced failover to this member gave up do not count.
 //
-// If its promotion is not recorded, it may have been primary briefly or not at all. Its election
-// must then have been judged lossless, and no reporting member may be ahead of it. A member would be
-// ahead if it had been promoted earlier by force, also without a record: it would be on a newer
-// timeline that lacks the writes that were given up.
+// If the holder's promotion is not recorded, the holder may have been primary briefly or not at
+// all. In that case its election must have been judged lossless, and no reporting member may be
+// ahead of it. Another member can be ahead after an earlier forced promotion that was not recorded
+// either. That member would be on a newer timeline that lacks the writes that were given up.
 func (e elector) lastHasAll() bool {
 	r := &e.c.Reign
 	last := e.c.Member(r.Holder)
@@ -394,7 +394,7 @@ func lastKnown(c *Cluster) LSN {
 	case r.Promoted && m.Status.Timeline >= r.Timeline:
 		last = max(last, m.Status.LSN)
 	case !r.Promoted && r.leftBehind(m):
-		return last // its end lies in WAL that the last primary never had, so no member lags behind it
+		return last // this member's position lies in WAL that the last primary never had, so no member lags behind it
 	}
 	return max(last, r.End)
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// m5 streams from m2, whose node is gone. m3 takes its place: it is in the zone
-// of m5.
+// m5 streams from m2, but the manager of m2 is gone. m3 becomes the new parent, because it is in
+// the same zone as m5.
 func ExampleChooseParent() {
 	c := &ha.Cluster{
 		GrantRev: 1, Grant: ha.Grant{Holder: "m1", Term: 4}, Reign: ha.Reign{Holder: "m1", Term: 4, Promoted: true, Timeline: 5},
@@ -45,7 +45,7 @@ func Example() {
 			Engine: server, Store: store,
 		})
 		if err != nil {
-			log.Fatal(err) // every problem of the config, not only the first
+			log.Fatal(err) // the error lists all problems in the configuration
 		}
 		defer node.Close(ctx) // hands over first if it is the primary
 	}

@@ -12,7 +12,7 @@ import (
 
 // Plans for the requests to follow another cluster and to stop following it.
 
-// planFollow plans following another cluster.
+// planFollow builds the plan for a request to follow another cluster.
 func (p *Plan) planFollow(c *Cluster) {
 	o, lead := &p.Order, c.Grant.Holder
 	if o.Source == nil {
@@ -77,7 +77,8 @@ func (p *Plan) planFollow(c *Cluster) {
 const noElections = "no more elections are held; a server that accepts writes is stopped as soon as its manager is running"
 
 // mayStillWrite returns a warning if the last primary may accept writes although the grant is free. In
-// quorum mode, or with pledges, it does so until its manager learns of the change.
+// quorum mode, or with pledges, the primary keeps accepting writes until its manager learns of the
+// change.
 func mayStillWrite(c *Cluster) string {
 	if !needsPromises(c) && (c.Reign.FailSafe == nil || c.Reign.Released) {
 		return ""
@@ -85,7 +86,7 @@ func mayStillWrite(c *Cluster) string {
 	return fmt.Sprintf("; %s may accept writes until its manager sees this change", c.Reign.Holder)
 }
 
-// planHold plans stopping all writes without following a source.
+// planHold builds the plan for a request that stops all writes but names no cluster to follow.
 func (p *Plan) planHold(c *Cluster) {
 	switch lead := c.Grant.Holder; {
 	case c.FollowingRev != 0 && c.Following.held():
@@ -161,7 +162,7 @@ func (p *Plan) planPromoteCluster(c *Cluster) {
 	}
 }
 
-// sourceTxn adds the writes of these two requests to txn.
+// sourceTxn adds to txn the writes for a request to follow another cluster or to stop following it.
 func (p *Plan) sourceTxn(k Keys, c *Cluster, by Issue, txn *dcs.Txn) {
 	o, src := &p.Order, p.Order.Source
 	put := func(key string, v any) { txn.Then = append(txn.Then, dcs.Op{Key: key, Value: encode(v)}) }
@@ -175,7 +176,7 @@ func (p *Plan) sourceTxn(k Keys, c *Cluster, by Issue, txn *dcs.Txn) {
 	}
 	if p.atOnce(c) {
 		next := c.Following
-		if c.FollowingRev == 0 { // this fails any acquisition in progress, and stops a quorum holder with an expired lease from retaking the grant
+		if c.FollowingRev == 0 { // this makes any acquisition in progress fail, and stops a quorum-mode primary with an expired lease from retaking the grant
 			next.End, next.Timeline = lastKnown(c), c.Reign.Timeline
 			r := c.Reign
 			r.Released = true
@@ -196,8 +197,8 @@ func (p *Plan) sourceTxn(k Keys, c *Cluster, by Issue, txn *dcs.Txn) {
 	})
 }
 
-// atOnce reports whether writing the record completes the request: it only changes a standby
-// cluster's source, or there is no primary that must stop first.
+// atOnce reports whether writing the record completes the request. That is the case if the request
+// only changes a standby cluster's source, or if there is no primary that must stop first.
 func (p *Plan) atOnce(c *Cluster) bool {
 	return p.Order.Kind == OrderFollowCluster && (c.FollowingRev != 0 || c.GrantRev == 0)
 }

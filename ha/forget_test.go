@@ -20,7 +20,8 @@ import (
 )
 
 // TestDataIsLostButRecordsRemain covers a second run with new data directories and the old store.
-// The reason is reported, the cluster can be forgotten, and a new one starts.
+// The managers must report why they cannot start. After the operator forgets the cluster, a new
+// cluster must start.
 func TestDataIsLostButRecordsRemain(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.write(l.healthy(3), "a")
@@ -103,8 +104,8 @@ func keysOf(t *testing.T, store dcs.Store) []string {
 	return keys
 }
 
-// TestForgetDeletesExactlyOneCluster includes unreadable records, records that this release does
-// not know, and more than fit into one transaction.
+// TestForgetDeletesExactlyOneCluster forgets a cluster that has more records than fit into one
+// transaction. Some of them are unreadable, or unknown to this release.
 func TestForgetDeletesExactlyOneCluster(t *testing.T) {
 	store := memory.New()
 	neighbours := map[string]string{"orders-2/state/identity": `{"systemId":"2"}`, "order/state/config": "{}", "orders2/history/001": "{}", "orders": "x", "zzz/x": ""}
@@ -195,15 +196,15 @@ func (m *meddler) Commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, error)
 	return m.Store.Commit(ctx, txn)
 }
 
-// TestForgetRacesWithAStartingNode checks that a starting node, known or not, loses none of its
-// records.
+// TestForgetRacesWithAStartingNode checks that a starting node loses none of its records, whether
+// it is a new member or an existing one.
 func TestForgetRacesWithAStartingNode(t *testing.T) {
 	for _, c := range []struct {
 		when   int
 		member string
 		want   string
 	}{
-		{1, "m1", "stop them first"}, // nothing was deleted, and the second plan sees it
+		{1, "m1", "stop them first"}, // nothing was deleted, and the second plan sees the running node
 		{1, "m9", "restart the manager of m9"},
 		{2, "m1", ""}, // the node belongs to the new cluster
 		{2, "m9", ""},

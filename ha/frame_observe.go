@@ -72,8 +72,8 @@ func (d *decider) observationInterval() time.Duration {
 	case !d.inTransition():
 		return every
 	}
-	// The processes of a killed server usually disappear within milliseconds, and only then can it
-	// be started. Poll quickly at first, then back off.
+	// The processes of a killed server usually disappear within milliseconds, and only then can the
+	// server be started again. Poll quickly at first, then back off.
 	since := max(m.DownSince, m.SilentSince)
 	serves := d.set.Arbitration == ArbitrationGrant && (m.State == StatePrimary || m.State == StateStandby)
 	if since == 0 || !serves || !d.idle(LaneEngine) { // an engine action is followed by an observation anyway

@@ -30,8 +30,8 @@ func nextLook(t *testing.T, in *ha.Input) time.Duration {
 	return 0
 }
 
-// TestObservationsOfAKilledServer checks that observations follow quickly after the first one that
-// finds a killed server, and back off while it stays silent.
+// TestObservationsOfAKilledServer checks that the manager polls rapidly after it first finds the
+// server dead, and then backs off while the server stays silent.
 func TestObservationsOfAKilledServer(t *testing.T) {
 	for _, x := range []struct {
 		silent, soonest, latest time.Duration
@@ -44,7 +44,7 @@ func TestObservationsOfAKilledServer(t *testing.T) {
 		o := &in.View.Obs
 		o.Answers, o.Writable = false, false
 		if in.Machine.SilentSince = in.Now.Add(-x.silent); x.silent == 0 {
-			in.Machine.SilentSince = 0 // this is the first observation that finds it silent
+			in.Machine.SilentSince = 0 // this is the first observation that gets no response from the server
 		}
 		if got := nextLook(t, in); got < x.soonest || got > x.latest {
 			t.Errorf("silent for %v: the next look comes after %v, want %v to %v", x.silent, got, x.soonest, x.latest)
@@ -52,8 +52,8 @@ func TestObservationsOfAKilledServer(t *testing.T) {
 	}
 }
 
-// TestIdlePrimaryIsRarelyObserved covers a primary whose synchronous set is recorded and covers the
-// WAL.
+// TestIdlePrimaryIsRarelyObserved uses a primary whose synchronous set is recorded and whose
+// standbys have all its WAL.
 func TestIdlePrimaryIsRarelyObserved(t *testing.T) {
 	in := idlePrimary()
 	c, o := in.View.Cluster, &in.View.Obs
@@ -96,15 +96,15 @@ func TestWatchedStreamIsRarelyObserved(t *testing.T) {
 }
 
 // TestEndOfAWatchedStream checks that the end of a watched stream counts as a recent sign of life,
-// even without an observation for most of a second, unless the receiver timed out. If the engine
-// knows why the stream ended, its report takes precedence.
+// unless the receiver timed out. This holds even if the last observation is almost a second old. If
+// the engine knows why the stream ended, its report takes precedence.
 func TestEndOfAWatchedStream(t *testing.T) {
 	for _, x := range []struct{ silence, says, want time.Duration }{
 		{900 * time.Millisecond, 0, 200 * time.Millisecond},
 		{time.Second, 0, time.Second},
 		{1500 * time.Millisecond, time.Millisecond, 200 * time.Millisecond},
 		{1500 * time.Millisecond, 1100 * time.Millisecond, 1100 * time.Millisecond},
-		{900 * time.Millisecond, 1100 * time.Millisecond, 900 * time.Millisecond}, // an observation has seen a later sign
+		{900 * time.Millisecond, 1100 * time.Millisecond, 900 * time.Millisecond}, // an observation has seen a later sign of life
 	} {
 		in := idleStandby()
 		c, o := in.View.Cluster, &in.View.Obs

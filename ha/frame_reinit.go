@@ -13,7 +13,8 @@ import (
 // so it is never deleted.
 type DataMover interface {
 	// SetAside empties the data directory by moving its contents elsewhere, and logs the new
-	// location. It returns [ErrCannotCopy] if that is impossible or a server runs on the data.
+	// location. It returns [ErrCannotCopy] if that is impossible or if a server is running in the
+	// directory.
 	SetAside(ctx context.Context) error
 }
 

@@ -13,8 +13,9 @@ import (
 // Fail-safe mode (Settings.FailSafe, docs/safety.md#pledges): in lease mode, a primary that cannot
 // renew its lease keeps running as long as every electable member pledges not to become primary.
 //
-// E1: the primary counts a pledge from the moment that it sent the request. It needs one from every
-// member that may be on the list of successors, and from every member that it knows.
+// E1: the primary measures a pledge's duration from the moment that it sent the request. It needs a
+// pledge from every member that may be on the list of successors, and from every member that it
+// knows.
 //
 // E2: until its pledge expires, a member reports no final position, takes no grant and makes no
 // server writable, even after its manager restarts.
@@ -39,7 +40,7 @@ type Successor struct {
 	Claim string `json:"claim"`
 }
 
-// barrier makes the record of a reign with successors unreadable for managers that do not support
+// barrier makes a reign record that lists successors unreadable to managers that do not support
 // pledges. They would otherwise elect a new primary while the old one runs on pledges.
 const barrier = "none: this record is for releases that know the setting failSafe"
 
@@ -47,8 +48,8 @@ const barrier = "none: this record is for releases that know the setting failSaf
 type PledgeRequest struct {
 	Cluster string   `json:"cluster"`
 	Member  MemberID `json:"member"`            // the member that is asked
-	Claim   string   `json:"claim"`             // its data directory
-	Address string   `json:"address,omitempty"` // address of its manager; see [MemberStatus].Peer
+	Claim   string   `json:"claim"`             // identifies that member's data directory
+	Address string   `json:"address,omitempty"` // address of that member's manager; see [MemberStatus].Peer
 
 	Holder   MemberID `json:"holder"` // the requesting primary
 	Instance string   `json:"instance"`
@@ -65,7 +66,7 @@ type PledgeAnswer struct {
 // Pledge is a pledge that a primary has received.
 type Pledge struct {
 	Successor
-	Asked Instant       `json:"asked"` // when the pledge was requested; it is valid from then
+	Asked Instant       `json:"asked"` // when the pledge was requested; its validity period starts at this time
 	For   time.Duration `json:"for"`
 }
 
@@ -75,7 +76,7 @@ type PledgeMemory struct {
 	Until Instant `json:"until,omitempty"`
 
 	// These fields are used on the primary. Got holds the pledges received, and is never modified in
-	// place. Ends is the time until which the primary holds all pledges that it needs.
+	// place. Ends is the time after which the primary no longer has enough valid pledges.
 	Got      []Pledge      `json:"got,omitempty"`
 	Ends     Instant       `json:"ends,omitempty"`
 	AskedFor time.Duration `json:"askedFor,omitempty"` // duration of the pledges being requested
@@ -85,8 +86,9 @@ type PledgeMemory struct {
 	AskAt    Instant `json:"askAt,omitempty"` // earliest time for the next request
 	Why      string  `json:"why,omitempty"`   // why a member has not pledged
 
-	// Asked holds the requested changes to the list of successors. Each was conditional on the reign
-	// having revision AskedOn. Any one of them may be stored now, or may still arrive.
+	// Asked holds the requested changes to the list of successors. Each change is written only if the
+	// reign record still has revision AskedOn. Any one of them may already be in the store, or may
+	// still be applied later.
 	Asked     []FailSafe   `json:"asked,omitempty"`
 	AskedOn   dcs.Revision `json:"askedOn,omitempty"`
 	AskedNone bool         `json:"askedNone,omitempty"` // one of the changes in Asked removes the list
@@ -99,8 +101,8 @@ func (c *Cluster) listed(name MemberID, claim string) bool {
 	return f == nil || slices.Contains(f.Successors, Successor{name, claim})
 }
 
-// successors returns all members of the cluster for the list. It returns nil if fail-safe mode is
-// off, or nil and the reason if a member makes it impossible.
+// successors returns all members of the cluster as the list of successors. It returns nil if
+// fail-safe mode is off, or nil and the reason if a member prevents the use of that mode.
 func (c *Cluster) successors() (all []Successor, why string) {
 	if set := &c.Settings; !set.FailSafe || set.Durability.Quorum || c.FollowingRev != 0 {
 		return nil, ""
@@ -123,7 +125,7 @@ func (c *Cluster) successors() (all []Successor, why string) {
 }
 
 // claimOf returns a member's data directory identifier. If its manager is not running, the value
-// comes from the list.
+// comes from the list of successors.
 func (c *Cluster) claimOf(m *Member) string {
 	if f := c.Reign.FailSafe; !m.Alive() && f != nil {
 		for _, s := range f.Successors {
@@ -157,15 +159,15 @@ func (f *FailSafe) equal(o *FailSafe) bool {
 	return f.For == o.For && slices.Equal(f.Successors, o.Successors)
 }
 
-// putList adds the list to a reign that is about to be written. Until a newer record is seen, this
-// list may be the effective one.
+// putList adds the list of successors to a reign that is about to be written. Until a newer record
+// is seen, this list may be the effective one.
 func (d *decider) putList(r *Reign) {
 	if !d.listChanges() {
 		return
 	}
 	m := &d.m.Pledge
 	r.name(d.successors())
-	m.Ends = 0 // computed for the old list; the lease is valid and lasts longer
+	m.Ends = 0 // this value was computed for the old list; the lease is valid and lasts longer
 	if m.AskedOn != d.c.ReignRev {
 		m.Asked, m.AskedNone, m.AskedOn = nil, false, d.c.ReignRev
 	}
@@ -198,8 +200,8 @@ func (d *decider) mayRunOnPledges() bool {
 }
 
 // needed invokes the callback with the name and data directory of every member whose pledge this
-// primary needs. These are the members that are or may be on the list, and those that have joined
-// since.
+// primary needs. These are the members that are or may be on the list of successors, and those that
+// joined after the list was written.
 func (d *decider) needed(each func(Successor) bool) {
 	m, list := &d.m.Pledge, d.c.Reign.FailSafe.Successors
 	for _, s := range list {
@@ -224,8 +226,9 @@ func (d *decider) needed(each func(Successor) bool) {
 	}
 }
 
-// pledgeSpan returns how long a pledge counts. It is at most the lease's TTL, for which the margin
-// is sized, and at most the time that a restarted manager waits.
+// pledgeSpan returns how long a pledge is valid. The result never exceeds the lease's TTL, because
+// the safety margin is sized for that TTL. It also never exceeds the time that a restarted manager
+// waits.
 func (d *decider) pledgeSpan() time.Duration {
 	m := &d.m.Pledge
 	span := min(time.Duration(d.c.Reign.FailSafe.For), d.m.LeaseTTL)
@@ -238,8 +241,8 @@ func (d *decider) pledgeSpan() time.Duration {
 }
 
 // learnPledges computes the time until which this primary holds all pledges that it needs. A member
-// that joins later does not shorten that time: only the primary changes the list, and not while it
-// depends on pledges.
+// that joins later does not shorten that time: only the primary changes the list of successors, and
+// it makes no changes while it depends on pledges.
 func (d *decider) learnPledges() {
 	m := &d.m.Pledge
 	if d.m.State != StatePrimary || d.m.Quorum {
@@ -261,15 +264,16 @@ func (d *decider) learnPledges() {
 		m.Ends = max(m.Ends, ends)
 	}
 	gone := d.m.Lease == 0 || (d.c.Revision >= d.m.GrantRev && d.c.GrantRev == 0)
-	// If the lease was revoked early, the watchdog may have been fed beyond the pledges (W1).
+	// If the lease was revoked early, the watchdog may be set to fire only after the pledges expire
+	// (W1).
 	fedBeyond := d.in.Self.HasWatchdog && m.Ends < d.m.leaseEnds()
 	if gone && !fedBeyond && d.now < m.Ends.Add(-d.m.LeaseMargin) {
 		m.Unleased = true
 	}
 }
 
-// renewalLate returns when a renewal is overdue and pledges should be requested. That is now if
-// there is no lease to renew.
+// renewalLate returns the time at which the lease renewal is overdue and pledges should be
+// requested. If there is no lease to renew, it returns the current time.
 func (d *decider) renewalLate() Instant {
 	if d.m.Pledge.Unleased || d.m.Lease == 0 {
 		return d.now
@@ -347,9 +351,9 @@ func (d *decider) absorbPledges(o *Outcome) {
 	}
 }
 
-// pledged reports whether another member may be relying on this one not to become primary, because
-// it has pledged or an earlier run of its manager may have. The last primary is exempt from the
-// wait after a restart.
+// pledged reports whether another member may be relying on this one not to become primary. That is
+// the case if this member has given a pledge, or may have given one before its manager restarted.
+// The last primary is exempt from the wait after a restart.
 func (d *decider) pledged() bool {
 	r := &d.c.Reign
 	if r.FailSafe == nil {

@@ -11,9 +11,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestFormerPrimaryStaysDownForTheElection covers a watch that shows the release of the grant
-// before the store responds. Starting the server then would delay the position that the election
-// needs from this member.
+// TestFormerPrimaryStaysDownForTheElection covers the case in which the watch reports the release
+// of the grant before the release request itself returns. Starting the server at that point would
+// delay the WAL position that the election needs from this member.
 func TestFormerPrimaryStaysDownForTheElection(t *testing.T) {
 	in := idleStandby()
 	c, m := in.View.Cluster, &in.Machine

@@ -3,8 +3,8 @@
 
 package ha
 
-// Standbys that only a restart can fix. Their server is stopped here, and the duty of the
-// current state starts it again. No primary is needed for that, unlike for a rejoin.
+// This file handles standbys that only a restart can fix. The code here stops the server, and the
+// current state's duty starts it again. Unlike a rejoin, a restart needs no primary.
 
 // hungStandby reports whether the standby has admitted no new session for HangLimit.
 func (d *decider) hungStandby() bool {

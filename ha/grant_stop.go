@@ -41,8 +41,8 @@ func (d grantArbiter) enterDemoting(why Trigger) {
 	}
 }
 
-// dutyDemoting stops the server, escalating with each attempt, and then releases the grant with the
-// end of the WAL.
+// dutyDemoting stops the server, escalating with each attempt, and then releases the grant and
+// records the final WAL position.
 func (d grantArbiter) dutyDemoting() {
 	m, o := &d.m, &d.in.View.Obs
 	if d.fresh() && m.Stopped {
@@ -92,9 +92,9 @@ func (d grantArbiter) untouched() bool {
 }
 
 // mustDetach reports whether a member whose promotion was vetoed must still detach from its
-// upstream before it releases the grant. Other members already follow it, possibly including its
-// own upstream. Having no upstream now is not enough: an unanswered follow action, even from an
-// earlier run, may still take effect.
+// upstream before it releases the grant. Other members already follow this member, and one of them
+// may be this member's upstream. Having no upstream now is not enough: an unanswered follow action,
+// even from an earlier run, may still take effect.
 func (d grantArbiter) mustDetach() bool {
 	m, o := &d.m, &d.in.View.Obs
 	vetoed := m.Veto != "" && !m.Touched && m.Fails < 3
@@ -102,15 +102,16 @@ func (d grantArbiter) mustDetach() bool {
 	return vetoed && o.Running && o.Role == RoleStandby && mayBeAttached
 }
 
-// endsAlone reports whether a node that is shutting down has no grant left to release: the store
-// was unreachable until the lease, and with it the grant, must have expired.
+// endsAlone reports whether a node that is shutting down has no grant left to release. That is the
+// case if the store has been unreachable for so long that the lease and the grant must have
+// expired.
 func (d grantArbiter) endsAlone() bool {
 	tried := d.reached(d.m.ObsAfter.Add(2 * d.set.StoreLimit))
 	return d.leaseOver() && tried
 }
 
 // stopLimit returns the timeout of a stop. Settings that changed after the lease was created cannot
-// extend it beyond what that lease allows (R1).
+// extend the timeout beyond what that lease allows (R1).
 func (d *decider) stopLimit() time.Duration {
 	if d.set.Arbitration != ArbitrationGrant {
 		return d.set.HangLimit // no lease protects the writes, so the stop has no lease deadline
@@ -121,8 +122,9 @@ func (d *decider) stopLimit() time.Duration {
 	return min(d.set.StopLimit, d.m.LeaseMargin/2)
 }
 
-// stop starts the next, more forceful stop, unless one in progress may still succeed in time. A
-// clean stop before a handover gets more time while the lease allows it.
+// stop starts another attempt to stop the server, more forceful than the last, unless the current
+// attempt may still succeed in time. A clean stop before a handover gets more time while the lease
+// allows it.
 func (d *decider) stop(orderly bool) {
 	m := &d.m
 	f := &m.Flights[LaneStop]
@@ -140,7 +142,7 @@ func (d *decider) stop(orderly bool) {
 		d.at(m.StopAt)
 		return
 	case f.ID == 0:
-	case f.Begun < m.Since && f.Limit > limit: // started for a restart, with a longer timeout
+	case f.Begun < m.Since && f.Limit > limit: // the running stop belongs to a restart, and has a longer timeout
 	case m.State == StateDemoting && f.Limit > d.stopLimit() && (d.overdue() || !d.holding()):
 		m.StopMode = StopImmediate // R1 takes precedence over a clean shutdown
 		limit = d.stopLimit()
@@ -154,8 +156,8 @@ func (d *decider) stop(orderly bool) {
 	d.at(d.now.Add(2 * limit))
 }
 
-// leaseOver reports whether the lease has also expired by the store's clock, even if the last
-// renewal succeeded.
+// leaseOver reports whether the lease has also expired by the store's clock, assuming that the last
+// renewal reached the store.
 func (d *decider) leaseOver() bool {
 	m := &d.m
 	return d.reached(max(m.LeaseSent, m.RenewSent).Add(m.LeaseTTL + m.LeaseTTL*2*MaxDrift/1000 + StoreSlack))
@@ -180,8 +182,8 @@ func (d *decider) dutyStopping() {
 }
 
 // A primary's server that exits by itself is restarted in place. Its manager publishes how long the
-// restart is worth waiting for. The standbys, which would soon outvote a silent primary, wait that
-// long and reconnect as soon as it is back.
+// standbys should wait for the restart. They wait that long instead of electing a new primary, and
+// reconnect as soon as the server is back.
 //
 // The duration of crash recovery is unknown, so the server gets as long as a failover would take.
 // Waiting that long and then failing over at most doubles the outage, and most servers are back
@@ -263,8 +265,8 @@ func (d *decider) noteApplied() {
 	d.m.Applied = o.Applied
 }
 
-// switchoverGrace is the additional silence that is normal while the holder stops its server for a
-// switchover: the stream ends before the process exits, and only then can the holder release the
+// switchoverGrace returns how much longer the holder may be silent while it stops its server for a
+// switchover. The stream ends before the process exits, and only then can the holder release the
 // grant.
 func (d *decider) switchoverGrace(old *Member) time.Duration {
 	requested := d.c.RequestRev != 0 && d.c.Request.Kind == RequestSwitchover

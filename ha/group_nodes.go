@@ -14,11 +14,12 @@ import (
 // Membership changes of a group (docs/dcf-safety.md#the-guarantee). The leader's manager adds and removes
 // nodes, a member's own manager requests its role change, and the leader's manager reports the
 // result. Each compares the current state with the goal, so restarted managers resume where the
-// last ones left off. Before the group is asked, the record states that it may have been.
+// last ones left off. Before a manager sends a request to the group, it records the attempt in the
+// store.
 
 const (
-	regroupLimit = 2 * time.Minute  // from when the request was seen
-	regroupPause = 10 * time.Second // between attempts: the library rejects one while another is incomplete
+	regroupLimit = 2 * time.Minute  // time limit for a request, measured from when it was first seen
+	regroupPause = 10 * time.Second // pause between attempts; the library rejects a change while another is incomplete
 	regroupTime  = 10 * time.Second // minimum timeout of an attempt: openGauss takes 5 s before a node may leave
 )
 
@@ -137,8 +138,8 @@ func (d groupArbiter) change() {
 	}
 }
 
-// executeRegroup asks the group for the change, once the remaining votes suffice without the affected
-// node.
+// executeRegroup asks the group to apply a membership change, once the group has enough votes
+// without the affected node.
 func (d groupArbiter) executeRegroup(r Regroup) {
 	m := &d.m.Group
 	if r.Change.Kind != NodeRole {
@@ -187,7 +188,7 @@ func (d groupArbiter) agree(r Regroup) {
 	}
 }
 
-// refuseChange answers the current request without asking the group, or without asking it again.
+// refuseChange rejects the current request. Nothing further is sent to the group.
 func (d groupArbiter) refuseChange(why string) {
 	if d.c.Regroup.Asked {
 		d.endRegroup(AnswerUncertain, "the change was requested from the group but has not taken effect, and will not be retried: "+why)
@@ -200,7 +201,7 @@ const fewConfirm = "the group would lose its majority: too few other members hav
 
 // changeConfirmed reports whether the voters that remain after a change have all WAL that existed
 // when the request was seen. The leader knows that directly; a member whose role is changing relies
-// on the statuses published since.
+// on the statuses that were published after the request.
 func (d groupArbiter) changeConfirmed(ch *GroupChange) bool {
 	from := d.m.Group.ChangeFrom
 	if ch.Kind != NodeRole {
@@ -224,7 +225,7 @@ func (d groupArbiter) changeConfirmed(ch *GroupChange) bool {
 	return sum > total/2
 }
 
-// noteFrom reads the WAL position that the remaining voters must reach from the leader's answer. It
+// noteFrom reads the leader's answer to learn which WAL position the remaining voters must reach. It
 // runs on a member whose role is changing.
 func (d groupArbiter) noteFrom(ch *GroupChange) {
 	t := tallyOf(d.c, d.c.Regroup.question())
@@ -233,9 +234,9 @@ func (d groupArbiter) noteFrom(ch *GroupChange) {
 	}
 }
 
-// noteReady determines, on the leader, the position that the remaining votes must reach: WAL that
-// was written after everything was ready for the change. In an idle group, a member that receives
-// no WAL still appears up to date, so the leader writes a checkpoint.
+// noteReady runs on the leader and sets the WAL position that the remaining voters must reach. That
+// WAL must have been written after the preparations for the change were complete. In an idle group,
+// a member that receives no WAL still appears up to date, so the leader writes a checkpoint.
 func (d groupArbiter) noteReady() {
 	m, index := &d.m.Group, d.in.View.Obs.Group.Index
 	if m.ChangeReady == 0 {
@@ -262,9 +263,9 @@ func (d groupArbiter) lacksProof() bool {
 
 const noProof = "the cluster is idle and the leader's checkpoint failed, so it is unknown which members receive WAL; repeat the request, preferably while clients are writing: "
 
-// answersLater reports whether the leader delays its answer to a role change's poll until noteReady
-// has a position. The affected member reads from that answer which WAL position the other members
-// must reach.
+// answersLater reports whether the leader delays its answer to the poll for a role change until
+// noteReady has recorded a WAL position. The affected member reads from that answer which WAL
+// position the other members must reach.
 func (d groupArbiter) answersLater() bool {
 	m, r := &d.m.Group, &d.c.Regroup
 	pollsForRole := r.ID != "" && r.Change.Kind == NodeRole && !r.Asked && m.Saw == r.question()
@@ -272,8 +273,8 @@ func (d groupArbiter) answersLater() bool {
 	return d.m.State == StateLeading && pollsForRole && !hasPosition
 }
 
-// owesIndex reports whether a member whose role is changing may be waiting for this member to report
-// that it has reached the position in the leader's answer.
+// owesIndex reports whether another member's role change may be waiting for this member. The change
+// waits until this member reports that it has reached the WAL position in the leader's answer.
 func (d *decider) owesIndex() bool {
 	r := &d.c.Regroup
 	if r.ID == "" || r.Change.Kind != NodeRole {
@@ -283,15 +284,16 @@ func (d *decider) owesIndex() bool {
 	return lead != nil && q != "" && lead.Status.Group.Saw == q && d.m.Published.Group.Index < lead.Status.Group.Index
 }
 
-// toleratesChange reports whether the remaining voters have the WAL that was written since
-// everything was ready for the change. Stopping a server takes time, during which another member may
-// stop receiving WAL. If two voters remain and one of them receives no WAL, nothing can be committed
-// or copied until an operator intervenes.
+// toleratesChange reports whether the remaining voters have the WAL that was written after the
+// preparations for the change were complete. Stopping a server takes time, during which another
+// member may stop receiving WAL. If two voters remain and one of them receives no WAL, nothing can
+// be committed or copied until an operator intervenes.
 func (d groupArbiter) toleratesChange(ch *GroupChange) bool {
 	return ch.Kind == NodeRole || (d.m.Group.ChangeFrom != 0 && d.changeConfirmed(ch))
 }
 
-// stopped reports whether a leaving member has stopped its server, or has no manager that could.
+// stopped reports whether a leaving member has stopped its server, or has no running manager to
+// stop it.
 func (r *Regroup) stopped(c *Cluster) bool {
 	m := c.Member(r.Change.Member)
 	if r.Change.Kind != NodeLeaves || m == nil || !m.Alive() {
@@ -329,7 +331,7 @@ func (d groupArbiter) stay() {
 	d.endRegroup(code, "the group lost its leader during the request")
 }
 
-// tooLate answers a request that has had no visible effect in time.
+// tooLate answers a request that timed out without any visible effect.
 func (d groupArbiter) tooLate() {
 	r, m := &d.c.Regroup, &d.m.Group
 	switch {
@@ -352,8 +354,8 @@ func (ch *GroupChange) isDone(g *Group) bool {
 	return i >= 0 && (g.Nodes[i].Role == GroupPassive) == (ch.Role == GroupPassive)
 }
 
-// has reports whether a majority of the votes has the leader's WAL up to an entry. It excludes a
-// leaving node's vote, and counts a joining voter in the total.
+// has reports whether nodes with a majority of the votes have the leader's WAL up to the given
+// index. It excludes a leaving node's vote, and counts a joining voter in the total.
 func (g *Group) has(index uint64, change *GroupChange) bool {
 	sum, total := 0, 0
 	if change != nil && change.Kind == NodeJoins && change.Role == GroupLogger {
@@ -407,7 +409,8 @@ func (d groupArbiter) endRegroup(code AnswerCode, why string) {
 	d.commitRegroup(&next, &Answer{ID: r.ID, Code: code, Why: why, Term: d.c.Reign.Term, Primary: d.c.Grant.Holder})
 }
 
-// commitRegroup writes the record if its inputs are unchanged, or deletes it if it is empty.
+// commitRegroup writes the membership change record, provided that the records it is based on are
+// unchanged. An empty record is deleted instead.
 func (d groupArbiter) commitRegroup(r *Regroup, a *Answer) {
 	k := d.keys()
 	op := dcs.Op{Key: k.regroup(), Value: encode(r)}

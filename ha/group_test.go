@@ -33,7 +33,7 @@ func lostMajority(change ...func(*ha.Cluster)) *ha.Cluster {
 	return c
 }
 
-// alive gives a member a node, and a server that sees no leader.
+// alive gives a member a running manager, and a server that sees no leader.
 func alive(name ha.MemberID) func(*ha.Cluster) {
 	return func(c *ha.Cluster) {
 		m := c.Member(name)
@@ -59,7 +59,7 @@ func TestRunModePlans(t *testing.T) {
 	for name, test := range map[string]struct {
 		c    *ha.Cluster
 		spec ha.RunModeSpec
-		want string // obstacles as kind:member; "" for none, and then the target
+		want string // the obstacles as kind:member, or the target if there are none
 	}{
 		"the survivor, by the operator's word": {lostMajority(), ha.RunModeSpec{Stopped: gone}, "m1"},
 		"no word":                              {lostMajority(), ha.RunModeSpec{}, "not known to be stopped:m2 not known to be stopped:m3"},
@@ -135,8 +135,8 @@ func TestRunModeNormal(t *testing.T) {
 	}
 }
 
-// TestGroupRequests checks that the requests of other modes are planned according to the database's
-// rules.
+// TestGroupRequests checks how ordinary requests are planned in a DCF group, where the database's
+// own rules apply.
 func TestGroupRequests(t *testing.T) {
 	led := lostMajority(alive("m2"), alive("m3"), func(c *ha.Cluster) {
 		c.GrantRev, c.Grant = 41, ha.Grant{Holder: "m2", Term: 4}
@@ -190,7 +190,8 @@ func TestArbitrationForbidsWhatTheGroupDoes(t *testing.T) {
 	}
 }
 
-// What an operator sees before allowing one survivor of a lost majority to continue alone.
+// This example shows what an operator sees before letting one member continue alone after the
+// majority is lost.
 func ExampleRunModeSpec() {
 	spec := ha.RunModeSpec{Mode: ha.RunMinority, Stopped: []ha.MemberID{"m2", "m3"}, Reason: "rack 4 burnt"}
 	p := ha.MakePlan("c1", lostMajority(), spec.Order(), nil) // or Admin.Plan

@@ -19,7 +19,7 @@ import (
 // start. Instants of two nodes cannot be compared.
 type Instant time.Duration
 
-// Add returns the instant d later.
+// Add returns the instant t+d.
 func (t Instant) Add(d time.Duration) Instant { return t + Instant(d) }
 
 // Sub returns the time from u to t.
@@ -58,24 +58,24 @@ type Self struct {
 
 	Defaults Settings `json:"defaults"` // used until the cluster has settings
 
-	Peer string `json:"peer,omitempty"` // this manager's address; set if it can also request pledges
+	Peer string `json:"peer,omitempty"` // this manager's address; set only if the manager can request pledges
 
 	CanSeek bool    `json:"canSeek,omitempty"` // engine is a SourceFinder
-	Source  *Source `json:"source,omitempty"`  // cluster that a new cluster follows
-	CanTake bool    `json:"canTake,omitempty"` // engine is a ServerTaker that returns true
+	Source  *Source `json:"source,omitempty"`  // the cluster to replicate from if this cluster is newly created
+	CanTake bool    `json:"canTake,omitempty"` // the engine implements ServerTaker, and its method returns true
 
 	CanAskRefusal bool `json:"canAskRefusal,omitempty"` // engine is a RefusalAsker
 	CanCheck      bool `json:"canCheck,omitempty"`      // engine is a RestartChecker
-	CanQualify    bool `json:"canQualify,omitempty"`    // engine is a NameQualifier that returns true
+	CanQualify    bool `json:"canQualify,omitempty"`    // the engine implements NameQualifier, and its method returns true
 
-	Note Note `json:"note,omitzero"` // left by the previous run
+	Note Note `json:"note,omitzero"` // the note that the previous manager process saved
 
 	// Monitors turns on the warnings about blocked writes and forgotten pauses. A [Node]
-	// sets it. Records of earlier releases lack it, and so replay unchanged.
+	// sets it. It is false in records from earlier releases, so they replay unchanged.
 	Monitors bool `json:"monitors,omitempty"`
 
 	CanSave   bool     `json:"canSave,omitempty"`   // engine is a RecordSaver
-	Saved     *Cluster `json:"saved,omitempty"`     // the records that earlier runs saved last; never changed
+	Saved     *Cluster `json:"saved,omitempty"`     // the records most recently saved by an earlier run; never modified
 	Continues bool     `json:"continues,omitempty"` // the previous run ended because the store reverted to older records
 }
 
@@ -94,9 +94,9 @@ type View struct {
 
 	Closing bool `json:"closing,omitempty"` // the program has asked the node to shut down
 	Leaving bool `json:"leaving,omitempty"` // the program has also asked to leave the server running; see [Decision].Leaving
-	// Wall is the wall-clock time in Unix nanoseconds, for timestamps in records. It controls only
-	// events that a wrong clock may safely make early or late: the end of a pause, downtime or
-	// cool-down, the failover window, schedules, and FailBack's daily window.
+	// Wall is the wall-clock time in Unix nanoseconds, for timestamps in records. It is used only for
+	// events that can safely happen early or late if the clock is wrong: the end of a pause, downtime
+	// or cool-down, the failover window, schedules, and FailBack's daily window.
 	Wall int64 `json:"wall"`
 }
 
@@ -122,7 +122,7 @@ func (r Result) MarshalText() ([]byte, error) { return marshalName(r, resultName
 // UnmarshalText parses the text that String returns.
 func (r *Result) UnmarshalText(text []byte) error { return unmarshalName(r, resultNames[:], text) }
 
-// Fault is the part of an action's error that decisions depend on.
+// Fault classifies the error of an action for use in decisions.
 type Fault uint8
 
 // The faults.
@@ -155,7 +155,7 @@ func (f *Fault) UnmarshalText(text []byte) error { return unmarshalName(f, fault
 type Outcome struct {
 	ID     uint64     `json:"id"`
 	Kind   ActionKind `json:"kind"`
-	Began  Instant    `json:"began"` // time taken just before the request was sent
+	Began  Instant    `json:"began"` // timestamp from just before the request was sent
 	Ended  Instant    `json:"ended"`
 	Result Result     `json:"result"`
 	Fault  Fault      `json:"fault,omitempty"`
@@ -171,15 +171,16 @@ type Outcome struct {
 	Pledged []Successor `json:"pledged,omitempty"` // for ActPledge: the members that pledged, even if others did not
 
 	Shared bool `json:"shared,omitempty"` // result of an ActAsk that checks for a refusal; see [RefusalAsker]
-	// Admitted is true if an ActAsk checked for a refusal and the server accepted the login; see
-	// [ErrAdmitted].
+	// Admitted is true if an ActAsk action tested whether the server rejects this member's login, and
+	// the login succeeded; see [ErrAdmitted].
 	Admitted bool `json:"admitted,omitempty"`
 	// PortClosed is true if ActAsk failed because the host refused the TCP connection.
 	PortClosed bool `json:"portClosed,omitempty"`
 }
 
 // Action is one operation that a decision requests. The caller of [Decide] executes it on the lane
-// of its kind, with Limit as the timeout, and reports an [Outcome] with its ID.
+// for that kind of action, with Limit as the timeout. The caller then reports an [Outcome] that
+// carries the action's ID.
 type Action struct {
 	ID    uint64        `json:"id"`
 	Kind  ActionKind    `json:"kind"`
@@ -188,7 +189,7 @@ type Action struct {
 	Term Term      `json:"term,omitempty"`
 	Stop StopMode  `json:"stop,omitempty"`
 	Mode StartMode `json:"mode,omitempty"`
-	// Following is true if a start on shared storage is for a server of a standby cluster.
+	// Following is true if the server being started on shared storage belongs to a standby cluster.
 	Following bool          `json:"following,omitempty"`
 	Upstream  Upstream      `json:"upstream,omitzero"`
 	Timeline  uint32        `json:"timeline,omitempty"` // timeline for a promotion; for a start, see [StartSpec]
@@ -207,10 +208,10 @@ type Action struct {
 	Txn       dcs.Txn       `json:"txn,omitzero"`
 	Seek      []string      `json:"seek,omitempty"` // addresses of the other cluster's servers
 
-	Ask []PledgeRequest `json:"ask,omitempty"` // one for each member that is asked
+	Ask []PledgeRequest `json:"ask,omitempty"` // the pledge requests to send, one per member
 
 	LSN     LSN  `json:"lsn,omitempty"`     // for a promotion: as in [PromoteSpec]
-	Protect bool `json:"protect,omitempty"` // for a rejoin: it must not discard acknowledged transactions
+	Protect bool `json:"protect,omitempty"` // forbids a rejoin to discard acknowledged transactions
 
 	Refusal bool `json:"refusal,omitempty"` // for ActAsk: check whether the primary's server rejects this member
 
@@ -248,7 +249,7 @@ type Machine struct {
 	Term       Term         `json:"term,omitempty"`
 	Taking     Term         `json:"taking,omitempty"`    // term of an acquisition in progress
 	Confirmed  bool         `json:"confirmed,omitempty"` // R3: the grant was read after it was taken
-	ConfirmAt  Instant      `json:"confirmAt,omitempty"` // when that read was sent
+	ConfirmAt  Instant      `json:"confirmAt,omitempty"` // when the read that confirms the grant was sent
 	Hooked     HookPhase    `json:"hooked,omitempty"`    // phase that the hook has approved
 	Promoted   bool         `json:"promoted,omitempty"`  // the engine's promotion is done
 	PromoFail  bool         `json:"promoFail,omitempty"`
@@ -258,7 +259,7 @@ type Machine struct {
 	Vetoes     int          `json:"vetoes,omitempty"`     // consecutive vetoes
 	Applied    LSN          `json:"applied,omitempty"`    // replay position during a promotion
 	AppliedAt  Instant      `json:"appliedAt,omitempty"`  // when Applied last advanced
-	Reached    Reached      `json:"reached,omitzero"`     // furthest position of the server as a standby
+	Reached    Reached      `json:"reached,omitzero"`     // furthest WAL position that the server reached as a standby
 	Failure    Failure      `json:"failure,omitempty"`    // the failure that ends the reign
 	FailWhy    string       `json:"failWhy,omitempty"`    // why the server could not be restarted
 	Start      LSN          `json:"start,omitempty"`      // end of the WAL before the promotion
@@ -267,21 +268,21 @@ type Machine struct {
 	Resumed    bool         `json:"resumed,omitempty"`    // this node adopted the grant or server of its earlier run
 	TookAt     Instant      `json:"tookAt,omitempty"`     // when the acquisition of the grant was confirmed
 	OwnAt      Instant      `json:"ownAt,omitempty"`      // the store confirmed that this node held the grant at or after this time
-	AskedOwn   bool         `json:"askedOwn,omitempty"`   // the status write in progress is conditional on holding the grant
+	AskedOwn   bool         `json:"askedOwn,omitempty"`   // the status write in progress succeeds only if this member still holds the grant
 	ReignRev   dcs.Revision `json:"reignRev,omitempty"`   // set once the promotion is recorded
-	Quorum     bool         `json:"quorum,omitempty"`     // the reign is recorded as independent of the lease
-	AskedQuo   bool         `json:"askedQuo,omitempty"`   // value of Quorum in the write in progress
+	Quorum     bool         `json:"quorum,omitempty"`     // the stored reign is in quorum mode, so it does not depend on the lease
+	AskedQuo   bool         `json:"askedQuo,omitempty"`   // the value of Quorum that is being written to the store
 	SyncAt     Instant      `json:"syncAt,omitempty"`     // when the active synchronous set was last seen to change
 	SyncLSN    LSN          `json:"syncLsn,omitempty"`    // end of the WAL at SyncAt
-	AskedAsync bool         `json:"askedAsync,omitempty"` // the last requested set was asynchronous
-	Loose      bool         `json:"loose,omitempty"`      // a request for an asynchronous set got no response and may still take effect
-	RulesAsked dcs.Revision `json:"rulesAsked,omitempty"` // revision that the last change of the rules was conditional on
+	AskedAsync bool         `json:"askedAsync,omitempty"` // the last request to the server was for asynchronous replication
+	Loose      bool         `json:"loose,omitempty"`      // a request to make replication asynchronous got no response and may still take effect
+	RulesAsked dcs.Revision `json:"rulesAsked,omitempty"` // revision that the last write of the rules expected to find in the store
 	SyncDoubt  bool         `json:"syncDoubt,omitempty"`  // the active set may differ from the one that the server shows
 	RulesDoubt bool         `json:"rulesDoubt,omitempty"` // the last change of the rules got no response
 
 	// These fields are inputs of WritesUntil. After the grant is taken, an earlier primary may still
 	// report that it takes writes. HushFor is the length of that period, and Hush is its end.
-	// WritesFor is the lowest value of this node's own claim that may be in the stored status, or 0
+	// WritesFor is the shortest claim to take writes that this node's stored status may contain, or 0
 	// if the status has no claim. VouchedAt is when the standbys last confirmed this primary.
 	// AnsweredAt is the start of the last observation in which the server was writable.
 	HushFor    time.Duration `json:"hushFor,omitempty"`
@@ -297,23 +298,23 @@ type Machine struct {
 
 	Hold HoldMemory `json:"hold,omitzero"`
 
-	// Shadow is a shadow node's memory, never modified in place. Adopted is when the node took over
-	// a server that another program had configured. It is cleared once the server's synchronous set
-	// has been set.
+	// Shadow holds the state of a node in shadow mode, and is never modified in place. Adopted is the
+	// time when the node took over a server that another program had configured. Adopted is cleared
+	// once the node has configured the server's synchronous standbys.
 	Shadow  *Shadow `json:"shadow,omitempty"`
 	Adopted Instant `json:"adopted,omitempty"`
 	NoteWhy string  `json:"noteWhy,omitempty"` // why the note for a take-over could not be saved
 
 	// Degraded mode, see Durability.Degrade.
-	LackSince    Instant `json:"lackSince,omitempty"`    // when the shortage of standbys that keep up began
+	LackSince    Instant `json:"lackSince,omitempty"`    // since when too few standbys have been keeping up
 	Degraded     bool    `json:"degraded,omitempty"`     // writes are confirmed by DegradedK standbys instead of K
-	DegradedK    int     `json:"degradedK,omitempty"`    // 0 is asynchronous
-	DegradedWall int64   `json:"degradedWall,omitempty"` // when degraded mode began, by View.Wall
+	DegradedK    int     `json:"degradedK,omitempty"`    // number of standbys that commits wait for while degraded; 0 means none
+	DegradedWall int64   `json:"degradedWall,omitempty"` // when degraded mode began, on the View.Wall clock
 
 	DownSince   Instant  `json:"downSince,omitempty"`   // when the primary's server was seen down; 0 if up
 	SilentSince Instant  `json:"silentSince,omitempty"` // when the primary's server stopped responding
-	FellAt      Instant  `json:"fellAt,omitempty"`      // when the server exited by itself; set until its standbys stream again
-	ToldDown    bool     `json:"toldDown,omitempty"`    // a restart in place needs a confirmed grant
+	FellAt      Instant  `json:"fellAt,omitempty"`      // when the server exited unexpectedly; cleared when its standbys stream again
+	ToldDown    bool     `json:"toldDown,omitempty"`    // unused; decisions only reset it to false
 	HandTo      MemberID `json:"handTo,omitempty"`      // switchover target
 	HandID      string   `json:"handId,omitempty"`      // request in progress
 	HandSince   Instant  `json:"handSince,omitempty"`
@@ -330,8 +331,8 @@ type Machine struct {
 	Lost     bool         `json:"lost,omitempty"` // demoting because the server was lost
 	Revoked  bool         `json:"revoked,omitempty"`
 
-	TakeAt   Instant `json:"takeAt,omitempty"`   // earliest acquisition after a failed promotion
-	Fences   int     `json:"fences,omitempty"`   // how many of Reign.ToFence are fenced in this promotion
+	TakeAt   Instant `json:"takeAt,omitempty"`   // earliest time to take the grant again after a failed promotion
+	Fences   int     `json:"fences,omitempty"`   // number of members in Reign.ToFence fenced so far in this promotion
 	FenceWhy string  `json:"fenceWhy,omitempty"` // why fencing failed
 
 	// The watchdog.
@@ -344,18 +345,18 @@ type Machine struct {
 	GuardWhy  string        `json:"guardWhy,omitempty"`  // why the watchdog cannot be used
 	// GuardDoubt is true while a request to disarm is unconfirmed.
 	GuardDoubt bool `json:"guardDoubt,omitempty"`
-	Parting    bool `json:"parting,omitempty"` // the device was last set for a node that leaves its server running
+	Parting    bool `json:"parting,omitempty"` // the watchdog was last set for a manager exit that leaves the server running
 
 	// Standby and rejoin.
-	FreeSince   Instant      `json:"freeSince,omitempty"` // when this node saw the grant free and the old primary stopped
+	FreeSince   Instant      `json:"freeSince,omitempty"` // when this node saw that the grant was free and the old primary had stopped
 	FreeTerm    Term         `json:"freeTerm,omitempty"`  // the term to be assigned, which follows the term that ended
-	FreeMark    dcs.Revision `json:"freeMark,omitempty"`  // pause, request or approval that the wait depends on
+	FreeMark    dcs.Revision `json:"freeMark,omitempty"`  // revision of the pause, request or approval that the wait depends on
 	NeedsRejoin bool         `json:"needsRejoin,omitempty"`
 	Rejoined    bool         `json:"rejoined,omitempty"`
 	RejoinFrom  MemberID     `json:"rejoinFrom,omitempty"`
 	DrySince    Instant      `json:"drySince,omitempty"`   // when WAL stopped arriving
 	ReadAt      Instant      `json:"readAt,omitempty"`     // latest observation in which the server was still reading its own WAL
-	Returns     bool         `json:"returns,omitempty"`    // an earlier run stopped the server as it shut down
+	Returns     bool         `json:"returns,omitempty"`    // the server was stopped by the shutdown of an earlier manager process
 	DryLSN      LSN          `json:"dryLsn,omitempty"`     // end of a standby's WAL
 	StillSince  Instant      `json:"stillSince,omitempty"` // when DryLSN was first observed
 	Heard       Instant      `json:"heard,omitempty"`      // last sign of life from the upstream
@@ -366,16 +367,16 @@ type Machine struct {
 	Seen        Instant      `json:"seen,omitempty"`       // when the latest successful ping was sent
 	PortClosed  Instant      `json:"portClosed,omitempty"` // send time of the latest ping; set only if the host refused the connection
 	SeenTerm    Term         `json:"seenTerm,omitempty"`   // term of the primary that Seen refers to
-	Shared      bool         `json:"shared,omitempty"`     // this member's login is rejected by both the primary and its own server
+	Shared      bool         `json:"shared,omitempty"`     // this member's login is rejected both by the primary and by the local server
 	Sign        Instant      `json:"sign,omitempty"`       // last sign of life from the upstream's server
 	ToldRev     dcs.Revision `json:"toldRev,omitempty"`    // revision of the primary's latest status
 	ToldAt      Instant      `json:"toldAt,omitempty"`     // when ToldRev was seen
 	EvenAt      Instant      `json:"evenAt,omitempty"`     // when this member last had all WAL that the primary reported
 	FitSince    Instant      `json:"fitSince,omitempty"`   // when a fail-back became possible
-	FitMember   MemberID     `json:"fitMember,omitempty"`  // target of that fail-back
+	FitMember   MemberID     `json:"fitMember,omitempty"`  // the member that a fail-back would make primary
 	Back        Instant      `json:"back,omitempty"`       // when the primary's server was reported up again; -1 while it is down
 	Detached    bool         `json:"detached,omitempty"`   // the last successful change of upstream was a detach
-	Bare        bool         `json:"bare,omitempty"`       // the start in progress has no upstream
+	Bare        bool         `json:"bare,omitempty"`       // the server is being started without an upstream
 	Doubt       Term         `json:"doubt,omitempty"`      // term that the election is meant to end
 	Promised    Term         `json:"promised,omitempty"`   // latest term for which the stored status may hold a promise
 	FirstSeen   Instant      `json:"firstSeen,omitempty"`
@@ -391,7 +392,7 @@ type Machine struct {
 	ObserveAt Instant      `json:"observeAt,omitempty"` // time of the next observation
 	EngineAt  Instant      `json:"engineAt,omitempty"`  // earliest time for the next engine action
 	StoreAt   Instant      `json:"storeAt,omitempty"`   // earliest time for the next transaction
-	Conflicts Instant      `json:"conflicts,omitempty"` // when past transaction conflicts stop counting
+	Conflicts Instant      `json:"conflicts,omitempty"` // when past transaction conflicts stop adding to the retry delay
 	Fails     int          `json:"fails,omitempty"`     // consecutive failed engine actions
 
 	Published    MemberStatus `json:"published"`
@@ -400,8 +401,8 @@ type Machine struct {
 	PublishedRev dcs.Revision `json:"publishedRev,omitempty"` // revision of the published status
 	Problem      string       `json:"problem,omitempty"`
 
-	Group   GroupMemory   `json:"group,omitzero"`   // with ArbitrationDCF
-	Storage StorageMemory `json:"storage,omitzero"` // with ArbitrationStorage
+	Group   GroupMemory   `json:"group,omitzero"`   // used only with ArbitrationDCF
+	Storage StorageMemory `json:"storage,omitzero"` // used only with ArbitrationStorage
 	Source  SourceMemory  `json:"source,omitzero"`  // what is known about the source or partner cluster
 	Links   LinkMemory    `json:"links,omitzero"`
 	Pledge  PledgeMemory  `json:"pledge,omitzero"` // pledges given and received
@@ -411,10 +412,10 @@ type Machine struct {
 	Flights [numLanes]Flight `json:"flights"`
 }
 
-// Deadline is the instant from which the holder of the grant must not let its server accept writes
-// (R1). It is measured from when the last successful renewal was sent, because the store cannot
-// have received it earlier. It uses the TTL and margin with which the lease was created. Pledges
-// count as a renewal; see Settings.FailSafe.
+// Deadline returns the time by which the holder of the grant must stop its server from accepting
+// writes (R1). The deadline is measured from when the last successful renewal was sent, because the
+// store cannot have received that renewal any earlier. Deadline uses the TTL and margin with which
+// the lease was created. Pledges count as a renewal; see Settings.FailSafe.
 func (m *Machine) Deadline() Instant { return m.rightEnds().Add(-m.LeaseMargin) }
 
 // Input is everything a decision depends on.
@@ -434,7 +435,7 @@ type Input struct {
 }
 
 // Decision is the output of [Decide]: the new Machine, the actions to execute, and the time of the
-// next call if nothing else happens. Together with its input it forms a [Record].
+// next call if nothing else happens. A [Record] holds a decision and its input.
 type Decision struct {
 	Machine Machine  `json:"machine"`
 	From    State    `json:"from"`
@@ -450,8 +451,8 @@ type Decision struct {
 	// Parent is this cascade standby's new parent and the reason for the choice. It is nil if the
 	// parent has not changed.
 	Parent *ParentChoice `json:"parent,omitempty"`
-	// Would is set when a shadow node begins a journal entry about an intended action. It is the
-	// decision that the node would have made, with its input.
+	// Would holds the decision that a node in shadow mode would have made, and the input of that
+	// decision. It is set only when the node starts a new journal entry for an intended action.
 	Would *Record `json:"would,omitempty"`
 
 	// Save asks the caller to write View.Cluster to disk, and to pass it to later runs as
@@ -486,8 +487,8 @@ type Record struct {
 	Decision Decision `json:"decision"`
 }
 
-// ErrReplay is wrapped by the error for a record whose input leads to a different decision. The
-// error names the fields that differ.
+// ErrReplay means that replaying a record produced a different decision. The error that wraps it
+// names the fields that differ.
 var ErrReplay = errors.New("ha: the replayed decision differs from the recorded one")
 
 // Replay runs [Decide] on the record's input and compares the result with the recorded decision,

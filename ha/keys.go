@@ -57,8 +57,8 @@ func (k Keys) Resource(name string) string { return k.State() + "resources/" + n
 // earlier, which bounds the history.
 func (k Keys) term(t Term) string { return fmt.Sprintf("%s%03d", k.History(), uint64(t)%KeptTerms) }
 
-// Decode reads the records of a cluster from a snapshot of Keys.State. A
-// record that cannot be read is an error that names its key.
+// Decode reads the records of a cluster from a snapshot of Keys.State. If a record cannot be
+// decoded, the error names its key.
 func (k Keys) Decode(s dcs.Snapshot) (*Cluster, error) { return k.DecodeAfter(nil, s) }
 
 // DecodeAfter is Decode for a caller that has decoded an earlier snapshot of the same store.

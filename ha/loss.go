@@ -8,7 +8,7 @@ import "math"
 // LossKind classifies the effect of a promotion on acknowledged writes.
 type LossKind uint8
 
-// The kinds. The zero value guarantees nothing.
+// The kinds of data loss. The zero value means that the loss is unknown.
 const (
 	LossUnknown LossKind = iota // an unknown number of acknowledged writes may be missing
 	LossSafe                    // no acknowledged write is missing
@@ -33,9 +33,8 @@ func (k *LossKind) UnmarshalText(text []byte) error {
 type Loss struct {
 	Kind LossKind `json:"kind"`
 	// Bytes is an amount of WAL. With LossUpTo it is an upper bound on the acknowledged WAL that is
-	// missing. With LossUnknown it is WAL that is known to have been written and that the member
-	// lacks; more may be missing, and not all of it need have been acknowledged. It is 0 with
-	// LossSafe.
+	// missing. With LossUnknown it is the WAL that the member is known to lack. More WAL may be
+	// missing, and the amount may include unacknowledged writes. It is 0 with LossSafe.
 	Bytes Bytes `json:"bytes,omitempty"`
 }
 
@@ -70,16 +69,16 @@ type LossInput struct {
 	// Rules are all rules under which writes may have been acknowledged. An empty list means that
 	// replication was asynchronous throughout. A temporary asynchronous period needs its own rule
 	// with K of 0; without it, the verdict would vouch for writes that no rule covers. Likewise,
-	// each period in which a known smaller number sufficed needs a rule with that K. A rule with
-	// fewer than K members acknowledged nothing.
+	// if commits waited for fewer standbys during some period, add a rule with that smaller K. A rule
+	// with fewer than K members acknowledged nothing.
 	//
-	// A priority list (FIRST k) acknowledges with k of its members, like ANY k, so it is the same
-	// rule. If several groups must all acknowledge, any one of them is a valid rule.
+	// A priority list (FIRST k) waits for k of its members, as ANY k does, so both map to the same
+	// rule. If a commit must wait for several groups, any one group can be used as the rule.
 	Rules []SyncRule
 
-	// Degrades is true if the server may acknowledge writes with fewer than K standbys, or with
-	// none, while members of its set are missing, and no rule records those periods. That applies to
-	// openGauss with most_available_sync, or with ignore_standby_lsn_window above 0 (syncrep.cpp,
+	// Degrades is true if the server can fall back to fewer than K standbys, or to none, when standbys
+	// are missing, and Rules does not record such periods. This applies to openGauss with
+	// most_available_sync, or with ignore_standby_lsn_window above 0 (syncrep.cpp,
 	// SyncRepGetNthLatestSyncRecPtr). The rules then guarantee nothing about the standbys, and all
 	// writes count as acknowledged by the primary alone.
 	Degrades bool
@@ -95,8 +94,9 @@ type LossInput struct {
 
 	// Old is the last primary and its end position, which is exact if OldExact is true (after a
 	// clean shutdown) and a lower bound otherwise. The last primary has all writes acknowledged in
-	// earlier terms, except those that a forced promotion gave up. If it is in Seen, its end is
-	// taken from there. For a cluster that never had a primary, Old is zero and OldExact is true.
+	// earlier terms, except those that a forced promotion gave up. If Seen has an entry for the last
+	// primary, the position in that entry is used. For a cluster that never had a primary, Old is zero
+	// and OldExact is true.
 	Old      MemberEnd
 	OldExact bool
 
@@ -111,11 +111,11 @@ var endless = position{math.MaxUint32, math.MaxUint64} // read-only
 // JudgeLoss determines whether promoting the chosen member loses acknowledged writes.
 //
 // A write acknowledged under a rule is on the rule's primary and on K of its members. The members'
-// WAL is identical up to the acknowledged position, so a member has a write if its end is not
-// before it. Hence nothing was acknowledged beyond
+// WAL is identical up to the acknowledged position, so a member has a write if its WAL reaches the
+// position of that write. Hence nothing was acknowledged beyond
 //
-//   - the end of the primary, or
-//   - the K-th furthest end of the rule's members,
+//   - the end of the primary's WAL, or
+//   - the K-th highest WAL end position among the rule's members,
 //
 // where a member that was not seen may have any end. The smaller of these two positions is a bound
 // on the writes under that rule, and the largest such bound covers all rules. The end of the last
@@ -123,11 +123,11 @@ var endless = position{math.MaxUint32, math.MaxUint64} // read-only
 // bound is tight: a write at that position, on the primary and those K members, is consistent with
 // everything that was seen.
 //
-// The verdict is LossSafe exactly if the chosen member has everything up to the bound, and LossUpTo
-// with the difference if it does not. It is LossUnknown if there is no bound, because neither the
-// primary nor all but K-1 of the members were seen. For the member with the furthest end, the
-// verdict is LossSafe under the same condition that lets an election proceed: for each rule, one of
-// those two was seen.
+// The verdict is LossSafe if the chosen member has all WAL up to the bound. If it has less, the
+// verdict is LossUpTo, with the missing amount. A rule has a bound only if its primary was seen, or
+// if at most K-1 of its members were not seen. Without a bound, the verdict is LossUnknown. The
+// member with the most WAL is therefore LossSafe when every rule has a bound, which is also the
+// condition that lets an election proceed.
 //
 // With K of 0, without rules, or with LossInput.Degrades, only the end of the primary is a bound.
 // Writes of sessions that did not request a synchronous commit were never guaranteed and do not
@@ -147,8 +147,9 @@ func JudgeLoss(in LossInput) Loss {
 	return Loss{Kind: LossUnknown, Bytes: in.atLeast(chosen)}
 }
 
-// end returns the furthest position that a member can have: its final end if it was seen, and
-// endless otherwise. A position without a timeline cannot be compared, so it counts as not seen.
+// end returns an upper bound on a member's WAL position. That is its final position if the member
+// was seen, and the value endless otherwise. A position without a timeline cannot be compared, so
+// it counts as not seen.
 func (in *LossInput) end(m MemberID) position {
 	for i := range in.Seen {
 		if in.Seen[i].Member == m && in.Seen[i].Timeline != 0 {
@@ -158,7 +159,8 @@ func (in *LossInput) end(m MemberID) position {
 	return endless
 }
 
-// acknowledged returns the position beyond which nothing was acknowledged, or endless.
+// acknowledged returns the position beyond which nothing was acknowledged. If no such bound is
+// known, it returns the value endless.
 func (in *LossInput) acknowledged() position {
 	last := in.primaryEnd(in.Old.Member)
 	if len(in.Rules) == 0 || in.Degrades {
@@ -187,8 +189,8 @@ func (in *LossInput) primaryEnd(m MemberID) position {
 	return later(p, in.Old.position()) // if the two disagree, assume the later one
 }
 
-// held returns the furthest position that K of a rule's members can have: the K-th furthest of
-// their ends. With fewer than K members it is before any write.
+// held returns the furthest WAL position that at least K of a rule's members may have reached. If
+// the rule has fewer than K members, the result precedes every write.
 func (in *LossInput) held(r *SyncRule) position {
 	if r.K <= 0 {
 		return endless
@@ -212,9 +214,9 @@ func (in *LossInput) held(r *SyncRule) position {
 	return held
 }
 
-// missing counts the bytes that WAL ending at the first position (from) lacks in order to reach the
-// second (to). It also reports whether the branches between the two are known. WAL that continues on
-// an old timeline past a branch point does not count towards the second position.
+// missing returns the number of WAL bytes needed to get from the first position to the second. It
+// also reports whether the branches between the two are known. WAL that continues on an old
+// timeline past a branch point does not count towards the second position.
 func (in *LossInput) missing(from, to position) (Bytes, bool) {
 	common, at := from.lsn, to.timeline
 	for at > from.timeline {

@@ -29,7 +29,7 @@ type Node struct {
 	clock monotime.Clock
 	last  Instant // last clock reading; owned by the loop
 
-	inbox   chan *message // pointers: the buffer of an idle node stays small
+	inbox   chan *message // holds pointers to keep an idle node's buffer small
 	closing chan struct{} // closed by the first Close
 	force   chan struct{} // closed when a Close times out
 	done    chan struct{} // closed when the loop has exited and cleanup is complete
@@ -51,8 +51,8 @@ type Node struct {
 
 	// Owned by the loop.
 	view       View
-	input      Input    // input of the last decision; input and decision are fields because
-	decision   Decision // as locals they would double the loop's stack
+	input      Input    // input of the last decision
+	decision   Decision // stored here, like input, because local variables would double the loop's stack
 	storeSince time.Time
 	until      Instant // see WritesUntil
 	leaver     *leaver // pending call of Leave, or nil
@@ -262,12 +262,13 @@ type loopEnd uint8
 
 const (
 	endCleanly   loopEnd = iota
-	endForced            // the loop was forced to exit before the machine had stopped
+	endForced            // the loop was forced to exit before the state machine had stopped
 	endLeft              // the loop exited and left the server running
 	endForNewRun         // the loop exited to start a new run; see startNewRun
 )
 
-// loop decides, acts and waits until the machine has stopped, or is forced to.
+// loop decides, acts and waits until the state machine has stopped, or until the loop is forced to
+// exit.
 func (n *Node) loop(ctx context.Context, watch <-chan dcs.Update, poke <-chan struct{}) loopEnd {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -474,7 +475,7 @@ func (n *Node) reportDecision(in *Input, d *Decision) {
 	n.publishStatus(in.Now)
 }
 
-// reportDurability reports changes into, within and out of degraded mode.
+// reportDurability reports when degraded mode begins, changes or ends.
 func (n *Node) reportDurability(from, to *Machine) {
 	if from.Degraded == to.Degraded && from.DegradedK == to.DegradedK {
 		return

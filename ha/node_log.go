@@ -28,7 +28,7 @@ type incidentLog struct {
 	request dcs.Revision // the newest request that was logged
 
 	silentTerm Term    // the term whose primary was logged as not responding
-	silentAt   Instant // when that was logged
+	silentAt   Instant // when the unresponsive primary was logged
 
 	resuming bool // this member was promoted and has not accepted commits yet
 }
@@ -61,7 +61,8 @@ func (n *Node) logDecision(in *Input, d *Decision) {
 	}
 }
 
-// logTransition logs a change of state: the edge at debug level, and a sentence for operators.
+// logTransition logs a change of state. It writes the raw transition at debug level, and a readable
+// sentence for operators.
 func (n *Node) logTransition(in *Input, d *Decision) {
 	n.log.Debug("state changed", zap.Stringer("from", d.From), zap.Stringer("to", d.To), zap.Stringer("trigger", d.Trigger),
 		zap.String("why", d.Why), zap.Stringer("term", d.Machine.Term))
@@ -83,8 +84,8 @@ func describeCandidates(table []Verdict) []string {
 	return lines
 }
 
-// logSilence logs that a standby suspects the primary but cannot start an election alone, and
-// that the primary responds again.
+// logSilence logs that a standby suspects the primary but cannot start an election alone. It also
+// logs when the primary responds again.
 func (n *Node) logSilence(now Instant, c *Cluster, m *Machine) {
 	switch l, r := &n.journal.incident, &c.Reign; {
 	case l.silentTerm == r.Term && l.silentAt != 0 && m.Sign > l.silentAt:
@@ -185,7 +186,7 @@ func describeLoss(l Loss) string {
 	return "acknowledged writes may be lost; the amount is unknown"
 }
 
-// logDurability logs a step into degraded mode, within it, or out of it.
+// logDurability logs that degraded mode has begun, changed or ended.
 func (n *Node) logDurability(c DurabilityChange) {
 	level, text := zapcore.WarnLevel, fmt.Sprintf("durability is degraded: commits wait for %d of %d required synchronous standbys", c.To, c.Want)
 	if !c.Degraded {

@@ -32,7 +32,8 @@ func (n *Node) oneRun(ctx context.Context, poke <-chan struct{}) loopEnd {
 
 // mayStartNewRun reports whether a new run can start without interrupting an operation on the server.
 // A primary does not wait, because the restored records may name another member as primary.
-// A pending Leave carries over: it may be waiting for something that the old run can never finish.
+// A pending Leave carries over to the new run, because it may be waiting for something that the old
+// run can never finish.
 func (n *Node) mayStartNewRun() bool {
 	m := &n.decision.Machine
 	idle := m.Flights[LaneEngine].ID == 0 && m.Flights[LaneStop].ID == 0
@@ -54,6 +55,6 @@ func (n *Node) startNewRun() {
 	n.reign.set(false)
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.clock, n.last = monotime.Start(), 0 // E2: as after Start
+	n.clock, n.last = monotime.Start(), 0 // E2: restart the clock, as Start does
 	n.mu.at, n.mu.until, n.mu.cluster, n.mu.status.TakesWrites = 0, 0, nil, false
 }

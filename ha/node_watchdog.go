@@ -13,20 +13,20 @@ import (
 // manager cannot handle: a killed or frozen manager does not stop its server when the lease expires.
 // Package ha/watchdog implements it for the Linux device.
 //
-// A node arms the watchdog before its server can become writable, and feeds it only while it would
-// still fire before the lease can expire. The node calls one method at a time, and none after the
-// final Disarm has returned nil.
+// A node arms the watchdog before its server can become writable. It feeds the watchdog only if the
+// new timeout would still end before the lease can expire. The node calls one method at a time, and
+// makes no more calls after the final Disarm has returned nil.
 type Watchdog interface {
 	// Arm starts the device and returns its timeout: the longest time from a feed until it fires.
 	// The timeout must not exceed the within argument, and must be as close to that value as the
 	// device allows. Arm counts as a feed, and reconfigures a device that is already armed. If Arm
-	// fails, the device must not fire for lack of Feed.
+	// fails, the device must not fire, even though Feed is never called.
 	Arm(ctx context.Context, within time.Duration) (time.Duration, error)
 	// Feed restarts the timeout of an armed device. It must not feed after ctx's deadline. Check
 	// the clock immediately before feeding, because a frozen process can miss a timer.
 	Feed(ctx context.Context) error
-	// Disarm stops the device from firing. It is called when the server is stopped or is a standby,
-	// including to disarm a device that an earlier run left armed. Disarming a device that is not
+	// Disarm stops the device from firing. It is called when the server is stopped or is a standby.
+	// The device may have been armed by an earlier manager process. Disarming a device that is not
 	// armed is not an error.
 	Disarm(ctx context.Context) error
 }
@@ -37,8 +37,8 @@ type WatchdogMode uint8
 // The watchdog modes.
 const (
 	// WatchdogAutomatic uses the device if there is one. If it cannot be armed, the node continues
-	// without it and reports that in its status. A primary in quorum mode does not use it: its
-	// lease does not limit its writes, so a frozen manager need not stop them.
+	// without it and reports that in its status. A primary in quorum mode does not use the device. Its
+	// writes do not depend on the lease, so they can continue while the manager is frozen.
 	WatchdogAutomatic WatchdogMode = iota
 	// WatchdogRequired lets the server be writable only while the device is armed. This also
 	// applies in quorum mode, where the device is fed as long as the node runs.
@@ -65,7 +65,7 @@ type GuardState uint8
 
 // The states of a watchdog.
 const (
-	GuardUnknown GuardState = iota // an earlier run may have left it armed
+	GuardUnknown GuardState = iota // an earlier run may have left the watchdog armed
 	GuardOff
 	GuardArmed
 )

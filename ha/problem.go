@@ -34,8 +34,8 @@ func (d *decider) clearElectionProblem() {
 	}
 }
 
-// clearVeto forgets that the hook vetoed this member's promotion, and clears the problem if it is
-// that veto.
+// clearVeto forgets that the hook vetoed this member's promotion. If the member's reported problem
+// is that veto, the problem is cleared too.
 func (d *decider) clearVeto() {
 	if d.m.Problem == d.m.Veto {
 		d.clearProblem()
@@ -44,7 +44,7 @@ func (d *decider) clearVeto() {
 }
 
 // clearLateSuccess clears the failure of an action that has achieved its goal after all: the server
-// streams from the intended upstream. No further action follows that would clear it.
+// streams from the intended upstream. No further action follows that would clear the failure.
 func (d *decider) clearLateSuccess() {
 	if o := &d.in.View.Obs; !o.Answers || !o.Streaming {
 		return

@@ -33,8 +33,9 @@ func rulesHold(rules []SyncRule, members []Member, seen func(*Member) bool) bool
 	return true
 }
 
-// asynchronous reports whether, by the recorded rules, writes may have been acknowledged without a
-// standby's confirmation. Only the lag limits bound how many of them a promotion loses.
+// asynchronous reports whether the recorded rules allowed writes to be acknowledged without a
+// standby's confirmation. In that case, only the lag limits restrict how many writes a promotion
+// can lose.
 func asynchronous(rules []SyncRule) bool {
 	return len(rules) == 0 || slices.ContainsFunc(rules, func(r SyncRule) bool { return r.K == 0 })
 }
@@ -54,8 +55,8 @@ func confirmedEnd(rules []SyncRule) position {
 	return end
 }
 
-// unknownPrimary stands for a primary that can no longer be identified. Its rule has no name, so no
-// member's end position bounds the acknowledged writes.
+// unknownPrimary stands for a primary that can no longer be identified. The resulting rule names no
+// primary, so no member's end position bounds the acknowledged writes.
 const unknownPrimary MemberID = "?"
 
 // widened returns the rules that must be recorded before the given set may take effect on this
@@ -86,9 +87,9 @@ func widened(rules []SyncRule, me MemberID, set SyncSet, loose MemberID) []SyncR
 // or could not be primary. If that is still too few, it adds all that are allowed to count, so that
 // writes wait instead of being acknowledged with too few copies.
 //
-// Unfit members are avoided because a write that only they have confirmed leaves no member
-// electable. Members that receive WAL late or not at all are avoided because the next election
-// would need their promise, and they contribute little to it.
+// Unfit members are avoided because no member could be elected if only unfit members had confirmed
+// a write. Members that receive WAL late or not at all are avoided because the next election would
+// need their promise, and they contribute little to it.
 type syncMembers struct {
 	c    *Cluster
 	me   MemberID
@@ -116,7 +117,7 @@ func (s syncMembers) count() int {
 }
 
 // awayFrom returns the primary's zone if the settings require confirmation from other zones and k
-// members there can provide it.
+// members in those zones can provide it.
 func awayFrom(c *Cluster, me MemberID, k int) string {
 	m := c.Member(me)
 	if !c.Settings.Durability.Spread || m == nil || m.Status.Tags.Zone == "" || k == 0 {
@@ -214,12 +215,13 @@ func syncIs(s SyncSet, c *Cluster, me MemberID, k int) bool {
 }
 
 // Degraded mode: if the settings allow it, a primary continues with fewer confirmations than
-// configured when too few standbys are left. This is reported in the primary's status, by an event,
-// and in the synchronous rules, which record it before the first such write.
+// configured when too few standbys are left. The primary reports this in its status and with an
+// event. It also updates the synchronous rules before it acknowledges any write with fewer
+// confirmations.
 
-// keepsUp reports whether a member that may confirm writes is doing so: its manager is running, and
-// its server streams from this one within the lag limit for promotion. A member that still has to
-// catch up would block writes.
+// keepsUp reports whether an eligible member is currently confirming writes. Its manager must be
+// running, and its server must stream from this server within the lag limit for promotion. A member
+// that still has to catch up would block writes.
 func (d grantArbiter) keepsUp(s syncMembers, m *Member) bool {
 	if !s.has(m) {
 		return false
@@ -238,8 +240,9 @@ func (m *Machine) copies(want int) int {
 	return want
 }
 
-// degrade lowers the number of confirmations to the number of remaining standbys when too few have
-// kept up for longer than the limit, and raises it as they return.
+// degrade adjusts how many standbys must confirm a commit. If there has been a shortage of
+// up-to-date standbys for longer than the limit, it lowers the number to the standbys that remain.
+// It raises the number again as standbys return.
 func (d grantArbiter) degrade() {
 	m, want := &d.m, d.set.Durability
 	if want.Degrade == 0 || (m.Degraded && m.DegradedK >= want.K) {

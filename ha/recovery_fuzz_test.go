@@ -5,8 +5,8 @@ package ha
 
 import "testing"
 
-// FuzzDecodeSaved checks that a starting manager can make a decision whatever the file of saved
-// records contains.
+// FuzzDecodeSaved checks that a starting manager can make a decision even if its file of saved
+// records contains arbitrary bytes.
 func FuzzDecodeSaved(f *testing.F) {
 	records := &Cluster{
 		Identity: Identity{SystemID: "7", Timeline: 1}, Reign: Reign{Term: 2, Holder: "m1"},

@@ -12,8 +12,9 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// TestPromotedClusterDoesNotFollowItsSourceAgain loses the store of a promoted standby cluster that
-// has no saved records, while its configuration still names the source.
+// TestPromotedClusterDoesNotFollowItsSourceAgain empties the store of a standby cluster that was
+// promoted. The members have no saved records, and their configuration still names the old source
+// cluster.
 func TestPromotedClusterDoesNotFollowItsSourceAgain(t *testing.T) {
 	for _, first := range []string{"primary", "running primary", "standby", "empty member"} {
 		t.Run(first, func(t *testing.T) {

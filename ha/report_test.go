@@ -52,8 +52,8 @@ func TestLastStatusOfAnExitedNodeIsNotCurrent(t *testing.T) {
 	}
 }
 
-// TestDurationsAreTextAndStayNumbers checks that programs can still read the numbers of older
-// releases, and that each also has a text.
+// TestDurationsAreTextAndStayNumbers checks that each duration is still available as a number, as
+// in older releases, and also as text.
 func TestDurationsAreTextAndStayNumbers(t *testing.T) {
 	s := ha.StatusOf("c1", &ha.Cluster{Settings: ha.Settings{TTL: 4 * time.Second}})
 	text, err := json.Marshal(s)

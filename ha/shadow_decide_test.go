@@ -10,8 +10,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// inShadow turns a random input into one of a shadow node, or of one that is requested to take
-// over.
+// inShadow changes a random input so that the node is in shadow mode, or has been asked to take over.
 func inShadow(r *rand.Rand, in *ha.Input) {
 	some := func(n int) bool { return r.IntN(n) == 0 }
 	in.Self.Shadow = !some(8)

@@ -18,7 +18,7 @@ type LocalStatus struct {
 	State    State    `json:"state"`
 	Term     Term     `json:"term,omitempty"` // term of the leader lock that this member holds, or 0
 	Primary  MemberID `json:"primary,omitempty"`
-	Role     Role     `json:"role"` // RoleCascade while it streams from a standby
+	Role     Role     `json:"role"` // RoleCascade while the server streams from a standby
 	Running  bool     `json:"running"`
 	Writable bool     `json:"writable"`
 	LSN      LSN      `json:"lsn"`
@@ -33,7 +33,7 @@ type LocalStatus struct {
 	Parent    MemberID     `json:"parent,omitempty"`
 	ParentWhy ParentReason `json:"parentWhy,omitempty"`
 	// Degraded is true if fewer standbys confirm this primary's writes than the settings require;
-	// see [Durability].Degrade. SyncK is the number that confirm them.
+	// see [Durability].Degrade. SyncK is the number of standbys that currently confirm them.
 	Degraded bool `json:"degraded,omitempty"`
 	SyncK    int  `json:"syncK,omitempty"`
 	// PausedUntil is when the pause expires, or zero if it does not.
@@ -41,8 +41,8 @@ type LocalStatus struct {
 	// Downtime is true while this member is under maintenance.
 	Downtime bool   `json:"downtime,omitempty"`
 	Problem  string `json:"problem,omitempty"`
-	// Watchdog is armed as long as it guards a server that is, or may be,
-	// writable.
+	// Watchdog is the state of the watchdog. It stays armed while the guarded server might accept
+	// writes.
 	Watchdog GuardState `json:"watchdog,omitempty"`
 	// StoreProblem explains why the store is currently unusable. StoreSince is the wall-clock time
 	// when the problem began.
@@ -53,10 +53,10 @@ type LocalStatus struct {
 	Quorum bool `json:"quorum,omitempty"`
 	// ByPledges is true if the primary keeps running after its lease has expired, because all other
 	// members have pledged not to become primary (Settings.FailSafe). On a standby it is true while
-	// its own pledge is valid and it sees no lease.
+	// the standby's own pledge is valid and it sees no lease for the primary.
 	ByPledges bool `json:"byPledges,omitempty"`
-	// Would is, in shadow mode, what the manager would do if it were in charge. It is empty if it
-	// would do nothing.
+	// Would describes the action that a manager in shadow mode would take if it were in charge. It is
+	// empty if there is no such action.
 	Would string `json:"would,omitempty"`
 
 	// Upstream is the member that the server is configured to follow, and Streaming is true while
@@ -69,9 +69,9 @@ type LocalStatus struct {
 	// advance while the store is unreachable.
 	Newest LSN   `json:"newest,omitempty"`
 	Lag    Bytes `json:"lag,omitempty"`
-	// LagTime is the interval between the last moment at which the member was caught up and the
-	// primary's latest report. It is [MaxLimit] if the member has not caught up since its manager
-	// started.
+	// LagTime is the replication lag as a duration. It is measured from when the member was last
+	// caught up until the primary last reported its position. It is [MaxLimit] if the member has not
+	// caught up since its manager started.
 	LagTime Duration `json:"lagTime,omitempty"`
 	// Sync is true if this standby is in the synchronous set that commits wait for.
 	Sync bool `json:"sync,omitempty"`
@@ -230,8 +230,8 @@ func (n *Node) publishStatus(now Instant) {
 	}
 }
 
-// serverProblem returns the problem of an observation, unless the manager is creating or
-// replacing the data: then missing files and a stopped server are expected.
+// serverProblem returns the problem that an observation reports. It returns "" while the manager is
+// creating or replacing the data, because missing files and a stopped server are then expected.
 func (m *Machine) serverProblem(o *Observation) string {
 	if f := &m.Flights[LaneEngine]; f.ID != 0 && (f.Kind == ActInit || f.Kind == ActRejoin) {
 		return ""
@@ -315,8 +315,8 @@ func (s *MemberStatus) left() MemberStatus {
 // MissingData reports that no running member has the cluster's database.
 type MissingData struct {
 	SystemID string `json:"systemId"` // identifies the database recorded in the store
-	// Unseen lists the members whose managers are not running, which may have the database. If it
-	// is empty, no member has it.
+	// Unseen lists the members whose managers are not running. One of them may have the database. If
+	// the list is empty, no member has the database.
 	Unseen []MemberID `json:"unseen,omitempty"`
 }
 

@@ -18,7 +18,7 @@ func (d grantArbiter) considerRequest() {
 	}
 	if q.Term < m.Term {
 		if m.ReignRev == 0 {
-			return // the request may have caused this term; recording the reign answers it
+			return // the request may have caused this term; recording the reign answers the request
 		}
 		d.answer(AnswerRefused, "the request was submitted in an earlier term")
 		return
@@ -63,7 +63,7 @@ func (d grantArbiter) prepareHandOver(q *Request) {
 	d.again() // the next decision stops the server
 }
 
-// waits reports whether the reason may clear with time.
+// waits reports whether the obstacle is temporary, so that waiting may resolve it.
 func (r Reason) waits() bool {
 	return oneOf(r, ReasonLag, ReasonNotStreaming, ReasonDead, ReasonNoData, ReasonLeaving, ReasonNotRunning, ReasonNotJoined)
 }
@@ -114,8 +114,8 @@ func switchTarget(c *Cluster, o *Observation, q Request, policy Policy) (MemberI
 	return best.Member, ReasonEligible
 }
 
-// judgeTarget checks whether a member can take over from a running primary: its fitness, and
-// whether it has the WAL.
+// judgeTarget checks whether a member can take over from a running primary. The member must be fit
+// for promotion and have the necessary WAL.
 func judgeTarget(c *Cluster, o *Observation, q Request, name MemberID) Reason {
 	if name == c.Grant.Holder {
 		return ReasonIsPrimary

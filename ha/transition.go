@@ -13,9 +13,9 @@ type RowKind uint8
 
 // The kinds of rows.
 const (
-	RowAllowed RowKind = iota + 1 // the state changes, or its duty restarts
-	RowIgnored                    // nothing changes; Why explains why that is correct
-	RowRefused                    // decisions never produce this pair; Why explains why
+	RowAllowed RowKind = iota + 1 // the state changes, or the current state's work starts over
+	RowIgnored                    // nothing changes; Row.Why gives the reason
+	RowRefused                    // decisions never produce this pair; Row.Why gives the reason
 )
 
 var rowKindNames = [...]string{"missing", "allowed", "ignored", "refused"} // read-only
@@ -69,10 +69,10 @@ type way struct {
 	why  string
 }
 
-// transitions is the complete state machine. For each state it gives what the state does while
-// steady, why other triggers cannot occur, and its transitions. They are listed in the order in
-// which the arbiters check their triggers, except that a standby cluster elects a main standby
-// before it repairs a standby's data.
+// transitions is the complete state machine. For each state it lists the steady-state work, the
+// transitions, and why no other trigger can occur. The transitions are listed in the order in which
+// the arbiters check their triggers, except that a standby cluster elects a main standby before it
+// repairs a standby's data.
 var transitions = [numStates]struct { // read-only; long: one block per state
 	steady, otherwise string
 	ways              []way
@@ -194,8 +194,8 @@ var transitions = [numStates]struct { // read-only; long: one block per state
 	}},
 }
 
-// housekeeping is what a node may do in any state but the last: maintain its session, observe,
-// publish its status, and operate its watchdog.
+// housekeeping is what a node may do in any state except the final one: maintain its session,
+// observe, publish its status, and operate its watchdog.
 const housekeeping = 1<<ActLease | 1<<ActRenew | 1<<ActLoad | 1<<ActOpenSession | 1<<ActObserve | 1<<ActPublish | 1<<ActFeed | 1<<ActDisarm
 
 // shadowing is all that a node may do while another HA tool is in charge: maintain its session,
@@ -206,16 +206,16 @@ const shadowing = 1<<ActLease | 1<<ActRenew | 1<<ActRevoke | 1<<ActLoad | 1<<Act
 // caretaking is what any member may do on behalf of the whole cluster.
 const caretaking = 1 << ActExpire
 
-// electing is what a standby may do if its database elects the leader: record its election, request
-// it, and prepare to run alone.
+// electing is what a standby may do if its database elects the leader: record that it was elected,
+// ask to be elected, and prepare to run alone.
 const electing = 1<<ActReign | 1<<ActRelease | 1<<ActPromote | 1<<ActHook | 1<<ActFence | 1<<ActMinority | 1<<ActNodes | 1<<ActRegroup
 
 // sharing is what a member may do to the member list of a shared storage: fence a lost member and
 // remove it.
 const sharing = 1<<ActResources | 1<<ActKick
 
-// following is what a main standby may do: everything that keeps a standby streaming, and nothing
-// that makes it writable.
+// following is the set of actions that a main standby may take. They keep a standby streaming, and
+// none makes it writable.
 const following = housekeeping | caretaking | 1<<ActSeek | 1<<ActStart | 1<<ActFollow | 1<<ActDetach | 1<<ActRejoin |
 	1<<ActRelease | 1<<ActAcquire | 1<<ActAnswer | 1<<ActReign | sharing
 

@@ -15,7 +15,8 @@ package ha
 // restartUpstreamTimers gives a new standby the full time to connect.
 func (d *decider) restartUpstreamTimers() { d.m.DrySince, d.m.Heard = d.now, d.now }
 
-// noteFollowBegun records that the server is told to reconnect, as Machine.Back required.
+// noteFollowBegun records that the server has been told to reconnect, which completes the reconnect
+// that Machine.Back requested.
 func (d *decider) noteFollowBegun() { d.m.Back = 0 }
 
 // noteFollowEnded gives the server the full time to receive WAL from its new upstream.
@@ -55,9 +56,10 @@ func (d *decider) notePrimaryBack() {
 	}
 }
 
-// streamsNothing reports whether a standby that appears to be streaming receives nothing. Either it
-// has no more WAL than at the last observation although its upstream had more, or it was not
-// receiving before and still has no WAL of the latest timeline.
+// streamsNothing reports whether a standby that appears to be streaming receives nothing. There are
+// two cases. In the first, its WAL has not grown since the last observation, although the upstream
+// had more. In the second, it was not receiving before, and it still has no WAL from the latest
+// timeline.
 //
 // This happens when the receiver keeps connecting and being rejected, because its WAL diverged at
 // an earlier fork or the upstream has removed the next segment. The receiver's state depends on the
@@ -79,8 +81,8 @@ func (d *decider) streamsNothing() bool {
 }
 
 // notePromotion gives a standby time to connect after a long promotion. The holder's server may
-// have been down for most of it, and no WAL was expected yet, so that silence is no reason to
-// outvote it or to rejoin.
+// have been down for most of the promotion, and no WAL was expected yet. The silence during that
+// time must not trigger an election or a rejoin.
 func (d *decider) notePromotion() {
 	m, r := &d.m, &d.c.Reign
 	ended := r.Promoted && m.Awaited == r.Term
@@ -124,7 +126,7 @@ func (d *decider) noteHeard() {
 		return
 	}
 	if o.Recovering && m.State == StateStandby && d.holderServes() {
-		m.Heard = max(m.Heard, d.in.View.ObsBegan) // it connects only after it has read its own WAL
+		m.Heard = max(m.Heard, d.in.View.ObsBegan) // the standby connects only after it has read its own WAL
 	}
 	if m.Watched && (o.Silent > 0 || d.in.View.ObsBegan < m.Heard.Add(d.set.SuspectAfter)) {
 		m.Heard = max(m.Heard, d.in.View.ObsBegan.Add(-max(o.Silent, d.set.SuspectAfter/5)))
@@ -132,8 +134,8 @@ func (d *decider) noteHeard() {
 	m.Watched = false
 }
 
-// absorbAsk records a response from the server. It proves that the server was alive when the ping
-// was sent, not that it is now.
+// absorbAsk records a response from the server. The response proves only that the server was alive
+// when the ping was sent.
 func (d *decider) absorbAsk(o *Outcome) {
 	if d.m.PortClosed = 0; o.PortClosed {
 		d.m.PortClosed = o.Began
@@ -145,7 +147,7 @@ func (d *decider) absorbAsk(o *Outcome) {
 		d.m.Seen, d.m.SeenTerm = 0, d.m.Asked
 	}
 	if o.Admitted && d.m.Shared {
-		d.m.Heard = max(d.m.Heard, o.Began) // the rejection has ended, and only now can the receiver connect
+		d.m.Heard = max(d.m.Heard, o.Began) // the primary accepts logins again; the receiver could not have connected earlier
 	}
 	d.m.Seen, d.m.Shared = max(d.m.Seen, o.Began), o.Shared
 }

@@ -29,7 +29,7 @@ type Call struct {
 
 // Advance reports the progress of a long operation.
 type Advance struct {
-	Text string        // "12 of 80 GiB copied"; never a secret
+	Text string        // progress message, such as "12 of 80 GiB copied"; must not contain secrets
 	Part float64       // fraction completed, from 0 to 1; 0 if unknown
 	Left time.Duration // remaining time; 0 if unknown
 }

@@ -24,7 +24,7 @@ var (
 	// ErrOtherPlan means that the progress in the store belongs to another plan.
 	ErrOtherPlan = errors.New("plan: the saved progress belongs to another plan")
 	// ErrNoWayBack means that a step can no longer be undone, so the plan can only be resumed. A
-	// [Call] in Step.Undo returns it, and only if it has not undone any part of the step.
+	// [Call] in Step.Undo may return this error only before it has undone any part of the step.
 	ErrNoWayBack = errors.New("plan: the step cannot be undone")
 	// ErrSecret means that a required secret is not available.
 	ErrSecret = errors.New("plan: no such secret")

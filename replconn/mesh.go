@@ -35,7 +35,7 @@ var recoveries = labels{ // read-only
 // String returns "none", "streaming" or "shared".
 func (r Recovery) String() string { return recoveries.code("Recovery", uint8(r)) }
 
-// MarshalText implements [encoding.TextMarshaler] with the name.
+// MarshalText implements [encoding.TextMarshaler] and returns the same text as String.
 func (r Recovery) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
 // UnmarshalText implements [encoding.TextUnmarshaler].
@@ -56,8 +56,8 @@ type Member struct {
 	// CrossHost is the address that the other cluster uses (dataIp in gs_sdr), if it differs from
 	// the host in Endpoint. The ports are the same.
 	CrossHost Host
-	// Cascade marks the member as a cascade standby. It is not written in streaming disaster
-	// recovery, where iscascade has a different meaning.
+	// Cascade marks the member as a cascade standby. This flag is left out of the channel settings in
+	// streaming disaster recovery, where iscascade has a different meaning.
 	Cascade bool
 	// Uwal is written into the channels that point to the member.
 	Uwal Uwal
@@ -86,8 +86,8 @@ type MemberSettings struct {
 	Settings Settings
 }
 
-// Check returns all conflicts that prevent the mesh from being written as values or from working,
-// in member order.
+// Check returns all conflicts in the mesh, in member order. A conflict means that the settings
+// cannot be generated or would not work.
 func (m Mesh) Check() []Conflict {
 	var found []Conflict
 	clusters := [2]int{}

@@ -285,7 +285,7 @@ func TestUnreadableMemberIsPlacedByTheOthers(t *testing.T) {
 }
 
 // randomMesh returns a mesh that Rebuild can reproduce exactly. Its first member is in cluster 0,
-// and it has only fields that its kind of setting can express.
+// and it uses only fields that can be stored in the settings for its kind of recovery.
 func randomMesh(rng *rand.Rand) (m replconn.Mesh) {
 	m.Recovery = replconn.Recovery(rng.IntN(3))
 	n := 2 + rng.IntN(8)

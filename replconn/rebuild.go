@@ -9,12 +9,12 @@ import (
 )
 
 // Rebuild reconstructs a mesh from the settings of all its members and lists every conflict. If
-// there are none, [Mesh.Settings] of the result is equivalent to the input, although slots and
-// spelling may differ and unknown keys are dropped.
+// there are no conflicts, calling [Mesh.Settings] on the result yields settings equivalent to the
+// input, although slots and spelling may differ and unknown keys are dropped.
 //
 // Some facts cannot be recovered from the settings: which of two clusters is which (the first
 // member's cluster is 0), the SQL client port, cascade standbys under streaming disaster recovery,
-// and anything about the member of a one-member mesh. If there are conflicts, the result is a best
+// and the details of a member that is alone in its mesh. If there are conflicts, the result is a best
 // effort: a member whose own settings do not parse gets the endpoint that the other members point
 // to.
 func Rebuild(all []MemberSettings) (Mesh, []Conflict) {
@@ -154,8 +154,8 @@ func (r *rebuilding) localSide(i int) {
 	}
 }
 
-// differ adds a conflict for each field in which two endpoints differ. If bare is true, the
-// argument named got has only a host and a port.
+// differ adds a conflict for each field in which two endpoints differ. If bare is true, the first
+// endpoint has only a host and a port.
 func (r *rebuilding) differ(l link, kind ConflictKind, peer int, got, want Endpoint, bare bool) {
 	host, keys := KeyLocalHost, [...]string{KeyLocalPort, KeyLocalHeartbeatPort, KeyLocalService}
 	if kind == ConflictRemote {

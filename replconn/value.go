@@ -42,7 +42,7 @@ func (v Value) Clone() Value { return Value{Channels: slices.Clone(v.Channels)} 
 // For a valid value:
 //   - [Parse] returns the same value.
 //   - The server reads the same fields, as does gs_ctl if there is one channel.
-//     CM's poll finds its two fields where it expects them.
+//     The two fields that CM polls are where CM expects them.
 //   - gs_sdr accepts the text if the channel has all four service and heartbeat
 //     ports, every port has four or five digits, and the hosts are IPv4 or IPv6
 //     without "::" (although the server itself spells addresses with "::").

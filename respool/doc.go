@@ -18,9 +18,9 @@
 //	r := plan.Runner{Plan: p, Exec: plan.SSH{}, Store: plan.FileStore{Path: "orders.progress"}, Secret: ask}
 //	err = r.Run(ctx)
 //
-// Both dssserver and the database wait for CM before they write. If nodes of package ha are to
-// replace CM, no manager is running yet at installation time. With [ManagerNodes], the plan
-// therefore initializes every instance through a dssserver in maintenance mode, and leaves
+// Both dssserver and the database wait for CM before they write. In a cluster that will use nodes
+// of package ha instead of CM, no manager is running yet at installation time. With [ManagerNodes],
+// the plan therefore initializes every instance through a dssserver in maintenance mode, and leaves
 // everything stopped for the nodes to start.
 //
 // A [Dual] has two clusters, one of which follows the other through the storage array ([Dorado]) or
@@ -63,8 +63,8 @@
 // plans have been run only against stand-in programs that reject what the real ones are known to
 // reject. No plan has been run on a storage array. A plan does not start or monitor anything after
 // it has finished. Switchover and failover of a dual cluster are not part of this package. The plan
-// asks the operator whether the array replicates and does not check that itself. A cross-cluster
-// build uses the options of 5.0 up to 5.0.3, and those of 7.0.0-RC2 from 5.1.0 on; the releases in
-// between are untested. The rules for commands cover only the few options that appear in published
-// guides and that current tools reject.
+// does not check that the array is replicating; it asks the operator to confirm this. A
+// cross-cluster build uses the options of release 5.0 on servers up to 5.0.3, and the options of
+// 7.0.0-RC2 on 5.1.0 and later; the releases in between are untested. The rules for commands cover
+// only the few options that appear in published guides and that current tools reject.
 package respool

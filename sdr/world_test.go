@@ -49,8 +49,8 @@ var (
 type process struct {
 	*world
 	deeds  int
-	killAt int // index of the action; 0 for never
-	failAt int // the first action that fails; all later ones of the process fail too
+	killAt int // index of the action at which the process is killed; 0 for never
+	failAt int // the first action that fails; all later actions fail too
 }
 
 func newWorld(t testing.TB) *world {

@@ -39,7 +39,7 @@ type store interface {
 func openEtcd(ctx context.Context, cfg etcd.Config) (store, error) {
 	s, err := etcd.Open(ctx, cfg)
 	if err != nil {
-		return nil, err // not s, because a nil *etcd.Store is not a nil interface
+		return nil, err // returning s would put a nil *etcd.Store into a non-nil interface
 	}
 	return s, nil
 }
@@ -56,7 +56,7 @@ type program struct {
 	exec    plan.Executor // runs programs on the hosts of openGauss clusters; nil means ssh
 	options options
 	etcd    etcd.Config   // see find
-	lines   *bufio.Reader // the user's input, read from in
+	lines   *bufio.Reader // the user's input, buffered from the program's standard input
 
 	embedded *member.Config // the member file, if it describes an embedded store; see find
 }

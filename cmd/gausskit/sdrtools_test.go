@@ -54,8 +54,8 @@ func (l *lab) tools(exec plan.Executor, args ...string) answer {
 	return answer{exitCode(code), out.String(), errOut.String()}
 }
 
-// TestToolSites verifies that each cluster is queried at the addresses in its XML file, and an
-// unreachable one never counts as stopped.
+// TestToolSites verifies that each cluster is queried at the addresses in its XML file, and that an
+// unreachable cluster never counts as stopped.
 func TestToolSites(t *testing.T) {
 	l := newLab(t)
 	north, south := clusterFiles(t)

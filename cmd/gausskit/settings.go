@@ -124,7 +124,8 @@ func keyOf(f reflect.StructField) string {
 	return strings.ToLower(f.Name[:1]) + f.Name[1:]
 }
 
-// change is one --set: the path of a setting and its new value. Nil resets it to the default.
+// change is one --set: the path of a setting and its new value. A nil value resets the setting to
+// its default.
 type change struct {
 	path  []string
 	value any

@@ -269,7 +269,8 @@ func changes(old, now *ha.ClusterStatus) []string {
 	return out
 }
 
-// alarmChanges describes the alarms that were raised or cleared, and a change of the pause.
+// alarmChanges describes the alarms that were raised or cleared, and whether the cluster was paused
+// or resumed.
 func alarmChanges(old, now *ha.ClusterStatus) []string {
 	var before []ha.Alarm
 	var out []string

@@ -214,7 +214,7 @@ func (s *Member) Info(_ int, out *string) error {
 	return err
 }
 
-// Entries returns the entries that the machine has received.
+// Entries returns the entries that the state machine has received.
 func (s *Member) Entries(_ int, out *[]dcflog.Entry) error {
 	s.m.mu.Lock()
 	defer s.m.mu.Unlock()

@@ -51,7 +51,8 @@ func certificate(t testing.TB) *dcflog.TLS {
 	return &dcflog.TLS{CA: path, Cert: path, Key: write("key.pem", "PRIVATE KEY", private)}
 }
 
-// TestTLS runs a group whose nodes encrypt their traffic. The stub only accepts the settings.
+// TestTLS runs a group whose nodes encrypt their traffic. The stub library accepts the settings but
+// encrypts nothing.
 func TestTLS(t *testing.T) {
 	tls := certificate(t)
 	members := startGroup(t, groupOf(t, 3), func(c *dcflog.Config) { c.TLS = tls })

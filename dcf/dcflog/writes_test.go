@@ -22,7 +22,7 @@ func TestWriteOutcomesMatchTheLog(t *testing.T) {
 			w     *dcflog.Write
 			index uint64
 			in    bool // the entry is in the log
-			known bool // its index was reported
+			known bool // the write's index was reported
 		}
 		var all []*mine
 		const places = 40

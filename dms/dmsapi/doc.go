@@ -10,8 +10,8 @@
 //	fmt.Println(lib.Version())
 //	bytes, err := lib.Memory(sizing)
 //
-// A server exits at startup unless [Library.Version] equals the version it was built with ("dms
-// library version is not matched"), so check the version before replacing a library.
+// A server exits at startup unless [Library.Version] equals the version that the server was built
+// with ("dms library version is not matched"), so check the version before replacing a library.
 // [Library.Memory] is the memory needed in addition to the server's own buffers. On a server with
 // small buffers, it exceeds the size of the buffers.
 //

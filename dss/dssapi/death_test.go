@@ -189,8 +189,8 @@ func TestChangesApplyAfterARestart(t *testing.T) {
 	}
 }
 
-// TestWritesWithoutAServerDoNotHang covers a write that needs more space, which the library
-// requests in an endless loop.
+// TestWritesWithoutAServerDoNotHang covers a write that needs more space. Without a server, the
+// library would request that space in an endless loop.
 func TestWritesWithoutAServerDoNotHang(t *testing.T) {
 	server, cfg := newServer(t)
 	cfg.Threads = 1 // a second thread would have to connect before writing
@@ -214,7 +214,7 @@ func TestWritesWithoutAServerDoNotHang(t *testing.T) {
 		if !errors.Is(err, dss.ErrUnreachable) || soon > 10*time.Second {
 			t.Fatalf("a write that was under way: %v", err)
 		}
-		check(t, server.Restart())                   // the write had not started yet on a busy machine
+		check(t, server.Restart())                   // on a busy machine, the write may not have started yet
 		must[int](t)(f.ReadAt(make([]byte, 512), 0)) // reopens the file
 	}
 	begin := time.Now()

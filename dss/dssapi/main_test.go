@@ -25,9 +25,9 @@ import (
 
 // site is the test environment: the stubs, or the real library named by GAUSSKIT_LIBDSSAPI with
 // real servers. GAUSSKIT_DSSSERVER is the path of dssserver, and dsscmd must be in the same
-// directory. If it is unset, GAUSSKIT_DSS_SERVER ("UDS:...") and GAUSSKIT_DSS_GROUP ("data") name a
-// running server, which is never killed. A process cannot reconnect after a server restart, so all
-// tests in this process share one server.
+// directory. If GAUSSKIT_DSSSERVER is unset, GAUSSKIT_DSS_SERVER ("UDS:...") and GAUSSKIT_DSS_GROUP
+// ("data") name a running server, which is never killed. A process cannot reconnect after a server
+// restart, so all tests in this process share one server.
 type site struct {
 	skip    string
 	stub    dssstub.Files // empty with a real library

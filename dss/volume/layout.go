@@ -29,7 +29,7 @@ const (
 	maxVolumes = 256
 	minAU      = 2 << 20
 	maxAU      = 64 << 20
-	nameSize   = 64 // with the NUL
+	nameSize   = 64 // size of a name, including the NUL
 	pathSize   = 64 // size of a volume's path, including the NUL
 	linkSize   = 1024
 )

@@ -190,8 +190,8 @@ func (p *patroni) primary(ctx context.Context) (node, error) {
 	return nil, fmt.Errorf("leader %q is not a member", leader)
 }
 
-// leader returns the member that Patroni reports as the running leader. handy reports whether there
-// is a synchronous standby to switch over to.
+// leader returns the member that Patroni reports as the running leader. The handy result reports
+// whether there is a synchronous standby to switch over to.
 func (p *patroni) leader(ctx context.Context) (leader ha.MemberID, handy bool, err error) {
 	var errs []error
 	for _, n := range p.nodes {

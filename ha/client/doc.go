@@ -18,8 +18,9 @@
 // # Interrupted commits
 //
 // [Cluster.InTx] inserts a unique token into a table as part of each transaction. If COMMIT gets no
-// response, it inserts the token again on the current primary. That statement waits for the first
-// transaction if it is still running, and conflicts only if it has committed. Either outcome is then
-// confirmed with a commit of its own, so the synchronous standbys have it before it is reported.
-// Transaction IDs cannot replace the token, because servers reuse them after a crash or a failover.
+// response, InTx inserts the token again on the current primary. That statement waits for the first
+// transaction if it is still running, and fails with a conflict only if the first transaction has
+// committed. In both cases InTx then makes another commit, so that the outcome has reached the
+// synchronous standbys before it is reported. Transaction IDs cannot replace the token, because
+// servers reuse them after a crash or a failover.
 package client

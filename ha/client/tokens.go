@@ -32,9 +32,9 @@ const (
 
 // token identifies a transaction.
 type token struct {
-	id string // begins with the time
-	// table is the OID of the table that the transaction wrote to. A name can mean another table in
-	// another session, where the absence of the row would prove nothing.
+	id string // starts with a timestamp
+	// table is the OID of the table that the transaction wrote to. In another session, the table's
+	// name could resolve to a different table, in which a missing row would prove nothing.
 	table int64
 }
 
@@ -45,7 +45,8 @@ func newToken(now time.Time) *token {
 // String returns the text that parseToken reads.
 func (t *token) String() string { return fmt.Sprintf("%s.%d", t.id, t.table) }
 
-// parseToken also fails if the token's row may have expired.
+// parseToken parses a token. It fails if the text is malformed, or if the token's row may have
+// expired.
 func parseToken(text string, now time.Time) (*token, error) {
 	id, oid, _ := strings.Cut(text, ".")
 	stamp, random, _ := strings.Cut(id, "-")
@@ -108,7 +109,7 @@ func (t *tokens) create(ctx context.Context, tx pgx.Tx) error {
 	return nil
 }
 
-// insert adds a token. A row that is not applied records that its transaction did not commit.
+// insert adds a token. If applied is false, the row records that the transaction did not commit.
 func (t *tokens) insert(ctx context.Context, tx pgx.Tx, of *token, applied bool) error {
 	_, err := t.write(ctx, tx, of, fmt.Sprintf("INSERT INTO %s (token, applied) VALUES ($1, %t)", t.table, applied))
 	return err
@@ -157,7 +158,8 @@ func (t *tokens) sweep(ctx context.Context) {
 	if time.Since(expired) > expiryPeriod {
 		condition, expired = condition+" OR created < now() - interval '"+retention+"'", time.Now()
 	}
-	// A lost deletion is harmless, so it does not hold a connection while it waits for standbys.
+	// A lost deletion is harmless, so commit asynchronously instead of tying up a connection to wait
+	// for standbys.
 	opts := pgx.TxOptions{BeginQuery: "START TRANSACTION ISOLATION LEVEL READ COMMITTED; SET LOCAL synchronous_commit = off"}
 	err := pgx.BeginTxFunc(ctx, t.pool, opts, func(tx pgx.Tx) error {
 		_, err := tx.Exec(ctx, "DELETE FROM "+t.table+" WHERE "+condition, batch)

@@ -41,8 +41,9 @@ func (c *Cluster) InTx(ctx context.Context, fn func(pgx.Tx) error) error {
 	return c.InTxOptions(ctx, pgx.TxOptions{}, fn)
 }
 
-// InTxOptions is like [Cluster.InTx] with an isolation level and an access mode. fn cannot set them
-// with SET TRANSACTION, because the insertion of the token is the transaction's first statement.
+// InTxOptions is like [Cluster.InTx] but also sets an isolation level and an access mode. fn cannot
+// use SET TRANSACTION for this, because the transaction has already run a statement, which inserts
+// its token.
 func (c *Cluster) InTxOptions(ctx context.Context, opts pgx.TxOptions, fn func(pgx.Tx) error) error {
 	if opts.AccessMode == pgx.ReadOnly {
 		return c.retry(ctx, func() error { return c.attempt(ctx, opts, fn) })

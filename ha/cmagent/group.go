@@ -31,14 +31,14 @@ var ErrNotMember = errors.New("cmagent: the instance is not in the member list")
 // concurrent use by several goroutines and hosts.
 //
 // The group is a single store entry, and every change is a compare-and-swap. Two callers therefore
-// never take the same lock, and a lock is released atomically with its owner's membership.
+// never take the same lock, and removing a member releases its locks in the same atomic change.
 type Group struct {
 	store    dcs.Store
 	key      string
 	resource string
 
 	// open tracks a change that got no response and may still be applied. It holds the revision on
-	// which that change was based. It is anyRevision if an earlier process may have left such a
+	// which that change was based. The value is anyRevision if an earlier process may have left such a
 	// change.
 	mu   sync.Mutex
 	open dcs.Revision
@@ -66,7 +66,8 @@ func (g *Group) Load(ctx context.Context) (State, error) {
 	return s, err
 }
 
-// load also returns the entry's revision (0 if it does not exist) and the store's.
+// load is like Load, but also returns the entry's revision (0 if it does not exist) and the store's
+// revision.
 func (g *Group) load(ctx context.Context) (State, dcs.Revision, dcs.Revision, error) {
 	snap, err := g.store.Load(ctx, g.key)
 	if err != nil {
@@ -137,9 +138,9 @@ func (g *Group) change(ctx context.Context, f func(*State) error) (State, error)
 	}
 }
 
-// found creates an empty record if there is none, as a base for changes. A missing record is not a
-// safe base: after a deletion the record is missing a second time, and two pending changes would
-// then both succeed with the same version.
+// found creates an empty record if there is none, so that every change can be conditional on an
+// existing version. The condition "the record does not exist" is not safe, because it becomes true
+// again after a deletion. Two pending changes could then both succeed and write the same version.
 func (g *Group) found(ctx context.Context) error {
 	value, err := json.Marshal(State{})
 	if err != nil {
@@ -217,10 +218,11 @@ func (g *Group) Report(ctx context.Context, id uint32, status Status) error {
 	return err
 }
 
-// Expel removes an instance from the list after fence has confirmed that it can no longer write to
-// the shared storage. The instance is first marked offline, so that no reform starts while it may
-// still write. If fence fails, the instance stays offline and keeps its locks, and the caller
-// should retry. An instance that is not in the list is not fenced, and is not an error.
+// Expel removes an instance from the list after the fence function has confirmed that the instance
+// can no longer write to the shared storage. The instance is first marked offline, so that no
+// reform starts while it may still write. If fence fails, the instance stays offline and keeps its
+// locks, and the caller should retry. If the instance is not in the list, Expel returns nil without
+// fencing it.
 func (g *Group) Expel(ctx context.Context, id uint32, fence func(context.Context) error) error {
 	s, err := g.change(ctx, func(s *State) error {
 		if x := s.Instance(id); x != nil {
@@ -266,9 +268,10 @@ func (g *Group) Transfer(ctx context.Context, lock string, from, to uint32) (Cod
 	return g.do(ctx, lock, func(s *State) Code { return codeOf(s.Transfer(lock, from, to)) })
 }
 
-// Owner returns the holder of a lock with CodeDone, or CodeNoOwner. It returns CodeTimeout with an
-// error if the store did not respond, and without an error while the owner is being fenced. In that
-// state the current primary may continue until it is fenced, and no other instance becomes primary.
+// Owner returns the holder of a lock and CodeDone, or CodeNoOwner if the lock is free. If the store
+// did not respond, it returns CodeTimeout and an error. While the owner is being fenced, it returns
+// CodeTimeout and a nil error. During that time, the current primary may continue until it is
+// fenced, and no other instance becomes primary.
 func (g *Group) Owner(ctx context.Context, lock string) (uint32, Code, error) {
 	s, err := g.settled(ctx)
 	if err != nil {

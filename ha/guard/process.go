@@ -30,7 +30,7 @@ const (
 
 type message struct {
 	Op      string        `json:"op"`
-	Until   time.Duration `json:"until,omitempty"` // in machine uptime
+	Until   time.Duration `json:"until,omitempty"` // the deadline, measured as time since boot
 	DataDir string        `json:"dataDir,omitempty"`
 }
 
@@ -40,9 +40,9 @@ type answer struct {
 	PID   int    `json:"pid,omitempty"` // the guard's PID, if it will exit when this manager disconnects
 }
 
-// Helper returns the command with which [New] starts this program as a guard. In a guard process it
-// does not return: it serves and then exits. Call it at the beginning of main, before opening or
-// starting anything.
+// Helper returns the command with which [New] starts this program as a guard. In a guard process
+// Helper does not return: it runs the guard and then exits. Call it at the beginning of main,
+// before opening or starting anything.
 func Helper() Command {
 	// exits: this is the main function of a guard
 	if os.Getenv(variable) != "" {
@@ -59,7 +59,7 @@ func Helper() Command {
 // event is a connect, a message or a disconnect of a manager.
 type event struct {
 	message
-	from     int         // the connection; a later one has a higher number
+	from     int         // connection number; later connections have higher numbers
 	managers int         // 1 on connect, -1 on disconnect
 	reply    chan answer // the response to a message, or the acknowledgement of a disconnect
 }

@@ -50,8 +50,8 @@ func checkGroup(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	return nil
 }
 
-// checkAsked checks that the group is asked to elect a member only for a switchover that names it,
-// never in minority mode, and never if the member cannot lead.
+// checkAsked checks that the group is asked to elect a member only for a switchover to that member.
+// The group must not be asked in minority mode, or if the member cannot lead.
 func checkAsked(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	q, o := &c.Request, &in.View.Obs
 	switch {
@@ -86,8 +86,8 @@ func checkElected(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 	return nil
 }
 
-// followed reports whether a majority has answered the latest poll with this member as leader, in
-// its term.
+// followed reports whether a majority has answered the latest poll by naming this member as the
+// leader of its current term.
 func followed(in *ha.Input, c *ha.Cluster) bool {
 	g, me, sum, total := in.View.Obs.Group, c.Member(in.Self.Name), 0, 0
 	for _, n := range g.Nodes {
@@ -252,7 +252,7 @@ func checkAlone(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 }
 
 // checkRebuiltAreNoMajority checks that the rebuilt members do not form a majority without the
-// survivor, so that no write is acknowledged without it.
+// survivor, so that no write is acknowledged unless the survivor has it.
 func checkRebuiltAreNoMajority(in *ha.Input, c *ha.Cluster, next *ha.Minority) error {
 	if in.View.Obs.Group == nil {
 		return nil

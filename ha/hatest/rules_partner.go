@@ -9,8 +9,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// checkPartner checks F6: the behaviour of a member that has seen its partner promoted to replace
-// its cluster, and of a superseded cluster.
+// checkPartner checks rule F6, which covers two cases: a member has seen that the partner cluster
+// was promoted, or the member's cluster is already marked as superseded.
 func checkPartner(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	if c.FollowingRev != 0 {
 		for i := range d.Actions {
@@ -57,7 +57,7 @@ func checkStandsDown(in *ha.Input, d *ha.Decision, a *ha.Action, f ha.Following,
 // database on a timeline that this cluster cannot have created.
 func superseded(in *ha.Input, d *ha.Decision, c *ha.Cluster) bool {
 	s := &d.Machine.Source
-	follows := c.RequestRev != 0 && c.Request.Kind == ha.RequestFollow && d.From == ha.StatePrimary // it queries that cluster instead
+	follows := c.RequestRev != 0 && c.Request.Kind == ha.RequestFollow && d.From == ha.StatePrimary // the member queries the cluster in the request instead
 	recent := s.LookedAt != 0 && in.Now.Sub(s.LookedAt) <= 2*c.Settings.WithDefaults().TTL
 	newest := max(c.Identity.Timeline+uint32(c.Reign.Term), c.Reign.Timeline)
 	return c.PartnerRev != 0 && in.Self.CanSeek && !follows && recent && s.Best.Writable && s.Best.SystemID == c.Identity.SystemID &&

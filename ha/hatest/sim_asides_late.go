@@ -12,12 +12,12 @@ import (
 // in a hundred thousand seeds, or that real servers showed. Times, members and additional faults
 // are random, as in themes.
 
-// story adds a scenario instead of the theme, if the seed has one.
+// story adds the scenario that the seed selects, if any, in place of the theme.
 func (g *generator) story(seed uint64, theme Theme) bool {
 	d := aside(seed, 0x1e)
 	n := d.below(90)
 	switch {
-	case theme == ThemeOps && n%18 < 6: // its window is short
+	case theme == ThemeOps && n%18 < 6: // chosen more often, because the timing window is short
 		g.lateSuccessor(&d)
 	case theme == ThemeTail && n%5 == 0:
 		g.earlierFork(&d)

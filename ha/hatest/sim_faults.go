@@ -13,16 +13,16 @@ import (
 // Fate is a fault applied to one action of a member's manager.
 type Fate uint8
 
-// The fates.
+// The faults that can be injected into an action.
 const (
 	FateFail        Fate = iota + 1 // the action fails and has no effect
 	FateLost                        // the action has no effect and no response
 	FateUnanswered                  // the action takes effect but has no response
 	FateLate                        // the action takes effect after its timeout
-	FateCrashBefore                 // the machine crashes right before the effect
-	FateCrashAfter                  // the machine crashes right after the effect
-	FateKillBefore                  // the manager dies right before the effect
-	FateKillAfter                   // the manager dies right after the effect
+	FateCrashBefore                 // the machine crashes right before the action takes effect
+	FateCrashAfter                  // the machine crashes right after the action takes effect
+	FateKillBefore                  // the manager dies right before the action takes effect
+	FateKillAfter                   // the manager dies right after the action takes effect
 	numFates
 )
 
@@ -89,7 +89,7 @@ func (m *member) strike(how Fate) {
 // manager was killed or frozen.
 type guard struct {
 	deadline int64      // 0: not armed
-	sent     ha.Instant // the ha.Machine.FireBy that set it
+	sent     ha.Instant // the ha.Machine.FireBy value from which the deadline was computed
 	run      int
 	suspect  bool
 }
@@ -98,7 +98,7 @@ type guard struct {
 func (g *guard) renewed(m *member) {
 	if m.self.HasWatchdog {
 		g.suspect = g.suspect && m.device.fires == 0
-		return // its manager operates a device itself
+		return // this member's manager operates its own watchdog device
 	}
 	k := &m.machine
 	if k.State == ha.StatePrimary && k.Quorum {
@@ -116,7 +116,7 @@ func (g *guard) renewed(m *member) {
 func (m *member) suspect() {
 	g := &m.guard
 	if m.self.HasWatchdog {
-		g.suspect = m.device.fires == 0 // an automatic device that could not be armed
+		g.suspect = m.device.fires == 0 // true if a watchdog in automatic mode could not be armed
 		return
 	}
 	if g.suspect || g.deadline == 0 {
@@ -303,8 +303,8 @@ func (c *Cluster) Thaw(name ha.MemberID) {
 	m.held = nil
 }
 
-// FailNext applies a fate to the next action of the given kind by a member's manager. ha.ActNone
-// matches any kind.
+// FailNext injects a fault into the next action of the given kind that a member's manager executes.
+// ha.ActNone matches any kind.
 func (c *Cluster) FailNext(name ha.MemberID, kind ha.ActionKind, how Fate) {
 	c.FailLater(name, kind, 0, how)
 }
@@ -369,7 +369,7 @@ func (c *Cluster) SetUnfit(name ha.MemberID, why string) {
 	m.db.unfit = why
 }
 
-// SlowReplication delays the WAL sent to a member; 0 is normal.
+// SlowReplication delays the WAL sent to a member; 0 removes the delay.
 func (c *Cluster) SlowReplication(name ha.MemberID, by time.Duration) {
 	if m := c.member(name); m != nil {
 		m.tell("log arrives %v late", by)
@@ -377,7 +377,7 @@ func (c *Cluster) SlowReplication(name ha.MemberID, by time.Duration) {
 	}
 }
 
-// SlowWatch delays a member's watch events; 0 is normal.
+// SlowWatch delays a member's watch events; 0 removes the delay.
 func (c *Cluster) SlowWatch(name ha.MemberID, by time.Duration) {
 	if m := c.member(name); m != nil {
 		m.tell("watch is %v late", by)

@@ -12,8 +12,8 @@ import (
 )
 
 // TestFalseStopConfirmationDiverges shows that the model has no safeguard of its own. If an
-// operator confirms that a running server is stopped, two members acknowledge writes, and those of
-// one are lost.
+// operator wrongly confirms that a server is stopped, two members acknowledge writes, and one
+// member's writes are lost.
 func TestFalseStopConfirmationDiverges(t *testing.T) {
 	o := hatest.ThemedOptions(1, 3, hatest.ThemeDCF)
 	o.Trace, o.GroupPassive = true, 0

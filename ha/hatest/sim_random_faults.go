@@ -24,8 +24,8 @@ func (g *generator) victim() string {
 	return g.member()
 }
 
-// fault adds one fault or request, and usually its end. Many follow the previous one closely,
-// because single faults are too easy to survive.
+// fault adds one fault or request, and usually also the event that ends it. Many faults follow the
+// previous one closely, because single faults are too easy to survive.
 func (g *generator) fault() {
 	at := g.between(200*time.Millisecond, faultTime)
 	if g.last != 0 && g.oneIn(2) {

@@ -21,8 +21,8 @@ func storageOptions(o Options, seed uint64) Options {
 	if d.oneIn(3) {
 		o.Tags = map[ha.MemberID]ha.Tags{"m2": {Priority: d.below(3)}, "m3": {NeverPromote: d.oneIn(3)}}
 	}
-	// A separate random source leaves all other seeds unchanged, including those that rare bugs
-	// need.
+	// A separate random source keeps the schedules of all other seeds unchanged, including the seeds
+	// that reproduce rare bugs.
 	own := dice{seed: mix(seed ^ 0x14855)}
 	o.Source = own.oneIn(4)
 	return o
@@ -56,7 +56,8 @@ func (g *generator) storageTheme() {
 	}
 }
 
-// sites moves the writes between two sites at good and bad moments. It has its own random source.
+// sites moves the primary role between two sites, at both convenient and inconvenient moments. It
+// has its own random source.
 func (g *generator) sites(seed uint64) {
 	d := dice{seed: mix(seed ^ 0x517e5)}
 	if !g.o.Source {
@@ -111,7 +112,7 @@ func (g *generator) storageLoss(at *time.Duration) {
 		g.add(*at, "restart all")
 	case 5:
 		g.add(*at, "%s primary", g.pick("crash", "kill-server", "kill-dss", "hang"))
-	case 6: // it restarts slowly while the others fence it
+	case 6: // the member restarts slowly while the others fence it
 		g.add(*at, "slow-disk primary %d", 4+g.below(12))
 		g.add(*at, "kill-server primary")
 		*at += g.between(0, 600*time.Millisecond)

@@ -80,8 +80,8 @@ func (a *agenda) next() event {
 // clock is a member's monotonic clock: it begins near zero with each run of
 // the manager and runs up to one percent too fast or too slow.
 type clock struct {
-	origin int64 // virtual time at which it showed zero
-	ppm    int64 // parts per million too fast
+	origin int64 // virtual time at which the clock showed zero
+	ppm    int64 // clock drift in parts per million; positive means too fast
 }
 
 const million = 1_000_000

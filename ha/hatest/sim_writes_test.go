@@ -58,7 +58,7 @@ func TestWritesMoveSoon(t *testing.T) {
 }
 
 // TestWritesStayWithoutStoreAndStandby checks that the primary keeps passing load balancer health
-// checks while it waits for a lost machine to answer its check for a successor.
+// checks while it is checking whether it has been replaced and a lost machine does not respond.
 func TestWritesStayWithoutStoreAndStandby(t *testing.T) {
 	for seed, ttl := range []time.Duration{2 * time.Second, 5 * time.Second, 30 * time.Second, 2 * time.Second, 5 * time.Second, 30 * time.Second} {
 		var until ha.Instant

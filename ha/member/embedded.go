@@ -93,7 +93,8 @@ func (c *Config) storeDir() string {
 	return filepath.Clean(c.DataDir) + ".store"
 }
 
-// embeddedClient returns how to connect to this cluster's embedded store, or its partner's.
+// embeddedClient returns the client configuration for the embedded store of this cluster or of its
+// partner.
 func (c *Config) embeddedClient(s *Store, key string) (etcd.Config, error) {
 	cfg, err := c.embeddedPeers(s, key)
 	if err != nil {
@@ -189,7 +190,7 @@ func (c *Config) launchStore(ctx context.Context, log *zap.Logger) (control.Proc
 		return nil, c.origin.problem("store", "missing, and %s already holds a database. If it belongs to a cluster, name that cluster's store; "+
 			"if this is the only member, use store: {embedded: {}}", c.DataDir)
 	}
-	if _, err := c.storeConfig(); err != nil { // reports bad credentials under their key
+	if _, err := c.storeConfig(); err != nil { // for bad credentials, this error names the configuration key
 		return nil, err
 	}
 	cfg, err := c.EmbeddedConfig()

@@ -94,7 +94,7 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// readers returns each way in which a path from the configuration is read.
+// readers returns one function for each way in which the member reads a configured file.
 func readers(path string) map[string]func() error {
 	store := func(tls member.TLS) func() error {
 		return func() error {
@@ -161,8 +161,8 @@ func TestPipesWithAWriterAreRead(t *testing.T) {
 	}
 }
 
-// TestCrashIsNotAConfigurationError protects the exit status: the systemd unit does not restart a
-// manager that exits with status 2.
+// TestCrashIsNotAConfigurationError checks that a crashing manager does not exit with status 2,
+// because the systemd unit would then not restart it.
 func TestCrashIsNotAConfigurationError(t *testing.T) {
 	if os.Getenv("GAUSSKIT_TEST_CRASH") != "" {
 		must(t, syscall.Setrlimit(syscall.RLIMIT_CORE, &syscall.Rlimit{}))

@@ -17,8 +17,8 @@ import (
 	"go.uber.org/zap"
 )
 
-// fileState is the path and the checksum of a file that a key names. The checksum is zero
-// for a file that cannot be read.
+// fileState is the path and the checksum of a file that the configuration refers to. The checksum
+// is zero for a file that cannot be read.
 type fileState struct {
 	path string
 	sum  [sha256.Size]byte
@@ -129,14 +129,15 @@ func (m *Member) renewFiles(c *Config, done *Reloaded) []error {
 	return errs
 }
 
-// readAtStart reports whether the file of a key is read only when the manager starts.
+// readAtStart reports whether the file that a configuration key names is read only when the manager
+// starts.
 func (c *Config) readAtStart(key string) bool {
 	store, isCA := strings.CutSuffix(key, ".tls.ca")
 	embeddedCA := isCA && c.stores()[store].Embedded != nil
 	return embeddedCA || key == "replication.password" || strings.HasSuffix(key, ".embedded.secret")
 }
 
-// checkFile returns why the file of a key cannot be used.
+// checkFile returns an error if the file that a configuration key names cannot be used.
 func (c *Config) checkFile(key string) error {
 	if secret, ok := c.secrets()[key]; ok {
 		_, err := secret.Read()
@@ -166,7 +167,7 @@ func (c *Config) checkFile(key string) error {
 	return nil
 }
 
-// reloadServer makes PostgreSQL read its certificates again when no parameter has changed.
+// reloadServer makes PostgreSQL read its certificates again, even if no parameter has changed.
 // This is done at every reload, because the certificates may be configured outside the member file.
 func (m *Member) reloadServer(ctx context.Context, c *Config, done *Reloaded) error {
 	if c.Engine != PostgreSQL {

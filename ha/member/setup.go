@@ -140,7 +140,7 @@ func (d *Database) create() string {
 		text += " OWNER " + quoted(d.Owner)
 	}
 	if d.Compatibility != "" {
-		text += " DBCOMPATIBILITY '" + strings.ToUpper(d.Compatibility) + "'" // one of compatibilities
+		text += " DBCOMPATIBILITY '" + strings.ToUpper(d.Compatibility) + "'" // validated against the compatibilities list
 	}
 	return text
 }
@@ -156,7 +156,7 @@ func (r *Role) create() (string, error) {
 		if err != nil {
 			return "", err
 		}
-		create += " PASSWORD '" + verifier + "'" // base64 and digits
+		create += " PASSWORD '" + verifier + "'" // the verifier needs no escaping: it consists of base64 and digits
 	}
 	return create, nil
 }

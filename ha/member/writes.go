@@ -28,7 +28,7 @@ type announcer func(ctx context.Context, takesWrites bool) error
 
 // announce calls the announcer whenever TakesWrites changes. It repeats the call every
 // announceInterval while TakesWrites is true or the last call has failed. It returns when statuses
-// is closed. Losing the role interrupts a call.
+// is closed. A call in progress is cancelled if the member stops taking writes.
 func announce(statuses <-chan ha.LocalStatus, leaving func() bool, to announcer, failed func(error)) {
 	var (
 		known, want, withdrawn, failing bool

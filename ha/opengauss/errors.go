@@ -13,7 +13,8 @@ import (
 var (
 	// ErrUnsupported means that the release lacks the requested feature.
 	ErrUnsupported = errors.New("opengauss: not supported by this release")
-	// ErrWouldDestroy means that the operation would replace data that is, or may be, a primary's.
+	// ErrWouldDestroy means that the operation would replace data that belongs, or might belong, to a
+	// primary.
 	ErrWouldDestroy = errors.New("opengauss: the operation would destroy a primary's data")
 	// ErrPasswordArgument means that the tool accepts the password only on its command line.
 	ErrPasswordArgument = errors.New("opengauss: the password would be visible in the process list")

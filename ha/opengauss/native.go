@@ -23,11 +23,12 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// Native sends gs_ctl's requests to a running server without using gs_ctl. A request is a file in
-// the data directory followed by SIGUSR1, under gs_ctl's lock and with its checks. gs_ctl polls for
-// the result once per second; Native polls every few milliseconds. Files are written atomically and
-// synced before the signal. A request that the server has not read when ctx is done is removed,
-// because it would otherwise take effect at the next, unrelated signal.
+// Native sends gs_ctl's requests to a running server without using gs_ctl. To send a request, it
+// writes a file in the data directory and then sends SIGUSR1. It takes the same lock and makes the
+// same checks as gs_ctl. gs_ctl polls for the result once per second; Native polls every few
+// milliseconds. Files are written atomically and synced before the signal. If ctx is done before
+// the server has read the file, Native removes the file, because the request would otherwise take
+// effect at the next, unrelated signal.
 //
 // Native must run on the server's machine, as its user or as root.
 //
@@ -90,8 +91,8 @@ const (
 	ctlLockSize = 1024
 )
 
-// lockCtl takes gs_ctl's lock (pg_ctl.cpp: pg_ctl_lock), which closing the file releases. It
-// returns ErrBusy instead of waiting.
+// lockCtl takes gs_ctl's lock (pg_ctl.cpp: pg_ctl_lock). Closing the file releases the lock. If the
+// lock is held, lockCtl returns ErrBusy instead of waiting.
 func lockCtl(dataDir string, owner atomicfile.Owner, c Command) (*os.File, error) {
 	f, err := os.OpenFile(filepath.Join(dataDir, ctlLock), os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
 	if err != nil {
@@ -165,8 +166,8 @@ func (v *visit) look(ctx context.Context) error {
 	return nil
 }
 
-// isPending reports whether a running server is waiting to be assigned a role. It rejects ordinary
-// clients in that state (postmaster.cpp: ProcessStartupPacket).
+// isPending reports whether a running server is waiting to be assigned a role. The server rejects
+// ordinary clients in that state (postmaster.cpp: ProcessStartupPacket).
 func isPending(dataDir string) bool {
 	s, err := readStateFile(dataDir)
 	return err == nil && s.Mode == ModePending

@@ -33,9 +33,10 @@ func wholeSeconds(ctx context.Context) int32 {
 	return int32(min(max((limit+time.Second-1)/time.Second, 1), maxDCFSeconds))
 }
 
-// SetRunMode sets how this node elects a leader. In minority mode, the given number of votes, which
-// must be above 0, is enough. In normal mode, a majority is required and votes must be 0. It
-// returns when the library has accepted the mode. There is no safeguard; see [Tool.SetRunMode].
+// SetRunMode sets how this node elects a leader. In minority mode, the votes argument is the number
+// of votes needed to win, and must be above 0. In normal mode, a majority is required and the
+// argument must be 0. SetRunMode returns when the library has accepted the mode. It does not check
+// that the change is safe; see [Tool.SetRunMode].
 func (n *Native) SetRunMode(ctx context.Context, mode dcf.RunMode, votes int) error {
 	if err := checkRunMode(mode, votes); err != nil {
 		return err
@@ -50,7 +51,7 @@ func (n *Native) SetRunMode(ctx context.Context, mode dcf.RunMode, votes int) er
 	return v.requestStatus(ctx, fileSetRunMode, request, fileSetRunModeStatus)
 }
 
-// ChangeRole makes this node a follower or passive. The leader's role cannot be changed.
+// ChangeRole changes this node's role to follower or passive. The leader's role cannot be changed.
 func (n *Native) ChangeRole(ctx context.Context, to dcf.Role) error {
 	request, err := roleRequest(n.release, to)
 	if err != nil {
@@ -76,8 +77,7 @@ func roleRequest(r release.Release, to dcf.Role) (string, error) {
 	return request, nil
 }
 
-// ChangeElection sets this node's group and priority in elections, each 0 or
-// more.
+// ChangeElection sets this node's election group and election priority. Both must be 0 or greater.
 func (n *Native) ChangeElection(ctx context.Context, group, priority int) error {
 	if group < 0 || priority < 0 {
 		return fmt.Errorf("opengauss: DCF group %d, priority %d: want 0 or more", group, priority)
@@ -112,9 +112,9 @@ func (n *Native) changeNode(ctx context.Context, request string) error {
 	return v.requestStatus(ctx, fileChangeRole, []byte(request), fileChangeRoleStatus)
 }
 
-// AddMember adds a node to the group as passive or as a logger. Call it on the leader. It returns
-// when the node is in the leader's list, before a majority has confirmed the change. It succeeds if
-// the node is already in the group at that address.
+// AddMember adds a node to the group with the passive or logger role. Call it on the leader. It
+// returns when the node is in the leader's list, before a majority has confirmed the change. It
+// succeeds if the node is already in the group at that address.
 func (n *Native) AddMember(ctx context.Context, m DCFMember) error {
 	if err := m.check(); err != nil {
 		return err
@@ -144,7 +144,7 @@ const groupSettles = 5 * time.Second
 // RemoveMember removes a node from the group. Call it on the leader, which cannot remove itself. It
 // returns when the node is no longer in the leader's list, before a majority has confirmed the
 // change. The removed node is not notified, so stop it. The call takes at least 5 s, because
-// servers that have not yet connected to a node crash when it leaves.
+// a server crashes if a node is removed before that server has connected to it.
 func (n *Native) RemoveMember(ctx context.Context, id int) error {
 	if err := checkNode(id); err != nil {
 		return err
@@ -181,7 +181,7 @@ func newMemberRequest(m DCFMember) []byte {
 	le.PutUint32(b[4:], uint32(m.ID))
 	copy(b[ipAt:ipAt+ipLen-1], m.Addr.WithZone("").String())
 	le.PutUint32(b[portAt:], uint32(m.Port))
-	le.PutUint32(b[roleAt:], uint32(role)) // the library's numbers
+	le.PutUint32(b[roleAt:], uint32(role)) // roles are numbered as in the library
 	le.PutUint32(b[waitAt:], waitMS)
 	return b
 }
@@ -191,7 +191,8 @@ type groupRequest struct {
 	file    string
 	content []byte
 	after   time.Duration // how long to wait after the leader first reports the group as unchanged
-	// state reports whether the group is as requested, or an error if it cannot be.
+	// state reports whether the group has reached the requested state. It returns an error if that
+	// state cannot be reached.
 	state func(dcf.StreamInfo) (bool, error)
 }
 

@@ -54,7 +54,7 @@ func ParseQuery(output string) (Query, error) {
 type part struct {
 	title  Section
 	rows   []Row
-	empty  bool // "No information"
+	empty  bool // the section says "No information"
 	failed bool // the SQL failed
 }
 
@@ -169,8 +169,8 @@ func splitSections(output string) (parts []part, log []string) {
 	return s.parts, s.log
 }
 
-// hasSyncMode reports whether the output shows the state file. Only that layout has the line, and
-// only there can a value span several lines.
+// hasSyncMode reports whether the output shows the state file. Only that layout has the sync mode
+// line, and only in that layout can a value span several lines.
 func hasSyncMode(output string) bool {
 	for line := range strings.Lines(output) {
 		if f, ok := fieldOf(line); ok && f.Name == fieldSyncMode {
@@ -212,7 +212,7 @@ func (s *splitter) line(line string) {
 		p.add(f)
 		s.inDetail = s.fileLayout && f.Name == "detail_information"
 	case text == "":
-	case text == noInformation, strings.HasSuffix(text, "gs_ctl:"+noInformation): // release 1 put the log's prefix before it
+	case text == noInformation, strings.HasSuffix(text, "gs_ctl:"+noInformation): // release 1 put the log prefix before this message
 		p.empty = true
 	case strings.HasSuffix(text, failedSQL):
 		p.failed = true

@@ -40,7 +40,7 @@ func (cfg SharedConfig) checkInstance() error {
 		}
 		return err
 	}
-	value := "0" // its default
+	value := "0" // the parameter's default
 	if s, ok := c.Get(dms.ParamInstanceID); ok {
 		value = s.Value
 	}

@@ -26,9 +26,9 @@ var _ ha.SlotKeeper = (*Engine)(nil)
 // slot from another program's. It also lists the other clusters; see slotCluster.
 const slotOwnersFile = "slot-owners"
 
-// KeepSlots implements [ha.SlotKeeper]: it drops the idle physical slots of present and
-// former members that do not stream from this server, and removes what another cluster no longer
-// needs.
+// KeepSlots implements [ha.SlotKeeper]. It drops an idle physical slot if the current or former
+// member that owns the slot does not stream from this server. It also removes anything that was
+// kept for another cluster and is no longer needed.
 func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 	const timeout = 2 * time.Second // a promotion may be waiting for the session
 	ctx, cancel := context.WithTimeout(ctx, timeout)

@@ -19,12 +19,13 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// Start starts the server in its own session, so that it outlives this process, or adopts the one
-// that is running. Like CM, it runs the server directly, because gs_ctl polls only once per second.
+// Start starts the server, or adopts it if it is already running. A new server runs in its own
+// session, so that it outlives this process. Like CM, Start runs the server directly, because
+// gs_ctl polls only once per second.
 //
-// The servers determine whether a former primary's data matches its upstream when they connect.
-// Start waits for that, and stops the server again on a mismatch. An unreachable upstream proves
-// nothing.
+// When a former primary connects to its upstream, the two servers check whether their data matches.
+// Start waits for this check, and stops the server again on a mismatch. An unreachable upstream
+// does not count as a mismatch.
 //
 // To start a standby's data as a primary, Start starts it as a standby and promotes it with the
 // next term.
@@ -201,9 +202,9 @@ func (e *Engine) launch(ctx context.Context, d duty, mode ha.StartMode) error {
 	return errors.Join(e.unmark(builtMarker), e.unmark(promotionMarker))
 }
 
-// relock sets a standby's connection lock again. The server reads the lock file only after its
-// first receiver has connected to the first channel, and would apply the result of that connection
-// to its real upstream.
+// relock sets a standby's connection lock again. At startup, the server's WAL receiver connects to
+// the first channel before the lock file is read. Without relock, the server would treat the result
+// of that connection as if it came from the real upstream.
 func (e *Engine) relock(ctx context.Context, up ha.Upstream, mode ha.StartMode) {
 	if mode != ha.StartStandby || e.cfg.DCF || up.Address == "" {
 		return

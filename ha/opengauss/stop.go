@@ -18,7 +18,7 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// Stop sends the same signals as gs_ctl, and waits until no process of the data directory remains.
+// Stop sends the same signals as gs_ctl, and waits until all of the server's processes have exited.
 // It cancels any operation in progress. Only StopKill stops a frozen server.
 func (e *Engine) Stop(ctx context.Context, how ha.StopMode) error {
 	leave, err := e.ops.EnterStop(ctx)
@@ -76,8 +76,8 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 const sessionsEnd = 30 * time.Second
 
 // halt stops the server before a restart or a copy. It tries a clean shutdown, and falls back to an
-// immediate one, which costs a standby only time. An application's session can block the shutdown
-// in the same way as the engine's; see stop.
+// immediate one, which loses no data on a standby but takes longer to recover from. An
+// application's session can block the shutdown in the same way as the engine's own session; see stop.
 func (e *Engine) halt(ctx context.Context) error {
 	orderly, cancel := context.WithTimeout(ctx, e.patience)
 	defer cancel()

@@ -17,8 +17,9 @@ import (
 type InitOptions struct {
 	Node string // pgxc_node_name; required
 	User string // the initial user, an administrator; default: the user that runs the program
-	// Password is the initial user's password. gs_initdb requires at least eight characters of
-	// three kinds. It is passed in a temporary file that only the server's user can read.
+	// Password is the initial user's password. gs_initdb requires at least eight characters from three
+	// character classes. The password is passed in a temporary file that only the server's user can
+	// read.
 	Password Secret
 	DCF      bool     // the database is for a DCF group
 	Options  []string // additional options, such as --locale=C

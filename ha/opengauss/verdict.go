@@ -10,13 +10,13 @@ import (
 
 // verdict maps a line of gs_ctl's output to an outcome.
 type verdict struct {
-	text    string // part of the line
+	text    string // substring to look for in the line
 	outcome Outcome
 	of      []Command // nil: every command
 }
 
 // verdicts is searched in order. The first match determines a line's outcome, and the last matching
-// line determines the command's. Source: pg_ctl.cpp and the messages of a real server.
+// line determines the outcome of the command. Source: pg_ctl.cpp and the messages of a real server.
 //
 // A build ends by starting the server, and a restart begins by stopping it, so "server stopped"
 // applies only to "gs_ctl stop".

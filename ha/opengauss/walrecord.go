@@ -31,7 +31,7 @@ const (
 	walLongHeader  = 40
 	walAlign       = 8
 	walTermMask    = 0x7FFFFFFF // XLOG_MASK_TERM
-	minRecord      = 32         // XLogRecord itself
+	minRecord      = 32         // size of the XLogRecord header alone
 	maxRecord      = 1 << 30
 )
 

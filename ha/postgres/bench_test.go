@@ -85,8 +85,8 @@ func BenchmarkRestartAfterKill(b *testing.B) {
 	}
 }
 
-// BenchmarkRejoinByRewind measures the Rejoin of a crashed primary that has one row more than its
-// successor, until it streams.
+// BenchmarkRejoinByRewind measures how long a crashed primary takes to rejoin and start streaming.
+// It has one row that its successor lacks.
 func BenchmarkRejoinByRewind(b *testing.B) {
 	ctx, old, heir := benchPair(b)
 	var rejoin stopwatch
@@ -105,8 +105,8 @@ func BenchmarkRejoinByRewind(b *testing.B) {
 	rejoin.report(b, "rejoin-ms/op")
 }
 
-// BenchmarkClone measures the Rejoin of an empty directory until it streams, for an empty database
-// of 24 MB.
+// BenchmarkClone measures how long a member without data takes to copy an empty database of 24 MB
+// and start streaming.
 func BenchmarkClone(b *testing.B) {
 	ctx, primary, standby := benchPair(b)
 	var clone stopwatch

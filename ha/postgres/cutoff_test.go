@@ -161,7 +161,7 @@ func TestOneMemberAcceptsWrites(t *testing.T) {
 			}
 		}
 		if o := old.observe(ctx, t); heir != nil && o.Writable {
-			both++ // the old primary's server has not noticed
+			both++ // the old primary's server has not noticed that it was replaced
 		}
 	}
 	if both == 0 {
@@ -216,8 +216,8 @@ func TestOneMemberAcceptsWritesAfterForce(t *testing.T) {
 }
 
 // TestConfirmedRowsOutliveSynchronousReplication covers the case in which K is set to 0 while a
-// standby lacks a row that the other has confirmed. The standby is well within MaxLag, but is not
-// promoted.
+// standby lacks a row that the other standby has confirmed. The lagging standby is well within
+// MaxLag, but is not promoted.
 func TestConfirmedRowsOutliveSynchronousReplication(t *testing.T) {
 	ctx := testContext(t)
 	hosts, admin := newHosts(ctx, t, func(*ha.Config) {})
@@ -249,7 +249,7 @@ func TestConfirmedRowsOutliveSynchronousReplication(t *testing.T) {
 
 // TestVetoLeavesStandbysAlone covers the case in which the fencing service that a hook calls is
 // down when the primary is lost. The standbys keep running, the status explains why there is no
-// primary, and one is promoted as soon as the service returns.
+// primary, and a standby is promoted as soon as the service returns.
 func TestVetoLeavesStandbysAlone(t *testing.T) {
 	ctx := testContext(t)
 	var away atomic.Bool
@@ -302,7 +302,7 @@ func TestVetoLeavesStandbysAlone(t *testing.T) {
 }
 
 // TestPausedStandbysAreElectedLast covers the case in which an operator has left a standby's replay
-// paused. Other standbys are preferred, but it is promoted if there are none.
+// paused. Other standbys are preferred, but the paused standby is promoted if it is the only one.
 func TestPausedStandbysAreElectedLast(t *testing.T) {
 	for _, all := range []bool{false, true} {
 		t.Run(fmt.Sprintf("all %v", all), func(t *testing.T) {

@@ -44,8 +44,8 @@ func (e *Engine) checkUpstream(up ha.Upstream) error {
 }
 
 // Detach clears primary_conninfo and waits until the WAL receiver has exited and has not restarted.
-// If a partially received segment hides local WAL from the standby, Detach restarts it, so that its
-// position covers all the WAL that it has.
+// If a partially received segment hides local WAL from the standby, Detach restarts the standby, so
+// that the reported position includes all local WAL.
 func (e *Engine) Detach(ctx context.Context) error {
 	ctx, leave, err := e.ops.Enter(ctx)
 	if err != nil {

@@ -19,7 +19,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// openToGroup sets the modes of initdb --allow-group-access on stopped data.
+// openToGroup gives the files of a stopped server the permissions that initdb --allow-group-access
+// would set.
 func (m *member) openToGroup(t testing.TB) {
 	t.Helper()
 	must(t, exec.Command("chmod", "-R", "g+rX", m.cfg.DataDir).Run())
@@ -58,8 +59,8 @@ func TestGroupReadsTheFilesOfAPromotion(t *testing.T) {
 	}
 }
 
-// TestKeyIsNotGroupReadable: a server does not start if its key is group-readable, even if the
-// group can read all other files.
+// TestKeyIsNotGroupReadable checks that the TLS key stays private even if the group can read all
+// other files. A server does not start if its key is group-readable.
 func TestKeyIsNotGroupReadable(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

@@ -18,8 +18,8 @@ import (
 var errHiddenWAL = errors.New("a partially received segment prevented the server from reading later WAL")
 
 // removePartialSegments removes the partial segments that would break the promotion of a running
-// standby. The files are kept until the server reports a position beyond them, because they are the
-// only evidence for the next call or the next manager that WAL may be hidden.
+// standby. The files are kept until the server reports a position beyond them. Until then, they are
+// the only way for a later call or a restarted manager to detect that WAL may be hidden.
 func (e *Engine) removePartialSegments(ctx context.Context, srv server) error {
 	c, err := e.control.Sizes(ctx)
 	if err != nil {

@@ -88,8 +88,8 @@ func TestReinitReplacesDamagedData(t *testing.T) {
 	}
 }
 
-// TestReinitKeepsForeignData: foreign data may be the only copy of another database. It is replaced
-// only with force, and is moved instead of deleted.
+// TestReinitKeepsForeignData checks that foreign data is replaced only with force, and is moved
+// instead of deleted. Such data may be the only copy of another database.
 func TestReinitKeepsForeignData(t *testing.T) {
 	f := newFamily(t, 3)
 	f.startAll()

@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestCheckRestart verifies that problems that would prevent a start are reported with their
-// location while the server runs, and each matches the server's own error at startup.
+// TestCheckRestart verifies that CheckRestart finds, on a running server, the problems that would
+// prevent a start. Each report must give the location and match the server's own error at startup.
 func TestCheckRestart(t *testing.T) {
 	ctx, m := newPrimary(t)
 	must(t, m.engine.CheckRestart(ctx))

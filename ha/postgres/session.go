@@ -54,7 +54,7 @@ type localServer struct {
 	loginProblem atomic.Pointer[string] // why a new connection to the upstream fails; see recordLogin
 }
 
-// detachedFor returns how long a standby has been observed not to be streaming.
+// detachedFor returns how long observations have shown that the standby is not streaming.
 func (s *localServer) detachedFor(a observationRow) time.Duration {
 	if a.streaming {
 		s.detachedAt.Store(nil)

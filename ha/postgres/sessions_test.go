@@ -130,7 +130,8 @@ func TestFullServerCountsAsResponsive(t *testing.T) {
 }
 
 // TestDatabasePostgresIsDropped covers the case in which the database postgres is dropped or
-// rejects connections. The engine uses another database, without blocking other users of it.
+// rejects connections. The engine uses another database, and does not block other users of that
+// database.
 func TestDatabasePostgresIsDropped(t *testing.T) {
 	for _, how := range []string{"DROP DATABASE postgres WITH (FORCE)", "ALTER DATABASE postgres ALLOW_CONNECTIONS false"} {
 		t.Run(how, func(t *testing.T) {

@@ -66,8 +66,9 @@ func (e *Engine) settings(d pgconf.RoleSettings) (map[string]string, error) {
 		"synchronous_standby_names": d.Sync,
 		"primary_conninfo":          "",
 		"primary_slot_name":         "",
-		// The name is qualified like the standby's own. An older manager does not recognize this
-		// upstream, so after a downgrade it makes the server follow again under the plain name.
+		// The upstream's name is qualified in the same way as the standby's own name. An older manager
+		// does not recognize this upstream, so after a downgrade it makes the server follow again under
+		// the plain name.
 		pgconf.UpstreamSetting: pgconf.QualifiedName(d.Upstream.Member, d.Upstream.Qualified),
 		pgconf.AddressSetting:  d.Upstream.Address,
 	})

@@ -22,9 +22,10 @@ import (
 // lookEnv makes a copy of this test program inspect another copy's server.
 const lookEnv = "GAUSSKIT_TEST_LOOK"
 
-// TestServerThatCannotBeInspected: the kernel reveals a process's working directory only to the
-// same user and group, or with CAP_SYS_PTRACE, which root lacks in a container. The server is still
-// detected, and can be stopped and started.
+// TestServerThatCannotBeInspected covers a server process that the engine cannot inspect. The
+// kernel reveals a process's working directory only to the same user and group, or with
+// CAP_SYS_PTRACE, which root lacks in a container. The server is still detected, and can be stopped
+// and started.
 func TestServerThatCannotBeInspected(t *testing.T) {
 	needPostgres(t)
 	if os.Getuid() != 0 {
@@ -33,7 +34,7 @@ func TestServerThatCannotBeInspected(t *testing.T) {
 	me, err := os.Executable()
 	must(t, err)
 	program := filepath.Join(tempDir(t), "look")
-	must(t, exec.Command("install", "-m", "0755", me, program).Run()) // the server's user cannot enter the directory of the first one
+	must(t, exec.Command("install", "-m", "0755", me, program).Run()) // the server's user cannot enter the directory of the original test binary
 	for name, run := range map[string]func(*testing.T, *exec.Cmd, os.FileInfo) error{
 		"root in a container": func(t *testing.T, cmd *exec.Cmd, _ os.FileInfo) error { return runWithoutTrace(cmd) },
 		"another group": func(t *testing.T, cmd *exec.Cmd, data os.FileInfo) error {

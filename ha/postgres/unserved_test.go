@@ -14,9 +14,9 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// TestNewDataMarkerIsNotTrustedAlone: the marker may reappear after a machine crash, or remain
-// because the server was started manually. Data that clients may have written to must still not be
-// treated as disposable.
+// TestNewDataMarkerIsNotTrustedAlone covers a stale new-data marker. The marker may reappear after
+// a machine crash, or remain because the server was started manually. Data that clients may have
+// written to must still not be treated as disposable.
 func TestNewDataMarkerIsNotTrustedAlone(t *testing.T) {
 	needPostgres(t)
 	for name, how := range map[string]ha.StopMode{"stopped in order": ha.StopFast, "killed": ha.StopKill} {

@@ -30,8 +30,8 @@ type WriteProbeConfig struct {
 }
 
 // WriteProbe returns a probe that writes to this member's server as a client would. The ha.Probe
-// has the default intervals, a Limit of 5 s and no Uses; adjust those as needed. It detects what
-// ordinary queries miss: a hung or full disk, or a server that responds but cannot do work.
+// has the default intervals, a Limit of 5 s and no Uses; adjust those as needed. The probe detects
+// what ordinary queries miss: a hung or full disk, or a server that responds but cannot do work.
 //
 // On a primary it commits a logical message with the prefix "gausskit", which writes about a
 // hundred bytes of WAL and touches no table. The session uses synchronous_commit = local, so the
@@ -43,7 +43,7 @@ type WriteProbeConfig struct {
 // The verdict is suspect if a check takes at least Slow or the server has no free connection. It is
 // dead if the server reports that it cannot write (SQLSTATE classes 53, 58 and XX) or does not
 // respond within the probe's Limit. It is unknown if the server is stopped, starting or shutting
-// down, which the engine's observations cover. Otherwise it is healthy.
+// down, because the engine already reports those states. Otherwise the verdict is healthy.
 //
 // The probe uses one connection and never opens a second while the first is waiting, however long
 // that takes. Engine.Close closes the connection.

@@ -12,6 +12,6 @@
 //
 // Package ha/postgres has a probe that writes through the server (Engine.WriteProbe).
 //
-// A write that never returns also yields a verdict. The node treats a check that exceeds its Limit
-// as dead, and waits for it in a goroutine that nothing else depends on.
+// A hung write is also detected. If a check exceeds its Limit, the node treats the result as dead.
+// The check stays in its own goroutine, so it blocks nothing else.
 package probe

@@ -276,7 +276,7 @@ func (c *collection) remembered(owner map[string]*Member) []*Member {
 			r = result{start: c.now, err: &ProbeError{Unavailable, errMoved}}
 			old.Address = old.Aliases[free]
 		} else if slices.ContainsFunc(old.Aliases, func(alias string) bool { return owner[alias] != nil && owner[alias].ID == old.ID }) {
-			continue // it answered under an alias
+			continue // the member answered under an alias
 		}
 		m := updated(old, r)
 		m.Aliases = nil

@@ -13,14 +13,15 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// Driver reads the servers of one database product, or of several that share a protocol. It is safe
-// for concurrent use. It may keep connections between probes, and opens them with [Dial].
+// Driver reads the servers of one database product, or of several products that share a protocol.
+// It is safe for concurrent use. It may keep connections between probes, and opens them with
+// [Dial].
 type Driver interface {
 	// Kinds lists the products that the driver supports.
 	Kinds() []Kind
-	// Probe reads the server at address (host:port) and changes nothing. It returns when ctx is done.
-	// A missing right is not an error; see [Member].MissingRights. If the server answered, the error
-	// is a [*ProbeError].
+	// Probe reads the server at address (host:port) and changes nothing. It returns early if ctx is
+	// done. A missing privilege is not an error; see [Member].MissingRights. If the probe fails
+	// although the server answered, the error is a [*ProbeError].
 	Probe(ctx context.Context, address string) (Member, error)
 	// Close closes all connections.
 	Close() error
@@ -55,8 +56,8 @@ func FailureOf(err error) Failure {
 	return Unreachable
 }
 
-// Credentials is a login. A driver takes empty fields from the usual places of its database, such as
-// PGUSER, .pgpass and .my.cnf.
+// Credentials holds a database login. A driver fills in empty fields from the database's usual
+// sources, such as PGUSER, .pgpass and .my.cnf.
 type Credentials struct {
 	User     string
 	Password string `json:"-"`
@@ -72,8 +73,9 @@ var (
 	errMoved      = errors.New("this member's previous address now belongs to another member")
 )
 
-// Dial opens a TCP connection. During a collection it connects only to the allowed networks. The
-// check applies to the resolved address, so a DNS answer cannot bypass it.
+// Dial opens a TCP connection. While a topology snapshot is being collected, Dial connects only to
+// the allowed networks. The check applies to the resolved address, so a DNS answer cannot bypass
+// it.
 func Dial(ctx context.Context, address string) (net.Conn, error) {
 	var dialer net.Dialer
 	if allowed, ok := ctx.Value(allowedKey{}).(func(netip.Addr) bool); ok {
@@ -121,15 +123,16 @@ type Operator interface {
 	Detach(ctx context.Context, m Member) (Position, error)
 	// WaitApplied waits until a replica has applied everything up to p.
 	WaitApplied(ctx context.Context, m Member, p Position) error
-	// Promote applies all that a replica has received and turns it into a primary. The server may
-	// stay read-only until SetReadOnly.
+	// Promote applies all changes that a replica has received, and then turns the replica into a
+	// primary. The server may stay read-only until SetReadOnly.
 	Promote(ctx context.Context, m Member, p Promotion) error
 	// Follow points a replica at parent and waits until it streams. It discards no transaction.
 	Follow(ctx context.Context, m, parent Member) error
 	// SetReadOnly rejects or allows new writes on a primary. Its replicas continue to stream.
 	// Allowing writes also lifts a fence.
 	SetReadOnly(ctx context.Context, m Member, readOnly bool) error
-	// Fence ensures that a primary acknowledges no further commit, including those that are waiting.
+	// Fence ensures that a primary acknowledges no more commits, not even commits that are already
+	// waiting.
 	Fence(ctx context.Context, m Member) error
 }
 
@@ -140,7 +143,8 @@ type Promotion struct {
 	Former   Member   // the former primary
 }
 
-// Lifecycle is an operator that can also start, stop and copy servers. Most of this needs [Hosts].
+// Lifecycle is an operator that can also start, stop and copy servers. Most of these operations
+// need [Hosts].
 type Lifecycle interface {
 	Operator
 	// Start starts a stopped server in its last known role.
@@ -161,7 +165,8 @@ type Switcher interface {
 	Switchover(ctx context.Context, primary, target Member) error
 }
 
-// Reconnector is an operator whose replicas can take long to notice a silent upstream.
+// Reconnector is implemented by drivers for databases whose replicas are slow to notice that their
+// upstream has stopped responding.
 type Reconnector interface {
 	// Reconnect makes a streaming replica open a new connection to its upstream, and gives it a moment
 	// to succeed. The next probe shows the result. The replica keeps what it has received.
@@ -173,8 +178,8 @@ var ErrNeedsRebuild = errors.New("topology: the member needs a rebuild")
 
 // Hosts tells a driver how to run programs on the database hosts.
 type Hosts struct {
-	// Executor runs programs as the database's operating system user, on the host of a member's
-	// address. If it is nil, operations that need a program are unsupported.
+	// Executor runs programs as the database's operating system user. The host is taken from the
+	// member's address. If Executor is nil, operations that need a program are unsupported.
 	Executor plan.Executor
 	BinDir   string   // directory of the database's programs; if empty, the directory the server last started from, then PATH
 	Env      []string // environment of the programs, as NAME=value

@@ -80,8 +80,9 @@ func mixedGTIDModes(n *node) finding {
 	return found("gtid_mode is %s, but %s on the parent.", n.Binlog.GTIDMode, n.parent.Binlog.GTIDMode).with(n.parent)
 }
 
-// membersWith returns the members outside groups whose settings match, if n is the primary. Such a
-// setting is reported once, because it usually applies to all members.
+// membersWith returns the members whose binary log settings match, excluding members of replication
+// groups. It returns nothing unless n is the primary. A setting is thus reported only once, because
+// it usually applies to all members.
 func (n *node) membersWith(match func(*Binlog) bool) (members []*node, addresses string) {
 	if !n.isMain() || len(n.tree.nodes) == 1 {
 		return nil, ""

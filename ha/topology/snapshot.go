@@ -14,7 +14,8 @@ type Snapshot struct {
 	Kind    Kind      `json:"kind"`
 	Manager Manager   `json:"manager,omitempty"`
 	Members []Member  `json:"members"` // sorted by address
-	// Seeds are the addresses that the user gave. They are exempt from the allowed networks.
+	// Seeds are the addresses that the user gave. They may be contacted even if they are outside the
+	// allowed networks.
 	Seeds []string `json:"seeds,omitempty"`
 	// Searched is when the collector last retried the addresses at which it had found no member.
 	Searched time.Time `json:"searched,omitzero"`
@@ -50,7 +51,8 @@ func (s Snapshot) where(match func(*Member) bool) []*Member {
 	return found
 }
 
-// Ancestors returns a member's parent, the parent of that member, and so on. A ring is listed once.
+// Ancestors returns a member's parent, the parent of that member, and so on. If replication forms a
+// loop, each member of the loop is listed only once.
 func (s Snapshot) Ancestors(address string) []*Member {
 	var chain []*Member
 	start := s.Member(address)

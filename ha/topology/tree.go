@@ -24,7 +24,7 @@ type node struct {
 	top      *node // the root of its chain, which may be the node itself
 	children []*node
 	primary  bool
-	ring     bool // it replicates in a circle, as MySQL's co-masters do
+	ring     bool // the member is part of a replication loop, like MySQL co-masters
 
 	// Counts of the children.
 	up, receiving, replicating int
@@ -70,7 +70,8 @@ func (n *node) adopt(child *node) {
 	}
 }
 
-// findTops visits each node once. The top of a ring is its first writable member.
+// findTops finds the root of each node's replication chain, visiting each node once. In a
+// replication loop, the root is the first writable member.
 func (t *tree) findTops() {
 	visiting := &node{}
 	var path []*node
@@ -135,7 +136,7 @@ func (t *tree) findPrimaries() {
 			compareBool(a.Writable, b.Writable),
 			compareBool(a.Up(), b.Up()),
 			a.FailedSince.Compare(b.FailedSince),
-			b.Started.Compare(a.Started), // a former primary that returns has been restarted
+			b.Started.Compare(a.Started), // a returning former primary has the later start time
 		)
 	})
 }
@@ -153,9 +154,9 @@ func compareBool(a, b bool) int {
 	return -1
 }
 
-// Primary returns the primary that the cluster follows, or nil. Among several, it prefers one that
-// accepts writes, then the one with the most replicas, then the one that was promoted last. The
-// result may be down, and may never have answered.
+// Primary returns the primary that the cluster follows, or nil. If there are several primaries, it
+// prefers one that accepts writes, then the one with the most replicas, then the one that was
+// promoted last. The returned member may be down, and might never have responded to a probe.
 func (s Snapshot) Primary() *Member {
 	if main := newTree(s, Thresholds{}).main; main != nil {
 		return main.Member

@@ -259,8 +259,8 @@ func (h *Helper) deadline(ctx context.Context) time.Time {
 // Call executes c on one of the helper's threads.
 func (h *Helper) Call(ctx context.Context, c Call) (Result, error) { return h.call(ctx, h.free, c) }
 
-// call executes c on a channel from the free stack. It returns the channel when the call completes,
-// or leaves that to drain.
+// call executes c on a channel from the free stack. It puts the channel back when the call
+// completes. If the call is abandoned, drain puts it back later.
 func (h *Helper) call(ctx context.Context, free *stack, c Call) (Result, error) {
 	deadline := h.deadline(ctx)
 	ch, err := h.acquire(ctx, free, deadline)
@@ -425,7 +425,7 @@ type tail struct {
 
 const maxTail = 2048
 
-// trace marks the start of the goroutine dump, which is long after a crash.
+// trace marks the start of the goroutine dump that follows a crash. The dump can be long.
 var trace = []byte("\n\ngoroutine ") // read-only
 
 // Write keeps the last bytes.

@@ -72,8 +72,8 @@ func share(memory []byte, s Settings, i int) (slot, boxes []byte) {
 	return memory[:slotSize(s)], memory[size-2*boxBytes:]
 }
 
-// socketPair creates two connected sockets of kind SOCK_STREAM or SOCK_SEQPACKET. ours is
-// non-blocking and theirs is blocking.
+// socketPair creates two connected sockets of kind SOCK_STREAM or SOCK_SEQPACKET. The first is
+// non-blocking and the second is blocking.
 func socketPair(kind int) (ours, theirs *os.File, err error) {
 	fds, err := syscall.Socketpair(syscall.AF_UNIX, kind|syscall.SOCK_CLOEXEC, 0)
 	if err != nil {

@@ -57,7 +57,8 @@ func NewPool(lib Library, n int, timeout time.Duration) *Pool {
 }
 
 // lock turns the goroutine into a worker with a dedicated thread. The main thread cannot exit, so
-// it is never used: the goroutine holds it until a replacement has locked another thread.
+// it is never used: a goroutine that lands on the main thread keeps it occupied until a replacement
+// goroutine has locked another thread.
 func (p *Pool) lock(first bool) {
 	runtime.LockOSThread()
 	if first && isMainThread() {
@@ -140,7 +141,7 @@ func (p *Pool) Call(ctx context.Context, c Call) (Result, error) {
 	return r, nil
 }
 
-// timedOut returns the error for a timeout, preferring the context's if both have expired.
+// timedOut returns the error for a timeout. If ctx is also done, it returns the context's error.
 func timedOut(ctx context.Context) error {
 	if d, ok := ctx.Deadline(); ok && !time.Now().Before(d) {
 		return context.DeadlineExceeded

@@ -17,8 +17,8 @@ import (
 func ParseConfig(conninfo string, verifies bool) (*pgx.ConnConfig, error) {
 	known := "connect_timeout=0 target_session_attrs=any require_auth='' channel_binding=prefer " +
 		"min_protocol_version='' max_protocol_version='' sslnegotiation=postgres sslcertmode=allow "
-	// WAL receivers and tools ignore the environment's certificates too. If the mode requires an
-	// authority and none is configured, the environment's is the only one available.
+	// WAL receivers and tools ignore the environment's certificates too. The exception is an sslmode
+	// that needs a CA certificate when none is configured: the one from the environment is then used.
 	if os.Getenv("PGSSLROOTCERT") != "" && !verifies {
 		known += "sslrootcert='' "
 	}
@@ -39,7 +39,7 @@ func ParseConfig(conninfo string, verifies bool) (*pgx.ConnConfig, error) {
 		}
 		known += fmt.Sprintf("service=gausskit servicefile=/dev/fd/%d ", r.Fd())
 	}
-	cfg, err := pgx.ParseConfig(known + conninfo) // the last one wins
+	cfg, err := pgx.ParseConfig(known + conninfo) // if a keyword is repeated, the last value wins
 	if err != nil {
 		return nil, fmt.Errorf("connection: %w", err)
 	}

@@ -13,7 +13,7 @@ const (
 	RequestRate  = 50  // sustained requests per second
 	RequestBurst = 200 // burst size
 	MaxBusy      = 32  // concurrent requests, excluding streams and waits for an operation
-	MaxStreams   = 32  // concurrent streams and waits for an operation
+	MaxStreams   = 32  // concurrent requests that stream or that wait for an operation
 
 	denialRate, denialBurst = 1, 10 // log lines about rejected requests
 )

@@ -22,10 +22,10 @@ type Stream struct {
 		sync.Mutex
 		listeners int
 		id        int                // ID of the watched receiver; 0 if none
-		stop      context.CancelFunc // stops watching it
+		stop      context.CancelFunc // stops watching the receiver
 		sign      time.Time          // latest known sign of life from the upstream
 		alarm     time.Duration      // silence that triggers a notification; 0 for none
-		due       *time.Timer        // fires after that silence; stays stopped once it has been reported
+		due       *time.Timer        // fires when the silence reaches alarm; stays stopped once the silence has been reported
 		before    func() time.Duration
 	}
 }
@@ -33,9 +33,10 @@ type Stream struct {
 // Receiver is a process or thread that receives WAL.
 type Receiver struct {
 	ID   int
-	Gone func(ctx context.Context) error // returns nil once it has exited
+	Gone func(ctx context.Context) error // returns nil once the receiver has exited
 	// Silence returns how long the receiver has received nothing, and false if it is not known to
-	// be streaming. It is nil if that cannot be determined, in which case silence is not reported.
+	// be streaming. The function is nil if silence cannot be measured; no notifications about silence
+	// are then sent.
 	Silence func() (time.Duration, bool)
 	// Before is called instead of Silence once the receiver has exited. It returns how long the
 	// receiver had received nothing when it exited. The function must return quickly.
@@ -70,10 +71,11 @@ func (s *Stream) Watched() (id int, heard bool) {
 	return s.mu.id, s.mu.listeners > 0
 }
 
-// Watch starts watching a receiver. The sign argument is the time at which it last received data.
-// The watched result reports whether its exit will be notified, even if it has already exited. The
-// alarmed result reports whether a silence that lasts for the alarm duration will be notified; it
-// is false if the receiver has already been silent that long.
+// Watch starts watching a receiver. The sign argument is the time at which the receiver last
+// received data. The watched result reports whether the listener will be told of the receiver's
+// exit, even if the receiver has already exited. The alarmed result reports whether the listener
+// will be told of a silence that lasts for the alarm duration; it is false if the receiver has
+// already been silent that long.
 //
 // If sign is derived from a query result, it must be measured from before the query. Otherwise a
 // receiver that timed out would look as if its upstream had disconnected.
@@ -144,8 +146,8 @@ func (s *Stream) ended() {
 	}
 }
 
-// Silence returns, for a server that is not streaming, the time since the last sign of life on the
-// most recently watched stream, or 0 if that is unknown.
+// Silence returns the time since the last sign of life on the most recently watched stream, or 0 if
+// that is unknown. It applies to a server that is no longer streaming.
 func (s *Stream) Silence() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -176,9 +178,9 @@ func (s *Stream) awaitEnd(ctx context.Context, r Receiver) {
 	s.notify()
 }
 
-// awaitSilence sends a notification when nothing has arrived for too long. It queries only the
-// silence, and only when the threshold may have been reached. If the query fails, the manager must
-// investigate.
+// awaitSilence sends a notification when nothing has arrived for too long. It asks the server only
+// for the time since the last message, and only when the threshold may have been reached. If the
+// query fails, the manager must investigate.
 func (s *Stream) awaitSilence(ctx context.Context, r Receiver, due *time.Timer) {
 	for {
 		select {

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package remedy looks up the advice for an alarm in docs/alarms.md, so that programs
-// that show alarms do not repeat the page.
+// that show alarms need not duplicate that text.
 package remedy
 
 import (
@@ -66,8 +66,8 @@ var (
 
 // section is the part of the page about one alarm code.
 type section struct {
-	examples []string // its quoted lines
-	do       string   // its paragraph "What to do"
+	examples []string // the example messages that the section quotes
+	do       string   // the section's "What to do" paragraph
 }
 
 func parseSections(page string) map[string]section {

@@ -122,8 +122,8 @@ func (noKey) Marshal() []byte                     { return nil }
 func (noKey) Verify([]byte, *ssh.Signature) error { return errors.New("no key") }
 
 // algorithms returns the algorithms of the keys known for a machine, followed by the certificate
-// algorithms if an authority covers it. Without this list the machine would present its preferred
-// key, which may not be a known one.
+// algorithms if a known certificate authority covers the machine. Without this list the machine
+// would present its preferred key, which may not be a known one.
 func (k knownHosts) algorithms(address string) []string {
 	var unlike *knownhosts.KeyError
 	if !errors.As(k.check(address, new(net.TCPAddr), noKey{}), &unlike) {

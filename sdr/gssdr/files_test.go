@@ -95,7 +95,7 @@ func TestPercent(t *testing.T) {
 	}
 }
 
-// TestTraceID takes the id from the banner of a real run.
+// TestTraceID parses the trace ID from the banner of a real run.
 func TestTraceID(t *testing.T) {
 	id, err := gssdr.ParseTraceID("cd7eef1a2c1f11ee92b208002716c96f")
 	if err != nil {

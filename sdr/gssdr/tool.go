@@ -26,15 +26,15 @@ func (t Tool) String() string {
 // directory ($PGHOST), and all other files are in Dir. Dir has mode 0755, and the files have mode
 // 0600.
 type Names struct {
-	Dir          string // if this directory exists, openGauss's tools assume that there is a relation
-	LockPrefix   string // followed by a [TraceID]
-	Record       string // [Relation.Record], on all nodes
-	Status       string // [Status], on all nodes
-	Failover     string // [Percent], on all nodes
-	Switchover   string // [Percent], on all nodes
-	Saved        string // [Saved], on all nodes
-	Keep         string // [Keep]; empty for gs_ddr
-	Term         string // the term of a promotion in decimal digits; empty for gs_ddr
+	Dir          string // if this directory exists, openGauss's tools assume that disaster recovery is set up
+	LockPrefix   string // start of a lock file's name; a [TraceID] follows it
+	Record       string // file that holds [Relation.Record]; exists on all nodes
+	Status       string // file that holds the [Status]; exists on all nodes
+	Failover     string // file that holds the failover progress as a [Percent]; exists on all nodes
+	Switchover   string // file that holds the switchover progress as a [Percent]; exists on all nodes
+	Saved        string // file that holds the [Saved] values; exists on all nodes
+	Keep         string // file that holds the [Keep] values; empty for gs_ddr
+	Term         string // file that holds the term of a promotion in decimal digits; empty for gs_ddr
 	ClusterState string // what "gs_om -t status --all" printed
 	Config       string // the cluster's XML file, on all nodes
 }
@@ -73,7 +73,7 @@ func Tasks() []Task {
 	return []Task{TaskStartPrimary, TaskStartStandby, TaskStop, TaskSwitchoverPrimary, TaskSwitchoverStandby, TaskFailover}
 }
 
-// The roles of the option -m.
+// The cluster roles that the -m option accepts.
 const (
 	ModePrimary = "primary"
 	ModeStandby = "disaster_standby"
@@ -93,8 +93,8 @@ func (t Task) Words() (task, mode string) {
 }
 
 // StepFile returns the name of the file in which a tool records the progress of a task. The file is
-// in the tool's directory on the node where the tool was invoked. While it exists, the tool rejects
-// every other task.
+// in the tool's directory on the node where the tool was invoked. While the file exists, the tool
+// rejects every other task.
 func (t Tool) StepFile(task Task) string {
 	if t == DDR {
 		return ".ddr_" + string(task) + ".step"

@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// cm runs cm_ctl and returns its output. Its exit status is unreliable.
+// cm runs cm_ctl and returns its output. The exit status of cm_ctl is unreliable.
 func (s *Site) cm(ctx context.Context, args ...string) (string, error) {
 	r, err := s.runCM(ctx, args...)
 	return string(r.Stdout) + string(r.Stderr), err

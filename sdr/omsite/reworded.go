@@ -6,8 +6,8 @@ package omsite
 import "github.com/gausskit/gausskit/plan"
 
 // reworded lists the descriptions in this package's plans that have changed since they were
-// released. It keeps their fingerprints, so that stored progress remains valid. Add an entry at
-// the top when you reword a description.
+// released. The list keeps the plans' fingerprints unchanged, so that stored progress remains
+// valid. Add an entry at the top when you reword a description.
 func reworded() []plan.Rewording {
 	return []plan.Rewording{
 		{Text: "the main standby of %s is receiving WAL", Released: "the main standby of %s receives"},

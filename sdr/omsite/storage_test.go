@@ -42,7 +42,7 @@ type storageSite struct {
 // storageNode is one host of a storageSite.
 type storageNode struct {
 	respool.Member
-	enter string // the prefix of a command line on that host
+	enter string // command prefix that runs a program on this node's host
 	id    int
 	home  string // GAUSSHOME
 	run   string // PGHOST
@@ -54,8 +54,8 @@ const (
 	storageSize = 12 << 30 // size of a sparse file
 )
 
-// newStorageSite returns a cluster that was never part of a relation. Creating one takes minutes,
-// so it is cached in $GAUSSKIT_TEST_POOL and each test gets a copy.
+// newStorageSite returns a cluster that was never part of a disaster recovery pair. Creating one
+// takes minutes, so it is cached in $GAUSSKIT_TEST_POOL and each test gets a copy.
 func newStorageSite(t *testing.T, base, name string, hosts []*hostlab.Host, key int) *storageSite {
 	t.Helper()
 	who, err := user.Lookup("nobody")
@@ -262,7 +262,7 @@ func testStorage(t *testing.T, hasCM bool) {
 	}
 	lan := hostlab.New(t, 4)
 	if lan == nil {
-		return // the test has run in its own network
+		return // the test has already run in a separate network namespace
 	}
 	base = filepath.Join(base, "storage")
 	north, south := newStorageSite(t, base, "north", lan.Hosts[:2], 61), newStorageSite(t, base, "south", lan.Hosts[2:], 62)

@@ -114,11 +114,11 @@ func (s streaming) startWithOwnData(ctx context.Context) error {
 
 func (s streaming) savedRules(n *Node) string { return path.Join(s.files(n), hbaFile) }
 
-// replace is like build, for a server whose data is replaced.
+// replace is like build, but is used when the server's existing data is to be replaced.
 func (s streaming) replace(ctx context.Context, n *Node, report func(plan.Advance), args ...string) error {
 	if _, ok, err := s.read(ctx, n, s.savedRules(n)); err != nil {
 		return err
-	} else if !ok { // if a saved file exists, a build was interrupted and may have replaced the current one
+	} else if !ok { // if a saved file exists, a build was interrupted and may have replaced the current file
 		text, _, err := s.read(ctx, n, path.Join(n.Dir, hbaFile))
 		if err != nil {
 			return err

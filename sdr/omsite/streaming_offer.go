@@ -40,7 +40,8 @@ func (s streaming) validate(p sdr.Part) error {
 	return nil
 }
 
-// recordRelation adds the precondition that each server could be a main standby.
+// recordRelation returns the step that records the relation, with the added precondition that each
+// server can become a main standby.
 func (s streaming) recordRelation(other sdr.Site, role sdr.Role) plan.Step {
 	step := s.Site.recordRelation(other, role)
 	step.Before = append(step.Before, check("each server of "+s.c.Name+" can connect to its own local_bind_address, which a main standby requires", s.reachesItself))

@@ -52,8 +52,8 @@ func (n *node) leaveOnRequest(ctx context.Context) {
 			pause(ctx, 2*retryInterval)
 			continue
 		}
-		// Announce first and check again: of two nodes that stop at the same time, at
-		// least one then sees the other. The random pause breaks the tie.
+		// Announce the stop first, and then check again. If two nodes stop at the same time, at least one
+		// of them sees the other's announcement. The random pause breaks the tie.
 		n.setStopping(true)
 		report := n.inspect(ctx)
 		if !mayStop(n.status(), wish == signalRestart, &report) {

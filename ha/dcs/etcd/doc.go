@@ -31,24 +31,24 @@
 //
 // # Uncertain outcomes
 //
-// A request may be executed although no response arrives. [dcs.Uncertain] is true exactly if the
-// request was handed to a connection, and its response was lost or does not rule out that it was
-// executed. It is false for a request that found no connection, and for explicit rejections by etcd
-// (no leader, too many requests). "No space" is uncertain, because etcd may apply the write that
-// crosses its quota and still report that error. etcd's client resends a transaction when a server
-// reports an exceeded deadline. This package never does, because the second attempt could report a
-// conflict with the first.
+// A request may be executed although no response arrives. [dcs.Uncertain] is true if the request
+// was passed to a connection, and the response was either lost or leaves open whether etcd executed
+// the request. It is false for a request that found no connection, and for explicit rejections by
+// etcd (no leader, too many requests). "No space" is uncertain, because etcd may apply the write
+// that crosses its quota and still report that error. etcd's client resends a transaction when a
+// server reports an exceeded deadline. This package never does, because the second attempt could
+// report a conflict with the first.
 //
 // # Cost
 //
 // KeepAlive uses a persistent stream, so a renewal costs one small message in each direction. In
 // contrast, etcd's KeepAliveOnce opens a stream for each renewal, and also authenticates each time
-// if a user and password are set. A watch is one stream, on which it sends one small message after
-// three seconds of silence. An idle member with one five-second lease makes 0.93 requests per
-// second.
+// if a user and password are set. Each watch uses one stream, on which the store sends one small
+// message after three seconds of silence. An idle member with one five-second lease makes 0.93
+// requests per second.
 //
 // With [Dial] and [Open], a store runs one login at a time, with its own timeout and exponential
-// backoff, and requests wait for it. With [New], the client handles logins itself.
+// backoff, and requests wait for that login. With [New], the client handles logins itself.
 //
 // # Several endpoints
 //

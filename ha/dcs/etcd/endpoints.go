@@ -25,7 +25,8 @@ const (
 	stallAfter = 100 * time.Millisecond
 	// headStart is how much faster another endpoint must answer a probe to replace the current one.
 	headStart = 100 * time.Millisecond
-	// writeGrace is how long a write may continue on an abandoned endpoint, which may only be slow.
+	// writeGrace is how long a write may continue on an abandoned endpoint. The endpoint may be slow
+	// rather than dead.
 	writeGrace   = 200 * time.Millisecond
 	probeTimeout = time.Second
 	// returnInterval is how often the endpoint on this host is probed while another one is in use.
@@ -47,7 +48,7 @@ type selection struct {
 	index    int
 	life     context.Context // ends when another selection replaces this one
 	end      context.CancelFunc
-	failed   atomic.Bool   // it was replaced because its requests may never be answered
+	failed   atomic.Bool   // the endpoint was replaced because its requests may never be answered
 	raftTerm atomic.Uint64 // the Raft term in the endpoint's first response
 	// newLeader is set when a later response has a higher term. etcd neither repeats nor fails a write
 	// that it had forwarded to the old leader.
@@ -186,8 +187,9 @@ func (s *selector) search(ctx context.Context, current int) (best response, foun
 	}
 }
 
-// probe reports whether an endpoint completes a linearizable read within probeTimeout. It sends no
-// token, because etcd checks permissions only after it has confirmed its leader.
+// probe reports whether an endpoint completes a linearizable read within probeTimeout. It needs no
+// authentication token: etcd confirms its leader before it checks permissions, so even a rejection
+// shows that the endpoint works.
 func (s *selector) probe(ctx context.Context, index int) (response, bool) {
 	ctx, cancel := context.WithTimeout(clientv3.WithRequireLeader(ctx), probeTimeout)
 	defer cancel()

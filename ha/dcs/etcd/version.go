@@ -17,7 +17,7 @@ import (
 // 20615), deletions missed by a watch (19249), and leases that expired early (issue 15247).
 var minVersion = map[[2]int]int{{3, 4}: 42, {3, 5}: 28, {3, 6}: 9} // read-only
 
-// isOld reports whether this etcd version has one of those bugs.
+// isOld reports whether this etcd version has one of the known bugs described above.
 func isOld(version string) bool {
 	var major, minor, patch int
 	if _, err := fmt.Sscanf(version, "%d.%d.%d", &major, &minor, &patch); err != nil {

@@ -27,7 +27,7 @@ import (
 // times.
 const firstEventTimeout = 500 * time.Millisecond
 
-// Watch is described at dcs.Store. It loads the entries once and then applies events. If the event
+// Watch implements [dcs.Store]. It loads the entries once and then applies events. If the event
 // stream ends (lost connection, compaction, lost leader), it loads them again.
 func (s *Store) Watch(ctx context.Context, prefix string) <-chan dcs.Update {
 	w := &watch{store: s, prefix: prefix, out: make(chan dcs.Update, 2)}
@@ -35,7 +35,7 @@ func (s *Store) Watch(ctx context.Context, prefix string) <-chan dcs.Update {
 	return w.out
 }
 
-// watch is owned by the goroutine that runs it.
+// watch holds the state of one Watch call. It is owned by the goroutine that runs it.
 type watch struct {
 	store  *Store
 	prefix string
@@ -175,7 +175,7 @@ func (w *watch) deliver(snap dcs.Snapshot) {
 	w.out <- dcs.Update{Snapshot: snap}
 }
 
-// fail sends an error to the receiver, after any snapshot that it has not taken yet.
+// fail sends an error to the receiver. A snapshot that is still waiting is delivered first.
 func (w *watch) fail(err error) {
 	var pending *dcs.Snapshot
 	for _, u := range w.drain() {

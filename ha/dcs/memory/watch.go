@@ -29,7 +29,7 @@ func (g *group) offer(u dcs.Update) {
 	}
 }
 
-// Watch is described at dcs.Store. It needs no goroutine: an update waits in the channel until a
+// Watch implements [dcs.Store]. It needs no goroutine: an update waits in the channel until a
 // newer one replaces it.
 func (s *Store) Watch(ctx context.Context, prefix string) <-chan dcs.Update {
 	ch := make(chan dcs.Update, 1)

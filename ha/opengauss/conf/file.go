@@ -84,7 +84,8 @@ func (f *File) String() string {
 	return b.String()
 }
 
-// Err joins a [*SyntaxError] for every line that the server would refuse.
+// Err returns a joined error that contains one [*SyntaxError] for each line that the server would
+// refuse.
 func (f *File) Err() error {
 	var errs []error
 	for i, l := range f.lines {
@@ -214,7 +215,7 @@ func (f *File) lineFor(name string) (int, bool) {
 	for i := range f.lines[commented:] {
 		if l := commented + i; f.lines[l].active {
 			if is, _ := f.setting(l).IsInclude(); is {
-				return 0, false // the file included below could override it
+				return 0, false // the file included below could override this line
 			}
 		}
 	}

@@ -224,8 +224,8 @@ func joinTokens(tokens []HBAToken) string {
 }
 
 // String formats the word, with quotes if it needs them. A word that did not start with a quote,
-// such as +"my group", keeps its first character outside the quotes, because it would otherwise
-// become an ordinary name.
+// such as +"my group", keeps its first character outside the quotes, because the word would
+// otherwise be read as an ordinary name.
 func (t HBAToken) String() string {
 	const special = "\" \t\r\n,#"
 	quote := func(s string) string { return `"` + strings.ReplaceAll(s, `"`, `""`) + `"` }
@@ -241,8 +241,8 @@ func (t HBAToken) String() string {
 }
 
 // LintHBA reports the problems in a pg_hba.conf: lines that the server rejects, rules that an
-// earlier rule shadows, and trust for remote addresses, which the server grants only to its own
-// tools.
+// earlier rule shadows, and trust rules for remote addresses. The server applies such trust rules
+// only to its own tools.
 func LintHBA(h *HBA) []Problem {
 	var found []Problem
 	var before []int

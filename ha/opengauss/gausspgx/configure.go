@@ -23,10 +23,10 @@ import (
 // configuration pass &c.ConnConfig.Config.
 //
 // Call Configure once per configuration, after setting any of AfterNetConnect, BuildFrontend and
-// ValidateConnect; it wraps them. Copies of cfg also work, and may use a different user and
-// password (pgxpool's BeforeConnect). Configure sets RequireAuth, because Options.Methods takes
-// over that role, and removes its own keys from RuntimeParams. If it returns an error, cfg is
-// unchanged.
+// ValidateConnect; Configure wraps these functions. Copies of cfg also work, and may use a
+// different user and password (pgxpool's BeforeConnect). Configure overwrites RequireAuth, because
+// Options.Methods selects the allowed methods instead. It also removes this package's connection
+// parameters from RuntimeParams. If it returns an error, cfg is unchanged.
 func Configure(cfg *pgconn.Config, opts Options) error {
 	if cfg == nil || cfg.BuildFrontend == nil {
 		return errors.New("gausspgx: the configuration does not come from one of pgx's ParseConfig functions")
@@ -50,7 +50,7 @@ func Configure(cfg *pgconn.Config, opts Options) error {
 	delete(cfg.RuntimeParams, keyServerProof)
 	cfg.AfterNetConnect = h.connected
 	cfg.BuildFrontend = h.build
-	cfg.RequireAuth = "!password,!md5" // pgx itself never answers these, but the handshake may
+	cfg.RequireAuth = "!password,!md5" // pgx itself must not use these methods; this package's handshake may
 	cfg.ValidateConnect = forOpenGauss(cfg.ValidateConnect)
 	return nil
 }

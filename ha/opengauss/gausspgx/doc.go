@@ -27,16 +27,18 @@
 //
 // The password is used only with a method listed in [Options].Methods. MD5 and clear text are
 // rejected for every server unless they are listed there. A second authentication request after the
-// first was answered is also rejected. Iteration counts have an upper bound, and a lower bound so
-// that the password is not cheap to guess from the response.
+// first was answered is also rejected. The hash iteration count that the server requests must be
+// within limits. The lower limit makes it expensive to guess the password from the client's
+// response.
 //
 // Errors distinguish a wrong password ([ErrWrongPassword], also for PostgreSQL's SCRAM), a server
 // that does not prove its identity ([ErrServerProof]), a method that is not allowed
-// ([ErrDowngrade]) and a lost connection ([ErrCut]). Retry only the last, because openGauss locks
-// accounts after repeated failures. Rejections that are specific to openGauss, such as connecting
-// to the replication port, a remote login as the initial user, or a server that is waiting for its
-// role, are returned with advice as a [RefusedError]. No error or other output contains a password
-// or anything derived from one. Contexts, timeouts (connect_timeout) and host order work as in pgx.
+// ([ErrDowngrade]) and a lost connection ([ErrCut]). Retry only after [ErrCut], because openGauss
+// locks accounts after repeated failures. Rejections that are specific to openGauss, such as
+// connecting to the replication port, a remote login as the initial user, or a server that is
+// waiting for its role, are returned with advice as a [RefusedError]. No error or other output
+// contains a password or anything derived from one. Contexts, timeouts (connect_timeout) and host
+// order work as in pgx.
 //
 // # Not promised
 //
@@ -49,14 +51,14 @@
 // openGauss rejects LISTEN, NOTIFY and UNLISTEN (utility.cpp) with any driver.
 //
 // Servers behind a pooler that supports only protocol 3.0 need plain pgx. MD5_SHA256 is rejected
-// with advice; openGauss's own client also fails with it.
+// with an error that says what to do; openGauss's own client cannot use that method either.
 //
 // # Integration with pgx
 //
-// [Configure] sets two functions. AfterNetConnect, which pgx calls on top of TLS, runs the startup
-// exchange up to the first message that pgx must handle. BuildFrontend, which pgx calls next,
-// passes the remaining messages to pgx and drops the startup message that pgx writes itself. Cancel
-// requests use connections without a startup, which pgx handles alone.
+// [Configure] sets two functions. AfterNetConnect, which pgx calls once TLS is established, runs
+// the startup exchange up to the first message that pgx must handle. BuildFrontend, which pgx calls
+// next, passes the remaining messages to pgx and drops the startup message that pgx writes itself.
+// Cancel requests have no startup exchange, so pgx handles them without this package.
 //
 // The formats and algorithms are those of openGauss 2.1 to 7.0: src/common/backend/libpq/auth.cpp
 // (sendAuthRequest), crypt.cpp and sha2.cpp, and src/common/interfaces/libpq/fe-auth.cpp. The tests

@@ -18,7 +18,7 @@ import (
 const (
 	saltSize  = 32
 	tokenSize = 4
-	keySize   = 32 // K, every key and every signature
+	keySize   = 32 // size of the stretched password K, of each key and of each signature
 )
 
 // keys holds the keys derived from a password for one salt and iteration count. They are sufficient
@@ -49,7 +49,7 @@ func deriveKeys(method Method, password string, salt [saltSize]byte, iterations 
 	return out, nil
 }
 
-// mac is HMAC-SHA256, for SM3 as well.
+// mac computes HMAC-SHA256. The SM3 method also uses this MAC.
 func mac(key, data []byte) (out [keySize]byte) {
 	h := hmac.New(sha256.New, key)
 	h.Write(data)

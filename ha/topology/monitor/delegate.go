@@ -16,7 +16,7 @@ import (
 
 // This file forwards requests to a cluster's own managers if gausskit members run that cluster.
 
-// planDelegated returns the managers' plan for a request, in both forms.
+// planDelegated returns the managers' plan for a request, both as a recovery.Plan and as an ha.Plan.
 func (c *cluster) planDelegated(ctx context.Context, admin *ha.Admin, r recovery.Request) (recovery.Plan, ha.Plan, error) {
 	p := recovery.Plan{Request: r}
 	kind, ok := map[recovery.Operation]ha.OrderKind{

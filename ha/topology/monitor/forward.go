@@ -21,7 +21,7 @@ import (
 // This file carries commands from other processes to the active instance. A request and its answer
 // are attached to the caller's lease, so neither outlives the call by much.
 
-// commandTimeout bounds a command. Operations that it starts run longer.
+// commandTimeout is the timeout for a command. An operation that the command starts may run longer.
 const commandTimeout = 20 * time.Second
 
 // answer is the result or error of a forwarded command, as written to the store.

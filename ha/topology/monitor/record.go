@@ -23,8 +23,8 @@ const (
 	maxHistory = 32
 )
 
-// record is what the store holds about a cluster. Every instance also has it in memory, so an
-// emptied store is refilled.
+// record is what the store holds about a cluster. Every instance also has it in memory, so the
+// record can be written again if the store is emptied.
 type record struct {
 	Name string `json:"name"`
 	// Version increases with each write. It is a timestamp where possible, so that versions remain
@@ -68,7 +68,7 @@ func (c *cluster) audit(actor, kind, member, format string, args ...any) Event {
 // queue adds an entry to the next save. The entries are stored in a ring of keys. The caller holds
 // c.mu.
 func (c *cluster) queue(prefix string, slot uint64, entry any) {
-	const most = 64 // a transaction is limited, and the store may be down for long
+	const most = 64 // transactions have a size limit, and the store may be down for a long time
 	value, err := json.Marshal(entry)
 	if err != nil {
 		c.log.Error("cannot encode a record", zap.Error(err))
@@ -166,7 +166,8 @@ func (c *cluster) adopt(rec record) (newer bool) {
 	return true
 }
 
-// merge returns a stored snapshot with this instance's newer observations, and with new seeds.
+// merge adds this instance's newer observations and any new seeds to a stored snapshot, and returns
+// the result.
 func (c *cluster) merge(stored topology.Snapshot) topology.Snapshot {
 	own := c.rec.Snapshot
 	out := stored
@@ -180,7 +181,7 @@ func (c *cluster) merge(stored topology.Snapshot) topology.Snapshot {
 		if mine := out.Member(m.Address); mine == nil {
 			m.Failure, m.Error = topology.Unavailable, "not probed yet"
 			out.Members = append(out.Members, m)
-		} else if mine.Seen.IsZero() { // only the record knows what it was
+		} else if mine.Seen.IsZero() { // never reached by this instance, so use the member's stored state
 			m.Failure, m.Error, m.FailedSince = mine.Failure, mine.Error, mine.FailedSince
 			*mine = m
 		}

@@ -77,7 +77,8 @@ func (h *Handler) legacyRoutes() []route {
 	change(h.legacyTakeover(recovery.Request{Operation: recovery.Failover, Force: true}),
 		"force-master-failover/{cluster}", "force-master-failover/HOST", "force-master-takeover/{cluster}/TO", "force-master-takeover/HOST/TO")
 
-	// Ham4DB's own paths. A member's address identifies its cluster, so the ID only names a new one.
+	// Ham4DB's own paths. A member's address identifies its cluster, so the ID is used only to name a
+	// new cluster.
 	for _, kind := range []string{"mysql", "opengauss"} {
 		read(h.legacyTopology(false), kind+"/topology/{cluster}", kind+"/topology/{id}/HOST")
 		read(h.legacyAnalysis, kind+"/analysis/{cluster}")
@@ -114,8 +115,8 @@ func (h *Handler) handleLegacyChecks() {
 	}
 }
 
-// reply wraps the result of a change, and every error. Ham4DB has Detail and HttpStatus, and
-// Orchestrator has Details.
+// reply wraps the result of a change, and every error. The fields Detail and HttpStatus are for
+// Ham4DB clients, and Details is for Orchestrator clients.
 type reply struct {
 	Code       string
 	Message    string
@@ -162,7 +163,7 @@ func (h *Handler) subject(r *request) (subject, error) {
 	if err := errors.Join(err, toErr); err != nil {
 		return subject{}, err
 	}
-	c, err := h.findCluster(r.cluster() + address) // a path has only one of them
+	c, err := h.findCluster(r.cluster() + address) // a path has either a cluster or an address, never both
 	s := subject{Cluster: &c, member: c.Snapshot.Member(address), to: to}
 	if address != "" && s.member == nil {
 		return s, httpkit.Errorf(httpkit.CodeFailed, "discover the instance first", "unknown instance %s", address)
@@ -172,7 +173,8 @@ func (h *Handler) subject(r *request) (subject, error) {
 	return s, nil
 }
 
-// findCluster also accepts a host name without a port, if exactly one cluster has a member there.
+// findCluster looks up the cluster that hint identifies. It also accepts a host name without a
+// port, if exactly one cluster has a member there.
 func (h *Handler) findCluster(hint string) (monitor.Cluster, error) {
 	c, err := h.monitor.Cluster(hint)
 	if err == nil {

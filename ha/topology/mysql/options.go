@@ -63,7 +63,7 @@ func (d *Driver) login() (login, error) {
 // options are the values from the client groups of option files. Later values replace earlier ones.
 type options map[string]string
 
-// clientGroups are the groups that the driver reads.
+// clientGroups are the option file sections that the driver reads.
 var clientGroups = []string{"client", "client-server", "client-mariadb", "mysql", "gausskit"}
 
 const (
@@ -114,7 +114,7 @@ func (o options) include(directive, target, from string, depth int) error {
 	paths := []string{target}
 	if directive == "!includedir" {
 		paths = nil
-		entries, _ := os.ReadDir(target) // skipped like a file
+		entries, _ := os.ReadDir(target) // an unreadable directory is skipped, as an unreadable file is
 		for _, entry := range entries {
 			if filepath.Ext(entry.Name()) == ".cnf" {
 				paths = append(paths, filepath.Join(target, entry.Name()))

@@ -195,7 +195,8 @@ func TestAccessProblems(t *testing.T) {
 	}
 }
 
-// Only the evidence that each manager leaves on a server is reproduced here.
+// TestManagersAreRecognized runs no real HA managers. It reproduces the traces that each one leaves
+// on a server.
 func TestManagersAreRecognized(t *testing.T) {
 	l := newLab(t)
 	for name, want := range map[string]topology.Manager{"Patroni heartbeat": topology.Patroni, "gausskit:manager": topology.Gausskit, "psql": ""} {

@@ -29,7 +29,7 @@ type Runner struct {
 	// Latest returns the result of the most recent poll.
 	Latest func() topology.Snapshot
 	// Save stores the job durably, before each step and at the end. It must fail if another process
-	// may have taken the job over; the step then does not run. It must not keep j.
+	// may have taken the job over; the step then does not run. Save must not retain j.
 	Save func(j *Job) error
 	// Delegate performs an [ActDelegate] step. It may be nil.
 	Delegate func(ctx context.Context, r Request) error
@@ -41,8 +41,8 @@ type Runner struct {
 	StepTimeout time.Duration
 }
 
-// Run starts or resumes a job. It returns nil when the job has ended, with any outcome. After an
-// error the job is unfinished, and Run may be called with the last saved copy.
+// Run starts or resumes a job. It returns nil when the job has ended, whether the job succeeded or
+// not. After an error the job is unfinished, and Run may be called with the last saved copy.
 func (r *Runner) Run(ctx context.Context, j *Job) error {
 	x := &execution{Runner: r, job: j}
 	j.Before.Operator = r.Operator
@@ -62,7 +62,7 @@ func (r *Runner) Run(ctx context.Context, j *Job) error {
 	}
 	if j.Cursor.Stage == stageRollback {
 		if err := x.runStage(ctx); err != nil && !cancelled {
-			return err // its steps are optional, so it was interrupted
+			return err // this stage's steps are optional, so an error means an interruption
 		}
 	}
 	switch j.Ended = time.Now(); {
@@ -108,7 +108,8 @@ func (x *execution) forward(ctx context.Context) error {
 	return x.runStage(ctx)
 }
 
-// incomplete reports the failed steps of a repair, which tries all of its replicas.
+// incomplete reports the failed steps of a repair. A repair continues with the other replicas after
+// a step fails.
 func (x *execution) incomplete() error {
 	if j := x.job; j.Plan.Request.Operation == Repair && j.Cursor.Found.Skipped != "" {
 		return errors.New(j.Cursor.Found.Skipped)
@@ -148,7 +149,7 @@ func (x *execution) resume(ctx context.Context) error {
 	return nil
 }
 
-// elect replaces the forecast with the steps that follow from the final positions.
+// elect replaces the predicted steps with the actual ones, based on the replicas' final positions.
 func (x *execution) elect(ctx context.Context) error {
 	j := x.job
 	c := j.Before
@@ -214,7 +215,8 @@ func (x *execution) runStage(ctx context.Context) error {
 	return err
 }
 
-// Lock implements [plan.Store]. Save excludes other processes.
+// Lock implements [plan.Store]. It does nothing, because Save already fails if another process has
+// taken over.
 func (x *execution) Lock(context.Context) (func() error, error) {
 	return func() error { return nil }, nil
 }

@@ -34,13 +34,13 @@ type engine struct {
 	auth     string // method in pg_hba.conf
 	// parameters keep the server small, so that WAL is recycled within a scenario.
 	parameters, initOptions string
-	maxWAL                  int64    // bytes in walDir of a healthy member
+	maxWAL                  int64    // maximum size of walDir on a healthy member, in bytes
 	schema                  []string // creates the tables
 	tables                  []string // compared between members
 	churn                   []string // executed in a loop beside the writers
 	recycle                 []string // makes old WAL removable
 	simulated               bool
-	slowInit                bool // so only one member should create a database
+	slowInit                bool // initialization is slow, so only one member should create a database
 }
 
 const rowsTable = "CREATE TABLE acked (id bigint PRIMARY KEY)"
@@ -109,7 +109,7 @@ func (c *cluster) chooseEngine() engine {
 }
 
 // TestMain lets the test binary act as "gausskit member -c FILE" for the simulated openGauss,
-// whose WAL format the command cannot read. It does not reload its file.
+// whose WAL format the command cannot read. This substitute does not reload its configuration file.
 func TestMain(m *testing.M) {
 	helper := guard.Helper()
 	if len(os.Args) != 4 || !slices.Equal(os.Args[1:3], []string{"member", "-c"}) {

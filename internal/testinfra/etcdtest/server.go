@@ -97,7 +97,7 @@ func (s *Server) launch() error {
 	if err := os.MkdirAll(s.cfg.Dir, 0o700); err != nil {
 		return fmt.Errorf("etcdtest: start %s: %w", s.cfg.Name, err)
 	}
-	cfg := *s.cfg // embed modifies it
+	cfg := *s.cfg // copied, because package embed modifies the configuration
 	e, err := embed.StartEtcd(&cfg)
 	if err != nil {
 		return fmt.Errorf("etcdtest: start %s: %w", s.cfg.Name, err)

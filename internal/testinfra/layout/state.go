@@ -29,9 +29,9 @@ func NoInit(f *File) []Finding {
 //   - error sentinels: Err... or err... = errors.New(...),
 //   - assertions: var _ Interface = ...,
 //   - tables: array, slice and map literals, results of sync.OnceValue, and any other value whose
-//     comment has a line that starts with "read-only". A table must not be assigned to, have an
-//     element or field assigned to, be passed to delete or clear, or, unless it is marked, have its
-//     address taken anywhere in the package.
+//     comment has a line that starts with "read-only". No code in the package may assign to a table
+//     or to its elements or fields, or pass it to delete or clear. Taking its address is allowed
+//     only if it is marked "read-only".
 //
 // files holds all files of one package. Variables in test files are not checked, but their
 // assignments to a table are.

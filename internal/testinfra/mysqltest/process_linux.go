@@ -5,5 +5,6 @@ package mysqltest
 
 import "syscall"
 
-// dieWithParent keeps a test that times out from leaving servers behind.
+// dieWithParent makes a server exit with the test process, so that a timeout leaves no servers
+// running.
 func dieWithParent() *syscall.SysProcAttr { return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} }

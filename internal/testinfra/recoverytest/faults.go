@@ -45,7 +45,7 @@ func Accept(t testing.TB, c Cluster) {
 	}
 }
 
-// RandomFaults injects random faults for a duration, and logs the times until the first write.
+// RandomFaults injects random faults for a duration, and logs how long each fault blocked writes.
 func RandomFaults(t testing.TB, c Cluster, duration time.Duration) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)

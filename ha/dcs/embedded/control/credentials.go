@@ -143,7 +143,7 @@ func (c *Config) TLS() (*tls.Config, error) {
 	var last atomic.Pointer[tls.Certificate]
 	last.Store(&pair)
 	current := func() (*tls.Certificate, error) {
-		// Derived credentials have no files, and a renewal may be half done.
+		// Derived credentials have no files, and files that are being renewed may be incomplete.
 		if creds, err := files.read(); err == nil {
 			if renewed, err := tls.X509KeyPair(creds.Cert, creds.Key); err == nil {
 				last.Store(&renewed)

@@ -63,8 +63,8 @@ func (cf *ControlFile) Read(ctx context.Context) (Control, error) {
 }
 
 // Sizes returns control data in which only the WAL block and segment sizes are sure to be current.
-// The server updates the file in place, and the sizes never change during its lifetime. This keeps
-// an election from waiting for pg_controldata.
+// The server updates the file in place, and the sizes never change during its lifetime. Using
+// cached data means that an election does not wait for pg_controldata.
 func (cf *ControlFile) Sizes(ctx context.Context) (Control, error) {
 	info, err := os.Stat(cf.dir.Path("global/pg_control"))
 	if err != nil {

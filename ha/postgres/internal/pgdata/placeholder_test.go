@@ -29,8 +29,9 @@ func TestHistoryOfAnAncestor(t *testing.T) {
 	}
 }
 
-// TestPlaceholdersAreReadableByBackupTools: programs such as Barman read every history file in an
-// archive, and require three tab-separated fields per line.
+// TestPlaceholdersAreReadableByBackupTools checks the format of placeholder history files. Programs
+// such as Barman read every history file in an archive, and require three tab-separated fields per
+// line.
 func TestPlaceholdersAreReadableByBackupTools(t *testing.T) {
 	line := regexp.MustCompile(`^[1-9][0-9]*\t[0-9A-F]+/[0-9A-F]+\t[^\t\n]+\n$`)
 	if !line.MatchString(pgdata.Placeholder) {

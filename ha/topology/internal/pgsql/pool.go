@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package pgsql has what the drivers for PostgreSQL and openGauss share: connections, logins,
-// synchronous_standby_names and programs on the database hosts.
+// Package pgsql contains the code that the drivers for PostgreSQL and openGauss share: connections,
+// logins, synchronous_standby_names and programs on the database hosts.
 package pgsql
 
 import (
@@ -33,8 +33,8 @@ type Pool struct {
 	Credentials topology.Credentials
 	// Configure adapts the configuration of a new connection; it may be nil.
 	Configure func(*pgconn.Config) error
-	// Classify maps an error from the login methods that Configure sets up to a failure reason, or
-	// returns "". The function may be nil.
+	// Classify returns the failure reason for a login error, or "". It handles the login methods that
+	// Configure sets up. The function may be nil.
 	Classify func(error) topology.Failure
 	// Backoff doubles the pause after each rejected password, for servers that lock accounts.
 	Backoff bool

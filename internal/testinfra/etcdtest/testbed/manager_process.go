@@ -20,8 +20,8 @@ import (
 type manager struct {
 	cmd   *exec.Cmd
 	stdin io.WriteCloser
-	meant chan struct{} // closed when its exit is expected
-	done  chan struct{} // closed when it has exited
+	meant chan struct{} // closed when the process is expected to exit
+	done  chan struct{} // closed when the process has exited
 	err   error         // exit error; valid after done is closed
 }
 

@@ -37,8 +37,8 @@ func (w ways) back(o ha.Observation) ha.Observation {
 	return o
 }
 
-// routed is an engine whose server and tools reach each other member through a separate proxy, so
-// that the network can be broken between any two members. This is invisible to the node.
+// routed is an engine whose server and tools connect to every other member through a separate
+// proxy, so that the network can be broken between any two members. This is invisible to the node.
 type routed struct {
 	*postgres.Engine
 	peers ways
@@ -50,23 +50,23 @@ func (r *routed) Observe(ctx context.Context) (ha.Observation, error) {
 	return r.peers.back(o), err
 }
 
-// Start goes through the proxy.
+// Start starts the server, and routes its replication connection through the proxy.
 func (r *routed) Start(ctx context.Context, spec ha.StartSpec) error {
 	spec.Upstream = r.peers.out(spec.Upstream)
 	return r.Engine.Start(ctx, spec)
 }
 
-// Follow goes through the proxy.
+// Follow makes the server follow the upstream through the proxy.
 func (r *routed) Follow(ctx context.Context, up ha.Upstream) error {
 	return r.Engine.Follow(ctx, r.peers.out(up))
 }
 
-// AskPeer goes through the proxy.
+// AskPeer queries the peer through the proxy.
 func (r *routed) AskPeer(ctx context.Context, up ha.Upstream) error {
 	return r.Engine.AskPeer(ctx, r.peers.out(up))
 }
 
-// Rejoin goes through the proxy.
+// Rejoin rejoins the member, and connects to the upstream through the proxy.
 func (r *routed) Rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	spec.Upstream = r.peers.out(spec.Upstream)
 	return r.Engine.Rejoin(ctx, spec)
@@ -84,18 +84,18 @@ func (r *routedGauss) Observe(ctx context.Context) (ha.Observation, error) {
 	return r.peers.back(o), err
 }
 
-// Start goes through the proxy.
+// Start starts the server, and routes its replication connection through the proxy.
 func (r *routedGauss) Start(ctx context.Context, spec ha.StartSpec) error {
 	spec.Upstream = r.peers.out(spec.Upstream)
 	return r.Engine.Start(ctx, spec)
 }
 
-// Follow goes through the proxy.
+// Follow makes the server follow the upstream through the proxy.
 func (r *routedGauss) Follow(ctx context.Context, up ha.Upstream) error {
 	return r.Engine.Follow(ctx, r.peers.out(up))
 }
 
-// Rejoin goes through the proxy.
+// Rejoin rejoins the member, and connects to the upstream through the proxy.
 func (r *routedGauss) Rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	spec.Upstream = r.peers.out(spec.Upstream)
 	return r.Engine.Rejoin(ctx, spec)

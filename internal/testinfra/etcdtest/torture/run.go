@@ -82,8 +82,8 @@ func (s *stage) rounds() error {
 }
 
 // round injects the faults of one round, waits until writes are acknowledged again, and checks all
-// rows. Unless it must wait for a full recovery, the next round starts on a cluster that is still
-// recovering.
+// rows. Unless this round is told to wait for a full recovery, the next round starts on a cluster
+// that is still recovering.
 func (s *stage) round(faults []fault, calm bool) error {
 	var group sync.WaitGroup
 	errs := make([]error, len(faults))

@@ -72,9 +72,9 @@ func (s *site) witnesses() *acks {
 }
 
 // TestFailSafeWithReleasedManagers covers managers of the released version, which cannot answer
-// pledge requests. Fail-safe mode cannot be enabled while one is running. If one returns later, the
-// primary must stop when its lease expires, and two members must never acknowledge writes at the
-// same time.
+// pledge requests. Fail-safe mode cannot be enabled while such a manager is running. If such a
+// manager returns later, the primary must stop when its lease expires, and two members must never
+// acknowledge writes at the same time.
 func TestFailSafeWithReleasedManagers(t *testing.T) {
 	longtest.Skip(t, "the first release is built, and etcd is away for two leases")
 	bin, err := postgres.FindBinaries(t.Context())
@@ -144,6 +144,6 @@ func TestFailSafeWithReleasedManagers(t *testing.T) {
 	if term := s.cluster.Status.Get().Reign.Term; changes >= int(term) {
 		t.Errorf("%d times another member acknowledged than before, in %d terms", changes, term)
 	}
-	s.app.Gaps.Mark() // the write gap during an etcd outage has no limit
+	s.app.Gaps.Mark() // writes may be blocked for any length of time during an etcd outage
 	s.judge("all that")
 }

@@ -215,8 +215,8 @@ func (s *Server) addresses() []string {
 	return all
 }
 
-// listen opens the ports: SQL, the port after it for replication and tools, and
-// the local ends of the channels.
+// listen opens the SQL port, the next higher port (for replication and tools), and the local ports
+// of the channels.
 func (s *Server) listen(port int, socketDir string) error {
 	type place struct {
 		network, address string

@@ -117,7 +117,7 @@ func ParseValue(oid uint32, s string) (any, error) {
 	return s, nil
 }
 
-// types returns the type names that CREATE TABLE and casts accept.
+// types holds the type names that CREATE TABLE and casts accept.
 var types = map[string]uint32{
 	"bool": Bool, "boolean": Bool, "bytea": Bytea, "name": Name, "int8": Int8, "bigint": Int8, "int2": Int2,
 	"smallint": Int2, "int4": Int4, "int": Int4, "integer": Int4, "serial": Int4, "bigserial": Int8, "text": Text,
