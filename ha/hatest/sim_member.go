@@ -43,7 +43,7 @@ type member struct {
 	booting    int64         // time until which a starting primary replays its WAL and rejects connections
 	booted     int           // set to barrier+1 when the server starts as primary
 	copying    bool          // a rejoin has begun to replace the data
-	parted     int64         // when the upstream was last known alive, recorded when a watched stream ends
+	parted     int64         // the last time the upstream was known to be alive; set when a watched stream ends
 	flicker    int64         // until this time the receiver appears to stream, although its upstream will reject it
 	inStep     bool          // during a flicker, every observation shows the receiver as streaming
 	withoutWAL time.Duration // how long a cascade standby has received no WAL although WAL was available
