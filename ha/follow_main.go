@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// The duties of a main standby, and the two requests that make a cluster follow another and stop
-// following it.
+// This file implements the duties of a main standby. It also handles the two requests that make a
+// cluster follow another and stop following it.
 
 func (d sourceArbiter) enter(s State, why Trigger) {
 	if s != StateMainStandby {
@@ -61,8 +61,8 @@ func (d sourceArbiter) dutyMain() {
 }
 
 // mainLost reports whether another member must take over because this one's server does not restart
-// or respond. A member that has just taken over waits for a while first, because the other server
-// may be no better and the role would keep alternating.
+// or respond. A member that has just taken over waits for a while before it gives up the role,
+// because the other server may be no better and the role would keep alternating.
 func (d sourceArbiter) mainLost() bool {
 	if !d.fresh() || d.mustNotStartServer() || !d.lasts(d.m.Since, d.set.RejoinAfter) {
 		return false
@@ -153,7 +153,8 @@ func (d sourceArbiter) sourceServer(address string) Upstream {
 }
 
 // noteCannotFollow tracks how long this server has received no WAL although the source has a
-// primary. If the data certainly cannot follow, the wait is skipped.
+// primary. If it is certain that the server cannot follow the source with its current data, the
+// wait is skipped.
 func (d sourceArbiter) noteCannotFollow() {
 	o, s := &d.in.View.Obs, &d.m.Source
 	switch {
@@ -171,14 +172,14 @@ func (d sourceArbiter) noteCannotFollow() {
 }
 
 // otherHistory reports whether this server has more WAL than the source's primary, on an older
-// timeline. It cannot stream from that primary, although an observation may catch a receiver that
-// is about to be rejected.
+// timeline. It cannot stream from that primary, although an observation may show its WAL receiver
+// as connected just before the primary rejects it.
 func otherHistory(o *Observation, s *SourceMemory) bool {
 	return o.LSN > s.Best.LSN && o.Timeline < s.Best.Timeline && o.LSN == s.StillLSN
 }
 
-// considerMain executes a request to a standby cluster, and keeps the server streaming in the
-// meantime.
+// considerMain executes an operator's request in a standby cluster, and keeps the server streaming
+// in the meantime.
 func (d sourceArbiter) considerMain(next MemberID) {
 	m, q := &d.m, &d.c.Request
 	if d.c.RequestRev == 0 {
@@ -302,9 +303,9 @@ func (d sourceArbiter) allHave(lsn LSN) bool {
 	return len(d.holders(lsn)) >= n
 }
 
-// clusterGap is the number of timelines that a promoted cluster skips. It leaves them to its former
-// source, which may keep running, because two clusters that created the same timeline could not be
-// told apart. The number depends on the cluster's name, and ranges from 16 to 31.
+// clusterGap is the number of timelines that a promoted cluster skips. The skipped numbers are left
+// for its former source, which may keep running. If both clusters created the same timeline, their
+// WAL could not be told apart. The number depends on the cluster's name, and ranges from 16 to 31.
 func clusterGap(cluster string) uint32 {
 	sum := uint32(0)
 	for i := range len(cluster) {
@@ -318,8 +319,8 @@ const causeClusterPromoted = "cluster promoted"
 
 // promoteCluster stops following the other cluster and begins the term in which this member is
 // promoted. Both happen in one transaction, so there is no moment when the record is gone and the
-// grant is free. This member did not write its WAL and no rule covers it, so the new rule lists the
-// members that also have it.
+// grant is free. This member's WAL was written by the other cluster, so no synchronous rule covers
+// it. The new rule therefore lists the members that have the same WAL.
 func (d sourceArbiter) promoteCluster(q *Request) {
 	if !d.storeReady() || !d.idle(LaneEngine) || d.m.SessionRev == 0 || d.now >= d.m.Deadline() {
 		return
@@ -352,8 +353,8 @@ func (d sourceArbiter) promoteCluster(q *Request) {
 	d.take(next, txn, false)
 }
 
-// nextMainReign returns the next term of a standby cluster. It inherits the members that an earlier
-// term left to be fenced.
+// nextMainReign returns the next term of a standby cluster. The new term inherits the list of
+// members that still need to be fenced.
 func (d sourceArbiter) nextMainReign(cause string) Reign {
 	r, next := &d.c.Reign, d.nextReign(cause)
 	next.Timeline, next.Fenced = d.in.View.Obs.Timeline, FenceStopped
@@ -363,7 +364,7 @@ func (d sourceArbiter) nextMainReign(cause string) Reign {
 	return next
 }
 
-// takeTxn takes the grant of a standby cluster for the next term.
+// takeTxn returns the transaction that takes the grant of a standby cluster for the next term.
 func (d sourceArbiter) takeTxn(next Reign, on ...dcs.Cond) dcs.Txn {
 	k := d.keys()
 	return d.grantTxn(next, append(on, dcs.Cond{Key: k.pause(), Modified: d.c.PauseRev}, dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev},

@@ -229,9 +229,9 @@ func (e *Engine) lint() error {
 	return e.judge(c)
 }
 
-// CheckRestart implements ha.RestartChecker. It checks postgresql.conf as a start does, except for
-// the settings that a start rewrites. It cannot find problems that appear only when the server
-// starts.
+// CheckRestart implements ha.RestartChecker. It runs the same checks on postgresql.conf as Start,
+// but skips the settings that Start rewrites. It cannot find problems that appear only when the
+// server starts.
 func (e *Engine) CheckRestart(ctx context.Context) error {
 	return e.do(ctx, "check restart", func(context.Context) error {
 		c, err := conf.Load(e.path(confFile))

@@ -29,7 +29,8 @@ type reading struct {
 	missing           []string // privileges
 }
 
-// The variables that a probe reads besides settings. Names that a release lacks are ignored.
+// variableNames lists the server variables that a probe reads in addition to the settings. Names
+// that a release lacks are ignored.
 const variableNames = "server_id server_uuid hostname port datadir read_only super_read_only offline_mode log_bin " +
 	"log_slave_updates log_replica_updates gtid_mode wsrep_on wsrep_cluster_name wsrep_cluster_address group_replication_group_name"
 
@@ -40,7 +41,8 @@ const settingNames = "binlog_format binlog_row_image sync_binlog innodb_flush_lo
 const statusNames = "wsrep_cluster_size wsrep_cluster_status wsrep_local_state_comment wsrep_incoming_addresses " +
 	"binlog_snapshot_file binlog_snapshot_position"
 
-// show returns the statement that reads the named variables and those of semi-synchronous replication.
+// show returns the statement that reads the named variables and the semi-synchronous replication
+// variables.
 func show(what, names string) string {
 	return "SHOW GLOBAL " + what + " WHERE variable_name LIKE 'rpl_semi_sync%' OR variable_name IN ('" + strings.ReplaceAll(names, " ", "','") + "')"
 }
@@ -53,9 +55,9 @@ const lingerTimeout = 10 * time.Second
 // answeredKey is the context key under which a session records the time of the server's last answer.
 type answeredKey struct{}
 
-// Probe reads the server at address. When ctx is done it returns, but one probe per address finishes
-// in the background. Cancelling it would close its session, and on an overloaded server every later
-// probe would then time out during the login.
+// Probe reads the server at address. If ctx is done, Probe returns immediately, but the read
+// continues in the background (at most one per address). Cancelling the read would close its
+// session, and on an overloaded server every later probe would then time out during the login.
 func (d *Driver) Probe(ctx context.Context, address string) (topology.Member, error) {
 	if err := ctx.Err(); err != nil {
 		return topology.Member{}, err
@@ -148,8 +150,8 @@ func (r *reading) readPositions(ctx context.Context, s *session) error {
 	r.channels = slices.DeleteFunc(channels, func(c row) bool {
 		return c["source_host"] == "" || strings.HasPrefix(c["channel_name"], "group_replication_")
 	})
-	// SHOW VARIABLES would cut long sets. A commit that waits for its acknowledgement is owned and
-	// not yet executed, although replicas may have it.
+	// SHOW VARIABLES would truncate long GTID sets. While a commit waits for its acknowledgement, its
+	// GTID is in gtid_owned rather than gtid_executed, although replicas may already have the commit.
 	r.gtids, err = s.row(ctx, r.pick(
 		"SELECT @@global.gtid_owned AS owned, @@global.gtid_executed AS executed, @@global.gtid_purged AS purged",
 		"SELECT @@global.gtid_binlog_state AS executed, @@global.gtid_slave_pos AS replicated"))

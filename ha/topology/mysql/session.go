@@ -38,8 +38,8 @@ const (
 	codeIdleTimeout     = 4031 // MySQL
 )
 
-// loginErrors reject an account: wrong password, host not allowed, no password, password expired
-// (two codes), account locked (two codes), TLS required.
+// loginErrors lists the error numbers with which a server rejects a login: wrong password, host not
+// allowed, no password, password expired (two codes), account locked (two codes), TLS required.
 var loginErrors = []uint16{codeAccessDenied, 1130, 1698, 1820, 1862, 3118, 4151, 3159}
 
 // code returns the server's error number, or 0 if err did not come from a server.
@@ -60,7 +60,7 @@ type conn interface {
 	io.Closer
 }
 
-// session is one connection, with the facts that cannot change during its life.
+// session is one connection, together with the server properties that stay constant while it is open.
 type session struct {
 	conn
 	release
@@ -143,8 +143,8 @@ func classify(err error) error {
 }
 
 func (s *session) begin(ctx context.Context) error {
-	// The quote function depends on the SQL mode. The lock timeout keeps a blocked SET read_only,
-	// which in turn blocks all writers, from outliving its caller.
+	// The quote function depends on the SQL mode. The lock timeout ensures that a blocked SET
+	// read_only does not outlive its caller. Such a statement blocks all writers while it waits.
 	if err := s.exec(ctx, "SET SESSION sql_mode = '', autocommit = 1, lock_wait_timeout = 5"); err != nil {
 		return err
 	}
@@ -156,7 +156,8 @@ func (s *session) begin(ctx context.Context) error {
 	if i := strings.LastIndex(r["account"], "@"); i >= 0 {
 		s.account = quote(r["account"][:i]) + "@" + quote(r["account"][i+1:])
 	}
-	// Both terms use the start time of the statement, so every session gets the same result.
+	// Both operands of the subtraction use the start time of the statement, so every session gets the
+	// same result.
 	r, err = s.row(ctx, "SELECT UNIX_TIMESTAMP() - variable_value AS started FROM "+s.statusSchema()+".global_status WHERE variable_name = 'Uptime'")
 	if err != nil && s.broken {
 		return err
@@ -180,7 +181,7 @@ func (r row) number(name string) uint64 {
 }
 
 func (r row) seconds(name string) time.Duration {
-	seconds, _ := strconv.ParseFloat(r[name], 64) // as in number
+	seconds, _ := strconv.ParseFloat(r[name], 64) // an invalid value yields 0, as in row.number
 	return time.Duration(seconds * float64(time.Second))
 }
 
@@ -268,7 +269,7 @@ func (s *session) exec(ctx context.Context, statements ...string) error {
 }
 
 // execSecret runs a statement that contains a password. Some of the server's messages quote the
-// statement or the value, so they are replaced.
+// statement or the value, so those messages are replaced to hide the password.
 func (s *session) execSecret(ctx context.Context, what, statement string) error {
 	_, err := s.query(ctx, statement)
 	const syntax, tooLong = 1064, 1470

@@ -220,8 +220,8 @@ func (s state) member() topology.Member {
 		if from != 0 {
 			entry.Retained = from.Behind(m.Received.LSN)
 		}
-		// The server creates slots by itself. They stay after a role change, but retain nothing, and
-		// logical slots are copied to the standbys.
+		// The server creates slots by itself. These slots remain after a role change, but retain no WAL.
+		// Logical slots are also copied to the standbys.
 		if entry.Active || (from != 0 && m.Role == topology.Primary) {
 			m.Slots = append(m.Slots, entry)
 		}
@@ -276,7 +276,8 @@ func (s state) readUpstream(m *topology.Member) {
 	dbState, detail := s.server["db_state"], s.server["detail_information"]
 	switch mode := s.lock["disconn_mode"]; {
 	case s.receiver != nil && dbState != "Need repair":
-		// Only SYSADMIN sees the channel. Without it, the collector finds the parent by the name.
+		// Only SYSADMIN sees the channel. For other users, the collector finds the parent by this
+		// standby's name.
 		u.State, u.Address = topology.Streaming, s.peerAt(remoteEnd(s.receiver["channel"]))
 	case slices.ContainsFunc(rebuildReasons[:], func(reason string) bool { return strings.EqualFold(reason, detail) }):
 		u.State, u.Error, m.NeedsRebuild = topology.Failed, detail, detail
