@@ -19,7 +19,8 @@ import (
 const (
 	admissionInterval = 3 * time.Second // from the end of one login to the next
 	secondLoginDelay  = time.Second     // how long the first login must keep failing before the second starts
-	admissionTimeout  = 4 * time.Second // how long the first login must keep failing before the server counts as closed
+	admissionTimeout  = 4 * time.Second // how long the first login must keep failing before that is reported
+	slowLoginTimeout  = 8 * time.Second // how long a login may be pending before the server counts as hung
 )
 
 // Admission checks that a server admits new sessions. The engines observe over a session that stays
@@ -83,8 +84,14 @@ func (a *Admission) Check(now time.Time, server int, run func(func(context.Conte
 	if !first.failsFor(now, admissionTimeout) || !second.failsFor(now, secondLoginDelay) {
 		return nil
 	}
+	if !first.failsFor(now, slowLoginTimeout) {
+		return cmp.Or(first.err, errSlowLogin)
+	}
 	return cmp.Or(first.err, errors.New("the server does not respond to login attempts"))
 }
+
+// errSlowLogin raises the alarms, but is no reason to replace a server that may only be overloaded.
+var errSlowLogin = errors.New("logins have been pending for several seconds")
 
 // ErrUnreachable means that the server accepts connections at none of its addresses. The try
 // function of [Admission.Check] returns it.
@@ -113,7 +120,10 @@ func MarkClosed(o *ha.Observation, why error) {
 		return
 	}
 	text := "the server admits no new connections: " + why.Error()
-	o.Closed, o.Warnings = true, o.Warnings.With(ha.AlarmNoNewConnections, text)
+	o.Closed, o.Warnings = !errors.Is(why, errSlowLogin), o.Warnings.With(ha.AlarmNoNewConnections, text)
+	if o.Writable && !o.Closed {
+		o.WritesRefused = cmp.Or(o.WritesRefused, text)
+	}
 	if !o.Writable {
 		o.Unfit = text
 	}

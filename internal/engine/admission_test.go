@@ -11,6 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
@@ -54,8 +55,13 @@ func TestAdmission(t *testing.T) {
 			return why
 		}
 		for n := range 30 {
-			if why := check(1); (why != nil) != (x.closed && n >= 7) {
+			why, o := check(1), ha.Observation{Writable: true}
+			engine.MarkClosed(&o, why)
+			if alarm := o.Closed || o.WritesRefused != ""; alarm != (x.closed && n >= 7) {
 				t.Fatalf("%s, after %d s: %v", name, n, why)
+			}
+			if onlySlow := x.first == hangs && n < 11; o.Closed != (why != nil && !onlySlow) {
+				t.Fatalf("%s, after %d s: closed is %v", name, n, o.Closed)
 			}
 		}
 		if pending > 2 {

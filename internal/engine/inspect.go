@@ -86,7 +86,7 @@ func (in *Inspector) Apply(pid int, o *ha.Observation, run func(func(context.Con
 		in.server, in.began, in.result, in.firstReady = server, time.Now(), ha.Observation{}, ""
 	}
 	if time.Since(in.at) < inspectValid {
-		o.WritesRefused, o.Backlog = in.result.WritesRefused, in.result.Backlog
+		o.WritesRefused, o.Backlog = cmp.Or(in.result.WritesRefused, o.WritesRefused), in.result.Backlog
 		for _, w := range in.result.Warnings.List() {
 			o.Warnings = o.Warnings.Put(w)
 		}
