@@ -45,7 +45,7 @@ func (l *lab) follows() {
 	ctx, cancel := context.WithTimeout(l.t.Context(), time.Minute)
 	defer cancel()
 	for s := range ha.NewAdmin(l.store, l.env["GAUSSKIT_CLUSTER"], "test").Watch(ctx) {
-		if s.Source != nil && s.Source.Streams {
+		if s.Source != nil && s.Source.Streams && s.Source.Status.LSN != 0 && s.Source.Status.Lost == 0 {
 			return
 		}
 	}

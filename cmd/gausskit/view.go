@@ -90,7 +90,9 @@ func (p *program) writeDetails(w io.Writer, s *ha.ClusterStatus) {
 	if g := s.Group; g != nil {
 		say("group", "leader %s in the group's term %s, %s mode", orNone(g.Leader), g.Term, g.Mode)
 	}
-	if src := s.Source; src != nil {
+	if src := s.Source; src != nil && (src.Status.LSN == 0 || src.Status.Lost != 0) {
+		say("source", "the lag behind %s is unknown", src.Source.Cluster)
+	} else if src != nil {
 		say("source", "%s of WAL behind %s", src.Lag, src.Source.Cluster)
 	}
 	if sh := s.Shadow; sh != nil {
