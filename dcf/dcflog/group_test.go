@@ -196,6 +196,11 @@ func startGroup(t testing.TB, group dcf.Config, change ...func(*dcflog.Config)) 
 	if err := members[i].log().AwaitWritable(ctx); err != nil {
 		t.Fatal(err)
 	}
+	for _, m := range members { // a follower cannot forward writes until it knows the leader
+		if _, err := m.log().AwaitLeader(ctx); err != nil {
+			t.Fatal(err)
+		}
+	}
 	members[0], members[i] = members[i], members[0]
 	return members
 }
