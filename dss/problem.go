@@ -33,7 +33,7 @@ const (
 	ReasonInclude                        // an included file is unreadable, has its own include, or is included twice
 	ReasonNoDSS                          // this package knows no DSS version for the release
 
-	// Problems with values in dss_inst.ini.
+	// Invalid values in dss_inst.ini.
 	ReasonValueLength  // a value is 1024 bytes or longer
 	ReasonBadCharacter // a control character
 	ReasonNotNumber    // the value is not a decimal number
@@ -98,7 +98,7 @@ const (
 	ReasonLockPath     // STORAGE_MODE=DISK with several lock directories
 	ReasonSSLDiffers   // only some instances use SSL
 
-	// Problems with changes to a running server.
+	// Rejected changes to a running server.
 	ReasonReadOnly    // setcfg cannot change the parameter
 	ReasonFewerNodes  // instances cannot be removed from DSS_NODES_LIST at run time
 	ReasonOnlyDefault // setcfg accepts only one value
