@@ -140,6 +140,9 @@ func (e *Engine) reconfigure(ctx context.Context, d duty) error {
 	if err != nil {
 		return err
 	}
+	if written := e.keep.wanted(); written != "" { // heartbeats may have raised it
+		want[silenceName] = written
+	}
 	// The server may not yet have read the values that an earlier call wrote.
 	for _, name := range []string{"synchronous_standby_names", "wal_receiver_timeout"} {
 		if value, ok := want[name]; ok {
