@@ -141,7 +141,7 @@ func TestReportIncludesTheTrace(t *testing.T) {
 		t.Fatalf("broken %v, %d steps left", r.Broken, len(r.Schedule))
 	}
 	text := r.String()
-	for _, want := range []string{"seed 3: 3 members", hatest.StoryHeader, "promoted in term 1", "BROKEN", r.Broken.Error(), "\nrule script: each command"} {
+	for _, want := range []string{"seed 3: 3 members", hatest.StoryHeader, "promoted in term 1", "BROKEN", r.Broken.Error(), "\nrule script: every command in"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the report lacks %q:\n%s", want, text)
 		}

@@ -57,7 +57,7 @@ func TestAlarmsHaveRemedies(t *testing.T) {
 		}), []string{"The manager's log", "The action has failed"}},
 		{"no heir", status(func(s *ha.ClusterStatus) {
 			s.Members = []ha.MemberReport{member("db-1", none), member("db-2", func(m *ha.MemberReport) { m.Against = ha.ReasonLag })}
-		}), []string{"fix the reason why it cannot take over", "Wait, or raise"}},
+		}), []string{"For at least one member, fix the reason", "Wait, or raise"}},
 		{"paused itself", status(func(s *ha.ClusterStatus) {
 			s.Pause = &ha.Pause{Automatic: true, Reason: "3 automatic failovers within 1h0m0s"}
 		}), []string{"Find the cause of the failovers"}},

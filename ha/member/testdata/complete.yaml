@@ -85,7 +85,9 @@ partner:                             # the cluster at the other site
   rpoBytes: 64MB
   rto: 5m
 
+publishPrimary: true
 hooks:
+  writes: {run: [/usr/share/gausskit/gausskit-vip, 10.0.0.100, eth0]}
   promote: {run: [/usr/local/bin/may-promote], limit: 10s}
   switchover: {run: [/usr/local/bin/may-switch], limit: 10s}
   changed: {run: [/usr/local/bin/tell-dns], limit: 1m}
