@@ -211,7 +211,7 @@ func roleBugs() []Mutation { // long: a table
 		},
 		{
 			Name: "new primary takes writes while the outvoted one may", Theme: tail, Mode: "quorum", Breaks: []string{"W3"},
-			Edits: []Edit{{"ha/writes.go", "return drifted(max(old.Status.WritesFor, lasts))", "return 0"}},
+			Edits: []Edit{{"ha/writes.go", "return drifted(max(old.Status.WritesFor, short))", "return 0"}},
 		},
 		{
 			Name: "promise without having turned away", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q3", "durability"},

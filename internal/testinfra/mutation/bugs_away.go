@@ -73,7 +73,7 @@ func earlierBugs() []Mutation {
 		},
 		{
 			Name: "new manager forgets its last look at a primary whose standbys decide", First: 8700165417, Theme: int(hatest.ThemeOf(8700165417)), Breaks: []string{"N4"},
-			Edits: []Edit{{"ha/grant_start.go", "	case !d.m.Loaded && d.standbysDecide(): // by", "	case !d.m.Loaded && d.standbysDecide() && d.now < 0: // by"}},
+			Edits: []Edit{{"ha/grant_start.go", "	case !d.m.Loaded && d.standbysDecide(): // rely", "	case !d.m.Loaded && d.standbysDecide() && d.now < 0: // rely"}},
 		},
 		{
 			Name: "primary on pledges takes the times of changed settings", First: 8800064059, Theme: int(hatest.ThemeOf(8800064059)), Breaks: []string{"W1"},

@@ -94,7 +94,7 @@ func meansBugs() []Mutation {
 		},
 		{
 			Name: "failed promotion forgets whom to fence", Theme: every, Breaks: []string{"L1"},
-			Edits: []Edit{{"ha/fence.go", "	if !r.Promoted { // its own", "	if false { // its own"}},
+			Edits: []Edit{{"ha/fence.go", "	if !r.Promoted { // the last", "	if false { // the last"}},
 		},
 		{
 			Name: "promotion below the fencing level", Theme: every, Breaks: []string{"L1"},
