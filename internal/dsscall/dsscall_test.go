@@ -282,9 +282,13 @@ func TestCallsTimeOut(t *testing.T) {
 		if !errors.As(err, &lost) || !errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("%s: after its time: %v", name, err)
 		}
-		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
-		defer cancel()
-		_, err = caller.Call(ctx, dsscall.Call{Op: dsscall.OpMkdir})
+		for range 1000 { // the context can expire before the call has started
+			ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
+			_, err = caller.Call(ctx, dsscall.Call{Op: dsscall.OpMkdir})
+			if cancel(); errors.As(err, &lost) {
+				break
+			}
+		}
 		if !errors.As(err, &lost) || !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("%s: after its context's time: %v", name, err)
 		}
