@@ -317,6 +317,15 @@ type Observation struct {
 	Repeated bool `json:"repeated,omitempty"`
 	// Backlog is the WAL that the server cannot remove yet.
 	Backlog WALBacklog `json:"backlog,omitzero"`
+	// Usage describes the server's WAL archiving, replication slots and connections.
+	Usage ServerUsage `json:"usage,omitzero"`
+	// Copy is set while the data directory is being copied from another member.
+	Copy CopyProgress `json:"copy,omitzero"`
+	// ServerProduct is the database product that ServerVersion refers to: "PostgreSQL" or "openGauss".
+	ServerProduct string `json:"serverProduct,omitempty"`
+	// ServerVersion is the version of the running server, such as "18.1". It is empty while the server
+	// does not respond.
+	ServerVersion string `json:"serverVersion,omitempty"`
 
 	// Group is the server's view of the group that elects its own leader. It is nil if the server
 	// does not respond or is not in a group.

@@ -18,6 +18,7 @@ func (d *decider) status() MemberStatus {
 		Warnings:  d.m.Warnings.Active,
 	}
 	st.QualifiedNames = s.CanQualify && d.m.State != StateShadow
+	st.ManagerVersion = s.Version
 	st.Saves, st.Forked = s.CanSave, d.c.onFork(d.saved())
 	if !d.in.View.ObsKnown {
 		d.statusOwn(&st)
@@ -42,6 +43,8 @@ func (d *decider) addServerStatus(st *MemberStatus) {
 	st.LogicalSlots, st.Admits, st.ForeignTimeline = o.LogicalSlots, o.Admits, o.ForeignTimeline
 	st.Timeline, st.LSN, st.Applied, st.Unfit = o.Timeline, o.LSN, o.Applied, o.Unfit
 	st.Untaken = o.Untaken
+	st.ServerProduct, st.ServerVersion = o.ServerProduct, o.ServerVersion
+	st.Backlog, st.Usage, st.Copy = o.Backlog, o.Usage, o.Copy
 	d.voteAsElected(st)
 	if st.Short = d.short(); st.Short != 0 && confirming(d.c.Rules) && !st.ShortVotes {
 		st.Problem = cmp.Or(st.Problem, shortProblem(st.Short))

@@ -179,14 +179,18 @@ func (d *decider) feedsItself() bool {
 	return false
 }
 
-// publish writes the status. It writes immediately if anything but a position has changed, and
-// otherwise once per heartbeat.
+// publish writes the status. It writes immediately if anything but a position or a statistic has
+// changed, and otherwise at most once per heartbeat.
 func (d *decider) publish() {
 	st := d.status()
 	if st == d.m.Published {
 		return
 	}
 	moved := st
+	moved.Backlog, moved.Usage, moved.Copy = d.m.Published.Backlog, d.m.Published.Usage, d.m.Published.Copy
+	if moved == d.m.Published && !d.statisticsDue() {
+		return
+	}
 	moved.LSN, moved.Applied, moved.Group.Index = d.m.Published.LSN, d.m.Published.Applied, d.m.Published.Group.Index
 	moved.Source.LSN, moved.Source.LagTime = d.m.Published.Source.LSN, d.m.Published.Source.LagTime
 	if st.Warnings.sameCodes(d.m.Published.Warnings) {

@@ -68,6 +68,8 @@ type Self struct {
 	CanCheck      bool `json:"canCheck,omitempty"`      // engine is a RestartChecker
 	CanQualify    bool `json:"canQualify,omitempty"`    // the engine implements NameQualifier, and its method returns true
 
+	Version string `json:"version,omitempty"` // the version of gausskit
+
 	Note Note `json:"note,omitzero"` // the note that the previous manager process saved
 
 	// Monitors turns on the warnings about blocked writes and forgotten pauses. A [Node]

@@ -9,6 +9,7 @@ import (
 	"errors"
 
 	"github.com/gausskit/gausskit/internal/monotime"
+	"github.com/gausskit/gausskit/internal/version"
 )
 
 // selfOf summarizes a node's configuration and its engine's capabilities as input for Decide.
@@ -16,7 +17,7 @@ func selfOf(cfg *Config) Self {
 	s := Self{
 		Cluster: cfg.Cluster, Name: cfg.Name, Address: cfg.Address, Instance: rand.Text(), Tags: cfg.Tags,
 		HasHook: cfg.Hook != nil, KeepServer: cfg.KeepServer, Shadow: cfg.Shadow, Defaults: cfg.Settings, Source: cfg.Source,
-		Monitors: true,
+		Monitors: true, Version: version.String(),
 	}
 	if cfg.Fencer != nil {
 		s.Fence = cfg.Fencer.Level()

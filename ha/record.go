@@ -276,6 +276,19 @@ type MemberStatus struct {
 	Admits          string `json:"admits,omitempty"`
 	LogicalSlots    string `json:"logicalSlots,omitempty"`
 	ForeignTimeline uint32 `json:"foreignTimeline,omitempty"`
+	// Backlog is the WAL that the server cannot remove yet.
+	Backlog WALBacklog `json:"backlog,omitzero"`
+	// Usage describes the server's WAL archiving, replication slots and connections.
+	Usage ServerUsage `json:"usage,omitzero"`
+	// Copy is set while the data directory is being copied from another member.
+	Copy CopyProgress `json:"copy,omitzero"`
+	// ServerProduct is the database product that ServerVersion refers to: "PostgreSQL" or "openGauss".
+	ServerProduct string `json:"serverProduct,omitempty"`
+	// ServerVersion is the version of the running server, such as "18.1". It is empty while the server
+	// does not respond.
+	ServerVersion string `json:"serverVersion,omitempty"`
+	// ManagerVersion is the version of gausskit that the manager runs. Older releases do not report it.
+	ManagerVersion string `json:"managerVersion,omitempty"`
 	// Reinit is true if the member's data is about to be discarded, so other members must not rely
 	// on it.
 	Reinit bool `json:"reinit,omitempty"`

@@ -83,6 +83,17 @@ type LocalStatus struct {
 	Warnings Warnings `json:"warnings,omitzero"`
 	// Backlog is the WAL that the server cannot remove yet.
 	Backlog WALBacklog `json:"backlog,omitzero"`
+	// Usage describes the server's WAL archiving, replication slots and connections.
+	Usage ServerUsage `json:"usage,omitzero"`
+	// Copy is set while the data directory is being copied from another member.
+	Copy CopyProgress `json:"copy,omitzero"`
+	// ServerProduct is the database product that ServerVersion refers to: "PostgreSQL" or "openGauss".
+	ServerProduct string `json:"serverProduct,omitempty"`
+	// ServerVersion is the version of the running server, such as "18.1". It is empty while the server
+	// does not respond.
+	ServerVersion string `json:"serverVersion,omitempty"`
+	// ManagerVersion is the version of gausskit that the manager runs. Older releases do not report it.
+	ManagerVersion string `json:"managerVersion,omitempty"`
 	// Latest is the latest term that the manager has read from the store.
 	Latest LatestTerm `json:"latest,omitzero"`
 }
@@ -154,6 +165,7 @@ func (n *Node) publishStatus(now Instant) {
 	if why := n.decision.Machine.Pledge.Why; why != "" && s.StoreProblem != "" {
 		s.Problem = cmp.Or(s.Problem, "stops when its lease expires, because not all members have confirmed fail-safe mode: "+why)
 	}
+	s.ServerProduct, s.ServerVersion, s.ManagerVersion = n.view.Obs.ServerProduct, n.view.Obs.ServerVersion, n.self.Version
 	s.Watchdog = n.decision.Machine.Guard
 	s.Parent, s.ParentWhy = n.decision.Machine.Cascade.Parent, n.decision.Machine.Cascade.Why
 	if s.Writable {
@@ -243,7 +255,7 @@ func (m *Machine) serverProblem(o *Observation) string {
 func (n *Node) replication(s *LocalStatus) {
 	o, m := &n.view.Obs, &n.decision.Machine
 	s.Upstream, s.Streaming, s.Applied = o.Upstream, o.Streaming && n.view.ObsKnown, o.Applied
-	s.Backlog = o.Backlog
+	s.Backlog, s.Usage, s.Copy = o.Backlog, o.Usage, o.Copy
 	s.Answers = o.Running && o.Answers && n.view.ObsKnown
 	if s.Term != 0 {
 		s.Phases = m.Took.Phases
@@ -308,6 +320,7 @@ func (s *MemberStatus) left() MemberStatus {
 		State: StateStopped, Instance: s.Instance, Address: s.Address, Tags: s.Tags,
 		Data: s.Data, SystemID: s.SystemID, Timeline: s.Timeline, LSN: s.LSN, Applied: s.Applied, Upstream: s.Upstream,
 		Storage: s.Storage, Problem: s.Problem,
+		ServerProduct: s.ServerProduct, ServerVersion: s.ServerVersion, ManagerVersion: s.ManagerVersion,
 		Group: GroupStatus{Node: s.Group.Node, Weight: s.Group.Weight, Held: s.Group.Held, Exact: s.Group.Exact, Rebuilt: s.Group.Rebuilt},
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"context"
 	"os"
 	"reflect"
-	"runtime/debug"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/version"
 )
 
 // completionTimeout is the timeout for a tab completion.
@@ -117,15 +117,7 @@ func (p *program) manCommand() *cobra.Command {
 			root := cmd.Root()
 			root.DisableAutoGenTag = true // keep the pages reproducible
 			made := time.Unix(0, 0)
-			return doc.GenManTree(root, &doc.GenManHeader{Title: "GAUSSKIT", Section: "1", Source: "gausskit " + version(), Manual: "gausskit", Date: &made}, args[0])
+			return doc.GenManTree(root, &doc.GenManHeader{Title: "GAUSSKIT", Section: "1", Source: "gausskit " + version.String(), Manual: "gausskit", Date: &made}, args[0])
 		},
 	}
-}
-
-// version returns the module version from the build information.
-func version() string {
-	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" {
-		return info.Main.Version
-	}
-	return "(unknown)"
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/ha/topology/monitor"
 	"github.com/gausskit/gausskit/ha/topology/service"
+	"github.com/gausskit/gausskit/internal/version"
 )
 
 // monitorCommand runs the monitor in the foreground. Its subcommands talk to a running monitor.
@@ -87,7 +88,7 @@ func (p *program) runMonitor(ctx context.Context, cfg *service.Config) error {
 	if err != nil {
 		return errors.Join(err, s.Close())
 	}
-	s.Log.Info("started the monitor", zap.String("name", cfg.InstanceName()), zap.String("version", version()), zap.Int("clusters", len(cfg.Clusters)))
+	s.Log.Info("started the monitor", zap.String("name", cfg.InstanceName()), zap.String("version", version.String()), zap.Int("clusters", len(cfg.Clusters)))
 	_, _ = daemon.SdNotify(false, daemon.SdNotifyReady) // systemd reports a missing notification itself
 	var parts sync.WaitGroup
 	parts.Go(func() { s.Monitor.Run(ctx) })

@@ -128,6 +128,7 @@ func night() map[string]any {
 		return ha.MemberStatus{
 			Instance: "i", Address: address, State: ha.StateStandby, Role: ha.RoleStandby, Data: ha.DataPresent, Running: true, Streaming: true,
 			Upstream: "m1", SystemID: "7312", Timeline: 4, LSN: 0x3A4 << 24, Applied: 0x3A4 << 24,
+			ServerProduct: "PostgreSQL", ServerVersion: "18.1", ManagerVersion: "1.2.0",
 		}
 	}
 	primary := standby("10.0.0.1:5432")
@@ -182,6 +183,23 @@ func TestPageShowsRealOutput(t *testing.T) {
 	}
 }
 
+// TestStatusShowsLagBehindSource verifies that a standby cluster that cannot see its source does not
+// appear to have caught up.
+func TestStatusShowsLagBehindSource(t *testing.T) {
+	for status, want := range map[ha.SourceStatus]string{
+		{}:                  "the lag behind north is unknown",
+		{LSN: 100, Lost: 1}: "the lag behind north is unknown",
+		{LSN: 100}:          "0 B of WAL behind north",
+	} {
+		source := &ha.SourceReport{Following: ha.Following{Source: ha.Source{Cluster: "north"}}, Status: status}
+		var out strings.Builder
+		new(program).writeDetails(&out, &ha.ClusterStatus{Source: source})
+		if got := out.String(); got != "source     "+want+"\n" {
+			t.Errorf("%+v: got %q, want %q", status, got, want)
+		}
+	}
+}
+
 // TestScreens compares the output with golden files, at 80 columns and with untrusted names and
 // texts.
 func TestScreens(t *testing.T) {
@@ -190,6 +208,7 @@ func TestScreens(t *testing.T) {
 	problem := wild["members/m2"].(ha.MemberStatus)
 	problem.Problem = "start: the server says \x07 that it needs more memory than this machine has, and that is a long text which a narrow terminal breaks"
 	problem.PendingRestart, problem.Address = true, "standby-two.example.org:15432"
+	problem.Copy = ha.CopyProgress{Done: 256 * ha.MiB, Total: 1024 * ha.MiB, Remaining: ha.Duration(90 * time.Second)}
 	wild["members/m2"] = problem
 	alone := night()
 	for _, name := range []string{"members/m2", "members/m3"} { // no member can take over

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/gausskit/gausskit/internal/version"
 )
 
 // root builds the tree of commands.
@@ -16,7 +18,7 @@ func (p *program) root() *cobra.Command {
 		Use:   "gausskit",
 		Short: "High availability for openGauss and PostgreSQL: inspect and operate clusters, or run a member",
 		// Errors are printed in one place, and a usage error is not buried under a page of help.
-		Version:       version(),
+		Version:       version.String(),
 		SilenceErrors: true, SilenceUsage: true,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {

@@ -108,6 +108,9 @@ func (p *program) writeDetails(w io.Writer, s *ha.ClusterStatus) {
 		if o := m.Order; o != nil {
 			say("running", "%s of %s, by %s since %s", o.Kind, m.Name, o.By, moment(o.Wall))
 		}
+		if c := m.Status.Copy; c.Total > 0 && !m.Stale {
+			say("copying", "to %s: %s", m.Name, c)
+		}
 	}
 }
 
@@ -158,7 +161,7 @@ func orNone(m ha.MemberID) string {
 
 // writeMembers prints one line per member.
 func (p *program) writeMembers(w io.Writer, s *ha.ClusterStatus) {
-	t := table{head: []string{"MEMBER", "ADDRESS", "ROLE", "STATE", "TL", "LSN", "LAG", "NOTES"}, spare: []string{"LSN", "TL"}}
+	t := table{head: []string{"MEMBER", "ADDRESS", "ROLE", "STATE", "TL", "LSN", "LAG", "VERSION", "GAUSSKIT", "NOTES"}, spare: []string{"LSN", "GAUSSKIT", "TL", "VERSION"}}
 	for i := range s.Members {
 		m := &s.Members[i]
 		role, state := cell{text: m.Role.String()}, cell{text: m.Status.State.String()}
@@ -186,7 +189,8 @@ func (p *program) writeMembers(w io.Writer, s *ha.ClusterStatus) {
 			lag = m.Lag.String()
 		}
 		t.add(cell{string(m.Name), bold}, cell{text: m.Status.Address}, role, state, cell{text: number(m.Status.Timeline)},
-			cell{text: position}, cell{text: lag}, cell{text: strings.Join(notes(s, m), ", ")})
+			cell{text: position}, cell{text: lag}, cell{text: m.Status.ServerVersion}, cell{text: m.Status.ManagerVersion},
+			cell{text: strings.Join(notes(s, m), ", ")})
 	}
 	t.write(p, w)
 }

@@ -167,6 +167,16 @@ groups:
           summary: Cluster {{ $labels.cluster }} is paused
           description: A failed primary is not replaced. Run gausskit resume when the work is done.
 
+      - alert: GausskitMixedVersions
+        expr: |
+          count by (cluster) (count by (cluster, version, server_version) (gausskit_version_info{server_version!=""})) > 1
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: The members of cluster {{ $labels.cluster }} have run different versions for an hour
+          description: Finish the upgrade. gausskit status shows the versions of each member.
+
       - alert: GausskitAlarms
         expr: max by (cluster) (gausskit_alarms and on (cluster, member) gausskit_store_up == 1) > 0
         for: 10m

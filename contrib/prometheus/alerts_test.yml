@@ -159,3 +159,25 @@ tests:
             exp_annotations:
               summary: Disaster recovery between two sites needs attention
               description: "gausskit sdr query says what is wrong."
+
+  - name: an unfinished upgrade is reported, and a stopped server is not
+    interval: 1m
+    input_series:
+      - series: gausskit_version_info{cluster="a", member="m1", version="1.2.0", server_version="18.1"}
+        values: 1x70
+      - series: gausskit_version_info{cluster="a", member="m2", version="1.2.0", server_version="18.2"}
+        values: 1x70
+      - series: gausskit_version_info{cluster="b", member="m1", version="1.2.0", server_version="18.1"}
+        values: 1x70
+      - series: gausskit_version_info{cluster="b", member="m2", version="1.2.0"}
+        values: 1x70
+    alert_rule_test:
+      - alertname: GausskitMixedVersions
+        eval_time: 30m
+      - alertname: GausskitMixedVersions
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {cluster: a, severity: warning}
+            exp_annotations:
+              summary: The members of cluster a have run different versions for an hour
+              description: Finish the upgrade. gausskit status shows the versions of each member.

@@ -56,6 +56,15 @@ func families() []family {
 		},
 		gauge("archive_pending_files", "Number of WAL files waiting to be archived.", func(s *sample) float64 { return float64(s.local.Backlog.ArchiveFiles) }),
 		gauge("slot_retained_bytes", "WAL held by the replication slot that is furthest behind.", func(s *sample) float64 { return float64(s.local.Backlog.SlotBytes) }),
+		ifKnown("copy_done_bytes", "Data received by the copy from another member. Absent when no copy is running.", func(s *sample) int64 { return int64(s.local.Copy.Done) }),
+		ifKnown("copy_size_bytes", "Estimated size of the copy from another member. Absent when no copy is running.", func(s *sample) int64 { return int64(s.local.Copy.Total) }),
+		{
+			name: "version_info", help: "Always 1. The labels are the version of gausskit, and the product and version of the running server.",
+			kind: prometheus.GaugeValue, labels: []string{"version", "product", "server_version"},
+			collect: func(s *sample, add adder) {
+				add(1, s.local.ManagerVersion, s.local.ServerProduct, s.local.ServerVersion)
+			},
+		},
 		several(prometheus.GaugeValue, "promotion_phase_seconds", "Duration of the role change that made this member primary, by phase.", "phase", collectPhases),
 
 		ofCluster(gauge("term", "Latest term of the cluster that is known to this member. It increases with each change of primary.", func(s *sample) float64 { return float64(s.cluster.Term) })),

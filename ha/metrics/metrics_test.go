@@ -18,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/hatest"
 	"github.com/gausskit/gausskit/ha/metrics"
+	"github.com/gausskit/gausskit/internal/version"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 )
@@ -119,7 +120,7 @@ func TestMetrics(t *testing.T) {
 		}
 		eventually(want(first.Primary, map[string]float64{
 			"takes_writes": 0, "role standby": 1, "streaming": 1, "synchronous": 1, "term": 2,
-			"lag_seconds": 0,
+			"lag_seconds": 0, "version_info   " + version.String(): 1,
 		}))
 		eventually(want(answer.Primary, map[string]float64{"takes_writes": 1, "term": 2}))
 		if has := values(t, nodes[answer.Primary]); has["promotion_phase_seconds decided"] <= 0 || has["store_request_duration_seconds"] < 10 || has["actions_total promote done"] != 1 {

@@ -53,6 +53,7 @@ type Engine struct {
 	server    engine.Seen
 	seen      lastSeen
 	inspector engine.Inspector
+	copied    engine.CopyMeter
 	control   controlCache
 	kind      kindCheck
 	refused   refusals

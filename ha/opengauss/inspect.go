@@ -23,6 +23,7 @@ func (e *Engine) addInspection(pid int, o *ha.Observation) {
 		}
 	}
 	e.inspector.Apply(pid, o, run, func(ctx context.Context) (engine.Inspection, error) { return e.inspect(ctx, primary, end) })
+	o.ServerProduct = "openGauss"
 	e.observeTablespaces(pid, o)
 }
 
@@ -50,7 +51,15 @@ func (e *Engine) inspect(ctx context.Context, primary bool, end ha.LSN) (found e
 		}
 		found.Warnings = found.Warnings.With(ha.AlarmWALRetention, text)
 	}
-	rows, err := e.watch.look(ctx, "SELECT * FROM pg_get_replication_slots()")
+	// The installed programs may be newer than the running server, so ask the server.
+	rows, err := e.watch.look(ctx, "SELECT opengauss_version()")
+	if err != nil {
+		return found, err
+	}
+	for _, row := range slices.Concat(rows...) {
+		found.Version = row.Field("opengauss_version")
+	}
+	rows, err = e.watch.look(ctx, "SELECT * FROM pg_get_replication_slots()")
 	if err != nil {
 		return found, err
 	}

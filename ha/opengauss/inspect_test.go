@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
@@ -35,6 +36,9 @@ func TestInspection(t *testing.T) {
 	for end := time.Now().Add(time.Minute); ; <-time.After(100 * time.Millisecond) {
 		o, err := m.engine.Observe(ctx)
 		if err == nil && o.WritesRefused != "" && o.Backlog.ArchiveFiles > 0 {
+			if _, err := release.Parse(o.ServerVersion); err != nil || !o.Usage.Archiving {
+				t.Errorf("version %q, usage %+v: %v", o.ServerVersion, o.Usage, err)
+			}
 			return
 		}
 		if time.Now().After(end) {

@@ -27,7 +27,7 @@ func (e *Engine) Observe(ctx context.Context) (ha.Observation, error) {
 	defer cancel()
 	var o ha.Observation
 	state, derr := e.dataState()
-	o.Data, o.Admits = state, e.admits()
+	o.Data, o.Admits, o.Copy = state, e.admits(), e.copied.Progress()
 	srv, err := e.find()
 	if err != nil {
 		return ha.Observation{}, e.failed("observe", err)

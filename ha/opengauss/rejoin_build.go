@@ -76,7 +76,7 @@ func (e *Engine) build(ctx context.Context, up ha.Upstream, mode BuildMode) erro
 			return err
 		}
 	}
-	o := BuildOptions{Mode: mode, KeepStopped: true, Discard: true, Progress: e.cfg.Progress}
+	o := BuildOptions{Mode: mode, KeepStopped: true, Discard: true, Progress: e.reportBuild}
 	// Without an explicit channel, "-b standby_full" looks for a source in the other cluster first,
 	// and "-b full" leaves the tablespaces under the upstream's node name.
 	if mode == BuildStandbyFull || (mode == BuildFull && e.compareNodeNames(ctx, up) != nil) {
@@ -103,6 +103,7 @@ func (e *Engine) build(ctx context.Context, up ha.Upstream, mode BuildMode) erro
 const buildLog = "last-build.log"
 
 func (e *Engine) runBuild(ctx context.Context, o BuildOptions) error {
+	defer e.copied.Reset()
 	r, err := e.tool.Build(ctx, o)
 	if r.output == "" {
 		return err
@@ -113,6 +114,13 @@ func (e *Engine) runBuild(ctx context.Context, o BuildOptions) error {
 		return fmt.Errorf("%w (its output is in %s)", err, e.runPath(buildLog))
 	}
 	return err
+}
+
+func (e *Engine) reportBuild(p BuildProgress) {
+	e.copied.Report(e.log, p.Done.Bytes(), p.Total.Bytes())
+	if e.cfg.Progress != nil {
+		e.cfg.Progress(p)
+	}
 }
 
 // channelTo returns the channel to an upstream.

@@ -17,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/growth"
 )
@@ -208,17 +209,16 @@ func (e *Engine) baseBackup(ctx context.Context, up ha.Upstream, dir, walDir str
 	if err != nil {
 		return err
 	}
-	args := []string{"-D", dir, "-d", info, "-X", "stream", "-c", "fast", "--no-password"}
+	args := []string{"-D", dir, "-d", info, "-X", "stream", "-c", "fast", "--no-password", "--progress"}
 	if walDir != "" {
 		args = append(args, "--waldir="+walDir)
 	}
 	// The duration depends on the data size, so there is no overall timeout. The copy fails by
 	// itself if the server goes away; any other hang is detected after an hour without progress.
-	ctx, stop := growth.WatchAll(ctx, append([]string{dir}, spaces...), time.Hour, func(s growth.Size) {
-		e.log.Info("copy in progress", zap.Int64("bytes", s.Bytes), zap.Int("files", s.Files))
-	})
+	ctx, stop := growth.WatchAll(ctx, append([]string{dir}, spaces...), time.Hour, nil)
 	defer stop()
-	_, err = e.programs.run(ctx, "pg_basebackup", nil, args...)
+	defer e.copied.Reset()
+	_, err = e.programs.execute(ctx, "pg_basebackup", command.Cmd{Args: args, Progress: e.readCopyProgress})
 	if failure := (*CommandError)(nil); errors.As(err, &failure) && strings.Contains(failure.Line, checksumFailure) && ctx.Err() == nil {
 		// A standby can run with the damaged page, just as the upstream does. That is safer than
 		// having no standby, because losing the upstream would then lose all data.
@@ -234,12 +234,23 @@ func (e *Engine) baseBackup(ctx context.Context, up ha.Upstream, dir, walDir str
 		if err := e.dir.ClearTablespaces(spaces, e.programs.bin().Major); err != nil {
 			return err
 		}
-		_, err = e.programs.run(ctx, "pg_basebackup", nil, append(args, "--no-verify-checksums")...)
+		_, err = e.programs.execute(ctx, "pg_basebackup", command.Cmd{Args: append(args, "--no-verify-checksums"), Progress: e.readCopyProgress})
 	}
 	if err != nil {
 		return err
 	}
 	return pgdata.AllowGroup(dir)
+}
+
+// readCopyProgress records a progress line of pg_basebackup, such as "512/2048 kB (25%), 0/1
+// tablespace". It returns false for warnings and errors.
+func (e *Engine) readCopyProgress(line string) bool {
+	var done, total uint64
+	if _, err := fmt.Sscanf(line, "%d/%d kB", &done, &total); err != nil {
+		return line == "waiting for checkpoint"
+	}
+	e.copied.Report(e.log, ha.Bytes(done)*ha.KiB, ha.Bytes(total)*ha.KiB)
+	return true
 }
 
 // checksumFailure is the error that pg_basebackup reports after a complete copy in which a page

@@ -57,6 +57,7 @@ type Engine struct {
 	login            atomic.Pointer[loginInfo]
 	admission        engine.Admission
 	inspector        engine.Inspector
+	copied           engine.CopyMeter
 	stream           *postmaster.Stream
 	asker            *asker
 	replies          replies

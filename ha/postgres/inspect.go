@@ -109,6 +109,7 @@ func (e *Engine) readActivity(ctx context.Context, conn *pgx.Conn) (found engine
 	if found.NormalWAL = ha.Bytes(normal); archives {
 		found.ArchiveStatus = e.dir.Path("pg_wal/archive_status")
 	}
+	found.Connections, found.MaxConnections = clients, allowed
 	if clients >= allowed {
 		found.Warnings = found.Warnings.With(ha.AlarmConnectionsFull,
 			fmt.Sprintf("all %d connections for ordinary users are in use, so new clients are rejected; end idle sessions or raise max_connections", allowed))

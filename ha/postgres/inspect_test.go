@@ -85,6 +85,13 @@ func TestArchiveAndSlotWarnings(t *testing.T) {
 		return hasWarning(o, ha.AlarmArchiveFailing, "fails") && o.Backlog.ArchiveFiles >= 4 &&
 			hasWarning(o, ha.AlarmSlotRetention, "forgotten (inactive") && o.Backlog.SlotBytes > 2*ha.MiB && o.Problem == ""
 	})
+	o := m.observe(ctx, t)
+	if u := o.Usage; !u.Archiving || u.InactiveSlots != 1 || u.OldestSlot != "forgotten" || u.Connections == 0 {
+		t.Errorf("usage: %+v", u)
+	}
+	if want := m.ask(ctx, t, "SELECT split_part(version(), ' ', 2)"); o.ServerVersion != want {
+		t.Errorf("version %q, want %q", o.ServerVersion, want)
+	}
 	must(t, os.WriteFile(works, nil, 0o644))
 	m.ask(ctx, t, "SELECT pg_drop_replication_slot('forgotten')::text")
 	switchWAL() // wakes the archiver

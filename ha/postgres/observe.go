@@ -34,7 +34,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	ctx, cancel := context.WithTimeout(ctx, observeTimeout)
 	defer cancel()
 	state, derr := e.dir.State()
-	o.Data = state
+	o.Data, o.Copy = state, e.copied.Progress()
 	srv, err := e.procs.find()
 	if err != nil {
 		return ha.Observation{}, e.failed("observe", err)
@@ -192,6 +192,7 @@ FROM (SELECT pg_is_in_recovery() AS standby) r LEFT JOIN pg_stat_wal_receiver w 
 type observationRow struct {
 	standby           bool
 	systemID          string
+	version           string // without the packager's suffix
 	timeline          int64
 	lsn, applied      string
 	receiver          int // process ID; 0 if none
@@ -224,6 +225,7 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 		return err
 	}
 	o.Answers, o.SystemID, o.Timeline = true, a.systemID, uint32(a.timeline)
+	o.ServerProduct, o.ServerVersion = "PostgreSQL", a.version
 	o.PendingRestart = a.pendingRestart
 	e.reportLimits(ctx, srv, a, o)
 	if a.routeErr != nil {
@@ -300,6 +302,7 @@ func (e *Engine) queryServer(ctx context.Context, srv server) (observationRow, e
 	ask := func(ctx context.Context, conn *pgx.Conn) (a observationRow, err error) {
 		a.routeErr, a.asked, a.began = e.local.route.defaultErr, time.Now(), e.replies.clock.Since()
 		a.inForce = e.inForce.Load()
+		a.version, _, _ = strings.Cut(conn.PgConn().ParameterStatus("server_version"), " ")
 		var slots string
 		err = conn.QueryRow(ctx, observationQuery).Scan(&a.standby, &a.systemID, &a.timeline, &a.lsn, &a.applied,
 			&a.receiver, &a.streaming, &a.recovering, &a.silent, &a.upstream, &a.address, &a.wantedTimeout, &a.conninfo, &a.cluster, &a.sync, &a.pendingRestart, &a.limitsChanged,

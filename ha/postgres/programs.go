@@ -123,9 +123,13 @@ func (p *programs) run(ctx context.Context, name string, stdin []byte, args ...s
 
 // output is like run but returns both standard output and standard error.
 func (p *programs) output(ctx context.Context, name string, stdin []byte, args ...string) (command.Output, error) {
-	out, err := command.Cmd{
-		Path: filepath.Join(p.bin().Dir, name), Args: args, Env: environment(), Stdin: stdin, User: p.dir.User,
-	}.Run(ctx)
+	return p.execute(ctx, name, command.Cmd{Args: args, Stdin: stdin})
+}
+
+// execute completes cmd with the program's path, environment and user, and runs it.
+func (p *programs) execute(ctx context.Context, name string, cmd command.Cmd) (command.Output, error) {
+	cmd.Path, cmd.Env, cmd.User = filepath.Join(p.bin().Dir, name), environment(), p.dir.User
+	out, err := cmd.Run(ctx)
 	if err == nil {
 		return out, nil
 	}

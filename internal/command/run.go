@@ -24,6 +24,9 @@ type Cmd struct {
 	Env   []string // the whole environment, as name=value
 	Stdin []byte
 	User  *User // nil is the user of this process
+	// Progress, if set, is called with each line of standard error while Run waits. If it returns
+	// true, the line is left out of the output.
+	Progress func(line string) bool
 }
 
 // Output is what a program wrote.
@@ -54,6 +57,9 @@ func (c Cmd) Run(ctx context.Context) (Output, error) {
 	cmd := exec.CommandContext(ctx, c.Path, c.Args...)
 	cmd.Dir, cmd.Env = c.dir(), c.env()
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(c.Stdin), &stdout, &stderr
+	if c.Progress != nil {
+		cmd.Stderr = &lineFilter{kept: &stderr, consume: c.Progress}
+	}
 	cmd.SysProcAttr = c.attributes()
 	cmd.SysProcAttr.Setpgid = true
 	dieWithParent(cmd.SysProcAttr)

@@ -44,6 +44,10 @@ type Inspection struct {
 	Slots     []SlotUse
 	NormalWAL ha.Bytes // how much WAL the server keeps without slots
 
+	Connections, MaxConnections int // see [ha.ServerUsage]
+
+	Version string // the server's version; empty if the observation itself has it
+
 	Warnings ha.Warnings // warnings that are specific to one engine
 }
 
@@ -64,6 +68,8 @@ type Inspector struct {
 	result  ha.Observation // only the fields that Apply copies
 	at      time.Time      // when result was obtained
 
+	version string // remains valid for as long as the server process runs
+
 	firstReady string // the oldest file that waits for the archive
 	firstSince time.Time
 }
@@ -81,12 +87,17 @@ func (in *Inspector) Apply(pid int, o *ha.Observation, run func(func(context.Con
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	server := inspected{pid, o.Writable}
+	if in.server.pid != pid {
+		in.version = ""
+	}
+	o.ServerVersion = cmp.Or(o.ServerVersion, in.version)
 	if in.server != server {
 		// The first inspection is delayed, because a role change needs the same database session.
 		in.server, in.began, in.result, in.firstReady = server, time.Now(), ha.Observation{}, ""
 	}
 	if time.Since(in.at) < inspectValid {
 		o.WritesRefused, o.Backlog = cmp.Or(in.result.WritesRefused, o.WritesRefused), in.result.Backlog
+		o.Usage = in.result.Usage
 		for _, w := range in.result.Warnings.List() {
 			o.Warnings = o.Warnings.Put(w)
 		}
@@ -133,7 +144,25 @@ func (in *Inspector) record(found *Inspection, ready []string, now time.Time) {
 	var text string
 	r.Backlog.SlotBytes, text = slotsWarning(found.Slots, found.NormalWAL)
 	r.Warnings = r.Warnings.With(ha.AlarmSlotRetention, text)
-	in.result, in.at = r, now
+	r.Usage = found.usage()
+	in.result, in.at, in.version = r, now, found.Version
+}
+
+func (found *Inspection) usage() ha.ServerUsage {
+	u := ha.ServerUsage{
+		Known: true, Archiving: found.ArchiveStatus != "", Slots: len(found.Slots),
+		Connections: found.Connections, MaxConnections: found.MaxConnections,
+	}
+	var most ha.Bytes
+	for _, s := range found.Slots {
+		if !s.Active {
+			u.InactiveSlots++
+		}
+		if s.Held > most {
+			most, u.OldestSlot = s.Held, s.Name
+		}
+	}
+	return u
 }
 
 func archiveWarning(how, first string, waiting int, since time.Time) ha.Warning {

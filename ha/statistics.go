@@ -1,0 +1,57 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import (
+	"fmt"
+	"time"
+)
+
+// This file has the statistics that a member publishes for operators. No decision depends on them.
+
+// ServerUsage describes a server's WAL archiving, replication slots and connections.
+type ServerUsage struct {
+	// Known is false until the engine has inspected the running server.
+	Known bool `json:"known,omitempty"`
+	// Archiving is true if the server archives WAL in its current role.
+	Archiving bool `json:"archiving,omitempty"`
+	// Slots is the number of replication slots that reserve WAL.
+	Slots int `json:"slots,omitempty"`
+	// InactiveSlots is the number of slots that reserve WAL and have no consumer connected.
+	InactiveSlots int `json:"inactiveSlots,omitempty"`
+	// OldestSlot is the name of the slot that holds the most WAL. It is empty if no slot holds any.
+	OldestSlot string `json:"oldestSlot,omitempty"`
+	// Connections is the number of client sessions.
+	Connections int `json:"connections,omitempty"`
+	// MaxConnections is the number of sessions that ordinary users can open. It is 0 if the engine
+	// does not count sessions.
+	MaxConnections int `json:"maxConnections,omitempty"`
+}
+
+// CopyProgress is the progress of copying the data directory from another member. The zero value
+// means that no copy is being measured.
+type CopyProgress struct {
+	Done      Bytes    `json:"done"`                // data received so far
+	Total     Bytes    `json:"total"`               // estimated size of the copy; at least Done
+	Remaining Duration `json:"remaining,omitempty"` // estimated time left; 0 if unknown
+}
+
+// String returns a text such as "25% (256 of 1024 MiB), about 1m30s left".
+func (p CopyProgress) String() string {
+	text := fmt.Sprintf("%d%% (%d of %d MiB)", 100*p.Done/max(p.Total, 1), p.Done/MiB, p.Total/MiB)
+	if p.Remaining > 0 {
+		text += fmt.Sprintf(", about %s left", time.Duration(p.Remaining))
+	}
+	return text
+}
+
+// statisticsInterval is the least time between two writes of a status that differ only in their
+// statistics.
+const statisticsInterval = 3 * time.Second
+
+// statisticsDue reports whether changed statistics alone justify a write to the store. They never do
+// during an election, because a new revision of a voter's status can make the winner start over.
+func (d *decider) statisticsDue() bool {
+	return d.m.State != StateElecting && d.now >= d.m.PublishedAt.Add(statisticsInterval)
+}
