@@ -316,7 +316,11 @@ func (n *Node) logOutcome(o *Outcome, superseded bool) {
 		of = &logLimiter{}
 		j.failures[o.Kind] = of
 	}
-	level := outcomeLevel(o)
+	level, message := outcomeLevel(o), failedAction(o.Kind)
+	if m := &n.decision.Machine; o.Kind == ActStop && o.Result == ResultUncertain && m.State == StateDemoting && m.StopMode == StopFast {
+		// A deposed primary gets very little time. The next attempt is logged as an error if it fails.
+		level, message, of = zapcore.WarnLevel, "the fast shutdown did not finish in time; stopping the server in immediate mode", &logLimiter{}
+	}
 	if superseded || !of.due(n.last, o.Detail) {
 		level = zapcore.DebugLevel
 	} else {
@@ -326,7 +330,7 @@ func (n *Node) logOutcome(o *Outcome, superseded bool) {
 		j.problems.note(n.last, o.Kind.String()+": "+o.Detail) // do not log it again as the status's problem
 	}
 	if n.log.Core().Enabled(level) {
-		n.logEvent(level, "action failed", failedAction(o.Kind), zap.String("detail", oneLine(o.Detail, maxLogText)), zap.Stringer("action", o.Kind), zap.Stringer("result", o.Result))
+		n.logEvent(level, "action failed", message, zap.String("detail", oneLine(o.Detail, maxLogText)), zap.Stringer("action", o.Kind), zap.Stringer("result", o.Result))
 	}
 }
 
