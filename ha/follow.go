@@ -315,12 +315,15 @@ func (d *decider) absorbSeek(o *Outcome) {
 		s.AskAt = d.now
 		return
 	}
+	stay := d.sourcePrimaryIsSlow(peers)
 	if s.Best, s.Far, s.Alien = choosePeer(peers, id, obs); !s.Best.Writable && !beside {
 		every /= 4 // poll faster, so that the other cluster's next primary does not have to wait
 	}
 	s.LookedAt, s.AskAt = o.Began, d.now.Add(every)
 	if s.Best.Writable {
 		s.Told = s.Best
+	} else if stay {
+		s.Best = Peer{Address: s.Told.Address}
 	}
 	switch {
 	case s.Best.Writable, beside && s.Far.Address != "":
@@ -328,6 +331,27 @@ func (d *decider) absorbSeek(o *Outcome) {
 	case s.LostSince == 0:
 		s.LostSince, s.LostWall = max(o.Began, 1), d.in.View.Wall
 	}
+}
+
+// sourcePrimaryIsSlow reports whether the primary that this main standby follows has missed a query
+// but still sends WAL. The main standby then keeps its upstream, because openGauss must restart to
+// follow a standby, and must restart again to return to the primary.
+//
+// A stream to one of the source's own standbys counts only for HangLimit, because the primary may
+// be unreachable from this site. A requested promotion needs the standbys' WAL immediately.
+func (d *decider) sourcePrimaryIsSlow(peers []Peer) bool {
+	s, o := &d.m.Source, &d.in.View.Obs
+	primary := s.Told.Address
+	followed := d.m.State == StateMainStandby && s.Best.Address == primary && slices.Contains(d.m.Links.Asked, primary)
+	answered := slices.ContainsFunc(peers, func(p Peer) bool { return p.Address == primary })
+	if !followed || answered || d.c.requested(RequestPromote) {
+		return false
+	}
+	if o.Streaming && o.Address == primary && o.Silent < d.set.HangLimit {
+		return true
+	}
+	recent := s.LostSince == 0 || d.now.Sub(s.LostSince) < d.set.HangLimit
+	return recent && slices.ContainsFunc(peers, func(p Peer) bool { return p.Upstream == primary })
 }
 
 // choosePeer selects the server to follow: the primary, or the one on the latest timeline if there
