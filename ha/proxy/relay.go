@@ -54,9 +54,13 @@ func (p *Proxy) hold(ctx context.Context, client net.Conn, purpose route.Purpose
 func relay(ctx context.Context, client, server net.Conn, early []byte, port *counters) {
 	closeBoth := func() { _ = errors.Join(client.Close(), server.Close()) } // either may be closed already
 	defer context.AfterFunc(ctx, closeBoth)()
+	socket := server
+	if routed, ok := server.(interface{ NetConn() net.Conn }); ok { // the router's wrapper only tracks Close
+		socket = routed.NetConn()
+	}
 	var sender sync.WaitGroup
 	sender.Go(func() {
-		pump(server, io.MultiReader(bytes.NewReader(early), client), &port.sent)
+		pump(fastIO(socket), io.MultiReader(bytes.NewReader(early), fastIO(client)), &port.sent)
 		// The server's last message may explain why it closed the connection.
 		if half, ok := server.(interface{ CloseWrite() error }); ok {
 			_ = half.CloseWrite() // the deadlines end the connection in any case
@@ -64,7 +68,7 @@ func relay(ctx context.Context, client, server net.Conn, early []byte, port *cou
 		deadline := time.Now().Add(lingerTime)
 		_ = errors.Join(server.SetDeadline(deadline), client.SetDeadline(deadline)) // fails only if closed
 	})
-	pump(client, server, &port.received)
+	pump(fastIO(client), fastIO(socket), &port.received)
 	closeBoth()
 	sender.Wait()
 }
