@@ -27,23 +27,33 @@ const CanScan = true
 // working directory, as all server processes do. A shell in the directory does not count.
 func Where(pid int, dir os.FileInfo, programs ...string) Place {
 	// Check the name first: it is the cheapest test and rules out most processes.
-	comm, err := os.ReadFile(procPath(pid, "comm"))
+	name, err := programName(pid)
+	here := false
+	if err == nil && slices.Contains(programs, name) {
+		if here, err = isCwd(pid, dir); !hidden(err) {
+			err = nil
+		}
+	}
 	switch {
-	case err == nil && !slices.Contains(programs, strings.TrimSpace(string(comm))):
-		return Elsewhere
-	case !Alive(pid):
+	case err == nil && !here, !Alive(pid):
 		return Elsewhere
 	case err != nil: // the process exists but is hidden
 		return unseen(pid, dir, programs)
 	}
-	here, err := isCwd(pid, dir)
-	if hidden(err) {
-		return unseen(pid, dir, programs)
+	return Here
+}
+
+// programName returns the name of the program that a process runs. A failover scans all processes
+// several times, so this function avoids os.ReadFile, which needs three times as many system calls.
+func programName(pid int) (string, error) {
+	fd, err := syscall.Open(procPath(pid, "comm"), syscall.O_RDONLY|syscall.O_CLOEXEC, 0)
+	if err != nil {
+		return "", err
 	}
-	if here {
-		return Here
-	}
-	return Elsewhere // the process runs elsewhere, or has exited in the meantime
+	defer syscall.Close(fd)
+	var name [64]byte
+	n, err := syscall.Read(fd, name[:])
+	return string(bytes.TrimSpace(name[:max(n, 0)])), err
 }
 
 func procPath(pid int, name string) string { return "/proc/" + strconv.Itoa(pid) + "/" + name }

@@ -70,6 +70,9 @@ func (cf *Files) AutoSetting(name string) string { return cf.readSetting(name, A
 // included returns the files that a directive includes, in the order in which the server reads
 // them.
 func included(from, directive, path string) (files []string) {
+	if !strings.HasPrefix(directive, "include") {
+		return nil
+	}
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(filepath.Dir(from), path)
 	}
