@@ -27,10 +27,18 @@ type incidentLog struct {
 	term    Term         // the newest term whose primary was logged
 	request dcs.Revision // the newest request that was logged
 
+	seenTerm   Term    // the newest term in the store
+	seenAt     Instant // when this member learned of seenTerm
 	silentTerm Term    // the term whose primary was logged as not responding
 	silentAt   Instant // when the unresponsive primary was logged
 
 	resuming bool // this member was promoted and has not accepted commits yet
+}
+
+// silence returns how long the current primary has not responded. A response from an earlier
+// primary does not count, so the result is at most the age of the term.
+func (l *incidentLog) silence(now Instant, m *Machine) time.Duration {
+	return now.Sub(max(m.Sign, l.seenAt))
 }
 
 // logEvent writes one sentence to the log.
@@ -49,6 +57,9 @@ func (n *Node) logDecision(in *Input, d *Decision) {
 	if !n.logs() {
 		return
 	}
+	if l, c := &n.journal.incident, in.View.Cluster; c != nil && c.Reign.Term != l.seenTerm {
+		l.seenTerm, l.seenAt = c.Reign.Term, in.Now
+	}
 	if d.From != d.To {
 		n.logTransition(in, d)
 	}
@@ -66,7 +77,7 @@ func (n *Node) logDecision(in *Input, d *Decision) {
 func (n *Node) logTransition(in *Input, d *Decision) {
 	n.log.Debug("state changed", zap.Stringer("from", d.From), zap.Stringer("to", d.To), zap.Stringer("trigger", d.Trigger),
 		zap.String("why", d.Why), zap.Stringer("term", d.Machine.Term))
-	t := transitionText{in: in, d: d, c: cmp.Or(in.View.Cluster, &noCluster), set: n.settings()}
+	t := transitionText{in: in, d: d, c: cmp.Or(in.View.Cluster, &noCluster), set: n.settings(), silence: n.journal.incident.silence(in.Now, &d.Machine)}
 	level, text := t.describe()
 	var fields []zap.Field
 	if table := d.Machine.Took.Table; d.From == StateElecting && d.To == StatePromoting && len(table) > 0 {
@@ -93,9 +104,9 @@ func (n *Node) logSilence(now Instant, c *Cluster, m *Machine) {
 		l.silentAt = 0
 	case l.silentTerm == r.Term && l.silentAt != 0:
 	case m.Publishing.Suspect != r.Term || m.Sign == 0 || r.Holder == n.cfg.Name:
-	case needsPromises(c) && now.Sub(m.Sign) >= n.settings().SuspectAfter:
+	case needsPromises(c) && l.silence(now, m) >= n.settings().SuspectAfter:
 		n.logEvent(zapcore.WarnLevel, "primary not responding", fmt.Sprintf("primary %s has not responded for %s; waiting for other standbys to confirm it",
-			r.Holder, rounded(now.Sub(m.Sign))))
+			r.Holder, rounded(l.silence(now, m))))
 		l.silentTerm, l.silentAt = r.Term, now
 	}
 }
@@ -199,6 +210,8 @@ func rounded(d time.Duration) time.Duration { return d.Round(10 * time.Milliseco
 
 // transitionText describes one change of state.
 type transitionText struct {
+	silence time.Duration // how long the primary has not responded
+
 	in  *Input
 	d   *Decision
 	c   *Cluster
@@ -283,7 +296,7 @@ func (t *transitionText) electionStart() (zapcore.Level, string) {
 	case t.d.Machine.Sign == 0 || t.c.RecoveryRev != 0:
 		return zapcore.WarnLevel, who + " is unavailable: " + failure + next
 	}
-	silence := rounded(t.in.Now.Sub(t.d.Machine.Sign))
+	silence := rounded(t.silence)
 	if needsPromises(t.c) {
 		return zapcore.WarnLevel, fmt.Sprintf("%s has not responded for %s (seen by %s)%s", who, silence, t.observers(), next)
 	}
