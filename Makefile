@@ -85,8 +85,8 @@ torture: ## inject faults into three real PostgreSQL servers (ENGINE=opengauss: 
 drill: ## test the command against operator mistakes and machine faults, on real servers of ENGINE, for DURATION in each MODE; SEED=n repeats the same scenarios; needs root
 	@set -ex; for mode in $(MODE); do $(GO) test -count=1 -v -timeout 0 ./internal/testinfra/drill -engine $(ENGINE) -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done
 
-calm: ## check that 1.5 s pauses of all processes and 20% packet loss cause no failover: three real servers of ENGINE with the balanced profile, for DURATION in each MODE
-	@set -ex; for mode in $(MODE); do $(GO) run -C internal/testinfra/etcdtest ./torture -engine $(ENGINE) -calm -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done
+calm: ## check that stalls cause no failover on three real servers of ENGINE, for DURATION in each MODE: 0.4 s with the default settings, and 1.5 s and 20% packet loss with the balanced profile
+	@set -ex; for mode in $(MODE); do for defaults in true false; do $(GO) run -C internal/testinfra/etcdtest ./torture -engine $(ENGINE) -calm -defaults=$$defaults -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done; done
 
 outages: ## measure the outages that applications see through the Go client, the proxy and HAProxy, beside Patroni, and pgbench's throughput; includes openGauss with GAUSSHOME; needs root
 	@bash -o pipefail -c "$(GO) test -C internal/testinfra/etcdtest -count=1 -v -timeout 3h ./hosts -run 'TestOutages|TestThroughput' -rounds 9 | grep -oE '(RESULT|--- FAIL|--- SKIP|^FAIL).*'"

@@ -17,8 +17,8 @@ import (
 // Transient problems must not cause a failover. With the balanced profile, these include a 1.5 s
 // pause of any component and 20% packet loss.
 
-// pauseFor is the duration of a pause.
-const pauseFor = 1500 * time.Millisecond
+// The duration of a pause with the balanced profile, and with the default settings.
+const balancedPause, defaultPause = 1500 * time.Millisecond, 400 * time.Millisecond
 
 // calmSettings returns the settings that a run with -calm tests.
 func calmSettings(quorum bool) ha.Settings {
@@ -29,7 +29,8 @@ func calmSettings(quorum bool) ha.Settings {
 
 // calm holds the parameters and counters of a run with -calm.
 type calm struct {
-	losses time.Duration // duration of each period of packet loss
+	pause  time.Duration // duration of each pause
+	losses time.Duration // duration of each period of packet loss; 0 disables packet loss
 	rest   time.Duration // maximum time between two pauses
 	once   bool          // run each pause once, for only one standby, and then finish
 
@@ -125,6 +126,9 @@ func (s *stage) keepCalm(c *calm) error {
 
 // lose causes packet loss on all connections for a while.
 func (s *stage) lose(c *calm) error {
+	if c.losses == 0 {
+		return nil
+	}
 	s.story.say("fault", "each packet is lost with probability 0.2, for %s", c.losses)
 	began, acked := s.story.now(), s.ledger.Len()
 	s.cluster.Net.ImpairAll(testbed.TroubleLossy)
@@ -149,7 +153,7 @@ func (s *stage) pauseOnce(c *calm, p pause) error {
 	if err != nil {
 		return fmt.Errorf("pause of the %s: %w", p.what, err)
 	}
-	testbed.Wait(s.ctx, pauseFor)
+	testbed.Wait(s.ctx, c.pause)
 	if err := end(); err != nil {
 		return fmt.Errorf("end of the pause of the %s: %w", p.what, err)
 	}

@@ -72,6 +72,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	mode := fs.String("mode", "lease", "lease or quorum")
 	store := fs.String("store", "etcd", "etcd or embedded; the nodes of the embedded store are victims too")
 	calmly := fs.Bool("calm", false, "lose a fifth of all packets, pause each part for 1.5 s, and demand that no term ends; settings of ha.Balanced")
+	defaults := fs.Bool("defaults", false, "with -calm: use the default settings, pauses of 0.4 s and no packet loss")
 	quiet := fs.Bool("q", false, "print the table only")
 	logs := fs.String("logs", "", "directory for the story and all logs of a run that went wrong; default one in the temporary directory")
 	if err := fs.Parse(args); err != nil {
@@ -111,8 +112,12 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	opts := options{seed: *seed, duration: *duration, kinds: kinds, engine: eng, settings: settingsOf(*mode == "quorum"), logs: *logs}
 	again := ""
 	if *calmly {
-		opts.settings, opts.calm = calmSettings(*mode == "quorum"), &calm{losses: time.Minute, rest: 8 * time.Second}
+		opts.settings, opts.calm = calmSettings(*mode == "quorum"), &calm{pause: balancedPause, losses: time.Minute, rest: 8 * time.Second}
 		again = " -calm"
+		if *defaults {
+			opts.settings, opts.calm = ha.Settings{Durability: opts.settings.Durability}, &calm{pause: defaultPause, rest: 4 * time.Second}
+			again += " -defaults"
+		}
 	}
 	if *store == "embedded" {
 		opts.embedded, again = embedded.Helper(), again+" -store embedded"

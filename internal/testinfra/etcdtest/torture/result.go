@@ -153,7 +153,7 @@ func (r *result) print(out io.Writer) {
 		}
 	}
 	if c := r.Calm; c != nil {
-		fmt.Fprintf(out, " %d pauses of %s, %.0f s with every fifth packet lost; term %d before, %d after", c.pauses, pauseFor, c.lossy.Seconds(), c.term, r.Term)
+		fmt.Fprintf(out, " %d pauses of %s, %.0f s with every fifth packet lost; term %d before, %d after", c.pauses, c.pause, c.lossy.Seconds(), c.term, r.Term)
 	}
 	fmt.Fprintf(out, "\n\ngaps between acknowledgements of the application, longest %.3f s:\n", r.gaps.Longest.Seconds())
 	from, edges := time.Duration(0), r.gaps.Edges()

@@ -131,7 +131,7 @@ func TestCalm(t *testing.T) {
 	for _, mode := range []string{"lease", "quorum"} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
-			c := &calm{losses: 6 * time.Second, rest: 400 * time.Millisecond, once: true}
+			c := &calm{pause: balancedPause, losses: 6 * time.Second, rest: 400 * time.Millisecond, once: true}
 			runFor(t, options{seed: seedOf(t), settings: calmSettings(mode == "quorum"), calm: c})
 			if c.pauses != 11 || c.lossy < c.losses {
 				t.Errorf("%d pauses, %v with packets lost", c.pauses, c.lossy)
@@ -148,7 +148,7 @@ func TestCalmFailsWithShortTimeouts(t *testing.T) {
 	set.SuspectAfter = 700 * time.Millisecond
 	moved := false
 	runFor(t, options{seed: 1, settings: set, script: func(s *stage) error {
-		c := &calm{}
+		c := &calm{pause: balancedPause}
 		st, err := s.cluster.Admin.Status(s.ctx)
 		if err != nil {
 			return err
@@ -181,7 +181,7 @@ func TestSecondView(t *testing.T) {
 			set.AskPrimary = ask
 			moved := false
 			runFor(t, options{seed: 1, settings: set, script: func(s *stage) error {
-				c := &calm{}
+				c := &calm{pause: balancedPause}
 				st, err := s.cluster.Admin.Status(s.ctx)
 				if err != nil {
 					return err
