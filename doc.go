@@ -20,6 +20,8 @@
 //   - [github.com/gausskit/gausskit/ha/postgres] is the engine for PostgreSQL 12 and
 //     later. [github.com/gausskit/gausskit/ha/opengauss] is the engine for openGauss,
 //     and parses the output of its server and tools into typed values.
+//   - [github.com/gausskit/gausskit/ha/params] keeps the server parameters and
+//     pg_hba.conf rules of a whole cluster in the store.
 //   - [github.com/gausskit/gausskit/ha/guard] kills a server whose manager is frozen
 //     or dead, [github.com/gausskit/gausskit/ha/watchdog] resets the machine with
 //     the Linux watchdog, and [github.com/gausskit/gausskit/ha/probe] monitors disks.

@@ -84,6 +84,10 @@ const (
 	AlarmLeftoverSlots   AlarmCode = "leftover-logical-slots"
 )
 
+// AlarmParametersNotApplied means that a member's server lacks the parameters or pg_hba.conf rules
+// that are set for the whole cluster; see package ha/params.
+const AlarmParametersNotApplied AlarmCode = "parameters-not-applied"
+
 // Alarms about a DCF group.
 const (
 	AlarmMajorityLost AlarmCode = "majority-lost"
@@ -165,6 +169,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmRecordsNotSaved, severity: SeverityWarning},
 	{code: AlarmForeignStandby, severity: SeverityWarning},
 	{code: AlarmUnsafeSetting, severity: SeverityWarning},
+	{code: AlarmParametersNotApplied, severity: SeverityWarning},
 	{code: AlarmNoFailSafe, severity: SeverityWarning},
 	{code: AlarmPartnerUnreachable, severity: SeverityWarning},
 	{code: AlarmForeignTimeline, severity: SeverityWarning, shared: true},

@@ -20,13 +20,17 @@ import (
 )
 
 func (p *program) showConfigCommand() *cobra.Command {
-	return &cobra.Command{
+	server := false
+	cmd := &cobra.Command{
 		Use:   "show-config",
 		Short: "Show the cluster's settings",
 		Args:  noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := p.find(cmd); err != nil {
 				return err
+			}
+			if server {
+				return p.withParameters(cmd.Context(), p.showParameters)
 			}
 			return p.withStore(cmd.Context(), func(ctx context.Context, store dcs.Store) error {
 				settings, err := p.settings(ctx, store)
@@ -44,19 +48,25 @@ func (p *program) showConfigCommand() *cobra.Command {
 			})
 		},
 	}
+	cmd.Flags().BoolVar(&server, "server", false, "show the cluster's server parameters and pg_hba.conf rules instead")
+	return cmd
 }
 
 func (p *program) editConfigCommand() *cobra.Command {
 	var f orderFlags
 	var sets []string
+	var server serverFlags
 	file, undo := "", 0
 	cmd := &cobra.Command{
 		Use:   "edit-config",
-		Short: "Change the cluster's settings, in an editor or with --set",
+		Short: "Change the cluster's settings, server parameters or pg_hba.conf rules",
 		Long: "Edit the cluster's settings in $VISUAL or $EDITOR. The command validates them and shows the changes before\n" +
-			"applying them. They take effect immediately. docs/settings.md lists each setting with its range.",
+			"applying them. They take effect immediately. docs/settings.md lists each setting with its range.\n\n" +
+			"-p, --add-rule, --remove-rule and --server change the server parameters and pg_hba.conf rules of all members.\n" +
+			"Each running member validates them first, and --timeout then defaults to 30 minutes. See docs/parameters.md.",
 		Example: "  gausskit edit-config\n  gausskit edit-config --set ttl=8s --set durability.k=2\n  gausskit edit-config --set maxLag=   # reset to the default\n" +
-			"  gausskit show-config > s.yaml; gausskit edit-config --file s.yaml",
+			"  gausskit show-config > s.yaml; gausskit edit-config --file s.yaml\n" +
+			"  gausskit edit-config -p shared_buffers=8GB --restart\n  gausskit edit-config --add-rule 'hostssl orders app 10.0.0.0/8 scram-sha-256'",
 		Args: noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := p.find(cmd); err != nil {
@@ -65,9 +75,15 @@ func (p *program) editConfigCommand() *cobra.Command {
 			if len(sets) > 0 && file != "" || undo != 0 && (len(sets) > 0 || file != "") {
 				return usage(errors.New("--set, --file and --undo cannot be combined"))
 			}
+			sets, err := server.takeParameters(sets)
+			if err != nil {
+				return err
+			}
+			if server.used() {
+				return p.editParameters(cmd, &server, file, undo, f)
+			}
 			changes := make([]change, len(sets))
 			for i, text := range sets {
-				var err error
 				if changes[i], err = parseChange(text); err != nil {
 					return err
 				}
@@ -96,6 +112,7 @@ func (p *program) editConfigCommand() *cobra.Command {
 	cmd.Flags().StringArrayVar(&sets, "set", nil, "change a setting, given as `name=value`, without opening an editor; can be repeated")
 	cmd.Flags().StringVar(&file, "file", "", "`file` with all settings, in the format of show-config; - reads standard input")
 	cmd.Flags().IntVar(&undo, "undo", 0, "undo the `change` with this number and all later changes; see gausskit history --settings for the numbers")
+	server.add(cmd)
 	f.add(cmd, readTimeout)
 	return cmd
 }
@@ -163,10 +180,17 @@ func (e *settingsEdit) fromText(ctx context.Context, file string) error {
 		return err
 	}
 	var after ha.Settings
+	parse := func(text []byte) (err error) {
+		if after, err = parseSettings(text); err != nil && file != "" {
+			return fmt.Errorf("%s: %w", file, err)
+		}
+		return err
+	}
+	text, err := settingsText(e.p.options.cluster, before)
 	if file != "" {
-		after, err = e.p.readSettings(file)
-	} else {
-		after, err = e.p.editSettings(before)
+		err = e.p.readText(file, parse)
+	} else if err == nil {
+		err = e.p.editText(text, parse)
 	}
 	e.next = func(now ha.Settings) (ha.Settings, error) {
 		if now != before {
@@ -177,7 +201,8 @@ func (e *settingsEdit) fromText(ctx context.Context, file string) error {
 	return err
 }
 
-func (p *program) readSettings(file string) (ha.Settings, error) {
+// readText passes the contents of a file, or of standard input, to parse.
+func (p *program) readText(file string, parse func([]byte) error) error {
 	var text []byte
 	var err error
 	if file == "-" {
@@ -185,36 +210,31 @@ func (p *program) readSettings(file string) (ha.Settings, error) {
 	} else {
 		text, err = os.ReadFile(file)
 	}
-	if err != nil {
-		return ha.Settings{}, usage(err)
+	if err == nil {
+		err = parse(text)
 	}
-	s, err := parseSettings(text)
 	if err != nil {
-		return s, usage(fmt.Errorf("%s: %w", file, err))
+		return usage(err)
 	}
-	return s, nil
+	return nil
 }
 
-// editSettings opens the settings in the user's editor, until they are valid or the user gives up.
-func (p *program) editSettings(before ha.Settings) (after ha.Settings, err error) {
+// editText opens a text in the user's editor, until parse accepts the result or the user gives up.
+func (p *program) editText(text string, parse func([]byte) error) (err error) {
 	editor := cmp.Or(p.env("VISUAL"), p.env("EDITOR"))
 	if editor == "" && !p.screen.in {
-		return before, usage(errors.New("cannot open an editor, because standard input is not a terminal: use --set or --file"))
-	}
-	text, err := settingsText(p.options.cluster, before)
-	if err != nil {
-		return before, err
+		return usage(errors.New("cannot open an editor, because standard input is not a terminal: use --set or --file"))
 	}
 	f, err := os.CreateTemp("", "gausskit-*.yaml")
 	if err != nil {
-		return before, err
+		return err
 	}
 	defer func() { err = errors.Join(err, os.Remove(f.Name())) }()
 	if _, err = f.WriteString(text); err != nil {
-		return before, errors.Join(err, f.Close())
+		return errors.Join(err, f.Close())
 	}
 	if err = f.Close(); err != nil {
-		return before, err
+		return err
 	}
 	for {
 		// As in git, the variable may contain arguments, and the file name is appended.
@@ -224,24 +244,23 @@ func (p *program) editSettings(before ha.Settings) (after ha.Settings, err error
 			edit.Stdin = in
 		}
 		if err := edit.Run(); err != nil {
-			return before, fmt.Errorf("editor %s failed: %w", cmp.Or(editor, "vi"), err)
+			return fmt.Errorf("editor %s failed: %w", cmp.Or(editor, "vi"), err)
 		}
 		text, err := os.ReadFile(f.Name())
 		if err != nil {
-			return before, err
+			return err
 		}
-		after, err := parseSettings(text)
-		if err == nil {
-			return after, nil
+		if err = parse(text); err == nil {
+			return nil
 		}
 		for line := range strings.SplitSeq(err.Error(), "\n") {
 			fmt.Fprintln(p.errOut, p.paint(red, line))
 		}
 		if !p.screen.in {
-			return before, usage(errors.New("the settings are not valid, so nothing was changed"))
+			return usage(errors.New("the settings are not valid, so nothing was changed"))
 		}
 		if word, err := p.ask("Edit them again? [Y/n] "); err != nil || strings.HasPrefix(strings.ToLower(word), "n") {
-			return before, notConfirmed("")
+			return notConfirmed("")
 		}
 	}
 }

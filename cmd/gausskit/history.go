@@ -18,7 +18,7 @@ import (
 )
 
 func (p *program) historyCommand() *cobra.Command {
-	settings, most := false, 20
+	settings, server, most := false, false, 20
 	cmd := &cobra.Command{
 		Use:   "history",
 		Short: "Show each change of primary, with its cause, duration and data loss",
@@ -29,6 +29,9 @@ func (p *program) historyCommand() *cobra.Command {
 			}
 			if most < 1 {
 				return usage(fmt.Errorf("-n %d: want 1 or more", most))
+			}
+			if server {
+				return p.parameterHistory(cmd.Context(), most)
 			}
 			return p.withStore(cmd.Context(), func(ctx context.Context, store dcs.Store) error {
 				admin, err := p.admin(store)
@@ -50,6 +53,7 @@ func (p *program) historyCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&settings, "settings", false, "show changes to the cluster's settings instead")
+	cmd.Flags().BoolVar(&server, "server", false, "show changes to the cluster's server parameters and pg_hba.conf rules instead")
 	cmd.Flags().IntVarP(&most, "number", "n", most, "number of most recent entries to show")
 	return cmd
 }

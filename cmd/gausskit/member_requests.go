@@ -15,6 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/params"
 )
 
 // This file defines the commands that operate on one member.
@@ -107,7 +108,7 @@ func (p *program) restartCommand() *cobra.Command {
 					return err
 				}
 				if pending {
-					return p.restartPending(ctx, admin, primary, f)
+					return p.restartPending(ctx, admin, params.NewEditor(store, p.options.cluster, p.actor()), primary, f)
 				}
 				for _, m := range members {
 					if err := p.execute(ctx, admin, p.planner(admin, ha.Order{Kind: ha.OrderRestart, Member: m, Force: true, Primary: primary, Reason: f.reason}), f); err != nil {
@@ -126,7 +127,11 @@ func (p *program) restartCommand() *cobra.Command {
 
 // restartPending restarts the servers that have a pending restart. It rereads the status after each
 // restart, because the status determines which server is next.
-func (p *program) restartPending(ctx context.Context, admin *ha.Admin, primary bool, f orderFlags) error {
+func (p *program) restartPending(ctx context.Context, admin *ha.Admin, editor *params.Editor, primary bool, f orderFlags) error {
+	record, err := editor.Record(ctx)
+	if err != nil {
+		return err
+	}
 	for done := 0; ; done++ {
 		status, err := p.statusOf(ctx, admin)
 		if err != nil {
@@ -154,6 +159,9 @@ func (p *program) restartPending(ctx context.Context, admin *ha.Admin, primary b
 		order := p.planner(admin, ha.Order{Kind: ha.OrderRestart, Member: next[0], Primary: primary, Reason: f.reason})
 		if err := p.execute(ctx, admin, order, f); err != nil || f.dryRun {
 			return err // the remaining restarts cannot be planned until this one is done
+		}
+		if err := editor.Settle(ctx, record); err != nil { // the restart may have released a change to the other members
+			return err
 		}
 	}
 }

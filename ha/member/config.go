@@ -221,12 +221,15 @@ type Peer struct {
 type Server struct {
 	// Listen is the value of listen_addresses. Default: the host of address.
 	Listen string `json:"listen,omitempty" yaml:"listen,omitempty"`
-	// Parameters are additional server parameters, such as shared_buffers. Keep them the same on
-	// all members, except dcf_node_id. A reload applies them to the running server.
+	// Parameters are server parameters for this member, such as shared_buffers. They override the
+	// cluster's parameters; see docs/parameters.md. A reload applies them to the running server.
 	Parameters map[string]string `json:"parameters,omitempty" yaml:"parameters,omitempty"`
 	// Access is the list of pg_hba.conf rules for clients, such as "hostssl orders app 10.0.0.0/8
-	// scram-sha-256". Keep it the same on all members. A reload applies it to new sessions.
+	// scram-sha-256". They come before the cluster's rules. A reload applies them to new sessions.
 	Access []string `json:"access,omitempty" yaml:"access,omitempty"`
+	// AllowFromCluster is the list of restricted parameters and authentication methods, such as
+	// archive_command and trust, that `gausskit edit-config` may set on this member. Default: none.
+	AllowFromCluster []string `json:"allowFromCluster,omitempty" yaml:"allowFromCluster,omitempty"`
 	// OSUser is the operating system user that runs the server when the manager runs as root.
 	// Default postgres; omm with openGauss.
 	OSUser string `json:"osUser,omitempty" yaml:"osUser,omitempty"`

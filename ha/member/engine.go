@@ -35,8 +35,11 @@ var (
 )
 
 // NewEngine creates the engine for a configuration. It inspects the host, but does not touch the
-// data or the server. The logger may be nil.
-func NewEngine(c *Config, log *zap.Logger) (Engine, error) {
+// data or the server. The engine uses [Config.ServerValues]. The logger may be nil.
+func NewEngine(c *Config, log *zap.Logger) (Engine, error) { return newEngine(c, log, engineOptions{}) }
+
+func newEngine(c *Config, log *zap.Logger, opts engineOptions) (Engine, error) {
+	values := c.ServerValues()
 	password, err := c.Replication.Password.Read()
 	if err != nil {
 		return nil, c.origin.problem("replication.password", "%v", err)
@@ -44,6 +47,7 @@ func NewEngine(c *Config, log *zap.Logger) (Engine, error) {
 	if c.Engine == OpenGauss {
 		cfg := c.opengauss()
 		cfg.Password, cfg.Logger = opengauss.Secret(password), log
+		cfg.Parameters, cfg.Access, cfg.StartHook, cfg.RejoinHook = values.Parameters, values.Access, opts.startHook, opts.rejoinHook
 		if !c.Setup.isZero() {
 			cfg.Setup = c.gaussScripts
 		}
@@ -61,6 +65,7 @@ func NewEngine(c *Config, log *zap.Logger) (Engine, error) {
 	}
 	cfg := c.postgres()
 	cfg.Replication.Password, cfg.Logger = postgres.Secret(password), log
+	cfg.Parameters, cfg.Access, cfg.StartHook, cfg.RejoinHook = values.Parameters, values.Access, opts.startHook, opts.rejoinHook
 	if !c.Setup.isZero() {
 		cfg.Setup = c.setUp
 	}

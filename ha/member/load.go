@@ -75,6 +75,7 @@ func Parse(name string, text []byte) (Config, error) {
 		LowerCase:   []reflect.Type{reflect.TypeFor[ha.MemberID]()},
 		KeepsCase:   func(key string) bool { return key == "http.tags" }, // server and libpq parameter names are case-insensitive
 		KeepsSpaces: keepsSpaces,
+		JoinsList:   func(key string) bool { return strings.HasPrefix(key, serverParameter) },
 	}
 	var c Config
 	doc, unreadable := format.Parse(name, text, &c)

@@ -45,15 +45,21 @@ func (c *Config) gaussWarnings() (list []*Problem) {
 	return list
 }
 
-// Check runs [Config.Validate], and also reports problems that would keep an openGauss server from
-// running on this host. It reports unknown parameters. If there is no database yet, it also reports
-// anything that would prevent creating one. Check changes nothing, and does not require the server's
-// programs or the secrets.
+// Check runs [Config.Validate], and also reports problems that would keep the server from working on
+// this host: unknown parameters, invalid values, and settings that contradict each other. If there is
+// no openGauss database yet, it also reports anything that would prevent creating one. Check changes
+// nothing, and does not require the secrets. PostgreSQL's parameters are checked only if PostgreSQL
+// is installed.
 func (c *Config) Check() error {
-	if err := c.Validate(); err != nil || c.Engine != OpenGauss || c.Witness {
+	if err := c.Validate(); err != nil || c.Witness {
 		return err
 	}
 	k := &checker{c: c}
+	k.contradictions()
+	if c.Engine == PostgreSQL {
+		k.postgresParameters()
+		return joined(k.list)
+	}
 	k.knownParameters()
 	if _, err := os.Stat(filepath.Join(c.DataDir, "PG_VERSION")); errors.Is(err, fs.ErrNotExist) {
 		k.passwords()

@@ -61,18 +61,20 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 	for _, key := range differences(&now, &next) {
 		switch part := strings.Split(key, "."); {
 		case key == "server.parameters":
-			waiting, err := m.engine.SetParameters(ctx, next.Server.Parameters)
+			waiting, err := m.parameters.SetParameters(ctx, next.Server.Parameters)
 			if err != nil {
 				errs = append(errs, next.machineProblems(err))
 				continue
 			}
 			done.Waiting, keep.Server.Parameters = waiting, next.Server.Parameters
 		case key == "server.access":
-			if err := m.engine.SetAccess(ctx, next.Server.Access); err != nil {
+			if err := m.parameters.SetAccess(ctx, next.Server.Access); err != nil {
 				errs = append(errs, next.machineProblems(err))
 				continue
 			}
 			keep.Server.Access = next.Server.Access
+		case key == "server.allowFromCluster":
+			keep.Server.AllowFromCluster = next.Server.AllowFromCluster
 		case part[0] == "hooks":
 			keep.Hooks = next.Hooks
 		case key == "log.level" || key == "log.file":

@@ -31,6 +31,8 @@ type Member struct {
 	cfg      atomic.Pointer[Config]
 	leaving  atomic.Bool // Leave has been called, and has not failed
 
+	parameters parameterAgent // merges the cluster's parameters and rules with those in cfg
+
 	storeNode control.Process // nil with an external etcd
 
 	life        context.Context // for the goroutines that run beside the node
@@ -86,7 +88,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	if serr == nil {
 		m.store = store
 	}
-	engine, eerr := NewEngine(&cfg, m.log.Logger)
+	engine, eerr := newEngine(&cfg, m.log.Logger, m.parameters.engineOptions())
 	if eerr == nil {
 		m.engine = engine
 	}
@@ -105,6 +107,9 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 		return nil, err
 	}
 	found, oerr := m.engine.Observe(ctx)
+	if err := m.newParameterAgent(store, oerr != nil || found.Running); err != nil {
+		return nil, err
+	}
 
 	node := NodeConfig(&cfg, engine, store, m.log.Logger)
 	node.Events.StateChanged = m.notifier.changed
@@ -117,6 +122,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	if m.node, err = ha.Start(ctx, node); err != nil {
 		return nil, err
 	}
+	m.workers.Go(func() { m.parameters.Run(m.life, m.node) })
 	if m.storeNode != nil {
 		m.workers.Go(m.superviseStore)
 	}
@@ -289,10 +295,10 @@ func (m *Member) adopt() {
 
 func (m *Member) applySettings() (waiting []string, err error) {
 	s := &m.Config().Server
-	if waiting, err = m.engine.SetParameters(m.life, s.Parameters); err != nil {
+	if waiting, err = m.parameters.SetParameters(m.life, s.Parameters); err != nil {
 		return nil, err
 	}
-	return waiting, m.engine.SetAccess(m.life, s.Access)
+	return waiting, m.parameters.SetAccess(m.life, s.Access)
 }
 
 func (m *Member) logPendingRestart(names []string) {

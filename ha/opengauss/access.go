@@ -61,12 +61,19 @@ func (e *Engine) admitClients(h *conf.HBA, before []string) error {
 			h.Unset(rule)
 		}
 	}
-	for _, rule := range slices.Backward(next) { // in reverse, because each rule is inserted before the later ones
-		if err := h.Set(rule); err != nil {
+	for i, rule := range slices.Backward(next) { // in reverse, because each rule is inserted before the later ones
+		if err := h.SetBefore(rule, isOneOf(next[i+1:])); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// isOneOf returns a function that reports whether a rule is in the list.
+func isOneOf(list []conf.HBARule) func(conf.HBARule) bool {
+	return func(r conf.HBARule) bool {
+		return slices.ContainsFunc(list, func(other conf.HBARule) bool { return other.String() == r.String() })
+	}
 }
 
 func (e *Engine) accessBefore() ([]string, error) {

@@ -28,6 +28,10 @@ func (e *Engine) admit(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	clients, err := parseAccess(e.accessRules())
+	if err != nil {
+		return err
+	}
 	var hosts []netip.Addr
 	for _, p := range slices.Concat(e.cfg.Peers, e.admittedServers(), []Peer{e.cfg.self()}) {
 		host, err := netip.ParseAddr(p.Host)
@@ -42,7 +46,7 @@ func (e *Engine) admit(ctx context.Context) error {
 		}
 		for _, host := range hosts {
 			for _, r := range e.rulesFor(host) {
-				if err := h.Set(r); err != nil {
+				if err := h.SetBefore(r, isOneOf(clients)); err != nil { // no rule for clients can lock a member out
 					return err
 				}
 			}

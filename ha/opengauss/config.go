@@ -115,6 +115,12 @@ type Config struct {
 	// Progress is called with the progress of copies. It must return quickly.
 	Progress func(BuildProgress)
 
+	// StartHook, if set, runs in place of [Engine.Start], and must call start to start the server. It
+	// may call other methods of the engine, for example to retry with different parameters.
+	StartHook func(ctx context.Context, start func() error) error
+	// RejoinHook, if set, runs before [Engine.Rejoin]. It may call other methods of the engine.
+	RejoinHook func(ctx context.Context)
+
 	// Logger receives the engine's log messages. Default: no logging.
 	Logger *zap.Logger
 }

@@ -29,6 +29,9 @@ import (
 // which no server can start is overwritten only if a copy was requested and an earlier check showed
 // that the data belongs to the same database as an upstream.
 func (e *Engine) Rejoin(ctx context.Context, spec ha.RejoinSpec) error {
+	if e.cfg.RejoinHook != nil {
+		e.cfg.RejoinHook(ctx)
+	}
 	return e.do(ctx, "rejoin", func(ctx context.Context) error { return e.rejoin(ctx, spec) })
 }
 

@@ -30,7 +30,13 @@ import (
 // To start a standby's data as a primary, Start starts it as a standby and promotes it with the
 // next term.
 func (e *Engine) Start(ctx context.Context, spec ha.StartSpec) error {
-	return e.do(ctx, "start", func(ctx context.Context) error { return e.start(ctx, spec) })
+	start := func() error {
+		return e.do(ctx, "start", func(ctx context.Context) error { return e.start(ctx, spec) })
+	}
+	if e.cfg.StartHook != nil {
+		return e.cfg.StartHook(ctx, start)
+	}
+	return start()
 }
 
 func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {

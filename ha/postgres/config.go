@@ -91,6 +91,12 @@ type Config struct {
 	// SavedWAL sets where Rejoin saves the WAL that the upstream lacks and how much WAL is kept.
 	SavedWAL ha.WALSaving
 
+	// StartHook, if set, runs in place of [Engine.Start], and must call start to start the server. It
+	// may call other methods of the engine, for example to retry with different parameters.
+	StartHook func(ctx context.Context, start func() error) error
+	// RejoinHook, if set, runs before [Engine.Rejoin]. It may call other methods of the engine.
+	RejoinHook func(ctx context.Context)
+
 	// Logger receives the engine's log. Default: no logging.
 	Logger *zap.Logger
 }

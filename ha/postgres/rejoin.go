@@ -28,6 +28,9 @@ import (
 // ErrForeignData. The exception is a database that this member's Init created and that cannot have
 // been written to.
 func (e *Engine) Rejoin(ctx context.Context, spec ha.RejoinSpec) error {
+	if e.cfg.RejoinHook != nil {
+		e.cfg.RejoinHook(ctx)
+	}
 	return e.do(ctx, "rejoin", func(ctx context.Context) error { return e.rejoin(ctx, spec) })
 }
 

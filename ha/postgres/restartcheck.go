@@ -62,7 +62,7 @@ func (e *Engine) checkRestart(ctx context.Context) error {
 		wrong = append(wrong, told.rules)
 	}
 	if told.libPath == "$libdir" {
-		wrong = append(wrong, missingLibraries(told.libDir, libraries)...)
+		wrong = append(wrong, missingLibraries("shared_preload_libraries", told.libDir, libraries)...)
 	}
 	if len(wrong) == 0 {
 		return nil
@@ -82,7 +82,7 @@ const restartFaultsQuery = `SELECT
 	(SELECT setting FROM pg_config WHERE name = 'PKGLIBDIR'), current_setting('dynamic_library_path')`
 
 // missingLibraries returns the preload libraries that are not installed.
-func missingLibraries(dir, list string) (missing []string) {
+func missingLibraries(setting, dir, list string) (missing []string) {
 	for name := range strings.SplitSeq(strings.TrimSpace(list), ",") {
 		name = strings.Trim(strings.TrimSpace(name), `"`)
 		if name == "" {
@@ -95,7 +95,7 @@ func missingLibraries(dir, list string) (missing []string) {
 		_, plain := os.Stat(path)
 		_, full := os.Stat(path + ".so")
 		if errors.Is(plain, os.ErrNotExist) && errors.Is(full, os.ErrNotExist) {
-			missing = append(missing, fmt.Sprintf("shared_preload_libraries: %s is not installed in %s", name, dir))
+			missing = append(missing, fmt.Sprintf("%s: %s is not installed in %s", setting, name, dir))
 		}
 	}
 	return missing

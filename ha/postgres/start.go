@@ -32,7 +32,13 @@ import (
 // standby and then promotes it. Otherwise the server would write WAL on a timeline that its old
 // primary may have extended.
 func (e *Engine) Start(ctx context.Context, spec ha.StartSpec) error {
-	return e.do(ctx, "start", func(ctx context.Context) error { return e.start(ctx, spec) })
+	start := func() error {
+		return e.do(ctx, "start", func(ctx context.Context) error { return e.start(ctx, spec) })
+	}
+	if e.cfg.StartHook != nil {
+		return e.cfg.StartHook(ctx, start)
+	}
+	return start()
 }
 
 func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {

@@ -35,6 +35,9 @@ type Format struct {
 	// KeepsSpaces reports whether leading and trailing spaces are part of a quoted value. The
 	// function may be nil.
 	KeepsSpaces func(key, trimmed string) bool
+	// JoinsList reports whether the string at key may be written as a list, whose items are then
+	// joined with commas. It may be nil.
+	JoinsList func(key string) bool
 }
 
 // Problem is one error or warning in a configuration.

@@ -90,6 +90,10 @@ func (r *reader) value(n *yaml.Node, key string, v reflect.Value) {
 		v.Set(fresh)
 	case slices.Contains(r.format.JSON, v.Type()):
 		r.json(n, key, v)
+	case n.Kind == yaml.SequenceNode && v.Kind() == reflect.String && r.joinsList(key):
+		var items []string
+		r.list(n, key, reflect.ValueOf(&items).Elem())
+		v.SetString(strings.Join(items, ","))
 	case isScalar(v):
 		r.scalar(n, key, v)
 	case v.Kind() == reflect.Struct:
@@ -99,6 +103,11 @@ func (r *reader) value(n *yaml.Node, key string, v reflect.Value) {
 	case v.Kind() == reflect.Slice:
 		r.list(n, key, v)
 	}
+}
+
+// joinsList is false for the items of a list, so a list cannot contain itself.
+func (r *reader) joinsList(key string) bool {
+	return r.format.JoinsList != nil && r.format.JoinsList(key) && !strings.HasSuffix(key, "]")
 }
 
 func isScalar(v reflect.Value) bool {

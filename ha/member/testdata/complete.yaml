@@ -38,6 +38,7 @@ server:
   access:
     - hostssl orders app 10.0.0.0/8 scram-sha-256
     - hostssl all admins 10.1.0.0/16 scram-sha-256
+  allowFromCluster: [archive_command]
   osUser: postgres
   programs: /usr/lib/postgresql/17/bin
   runDir: /var/lib/gausskit/m1.run

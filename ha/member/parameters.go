@@ -1,0 +1,121 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/netip"
+	"path/filepath"
+	"regexp"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/ha/params"
+	"github.com/gausskit/gausskit/ha/postgres"
+)
+
+// parametersFile returns the file in which the member saves the cluster's parameters and rules.
+func (c *Config) parametersFile() string {
+	return filepath.Join(cmp.Or(c.Server.RunDir, filepath.Clean(c.DataDir)+".run"), "cluster-parameters.json")
+}
+
+func (c *Config) ownValues() params.Set {
+	return params.Set{Parameters: c.Server.Parameters, Access: c.Server.Access}
+}
+
+// ServerValues returns the parameters and pg_hba.conf rules of the member's server: the cluster's
+// values that the member last applied, overridden by those in c. It does not need the store.
+func (c *Config) ServerValues() params.Set {
+	saved, _ := params.Saved(c.parametersFile()) // the running member logs the error, and reads the store instead
+	return saved.Under(c.ownValues())
+}
+
+// engineOptions holds what a running member adds to the configuration of its engine.
+type engineOptions struct {
+	startHook  func(context.Context, func() error) error
+	rejoinHook func(context.Context)
+}
+
+// parameterAgent connects a [params.Agent] to the engine, which is created before the agent.
+type parameterAgent struct {
+	*params.Agent
+	adopts bool // the server was already running, so nothing may delay its adoption
+}
+
+func (p *parameterAgent) awaitValues(ctx context.Context) {
+	if !p.adopts {
+		p.AwaitValues(ctx)
+	}
+}
+
+func (p *parameterAgent) engineOptions() engineOptions {
+	return engineOptions{rejoinHook: p.awaitValues, startHook: func(ctx context.Context, start func() error) error {
+		p.awaitValues(ctx)
+		return p.Start(ctx, start)
+	}}
+}
+
+// newParameterAgent must be called before the node starts.
+func (m *Member) newParameterAgent(store dcs.Store, adopts bool) (err error) {
+	c := m.Config()
+	m.parameters.adopts = adopts
+	m.parameters.Agent, err = params.NewAgent(params.AgentConfig{
+		Cluster: c.Cluster, Member: c.Name, Store: store, Server: reviewingEngine{m.engine, m}, File: c.parametersFile(), Own: c.ownValues(),
+		Allow: func() []string { return m.Config().Server.AllowFromCluster }, Logger: m.log.Logger,
+	})
+	return err
+}
+
+// reviewingEngine makes the member's engine a [params.Server].
+type reviewingEngine struct {
+	Engine
+	member *Member
+}
+
+// configPrefix matches the part of an engine's validation error that names a Go field.
+var configPrefix = regexp.MustCompile(`^\w+: config: \w+: `) // read-only
+
+func (e reviewingEngine) Review(ctx context.Context, s params.Set, changed []string) (r params.Review) {
+	if e.member.node.Status().State == ha.StateShadow {
+		return params.Review{Problems: []string{"the member is in shadow mode, so another tool configures its server"}}
+	}
+	err := errSharedFiles
+	switch engine := e.Engine.(type) {
+	case *postgres.Engine:
+		r.Restart, r.Overridden, err = engine.Review(ctx, s.Parameters, s.Access, changed)
+	case *opengauss.Engine:
+		r.Restart, err = engine.Review(ctx, s.Parameters, s.Access, changed)
+	}
+	for _, line := range lines(err) {
+		r.Problems = append(r.Problems, configPrefix.ReplaceAllString(line, ""))
+	}
+	return r
+}
+
+// contradictions reports keys that a member can start with, but that cannot work as intended.
+func (k *checker) contradictions() {
+	host, _ := splitAddress(k.c.Address)
+	addr, err := netip.ParseAddr(host)
+	k.add(err == nil && addr.IsUnspecified(), "address", "other members cannot connect to %s; use this host's address, and set server.listen to listen on all addresses", host)
+	if k.c.Settings.Durability.Quorum {
+		for _, p := range k.c.durabilityWarnings() {
+			k.add(p.Key == serverParameter+"synchronous_commit", p.Key, "%s", p.Text)
+		}
+	}
+}
+
+// postgresParameters has PostgreSQL validate the parameters, if it is installed.
+func (k *checker) postgresParameters() {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	cfg := k.c.postgres()
+	cfg.Parameters = k.c.ServerValues().Parameters
+	if err := cfg.CheckParameters(ctx); cfg.BinDir != "" || !errors.Is(err, postgres.ErrNoPostgres) {
+		k.take(err, engineKeys)
+	}
+}

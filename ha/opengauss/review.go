@@ -1,0 +1,98 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package opengauss
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/gausskit/gausskit/ha/opengauss/conf"
+)
+
+// Review validates parameters and pg_hba.conf rules as replacements for the current ones, without
+// applying them. Of the parameters named in changed, it returns those that need a restart. A running
+// server supplies the types and ranges of its parameters. For a stopped server, only the tables of
+// package conf are used.
+func (e *Engine) Review(ctx context.Context, parameters map[string]string, rules, changed []string) (restart []string, err error) {
+	v, next := &problems{}, e.cfg
+	next.Parameters = parameters
+	next.validateParameters(v)
+	e.checkParameters(v, parameters)
+	e.reviewRules(v, rules)
+	if len(v.list) > 0 {
+		return nil, errors.Join(v.list...)
+	}
+	if err := e.lintParameters(parameters); err != nil {
+		return nil, err
+	}
+	rows := map[string]Row{}
+	if all, err := e.client.look(ctx, "SELECT name, context, unit, vartype, min_val, max_val FROM pg_settings"); err == nil {
+		for _, row := range slices.Concat(all...) {
+			rows[strings.ToLower(row.Field("name"))] = row
+		}
+	}
+	for _, name := range changed {
+		row, listed := rows[name]
+		if row.Field("context") == "postmaster" || (!listed && needsRestart(name) && !strings.Contains(name, ".")) {
+			restart = append(restart, name)
+		}
+		value, given := parameters[name]
+		if !given || !listed {
+			continue
+		}
+		if row.Field("context") == "internal" {
+			v.add("Parameters", "%s is read-only", name)
+		}
+		n, nerr := strconv.ParseFloat(value, 64)
+		least, lerr := strconv.ParseFloat(row.Field("min_val"), 64)
+		most, merr := strconv.ParseFloat(row.Field("max_val"), 64)
+		if octal := strings.HasPrefix(value, "0") && n >= 1; errors.Join(nerr, lerr, merr) == nil && !octal && (n < least || n > most) {
+			v.add("Parameters", "%s = %s: want %s to %s", name, value, row.Field("min_val"), row.Field("max_val"))
+		}
+	}
+	return restart, errors.Join(v.list...)
+}
+
+// lintParameters checks the type, unit and range of each value.
+func (e *Engine) lintParameters(parameters map[string]string) error {
+	var text strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(parameters)) {
+		text.WriteString(name + " = '" + strings.NewReplacer(`'`, `''`, `\`, `\\`).Replace(parameters[name]) + "'\n")
+	}
+	c, err := conf.LoadFunc(confFile, func(string) ([]byte, error) { return []byte(text.String()), nil })
+	if err != nil {
+		return err
+	}
+	v := &problems{}
+	for _, p := range conf.Lint(c, e.release) {
+		if p.Reason == conf.ReasonValue {
+			v.add("Parameters", "%s", p.Detail)
+		}
+	}
+	return errors.Join(v.list...)
+}
+
+// reviewRules rejects new rules that could replace or hide the rules that the managers and
+// replication depend on.
+func (e *Engine) reviewRules(v *problems, texts []string) {
+	rules, err := parseAccess(texts)
+	if err != nil {
+		v.add("Access", "%w", err)
+		return
+	}
+	mentions := func(tokens []conf.HBAToken, names ...string) bool {
+		return slices.ContainsFunc(tokens, func(t conf.HBAToken) bool { return slices.Contains(names, t.Text) })
+	}
+	for i, r := range rules {
+		internal := mentions(r.Users, e.userName, e.user())
+		everyone := mentions(r.Users, "all") && (r.Type == "local" || mentions(r.Databases, "replication"))
+		if (internal || everyone) && !slices.Contains(e.accessRules(), texts[i]) {
+			v.add("Access", "%q: could lock out the managers or replication; name only the users of your applications", texts[i])
+		}
+	}
+}

@@ -1,0 +1,230 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package params
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/guc"
+)
+
+// Request describes a change of the cluster's values.
+type Request struct {
+	// Edit modifies a copy of the latest values; its Parameters map is never nil. Edit may be nil.
+	Edit func(*Set) error
+	// Undo, if not 0, restores the values from before the change with this ID. It applies before Edit.
+	Undo int
+	// Restart also restarts the servers that need it, including the primary. A request that changes no
+	// value continues an interrupted rolling restart.
+	Restart bool
+	Reason  string
+}
+
+// Plan describes what a [Request] would do.
+type Plan struct {
+	Cluster string `json:"cluster"`
+	Version int64  `json:"version"` // version of the record that the plan is based on
+	After   Set    `json:"after"`
+	Reason  string `json:"reason,omitempty"`
+	Restart bool   `json:"restart,omitempty"` // copied from the request
+	// Diff lists the differences from the values that all members have; see [Diff].
+	Diff    []string               `json:"diff,omitempty"`
+	Reviews map[ha.MemberID]Review `json:"reviews,omitempty"`
+	// First is the member that tries the change. It is empty if the change needs no restart.
+	First ha.MemberID `json:"first,omitempty"`
+	// Order lists the expected restarts. A member can appear twice; see [ha.ClusterStatus.RestartOrder].
+	Order   []ha.MemberID `json:"order,omitempty"`
+	Steps   []string      `json:"steps,omitempty"`
+	Risks   []string      `json:"risks,omitempty"`
+	Refused string        `json:"refused,omitempty"` // why the plan cannot be applied
+}
+
+// Err returns a [*ha.RefusedError] if the plan is refused, and nil otherwise.
+func (p *Plan) Err() error {
+	if p.Refused == "" {
+		return nil
+	}
+	return &ha.RefusedError{Order: ha.OrderConfig, Why: p.Refused}
+}
+
+// participants returns the members that must validate and apply a change. A member that is copying
+// the database catches up later, like a member that is down.
+func participants(s *ha.ClusterStatus) (names []ha.MemberID) {
+	for i := range s.Members {
+		if m := &s.Members[i]; m.Alive && m.Status.State != ha.StateRebuilding {
+			names = append(names, m.Name)
+		}
+	}
+	return names
+}
+
+func join(members []ha.MemberID) string {
+	names := make([]string, len(members))
+	for i, m := range members {
+		names[i] = string(m)
+	}
+	return strings.Join(names, ", ")
+}
+
+// complete fills in the rest of a plan from the members' reviews. It is pure.
+func (p *Plan) complete(r *Record, s *ha.ClusterStatus) {
+	if p.Refused = p.objections(s); p.Refused != "" {
+		return
+	}
+	if p.Diff = Diff(r.Current, p.After); len(p.Diff) == 0 {
+		p.Diff = Diff(r.Latest(), p.After) // the request withdraws a trial
+	}
+	p.First = p.chooseFirst(s)
+	p.Order = p.restartOrder(r, s)
+	if slices.Index(p.Order, s.Primary) == 0 && len(p.Reviews[s.Primary].Restart) > 0 {
+		p.First = s.Primary // a standby cannot try a lower limit before the primary has it
+	}
+	if len(p.Diff) == 0 && (!p.Restart || len(p.Order) == 0) {
+		p.Refused = "the cluster already has these parameters and rules"
+		return
+	}
+	step := func(format string, args ...any) { p.Steps = append(p.Steps, fmt.Sprintf(format, args...)) }
+	switch {
+	case p.First != "":
+		step("%s receives the change first; a restart is needed for %s", p.First, strings.Join(p.Reviews[p.First].Restart, ", "))
+		step("if the server of %s does not start, the change is rolled back; otherwise all members receive it", p.First)
+	case len(p.Diff) > 0:
+		step("all members apply the change with a reload, which interrupts no session")
+	}
+	if p.Restart && len(p.Order) > 0 {
+		step("restart the servers one at a time: %s", join(p.Order))
+	} else if p.First != "" {
+		step("the change waits until you run gausskit edit-config --restart, which restarts in this order: %s", join(p.Order))
+	}
+	p.addRisks(r, s)
+}
+
+// objections returns the members' reasons to reject the change, with each reason listed once.
+func (p *Plan) objections(s *ha.ClusterStatus) string {
+	members := participants(s)
+	if len(members) == 0 {
+		return "no member is running, so the values cannot be validated"
+	}
+	by := map[string][]ha.MemberID{}
+	for _, m := range members {
+		review, answered := p.Reviews[m]
+		if !answered {
+			review.Problems = []string{"the manager did not answer; if it runs an older release of gausskit, upgrade it first"}
+		}
+		for _, problem := range review.Problems {
+			by[problem] = append(by[problem], m)
+		}
+	}
+	var lines []string
+	for _, problem := range slices.Sorted(maps.Keys(by)) {
+		lines = append(lines, join(by[problem])+": "+problem)
+	}
+	for _, name := range []string{"max_wal_senders", "max_replication_slots"} {
+		if n, err := strconv.Atoi(p.After.Parameters[name]); err == nil && n < len(s.Members) {
+			lines = append(lines, fmt.Sprintf("%s = %d is too low: the standbys and one base backup need %d", name, n, len(s.Members)))
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// chooseFirst picks the member for a trial. It prefers a running server, then a standby, and then
+// the member on which the most parameters need a restart.
+func (p *Plan) chooseFirst(s *ha.ClusterStatus) ha.MemberID {
+	candidates := slices.DeleteFunc(participants(s), func(m ha.MemberID) bool { return len(p.Reviews[m].Restart) == 0 })
+	if len(candidates) == 0 {
+		return ""
+	}
+	rank := func(name ha.MemberID) int {
+		switch m := memberIn(s, name); {
+		case !m.Status.Running || m.Downtime != nil:
+			return 2
+		case name == s.Primary:
+			return 1
+		}
+		return 0
+	}
+	return slices.MinFunc(candidates, func(a, b ha.MemberID) int {
+		return cmp.Or(rank(a)-rank(b), len(p.Reviews[b].Restart)-len(p.Reviews[a].Restart))
+	})
+}
+
+// restartOrder predicts the restarts from the status that the members will report after the change.
+func (p *Plan) restartOrder(r *Record, s *ha.ClusterStatus) []ha.MemberID {
+	after := ha.ClusterStatus{Primary: s.Primary, Members: slices.Clone(s.Members)}
+	var order []ha.MemberID
+	for i := range after.Members {
+		name, m := after.Members[i].Name, &after.Members[i].Status
+		if r.isTrying(name) { // this change replaces the trial
+			m.PendingRestart, m.Configured = false, ha.Capacity{}
+		}
+		m.Configured = cmp.Or(m.Configured, m.Capacity)
+		raised := m.Capacity // a standby keeps its higher limits until the primary has lowered them
+		for _, parameter := range p.Reviews[name].Restart {
+			now, next := limit(&raised, parameter), limit(&m.Configured, parameter)
+			if n, err := strconv.Atoi(cmp.Or(p.After.Parameters[parameter], defaultLimits[parameter])); err == nil && now != nil {
+				*now, *next = max(*now, n), n
+				m.PendingRestart = m.PendingRestart || name == s.Primary || raised != m.Capacity
+			} else {
+				m.PendingRestart = true
+			}
+		}
+		if name == p.First && m.PendingRestart {
+			order, m.PendingRestart, m.Capacity = append(order, name), false, raised
+		}
+	}
+	return append(order, after.RestartOrder()...)
+}
+
+// defaultLimits holds the values that a PostgreSQL server usually returns to when a limit is removed.
+var defaultLimits = map[string]string{ // read-only
+	"max_connections": "100", "max_worker_processes": "8", "max_wal_senders": "10", "max_prepared_transactions": "0", "max_locks_per_transaction": "64",
+}
+
+// limit returns the field that holds a parameter, or nil if the parameter has no bearing on the order
+// of restarts. openGauss reports only the number of locks.
+func limit(c *ha.Capacity, parameter string) *int {
+	if parameter == "max_locks_per_transaction" && c.Locks != 0 {
+		return &c.Locks
+	}
+	if c.Connections == 0 {
+		return nil
+	}
+	return map[string]*int{
+		"max_connections": &c.Connections, "max_worker_processes": &c.Workers, "max_wal_senders": &c.Senders, "max_prepared_transactions": &c.Prepared,
+	}[parameter]
+}
+
+func (p *Plan) addRisks(r *Record, s *ha.ClusterStatus) {
+	risk := func(applies bool, format string, args ...any) {
+		if applies {
+			p.Risks = append(p.Risks, fmt.Sprintf(format, args...))
+		}
+	}
+	streaming := 0
+	for i := range s.Members {
+		m := &s.Members[i]
+		review, answered := p.Reviews[m.Name]
+		risk(!answered, "%s is down or copying the database; it validates and applies the values when it is back", m.Name)
+		risk(len(review.Overridden) > 0, "%s keeps its own value of %s, from its member file or ALTER SYSTEM", m.Name, strings.Join(review.Overridden, ", "))
+		if m.Status.Streaming && !m.Status.Tags.Cascade && !m.Status.Tags.NeverSync {
+			streaming++
+		}
+	}
+	if p.Restart && len(p.Order) > 0 {
+		risk(slices.Contains(p.Order, s.Primary), "writes are blocked while the primary, %s, restarts", s.Primary)
+		risk(streaming > 0 && streaming <= s.Settings.Durability.K, "writes are blocked while a standby restarts, because too few other standbys can confirm them")
+	}
+	for _, name := range changedNames(r.Current, p.After) {
+		on, isBool := guc.Bool(p.After.Parameters[name])
+		risk(isBool && !on && (name == "fsync" || name == "full_page_writes"), "without %s, a power loss can corrupt the database", name)
+		risk(isBool && !on && name == "synchronous_commit" && s.Settings.Durability.K > 0, "synchronous_commit stays on, because the cluster replicates synchronously")
+		risk(on && name == "default_transaction_read_only", "applications cannot write while %s is on", name)
+	}
+}

@@ -1,0 +1,134 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package hosts
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// runBlock runs the gausskit commands in a code block of a page, confirms their plans, and returns
+// their output.
+func (l *lab) runBlock(page, begin string, oldNew ...string) (output string) {
+	l.Helper()
+	block, err := manual(page, begin)
+	must(l, err)
+	for line := range strings.Lines(strings.NewReplacer(oldNew...).Replace(block)) {
+		args := regexp.MustCompile(`"[^"]*"|\S+`).FindAllString(line, -1)[1:]
+		for i := range args {
+			args[i] = strings.Trim(args[i], `"`)
+		}
+		if args[0] == "edit-config" {
+			args = append(args, "--yes")
+		}
+		out, code := l.run(l.hosts[0], args...)
+		if l.note("%s%s", line, out); code != 0 {
+			l.Fatalf("exit code %d", code)
+		}
+		output += out
+	}
+	return output
+}
+
+// expectSetting checks the value of a parameter on every server.
+func (l *lab) expectSetting(name, want string) {
+	l.Helper()
+	for _, h := range l.hosts {
+		var got string
+		l.ask(l.connConfig(h.Addr+":5432"), func(conn *pgx.Conn) error { return conn.QueryRow(l.Context(), "SHOW "+name).Scan(&got) })
+		if got != want {
+			l.Fatalf("%s on %s is %s, want %s", name, h.name, got, want)
+		}
+	}
+}
+
+// TestClusterParameters follows docs/parameters.md, on openGauss if GAUSSHOME is set.
+func TestClusterParameters(t *testing.T) {
+	const page = "parameters.md"
+	l := newLab(t)
+	if l == nil {
+		return
+	}
+	openGauss, method := os.Getenv("GAUSSHOME") != "", "scram-sha-256"
+	if openGauss {
+		method = "sha256"
+	}
+	l.startMembers(openGauss)
+	app := l.startApplication("pool", l.primary().Addr+":5432", l.openPool())
+	edit := func(code int, text string, args ...string) {
+		t.Helper()
+		l.expect(l.primary(), code, text, append([]string{"edit-config", "--yes"}, args...)...)
+	}
+	edit(3, "not a parameter of", "-p", "shared_bufers=1GB")
+	edit(3, "work_mem", "-p", "work_mem=64M")
+	edit(3, "allowFromCluster", "-p", "archive_command=true")
+	edit(3, "scram-sha256", "--add-rule", "host all all 10.77.0.0/24 scram-sha256")
+	edit(2, "use -p", "--set", "work_mem=1MB")
+	l.runBlock(page, "gausskit edit-config -p work_mem")
+	l.expectSetting("work_mem", "32MB")
+	l.runBlock(page, "gausskit edit-config --add-rule", "scram-sha-256", method)
+
+	// The standbys must reconnect after each restart, although these rules reject everyone.
+	edit(0, "done", "--add-rule", "host all all 10.77.0.0/24 reject", "--add-rule", "host all all 0.0.0.0/0 reject")
+	l.runBlock(page, "gausskit edit-config -p shared_buffers")
+	l.expectSetting("shared_buffers", "256MB")
+	edit(4, "rolled back", "-p", "shared_buffers=200MB", "-p", "unix_socket_group=no_such_group", "--restart")
+	l.expectSetting("shared_buffers", "256MB")
+	l.healthy(l.hosts...)
+	app.verify()
+	if !openGauss {
+		l.changeLimitsAndMembers(edit)
+	}
+	if out := l.runBlock(page, "gausskit show-config"); !strings.Contains(out, "slow reports") || !strings.Contains(out, "rolled back by") {
+		t.Fatal("the history is incomplete")
+	}
+	l.expectSetting("log_min_duration_statement", "-1")
+	app.verify()
+}
+
+// changeLimitsAndMembers checks the order of restarts, a member that joins later, and a lost store.
+func (l *lab) changeLimitsAndMembers(edit func(int, string, ...string)) {
+	const page = "parameters.md"
+	primary := l.primary()
+	standbys := slices.DeleteFunc(slices.Clone(l.hosts), func(h *host) bool { return h == primary })
+	edit(0, "is stored", "-p", "max_connections=120")
+	l.expect(primary, 0, "3 servers restarted", "restart", "--pending", "--primary", "--yes")
+	edit(0, fmt.Sprintf("%s, %s, %s", primary.name, standbys[0].name, standbys[1].name), "-p", "max_connections=110")
+	l.runBlock(page, "gausskit edit-config --restart")
+	l.expectSetting("max_connections", "110")
+
+	text, err := manual(page, "parameters:\n")
+	must(l, err)
+	file := filepath.Join(l.dir, "server.yaml")
+	must(l, os.WriteFile(file, []byte(text), 0o600))
+	must(l, standbys[0].end(syscall.SIGTERM))
+	edit(0, standbys[0].name+" is down", "--server", "--file", file, "--restart")
+	edit(3, "pg_stat_statements.max?", "-p", "pg_stat_statements.mx=500")
+	l.boot(standbys[0])
+	l.healthy(l.hosts...)
+	l.powerOff(standbys[1])
+	l.replaceDisk(standbys[1])
+	l.boot(standbys[1])
+	l.healthy(l.hosts...)
+	l.expectSetting("pg_stat_statements.max", "5000") // both members loaded the library at their first start
+
+	l.powerOff(l.hosts...)
+	for _, h := range l.hosts {
+		must(l, os.RemoveAll(filepath.Join(h.dir, "data.store")))
+	}
+	l.boot(l.hosts...)
+	l.healthy(l.hosts...)
+	l.await(primary, 0, "work_mem: 16MB", "show-config", "--server")
+	l.expectSetting("work_mem", "16MB")
+}
