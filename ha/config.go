@@ -98,7 +98,7 @@ func (c *Config) Validate() error {
 			errs = append(errs, fmt.Errorf(format, args...))
 		}
 	}
-	if err := MemberID(c.Cluster).Validate(); err != nil {
+	if err := ValidateClusterName(c.Cluster); err != nil {
 		bad(true, "Cluster %w", err)
 	}
 	if err := c.Name.Validate(); err != nil {

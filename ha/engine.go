@@ -145,6 +145,7 @@ type (
 	// cannot have such a name by accident, so no other client is counted as a synchronous standby. A
 	// standby uses a qualified name only if its own engine and the primary's both support it; see
 	// Upstream.Qualified and SyncSet.Qualified. QualifiesNames must always return the same result.
+	// On a primary that another tool has configured, SetSync waits for the standbys to change their names.
 	NameQualifier interface {
 		QualifiesNames() bool
 	}

@@ -29,7 +29,7 @@ const maxSources = 16
 func (s *Source) Validate() error {
 	var errs []error
 	if !validName(s.Cluster) {
-		errs = append(errs, fmt.Errorf("source: Cluster %w", MemberID(s.Cluster).Validate()))
+		errs = append(errs, fmt.Errorf("source: Cluster %w", ValidateClusterName(s.Cluster)))
 	}
 	if len(s.Addresses) == 0 || len(s.Addresses) > maxSources {
 		errs = append(errs, fmt.Errorf("source: Addresses: got %d, want 1 to %d", len(s.Addresses), maxSources))

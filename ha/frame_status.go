@@ -17,7 +17,7 @@ func (d *decider) status() MemberStatus {
 		ShortSign: d.publishedShortSign(),
 		Warnings:  d.m.Warnings.Active,
 	}
-	st.QualifiedNames = s.CanQualify && d.m.State != StateShadow
+	st.QualifiedNames = s.CanQualify
 	st.ManagerVersion = s.Version
 	st.Saves, st.Forked = s.CanSave, d.c.onFork(d.saved())
 	if !d.in.View.ObsKnown {

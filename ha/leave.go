@@ -25,6 +25,8 @@ var (
 type leaver struct {
 	step   atomic.Int32
 	refuse chan error
+	// handsBack is true if the caller is HandBack, so the server needs no watchdog.
+	handsBack bool
 }
 
 const (
@@ -45,11 +47,18 @@ const (
 //
 // Leave waits until no operation on the server is in progress. After any error other than
 // [ErrClosed], the node continues as before; Close always shuts it down.
-func (n *Node) Leave(ctx context.Context) error {
+func (n *Node) Leave(ctx context.Context) error { return n.askToLeave(ctx, false) }
+
+// HandBack is like [Node.Leave] for a server that another HA tool will control. It disarms the
+// watchdog, so a primary keeps accepting writes after its lease has expired. Call it on a primary
+// only when the managers of all other members have stopped permanently.
+func (n *Node) HandBack(ctx context.Context) error { return n.askToLeave(ctx, true) }
+
+func (n *Node) askToLeave(ctx context.Context, handsBack bool) error {
 	failed := func(err error) error {
 		return fmt.Errorf("ha: cannot leave the server of %s running: %w", n.cfg.Name, err)
 	}
-	l := &leaver{refuse: make(chan error, 1)}
+	l := &leaver{refuse: make(chan error, 1), handsBack: handsBack}
 	select {
 	case n.leaves <- l:
 	case <-n.done:
@@ -79,8 +88,9 @@ func (n *Node) Leave(ctx context.Context) error {
 // and leaves the server running.
 func (n *Node) answerLeaver() int32 {
 	l := n.leaver
+	mayExit := n.decision.Leaving == LeaveNow || (l.handsBack && n.decision.Leaving == LeaveUnguarded)
 	switch {
-	case n.decision.Leaving == LeaveNow && l.step.CompareAndSwap(leaveAsked, leaveDone):
+	case mayExit && l.step.CompareAndSwap(leaveAsked, leaveDone):
 		return leaveDone
 	case n.decision.Leaving == LeaveUnguarded:
 		l.refuse <- ErrUnguarded
@@ -106,7 +116,7 @@ func (n *Node) leave() error {
 	n.mu.Lock()
 	n.mu.status.State, n.mu.status.TakesWrites = StateStopped, false
 	n.mu.Unlock()
-	if n.decision.Machine.State == StatePrimary {
+	if n.decision.Machine.State == StatePrimary && !n.leaver.handsBack {
 		return nil
 	}
 	return n.leaveWatchdog()

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // The enumerations of this package (states, reasons, results, ...) are small integers with a table
@@ -86,13 +87,23 @@ func (t Term) String() string { return strconv.FormatUint(uint64(t), 10) }
 
 // MemberID names a member of a cluster for its whole life. The name is used in the store's keys. It
 // must consist of 1 to 63 lower-case letters, digits, '-' and '_', beginning
-// with a letter or a digit.
+// with a letter or a digit. As in a host name, dots may separate several such parts.
 type MemberID string
 
 // Validate returns an error if the name is not a valid [MemberID].
 func (m MemberID) Validate() error {
-	if !validName(string(m)) {
-		return fmt.Errorf("%q: want 1 to 63 characters from a-z, 0-9, '-' and '_', starting with a letter or digit", string(m))
+	for part := range strings.SplitSeq(string(m), ".") {
+		if len(m) > 63 || !validName(part) {
+			return fmt.Errorf("%q: want 1 to 63 characters from a-z, 0-9, '-', '_' and '.', with a letter or digit at the start and after each dot", string(m))
+		}
+	}
+	return nil
+}
+
+// ValidateClusterName returns an error unless name is a valid [MemberID] without dots.
+func ValidateClusterName(name string) error {
+	if !validName(name) {
+		return fmt.Errorf("%q: want 1 to 63 characters from a-z, 0-9, '-' and '_', starting with a letter or digit", name)
 	}
 	return nil
 }

@@ -74,7 +74,7 @@ func (f *savedFile) validate() error {
 		return fmt.Errorf("the saved records have no database ID or term for cluster %q", f.Cluster)
 	}
 	for i := range c.Members {
-		if name := c.Members[i].Name; !validName(string(name)) || (i > 0 && c.Members[i-1].Name >= name) {
+		if name := c.Members[i].Name; name.Validate() != nil || (i > 0 && c.Members[i-1].Name >= name) {
 			return fmt.Errorf("member name %q is invalid or out of order", name)
 		}
 	}

@@ -83,6 +83,8 @@ func (p *Plan) takeOverSteps(c *Cluster, lead *Member) {
 			p.step("%s: its server was a primary and becomes a standby of %s: it is started, rewound or copied", m.Name, lead.Name)
 		case !st.Running:
 			p.step("%s: its server is started as a standby of %s", m.Name, lead.Name)
+		case st.Streaming && m.Shadow.Alias != "" && !st.QualifiedNames:
+			p.step("%s: reconnects to %s under its member name instead of %s; an openGauss server is restarted for that", m.Name, lead.Name, m.Shadow.Alias)
 		case st.Streaming:
 			p.step("%s: reconnects to %s under its member name; its server keeps running", m.Name, lead.Name)
 		default:
@@ -176,6 +178,8 @@ func (a *Admin) TakeOver(ctx context.Context, spec TakeOverSpec) (Answer, error)
 // ShadowReport is what managers in shadow mode have seen.
 type ShadowReport struct {
 	Primary MemberID `json:"primary,omitempty"` // member that accepts writes under the current HA tool
+	// Sync is the synchronous set that the other HA tool has configured, by member name.
+	Sync SyncSet `json:"sync,omitzero"`
 	// Split names a second member that accepts writes, if there is one.
 	Split MemberID `json:"split,omitempty"`
 	// Would lists the action, if any, that each manager would take if it were not in shadow mode.
@@ -194,7 +198,7 @@ func shadowReport(c *Cluster) *ShadowReport {
 	out := &ShadowReport{}
 	if c.Shadowed() {
 		if p := primaryOf(c); p != nil && leads(p) {
-			out.Primary = p.Name
+			out.Primary, out.Sync = p.Name, p.Shadow.Sync
 		}
 		if two := splitOf(c); two != nil {
 			out.Split = two.Name

@@ -166,9 +166,10 @@ func (d grantArbiter) newestTimeline() uint32 {
 
 // renaming reports whether a new synchronous set must wait. After a take-over, the standbys keep
 // their old names until they reconnect, and a set of member names would block writes until then.
-// The delay is at most RejoinAfter.
+// The delay is at most RejoinAfter. A NameQualifier waits in SetSync instead, because only the
+// engine can tell a standby's qualified name from its plain one.
 func (d grantArbiter) renaming(want SyncSet) bool {
-	if d.m.Adopted == 0 || want.K == 0 {
+	if d.m.Adopted == 0 || want.K == 0 || d.in.Self.CanQualify {
 		return false
 	}
 	over, n := d.reached(d.m.Adopted.Add(d.set.RejoinAfter)), 0

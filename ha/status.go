@@ -58,6 +58,9 @@ type LocalStatus struct {
 	// Would describes the action that a manager in shadow mode would take if it were in charge. It is
 	// empty if there is no such action.
 	Would string `json:"would,omitempty"`
+	// ObservedPrimary is true if another HA tool has made this member's server the primary. It is set
+	// only in shadow mode and during the take-over, when TakesWrites is false.
+	ObservedPrimary bool `json:"observedPrimary,omitempty"`
 
 	// Upstream is the member that the server is configured to follow, and Streaming is true while
 	// WAL arrives from it. Applied is the standby's replay position.
@@ -223,6 +226,7 @@ func (n *Node) publishStatus(now Instant) {
 	}
 	s.TakesWrites = until > now
 	n.replication(&s)
+	n.observedStatus(&s)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.mu.until, n.mu.at, n.mu.cluster = until, now, n.view.Cluster

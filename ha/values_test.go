@@ -145,12 +145,12 @@ func TestParseRole(t *testing.T) {
 }
 
 func TestMemberID(t *testing.T) {
-	for _, good := range []ha.MemberID{"m", "m1", "1", "node-a_7", ha.MemberID(strings.Repeat("x", 63))} {
+	for _, good := range []ha.MemberID{"m", "m1", "1", "node-a_7", "pg1.example.com", ha.MemberID(strings.Repeat("x", 63))} {
 		if err := good.Validate(); err != nil {
 			t.Error(err)
 		}
 	}
-	for _, bad := range []ha.MemberID{"", "-m", "_m", "M", "m.1", "a/b", "m 1", "ü", "m\x00", ha.MemberID(strings.Repeat("x", 64))} {
+	for _, bad := range []ha.MemberID{"", "-m", "_m", "M", "m.", ".m", "m..1", "m.-1", "a/b", "m 1", "ü", "m\x00", ha.MemberID(strings.Repeat("x", 64))} {
 		if err := bad.Validate(); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("%q", string(bad))) {
 			t.Errorf("%q: %v; want an error that quotes it", string(bad), err)
 		}

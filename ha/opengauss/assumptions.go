@@ -7,7 +7,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -77,7 +76,7 @@ func (e *Engine) checkAssumptions(pid int, before *string, o *ha.Observation) {
 func nameClash(senders []Downstream, set ha.SyncSet) string {
 	hosts := map[ha.MemberID]string{}
 	for _, s := range senders {
-		m, host := ha.MemberID(strings.ToLower(s.Name)), s.Channel.Remote.Host
+		m, host := memberNamed(s.Name), s.Channel.Remote.Host
 		if s.State != SenderStreaming || s.SyncPriority == 0 || !set.Has(m) || host == "" {
 			continue
 		}

@@ -317,6 +317,9 @@ func (p *problems) peer(field string, peer Peer) {
 	if err := peer.Member.Validate(); err != nil {
 		p.add(field, "%w", err)
 	}
+	if name := serverName(peer.Member); name != string(peer.Member) && len(name) > longestSlot {
+		p.add(field, "%q: with openGauss, a name with dots can have at most %d characters", peer.Member, longestSlot-len(dottedPrefix))
+	}
 	if _, err := netip.ParseAddr(peer.Host); err != nil {
 		p.add(field, "host %q: want an IP address", peer.Host)
 	} else if _, err := peer.endpoint(); err != nil {

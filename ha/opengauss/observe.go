@@ -196,7 +196,7 @@ func syncInForce(names, mostAvailable, commit, stream string) (ha.SyncSet, error
 func receiversOf(senders []Downstream) []ha.Receiver {
 	var found []ha.Receiver
 	for _, s := range senders {
-		m := ha.MemberID(strings.ToLower(s.Name))
+		m := memberNamed(s.Name)
 		if s.State == SenderBackup || m.Validate() != nil {
 			continue
 		}
@@ -262,6 +262,7 @@ func (e *Engine) observeStandby(ctx context.Context, s HAState, p Position, o *h
 		// standbys are identified by name, so the standby must be told to follow again.
 		o.Address, o.Upstream = r.upstream(), ""
 	}
+	e.observeUnmanaged(o)
 	return nil
 }
 

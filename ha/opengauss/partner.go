@@ -185,7 +185,7 @@ func (e *Engine) takeNodeName(ctx context.Context, up ha.Upstream) error {
 }
 
 // slotCluster extracts the cluster name from the name of a main standby's slot. The result ends
-// with a dot, which no member name contains. It returns "" for a slot with another kind of name;
+// with a dot, which no member name does. It returns "" for a slot with another kind of name;
 // see knownAs.
 func slotCluster(slot string) string {
 	parts := strings.Split(slot, ".")

@@ -146,14 +146,14 @@ func (e *Engine) keepChannelFlags(ctx context.Context, keep []ha.MemberID, slots
 func (e *Engine) standbyUse(keep []ha.MemberID, slots []Slot, senders []Downstream) (use standbyUse) {
 	names := slices.Clone(keep)
 	for _, s := range senders {
-		names, use.hosts = append(names, ha.MemberID(strings.ToLower(s.Name))), append(use.hosts, s.Channel.Remote.Host)
+		names, use.hosts = append(names, memberNamed(s.Name)), append(use.hosts, s.Channel.Remote.Host)
 	}
 	for _, s := range slots {
 		if s.Kind != "physical" {
 			continue
 		}
-		names = append(names, ha.MemberID(s.Name))
-		if !slices.ContainsFunc(e.cfg.Peers, func(p Peer) bool { return string(p.Member) == s.Name }) {
+		names = append(names, memberNamed(s.Name))
+		if !slices.ContainsFunc(e.cfg.Peers, func(p Peer) bool { return serverName(p.Member) == s.Name }) {
 			use.others++
 		}
 	}

@@ -35,7 +35,7 @@ func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 	defer cancel()
 	var members []string
 	for _, m := range spec.Members {
-		members = append(members, string(m))
+		members = append(members, serverName(m))
 	}
 	owners, err := e.slotOwners(members)
 	if err == nil {
@@ -58,7 +58,7 @@ func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 		return fmt.Errorf("opengauss: cannot maintain slots: %w", err)
 	}
 	slots = slices.DeleteFunc(slots, func(s Slot) bool {
-		return s.Active || s.Kind != "physical" || !slices.Contains(owners, s.Name) || slices.Contains(spec.Keep, ha.MemberID(s.Name))
+		return s.Active || s.Kind != "physical" || !slices.Contains(owners, s.Name) || slices.Contains(spec.Keep, memberNamed(s.Name))
 	})
 	if slots = append(slots, cross...); len(slots) == 0 {
 		return nil

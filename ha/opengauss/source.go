@@ -35,13 +35,13 @@ const crossPrefix = "cross_cluster_replconninfo"
 func isAbroad(up ha.Upstream) bool { return up.Address != "" && up.Member == "" }
 
 // knownAs returns the application_name that a server uses with an upstream. The name used with
-// another cluster contains a dot. Member names never contain one, so the server never counts toward
+// another cluster contains a dot but lacks dottedPrefix, so the server never counts toward
 // the other cluster's synchronous set. The same name is used for the slot that the receiver creates
 // on its upstream, so it has at most 61 bytes and no slash (walreceiverfuncs.cpp:
 // set_rcv_slot_name, slot.cpp: ReplicationSlotValidateName).
 func knownAs(m ha.MemberID, up ha.Upstream) string {
 	if up.As == "" {
-		return string(m)
+		return serverName(m)
 	}
 	// The server puts the first seven characters of its application name, unquoted, into the names of
 	// temporary schemas, and keeps its name when it is promoted (namespace.cpp:

@@ -225,7 +225,7 @@ func TestNameForAnotherCluster(t *testing.T) {
 	seen := map[string]bool{}
 	for _, as := range []string{"south/m-1", "south/m-2", strings.Repeat("s", 63) + "/m-1", strings.Repeat("s", 63) + "/m-2"} {
 		name := opengauss.KnownAs("m-1", ha.Upstream{Address: "10.0.0.9:5432", As: as})
-		if !slot.MatchString(name) || ha.MemberID(name).Validate() == nil || seen[name] {
+		if !slot.MatchString(name) || name == opengauss.KnownAs(ha.MemberID(name), ha.Upstream{}) || seen[name] {
 			t.Errorf("%s: %q", as, name)
 		}
 		seen[name] = true

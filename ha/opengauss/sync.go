@@ -13,7 +13,6 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // SetSync writes synchronous_standby_names and returns when the server enforces it. A reload alone
@@ -114,7 +113,7 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 // stepSync sets an intermediate list that is at least as strict as the requested set, and that
 // gives every member a priority that cannot occur with an ANY list.
 func (e *Engine) stepSync(ctx context.Context, set ha.SyncSet) error {
-	list := append([]string{`"` + guardName + `"`}, engine.QuoteNames(set.Members)...)
+	list := append([]string{`"` + guardName + `"`}, listedNames(set.Members)...)
 	k := min(set.K, len(list)) // the server rejects a k above the number of names
 	between := fmt.Sprintf("FIRST %d (%s)", k, strings.Join(list, ","))
 	return e.applySync(ctx, between, func(m ha.MemberID) int {
@@ -141,7 +140,7 @@ func (e *Engine) applySync(ctx context.Context, names string, priority func(ha.M
 			if s.State != SenderStreaming || s.PeerRole.Role() != ha.RoleStandby {
 				continue
 			}
-			if s.SyncPriority != priority(ha.MemberID(strings.ToLower(s.Name))) {
+			if s.SyncPriority != priority(memberNamed(s.Name)) {
 				return false, nil
 			}
 		}

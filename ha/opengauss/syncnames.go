@@ -34,7 +34,7 @@ func formatSync(s ha.SyncSet) (string, error) {
 			return "", fmt.Errorf("synchronous set: member %w", err)
 		}
 	}
-	names := engine.QuoteNames(s.Members)
+	names := listedNames(s.Members)
 	for i := len(names); i < s.K; i++ { // the server rejects a k above the number of names
 		names = append(names, fmt.Sprintf(`"%s%d"`, guardName, i))
 	}
@@ -54,8 +54,10 @@ func ParseSyncNames(value string) (ha.SyncSet, error) {
 			guards++
 			return nil
 		}
-		// The server compares names without regard to case.
-		m := ha.MemberID(strings.ToLower(name))
+		m := memberNamed(name)
+		if m == "" {
+			return fmt.Errorf("%q is not the application_name of a member", name)
+		}
 		members = append(members, m)
 		return m.Validate()
 	})

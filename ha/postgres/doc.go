@@ -94,14 +94,7 @@
 // Members connect as Replication.User. On a primary, Start, Promote and SetSync create that role
 // with this member's password if it is missing, and grant any missing privileges. The engine keeps
 // checking the role and its access while the server is primary, because a locked or expired role,
-// or a replaced pg_hba.conf, would prevent every standby from reconnecting. On a server that the
-// engine only observes, create the role manually in database postgres:
-//
-//	CREATE ROLE gausskit LOGIN REPLICATION PASSWORD '...';
-//	GRANT EXECUTE ON FUNCTION pg_catalog.pg_ls_dir(text, boolean, boolean) TO gausskit;
-//	GRANT EXECUTE ON FUNCTION pg_catalog.pg_stat_file(text, boolean) TO gausskit;
-//	GRANT EXECUTE ON FUNCTION pg_catalog.pg_read_binary_file(text) TO gausskit;
-//	GRANT EXECUTE ON FUNCTION pg_catalog.pg_read_binary_file(text, bigint, bigint, boolean) TO gausskit;
+// or a replaced pg_hba.conf, would prevent every standby from reconnecting.
 //
 // # The engine's sessions
 //

@@ -24,7 +24,7 @@ func ExampleConfig_Validate() {
 	}.Validate()
 	fmt.Println(err)
 	// Output:
-	// postgres: config: Member: "Node 1": want 1 to 63 characters from a-z, 0-9, '-' and '_', starting with a letter or digit
+	// postgres: config: Member: "Node 1": want 1 to 63 characters from a-z, 0-9, '-', '_' and '.', with a letter or digit at the start and after each dot
 	// postgres: config: DataDir: "data": want an absolute path
 	// postgres: config: Port: 70000: want 1 to 65535
 	// postgres: config: Parameters: primary_conninfo is managed by the engine

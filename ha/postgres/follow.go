@@ -81,7 +81,7 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 		return err
 	}
 	if up.Address != "" && (old.Upstream.Address == "" || old.Upstream.Address == up.Address) {
-		if err := e.checkReconnect(ctx, srv, up); err != nil {
+		if err := e.awaitAdmission(ctx, srv, up); err != nil {
 			return err
 		}
 	}

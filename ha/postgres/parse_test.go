@@ -65,7 +65,7 @@ func TestVersions(t *testing.T) {
 func TestSlotNames(t *testing.T) {
 	long := strings.Repeat("a", 62)
 	seen := map[string]ha.MemberID{}
-	for _, m := range []ha.MemberID{"m1", "m-1", "m_1", "m_d1", "m__1", "m--1", ha.MemberID(long), ha.MemberID(long + "b"), ha.MemberID(long + "c")} {
+	for _, m := range []ha.MemberID{"m1", "m-1", "m_1", "m_d1", "m__1", "m--1", "m.1", "m_p1", ha.MemberID(long), ha.MemberID(long + "b"), ha.MemberID(long + "c")} {
 		name := postgres.SlotName(m)
 		if other, taken := seen[name]; taken || len(name) > 63 || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789_") != "" {
 			t.Errorf("%s: %q (also %q)", m, name, other)

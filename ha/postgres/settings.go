@@ -191,6 +191,9 @@ func (e *Engine) writeFiles(d pgconf.RoleSettings) error {
 	if err := e.writeRole(d); err != nil {
 		return err
 	}
+	if err := e.conf.DropDefaultPaths(); err != nil {
+		return err
+	}
 	if err := e.conf.EditFiles(); err != nil {
 		return err
 	}

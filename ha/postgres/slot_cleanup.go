@@ -99,7 +99,7 @@ func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 
 // memberSlot matches the names that slotName returns. The slot of a partner cluster's
 // server does not match, see nameAt.
-var memberSlot = regexp.MustCompile(`^` + slotPrefix + `(([a-z0-9]|__|_d)+|[a-z0-9_]{36}_h[0-9a-f]{16})$`) // read-only
+var memberSlot = regexp.MustCompile(`^` + slotPrefix + `(([a-z0-9]|__|_d|_p)+|[a-z0-9_]{36}_h[0-9a-f]{16})$`) // read-only
 
 // partnerSlot matches the names that nameAt returns for a server of another cluster.
 var partnerSlot = regexp.MustCompile(`^` + slotPrefix + `_c[0-9a-f]{16}$`) // read-only

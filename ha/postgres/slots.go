@@ -43,10 +43,10 @@ type slotKeeper struct {
 const slotPrefix = "gausskit_"
 
 // slotName returns the name of a member's slot on its upstream. Slot names may contain only a-z,
-// 0-9 and _, so '-' becomes "_d" and '_' becomes "__". A name that is too long is truncated and
-// given a hash suffix.
+// 0-9 and _, so '-' becomes "_d", '.' becomes "_p" and '_' becomes "__". A name that is too long
+// is truncated and given a hash suffix.
 func slotName(m ha.MemberID) string {
-	name := slotPrefix + strings.NewReplacer("_", "__", "-", "_d").Replace(string(m))
+	name := slotPrefix + strings.NewReplacer("_", "__", "-", "_d", ".", "_p").Replace(string(m))
 	if len(name) <= 63 {
 		return name
 	}

@@ -45,6 +45,11 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	if standby {
 		return ha.ErrWrongMode
 	}
+	if set.K > 0 && e.IsUnmanaged() {
+		if err := e.admitStandbys(ctx, srv, set); err != nil {
+			return err
+		}
+	}
 	var old string
 	err = e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
 		return conn.QueryRow(ctx, "SELECT current_setting('synchronous_standby_names')").Scan(&old)

@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/gausskit/gausskit/ha"
 )
 
 // GuardName is in the synchronous_standby_names of every server that is not meant to be primary. No
@@ -20,16 +18,6 @@ const GuardName = "gausskit:guard"
 
 // GuardNames is the value of synchronous_standby_names that lists only GuardName.
 const GuardNames = `ANY 1 ("` + GuardName + `")`
-
-// QuoteNames quotes member names for synchronous_standby_names, where an unquoted name cannot
-// contain a hyphen.
-func QuoteNames(members []ha.MemberID) []string {
-	names := make([]string, len(members))
-	for i, m := range members {
-		names[i] = `"` + string(m) + `"`
-	}
-	return names
-}
 
 // SyncGrammar describes how a server parses synchronous_standby_names.
 type SyncGrammar struct {
