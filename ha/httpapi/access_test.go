@@ -125,7 +125,7 @@ func TestPathErrors(t *testing.T) {
 			status       int
 		}{
 			{http.MethodGet, "/api/v2", httpapi.CodeNotFound, 404},
-			{http.MethodGet, "/patroni", httpapi.CodeNotFound, 404},
+			{http.MethodGet, "/config", httpapi.CodeNotFound, 404},
 			{http.MethodPost, "/primary", httpapi.CodeMethod, 405},
 			{http.MethodGet, "/api/v1/clusters/other", httpapi.CodeNotFound, 404},
 			{http.MethodGet, "/api/v1/clusters/other/history", httpapi.CodeNotFound, 404},

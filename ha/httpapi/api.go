@@ -81,7 +81,7 @@ func (h *Handler) admin(cluster string) (*ha.Admin, error) {
 	if h.own != nil && cluster == h.own.Cluster() {
 		return h.own, nil
 	}
-	if h.cfg.Store == nil || ha.MemberID(cluster).Validate() != nil {
+	if h.cfg.Store == nil || ha.ValidateClusterName(cluster) != nil {
 		return nil, unknownCluster(cluster)
 	}
 	return ha.NewAdmin(h.cfg.Store, cluster, ""), nil

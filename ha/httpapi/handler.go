@@ -31,6 +31,7 @@ type Handler struct {
 	checksClients atomic.Bool             // Serve verifies client certificates
 
 	survey          survey
+	details         detailCache
 	challenges      *challenges
 	unsignedWarning sync.Once
 }
@@ -53,6 +54,9 @@ type route struct {
 func (h *Handler) routes() []route {
 	const cluster = "/api/v1/clusters/{cluster}"
 	return []route{
+		{pattern: "GET /patroni", serve: h.ofMember(h.getPatroni)},
+		{pattern: "GET /cluster", serve: h.ofMember(h.getPatroniCluster)},
+		{pattern: "GET /history", serve: h.ofMember(h.getPatroniHistory)},
 		{pattern: "GET /api/v1/member", serve: h.getMember},
 		{pattern: "GET /api/v1/clusters", serve: h.getClusters},
 		{pattern: "GET /api/v1/sites", serve: h.getSites},

@@ -149,10 +149,13 @@ type member struct {
 	hangs bool
 }
 
+// acceptsWrites reports whether a load balancer should send writes to the member.
+func (s *member) acceptsWrites() bool { return s.TakesWrites || (s.ObservedPrimary && !s.hangs) }
+
 // evaluate evaluates a check, and returns why it fails, or "" if it passes. It is a pure function.
 func evaluate(c check, s *member, l *limits, tags map[string]string) string {
 	mainStandby := s.Role == ha.RoleMainStandby && s.Primary == s.Member && s.Answers
-	leads := s.TakesWrites || mainStandby
+	leads := s.acceptsWrites() || mainStandby
 	replica := func() string { return evaluateReplica(s, l, tags) }
 	switch c {
 	case checkLiveness:
@@ -161,7 +164,7 @@ func evaluate(c check, s *member, l *limits, tags map[string]string) string {
 		}
 		return ""
 	case checkPrimary:
-		if s.TakesWrites {
+		if s.acceptsWrites() {
 			return ""
 		}
 		return "does not accept writes"

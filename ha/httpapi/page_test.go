@@ -44,7 +44,7 @@ func TestPage(t *testing.T) {
 			there = append(there, path)
 		}
 	}
-	for _, row := range regexp.MustCompile(`(?m)^\| (.*?) \|`).FindAllStringSubmatch(chapter("## Health checks")+chapter("## The API"), -1) {
+	for _, row := range regexp.MustCompile(`(?m)^\| (.*?) \|`).FindAllStringSubmatch(chapter("## Health checks")+chapter("### Patroni's status paths")+chapter("## The API"), -1) {
 		for _, m := range regexp.MustCompile("`((?:[A-Z]+ )?/[^`]*)`").FindAllStringSubmatch(row[1], -1) {
 			reported = append(reported, m[1])
 		}

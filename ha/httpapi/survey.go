@@ -120,7 +120,7 @@ func (s *survey) run(end context.Context) {
 		})
 	}
 	for _, name := range names {
-		if ha.MemberID(name).Validate() == nil { // other names belong to other programs
+		if ha.ValidateClusterName(name) == nil { // other names belong to other programs
 			todo <- name
 		}
 	}
