@@ -26,7 +26,8 @@
 //     or dead, [github.com/gausskit/gausskit/ha/watchdog] resets the machine with
 //     the Linux watchdog, and [github.com/gausskit/gausskit/ha/probe] monitors disks.
 //   - [github.com/gausskit/gausskit/ha/member] builds a complete member from a
-//     configuration file.
+//     configuration file. [github.com/gausskit/gausskit/ha/patroni] writes that file
+//     from Patroni's configuration.
 //   - [github.com/gausskit/gausskit/ha/httpapi] serves health checks, status and
 //     operator requests over HTTP, for one member or many clusters. Its web page is
 //     [github.com/gausskit/gausskit/ha/httpapi/page].

@@ -18,7 +18,7 @@ import (
 )
 
 func (p *program) historyCommand() *cobra.Command {
-	settings, server, most := false, false, 20
+	settings, server, shadow, most := false, false, false, 20
 	cmd := &cobra.Command{
 		Use:   "history",
 		Short: "Show each change of primary, with its cause, duration and data loss",
@@ -26,6 +26,9 @@ func (p *program) historyCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := p.find(cmd); err != nil {
 				return err
+			}
+			if shadow && (settings || server) {
+				return usage(errors.New("--shadow cannot be combined with --settings or --server"))
 			}
 			if most < 1 {
 				return usage(fmt.Errorf("-n %d: want 1 or more", most))
@@ -40,6 +43,9 @@ func (p *program) historyCommand() *cobra.Command {
 				}
 				ctx, cancel := context.WithTimeout(ctx, readTimeout)
 				defer cancel()
+				if shadow {
+					return p.writeShadowJournal(ctx, admin, most)
+				}
 				if settings {
 					changes, err := admin.Changes(ctx)
 					return errors.Join(err, p.writeChanges(changes[max(0, len(changes)-most):]))
@@ -54,6 +60,7 @@ func (p *program) historyCommand() *cobra.Command {
 	}
 	cmd.Flags().BoolVar(&settings, "settings", false, "show changes to the cluster's settings instead")
 	cmd.Flags().BoolVar(&server, "server", false, "show changes to the cluster's server parameters and pg_hba.conf rules instead")
+	cmd.Flags().BoolVar(&shadow, "shadow", false, "show what the managers observed and would have done in shadow mode instead")
 	cmd.Flags().IntVarP(&most, "number", "n", most, "number of most recent entries to show")
 	return cmd
 }

@@ -46,7 +46,7 @@ func (p *program) root() *cobra.Command {
 		{"sites", "Disaster recovery:", []*cobra.Command{p.sdrCommand()}},
 		{"member", "Manage a member:", []*cobra.Command{p.restartCommand(), p.reinitCommand(), p.downtimeCommand(), p.removeCommand()}},
 		{"special", "DCF, migration and standby clusters:", []*cobra.Command{
-			p.runModeCommand(), p.groupCommand(), p.takeOverCommand(), p.followCommand(), p.partnerCommand(), p.promoteClusterCommand(),
+			p.runModeCommand(), p.groupCommand(), p.importPatroniCommand(), p.takeOverCommand(), p.handBackCommand(), p.followCommand(), p.partnerCommand(), p.promoteClusterCommand(),
 		}},
 		{"monitor", "Clusters that gausskit does not run:", []*cobra.Command{p.monitorCommand()}},
 		{"clients", "Connect applications:", []*cobra.Command{p.proxyCommand()}},

@@ -95,7 +95,7 @@ func (p *program) writeDetails(w io.Writer, s *ha.ClusterStatus) {
 	} else if src != nil {
 		say("source", "%s of WAL behind %s", src.Lag, src.Source.Cluster)
 	}
-	if sh := s.Shadow; sh != nil {
+	if sh := s.Shadow; sh != nil && s.Term == 0 {
 		for _, e := range sh.Entries[max(0, len(sh.Entries)-shownEntries):] {
 			say("shadow", "%s", e)
 		}

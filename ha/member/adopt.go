@@ -56,6 +56,9 @@ func (m *Member) adoptionBlocker(ctx context.Context, store dcs.Store) string {
 	if e, ok := m.engine.(adoptable); !ok || !e.IsUnmanaged() {
 		return ""
 	}
+	if _, handedBack, _ := m.Config().readHandBackMarker(); handedBack { // startNode reports an error
+		return ""
+	}
 	o, err := m.engine.Observe(ctx)
 	switch {
 	case err != nil:
@@ -69,6 +72,9 @@ func (m *Member) adoptionBlocker(ctx context.Context, store dcs.Store) string {
 		if why := e.AdoptionConflict(); why != "" {
 			return why + ", and start the manager again"
 		}
+	}
+	if m.Config().Shadow {
+		return "" // the node changes nothing until the take-over
 	}
 	const timeout = 5 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)

@@ -33,6 +33,9 @@ type Config struct {
 	// Witness runs a member without a database, which only votes in the embedded store. It
 	// needs no address, dataDir or replication. Default false.
 	Witness bool `json:"witness,omitempty" yaml:"witness,omitempty"`
+	// Shadow makes the manager only observe a server that another HA tool controls, until
+	// `gausskit take-over`; see docs/migrate.md. Default false.
+	Shadow bool `json:"shadow,omitempty" yaml:"shadow,omitempty"`
 
 	// Store is the etcd that holds the cluster's state: embedded in the members, or external.
 	// Default: a single-node embedded store that listens on loopback.

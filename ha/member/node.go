@@ -23,7 +23,7 @@ import (
 func NodeConfig(c *Config, e Engine, store dcs.Store, log *zap.Logger) ha.Config {
 	cfg := ha.Config{
 		Cluster: c.Cluster, Name: c.Name, Address: c.Address, Engine: e, Store: store, Tags: c.Tags, Settings: c.Settings, Source: c.StandbyOf,
-		KeepServer: c.Server.KeepStandby, WatchdogMode: c.Watchdog.Mode, Logger: log,
+		Shadow: c.Shadow, KeepServer: c.Server.KeepStandby, WatchdogMode: c.Watchdog.Mode, Logger: log,
 	}
 	cfg.NoInit = len(c.Server.Copy.Run) > 0 && !c.Setup.Create
 	cfg.Hook = hook(func() *Config { return c })

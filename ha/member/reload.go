@@ -34,6 +34,9 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 	if m.life.Err() != nil {
 		return Reloaded{}, ha.ErrClosed
 	}
+	if m.observer.Load() != nil {
+		return Reloaded{}, errHandedBack
+	}
 	if err := next.Validate(); err != nil {
 		return Reloaded{}, err
 	}
@@ -60,6 +63,9 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 	keep := now // the configuration in effect afterwards
 	for _, key := range differences(&now, &next) {
 		switch part := strings.Split(key, "."); {
+		case part[0] == "server" && !m.inCharge(): // another HA tool owns the server's files
+			done.Restart = append(done.Restart, key)
+			continue
 		case key == "server.parameters":
 			waiting, err := m.parameters.SetParameters(ctx, next.Server.Parameters)
 			if err != nil {

@@ -170,7 +170,7 @@ func (c *Config) checkFile(key string) error {
 // reloadServer makes PostgreSQL read its certificates again, even if no parameter has changed.
 // This is done at every reload, because the certificates may be configured outside the member file.
 func (m *Member) reloadServer(ctx context.Context, c *Config, done *Reloaded) error {
-	if c.Engine != PostgreSQL {
+	if c.Engine != PostgreSQL || !m.inCharge() {
 		return nil
 	}
 	const timeout = 10 * time.Second // the engine may be busy with a copy for hours

@@ -33,6 +33,9 @@ type Member struct {
 
 	parameters parameterAgent // merges the cluster's parameters and rules with those in cfg
 
+	tookOver atomic.Bool             // the node has left shadow mode
+	observer atomic.Pointer[ha.Node] // answers health checks after a hand-back; nil until then
+
 	storeNode control.Process // nil with an external etcd
 
 	life        context.Context // for the goroutines that run beside the node
@@ -100,6 +103,9 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	if m.storeNode, err = cfg.launchStore(ctx, m.log.Logger); err != nil {
 		return nil, err
 	}
+	if err := cfg.checkDottedName(ctx, store); err != nil {
+		return nil, err
+	}
 	if err := m.awaitAdoption(adoptCtx, store); err != nil {
 		return nil, err
 	}
@@ -112,17 +118,17 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	}
 
 	node := NodeConfig(&cfg, engine, store, m.log.Logger)
-	node.Events.StateChanged = m.notifier.changed
+	node.Events.StateChanged = m.stateChanged
 	if m.watchdog != nil {
 		node.Watchdog = m.watchdog
 	}
 	m.asker, _ = node.Pledges.(*asker)
 	m.address = node.ManagerAddress
 	node.Hook = hook(m.Config) // picks up reloads
-	if m.node, err = ha.Start(ctx, node); err != nil {
+	if m.node, err = m.startNode(ctx, node); err != nil {
 		return nil, err
 	}
-	m.workers.Go(func() { m.parameters.Run(m.life, m.node) })
+	m.workers.Go(m.syncParameters)
 	if m.storeNode != nil {
 		m.workers.Go(m.superviseStore)
 	}
@@ -134,6 +140,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	m.workers.Go(func() { m.partner.watch(m.life, &cfg, m.log.Logger) })
 	m.serve(&cfg)
 	m.announceWrites(store)
+	m.workers.Go(func() { m.awaitHandBack(store) })
 	m.workers.Go(m.watchCertificates)
 	if oerr == nil && found.Running {
 		m.workers.Go(m.adopt)
@@ -179,7 +186,8 @@ func (m *Member) Engine() Engine { return m.engine }
 // After an error other than [ha.ErrClosed], the member keeps running.
 func (m *Member) Leave(ctx context.Context) error {
 	m.leaving.Store(true)
-	if err := m.node.Leave(ctx); err != nil {
+	err := m.node.Leave(ctx)
+	if handedBack := errors.Is(err, ha.ErrClosed) && m.observer.Load() != nil; err != nil && !handedBack {
 		m.leaving.Store(false)
 		return err
 	}
@@ -249,6 +257,12 @@ func (m *Member) Wait(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 	case <-m.node.Done():
+		if observer := m.observer.Load(); observer != nil {
+			select {
+			case <-ctx.Done():
+			case <-observer.Done():
+			}
+		}
 	}
 	limit := cmp.Or(time.Duration(m.Config().StopLimit), DefaultStopLimit)
 	last, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), limit, fmt.Errorf("the shutdown timed out after %v", limit))

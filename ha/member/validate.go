@@ -145,7 +145,7 @@ func (k *checker) partner() {
 		return
 	}
 	k.add(p.Cluster == "", "partner.cluster", missing)
-	if err := ha.MemberID(p.Cluster).Validate(); p.Cluster != "" && err != nil {
+	if err := ha.ValidateClusterName(p.Cluster); p.Cluster != "" && err != nil {
 		k.add(true, "partner.cluster", "%v", err)
 	}
 	k.add(p.Cluster != "" && p.Cluster == k.c.Cluster, "partner.cluster", "%q is this cluster", p.Cluster)
@@ -162,7 +162,7 @@ func (k *checker) partner() {
 func (k *checker) node() {
 	c := k.c
 	cfg := ha.Config{
-		Cluster: c.Cluster, Name: c.Name, Address: c.Address, Tags: c.Tags, Settings: c.Settings, Source: c.StandbyOf,
+		Cluster: c.Cluster, Name: c.Name, Address: c.Address, Tags: c.Tags, Settings: c.Settings, Source: c.StandbyOf, Shadow: c.Shadow,
 		Store: dcs.Store((*etcd.Store)(nil)), Engine: (*postgres.Engine)(nil),
 	}
 	switch {
@@ -323,7 +323,7 @@ const off = "off"
 // These tables map the field names in other packages' errors to configuration keys.
 var (
 	nodeKeys = map[string]string{ // read-only
-		"Cluster": "cluster", "Name": "name", "Address": "address", "Tags": "tags", "settings: ": "settings", "source: ": "standbyOf", "Source": "standbyOf",
+		"Cluster": "cluster", "Name": "name", "Address": "address", "Tags": "tags", "Shadow": "shadow", "settings: ": "settings", "source: ": "standbyOf", "Source": "standbyOf",
 	}
 	engineKeys = map[string]string{ // read-only
 		"Member": "name", "Host": "address", "Port": "address", "DataDir": "dataDir", "RunDir": "server.runDir", "BinDir": "server.programs", "Home": "server.programs",

@@ -21,6 +21,9 @@ func (k *checker) witness() {
 	c := k.c
 	for key, name := range map[string]ha.MemberID{"cluster": ha.MemberID(c.Cluster), "name": c.Name} {
 		err := name.Validate()
+		if key == "cluster" {
+			err = ha.ValidateClusterName(c.Cluster)
+		}
 		k.add(name == "", key, missing)
 		k.add(name != "" && err != nil, key, "%v", err)
 	}

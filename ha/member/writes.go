@@ -40,7 +40,8 @@ func announce(statuses <-chan ha.LocalStatus, leaving func() bool, to announcer,
 		if !open {
 			statuses = nil
 		}
-		undecided := leaving() || (s.State == ha.StateStarting && open && !known)
+		starting := s.State == ha.StateStarting && open && !known
+		undecided := leaving() || starting || s.ObservedPrimary
 		if undecided && !s.TakesWrites {
 			known = false
 			return false
@@ -87,7 +88,8 @@ func (m *Member) announceWrites(store dcs.Store) {
 	start := func(to announcer, failure string) {
 		statuses := m.node.Watch(m.life)
 		m.workers.Go(func() {
-			announce(statuses, m.leaving.Load, to, func(err error) { m.log.Warn(failure, zap.Error(err)) })
+			silent := func() bool { return m.leaving.Load() || !m.inCharge() }
+			announce(statuses, silent, to, func(err error) { m.log.Warn(failure, zap.Error(err)) })
 		})
 	}
 	start(m.runWritesHook, "hooks.writes failed")

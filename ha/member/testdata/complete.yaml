@@ -4,6 +4,7 @@ address: 10.0.0.11:5432
 dataDir: /var/lib/gausskit/m1
 engine: postgresql
 witness: false
+shadow: false
 
 store:
   endpoints: [https://10.0.0.1:2379, https://10.0.0.2:2379, https://10.0.0.3:2379]
