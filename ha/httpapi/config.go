@@ -44,7 +44,8 @@ type Config struct {
 	// [sdr.Monitor.Watch], or false if there is none yet. Leave it nil if the cluster has no partner.
 	Sites func() (sdr.Status, bool)
 	// Page serves "/" to browsers. Other clients get the /primary check at that path, and so do
-	// browsers if Page is nil.
+	// browsers if Page is nil. If Page and Node are both set, the handler keeps recording the
+	// cluster's [Activity] for the page until it is closed.
 	Page http.Handler
 	// Logger records each operation: the client, its address, the request and the outcome. Nil
 	// disables logging.

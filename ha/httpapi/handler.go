@@ -34,6 +34,9 @@ type Handler struct {
 	details         detailCache
 	challenges      *challenges
 	unsignedWarning sync.Once
+
+	recordings atomic.Pointer[recordings]
+	recorder   sync.WaitGroup // waits for recordNode
 }
 
 type caller = httpkit.Caller
@@ -60,8 +63,10 @@ func (h *Handler) routes() []route {
 		{pattern: "GET /api/v1/member", serve: h.getMember},
 		{pattern: "GET /api/v1/clusters", serve: h.getClusters},
 		{pattern: "GET /api/v1/sites", serve: h.getSites},
+		{pattern: "GET /api/v1/page", serve: h.getPageInfo},
 		{pattern: "GET " + cluster, serve: h.getStatus},
 		{pattern: "GET " + cluster + "/history", serve: h.getHistory},
+		{pattern: "GET " + cluster + "/activity", serve: h.getActivity},
 		{pattern: "GET " + cluster + "/settings", serve: h.getSettings},
 		{pattern: "PATCH " + cluster + "/settings", serve: h.patchSettings, orders: true, changes: true, params: []string{httpkit.ParamDryRun, paramReason}},
 		{pattern: "POST " + cluster + "/plans", serve: h.postPlan},
@@ -107,6 +112,10 @@ func New(cfg Config) (*Handler, error) {
 	h.handle("POST "+pledgePath, h.servePledge)
 	h.handle("GET /api/v1/openapi.json", serveOpenAPI)
 	h.handle("/", h.serveUnknown)
+	h.recordings.Store(&recordings{})
+	if cfg.Node != nil && cfg.Page != nil {
+		h.recorder.Go(h.recordNode)
+	}
 	return h, nil
 }
 
@@ -122,6 +131,9 @@ func (h *Handler) handle(pattern string, f http.HandlerFunc) {
 // replacement.
 func (h *Handler) Replace(next *Handler) {
 	next.gate.WarnOfCertificates(h.checksClients.Load())
+	if next.cfg.Node == h.cfg.Node {
+		next.recordings.Store(h.recordings.Load())
+	}
 	if last := h.successor.Swap(next); last != nil {
 		last.end()
 	}
@@ -184,6 +196,7 @@ func (h *Handler) serveUnknown(w http.ResponseWriter, r *http.Request) {
 // Close ends all streams and unblocks all waiting requests. Operations that have started continue.
 func (h *Handler) Close() {
 	h.end()
+	h.recorder.Wait()
 	if next := h.successor.Load(); next != nil {
 		next.Close()
 	}

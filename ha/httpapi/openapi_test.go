@@ -57,6 +57,7 @@ func TestDescriptionHasAllTypes(t *testing.T) {
 	for _, root := range []reflect.Type{
 		reflect.TypeFor[httpapi.HealthAnswer](), reflect.TypeFor[httpapi.Error](), reflect.TypeFor[httpapi.Status](), reflect.TypeFor[httpapi.Overview](), reflect.TypeFor[httpapi.Sites](),
 		reflect.TypeFor[httpapi.SettingsAnswer](), reflect.TypeFor[httpapi.OrderRequest](), reflect.TypeFor[httpapi.OrderResult](),
+		reflect.TypeFor[httpapi.Activity](), reflect.TypeFor[httpapi.PageInfo](),
 		reflect.TypeFor[ha.LocalStatus](), reflect.TypeFor[ha.TermEntry](), reflect.TypeFor[ha.Order](), reflect.TypeFor[ha.Plan](),
 		reflect.TypeFor[ha.PledgeRequest](), reflect.TypeFor[ha.PledgeAnswer](), reflect.TypeFor[route.Report](),
 	} {

@@ -18,7 +18,8 @@ var site embed.FS // read-only
 
 // Handler serves a member's web page. The API must be reachable at the relative path api/v1/.
 func Handler() http.Handler {
-	return serve(read("page.html"), read("page.css"), read("dom.js", "api.js", "dialog.js", "judge.js", "view.js", "orders.js", "main.js"))
+	return serve(read("page.html"), read("page.css", "dashboard.css"),
+		read("dom.js", "api.js", "dialog.js", "judge.js", "view.js", "summary.js", "activity.js", "orders.js", "main.js"))
 }
 
 // Monitor serves the monitor's web page. The page needs the API of package monitorapi at the relative

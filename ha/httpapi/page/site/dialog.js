@@ -17,7 +17,8 @@ const showKey = () => { document.getElementById("key").textContent = token.get()
 // logIn asks for the token, then calls the function that needed it.
 function logIn(then) {
   const field = el("input", { id: "token", type: "password", autocomplete: "off", required: true });
-  const form = el("form", {}, el("p", {}, "Enter the token of a client from this server's configuration. It is kept in this tab until you close it."),
+  const form = el("form", {}, el("p", {}, "Enter the token of a client listed under ", el("code", {}, "http.clients"), " in this server's configuration file. The token is kept until you close this tab."),
+    el("p", { class: "quiet small" }, "To allow viewing without a token, set ", el("code", {}, "http.openRead: true"), " in that file."),
     el("label", {}, "Token", field),
     el("div", { class: "row" }, token.get() && el("button", { type: "button", "data-do": "forget" }, "Log out"), el("button", { class: "main" }, "Log in")));
   form.addEventListener("submit", (event) => {

@@ -3,7 +3,7 @@
 // el creates an element. Text is never parsed as HTML. Styles are set as properties, because the
 // content security policy forbids style attributes.
 function el(tag, props, ...children) {
-  const node = document.createElement(tag);
+  const node = tag === "svg" || tag === "path" ? document.createElementNS("http://www.w3.org/2000/svg", tag) : document.createElement(tag);
   for (const [name, value] of Object.entries(props || {})) {
     if (value === undefined || value === null || value === false) continue;
     if (name === "style") Object.assign(node.style, value);
@@ -59,4 +59,4 @@ function when(value) {
   return el("time", { datetime: date.toISOString(), title: date.toString() }, today ? date.toLocaleTimeString() : date.toLocaleString());
 }
 
-const ago = (value) => span(Math.max(0, (Date.now() - moment(value)) / 1000));
+const ago = (value) => span(Math.max(0, Math.round((Date.now() - moment(value)) / 1000)));

@@ -21,13 +21,17 @@ function headline(s, local) {
 // otherSite describes this cluster's relation to the other site. It is empty if there is none.
 function otherSite(s) {
   const silent = (of) => (of.status?.lost ? ", which is unreachable" : "");
-  if (s.source?.main) return `${s.source.main} lacks ${s.source.lag}${s.source.lagTime ? `, ${s.source.lagTime}` : ""} of ${s.source.cluster}${silent(s.source)}`;
+  if (s.source?.main) {
+    const { main, cluster, status, lag, lagTime } = s.source;
+    if (!status?.lsn || status.lost) return `${main} has an unknown lag behind ${cluster}${silent(s.source)}`;
+    return `${main} is ${volume(size(lag))}${lagTime ? ` (${lagTime})` : ""} behind ${cluster}`;
+  }
   if (s.partner?.cluster) return `the cluster at the other site is ${s.partner.cluster}${silent(s.partner)}`;
   return "";
 }
 
 // size parses a byte count from the API, such as "12 MiB", and volume formats one for display.
-const units = ["B", "KiB", "MiB", "GiB"];
+const units = ["B", "KiB", "MiB", "GiB", "TiB"];
 function size(text) {
   const [, number, unit] = /^(\d+) (\w+)$/.exec(text) || [];
   return Number(number || 0) * 1024 ** Math.max(0, units.indexOf(unit));
@@ -47,7 +51,7 @@ function kind(m, s) {
   return m.role !== "primary" && m.status.streaming ? "standby" : "busy";
 }
 
-const kinds = { primary: "accepts writes", standby: "streams", busy: "blocked, changing or not streaming", down: "down or unknown" };
+const kinds = { primary: "accepts writes", standby: "streaming", busy: "blocked, changing or not streaming", down: "down or unknown" };
 
 // activity describes what a member is doing. An outdated report is never shown as current.
 function activity(m, s) {
@@ -55,14 +59,26 @@ function activity(m, s) {
   const heard = m.silentSince ? `, last heard ${ago(m.silentSince)} ago` : "";
   if (m.former) return `cannot commit${heard}`;
   if (m.stale) return `state unknown${heard}`;
-  if (m.status.state !== m.role) return m.status.state;
+  if (m.status.state !== m.role && m.status.state !== "standby") return m.status.state;
   if (!m.status.running) return "its server is not running";
   if (m.role === "primary") return kind(m, s) === "primary" ? kinds.primary : "writes are blocked";
-  return m.status.streaming ? kinds.standby : "not streaming";
+  return m.status.streaming ? `streaming${m.status.upstream ? ` from ${m.status.upstream}` : ""}` : "not streaming";
 }
 
-// sameAlarm ignores counts and sizes in the text.
-const sameAlarm = (a) => (b) => a.code === b.code && a.member === b.member && a.text.replace(/\d+/g, "") === b.text.replace(/\d+/g, "");
+const isCurrent = (m) => m.alive && !m.stale;
+const hasLag = (m, s) => m.name !== s.primary && kind(m, s) !== "down" && position(m.status.applied) > 0;
+
+// isSynchronous reports whether a standby is streaming and can confirm the primary's commits.
+const isSynchronous = (m, s) => kind(m, s) === "standby" && (s.rules || []).some((r) => r.primary === s.reign.holder && r.k > 0 && r.members?.includes(m.name));
+
+// position converts a WAL position such as "3/A4000000" to a number of bytes.
+const position = (lsn) => lsn.split("/").reduce((high, low) => high * 2 ** 32 + parseInt(low, 16), 0);
+
+// replayLag returns how many bytes of the primary's WAL a standby has not replayed.
+const replayLag = (m) => size(m.lag) + Math.max(0, position(m.status.lsn) - position(m.status.applied));
+
+const connections = (usage) => usage?.maxConnections && `${usage.connections || 0} of ${usage.maxConnections}`;
+const count = (n, noun) => `${n} ${noun}${n === 1 ? "" : "s"}`;
 
 // forest arranges the members by their upstreams: roots first, starting with the primary.
 function forest(s) {
@@ -79,25 +95,4 @@ function forest(s) {
   const roots = below.get("").sort((a, b) => (b.name === s.primary) - (a.name === s.primary)).map(grow);
   for (const m of s.members) if (!seen.has(m.name)) roots.push(grow(m)); // their upstreams form a cycle
   return roots;
-}
-
-// changes describes the differences between two statuses, for the event list.
-function changes(old, s) {
-  const out = [];
-  if (!old) return out;
-  if (s.primary !== old.primary) out.push(s.primary ? `${s.primary} has become primary` : `${old.primary} is no longer primary`);
-  const commits = (x) => x.writable && !x.writesBlocked;
-  if (commits(s) !== commits(old)) out.push(commits(s) ? `${s.primary} accepts writes` : "no server accepts writes");
-  if (!!s.pause !== !!old.pause) out.push(s.pause ? `automatic changes are paused: ${s.pause.reason}` : "automatic changes have resumed");
-  if (s.request && s.request.id !== old.request?.id) out.push(`${s.request.by || "an operator"} requested a ${s.request.kind}${s.request.to ? ` to ${s.request.to}` : ""}`);
-  for (const m of s.members) {
-    const before = old.members.find((o) => o.name === m.name);
-    if (!before) out.push(`${m.name} has joined`);
-    else if (before.alive !== m.alive) out.push(m.alive ? `${m.name}: its manager is back` : `${m.name}: its manager is not running`);
-    else if (before.status.state !== m.status.state) out.push(`${m.name}: ${before.status.state} → ${m.status.state}`);
-    else if (kind(before, old) !== kind(m, s) && m.name !== s.primary) out.push(`${m.name}: ${activity(m, s)}`);
-  }
-  for (const a of s.activeAlarms) if (!old.activeAlarms.some(sameAlarm(a))) out.push(`alarm: ${a.text}`);
-  for (const a of old.activeAlarms) if (!s.activeAlarms.some(sameAlarm(a))) out.push(`over: ${a.text}`);
-  return out;
 }

@@ -10,11 +10,8 @@ function draw() {
   if (!s) return;
   const { tone, text } = headline(s, state.local);
   document.title = `${tone === "ok" ? "" : "⚠ "}${s.cluster}: ${text}`;
-  update(main, el("main", {}, showNow(s, state.local), showAlarms(s, state.sites), showSites(state.sites, s.cluster), showMembers(s), showTimeline(s, state.seen, state.log, state.history, Date.now()), showHistory(state.history)));
-}
-
-function note(text) {
-  state.log = [{ at: new Date().toISOString(), id: `e${++state.count}`, text }, ...state.log].slice(0, 200);
+  update(main, el("main", {}, showNow(s, state.local, state.sites), showAlarms(s), showTiles(s), showSites(state.sites, s.cluster), showMembers(s),
+    showActivity(s, state.recording, state.period, state.pointed), showHistory(state.history)));
 }
 
 async function hear(event, value) {
@@ -25,9 +22,7 @@ async function hear(event, value) {
   if (event === "status") {
     const old = state.status;
     state.status = value;
-    const now = Date.now();
-    state.seen = [...state.seen.filter((x, i, all) => (all[i + 1]?.at ?? now) > now - 10 * 60e3), { at: now, kinds: Object.fromEntries(value.members.map((m) => [m.name, kind(m, value)])) }];
-    changes(old, value).forEach(note);
+    if (!old) readActivity();
     if (!old || headline(old, state.local).text !== headline(value, state.local).text) said.textContent = headline(value, state.local).text;
     if (!state.asksSites && (value.partner || value.source)) {
       state.asksSites = true;
@@ -60,6 +55,27 @@ async function readHistory(cluster) {
   } catch {} // the next change triggers another read
 }
 
+// readActivity fetches the recording. Requests never overlap, so they cannot pile up at a member that hangs.
+async function readActivity() {
+  const reading = state, { cluster, period } = state;
+  if (reading.asksActivity) return;
+  reading.asksActivity = true;
+  try {
+    reading.recording = await ask(`${clusterPath(cluster)}/activity?window=${period}`, AbortSignal.timeout(10000));
+  } catch {} // the header reports a lost connection, and the timer tries again
+  reading.asksActivity = false;
+  draw();
+  if (reading === state && period !== state.period) readActivity();
+}
+
+// point moves the cursor of all charts to the pointer, or removes it if the pointer is elsewhere.
+function point(event) {
+  const box = event.target.closest?.(".plot svg")?.getBoundingClientRect();
+  if (!box && state.pointed === undefined) return;
+  state.pointed = box && (event.clientX - box.left) / box.width;
+  draw();
+}
+
 function lost(err) {
   state.problem = err;
   live.className = "bad";
@@ -82,12 +98,13 @@ async function open() {
   stop.abort();
   stop = new AbortController();
   const signal = stop.signal;
-  state = { seen: [], log: [], history: [], count: 0, cluster: named() };
+  state = { history: [], period: "10m", cluster: named() };
   showKey();
   for (;;) {
     try {
-      state.all = await ask("clusters", signal);
+      [access, state.all] = await Promise.all([ask("page", signal), ask("clusters", signal)]);
       if (signal.aborted) return;
+      if (access.client) document.getElementById("key").textContent = `${access.client}${access.readOnly ? " (read-only)" : ""}`;
       state.problem = undefined;
       if (!state.cluster && state.all.clusters.length === 1 && !state.all.reading) state.cluster = state.all.clusters[0].cluster;
       home.hidden = !state.cluster || state.all.clusters.length < 2;
@@ -112,11 +129,12 @@ document.addEventListener("click", (event) => {
   const what = target.dataset.do;
   if (what === "token") logIn(open);
   if (what === "forget") { token.set(""); dialog.close(); open(); }
-  if (what === "order") {
-    openOrder(state.cluster, JSON.parse(target.dataset.order));
-  }
+  if (what === "order") openOrder(state.status, JSON.parse(target.dataset.order), open);
+  if (what === "period") { state.period = target.dataset.period; readActivity(); }
 });
+document.addEventListener("pointermove", point);
+document.addEventListener("pointerdown", point);
 document.addEventListener("input", (event) => { if (event.target.id === "filter") draw(); });
 addEventListener("hashchange", () => { open(); main.focus(); });
-setInterval(() => { if (state.status && !document.hidden) draw(); }, 5000);
+setInterval(() => { if (state.status && !document.hidden) readActivity(); }, 2500);
 open();

@@ -1,37 +1,39 @@
 // Renders a cluster. Each button names its request in data-do, and main.js handles all clicks in
 // one place.
 
-const button = (text, order, props) => el("button", { type: "button", "data-do": "order", "data-order": JSON.stringify(order), ...props }, text);
+// access is the response of api/v1/page. No operation is offered until it has been read.
+let access = { readOnly: true, reasons: {} };
 
-function showNow(s, local) {
+const describe = (reason) => access.reasons[reason] || reason;
+const button = (text, order) => !access.readOnly && el("button", { type: "button", "data-do": "order", "data-order": JSON.stringify(order) }, text);
+
+function showNow(s, local, sites) {
   const { tone, text } = headline(s, local), reign = s.reign;
   const facts = [];
   const first = s.activeAlarms[0];
   if (s.writesBlocked && first.since) facts.push(`Blocked for ${ago(first.since)}`);
-  if (s.primary && reign.wall) facts.push(`${s.primary} has been primary for ${ago(reign.wall)}, in term ${s.term}`);
-  const confirm = s.settings.durability?.k;
-  if (s.writable && !s.writesBlocked) facts.push(s.degraded ? `commits are confirmed by ${s.degraded.k} of ${s.degraded.want} required standbys` : confirm ? `each commit is confirmed by ${confirm} ${confirm === 1 ? "standby" : "standbys"}` : "commits wait for no standby");
+  if (s.primary && reign.wall) facts.push(`${s.primary} has been ${s.source ? "main standby" : "primary"} for ${ago(reign.wall)}, in term ${s.term}`);
   if (otherSite(s)) facts.push(otherSite(s));
+  const calm = s.stale ? "The last known status has no alarms." : sites?.alarms.length ? "This cluster has no alarms." : "There are no alarms.";
   const store = local?.storeProblem || s.stale;
   return el("section", { class: `now ${tone}` },
-    el("p", { class: "quiet" }, s.cluster),
-    el("h1", {}, text),
-    facts.length > 0 && el("p", {}, `${facts.join("; ")}.`),
+    el("div", {}, el("p", { class: "quiet small" }, `Cluster ${s.cluster}`), el("h1", {}, text),
+      el("p", {}, facts.length > 0 && `${facts.join("; ")}. `, s.alarms.length === 0 && calm)),
+    !access.readOnly && el("div", { class: "do" },
+      s.writable ? button("Switch over…", { kind: "switchover" }) : button("Fail over…", { kind: "failover" }),
+      !s.pause && button("Pause automatic changes…", { kind: "pause" })),
     store && el("p", { class: "note warn" }, `The store is unavailable. This is the last state known to ${local?.member || "this member"}. ${local?.writable ? "It still accepts writes. " : ""}${store}`),
     s.pause && el("p", { class: "note warn" }, `Automatic role changes were paused by ${s.pause.by || "an operator"}: ${s.pause.reason} `, s.pause.until ? el("span", {}, "until ", when(s.pause.until)) : "",
       el("span", { class: "do" }, button("Resume…", { kind: "resume" }))),
-    s.scheduled && el("p", { class: "note warn" }, `A switchover${s.scheduled.to ? ` to ${s.scheduled.to}` : ""} is planned for `, when(s.scheduled.notBefore), el("span", { class: "do" }, button("Cancel it…", { kind: "cancel" }))));
+    s.scheduled && el("p", { class: "note warn" }, `A switchover${s.scheduled.to ? ` to ${s.scheduled.to}` : ""} is scheduled for `, when(s.scheduled.notBefore), el("span", { class: "do" }, button("Cancel it…", { kind: "cancel" }))));
 }
 
-function showAlarms(s, sites) {
-  if (s.alarms.length === 0) {
-    const calm = s.stale ? "No alarms in the last known status" : s.pause ? "No alarms, but automatic failover is paused" : sites?.alarms.length ? `Nothing is wrong in ${s.cluster}` : "Nothing is wrong";
-    return el("section", {}, el("h2", {}, calm));
-  }
-  return el("section", {}, el("h2", {}, s.alarms.length === 1 ? "What is wrong" : `What is wrong (${s.alarms.length})`),
+function showAlarms(s) {
+  if (s.alarms.length === 0) return el("section", {});
+  return el("section", {}, el("h2", {}, count(s.alarms.length, "alarm")),
     el("ul", { class: "alarms" }, s.activeAlarms.map((alarm, i) => el("li", { class: `note ${alarm.severity === "critical" ? "bad" : "warn"}` },
       el("strong", {}, alarm.text),
-      el("p", { class: "small" }, `${alarm.severity}, ${alarm.code}`, alarm.since && el("span", {}, ", since ", when(alarm.since))),
+      el("p", { class: "quiet" }, `${alarm.severity}, ${alarm.code}`, alarm.since && el("span", {}, ", since ", when(alarm.since))),
       s.remedies?.[i] && el("p", {}, s.remedies[i]),
       alarm.code === "approval-needed" && el("span", { class: "do" }, button("Approve the failover…", { kind: "approve" }))))));
 }
@@ -68,8 +70,13 @@ function showSites(x, own) {
 }
 
 function showMember(s, m) {
-  const st = m.status, k = kind(m, s), current = m.alive && !m.stale, primary = m.name === s.primary;
-  const fact = (name, value) => value !== undefined && value !== "" && value !== 0 && el("div", {}, el("dt", {}, name), el("dd", {}, value));
+  const st = m.status, k = kind(m, s), current = isCurrent(m), primary = m.name === s.primary;
+  const fact = (name, value) => el("div", { class: !value && "none" }, el("dt", {}, name), el("dd", { title: value }, value || "–"));
+  const hindered = !primary && m.against && !st.unfit; // the problem of an unfit server is shown instead
+  const remarks = [
+    current && hindered && `Cannot become primary: ${describe(m.against)}.`,
+    m.downtime && `In downtime: ${m.downtime.reason}.`, m.order && `In progress: ${m.order.kind}.`,
+  ].filter(Boolean);
   const tone = { primary: "ok", standby: "", busy: "warn", down: "bad" }[k];
   const orders = [];
   if (!primary && current) orders.push(button("Make it primary…", { kind: s.writable ? "switchover" : "failover", to: m.name }));
@@ -78,47 +85,33 @@ function showMember(s, m) {
   orders.push(m.downtime ? button("End downtime…", { kind: "end downtime", member: m.name }) : button("Downtime…", { kind: "downtime", member: m.name }));
   if (!m.alive) orders.push(button("Remove…", { kind: "remove", member: m.name }));
   return el("article", { class: `member ${k}`, "aria-label": `member ${m.name}` },
-    el("div", { class: "row" }, el("h3", {}, m.name), el("span", { class: `badge ${tone}` }, m.former ? "former primary" : m.role),
-      el("span", { class: "quiet small" }, activity(m, s))),
+    el("div", {},
+      el("div", { class: "row" }, el("h3", {}, m.name), el("span", { class: `badge ${tone}` }, m.former ? "former primary" : m.role),
+        isSynchronous(m, s) && el("span", { class: "badge sync" }, "synchronous"),
+        current && m.guard === "armed" && el("span", { class: "badge" }, "watchdog armed"),
+        st.pendingRestart && el("span", { class: "badge warn" }, "restart pending")),
+      el("p", { class: "quiet small" }, [st.address, st.tags?.zone && `zone ${st.tags.zone}`, activity(m, s)].filter(Boolean).join(" · "))),
     el("dl", { class: "facts" },
-      fact("lag", primary || !current ? "" : `${m.lag}${m.lagTime ? `, ${m.lagTime}` : ""}`), fact("address", st.address), fact("zone", st.tags?.zone), fact(current ? "position" : "last position", st.lsn),
-      fact("guard", current ? m.guard : ""), fact("cannot take over:", current ? m.against : ""), fact("downtime:", m.downtime?.reason), fact("in progress:", m.order?.kind)),
-    current && st.problem && el("p", { class: "note warn" }, st.problem),
-    el("details", { "data-key": m.name }, el("summary", {}, `Actions for ${m.name}`), el("div", { class: "do" }, orders)));
+      fact("Receive lag", hasLag(m, s) && volume(size(m.lag))), fact("Replay lag", hasLag(m, s) && volume(replayLag(m))),
+      fact(current ? "WAL position" : "Last position", position(st.lsn) > 0 && st.lsn), fact("Timeline", st.timeline),
+      fact("Connections", current && connections(st.usage)), fact(st.serverProduct || "Database", st.serverVersion), fact("gausskit", st.managerVersion)),
+    el("div", {}, // always present, so that the open list of actions below keeps its position
+      current && st.copy && showCopy(st.copy),
+      remarks.length > 0 && el("p", { class: "small" }, remarks.join(" ")),
+      current && st.problem && el("p", { class: "note warn small" }, st.problem)),
+    !access.readOnly && el("details", { "data-key": m.name }, el("summary", {}, `Actions for ${m.name}`), el("div", { class: "do" }, orders)));
+}
+
+function showCopy(copy) {
+  const done = size(copy.done), total = size(copy.total), percent = Math.floor((100 * done) / total);
+  return el("div", { class: "measure copy" },
+    el("p", { class: "small" }, `Copying data: ${percent}% (${volume(done)} of ${volume(total)})${copy.remaining ? `, about ${copy.remaining} left` : ""}`),
+    el("div", { class: "lane", "aria-hidden": "true" }, el("i", { style: { width: `${percent}%` } })));
 }
 
 function showMembers(s) {
   const branch = (nodes) => el("ul", { class: "tree" }, nodes.map((n) => el("li", { "data-key": n.member.name }, showMember(s, n.member), n.below.length > 0 && branch(n.below))));
-  return el("section", {}, el("h2", {}, "Members"),
-    el("p", { class: "quiet small" }, "An indented member streams from the one above it."),
-    branch(forest(s)),
-    el("div", { class: "do" },
-      s.writable && button("Switch over…", { kind: "switchover" }), !s.writable && button("Fail over…", { kind: "failover" }),
-      !s.pause && button("Pause automatic changes…", { kind: "pause" })));
-}
-
-// showTimeline draws the last few minutes from the page's own observations, and the time before
-// that from the history of primaries.
-function showTimeline(s, seen, log, history, now) {
-  const whole = 10 * 60e3, start = now - whole, opened = seen[0]?.at ?? now;
-  const reigns = history.filter((t) => t.promoted && t.wall).map((t) => ({ at: t.wall / 1e6, kinds: { [t.holder]: "primary" } })).filter((t) => t.at < opened);
-  const known = [{ at: start, kinds: {} }, ...reigns, ...seen];
-  const lane = (name) => {
-    const spans = [];
-    known.forEach(({ at, kinds: of }, i) => {
-      const from = Math.max(at, start), to = known[i + 1]?.at ?? now, k = of[name] || "unknown";
-      if (to <= start) return;
-      if (spans.at(-1)?.k === k) spans.at(-1).size += to - from;
-      else spans.push({ k, size: to - from });
-    });
-    return [el("span", { title: name }, name),
-      el("div", { class: "lane", "aria-hidden": "true" }, spans.map((x) => el("i", { class: x.k, style: { width: `${(100 * x.size) / whole}%` } })))];
-  };
-  return el("section", {}, el("h2", {}, "The last 10 minutes"),
-    el("div", { class: "lanes" }, s.members.map((m) => lane(m.name))),
-    el("p", { class: "legend" }, Object.entries(kinds).map(([k, text]) => el("span", {}, el("span", { class: "lane" }, el("i", { class: k })), text))),
-    el("ol", { class: "events", tabindex: "0", "aria-label": "Events since this page was opened, the newest first" },
-      log.length ? log.map((e) => el("li", { "data-key": e.id }, when(e.at), e.text)) : el("li", { class: "quiet" }, "Nothing has changed since this page was opened.")));
+  return el("section", {}, el("h2", {}, "Members"), branch(forest(s)));
 }
 
 function showHistory(history) {
@@ -126,17 +119,22 @@ function showHistory(history) {
   const parts = ["detected", "decided", "promoted"];
   const total = (t) => parts.reduce((sum, p) => sum + (t.phases?.[p] || 0), 0) / 1e9;
   const longest = Math.max(...history.map(total), 0.001);
-  return el("section", { class: "history" }, el("h2", {}, "Changes of primary"),
-    el("p", { class: "legend" }, [["detected", "until the failure was known"], ["decided", "until a new primary was chosen"], ["promoted", "until its server accepted writes"]]
-      .map(([p, text]) => el("span", {}, el("span", { class: "lane" }, el("i", { class: p })), text))),
-    el("div", { class: "wide" }, el("table", {},
-      el("thead", {}, el("tr", {}, ["Since", "Primary", "Why", "Lost", "Took"].map((h) => el("th", { scope: "col" }, h)))),
+  const bar = (t) => el("div", { class: "bar", "aria-hidden": "true", title: parts.map((p) => `${p} ${span((t.phases[p] || 0) / 1e9)}`).join(", ") },
+    parts.map((p) => t.phases[p] && el("i", { class: p, style: { width: `${(100 * t.phases[p]) / 1e9 / longest}%` } })).filter(Boolean));
+  const columns = Object.entries({
+    Time: (t) => t.wall && when(t.wall),
+    Primary: (t) => [t.former, t.holder].filter(Boolean).join(" → "),
+    Cause: (t) => [t.cause, t.why, t.actor && `by ${t.actor}`].filter(Boolean).join(", "),
+    "Data lost": (t) => (t.loss?.kind === "safe" ? "nothing" : [t.loss?.kind, t.loss?.bytes].filter(Boolean).join(" ")),
+    Duration: (t) => total(t) > 0 && [span(total(t)), bar(t)],
+  });
+  return el("section", { class: "history" }, el("h2", {}, "Changes of primary"), el("div", { class: "panel wide" },
+    el("table", {},
+      el("thead", {}, el("tr", {}, columns.map(([name]) => el("th", { scope: "col" }, name)))),
       el("tbody", {}, history.toReversed().slice(0, 20).map((t) => el("tr", { "data-key": t.term },
-        el("td", {}, t.wall ? when(t.wall) : "–"), el("td", {}, t.holder),
-        el("td", {}, [t.cause, t.why, t.actor && `by ${t.actor}`].filter(Boolean).join(", ")),
-        el("td", {}, t.loss?.kind === "safe" ? "nothing" : [t.loss?.kind, t.loss?.bytes].filter(Boolean).join(" ")),
-        el("td", {}, total(t) > 0 ? [span(total(t)), el("div", { class: "bar", "aria-hidden": "true", title: parts.map((p) => `${p} ${span((t.phases[p] || 0) / 1e9)}`).join(", ") },
-          parts.map((p) => el("i", { class: p, style: { width: `${(100 * (t.phases[p] || 0)) / 1e9 / longest}%` } })))] : "–")))))));
+        columns.map(([name, cell]) => el("td", { "data-label": name }, cell(t) || "–")))))),
+    el("p", { class: "legend" }, [["detected", "detecting the failure, or stopping the old primary"], ["decided", "choosing the new primary"], ["promoted", "promoting its server"]]
+      .map(([p, text]) => el("span", {}, el("span", { class: "lane" }, el("i", { class: p })), text)))));
 }
 
 // showOverview renders the table of all clusters, those with problems first.
@@ -151,7 +149,7 @@ function showOverview(all, filter) {
     el("section", { class: `now ${tone}` }, el("h1", {}, words), all.problem && el("p", { class: "note warn" }, all.problem), all.reading && el("p", {}, "Some clusters are still loading.")),
     el("label", {}, "Show clusters, members or alarms with", el("input", { id: "filter", type: "search", autocomplete: "off" })),
     el("div", { class: "wide" }, el("table", {},
-      el("thead", {}, el("tr", {}, ["Cluster", "Primary", "Members", "What is wrong"].map((h) => el("th", { scope: "col" }, h)))),
+      el("thead", {}, el("tr", {}, ["Cluster", "Primary", "Members", "Alarms"].map((h) => el("th", { scope: "col" }, h)))),
       el("tbody", {}, shown.slice(0, 200).map((c) => el("tr", { "data-key": c.cluster, class: ["", "trouble warn", "trouble bad"][bad(c)] },
         el("td", {}, el("a", { href: `#${encodeURIComponent(c.cluster)}` }, c.cluster)), el("td", {}, c.primary ? `${c.primary}${c.writable && !c.writesBlocked ? "" : ", writes are blocked"}` : "none"),
         el("td", {}, `${c.alive} of ${c.members}`), el("td", {}, c.problem || c.alarms.join("; "), c.paused && " (paused)")))))),

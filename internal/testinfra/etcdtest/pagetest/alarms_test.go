@@ -18,7 +18,7 @@ func TestFailoverAndBlockedWrites(t *testing.T) {
 	longtest.Skip(t, "a browser and a cluster of its own")
 	c := newClusterWith(t, ha.Settings{TTL: time.Minute, Heartbeat: 2 * time.Second, StoreLimit: 3 * time.Second, SuspectAfter: 3 * time.Second})
 	b := open(t, serve(t, c))
-	b.shows("h2", "Nothing is wrong")
+	b.shows(".now.ok", "There are no alarms")
 	old := c.Status.Get().Primary
 	if err := c.Member(old).Crash(); err != nil {
 		t.Fatal(err)

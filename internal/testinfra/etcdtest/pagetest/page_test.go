@@ -34,9 +34,10 @@ import (
 )
 
 const (
-	cluster = "orders"
-	token   = "token-of-the-test"
-	limit   = 2 * time.Minute // expires only on failure
+	cluster   = "orders"
+	token     = "token-of-the-test"
+	readToken = "read-only-token-of-the-test"
+	limit     = 2 * time.Minute // expires only on failure
 )
 
 func TestMain(m *testing.M) {
@@ -92,7 +93,7 @@ func newClusterWith(t *testing.T, settings ha.Settings) *testbed.Cluster {
 func serve(t *testing.T, c *testbed.Cluster) (url string) {
 	t.Helper()
 	api, err := httpapi.New(httpapi.Config{
-		Store: c.Records(), OpenRead: true, Page: page.Handler(), Clients: []httpapi.Client{{Name: "anna", Token: token}},
+		Store: c.Records(), OpenRead: true, Page: page.Handler(), Clients: []httpapi.Client{{Name: "anna", Token: token}, {Name: "viewer", Token: readToken, ReadOnly: true}},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -186,7 +187,8 @@ func TestSwitchoverByAClick(t *testing.T) {
 	b := open(t, serve(t, c))
 	old := c.Status.Get().Primary
 	b.shows("h1", string(old)+" accepts writes")
-	b.shows("h2", "Nothing is wrong")
+	b.shows(".now.ok", "There are no alarms")
+	b.shows("h3", "Events") // the recording has begun
 	b.picture("calm")
 
 	to := ha.MemberID("m1")
@@ -344,10 +346,11 @@ func TestOtherSite(t *testing.T) {
 	b := open(t, s.URL)
 	for status, want := range map[string]string{
 		`{}`: "",
-		`{partner: {cluster: "south", status: {}}}`:                              "the cluster at the other site is south",
-		`{partner: {cluster: "south", status: {lost: 1}}}`:                       "the cluster at the other site is south, which is unreachable",
-		`{source: {cluster: "north", main: "s1", lag: "12 MiB", lagTime: "3s"}}`: "s1 lacks 12 MiB, 3s of north",
-		`{source: {cluster: "north", lag: "0 B"}}`:                               "",
+		`{partner: {cluster: "south", status: {}}}`:                                                    "the cluster at the other site is south",
+		`{partner: {cluster: "south", status: {lost: 1}}}`:                                             "the cluster at the other site is south, which is unreachable",
+		`{source: {cluster: "north", main: "s1", lag: "12 MiB", lagTime: "3s", status: {lsn: "0/1"}}}`: "s1 is 12 MiB (3s) behind north",
+		`{source: {cluster: "north", main: "s1", lag: "0 B", status: {lsn: "0/1", lost: 1}}}`:          "s1 has an unknown lag behind north, which is unreachable",
+		`{source: {cluster: "north", lag: "0 B"}}`:                                                     "",
 	} {
 		if got := value[string](b, "otherSite("+status+")"); got != want {
 			t.Errorf("%s: %q, want %q", status, got, want)
