@@ -20,15 +20,16 @@ contents:
   - {src: packaging/systemd/gausskit-proxy.service, dst: /usr/lib/systemd/system/gausskit-proxy.service}
   - {src: contrib/vip/gausskit-vip, dst: /usr/share/gausskit/gausskit-vip, file_info: {mode: 0755}}
   - {src: contrib/pgbouncer/gausskit-paused, dst: /usr/share/gausskit/gausskit-paused, file_info: {mode: 0755}}
-  - {src: packaging/monitor.yaml, dst: /usr/share/doc/gausskit/monitor.yaml}
   # The member's user must be able to read the secrets here, and this package does not create that
   # user.
   - {dst: /etc/gausskit, type: dir, file_info: {mode: 0755}}
   - {src: dist/root/man/*.1, dst: /usr/share/man/man1/}
   - {src: dist/root/completion, dst: /usr/share/bash-completion/completions/gausskit}
-  - {src: LICENSE, dst: /usr/share/doc/gausskit/copyright}
-  - {src: docs/member.md, dst: /usr/share/doc/gausskit/member.md}
+  - {src: dist/root/doc, dst: /usr/share/doc/gausskit, type: tree}
 scripts:
   postinstall: packaging/postinstall
-  postremove: packaging/postinstall
-recommends: [etcd-client]
+  postremove: packaging/postremove
+# PostgreSQL is only suggested, because a host may run openGauss, a proxy or a witness instead.
+overrides:
+  deb: {suggests: [postgresql, pgbackrest, etcd-client]}
+  rpm: {suggests: [postgresql-server, pgbackrest, etcd]}
