@@ -48,6 +48,7 @@ check: lint cross compat $(if $(PGBIN),newest) ## run everything (more than an h
 newest: ## run the tests that need PostgreSQL 18 or later, with its binaries in PGBIN
 	@"$(PGBIN)/postgres" --version | awk '{ print } $$3 + 0 >= 18 { ok = 1 } END { exit !ok }' || { echo "newest: PGBIN does not contain postgres version 18 or later" >&2; exit 1; }
 	PATH="$(PGBIN):$$PATH" $(GO) test -count=1 -v -run '^(TestSlotThatWasIdleForTooLong|TestFailoverSlotsSurviveThereAndBack|TestLogicalSlotsThatStayBehind)$$' ./ha/postgres
+	PATH="$(PGBIN):$$PATH" $(GO) test -C internal/testinfra/etcdtest -count=1 -v -timeout 20m -run '^TestLogicalSubscriber$$' ./hosts
 
 compat: ## compare exported names, commands, flags, JSON names, configuration keys, routes and metrics with each release; .ci/compat.txt lists the exceptions
 	@.ci/compat

@@ -82,6 +82,7 @@ const (
 const (
 	AlarmForeignTimeline AlarmCode = "foreign-timeline"
 	AlarmLeftoverSlots   AlarmCode = "leftover-logical-slots"
+	AlarmSlotsAtRisk     AlarmCode = "logical-slots-at-risk"
 )
 
 // AlarmParametersNotApplied means that a member's server lacks the parameters or pg_hba.conf rules
@@ -173,6 +174,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmNoFailSafe, severity: SeverityWarning},
 	{code: AlarmPartnerUnreachable, severity: SeverityWarning},
 	{code: AlarmForeignTimeline, severity: SeverityWarning, shared: true},
+	{code: AlarmSlotsAtRisk, severity: SeverityWarning},
 	{code: AlarmLeftoverSlots, severity: SeverityWarning},
 
 	{code: AlarmSyncRestored, severity: SeverityInfo},

@@ -27,6 +27,8 @@ type Candidate struct {
 	// Cascade is true for a promotable cascade standby. Such a member is ranked last, regardless of
 	// the policy.
 	Cascade bool
+	// LogicalSlots is the number of logical replication slots that subscribers could continue to use.
+	LogicalSlots int
 }
 
 // Policy compares two eligible candidates, and returns a negative number if a is preferred. With
@@ -36,8 +38,8 @@ type Candidate struct {
 type Policy func(a, b Candidate) int
 
 // DefaultPolicy ranks candidates by these criteria, in order: no recently failed promotion, higher
-// timeline, higher LSN, no recent loss of the server, healthy probes, the Preferred tag, higher
-// priority, the same zone as the former primary, and the name that sorts first.
+// timeline, higher LSN, no recent loss of the server, healthy probes, more logical slots, the
+// Preferred tag, higher priority, the same zone as the former primary, and the name that sorts first.
 func DefaultPolicy(a, b Candidate) int {
 	return cmp.Or(
 		cmpBool(a.Failed, b.Failed),
@@ -45,6 +47,7 @@ func DefaultPolicy(a, b Candidate) int {
 		-cmp.Compare(a.LSN, b.LSN),
 		cmpBool(a.Lost, b.Lost),
 		cmpBool(a.Weak, b.Weak),
+		-cmp.Compare(a.LogicalSlots, b.LogicalSlots),
 		-cmpBool(a.Preferred, b.Preferred),
 		-cmp.Compare(a.Tags.Priority, b.Tags.Priority),
 		-cmpBool(a.SameZone, b.SameZone),
@@ -70,6 +73,8 @@ func (m *Member) candidate(c *Cluster) Candidate {
 		Member: m.Name, Tags: s.Tags, Timeline: s.Timeline, LSN: s.LSN, Weak: s.Health.Weak,
 		Cascade:   s.Tags.Cascade && c.Reign.lastPrimary() != m.Name, // includes a cascade standby that still has a vote
 		Preferred: s.Tags.Preferred && c.Settings.FailBack.Mode != FailBackNever,
+
+		LogicalSlots: len(strings.Fields(s.LogicalSlots)),
 	}
 }
 

@@ -5,8 +5,6 @@ package ha
 
 import (
 	"context"
-	"slices"
-	"strings"
 	"time"
 
 	"go.uber.org/zap"
@@ -34,6 +32,8 @@ type SlotSpec struct {
 	Keep []MemberID
 	// Successors lists the members in Keep that could replace this primary.
 	Successors []MemberID
+	// Uncopied maps each logical slot of this primary to the streaming successors that lack it.
+	Uncopied map[string][]MemberID
 	// Start is where the current primary's timeline begins.
 	Start LSN
 	// Partner is the name of the recorded partner or source, if there is one.
@@ -72,6 +72,7 @@ func slotSpec(c *Cluster, self MemberID, state State) (SlotSpec, bool) {
 			spec.Successors = append(spec.Successors, m.Name)
 		}
 	}
+	spec.Uncopied = uncopiedSlots(c, self, spec.Successors)
 	return spec, true
 }
 
@@ -94,7 +95,8 @@ func (n *Node) keepSlots(ctx context.Context, keeper SlotKeeper) {
 	const interval, timeout = 2 * time.Second, 30 * time.Second
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
-	var logged string
+	var logged, atRisk string
+	var uncopiedSince map[string]time.Time
 	for {
 		select {
 		case <-tick.C:
@@ -105,6 +107,8 @@ func (n *Node) keepSlots(ctx context.Context, keeper SlotKeeper) {
 		cluster, status := n.mu.cluster, n.mu.status
 		n.mu.Unlock()
 		spec, ok := slotSpec(cluster, n.cfg.Name, status.State)
+		atRisk, uncopiedSince = slotsAtRisk(spec.Uncopied, uncopiedSince, time.Now())
+		n.Warn(AlarmSlotsAtRisk, atRisk)
 		if !ok || status.StoreProblem != "" {
 			continue
 		}
@@ -118,19 +122,5 @@ func (n *Node) keepSlots(ctx context.Context, keeper SlotKeeper) {
 			logged = err.Error()
 			n.log.Warn("cannot maintain the replication slots", zap.Error(err))
 		}
-	}
-}
-
-// planLogicalSlots names the logical slots of the primary that the target lacks.
-func (p *Plan) planLogicalSlots(c *Cluster, target MemberID) {
-	from, to := c.Member(c.Reign.Holder), c.Member(target)
-	if from == nil || to == nil {
-		return
-	}
-	there := strings.Fields(to.Status.LogicalSlots)
-	missing := slices.DeleteFunc(strings.Fields(from.Status.LogicalSlots), func(name string) bool { return slices.Contains(there, name) })
-	if len(missing) > 0 {
-		p.risk("%s lacks these logical replication slots of %s, so their subscribers have to be set up again: %s",
-			target, from.Name, strings.Join(missing, ", "))
 	}
 }

@@ -31,6 +31,7 @@ type Engine struct {
 	cfg      Config
 	params   atomic.Pointer[map[string]string] // see parameters
 	access   atomic.Pointer[[]string]          // see accessRules
+	logical  atomic.Pointer[logicalSlots]
 	in       Installation
 	release  release.Release
 	mayKnow  bool             // the server may know unlisted parameters; see findRelease

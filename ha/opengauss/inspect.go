@@ -25,6 +25,7 @@ func (e *Engine) addInspection(pid int, o *ha.Observation) {
 	e.inspector.Apply(pid, o, run, func(ctx context.Context) (engine.Inspection, error) { return e.inspect(ctx, primary, end) })
 	o.ServerProduct = "openGauss"
 	e.observeTablespaces(pid, o)
+	e.logical.Load().report(o)
 }
 
 // inspect reads the settings and the slots of a server whose WAL ends at the given position.

@@ -48,6 +48,7 @@ func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 	if err != nil {
 		return nil // Observe reports a server that does not answer
 	}
+	e.noteLogicalSlots(ctx, slots)
 	if spec.Primary {
 		if err := e.keepChannelFlags(ctx, spec.Keep, slots); err != nil {
 			return err

@@ -285,6 +285,8 @@ func (c Config) validateParameters(v *problems) {
 			v.add("Parameters", "%q is not a valid lower-case parameter name", name)
 		case pgconf.IsManaged(name):
 			v.add("Parameters", "%s is managed by the engine", name)
+		case name == PermanentSlots && slices.ContainsFunc(slotList(value), isBadSlotName):
+			v.add("Parameters", "%s = %q: want slot names of at most 63 characters from a-z, 0-9 and _, without the prefix %s", name, value, slotPrefix)
 		case name == "wal_level" && value != "replica" && value != "logical":
 			v.add("Parameters", "wal_level = %q: want replica or logical", value)
 		case strings.ContainsAny(value, "\x00\n\r"):

@@ -47,18 +47,47 @@ func (v *slotView) leftoverSlots(major int, start ha.LSN) []string {
 	})
 }
 
-// successorSlots chooses the value of waitSetting. Subscribers wait for every listed slot, so the
-// value lists only the successors that are streaming. If no successor is streaming and commits wait
-// for a standby, subscribers wait too.
-func (v *slotView) successorSlots(successors []ha.MemberID) string {
-	ofSuccessor := func(s slot) bool {
-		return slices.ContainsFunc(successors, func(m ha.MemberID) bool { return slotName(m) == s.Name })
+// standbySlots holds the names of a primary's physical slots that subscribers could wait for.
+type standbySlots struct {
+	streaming  []string // their standbys have caught up
+	successors []string // their standbys could be promoted
+}
+
+// awaited chooses the value of waitSetting. Subscribers wait for every listed slot, so the value lists
+// only the successors and synchronous standbys that are streaming. If fewer than K synchronous standbys
+// are streaming, it lists all of them. A subscriber thus receives a change only when K synchronous
+// standbys have it, and an election preserves such a change like an acknowledged commit.
+func (s standbySlots) awaited(set ha.SyncSet) string {
+	streaming := func(names []string) []string {
+		return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !slices.Contains(s.streaming, name) })
 	}
-	names := v.names(func(s slot) bool { return ofSuccessor(s) && s.Streaming })
-	if len(names) == 0 && v.sync != "" {
-		names = v.names(ofSuccessor)
+	names := slotNames(set.Members)
+	if confirming := streaming(names); len(confirming) >= set.K {
+		names = confirming
 	}
-	return strings.Join(names, ",")
+	names = append(names, streaming(s.successors)...)
+	slices.Sort(names)
+	return strings.Join(slices.Compact(names), ",")
+}
+
+func slotNames(members []ha.MemberID) []string {
+	names := make([]string, len(members))
+	for i, m := range members {
+		names[i] = slotName(m)
+	}
+	return names
+}
+
+// hastenCopies helps the standbys finish their copies of failover slots. A copy becomes usable only when
+// the primary's slot has passed the position at which the copy began. A slot advances that far only at
+// a record of the running transactions, which an idle server does not write.
+func (k *slotKeeper) hastenCopies(ctx context.Context, v *slotView, spec ha.SlotSpec) error {
+	waiting := func(s slot) bool { return s.Failover && s.Active && len(spec.Uncopied[s.Name]) > 0 }
+	if !v.syncs || !slices.ContainsFunc(v.slots, waiting) {
+		return nil
+	}
+	_, err := k.local.value(ctx, "SELECT pg_log_standby_snapshot()::text")
+	return err
 }
 
 // managesWaiting reports whether the engine sets waitSetting. It does so if the user has turned
@@ -80,21 +109,14 @@ func (e *Engine) waitingSlots(d pgconf.RoleSettings) string {
 	care.Lock()
 	defer care.Unlock()
 	if d.Sync == pgconf.GuardNames {
-		care.waitFor = nil
+		care.standbys = standbySlots{}
 		return ""
-	}
-	if care.waitFor != nil {
-		return *care.waitFor
 	}
 	set, err := pgconf.ParseSync(d.Sync)
 	if err != nil {
 		return ""
 	}
-	names := make([]string, len(set.Members))
-	for i, m := range set.Members {
-		names[i] = slotName(m)
-	}
-	return strings.Join(names, ",")
+	return care.standbys.awaited(set)
 }
 
 // holdSubscribers prevents the subscribers of failover slots from getting ahead of the members that
@@ -103,10 +125,10 @@ func (e *Engine) holdSubscribers(ctx context.Context, v *slotView, spec ha.SlotS
 	if v.standby || v.sync == pgconf.GuardNames || !v.syncs || !e.managesWaiting() {
 		return nil
 	}
-	want := v.successorSlots(spec.Successors)
 	e.slots.state.Lock()
-	e.slots.state.waitFor = &want
+	e.slots.state.standbys = standbySlots{streaming: v.names(func(s slot) bool { return s.Streaming }), successors: slotNames(spec.Successors)}
 	e.slots.state.Unlock()
+	want := e.waitingSlots(pgconf.RoleSettings{Sync: v.sync})
 	if want == v.waitsFor {
 		return nil
 	}

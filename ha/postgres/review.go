@@ -148,6 +148,9 @@ func contradictions(parameters map[string]string, setting func(string) string) (
 		add(parameters["wal_level"] != "logical", "sync_replication_slots requires wal_level = logical")
 		add(!isOn(setting("hot_standby_feedback")), "sync_replication_slots requires hot_standby_feedback = on")
 	}
+	for name := range parameters {
+		add(strings.HasPrefix(name, "gausskit.") && name != PermanentSlots, "%s is not a parameter; did you mean %s?", name, PermanentSlots)
+	}
 	oldest, newest := strings.ToLower(setting("ssl_min_protocol_version")), strings.ToLower(setting("ssl_max_protocol_version"))
 	add(newest != "" && oldest > newest, "ssl_min_protocol_version is higher than ssl_max_protocol_version")
 	return found

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
@@ -28,6 +29,7 @@ type slot struct {
 	Failover  bool // standbys synchronize this slot (since PostgreSQL 17)
 	Synced    bool // this slot is a synchronized copy of a failover slot
 	Invalid   bool
+	HoldsRows bool // the slot has an xmin
 	Confirmed ha.LSN
 }
 
@@ -51,16 +53,18 @@ SELECT pg_is_in_recovery(), EXISTS (SELECT FROM pg_stat_wal_receiver WHERE statu
       'streaming', active_pid IN (SELECT pid FROM pg_stat_get_wal_senders() WHERE state = 'streaming'),
       'failover', to_jsonb(s)->'failover', 'synced', to_jsonb(s)->'synced',
       'invalid', to_jsonb(s)->>'wal_status' = 'lost' OR to_jsonb(s)->>'invalidation_reason' IS NOT NULL,
-      'confirmed', confirmed_flush_lsn) ORDER BY slot_name)
+      'holdsRows', s.xmin IS NOT NULL OR catalog_xmin IS NOT NULL, 'confirmed', confirmed_flush_lsn) ORDER BY slot_name)
     FROM pg_get_replication_slots() s WHERE NOT temporary), '[]')`
 
 // slotState is what KeepSlots remembers from one call to the next.
 type slotState struct {
 	sync.Mutex
-	unused   []string // members' slots that were not needed at the last call
-	logical  string   // see ha.Observation.LogicalSlots
-	leftover []string // logical slots that a standby keeps from its time as primary
-	waitFor  *string  // synchronized_standby_slots; nil until this primary has chosen it
+	unused   []string     // members' slots that were not needed at the last call
+	logical  string       // see ha.Observation.LogicalSlots
+	leftover []string     // logical slots that a standby keeps from its time as primary
+	primary  bool         // the server was a primary when its slots were read
+	standbys standbySlots // empty until this primary has read its slots
+	copied   time.Time    // when this standby last advanced its permanent slots
 }
 
 // KeepSlots implements [ha.SlotKeeper]. It drops a member's slot when two calls in a row
@@ -89,11 +93,14 @@ func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 	care.Lock()
 	drop := slices.DeleteFunc(slices.Clone(unused), func(name string) bool { return !slices.Contains(care.unused, name) })
 	care.unused, care.logical, care.leftover = unused, v.logicalSlots(), v.leftoverSlots(e.programs.dataMajor(), spec.Start)
+	care.primary = !v.standby
 	care.Unlock()
 	return e.failed("keep slots", errors.Join(
 		e.holdSubscribers(ctx, &v, spec),
+		e.slots.hastenCopies(ctx, &v, spec),
 		e.slots.dropNamed(ctx, &v, drop, "no member streams from this server through it"),
 		e.slots.dropNamed(ctx, &v, v.blockingSlots(), "it keeps this standby from synchronizing the primary's failover slots"),
+		e.keepPermanent(ctx, &v),
 	))
 }
 
@@ -146,7 +153,9 @@ func (k *slotKeeper) dropNamed(ctx context.Context, v *slotView, names []string,
 func (k *slotKeeper) report(o *ha.Observation) {
 	k.state.Lock()
 	defer k.state.Unlock()
-	o.LogicalSlots = k.state.logical
+	if o.Writable || !k.state.primary { // a former primary has to copy the slots first
+		o.LogicalSlots = k.state.logical
+	}
 	if names := k.state.leftover; len(names) > 0 && o.Role == ha.RoleStandby {
 		o.Warnings = o.Warnings.With(ha.AlarmLeftoverSlots, "logical replication slots were left behind when the primary changed, and keep WAL on this standby: "+
 			strings.Join(names, ", ")+". Set their subscribers up again on the primary, then remove each slot here with pg_drop_replication_slot")

@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -60,9 +59,9 @@ func TestClusterParameters(t *testing.T) {
 	if l == nil {
 		return
 	}
-	openGauss, method := os.Getenv("GAUSSHOME") != "", "scram-sha-256"
+	openGauss, method, defaultMemory := os.Getenv("GAUSSHOME") != "", "scram-sha-256", "4MB"
 	if openGauss {
-		method = "sha256"
+		method, defaultMemory = "sha256", "64MB"
 	}
 	l.startMembers(openGauss)
 	app := l.startApplication("pool", l.primary().Addr+":5432", l.openPool())
@@ -93,7 +92,7 @@ func TestClusterParameters(t *testing.T) {
 	if out := l.runBlock(page, "gausskit show-config"); !strings.Contains(out, "slow reports") || !strings.Contains(out, "rolled back by") {
 		t.Fatal("the history is incomplete")
 	}
-	l.expectSetting("log_min_duration_statement", "-1")
+	l.expectSetting("work_mem", defaultMemory)
 	app.verify()
 }
 
@@ -101,7 +100,7 @@ func TestClusterParameters(t *testing.T) {
 func (l *lab) changeLimitsAndMembers(edit func(int, string, ...string)) {
 	const page = "parameters.md"
 	primary := l.primary()
-	standbys := slices.DeleteFunc(slices.Clone(l.hosts), func(h *host) bool { return h == primary })
+	standbys := l.peersOf(primary)
 	edit(0, "is stored", "-p", "max_connections=120")
 	l.expect(primary, 0, "3 servers restarted", "restart", "--pending", "--primary", "--yes")
 	edit(0, fmt.Sprintf("%s, %s, %s", primary.name, standbys[0].name, standbys[1].name), "-p", "max_connections=110")
