@@ -4,6 +4,7 @@
 package member
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -14,6 +15,7 @@ import (
 	"unicode"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
 var compatibilities = []string{"A", "B", "C", "D", "PG"} // read-only
@@ -73,6 +75,10 @@ func (c *Config) Check() error {
 func (k *checker) knownParameters() {
 	e, err := NewEngine(k.c, nil)
 	if err == nil {
+		if gauss, ok := e.(*opengauss.Engine); ok {
+			_, err = gauss.Review(context.Background(), k.c.Server.Parameters, nil, nil)
+			k.take(err, engineKeys)
+		}
 		_ = e.Close() // the engine has not opened anything yet
 		return
 	}

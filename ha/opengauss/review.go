@@ -27,7 +27,7 @@ func (e *Engine) Review(ctx context.Context, parameters map[string]string, rules
 	if len(v.list) > 0 {
 		return nil, errors.Join(v.list...)
 	}
-	if err := e.lintParameters(parameters); err != nil {
+	if err := e.lintParameters(parameters); err != nil || len(changed) == 0 {
 		return nil, err
 	}
 	rows := map[string]Row{}
@@ -71,7 +71,7 @@ func (e *Engine) lintParameters(parameters map[string]string) error {
 	v := &problems{}
 	for _, p := range conf.Lint(c, e.release) {
 		if p.Reason == conf.ReasonValue {
-			v.add("Parameters", "%s", p.Detail)
+			v.add("Parameters", "%s: %s", p.Name, p.Detail)
 		}
 	}
 	return errors.Join(v.list...)
