@@ -94,7 +94,7 @@ func TestServerThatAdmitsNoSession(t *testing.T) {
 		t.Fatal(err)
 	}
 	m.observeUntil(t, "an answer", func(o ha.Observation) bool { return o.Answers && !o.Closed })
-	socket := fmt.Sprintf("%s.run/.s.PGSQL.%d", m.cfg.DataDir, m.cfg.Port)
+	socket := fmt.Sprintf("%s.run/.s.PGSQL.%d", m.cfg.DataDir, m.cfg.Port+1) // the engine logs in on the replication port
 	if err := os.Rename(socket, socket+".away"); err != nil {
 		t.Fatal(err)
 	}
