@@ -19,7 +19,7 @@ RACE := GORACE=atexit_sleep_ms=50 $(GO) run ./internal/testinfra/cmd/testall -ra
 ASAN := GAUSSKIT_STUB_CFLAGS="-fsanitize=address -fno-omit-frame-pointer" $(GO) test -asan -count=1 -timeout 10m
 
 .DEFAULT_GOAL := help
-.PHONY: help test check ci shortrace drill newest compat lint cross packages race mutants fuzz sim holes explore torture calm outages transfers faults failbench bench clibbench cover asan
+.PHONY: help test check ci shortrace drill newest compat lint cross packages race mutants fuzz sim holes explore torture calm outages transfers faults upgrades failbench bench clibbench cover asan
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -91,6 +91,9 @@ calm: ## check that stalls cause no failover on three real servers of ENGINE, fo
 
 outages: ## measure the outages that applications see through the Go client, the proxy and HAProxy, beside Patroni, and pgbench's throughput; includes openGauss with GAUSSHOME; needs root
 	@bash -o pipefail -c "$(GO) test -C internal/testinfra/etcdtest -count=1 -v -timeout 3h ./hosts -run 'TestOutages|TestThroughput' -rounds 9 | grep -oE '(RESULT|--- FAIL|--- SKIP|^FAIL).*'"
+
+upgrades: ## test upgrades from an older PostgreSQL 15 in OLDPGBIN to the installed 15, and then to 18 in PGBIN; includes openGauss with GAUSSHOME; needs root
+	$(GO) test -C internal/testinfra/etcdtest -count=1 -v -timeout 1h ./hosts -run '^TestUpgrade'
 
 transfers: ## inject faults for DURATION while the Go client transfers money, and check that each transfer took effect as reported; needs root
 	$(GO) test -C internal/testinfra/etcdtest -count=1 -v -timeout 0 ./hosts -run TestTransfers -duration $(DURATION)$(if $(SEED), -seed $(SEED))

@@ -175,7 +175,8 @@ func (d grantArbiter) dutyPrimary() {
 			d.resume()
 			return
 		}
-		if (!d.c.Paused() || d.restarting()) && d.engineReady() && d.guarded() {
+		mayStart := !d.c.Paused() || d.restarting() || d.upgradeNeedsServer()
+		if mayStart && d.engineReady() && d.guarded() {
 			if d.settleRules(); d.rulesSure() {
 				d.restartInPlace()
 			}

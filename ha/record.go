@@ -165,6 +165,9 @@ type Identity struct {
 	// told to follow a source with a different database. Members that still have the old database
 	// replace it.
 	GivenUp string `json:"givenUp,omitempty"`
+	// Upgraded is when a major upgrade created this database from the one in GivenUp, in Unix
+	// nanoseconds. It is 0 if the database has another origin.
+	Upgraded int64 `json:"upgraded,omitempty"`
 }
 
 // SyncRule is a synchronous set that was in effect under a primary, and that an election must
@@ -192,6 +195,8 @@ type Pause struct {
 	Until int64 `json:"until,omitempty"`
 	// Automatic is true if the managers paused the cluster after too many failovers.
 	Automatic bool `json:"automatic,omitempty"`
+	// Upgrade is true if a major upgrade paused the cluster. The upgrade also ends the pause.
+	Upgrade bool `json:"upgrade,omitempty"`
 }
 
 // Session binds a member's name to one run of its manager.

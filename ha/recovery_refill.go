@@ -117,6 +117,8 @@ func (c *Cluster) numbered() bool {
 func (c *Cluster) lacks(saved *Cluster, me MemberID) (lacks, forked bool) {
 	is, was := &c.Reign, &saved.Reign
 	switch {
+	case c.predatesUpgrade(saved):
+		return true, false
 	case c.Identity.SystemID != saved.Identity.SystemID, was.Term < c.Recovery.Settled:
 		return false, false
 	case c.recovering():
@@ -209,6 +211,9 @@ func (d *decider) startsLater() bool {
 
 // afterRecovery replaces a trigger that was derived from records that are about to change.
 func (d *decider) afterRecovery(t Trigger) Trigger {
+	if t == TriggerForeign && d.storeMissedUpgrade() {
+		return TriggerSteady
+	}
 	if d.missedStoreCheck() && (t == TriggerSteady || t == TriggerGrantFree || t == TriggerDiverged) {
 		t = TriggerReady
 	}

@@ -239,6 +239,10 @@ type Server struct {
 	// Programs is the directory with the PostgreSQL binaries, or the openGauss installation
 	// directory. Default: detected automatically, or $GAUSSHOME.
 	Programs string `json:"programs,omitempty" yaml:"programs,omitempty"`
+	// UpgradePrograms is the directory with the binaries of the next major version, for `gausskit
+	// upgrade --to`. It replaces programs once the data has that version. PostgreSQL only. Default:
+	// detected automatically, unless programs is set.
+	UpgradePrograms string `json:"upgradePrograms,omitempty" yaml:"upgradePrograms,omitempty"`
 	// RunDir is the directory for files that must survive a replacement of the data directory: the
 	// server's log, its Unix socket and copies in progress. Default: dataDir with the suffix
 	// ".run".

@@ -142,6 +142,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	m.announceWrites(store)
 	m.workers.Go(func() { m.awaitHandBack(store) })
 	m.workers.Go(m.watchCertificates)
+	m.workers.Go(func() { m.serveUpgrades(store) })
 	if oerr == nil && found.Running {
 		m.workers.Go(m.adopt)
 	}

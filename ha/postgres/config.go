@@ -44,6 +44,11 @@ type Config struct {
 	// BinDir is the directory of the PostgreSQL programs. Default: the result of FindBinaries.
 	BinDir string
 
+	// UpgradeBinDir is the directory of the programs of a newer major version. They are used for an
+	// upgrade to that version, and whenever the data has that version. If both this field and BinDir are
+	// empty, the programs are searched for.
+	UpgradeBinDir string
+
 	// OSUser is the account that runs the server if this process is root, because PostgreSQL
 	// refuses to run as root. Default postgres, or nobody if that user does not exist. If this
 	// process is not root, OSUser must be empty or the current user.
@@ -201,6 +206,9 @@ func (c Config) Validate() error {
 		v.add("RunDir", "%q is inside the data directory: a copy would remove it", c.RunDir)
 	}
 	savedwal.Validate(c.SavedWAL, c.DataDir, v.add)
+	if c.UpgradeBinDir != "" {
+		v.path("UpgradeBinDir", c.UpgradeBinDir)
+	}
 	if c.BinDir != "" {
 		v.path("BinDir", c.BinDir)
 	}

@@ -88,6 +88,9 @@ var defaultRoute = route{database: defaultDatabase} // read-only
 
 // config returns the configuration for a superuser connection to the local server.
 func (s *localServer) config(d route, application string) (*pgx.ConnConfig, error) {
+	if s.dir.Converting() {
+		return nil, errNotUp
+	}
 	cfg, err := parseConfig(s.params(d.database))
 	if err != nil {
 		return nil, err

@@ -34,6 +34,9 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	ctx, cancel := context.WithTimeout(ctx, observeTimeout)
 	defer cancel()
 	state, derr := e.dir.State()
+	if errors.Is(derr, pgdata.ErrConverting) {
+		return e.observeConversion(), nil
+	}
 	o.Data, o.Copy = state, e.copied.Progress()
 	srv, err := e.procs.find()
 	if err != nil {

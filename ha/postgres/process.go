@@ -59,6 +59,9 @@ func (s server) runs() bool { return s.pid != 0 || len(s.others) > 0 }
 // never "no server".
 func (ps *processes) find() (server, error) {
 	ps.reap()
+	if ps.dir.Converting() {
+		return server{}, nil // any server on the data belongs to pg_upgrade
+	}
 	dir, err := os.Stat(ps.cfg.DataDir)
 	if errors.Is(err, fs.ErrNotExist) {
 		dir, err = nil, nil
@@ -174,7 +177,7 @@ func receiverIn(dir os.FileInfo) (pid int, idle bool, err error) {
 // started are kept. Files on a read-only or unresponsive disk also remain, but the server still
 // counts as exited.
 func (ps *processes) removeLockFiles() error {
-	if !postmaster.CanScan {
+	if !postmaster.CanScan || ps.dir.Converting() {
 		return nil
 	}
 	ps.reap()

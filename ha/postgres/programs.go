@@ -51,6 +51,9 @@ func (p *programs) find(ctx context.Context) error {
 	if err != nil {
 		major = 0 // the data is absent or unreadable, which is reported elsewhere
 	}
+	if b, err := p.upgradeBinaries(ctx, major); err == nil {
+		return p.install(b)
+	}
 	var found Binaries
 	if p.cfg.BinDir == "" {
 		found, err = findBinaries(ctx, major)
@@ -63,11 +66,14 @@ func (p *programs) find(ctx context.Context) error {
 	return p.install(found)
 }
 
-// matchData switches to binaries of the data's major version, if they are installed and
-// Config.BinDir is not set.
+// matchData switches to binaries of the data's major version, if they are in Config.UpgradeBinDir,
+// or if they are installed and Config.BinDir is not set.
 func (p *programs) matchData(ctx context.Context, major int) error {
 	if major == p.bin().Major {
 		return nil
+	}
+	if b, err := p.upgradeBinaries(ctx, major); err == nil {
+		return p.install(b)
 	}
 	if p.cfg.BinDir == "" {
 		b, err := findBinaries(ctx, major)

@@ -66,6 +66,8 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	case err != nil:
 		return err
 	case c.SystemID == log.SystemID:
+	case c.SystemID == spec.GivenUp && log.Major > e.programs.dataMajor():
+		return e.rejoinUpgraded(ctx, spec, log)
 	case c.SystemID == spec.GivenUp:
 		return e.copyAll(ctx, spec, fmt.Errorf("an operator chose to replace the local database %s with database %s", c.SystemID, log.SystemID))
 	case e.control.Unserved(ctx):

@@ -42,6 +42,7 @@ server:
   allowFromCluster: [archive_command]
   osUser: postgres
   programs: /usr/lib/postgresql/17/bin
+  upgradePrograms: /usr/lib/postgresql/18/bin
   runDir: /var/lib/gausskit/m1.run
   superuser: postgres
   copy: {run: [/usr/bin/pgbackrest, --stanza=orders, --type=standby, restore], limit: 6h}

@@ -32,6 +32,9 @@ const ManagedFile = "gausskit.conf"
 
 // State inspects the data directory.
 func (d *Dir) State() (ha.DataState, error) {
+	if d.Converting() {
+		return ha.DataUnknown, ErrConverting
+	}
 	names, state, err := engine.Entries(d.DataDir, func() bool { return MayClear(d.DataDir) })
 	if state == ha.DataNone {
 		return d.emptyState()

@@ -1,0 +1,184 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/upgrade"
+	"github.com/gausskit/gausskit/plan"
+)
+
+func (p *program) upgradeCommand() *cobra.Command {
+	to, undo, status := 0, false, false
+	var f orderFlags
+	cmd := &cobra.Command{
+		Use:   "upgrade",
+		Short: "Upgrade the database servers to a new minor or major release",
+		Long: "Without --to, move all servers to the minor release that is installed on their hosts: restart the standbys one at\n" +
+			"a time, and then switch over. With --to, check all members and upgrade PostgreSQL to that major version with pg_upgrade.\n" +
+			"If the command is interrupted, run it again. See docs/upgrade-database.md.",
+		Example: "  gausskit upgrade\n  gausskit upgrade --to 18 --dry-run\n  gausskit upgrade --to 18",
+		Args:    count(0, 0, "no arguments (use --to for a major version)"),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			switch major := cmd.Flags().Changed("to"); {
+			case major && to <= 0:
+				return usage(errors.New("--to needs a major version, such as 18"))
+			case undo && (major || status || f.dryRun):
+				return usage(errors.New("--undo cannot be combined with --to, --status or --dry-run"))
+			}
+			if err := p.find(cmd); err != nil {
+				return err
+			}
+			return p.withStore(cmd.Context(), func(ctx context.Context, store dcs.Store) error {
+				admin, err := p.admin(store)
+				if err == nil {
+					_, err = p.statusOf(ctx, admin) // reports a misspelled cluster name
+				}
+				if err != nil {
+					return err
+				}
+				client := upgrade.Client{Store: store, Cluster: admin.Cluster(), Actor: p.actor(), Reason: f.reason}
+				if !undo && !status {
+					return p.upgrade(ctx, client, to, f)
+				}
+				if undo {
+					if err := awaitUpgrade(ctx, f.limit, "gausskit upgrade --status shows whether the upgrade was undone", client.Undo); err != nil {
+						return err
+					}
+				}
+				return p.showUpgrade(ctx, client)
+			})
+		},
+	}
+	cmd.Flags().IntVar(&to, "to", 0, "upgrade PostgreSQL to this major `version`, such as 18")
+	cmd.Flags().BoolVar(&undo, "undo", false, "cancel a major upgrade at once, if pg_upgrade has not finished yet")
+	cmd.Flags().BoolVar(&status, "status", false, "show the latest major upgrade, and whether it can be undone")
+	f.add(cmd, 0)
+	return cmd
+}
+
+// upgrade plans, confirms and runs an upgrade to a major version, or a minor upgrade if to is 0.
+func (p *program) upgrade(ctx context.Context, client upgrade.Client, to int, f orderFlags) error {
+	var todo plan.Plan
+	err := awaitUpgrade(ctx, f.limit, "the checks did not finish, and nothing was changed", func(ctx context.Context) (err error) {
+		if to == 0 {
+			todo, err = client.Minor(ctx)
+			return err
+		}
+		fmt.Fprintln(p.errOut, "Checking the members. The cluster keeps serving.")
+		todo, err = client.Major(ctx, to)
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("cannot upgrade: %w", err)
+	}
+	runs := !f.dryRun && len(todo.Steps) > 0
+	if runs {
+		if err := p.runUpgrade(ctx, todo, to != 0, f); err != nil {
+			return err
+		}
+	}
+	switch {
+	case p.options.output == outputJSON:
+		return p.writeJSON(map[string]any{"name": todo.Name, "steps": stepTexts(todo), "notes": append([]string{}, todo.Notes...), "done": runs || len(todo.Steps) == 0})
+	case runs && to != 0:
+		return p.showUpgrade(ctx, client)
+	case runs:
+		fmt.Fprintln(p.out, p.paint(green, "done"))
+	default:
+		p.writeUpgradePlan(p.out, todo)
+	}
+	return nil
+}
+
+func (p *program) runUpgrade(ctx context.Context, todo plan.Plan, major bool, f orderFlags) error {
+	p.writeUpgradePlan(p.errOut, todo)
+	if !f.yes {
+		if err := p.confirm("Go ahead?"); err != nil {
+			return err
+		}
+	}
+	advice := "run the command again to upgrade the remaining servers"
+	if major {
+		advice = "the members continue the upgrade; run the command again to follow it, or gausskit upgrade --undo to cancel it"
+	}
+	began := time.Now()
+	return awaitUpgrade(ctx, f.limit, advice, func(ctx context.Context) error {
+		return upgrade.Run(ctx, todo, func(e plan.Event) {
+			switch at := fmt.Sprintf("%6.1f s  ", time.Since(began).Seconds()); e.Kind {
+			case plan.EventBegun:
+				p.wrapped(p.errOut, at, plain(e.Step), plainStyle)
+			case plan.EventProgress:
+				p.wrapped(p.errOut, at+"  ", plain(e.Text), faint)
+			}
+		})
+	})
+}
+
+// awaitUpgrade runs work until it ends, times out or is interrupted. In the last two cases, the error
+// gives the advice.
+func awaitUpgrade(ctx context.Context, limit time.Duration, advice string, work func(context.Context) error) error {
+	ctx, stop := interruptible(ctx)
+	defer stop()
+	if limit > 0 {
+		defer time.AfterFunc(limit, stop).Stop()
+	}
+	err := work(ctx)
+	if err != nil && ctx.Err() != nil {
+		return &codedError{exitUncertain, errors.New("stopped waiting: " + advice)}
+	}
+	return err
+}
+
+func stepTexts(todo plan.Plan) []string {
+	texts := []string{}
+	for _, s := range todo.Steps {
+		texts = append(texts, s.Name+": "+s.Why)
+	}
+	return texts
+}
+
+func (p *program) writeUpgradePlan(w io.Writer, todo plan.Plan) {
+	fmt.Fprintln(w, plain(todo.Name))
+	for i, text := range stepTexts(todo) {
+		p.wrapped(w, fmt.Sprintf("%3d. ", i+1), plain(text), plainStyle)
+	}
+	for _, note := range todo.Notes {
+		p.wrapped(w, "", plain(note), plainStyle)
+	}
+}
+
+// showUpgrade prints the latest major upgrade.
+func (p *program) showUpgrade(ctx context.Context, client upgrade.Client) error {
+	r, err := client.Status(ctx)
+	if err != nil {
+		return err
+	}
+	if p.options.output == outputJSON {
+		return p.writeJSON(r)
+	}
+	title := fmt.Sprintf("upgrade from PostgreSQL %d to %d, started by %s at %s: %s", r.From, r.To, r.By, r.Began.Local().Format(time.DateTime), r.Phase)
+	switch {
+	case r.Phase == "":
+		title = "no major upgrade is recorded"
+	case r.Phase == upgrade.Undone:
+		r.Notes = []string{"Reason: " + r.Problem}
+	case r.Phase.Undoable():
+		r.Notes = []string{"It can still be undone with gausskit upgrade --undo."}
+	case r.Problem != "":
+		r.Notes = append(r.Notes, "Problem: "+r.Problem)
+	case r.Phase.Active():
+		r.Notes = append(r.Notes, "It can no longer be undone.")
+	}
+	p.writeUpgradePlan(p.out, plan.Plan{Name: title, Notes: r.Notes})
+	return nil
+}

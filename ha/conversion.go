@@ -1,0 +1,84 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/gausskit/gausskit/ha/dcs"
+)
+
+// A major upgrade gives the database a new system identifier. The converted database continues on
+// the old timeline at a later WAL position, so all records except the identity remain valid. Package
+// ha/upgrade runs the upgrade with the transactions in this file.
+
+// Conversion describes a data directory that is being converted to a new major version. Its server
+// cannot start until the conversion is finished or discarded.
+type Conversion struct {
+	FromMajor int    `json:"fromMajor"`
+	ToMajor   int    `json:"toMajor"`
+	From      string `json:"from"`         // system identifier of the old database
+	To        string `json:"to,omitempty"` // system identifier of the new database; empty until that database is complete
+	// Timeline and Checkpoint locate the shutdown checkpoint with which the old primary stopped.
+	Timeline   uint32 `json:"timeline"`
+	Checkpoint LSN    `json:"checkpoint"`
+	// Committed is true once the new files have begun to replace the old ones.
+	Committed bool `json:"committed,omitempty"`
+}
+
+// SetPause returns a transaction that replaces the pause in c with p, or ends the pause if p is nil.
+// The transaction fails if the pause has changed since c was read.
+func (k Keys) SetPause(c *Cluster, p *Pause) dcs.Txn {
+	op := dcs.Op{Key: k.pause(), Delete: true}
+	if p != nil {
+		op = dcs.Op{Key: k.pause(), Value: encode(p)}
+	}
+	return dcs.Txn{If: []dcs.Cond{{Key: k.pause(), Modified: c.PauseRev}}, Then: []dcs.Op{op}}
+}
+
+// CommitConversion returns the transaction that makes a primary's converted data the cluster's
+// database. It returns an error unless the records prove that no other member has become primary
+// since that data was last written. The wall argument is the current time in Unix nanoseconds.
+func (k Keys) CommitConversion(c *Cluster, primary MemberID, v Conversion, wall int64) (dcs.Txn, error) {
+	switch r := &c.Reign; {
+	case v.To == "" || v.From != c.Identity.SystemID:
+		return dcs.Txn{}, fmt.Errorf("%s has no complete conversion of the cluster's database %s", primary, c.Identity.SystemID)
+	case r.Holder != primary || r.Released || r.Timeline != v.Timeline:
+		return dcs.Txn{}, fmt.Errorf("%s is no longer the primary", primary)
+	case c.RequestRev != 0:
+		return dcs.Txn{}, fmt.Errorf("%s has requested a %s", c.Request.By, c.Request.Kind)
+	case c.recovering():
+		return dcs.Txn{}, errors.New("the store is being recovered")
+	}
+	id := c.Identity
+	id.SystemID, id.GivenUp, id.Upgraded = v.To, v.From, wall
+	return dcs.Txn{
+		If: []dcs.Cond{{Key: k.identity(), Modified: c.IdentityRev}, {Key: k.reign(), Modified: c.ReignRev}, {Key: k.request()}},
+		// Rewriting the reign defeats a member that won an election on the old database and has not
+		// taken the grant yet.
+		Then: []dcs.Op{{Key: k.identity(), Value: encode(id)}, {Key: k.reign(), Value: encode(c.Reign)}},
+	}, nil
+}
+
+// upgradeNeedsServer reports whether the primary's server must be started in spite of the pause.
+// An upgrade gives its pause an end time when the conversion is committed or undone.
+func (d *decider) upgradeNeedsServer() bool {
+	return d.c.Pause.Upgrade && d.c.Pause.Until != 0 && d.in.View.Obs.Data == DataPresent
+}
+
+// storeMissedUpgrade reports whether a starting manager is about to restore the records of a major
+// upgrade. Its database looks foreign until then.
+func (d *decider) storeMissedUpgrade() bool {
+	s := d.saved()
+	return d.m.State == StateStarting && !d.in.View.Closing && s != nil && d.c.predatesUpgrade(s)
+}
+
+// predatesUpgrade reports whether these records are from before a major upgrade that the saved
+// records know of. It returns false if the old database has had a primary since the upgrade, because
+// only an operator can choose between two databases that may both have acknowledged writes.
+func (c *Cluster) predatesUpgrade(saved *Cluster) bool {
+	id := &saved.Identity
+	return id.Upgraded != 0 && id.GivenUp == c.Identity.SystemID && c.Reign.Wall < id.Upgraded
+}

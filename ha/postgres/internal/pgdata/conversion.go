@@ -1,0 +1,156 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package pgdata
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/atomicfile"
+)
+
+// The paths that a major upgrade uses in the data directory. The new database is built there because
+// hard links need one file system, and the data directory may be a mount point. pg_basebackup and
+// pgBackRest skip names that begin with pgsql_tmp.
+const (
+	UpgradeDir = "pgsql_tmp.upgrade"
+	NewDir     = UpgradeDir + "/new"
+	BundleFile = UpgradeDir + "/standby.tar.gz"
+	oldDir     = UpgradeDir + "/old"
+)
+
+// conversionFile exists in the run directory while the data is being converted.
+const conversionFile = "conversion.json"
+
+// ErrConverting means that the data directory cannot be used until its conversion has ended.
+var ErrConverting = errors.New("the server is stopped for a major upgrade; see gausskit upgrade --status")
+
+// Converting reports whether a conversion is recorded.
+func (d *Dir) Converting() bool {
+	_, err := os.Lstat(d.RunPath(conversionFile))
+	return err == nil
+}
+
+// Conversion returns the recorded conversion, or nil if there is none.
+func (d *Dir) Conversion() (*ha.Conversion, error) {
+	text, err := os.ReadFile(d.RunPath(conversionFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	v := new(ha.Conversion)
+	if err == nil {
+		err = json.Unmarshal(text, v)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot read %s: %w", d.RunPath(conversionFile), err)
+	}
+	return v, nil
+}
+
+// RecordConversion saves the state of a conversion durably.
+func (d *Dir) RecordConversion(v ha.Conversion) error {
+	text, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	return d.WritePath(d.RunPath(conversionFile), string(text)+"\n")
+}
+
+// RemoveMajor removes one major version's files from all tablespaces.
+func (d *Dir) RemoveMajor(major int) error {
+	spaces, err := d.Tablespaces()
+	if err != nil {
+		return err
+	}
+	return d.ClearTablespaces(spaces, major)
+}
+
+// DiscardConversion makes the old database usable again. The new database shares its table files
+// with the old one, but has not written to them.
+func (d *Dir) DiscardConversion(v ha.Conversion) error {
+	if v.Committed {
+		return errors.New("the conversion is committed and cannot be discarded")
+	}
+	// pg_upgrade renames the control file, so that nobody starts the old database by mistake.
+	if err := renameIfExists(d.Path("global/pg_control.old"), d.Path("global/pg_control")); err != nil {
+		return err
+	}
+	if err := errors.Join(atomicfile.SyncDir(d.Path("global")), d.RemoveMajor(v.ToMajor), os.RemoveAll(d.Path(UpgradeDir))); err != nil {
+		return err
+	}
+	return atomicfile.Remove(d.RunPath(conversionFile))
+}
+
+// FinishConversion replaces the old database's files with those in NewDir. Everything that NewDir
+// does not contain stays in place, such as configuration files, certificates and logs. An interrupted
+// call can be repeated.
+func (d *Dir) FinishConversion(v ha.Conversion) error {
+	v.Committed = true
+	entries, err := os.ReadDir(d.Path(NewDir))
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(d.RecordConversion(v), d.MakeDir(d.Path(oldDir))); err != nil {
+		return err
+	}
+	for _, entry := range entries {
+		name := entry.Name()
+		from, to, old := d.Path(NewDir+"/"+name), d.Path(name), d.Path(oldDir+"/"+name)
+		if name == "pg_wal" {
+			to, err = old, d.replaceWAL(from)
+		} else {
+			err = renameIfExists(to, old)
+		}
+		if err == nil {
+			err = os.Rename(from, to)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if err := errors.Join(atomicfile.SyncDir(d.Path(NewDir)), atomicfile.SyncDir(d.DataDir)); err != nil {
+		return err
+	}
+	if err := errors.Join(d.RemoveMajor(v.FromMajor), os.RemoveAll(d.Path(oldDir))); err != nil {
+		return err
+	}
+	return atomicfile.Remove(d.RunPath(conversionFile))
+}
+
+// replaceWAL replaces the segments in pg_wal with those in another directory, and keeps the timeline
+// history files. It does not move pg_wal itself, which may be a link or a mount point.
+func (d *Dir) replaceWAL(from string) error {
+	const segmentLength = 24
+	for _, dir := range []string{"pg_wal", "pg_wal/archive_status", "pg_wal/summaries"} {
+		entries, err := os.ReadDir(d.Path(dir))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		for _, entry := range entries {
+			if name := entry.Name(); segmentName.MatchString(name[:min(len(name), segmentLength)]) {
+				if err := os.Remove(d.Path(dir + "/" + name)); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	entries, err := os.ReadDir(from)
+	for _, entry := range slices.DeleteFunc(entries, fs.DirEntry.IsDir) {
+		err = errors.Join(err, d.CopyFile(filepath.Join(from, entry.Name()), d.Path("pg_wal"), entry.Name()))
+	}
+	return err
+}
+
+func renameIfExists(from, to string) error {
+	if err := os.Rename(from, to); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}

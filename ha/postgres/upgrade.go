@@ -1,0 +1,273 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/postmaster"
+)
+
+// This file converts a primary's data to a new major version. Package ha/upgrade decides when.
+
+// upgradeBinaries returns the programs in Config.UpgradeBinDir if they have the given major version.
+func (p *programs) upgradeBinaries(ctx context.Context, major int) (Binaries, error) {
+	b, err := binariesIn(ctx, p.cfg.UpgradeBinDir)
+	if err == nil && b.Major != major {
+		err = fmt.Errorf("%s contains PostgreSQL %d", b.Dir, b.Major)
+	}
+	return b, err
+}
+
+// newer returns the programs of a newer major version, set up to work on pgdata.NewDir. It accepts
+// only programs that a restarted manager would find again.
+func (p *programs) newer(ctx context.Context, major int) (*programs, error) {
+	if major <= p.dataMajor() {
+		return nil, fmt.Errorf("version %d is not newer than the database's version, %d", major, p.dataMajor())
+	}
+	cfg, dir := *p.cfg, *p.dir
+	cfg.DataDir, dir.DataDir = p.dir.Path(pgdata.NewDir), p.dir.Path(pgdata.NewDir)
+	next := &programs{cfg: &cfg, dir: &dir, log: zap.NewNop()}
+	next.installed.Store(p.installed.Load())
+	err := next.matchData(ctx, major)
+	switch {
+	case !errors.Is(err, ErrVersion):
+		return next, err
+	case cfg.UpgradeBinDir != "":
+		_, err = p.upgradeBinaries(ctx, major)
+		return nil, fmt.Errorf("server.upgradePrograms does not name the programs of PostgreSQL %d: %w", major, err)
+	}
+	return nil, fmt.Errorf("cannot find PostgreSQL %d; if it is installed, set server.upgradePrograms to its bin directory and restart the manager", major)
+}
+
+// Convert stops a primary's server and builds a database of a newer major version from its data, with
+// "pg_upgrade --link". Call [Engine.PrepareUpgrade] first. Once the server has stopped, the engine
+// refuses to start it and reports its data as unknown, even after an error or a restart of the
+// manager, until [Engine.FinishUpgrade] or [Engine.DiscardUpgrade] is called.
+func (e *Engine) Convert(ctx context.Context, major int) error {
+	next, err := e.programs.newer(ctx, major)
+	if err != nil {
+		return err
+	}
+	v := ha.Conversion{FromMajor: e.programs.dataMajor(), ToMajor: major}
+	err = e.do(ctx, "stop", func(ctx context.Context) error {
+		e.slots.stop()
+		if err := e.stop(ctx, ha.StopFast); err != nil {
+			return err
+		}
+		c, err := e.control.Read(ctx)
+		if err != nil {
+			return err
+		}
+		if c.State != pgdata.StateShutDown {
+			return fmt.Errorf("the server did not shut down cleanly as a primary: its state is %q", c.State)
+		}
+		v.From, v.Timeline, v.Checkpoint = c.SystemID, c.Timeline, c.Checkpoint
+		return e.dir.RecordConversion(v)
+	})
+	if err != nil {
+		return err
+	}
+	// pg_upgrade runs the old server, whose WAL must not reach the standbys through the archive. With
+	// an empty command the files stay marked for archiving, in case the upgrade is undone.
+	noArchive := "--old-options=-c archive_command="
+	if e.programs.caps().archiveLibrary {
+		noArchive += " -c archive_library="
+	}
+	if err := e.runPgUpgrade(ctx, next, noArchive, "--old-port="+strconv.Itoa(e.upgradePort())); err != nil {
+		return err
+	}
+	if v.To, err = next.continueTimeline(ctx, v.Timeline); err != nil {
+		return err
+	}
+	for _, name := range []string{pgconf.MainFile, pgconf.AutoFile, "pg_hba.conf", "pg_ident.conf", "postmaster.opts", "pg_upgrade_output.d"} {
+		if err := os.RemoveAll(next.dir.Path(name)); err != nil { // each member keeps its own configuration
+			return err
+		}
+	}
+	if err := errors.Join(atomicfile.SyncDir(next.cfg.DataDir), atomicfile.SyncDir(e.dir.Path(pgdata.UpgradeDir)), e.dir.WriteBundle(v)); err != nil {
+		return err
+	}
+	return e.dir.RecordConversion(v)
+}
+
+// continueTimeline moves a database that pg_upgrade has left on timeline 1 to the old database's
+// timeline, and returns its system identifier. The cluster's records then stay valid, and no name in
+// the WAL archive is used twice.
+func (p *programs) continueTimeline(ctx context.Context, timeline uint32) (string, error) {
+	c, err := p.controlData(ctx)
+	if err != nil {
+		return "", err
+	}
+	if _, err := p.run(ctx, "pg_resetwal", nil, "-l", c.WALName(timeline, c.Checkpoint), "-D", p.cfg.DataDir); err != nil {
+		return "", err
+	}
+	// pg_resetwal records wal_level = minimal, with which no standby starts. Running the server corrects
+	// that.
+	_, err = p.run(ctx, "postgres", nil, "--single", "-b", "-D", p.cfg.DataDir, fallbackDatabase)
+	return c.SystemID, err
+}
+
+func (e *Engine) runPgUpgrade(ctx context.Context, next *programs, args ...string) error {
+	const maxJobs = 8
+	dir := e.dir.Path(pgdata.UpgradeDir)
+	args = append(args, "--link", "--username="+e.cfg.Superuser, "--socketdir="+e.cfg.RunDir, "--jobs="+strconv.Itoa(min(runtime.NumCPU(), maxJobs)),
+		"--old-bindir="+e.programs.bin().Dir, "--old-datadir="+e.cfg.DataDir,
+		"--new-bindir="+next.bin().Dir, "--new-datadir="+next.cfg.DataDir, "--new-port="+strconv.Itoa(e.upgradePort()))
+	out, err := command.Cmd{Path: filepath.Join(next.bin().Dir, "pg_upgrade"), Args: args, Dir: dir, Env: environment(), User: e.dir.User}.Run(ctx)
+	exit, failed := errors.AsType[*command.ExitError](err)
+	if !failed {
+		return err
+	}
+	// The output refers to files that are about to be removed, so quote those files.
+	text := string(out.Stdout)
+	if i := strings.LastIndex(text, " ok\n"); i >= 0 {
+		text = text[i+len(" ok\n"):]
+	}
+	text += string(out.Stderr)
+	for _, pattern := range []string{"*.*", "new/pg_upgrade_output.d/*/*.txt", "new/pg_upgrade_output.d/*/log/*.log"} {
+		files, _ := filepath.Glob(filepath.Join(dir, pattern))
+		for _, file := range files {
+			content, _ := e.dir.ReadFile(file)
+			for line := range strings.Lines(string(content)) {
+				isError := strings.Contains(line, "ERROR:") || strings.Contains(line, "FATAL:")
+				if ext := filepath.Ext(file); ext == ".txt" || (ext == ".log" && isError) {
+					text += line
+				}
+			}
+		}
+	}
+	const maxWords = 300
+	words := strings.Fields(text)
+	return &CommandError{Command: "pg_upgrade", ExitCode: exit.Code, Line: strings.Join(words[:min(len(words), maxWords)], " ")}
+}
+
+// Conversion returns the conversion that is waiting to be finished or discarded, or nil.
+func (e *Engine) Conversion() (*ha.Conversion, error) { return e.dir.Conversion() }
+
+// observeConversion describes a member whose data is being converted. It reports no usable data, so
+// the member is neither started nor elected.
+func (e *Engine) observeConversion() ha.Observation {
+	o := ha.Observation{Problem: pgdata.ErrConverting.Error()}
+	if v, _ := e.dir.Conversion(); v != nil {
+		o.Timeline, o.LSN = v.Timeline, v.Checkpoint
+	}
+	return o
+}
+
+// FinishUpgrade replaces the old database with the converted one, which cannot be undone. It does
+// nothing if there is no conversion.
+func (e *Engine) FinishUpgrade(ctx context.Context) error {
+	return e.do(ctx, "finish the upgrade of", func(ctx context.Context) error {
+		v, err := e.dir.Conversion()
+		if v == nil {
+			return err
+		}
+		return e.finishConversion(ctx, *v)
+	})
+}
+
+func (e *Engine) finishConversion(ctx context.Context, v ha.Conversion) error {
+	if v.To == "" {
+		return errors.New("the new database is incomplete")
+	}
+	if err := e.programs.matchData(ctx, v.ToMajor); err != nil {
+		return err
+	}
+	return e.dir.FinishConversion(v)
+}
+
+// DiscardUpgrade removes the temporary files and servers of an upgrade. If there is an unfinished
+// conversion, it makes the old database usable again.
+func (e *Engine) DiscardUpgrade(ctx context.Context) error {
+	dir := e.dir.Path(pgdata.UpgradeDir)
+	if exists, _ := engine.Exists(dir); !exists && !e.dir.Converting() {
+		return nil
+	}
+	return e.do(ctx, "discard the upgrade of", func(ctx context.Context) error {
+		v, err := e.dir.Conversion()
+		if err != nil {
+			return err
+		}
+		// The children of pg_upgrade outlive a manager that was killed.
+		err = signalUntilGone(ctx, dir, []string{"pg_upgrade", "pg_ctl", "pg_resetwal"}, func(pid int) error { return postmaster.Signal(pid, syscall.SIGKILL) })
+		if err = errors.Join(err, stopTemporaryServer(ctx, &pgdata.Dir{DataDir: e.dir.Path(pgdata.NewDir)})); err != nil {
+			return err
+		}
+		if v == nil {
+			return os.RemoveAll(dir)
+		}
+		if err := stopTemporaryServer(ctx, e.dir); err != nil {
+			return err
+		}
+		return e.dir.DiscardConversion(*v)
+	})
+}
+
+// stopTemporaryServer shuts down a server that an upgrade has started. The shutdown is clean, because
+// crash recovery would empty the unlogged tables.
+func stopTemporaryServer(ctx context.Context, dir *pgdata.Dir) error {
+	return signalUntilGone(ctx, dir.DataDir, serverPrograms(), func(pid int) error {
+		if file, err := dir.ReadPidFile(); err != nil || file.PID != pid {
+			return nil
+		}
+		return postmaster.Signal(pid, syscall.SIGINT)
+	})
+}
+
+// signalUntilGone calls signal for each process of the given programs that works in dir, until no such
+// process is left.
+func signalUntilGone(ctx context.Context, dir string, programs []string, signal func(pid int) error) error {
+	info, err := os.Stat(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return pollEach(ctx, 50*time.Millisecond, "the upgrade's programs to exit", func() (bool, error) {
+		pids, err := postmaster.ProcessesIn(info, programs...)
+		if errors.Is(err, postmaster.ErrUnseen) {
+			err = nil // the upgrade's programs run as the server's user, whose processes are visible
+		}
+		for _, pid := range pids {
+			err = errors.Join(err, signal(pid))
+		}
+		return len(pids) == 0, err
+	})
+}
+
+// Analyze collects the planner statistics that pg_upgrade has not carried over.
+func (e *Engine) Analyze(ctx context.Context) error {
+	const keepsStatistics = 18
+	major := e.programs.bin().Major
+	args := []string{"--all", "--analyze-in-stages", "--host=" + e.cfg.RunDir, "--port=" + strconv.Itoa(e.cfg.Port), "--username=" + e.cfg.Superuser}
+	if major >= keepsStatistics {
+		args = append(args, "--missing-stats-only")
+	}
+	options := "PGOPTIONS=" + formatOptions(sessionSettings(applicationName, major, true))
+	out, err := command.Cmd{Path: filepath.Join(e.programs.bin().Dir, "vacuumdb"), Args: args, Env: environment(options), User: e.dir.User}.Run(ctx)
+	if err != nil {
+		return fmt.Errorf("%w: %s", err, pgdata.FailureLines(string(out.Stderr)))
+	}
+	return nil
+}

@@ -1,0 +1,279 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+)
+
+// Versions returns the version of the running server, and the version that a restart would run. Both
+// look like "PostgreSQL 15.18", and may end with the packager's suffix.
+func (e *Engine) Versions(ctx context.Context) (running, installed string, err error) {
+	running, err = e.local.value(ctx, "SHOW server_version")
+	if err == nil {
+		installed, err = e.programs.run(ctx, "postgres", nil, "--version")
+	}
+	_, installed, _ = strings.Cut(strings.TrimSpace(installed), ") ")
+	return "PostgreSQL " + running, "PostgreSQL " + installed, e.failed("read the versions of", err)
+}
+
+// PrepareUpgrade checks that this member can run a newer major version, while its server keeps
+// running. It creates an empty database of that version, starts it with this member's parameters and
+// pg_hba.conf, and looks for the extensions and libraries in use. On a primary it also runs
+// "pg_upgrade --check". The notes describe work that is left to the operator.
+//
+// The empty database remains for [Engine.Convert]; [Engine.DiscardUpgrade] removes it.
+func (e *Engine) PrepareUpgrade(ctx context.Context, major int) (notes []string, err error) {
+	next, err := e.programs.newer(ctx, major)
+	if err != nil {
+		return nil, err
+	}
+	old, err := e.takeInventory(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("cannot inspect the databases: %w", err)
+	}
+	if err := errors.Join(old.obstacles(), e.checkTablespacesFree(major), e.DiscardUpgrade(ctx)); err != nil {
+		return nil, err
+	}
+	if err := e.createNewDatabase(ctx, next, old); err != nil {
+		return nil, err
+	}
+	if notes, err = e.tryNewServer(ctx, next, old); err != nil {
+		return nil, err
+	}
+	if !old.standby {
+		if err := e.runPgUpgrade(ctx, next, "--check", "--old-port="+strconv.Itoa(e.cfg.Port)); err != nil {
+			return nil, err
+		}
+		if err := e.awaitArchive(ctx, old.archives); err != nil {
+			return nil, err
+		}
+	}
+	return append(notes, old.notes()...), e.local.checkpoint(ctx) // the checkpoint shortens the shutdown
+}
+
+// inventory is what an upgrade needs to know about the old databases.
+type inventory struct {
+	standby, archives        bool
+	encoding, collate, ctype string
+	settings                 map[string]string // from the configuration files
+	logicalSlots, otherSlots string
+	subscriptions            string
+	extensions               []extension
+	libraries                []string
+}
+
+type extension struct{ Database, Name, Version string }
+
+const inventoryQuery = `SELECT pg_is_in_recovery(), current_setting('archive_mode') <> 'off',
+	pg_encoding_to_char(encoding)::text, datcollate::text, datctype::text,
+	(SELECT jsonb_object_agg(lower(name), setting ORDER BY seqno) FROM pg_file_settings
+		WHERE name IS NOT NULL AND NOT (name = 'wal_keep_segments' AND sourcefile LIKE '%/` + pgdata.ManagedFile + `')),
+	(SELECT coalesce(string_agg(slot_name, ', '), '') FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT temporary),
+	(SELECT coalesce(string_agg(slot_name, ', '), '') FROM pg_replication_slots WHERE slot_name NOT LIKE 'gausskit\_%' AND NOT temporary),
+	(SELECT coalesce(string_agg(subname, ', '), '') FROM pg_subscription),
+	ARRAY(SELECT datname::text FROM pg_database WHERE datallowconn AND datconnlimit <> -2 ORDER BY 1)
+FROM pg_database WHERE datname = 'template0'`
+
+// extensionsQuery lists one database's extensions, and the libraries of its C functions. Objects that
+// initdb created have OIDs below 16384.
+const extensionsQuery = `SELECT
+	(SELECT jsonb_agg(jsonb_build_object('database', current_database(), 'name', extname, 'version', extversion)) FROM pg_extension),
+	ARRAY(SELECT DISTINCT probin FROM pg_proc WHERE probin IS NOT NULL AND oid >= 16384)`
+
+func (e *Engine) takeInventory(ctx context.Context) (*inventory, error) {
+	v := new(inventory)
+	var databases []string
+	err := e.local.withSession(ctx, func(conn *pgx.Conn) error {
+		return conn.QueryRow(ctx, inventoryQuery).Scan(&v.standby, &v.archives, &v.encoding, &v.collate, &v.ctype, &v.settings,
+			&v.logicalSlots, &v.otherSlots, &v.subscriptions, &databases)
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range databases {
+		cfg, err := e.local.config(route{database: name}, applicationName)
+		if err != nil {
+			return nil, err
+		}
+		conn, err := pgx.ConnectConfig(ctx, cfg)
+		if err != nil {
+			return nil, err
+		}
+		var extensions []extension
+		var libraries []string
+		err = conn.QueryRow(ctx, extensionsQuery).Scan(&extensions, &libraries)
+		if closeSession(conn); err != nil {
+			return nil, err
+		}
+		v.extensions, v.libraries = append(v.extensions, extensions...), append(v.libraries, libraries...)
+	}
+	slices.Sort(v.libraries)
+	v.libraries = slices.Compact(v.libraries)
+	return v, nil
+}
+
+func (v *inventory) obstacles() error {
+	if v.logicalSlots != "" {
+		return fmt.Errorf("the upgrade cannot keep logical replication slots (%s); drop them first, and create them again afterwards", v.logicalSlots)
+	}
+	return nil
+}
+
+func (v *inventory) notes() (notes []string) {
+	if v.otherSlots != "" {
+		notes = append(notes, "Afterwards, create these physical replication slots again, unless they are configured as permanent: "+v.otherSlots+".")
+	}
+	if v.subscriptions != "" {
+		notes = append(notes, "pg_upgrade disables the subscriptions of PostgreSQL 16 and older. Afterwards, check these subscriptions: "+v.subscriptions+".")
+	}
+	if v.archives {
+		notes = append(notes, "Afterwards, take a full backup, because older backups cannot be recovered past the upgrade. With pgBackRest, run stanza-upgrade first.")
+	}
+	return notes
+}
+
+// checkTablespacesFree ensures that the upgrade will not mistake another server's files for its own.
+func (e *Engine) checkTablespacesFree(major int) error {
+	spaces, err := e.dir.Tablespaces()
+	for _, dir := range spaces {
+		if found, _ := filepath.Glob(filepath.Join(dir, fmt.Sprintf("PG_%d_*", major))); len(found) > 0 {
+			return fmt.Errorf("the upgrade must create the tablespace directory %s, which already exists; move it away", found[0])
+		}
+	}
+	return err
+}
+
+// awaitArchive waits until the archive has the WAL files that are waiting for it now. The upgrade
+// deletes the old version's WAL.
+func (e *Engine) awaitArchive(ctx context.Context, archives bool) error {
+	waiting, err := e.dir.Unarchived()
+	if !archives || err != nil {
+		return err
+	}
+	began := time.Now()
+	return pollEach(ctx, 200*time.Millisecond, "the archive", func() (bool, error) {
+		now, err := e.dir.Unarchived()
+		if waiting = slices.DeleteFunc(waiting, func(name string) bool { return !slices.Contains(now, name) }); len(waiting) > 0 && time.Since(began) > archiveTimeout {
+			err = fmt.Errorf("WAL file %s has not been archived for %v, and the upgrade would delete it; check archive_command", waiting[0], archiveTimeout)
+		}
+		return len(waiting) == 0, err
+	})
+}
+
+// upgradePort is the port of an upgrade's temporary servers. It only names their Unix socket.
+func (e *Engine) upgradePort() int { return e.cfg.Port%9999 + 1 }
+
+// createNewDatabase runs the new version's initdb with the options that pg_upgrade requires to match,
+// and configures the result like this member's server.
+func (e *Engine) createNewDatabase(ctx context.Context, next *programs, old *inventory) error {
+	c, cerr := e.control.Read(ctx)
+	info, serr := os.Stat(e.cfg.DataDir)
+	if err := errors.Join(cerr, serr, e.dir.MakeDir(e.dir.Path(pgdata.UpgradeDir))); err != nil {
+		return err
+	}
+	args := []string{
+		"-D", next.cfg.DataDir, "-U", e.cfg.Superuser, "--no-sync", "--auth=reject", "--encoding=" + old.encoding,
+		"--lc-collate=" + old.collate, "--lc-ctype=" + old.ctype, fmt.Sprintf("--wal-segsize=%d", c.SegSize>>20),
+	}
+	const checksumsByDefault = 18
+	if c.Checksums {
+		args = append(args, "--data-checksums")
+	} else if next.bin().Major >= checksumsByDefault {
+		args = append(args, "--no-data-checksums")
+	}
+	if info.Mode().Perm()&0o050 == 0o050 {
+		args = append(args, "--allow-group-access")
+	}
+	if _, err := next.run(ctx, "initdb", nil, args...); err != nil {
+		return err
+	}
+	settings := map[string]string{"hba_file": e.dir.Path("pg_hba.conf"), "ident_file": e.dir.Path("pg_ident.conf")}
+	maps.Copy(settings, old.settings)
+	for _, s := range engineSettings {
+		delete(settings, s.name)
+	}
+	for _, name := range []string{"data_directory", "external_pid_file", "shared_buffers", "huge_pages", "ssl", "archive_mode", "summarize_wal",
+		"logging_collector", "log_destination", pgconf.SyncNames, "synchronized_standby_slots"} {
+		delete(settings, name) // the temporary servers must not disturb the real one, or depend on its files
+	}
+	settings["listen_addresses"], settings["port"] = "", strconv.Itoa(e.upgradePort())
+	text, err := pgconf.Format(settings)
+	if err != nil {
+		return err
+	}
+	return next.dir.Write(pgconf.MainFile, text)
+}
+
+// tryNewServer starts the empty database, and checks that it has what the old databases use.
+func (e *Engine) tryNewServer(ctx context.Context, next *programs, old *inventory) (notes []string, err error) {
+	major, log := next.bin().Major, e.dir.Path(pgdata.UpgradeDir+"/trial")
+	defer func() { err = errors.Join(err, stopTemporaryServer(ctx, next.dir)) }()
+	// In binary upgrade mode (-b), the server starts no background workers.
+	if _, err := next.run(ctx, "pg_ctl", nil, "start", "-D", next.cfg.DataDir, "-l", log, "-o", "-b -F"); err != nil {
+		if text, _ := e.dir.ReadFile(log); len(text) > 0 {
+			err = errors.New(startProblems(string(text)))
+		}
+		return nil, fmt.Errorf("the server of PostgreSQL %d does not start with this member's configuration: %w", major, err)
+	}
+	cfg, err := parseConfig(e.local.socketParams(e.cfg.RunDir, e.upgradePort(), fallbackDatabase))
+	if err != nil {
+		return nil, err
+	}
+	conn, err := pgx.ConnectConfig(ctx, cfg)
+	if err != nil {
+		return nil, err
+	}
+	defer closeSession(conn)
+	var available map[string]string
+	if err := conn.QueryRow(ctx, "SELECT jsonb_object_agg(name, default_version) FROM pg_available_extensions").Scan(&available); err != nil {
+		return nil, err
+	}
+	for _, x := range old.extensions {
+		if version, ok := available[x.Name]; !ok {
+			err = errors.Join(err, fmt.Errorf("database %s uses extension %s, which is not installed for PostgreSQL %d; install or drop the extension", x.Database, x.Name, major))
+		} else if version != x.Version {
+			notes = append(notes, fmt.Sprintf("Afterwards, run ALTER EXTENSION %q UPDATE in database %q.", x.Name, x.Database))
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, library := range old.libraries {
+		if _, failed := conn.Exec(ctx, "LOAD '"+strings.ReplaceAll(library, "'", "''")+"'"); failed != nil {
+			err = errors.Join(err, fmt.Errorf("a function uses library %s, which PostgreSQL %d cannot load: %w", library, major, failed))
+		}
+	}
+	return notes, err
+}
+
+// startProblems extracts from a server's log why it did not start. Unknown parameters are named
+// without their location, which is in a temporary file.
+func startProblems(log string) string {
+	var unknown []string
+	for line := range strings.Lines(log) {
+		if _, rest, ok := strings.Cut(line, `unrecognized configuration parameter "`); ok {
+			name, _, _ := strings.Cut(rest, `"`)
+			unknown = append(unknown, name)
+		}
+	}
+	if len(unknown) > 0 {
+		return "remove the parameters that it does not have: " + strings.Join(unknown, ", ")
+	}
+	return pgdata.FailureLines(log)
+}

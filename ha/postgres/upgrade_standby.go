@@ -1,0 +1,126 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+)
+
+// rejoinUpgraded makes a member with data of an older major version a standby of the upgraded primary.
+// A standby that has replayed all of the old primary's WAL keeps its table files and fetches only the
+// new catalogs. Any other member makes a full copy.
+func (e *Engine) rejoinUpgraded(ctx context.Context, spec ha.RejoinSpec, upstream pgdata.UpstreamWAL) error {
+	next, err := e.programs.newer(ctx, upstream.Major)
+	if err != nil {
+		return fmt.Errorf("%w: %w", ha.ErrCannotCopy, err)
+	}
+	conn, err := e.peers.open(ctx, spec.Upstream, applicationName, pgx.ConnectConfig)
+	if err != nil {
+		return err
+	}
+	v, failure := e.unpackBundle(ctx, next, conn, upstream.SystemID)
+	if closeSession(conn); failure == nil {
+		if err := e.finishConversion(ctx, v); err != nil {
+			return err
+		}
+		e.log.Info("upgraded this standby without copying its tables", zap.Int("version", v.ToMajor))
+		return errors.Join(e.startCopied(ctx, spec.Upstream), os.RemoveAll(e.dir.Path(pgdata.UpgradeDir)))
+	}
+	// If the upstream has failed, the old data may be the last copy of the database.
+	if _, err := e.peers.readWAL(ctx, spec.Upstream); err != nil {
+		return err
+	}
+	if spec.NoCopy {
+		return fmt.Errorf("%w: %w", ha.ErrNeedsRejoin, failure)
+	}
+	if err := errors.Join(e.discard(ctx), e.conf.SaveCertificate()); err != nil {
+		return err
+	}
+	if err := e.dir.MarkIncomplete("upgrade from " + spec.Upstream.Address); err != nil {
+		return err
+	}
+	if err := e.dir.RemoveMajor(e.programs.dataMajor()); err != nil { // pg_basebackup needs empty tablespaces
+		return err
+	}
+	return e.copyAll(ctx, spec, fmt.Errorf("cannot reuse the table files of the old major version: %w", failure))
+}
+
+// unpackBundle stops the standby, and builds the new database from the bundle of the server that conn
+// is connected to.
+func (e *Engine) unpackBundle(ctx context.Context, next *programs, conn *pgx.Conn, systemID string) (none ha.Conversion, err error) {
+	const chunk = 4 << 20
+	b, err := pgdata.OpenBundle(bufio.NewReaderSize(&remoteFile{ctx: ctx, conn: conn, name: pgdata.BundleFile}, chunk))
+	if err != nil {
+		return none, err
+	}
+	if b.To != systemID {
+		return none, fmt.Errorf("the upstream has database %s, but offers the catalogs of database %s", systemID, b.To)
+	}
+	if err := e.awaitReplayOf(ctx, b.Checkpoint); err != nil {
+		return none, err
+	}
+	if err := e.stop(ctx, ha.StopFast); err != nil {
+		return none, err
+	}
+	c, err := e.control.Read(ctx)
+	// Remove what an interrupted attempt has left.
+	if err = errors.Join(err, e.dir.RemoveMajor(next.bin().Major), os.RemoveAll(e.dir.Path(pgdata.UpgradeDir))); err != nil {
+		return none, err
+	}
+	if err := e.dir.Unpack(b, c); err != nil {
+		return none, err
+	}
+	_, err = next.run(ctx, "initdb", nil, "--sync-only", "-D", next.cfg.DataDir)
+	return b.Conversion, err
+}
+
+// awaitReplayOf waits until a running standby has replayed a checkpoint that it has received. It stops
+// waiting when replay makes no progress, as on a delayed standby.
+func (e *Engine) awaitReplayOf(ctx context.Context, checkpoint ha.LSN) error {
+	const stalled = time.Minute // longer than the default of max_standby_streaming_delay
+	applied, since := ha.LSN(0), time.Now()
+	return pollEach(ctx, 50*time.Millisecond, "the replay of the old primary's WAL", func() (bool, error) {
+		o, err := e.Observe(ctx)
+		if o.Applied != applied {
+			applied, since = o.Applied, time.Now()
+		}
+		pending := o.Answers && o.LSN > checkpoint && applied <= checkpoint
+		return !pending || time.Since(since) > stalled, err
+	})
+}
+
+// remoteFile reads a file in another server's data directory, with the privilege that the replication
+// role has for pg_rewind.
+type remoteFile struct {
+	ctx    context.Context
+	conn   *pgx.Conn
+	name   string
+	offset int
+}
+
+func (f *remoteFile) Read(p []byte) (int, error) {
+	ctx, cancel := context.WithTimeout(f.ctx, time.Minute)
+	defer cancel()
+	var data []byte
+	if err := f.conn.QueryRow(ctx, "SELECT pg_read_binary_file($1, $2, $3, false)", f.name, f.offset, len(p)).Scan(&data); err != nil {
+		return 0, err
+	}
+	if len(data) == 0 {
+		return 0, io.EOF
+	}
+	f.offset += len(data)
+	return copy(p, data), nil
+}

@@ -1,0 +1,133 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package upgrade
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
+)
+
+// check is a client's question to one agent, which writes its answer into the same key. The key expires
+// with the client's lease.
+type check struct {
+	Member ha.MemberID `json:"member"`
+	Major  int         `json:"major,omitempty"` // the major version to check; 0 asks only for the versions
+
+	Begun     bool     `json:"begun,omitempty"`
+	Answered  bool     `json:"answered,omitempty"`
+	Running   string   `json:"running,omitempty"`
+	Installed string   `json:"installed,omitempty"`
+	Notes     []string `json:"notes,omitempty"`
+	Problem   string   `json:"problem,omitempty"`
+}
+
+const (
+	checkTTL     = 15 * time.Second
+	beginTimeout = 30 * time.Second // how long an agent may take to begin a check
+)
+
+// ask sends a check to each member and returns the answers. It fails if any member reports a problem.
+func (r records) ask(ctx context.Context, members []ha.MemberID, major int) ([]check, error) {
+	lease, err := r.store.Grant(ctx, checkTTL)
+	if err != nil {
+		return nil, err
+	}
+	defer func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeTimeout)
+		defer cancel()
+		_ = r.store.Revoke(ctx, lease) // the lease also expires by itself
+	}()
+	id, began, answers := rand.Text(), time.Now(), make([]check, len(members))
+	for _, m := range members {
+		if _, err := r.replace(ctx, dcs.Entry{Key: r.checks(m) + id, Lease: lease}, check{Member: m, Major: major}); err != nil {
+			return nil, err
+		}
+	}
+	err = r.await(ctx, func(s state) (bool, error) {
+		all := true
+		for i, m := range members {
+			e, _ := s.entries.Get(r.checks(m) + id)
+			switch q := &answers[i]; {
+			case json.Unmarshal(e.Value, q) != nil:
+				return false, fmt.Errorf("the store has lost the check of %s; try again", m)
+			case q.Answered:
+			case !alive(s.cluster, m):
+				return false, refuse("the manager of %s stopped during the check", m)
+			case !q.Begun && time.Since(began) > beginTimeout:
+				return false, refuse("the manager of %s does not answer; if it runs an older gausskit, upgrade gausskit first", m)
+			default:
+				all = false
+			}
+		}
+		return all, r.store.KeepAlive(ctx, lease)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return answers, problemsOf(answers)
+}
+
+// problemsOf lists each problem once, with the members that have it.
+func problemsOf(answers []check) error {
+	var lines []string
+	members := map[string][]string{}
+	for _, q := range answers {
+		for problem := range strings.Lines(q.Problem) {
+			if problem = strings.TrimSpace(problem); members[problem] == nil {
+				lines = append(lines, problem)
+			}
+			members[problem] = append(members[problem], string(q.Member))
+		}
+	}
+	if len(lines) == 0 {
+		return nil
+	}
+	for i, problem := range lines {
+		lines[i] = strings.Join(members[problem], ", ") + ": " + problem
+	}
+	return refuse("%s", strings.Join(lines, "\n"))
+}
+
+// nextCheck finds an unanswered check for this member.
+func (a *agent) nextCheck(s dcs.Snapshot) (dcs.Entry, check, bool) {
+	for _, e := range s.Entries {
+		var q check
+		if strings.HasPrefix(e.Key, a.checks(a.Member)) && json.Unmarshal(e.Value, &q) == nil && !q.Answered {
+			return e, q, true
+		}
+	}
+	return dcs.Entry{}, check{}, false
+}
+
+func (a *agent) answer(ctx context.Context, e dcs.Entry, q check) (err error) {
+	q.Begun = true
+	if e.Modified, err = a.replace(ctx, e, q); err != nil {
+		return err
+	}
+	err = a.whileUnchanged(ctx, e.Key, e.Modified, func(ctx context.Context) (err error) {
+		switch {
+		case q.Major == 0:
+			q.Running, q.Installed, err = a.Engine.Versions(ctx)
+		case a.converter == nil:
+			err = errors.New("major upgrades are supported only for PostgreSQL")
+		default:
+			q.Notes, err = a.converter.PrepareUpgrade(ctx, q.Major)
+			err = errors.Join(err, a.converter.DiscardUpgrade(ctx))
+		}
+		return err
+	})
+	if q.Answered = true; err != nil {
+		q.Problem = err.Error()
+	}
+	_, err = a.replace(ctx, e, q)
+	return err
+}

@@ -1,0 +1,16 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+// Package upgrade moves a cluster's database servers to a new release. It is the library behind
+// "gausskit upgrade"; see docs/upgrade-database.md.
+//
+// A [Client] needs only the store. [Client.Minor] and [Client.Major] check the members and return a
+// plan, which [Run] executes. Each member runs an [Agent] next to its manager, which package
+// ha/member does automatically.
+//
+// The plans keep no progress of their own. A minor upgrade is derived from the versions that the
+// servers run. A major upgrade is a [Record] in the store that the agents act on, so writes are never
+// blocked for longer because the client has exited. To resume either, ask for the plan again.
+//
+// docs/upgrade-database.md#why-no-write-is-lost explains why a major upgrade is safe.
+package upgrade
