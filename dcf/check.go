@@ -15,8 +15,9 @@ const MinVoters = 3
 
 // Check reports conflicts between the nodes of one configuration: duplicate IDs, more than one
 // LEADER, fewer than three voters, clashing addresses, more nodes than the server supports, and
-// streams that the server does not use. The library starts despite most of these but then
-// misbehaves. This was observed with two leaders, with no leader, and with two nodes on one port.
+// streams that the server does not use. With most of these conflicts, the DCF library starts but
+// does not work correctly. This was observed with two leaders, with no leader, and with two nodes
+// on one port.
 //
 // Check does not validate the range of each value; [Config.Validate] checks the ranges as well as
 // the conflicts. To get an error, call [Problems.Err] on the result, because an empty list stored

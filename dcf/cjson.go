@@ -13,12 +13,12 @@ import (
 // Every byte up to 0x20 is white space, a number is whatever strtod accepts, strings may contain
 // control characters, and text after the value is ignored.
 type cjson struct {
-	s     string // ends at the first NUL
+	s     string // the input, truncated at the first NUL
 	i     int
 	depth int
 }
 
-// cvalue is one value as cJSON holds it.
+// cvalue is a parsed JSON value in cJSON's representation.
 type cvalue struct {
 	kind     kind
 	text     string // for a string; truncated at a NUL, as in C
@@ -174,7 +174,7 @@ func (p *cjson) list(closing byte, element func() bool) bool {
 // number converts the longest prefix that strtod accepts to cJSON's valueint: the fraction is
 // truncated, and the result is clamped to int32.
 func (p *cjson) number() (int32, bool) {
-	const longest = 63 // parse_number copies that many characters
+	const longest = 63 // cJSON's parse_number reads at most this many characters
 	end := p.i
 	for end < len(p.s) && end-p.i < longest && strings.IndexByte("0123456789+-eE.", p.s[end]) >= 0 {
 		end++
@@ -183,7 +183,7 @@ func (p *cjson) number() (int32, bool) {
 	if n == 0 {
 		return 0, false
 	}
-	f, _ := strconv.ParseFloat(p.s[p.i:p.i+n], 64) // out of range gives an infinity, as strtod does
+	f, _ := strconv.ParseFloat(p.s[p.i:p.i+n], 64) // on overflow the result is infinity, as with strtod
 	p.i += n
 	switch {
 	case f >= math.MaxInt32:
@@ -267,8 +267,8 @@ func (p *cjson) text() (string, bool) {
 // unescape decodes one escape and returns its length, or 0 if it is invalid.
 func (p *cjson) unescape(b *strings.Builder, s string) int {
 	if len(s) == 1 {
-		// The digits of a \u escape consumed the first half of another escape, so cJSON reads on
-		// into the closing quote.
+		// A preceding \u escape consumed the first half of another escape as a digit. cJSON then
+		// treats the closing quote as an escaped character.
 		b.WriteByte('"')
 		return 2
 	}

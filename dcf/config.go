@@ -118,8 +118,8 @@ func (c Config) Validate() error {
 	return c.Check().Err()
 }
 
-// AppendText implements [encoding.TextAppender] with [Config.String]. If [Parse] would reject the
-// configuration, it returns an error and appends nothing.
+// AppendText implements [encoding.TextAppender] by appending the result of [Config.String]. If
+// [Parse] would reject the configuration, it returns an error and appends nothing.
 func (c Config) AppendText(b []byte) ([]byte, error) {
 	text := c.String()
 	if _, err := Parse(text); err != nil {

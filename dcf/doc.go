@@ -31,8 +31,8 @@
 //
 // [Config.Votes] computes the weights, the quorum, how many and which nodes may fail, whether a
 // write is acknowledged under majority groups, and the number of votes to use in minority mode. Two
-// different things are called "run mode": [RunMode] is that of gs_ctl (normal, minority), and
-// [ElectionMode] is the parameter dcf_run_mode (auto, disabled).
+// different things are called "run mode": [RunMode] is the mode set with gs_ctl (normal, minority),
+// and [ElectionMode] is the parameter dcf_run_mode (auto, disabled).
 //
 // # Parameters
 //

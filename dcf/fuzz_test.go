@@ -12,9 +12,10 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 )
 
-// FuzzParse checks every accepted text. The text must be valid JSON, and printing it must reproduce
-// the input byte for byte. Its canonical form must be equivalent and have no findings except for
-// its length. The library must agree on every node, unless Lint reports the difference.
+// FuzzParse checks properties of every input that Parse accepts. The input must be valid JSON, and
+// printing the result must reproduce it byte for byte. The canonical form must be equivalent and
+// must pass Lint, apart from the length limits. ParseServer must return the same nodes, unless Lint
+// reports the difference.
 func FuzzParse(f *testing.F) {
 	for _, text := range realValues(f) {
 		f.Add(text)

@@ -51,8 +51,8 @@ func TestLengthLimitsOfFiles(t *testing.T) {
 		empty := "[" + element("x", `""`) + "]"
 		return "[" + element("x", `"`+strings.Repeat("y", n-len(empty))+`"`) + "]"
 	}
-	// "dcf_config = ''" takes 15 of the 1023 bytes of a line. gs_guc counts only the quotes and
-	// accepts 1024 bytes.
+	// A line is limited to 1023 bytes, of which the parameter name, " = " and the quotes take 15.
+	// gs_guc limits the value to 1024 bytes, including the quotes.
 	for _, tt := range []struct {
 		size          int
 		line, toolong bool

@@ -65,7 +65,7 @@ func explain(problems Problems, reading Reading) Problems {
 	return found
 }
 
-// reads describes how the library stores the offending value of a problem.
+// reads describes the value that the library would store for the invalid field reported in p.
 func reads(n ServerNode, p Problem) string {
 	at, _ := knownKey(p.Key)
 	if at < 0 {
@@ -114,7 +114,7 @@ func compare(config Config, reading Reading) Problems {
 	return found
 }
 
-// spelling finds roles that are not written as the library writes them.
+// spelling reports role names that differ from the library's spelling.
 func spelling(text string, config Config) Problems {
 	var found Problems
 	for i, n := range config.Nodes {

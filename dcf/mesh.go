@@ -68,7 +68,7 @@ func (m Mesh) Settings() ([]NodeSettings, error) {
 	return all, nil
 }
 
-// check finds missing or duplicate names, and parameters that must not be set for all members.
+// check finds missing or duplicate names, and parameters that are not allowed in the shared Params.
 func (m Mesh) check() Problems {
 	var found Problems
 	add := func(r Reason, node, key, text, detail string) {

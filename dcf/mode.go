@@ -74,7 +74,7 @@ func (m RunMode) String() string { return enum.Name(m, runModeNames[:]) }
 // String returns "auto", "manual" or "disabled".
 func (m ElectionMode) String() string { return enum.Name(m, electionModeNames[:]) }
 
-// Setting returns the mode as dcf_run_mode holds it: "0", "1", "2".
+// Setting returns the value of dcf_run_mode for this mode: "0", "1" or "2".
 func (m ElectionMode) Setting() string { return fmt.Sprint(uint8(m)) }
 
 // MarshalText implements [encoding.TextMarshaler] by returning the mode's name.

@@ -17,10 +17,10 @@ import (
 const (
 	MaxStream         = 63         // highest stream number; 0 means no stream
 	MaxNodeID         = 255        // highest node id; 0 means no node
-	MaxNodesPerStream = 32         // maximum number of nodes in a stream of the library
+	MaxNodesPerStream = 32         // maximum number of nodes per stream that the library supports
 	MaxServerNodes    = 10         // maximum number of nodes that an openGauss server tracks
 	MaxWeight         = 255        // highest weight of a vote
-	MaxNumber         = 2147483647 // highest group and priority
+	MaxNumber         = 2147483647 // maximum value of Node.Group and Node.Priority
 	ServerStream      = 1          // the stream that openGauss uses
 )
 
@@ -272,8 +272,8 @@ func (n Node) String() string {
 	return b.String()
 }
 
-// style returns the separators of the parsed text: the one between the first two members, and the
-// one between the first key and its value.
+// style returns the comma and colon separators as they were written in the parsed text. It takes
+// the comma from between the first two members and the colon from after the first key.
 func (n Node) style() (comma, colon string) {
 	comma, colon = ",", ":"
 	end, count := 0, 0

@@ -97,15 +97,15 @@ type Param struct {
 	Min, Max int64     // allowed range of an integer parameter
 	Values   string    // allowed values of an enum, separated by '|': "600|640"
 	Apply    Apply     // when a change takes effect
-	Local    bool      // differs between nodes; configuration sync copies all other parameters from the primary
+	Local    bool      // the value is specific to each node, so configuration sync does not copy it from the primary
 	Library  string    // the parameter's name in dcf_set_param; "" if it is not passed to the library
 }
 
 // params is the table of parameters, by name.
 //
-// Source: guc_storage.cpp of openGauss-server for types, defaults and ranges,
-// checked against pg_settings of a running server; dcf_replication.cpp
-// (SetDcfParams) and md_param.c of DCF for the library's names.
+// The types, defaults and ranges come from guc_storage.cpp in openGauss-server and were checked
+// against pg_settings on a running server. The library's parameter names come from SetDcfParams in
+// dcf_replication.cpp and from md_param.c in DCF.
 var params = [...]Param{
 	{Name: "dcf_compress_algorithm", Kind: KindInt, Default: "0", Min: 0, Max: 2, Apply: ApplyRestart, Library: "COMPRESS_ALGORITHM"},
 	{Name: "dcf_compress_level", Kind: KindInt, Default: "1", Min: 1, Max: 22, Apply: ApplyRestart, Library: "COMPRESS_LEVEL"},

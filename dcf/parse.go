@@ -95,7 +95,7 @@ func (p *parser) config() Config {
 		return Config{}
 	}
 	p.index = -1
-	if len(c.Nodes) == 0 { // for an empty array, everything before the closing bracket is the head
+	if len(c.Nodes) == 0 { // an empty array: store all text before the closing bracket in c.head
 		end = sc.i - 1
 		c.head = sc.s[:end]
 	}

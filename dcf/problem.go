@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/internal/problem"
 )
 
-// ErrInvalid is the error that errors.Is finds in every [Problem] and in every error that holds a
-// list of problems.
+// ErrInvalid indicates an invalid value. Every [Problem] and every non-empty list of [Problems]
+// matches it with errors.Is.
 var ErrInvalid = errors.New("dcf: invalid value")
 
 // Reason identifies the kind of a problem. Its text form, such as "port-range", is stable and
@@ -44,7 +44,7 @@ const (
 	ReasonTwoLeaders      // more than one LEADER in a stream
 	ReasonFewVoters       // fewer than three nodes that vote
 	ReasonAddressClash    // two nodes have the same address and port
-	ReasonNodeMoved       // one node has two addresses in two streams
+	ReasonNodeMoved       // the same node has different addresses in different streams
 	ReasonTooManyNodes    // more nodes than the library or the server supports
 	ReasonStreamUnused    // a stream other than 1, which openGauss does not use
 	ReasonNobodyElectable // all voters are loggers, which cannot be elected
@@ -54,7 +54,7 @@ const (
 	ReasonRoleCase      // a role that is not in upper case
 	ReasonLineTooLong   // the setting's line is too long for configuration sync
 	ReasonValueTooLong  // longer than gs_guc accepts
-	ReasonNeedsEscape   // a backslash or quote, which postgresql.conf would change
+	ReasonNeedsEscape   // a backslash or quote, which must be escaped in postgresql.conf
 	ReasonTrailingText  // text after the value, which the library ignores
 
 	// Reasons that [Param.Check] and [Settings.Check] report for parameters.
@@ -86,7 +86,7 @@ const (
 	ReasonNotListed     // a node that is not in the other nodes' lists
 	ReasonNodesDiffer   // two servers describe the same node differently in dcf_config
 	ReasonTextDiffers   // the lists are equivalent but formatted differently
-	ReasonParamDiffers  // a parameter that must be equal on all nodes differs
+	ReasonParamDiffers  // nodes disagree on a parameter that must be the same everywhere
 	ReasonDCFNotEnabled // enable_dcf is not on
 	numReasons
 )
@@ -172,7 +172,7 @@ func (r Reason) text() string {
 type Problem struct {
 	Reason Reason
 	Node   string // name of the node whose settings are affected; empty for a standalone value
-	Index  int    // zero-based element of dcf_config; -1 if no single element is affected
+	Index  int    // zero-based index of the dcf_config element; -1 if no single element is affected
 	Key    string // the key or parameter; empty if the whole value is affected
 	Text   string // the offending text
 	Offset int    // zero-based byte offset of Text in dcf_config; -1 if not applicable

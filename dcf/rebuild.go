@@ -58,7 +58,7 @@ func (r *rebuilder) parse() {
 			o.id = id
 		}
 		if o.text == "" {
-			if !n.Settings.Enabled() { // otherwise it is reported as missing
+			if !n.Settings.Enabled() { // with DCF enabled, the missing dcf_config is already reported
 				r.add(ReasonNoSettings, n.Name, ParamConfig, "", "")
 			}
 		} else if config, err := Parse(o.text); err == nil {
@@ -113,7 +113,7 @@ func (r *rebuilder) lists() {
 	}
 }
 
-// compare finds the values of one node that two lists disagree about.
+// compare reports the fields in which two servers' entries for the same node differ.
 func (r *rebuilder) compare(o, ref nodeConfig, got, want Node) {
 	for _, key := range knownKeys {
 		if a, b := got.raw(key), want.raw(key); a != b {
@@ -125,8 +125,8 @@ func (r *rebuilder) compare(o, ref nodeConfig, got, want Node) {
 	}
 }
 
-// params compares the parameters that all servers should share. Configuration sync would overwrite
-// a difference with the value of whichever server is primary.
+// params compares the parameters that all servers should share. If the values differ, configuration
+// sync would overwrite them with the current primary's value.
 func (r *rebuilder) params() {
 	for p := range Params() {
 		if p.Local || p.Kind == KindConfig || p.Name == ParamEnable || len(r.configs) == 0 {

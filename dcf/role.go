@@ -48,8 +48,8 @@ func (r Role) String() string { return enum.Name(r, roleNames[:]) }
 // IsConfigurable reports whether the role is allowed in dcf_config.
 func (r Role) IsConfigurable() bool { return r >= RoleLeader && r <= RolePassive }
 
-// IsVoter reports whether a node with this role votes and counts toward a majority. All roles do
-// except passive and unknown.
+// IsVoter reports whether a node with this role votes and counts toward a majority. All roles
+// except RolePassive and RoleUnknown are voters.
 func (r Role) IsVoter() bool {
 	return r >= RoleLeader && r <= RoleCandidate && r != RolePassive
 }
@@ -57,8 +57,8 @@ func (r Role) IsVoter() bool {
 // IsElectable reports whether a node with this role can become leader.
 func (r Role) IsElectable() bool { return r.IsVoter() && r != RoleLogger }
 
-// MarshalText implements [encoding.TextMarshaler] with the name. It returns an error for an invalid
-// role.
+// MarshalText implements [encoding.TextMarshaler] by returning the role's name. It returns an error
+// for an invalid role.
 func (r Role) MarshalText() ([]byte, error) {
 	if int(r) >= len(roleNames) {
 		return nil, fmt.Errorf("dcf: marshal role: %s is not a valid role", r)

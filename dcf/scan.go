@@ -34,7 +34,7 @@ type scanner struct {
 	s     string
 	i     int
 	depth int
-	fault string // the error at i; empty if there is none
+	fault string // the syntax error at offset i; empty if there is none
 }
 
 // member is one key of an object with its value.

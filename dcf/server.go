@@ -49,9 +49,9 @@ type Reading struct {
 	Offset  int          // byte offset at which the value was refused or parsing ended
 }
 
-// ParseServer parses a dcf_config as the library does; the server passes the value on without
-// reading it (DCF commit 8ad714e8: parse_streams_cfg in metadata.c, add_stream_member in
-// md_stream.c). The library matches keys in any case, uses the first of duplicate keys, truncates
+// ParseServer parses a dcf_config as the library does (DCF commit 8ad714e8: parse_streams_cfg in
+// metadata.c, add_stream_member in md_stream.c). The server itself passes the value to the library
+// unparsed. The library matches keys in any case, uses the first of duplicate keys, truncates
 // fractions, treats negative groups and priorities as 0, ignores text after the array, and checks
 // neither addresses nor ports.
 //
@@ -91,8 +91,8 @@ func (r Reading) clashes(n ServerNode) bool {
 	return false
 }
 
-// serverNode reads one element in the library's key order and stops at the first value that the
-// library rejects.
+// serverNode parses one element. It reads the keys in the same order as the library and stops at
+// the first value that the library would reject.
 func serverNode(e *cvalue) (n ServerNode, key string, at int, ok bool) {
 	if e.kind != kindObject {
 		return n, "", e.at, false

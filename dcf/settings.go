@@ -134,8 +134,8 @@ func isDCFParam(name string) bool {
 
 // Check reports all problems in the settings of one node, such as values that the server or the
 // library rejects and inconsistent pool sizes. If enable_dcf is on, it also checks that the node's
-// ID is in the list, and validates both paths, the majority groups, and the rules that span the
-// nodes of dcf_config.
+// ID is listed in dcf_config, validates the data path, log path and majority groups, and looks for
+// conflicts between the nodes in dcf_config.
 func (s Settings) Check() Problems {
 	var found Problems
 	wrong := map[string]bool{}

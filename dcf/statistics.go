@@ -10,8 +10,8 @@ import (
 )
 
 // Statistic is one item of the library's dcf_query_statistics_info, measured over the last period
-// of about two seconds. The library collects statistics while the log level includes PROFILE.
-// Values that the item lacks are nil.
+// of about two seconds. The library collects statistics while the log level includes PROFILE. A
+// value is nil if the library does not report it for this item.
 type Statistic struct {
 	Name  string   `json:"-"`         // "DCFWriteCount"
 	Unit  string   `json:"unit"`      // "us", "ms", "MB", ...; "default" for a plain number

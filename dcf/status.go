@@ -87,7 +87,7 @@ type wireInfo struct {
 }
 
 var (
-	// requiredInfo lists the JSON members that a report must have to be usable for decisions.
+	// requiredInfo lists the JSON fields that every stream report must contain.
 	requiredInfo = [...]string{"local_node_id", "role", "term", "work_mode", "nodes"}
 
 	// knownInfo lists all members of wireInfo.
@@ -122,7 +122,8 @@ func ParseStreamInfo(text string) (StreamInfo, error) {
 		delete(all, name)
 	}
 	for name := range all {
-		// encoding/json matches "ROLE" to "role", so reject names that it may have confused.
+		// encoding/json ignores case and would decode "ROLE" as "role". Reject any name that
+		// differs from a known field only in case.
 		if slices.ContainsFunc(knownInfo[:], func(m string) bool { return strings.EqualFold(m, name) }) {
 			return StreamInfo{}, badInfo("stream info", fmt.Errorf("JSON key %q differs in letter case from the key that the library writes", name))
 		}

@@ -31,7 +31,8 @@ func samples(t testing.TB, pattern string) map[string]string {
 	return texts
 }
 
-// TestInfoIsReadToTheLastField compares the reformatted result with the sample, byte for byte.
+// TestInfoIsReadToTheLastField parses each recorded report and formats it again. The output must
+// match the original byte for byte.
 func TestInfoIsReadToTheLastField(t *testing.T) {
 	for name, text := range samples(t, "cluster-info*.json") {
 		c, err := dcf.ParseClusterInfo(text)

@@ -187,8 +187,9 @@ func (p *stepPlanner) add(n Node) {
 	p.alter(joined, n)
 }
 
-// change alters a node whose address is unchanged. It runs in two passes: if gains is false, it
-// handles only nodes that lose their vote, and if gains is true, it handles all other nodes.
+// change plans the changes to a node that keeps its address. It is called in two passes. The pass
+// with gains=false handles only nodes that lose their vote, and the pass with gains=true handles
+// all other nodes.
 func (p *stepPlanner) change(n Node, gains bool) {
 	i := p.from.index(ServerStream, n.ID)
 	if i < 0 {

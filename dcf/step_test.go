@@ -16,7 +16,7 @@ import (
 func TestSteps(t *testing.T) {
 	tests := []struct {
 		name     string
-		from, to string // in the notation that the function voters parses
+		from, to string // node lists in the short notation of voters()
 		change   func(*dcf.Config)
 		want     []string
 		refused  []string

@@ -10,15 +10,16 @@ import (
 	"strings"
 )
 
-// Votes holds the quorum arithmetic of a group. Votes are weighted, so the quorum depends on the
-// sum of the weights and not on the number of nodes (elc_stream_get_quorum in elc_stream.c).
+// Votes describes the voting nodes and the quorum of a group. Votes are weighted, so the quorum
+// depends on the sum of the weights and not on the number of nodes (elc_stream_get_quorum in
+// elc_stream.c).
 type Votes struct {
 	Voters []Node // the nodes that vote, in the order of the configuration
 	Total  int    // the sum of all weights
 	Quorum int    // the weight that a decision needs: more than half of Total
 }
 
-// Votes returns the quorum arithmetic of a stream. openGauss uses [ServerStream].
+// Votes returns the voting nodes and the quorum of a stream. openGauss uses [ServerStream].
 func (c Config) Votes(stream int) Votes {
 	var v Votes
 	for _, n := range c.Nodes {
@@ -52,7 +53,7 @@ func (v Votes) IsMajority(ids ...int) bool {
 
 // CanCommit reports whether a write stored on these nodes is acknowledged. The nodes must reach the
 // quorum and include a voter of every majority group (rep_cal_commit_index in rep_leader.c). Groups
-// without voters are ignored, as in the library, which logs a message about them.
+// without voters are ignored. The library also ignores such groups and logs a message.
 func (v Votes) CanCommit(groups Groups, ids ...int) bool {
 	if v.Sum(ids...) < v.Quorum {
 		return false
@@ -102,8 +103,8 @@ func (v Votes) MaxFailures() int {
 	return failures
 }
 
-// Essential returns the IDs of the nodes whose failure alone prevents an election, because their
-// weight is too large or because they are the only electable node.
+// Essential returns the IDs of the nodes that are single points of failure for elections. Either
+// the other nodes cannot reach the quorum without such a node, or it is the only electable node.
 func (v Votes) Essential() []int {
 	var ids []int
 	for _, n := range v.Voters {
@@ -144,8 +145,8 @@ func (v Votes) MinorityVotes(survivors ...int) (int, error) {
 	return sum, nil
 }
 
-// CheckMinorityVotes returns an error unless the library accepts this number of votes for
-// [RunMinority]: 1 up to the sum of all weights (elc_stream_set_work_mode in elc_stream.c).
+// CheckMinorityVotes validates a vote count for [RunMinority]. The library accepts values from 1 to
+// the sum of all weights (elc_stream_set_work_mode in elc_stream.c).
 func (v Votes) CheckMinorityVotes(votes int) error {
 	if votes < 1 || votes > v.Total {
 		return fmt.Errorf("dcf: invalid number of votes for minority mode: %d is not between 1 and %d (the sum of all weights)", votes, v.Total)

@@ -112,8 +112,8 @@ func TestVotesByBruteForce(t *testing.T) {
 			}
 		}
 
-		// MaxFailures: the group survives the loss of any set of that many voters, and at least one
-		// larger set makes it fail.
+		// The group must survive the loss of any MaxFailures voters. There must also be a larger
+		// set of voters whose loss stops the group.
 		survives := func(failures int) bool {
 			for _, gone := range sets {
 				if len(gone) != failures {

@@ -3,7 +3,7 @@
 
 package dms
 
-// Change is one parameter whose value differs between two settings.
+// Change is one parameter whose value differs between two [Settings] maps.
 type Change struct {
 	Param    Param
 	Old, New string

@@ -22,9 +22,9 @@ func (r Release) maxInstances() int {
 	return MaxInstances
 }
 
-// Check reports conflicts between the entries of one URL for a release: IDs that are not 0, 1, 2
-// and so on in order, clashing or unreachable addresses, and more instances than the server
-// supports. The server starts despite all of these but then misbehaves.
+// Check reports conflicts between the URL's entries, using the rules of release r: IDs that are not
+// numbered consecutively from 0, clashing or unreachable addresses, and more instances than the
+// server supports. The server starts despite all of these but then misbehaves.
 //
 // Check does not validate the range of each value; [URL.Validate] checks the ranges as well as the
 // conflicts. To get an error, call [Problems.Err] on the result, because an empty list stored in an

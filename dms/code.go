@@ -134,8 +134,9 @@ type Error struct {
 }
 
 // ParseError builds an error from the result of dms_get_error, or from what a server logs when it
-// cannot start: "failed to initialize dms, errno: 10006, reason: ...". The first line of the text
-// belongs to code. Each further line begins with its own number: "ERR-10006, ...".
+// cannot start: "failed to initialize dms, errno: 10006, reason: ...". The code argument is the
+// error number for the first line of text. Each further line begins with its own number:
+// "ERR-10006, ...".
 func ParseError(code Code, text string) *Error {
 	e := &Error{}
 	for i, line := range strings.Split(strings.TrimRight(text, "\n"), "\n") {

@@ -16,7 +16,7 @@ const (
 	CodeSendMsgFailed                       Code = 10009 // a message could not be sent
 	CodeRecvMsgFailed                       Code = 10010 // timed out waiting for a response
 	CodeCommonCBBFailed                     Code = 10011 // a call of the base library failed
-	CodeMFCNoTickets                        Code = 10012 // no tickets are left for messages to the instance
+	CodeMFCNoTickets                        Code = 10012 // no flow control tickets remain for sending messages to the instance
 	CodeMESInvalidMsg                       Code = 10013 // a message is malformed
 	CodeInitLogFailed                       Code = 10014 // the log could not be opened
 	CodeProtocolVersionNotMatch             Code = 10015 // the peer uses a different protocol version
@@ -28,7 +28,7 @@ const (
 	CodeDCSGetTxnInfoFailed                 Code = 11005 // the state of a transaction could not be fetched from its instance
 	CodeDCSGetTxnSnapshotFailed             Code = 11006 // a snapshot could not be fetched from its instance
 	CodeDCSSendEDPFailed                    Code = 11007 // an earlier dirty copy of a page could not be released
-	CodeDCSGetUpdateXIDFailed               Code = 11008 // the updating transaction of a row could not be fetched from its instance
+	CodeDCSGetUpdateXIDFailed               Code = 11008 // the ID of the transaction that updated a row could not be fetched from another instance
 	CodeDCSGetTxnStatusFailed               Code = 11009 // the status of a transaction could not be fetched from its instance
 	CodeDCSGetXIDCSNFailed                  Code = 11010 // the commit number of a transaction could not be fetched from its instance
 	CodeDCSLockBufferFailed                 Code = 11011 // a buffer could not be locked on another instance
@@ -64,8 +64,8 @@ const (
 	CodeCallbackReadPage                    Code = 16006 // the database could not read a page
 	CodeCallbackStackPush                   Code = 16007 // the database could not push a page onto its stack
 	CodeCallbackRCUndoInit                  Code = 16008 // the database could not prepare its undo space
-	CodeCallbackRCTXAreaInit                Code = 16009 // the database could not prepare its transactions
-	CodeCallbackRCTXAreaLoad                Code = 16010 // the database could not load its transactions
+	CodeCallbackRCTXAreaInit                Code = 16009 // the database could not initialize its transaction area
+	CodeCallbackRCTXAreaLoad                Code = 16010 // the database could not load its transaction area
 	CodeCallbackGetDBHandle                 Code = 16011 // the database could not provide a session
 	CodeCallbackFlushCopy                   Code = 16012 // the database could not write a copy of a page
 	CodeCallbackGetTxnInfo                  Code = 16013 // the database does not know the transaction

@@ -56,9 +56,9 @@ func ReadControl(r io.ReaderAt) (Control, error) {
 
 // ReadControlPair reads the reform page as the server does. It reads pg_control, and falls back to
 // pg_control.backup on a read error or checksum mismatch (SSReadReformerCtrl in
-// ss_reform_common.cpp). fromBackup reports which file was used. The server writes the backup
-// first, so if both are valid but differ, a write was interrupted and the older page applies until
-// the next reform.
+// ss_reform_common.cpp). fromBackup reports which file was used. If both pages are valid but
+// differ, the server was interrupted after writing the backup, which it writes first. The older
+// page in pg_control then applies until the next reform.
 func ReadControlPair(control, backup io.ReaderAt) (c Control, fromBackup bool, err error) {
 	c, err = ReadControl(control)
 	if err == nil {

@@ -135,8 +135,8 @@ func TestBackupIsUsedForADamagedFile(t *testing.T) {
 }
 
 // TestControlChecksum verifies that the checksum is CRC-32C over the first 32 bytes, using the RFC
-// 3720 vector for 32 zero bytes. A page of layout 0 stores its checksum elsewhere, so this page
-// passes the checksum test but is rejected as an unknown layout.
+// 3720 vector for 32 zero bytes. The test page has a valid checksum, but is rejected as an unknown
+// layout: its version field is 0, and layout 0 stores the checksum at a different offset.
 func TestControlChecksum(t *testing.T) {
 	page := append(make([]byte, 32), 0xaa, 0x36, 0x91, 0x8a)
 	if _, err := dms.ParseControl(page); !errors.Is(err, dms.ErrFormat) || errors.Is(err, dms.ErrChecksum) {

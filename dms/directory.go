@@ -37,13 +37,13 @@ type Resource struct {
 	Copies       InstanceSet
 	Owner        int
 	Lock         LockMode
-	LastEDP      int         // instance with the most recent past copy of the page
-	Kind         int         // number of the kind; see [ResourceKind]
+	LastEDP      int         // instance with the newest of the page's earlier dirty copies (EDPs)
+	Kind         int         // numeric value of the entry's [ResourceKind]
 	InRecovery   bool        // unusable until recovery has finished
-	CopyPromote  bool        // a holder of a copy became the page's owner, and may have to write the page
+	CopyPromote  bool        // an instance that held a copy became the page's owner and may have to flush the page
 	Partition    int         // partition of the directory
 	EDPs         InstanceSet // instances with an older copy of the page
-	LSN          uint64      // LSN of the most recent past copy of the page
+	LSN          uint64      // LSN of the page copy held by LastEDP
 	Length       int         // length of the ID in bytes
 	RecoverySkip bool
 	Recycling    bool

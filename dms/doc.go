@@ -24,9 +24,10 @@
 //
 // [Params] describes every parameter of a release: its type, unit, range and default, whether a
 // change needs a restart, whether it must be equal on all nodes, and whether configuration sync
-// copies it from the primary. An unknown parameter prevents a server from starting, so
-// [Settings.Check] reports which releases support it. A [Mesh] generates the settings of all
-// members of a cluster, and [Rebuild] reconstructs a mesh from settings and lists their conflicts.
+// copies it from the primary. A server does not start with a parameter that its release lacks.
+// [Settings.Check] reports such a parameter and names the releases that support it. A [Mesh]
+// generates the settings of all members of a cluster, and [Rebuild] reconstructs a mesh from
+// settings and lists their conflicts.
 //
 // # Reform
 //

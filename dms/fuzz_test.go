@@ -13,8 +13,9 @@ import (
 	"github.com/gausskit/gausskit/dms"
 )
 
-// FuzzParse verifies that an accepted text survives a round trip through its canonical form. The
-// server of every release must agree on every instance, unless Lint reports the difference.
+// FuzzParse verifies that an accepted text survives a round trip through its canonical form. For
+// every release, ParseServer must return the same instances as Parse, unless Lint reports the
+// difference.
 func FuzzParse(f *testing.F) {
 	for _, seed := range []string{
 		two, "", " , ", "0:127.0.0.1:1611", "10:10.0.0.1:1611 ,\t63:10.0.0.2:65535", "0:999.1.1.1:70000", `"0":"1"`,
@@ -133,8 +134,7 @@ func FuzzJudgement(f *testing.F) {
 	})
 }
 
-// FuzzResource verifies that the parser fails only by returning an error, and that it returns the
-// fields unchanged.
+// FuzzResource verifies that the parser never panics and that it returns the fields unchanged.
 func FuzzResource(f *testing.F) {
 	f.Add(`a"b,c\`)
 	f.Add("")
@@ -154,8 +154,8 @@ func FuzzResource(f *testing.F) {
 	})
 }
 
-// FuzzSettings verifies that the typed getter of a parameter can read every value that the
-// parameter accepts, and that a check fails only by reporting problems.
+// FuzzSettings verifies that checking settings never panics, and that every value that passes
+// validation can be read with the parameter's typed getter.
 func FuzzSettings(f *testing.F) {
 	f.Add("ss_recv_msg_pool_size", "64MB")
 	f.Add("ss_enable_ssl", "of")

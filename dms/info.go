@@ -23,12 +23,12 @@ type Fact struct{ Name, Value string }
 // The fields after Progress are meaningful only if HasReform is true.
 type Info struct {
 	Instance  int
-	Role      Role     // RoleReformer on the reformer; RolePartner on all others, even non-members
+	Role      Role     // RoleReformer on the instance that leads reforms; RolePartner on all others, even non-members
 	Current   bool     // true for the current reform; false for the last completed one
 	InProcess bool     // a reform is in progress; set only if the Current field is true
 	Progress  Progress // the progress of the reform
 
-	Start     time.Time // the machine's wall-clock time, treated as UTC because the text has no zone
+	Start     time.Time // start time on the server's clock; parsed as UTC because the report has no time zone
 	Type      ReformType
 	FullClean bool
 	Promote   int           // instance that becomes primary in a switchover, -1 otherwise
@@ -40,7 +40,7 @@ type Info struct {
 	DDL       bool          // DDL is allowed
 	Files     bool          // files may be created and dropped
 
-	Reached    InstanceSet // instances that answered the reformer (MES)
+	Reached    InstanceSet // instances that responded to the reformer through the message service (MES)
 	Connected  InstanceSet // instances with an open connection
 	Stable     InstanceSet // members before the reform, from the control file
 	Online     InstanceSet // running instances, according to CM
@@ -53,7 +53,7 @@ type Info struct {
 	Withdraw   InstanceSet // instances whose lost transactions are taken over
 	Rollback   InstanceSet // instances whose lost transactions are rolled back
 
-	Extra []Fact // unknown or unrecognized facts, in their original order
+	Extra []Fact // facts with an unknown name or an unrecognized value, in their original order
 }
 
 // HasReform reports whether the report describes a reform.

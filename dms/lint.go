@@ -13,7 +13,7 @@ import (
 const (
 	gsGucMaxValue = 1024 // gs_guc: MAX_VALUE_LEN, quotes included
 	syncMaxLine   = 1023 // configuration sync fails on longer lines ("is out of 1024")
-	initdbMaxLine = 354  // ss_initdb.cpp, ss_addnodeparmater: a buffer of TZ_STRLEN_MAX + 100, with its NUL
+	initdbMaxLine = 354  // gs_initdb's line buffer has TZ_STRLEN_MAX + 100 bytes, including the NUL (ss_addnodeparmater in ss_initdb.cpp)
 )
 
 // confLine is the setting's line in postgresql.conf without its value.
@@ -55,7 +55,7 @@ func explain(problems Problems, reading Reading) Problems {
 	return found
 }
 
-// part describes how the server stores a part of an entry.
+// part describes the value that the server stores for the URL entry field named by key.
 func (i ServerInstance) part(key string) string {
 	switch key {
 	case keyID:
@@ -103,7 +103,7 @@ func compare(text string, u URL, reading Reading) Problems {
 	return found
 }
 
-// spaces finds the first space. The server accepts spaces around an entry.
+// spaces reports the first space in the URL, although the server accepts spaces around an entry.
 func spaces(text string) Problems {
 	i := strings.IndexAny(text, blanks)
 	if i < 0 {

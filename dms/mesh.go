@@ -16,7 +16,7 @@ import (
 type Member struct {
 	Name     string   // unique display name of the server; not part of any setting
 	Instance Instance // the member's entry in the interconnect URL
-	Socket   string   // ss_dss_conn_path: "UDS:" and the socket of this instance's dssserver
+	Socket   string   // ss_dss_conn_path: "UDS:" followed by the socket path of this instance's dssserver
 }
 
 // host returns the address of a member's machine.
@@ -57,9 +57,9 @@ func isMembers(name string) bool {
 }
 
 // Settings returns the settings of every member for a release, in member order: the shared-storage
-// switches, the URL, the instance ID, the socket, and the shared parameters. If any problem is more
-// serious than advice, Settings returns no settings and an error of type [Problems] that lists the
-// problems.
+// switches, the URL, the instance ID, the socket, and the shared parameters. If any problem is an
+// error and not merely advisory, Settings returns no settings and an error of type [Problems] that
+// lists the problems.
 func (m Mesh) Settings(r Release) ([]NodeSettings, error) {
 	text := m.URL().String()
 	found := m.check()
@@ -87,7 +87,7 @@ func (m Mesh) Settings(r Release) ([]NodeSettings, error) {
 	return all, nil
 }
 
-// check finds missing or duplicate names, parameters that must not be set for all members, and
+// check finds missing or duplicate names, parameters that are not allowed in the shared Params, and
 // sockets that two members share.
 func (m Mesh) check() Problems {
 	var found Problems
@@ -105,7 +105,7 @@ func (m Mesh) check() Problems {
 	return append(found, sharedSockets(m.Members)...)
 }
 
-// sharedSockets finds members of one machine that use the same dssserver.
+// sharedSockets finds members on the same machine that use the same dssserver.
 func sharedSockets(members []Member) Problems {
 	var found Problems
 	for i, a := range members {

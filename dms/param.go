@@ -21,8 +21,8 @@ const (
 	KindWord                         // one of a few words, case-sensitive
 	KindText                         // any text
 	KindURL                          // [URL]
-	KindVolumeGroup                  // a volume group of DSS: '+' and a name without '/'
-	KindSocket                       // "UDS:" and the absolute path of a dssserver's socket
+	KindVolumeGroup                  // a DSS volume group: '+' followed by a name that contains no '/'
+	KindSocket                       // "UDS:" followed by the absolute path of a dssserver's socket
 	KindCores                        // the first and last CPU core number, separated by spaces; may be empty
 	KindCount                        // an integer stored as a string; may be empty
 	KindList                         // comma-separated integers; may be empty
@@ -75,8 +75,8 @@ const (
 	ScopeAny    Scope = iota // each node may have its own value
 	ScopeEqual               // must be equal on all nodes
 	ScopeAlike               // should be equal on all nodes
-	ScopeUnique              // must differ between all nodes
-	ScopeHost                // must differ between the nodes of one machine
+	ScopeUnique              // must be unique in the cluster
+	ScopeHost                // must be unique among the nodes on the same machine
 )
 
 var scopeWords = words{{"any"}, {"equal"}, {"alike"}, {"unique"}, {"host"}} // read-only
@@ -90,7 +90,7 @@ func (s Scope) MarshalText() ([]byte, error) { return scopeWords.marshal("Scope"
 // Build specifies which server builds support a parameter.
 type Build uint8
 
-// The builds.
+// The kinds of server build that can support a parameter.
 const (
 	BuildAny   Build = iota // all builds
 	BuildDebug              // builds with assertions, not release builds
@@ -125,8 +125,8 @@ func (p Param) isOf(r Release) bool {
 	return p.Since <= r && r <= p.Until.real()
 }
 
-// Params yields the description of every shared-storage parameter of the release, and of the few
-// related ones, sorted by name.
+// Params yields the descriptions of the shared-storage parameters in release r, sorted by name. It
+// also includes a few related parameters.
 func Params(r Release) iter.Seq[Param] {
 	return func(yield func(Param) bool) {
 		for _, p := range params {

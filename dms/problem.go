@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/internal/problem"
 )
 
-// ErrInvalid matches, with errors.Is, every [Problem] and every error that holds a list of
-// problems.
+// ErrInvalid indicates an invalid value. Every [Problem] and every non-empty list of [Problems]
+// matches it with errors.Is.
 var ErrInvalid = errors.New("dms: invalid value")
 
 // ErrFormat means that the output of a server or tool, or the content of a file, cannot be parsed.
@@ -22,8 +22,8 @@ var ErrFormat = errors.New("dms: unexpected format")
 type Problem struct {
 	Reason Reason
 	Node   string // name of the node whose settings are affected; empty for a standalone value
-	Index  int    // zero-based entry of the URL; -1 if no single entry is affected
-	Key    string // the part of the entry, or the parameter; empty if the whole value is affected
+	Index  int    // zero-based index of the URL entry; -1 if no single entry is affected
+	Key    string // name of the URL entry field or of the parameter; empty if the whole value is affected
 	Text   string // the offending text
 	Offset int    // zero-based byte offset of Text in the URL; -1 if not applicable
 	Detail string // the expected or conflicting value; may be empty

@@ -26,8 +26,8 @@ type Query[T any] struct {
 	columns []column[T]
 }
 
-// null represents NULL. The empty string would not work, because a database in the default
-// compatibility mode A treats it as NULL.
+// null is the placeholder that queries return for SQL NULL. An empty string would not work, because
+// the default compatibility mode (A) treats empty strings as NULL.
 const null = "-"
 
 // isNull reports whether a column has no value.

@@ -15,7 +15,7 @@ const (
 	ReasonEmptyEntry                         // nothing between two commas
 	ReasonNotThreeParts                      // an entry that is not id:ip:port
 	ReasonBlankInside                        // a space inside an entry
-	ReasonQuoted                             // a double quote, which the server's splitter would strip
+	ReasonQuoted                             // a double quote, which the server would strip when it splits the list
 	ReasonIPv6                               // an IPv6 address; only IPv4 is supported
 	ReasonBadIP                              // not a numeric IPv4 address; names are refused
 	ReasonNotNumber                          // not decimal digits
@@ -38,7 +38,7 @@ const (
 	ReasonInitdbTooLong // too long for gs_initdb's buffer
 	ReasonLineTooLong   // the setting's line is too long for configuration sync
 	ReasonValueTooLong  // longer than gs_guc accepts
-	ReasonNeedsEscape   // a quote, backslash or line end, which postgresql.conf would change
+	ReasonNeedsEscape   // a quote, backslash or line break, which must be escaped in postgresql.conf
 
 	// Reasons that [Param.Check] and [Settings.Check] report for parameters.
 	ReasonUnknownParam // no such parameter in any release
@@ -50,7 +50,7 @@ const (
 	ReasonBadValue     // not one of the parameter's values
 	ReasonMissingParam // a parameter that shared storage requires is not set
 	ReasonNotEnabled   // ss_enable_dss and ss_enable_dms are not both on
-	ReasonNeedsParam   // requires a different value of another parameter
+	ReasonNeedsParam   // the value is incompatible with the value of another parameter
 	ReasonSelfUnlisted // ss_instance_id is not in ss_interconnect_url
 	ReasonPathTooLong  // a socket path that is too long for a Unix socket address
 	ReasonNotEncrypted // the interconnect is not encrypted (advice)
@@ -67,9 +67,9 @@ const (
 	ReasonNotListed     // an instance that is not in the other nodes' lists
 	ReasonURLsDiffer    // two servers describe the same instance differently in their URLs
 	ReasonTextDiffers   // the lists are equivalent but formatted differently (advice)
-	ReasonParamDiffers  // a parameter that must be equal on all nodes differs
-	ReasonParamUneven   // a parameter that should be equal on all nodes differs (advice)
-	ReasonParamRepeated // a parameter that must be unique on a machine is repeated
+	ReasonParamDiffers  // nodes disagree on a parameter that must be the same everywhere
+	ReasonParamUneven   // nodes disagree on a parameter that should be the same everywhere (advice)
+	ReasonParamRepeated // two nodes on one machine share a value that must be unique
 	numReasons
 )
 
@@ -140,7 +140,8 @@ func (r Reason) String() string {
 // MarshalText implements [encoding.TextMarshaler] and returns the same text as String.
 func (r Reason) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
-// IsAdvice reports whether a cluster works despite the problem. [Problems.Err] omits advice.
+// IsAdvice reports whether the problem is only advisory, meaning that the cluster still works.
+// [Problems.Err] omits such problems.
 func (r Reason) IsAdvice() bool { return r < numReasons && reasons[r].advice }
 
 func (r Reason) text() string {

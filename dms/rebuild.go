@@ -14,8 +14,8 @@ import (
 // Rebuild is the inverse of [Mesh.Settings]. It reconstructs the cluster from the settings of all
 // servers, and checks each server's settings against release r. It also reports conflicts between
 // servers: two servers have the same ID, a server is missing from another's URL, URLs disagree
-// about an instance, or a parameter differs although it must or should be equal. If all problems
-// are only advice, the settings describe one cluster.
+// about an instance, or a parameter differs although it must or should be equal. The settings
+// describe a consistent cluster if [Problems.Err] returns nil for the result.
 //
 // If the URLs differ, Rebuild uses the most common one, or the earliest in a tie. A listed instance
 // whose settings were not provided becomes a member without a name or socket.
@@ -115,7 +115,7 @@ func (b *rebuilder) urls() {
 	}
 }
 
-// unseen finds listed instances whose ID does not belong to any server.
+// unseen reports instances that are listed in the URL but whose settings were not provided.
 func (b *rebuilder) unseen() {
 	if b.chosen < 0 {
 		return

@@ -22,7 +22,7 @@ const (
 	ReformRestoreRecover                        // recovery from a backup
 	ReformNewJoin                               // instances join
 	ReformOldRemove                             // instances leave
-	ReformShutdownConsistency                   // the database stops consistently
+	ReformShutdownConsistency                   // the database shuts down in a consistent state
 	ReformStandbyMaintain                       // a standby instance starts without CM
 	ReformStandbyNormal                         // instances of a standby database join or leave
 	ReformAZSwitchoverDemote                    // the database becomes standby of another site

@@ -13,10 +13,10 @@ import (
 )
 
 // Release is an openGauss release that supports shared storage. The zero Release means the newest
-// one that this package describes. The text forms are those of opengauss_version().
+// one that this package describes. A Release is formatted as opengauss_version() reports it.
 type Release uint8
 
-// The releases, in the order in which parameters were added and removed.
+// The supported releases. Their order follows the history of parameter additions and removals.
 const (
 	Newest  Release = iota // the newest of the releases listed below
 	V311                   // 3.1.1, the first with shared storage
@@ -59,7 +59,7 @@ func Releases() iter.Seq[Release] {
 	}
 }
 
-// String returns the version, "newest" for the zero Release.
+// String returns the version, or "newest" for the zero Release.
 func (r Release) String() string { return enum.Name(r, releaseNames[:]) }
 
 // MarshalText implements [encoding.TextMarshaler] and returns the version number.

@@ -7,8 +7,8 @@ package dms
 // dms_api.h).
 type Role uint8
 
-// The roles. The library reports only the last two: every instance other than the reformer calls
-// itself a partner.
+// The roles of an instance. The library never reports RoleUnknown: every instance other than the
+// reformer has RolePartner.
 const (
 	RoleUnknown  Role = iota // not known
 	RoleReformer             // leads reforms; it holds CM's lock, and is or will be the primary
@@ -107,7 +107,7 @@ func (m *MemberStatus) UnmarshalText(text []byte) error {
 }
 
 // Phase is the last completed part of a reform. The numbers are those of the library
-// (reform_phase_t in dms_api.h). openGauss does not use them.
+// (reform_phase_t in dms_api.h). openGauss does not use phases.
 type Phase uint8
 
 // The phases.

@@ -29,7 +29,7 @@ func (o Outcome) MarshalText() ([]byte, error) { return []byte(o.String()), nil 
 
 // ServerInstance is an instance as a server stores it. It is comparable.
 type ServerInstance struct {
-	ID   uint32 // the instance ID; above 63, the server writes outside its tables
+	ID   uint32 // the instance ID; an ID above 63 causes an out-of-bounds write in the server
 	IP   string // any text of up to 63 bytes; an invalid address fails when other instances connect
 	Port uint16 // the port, truncated to 16 bits
 }
@@ -46,9 +46,9 @@ type Reading struct {
 	Offset    int              // byte offset at which the text was rejected; 0 if unknown
 }
 
-// checksURL and takesID describe differences between releases. Before 6.0.0, the ID in an entry is
-// ignored and its position is used instead. Before 5.1.0, nothing is checked when the setting is
-// read.
+// checksURL and takesID describe differences between releases. Before 5.1.0, the server does not
+// validate the URL when it reads the setting. Before 6.0.0, it ignores the ID in each entry and
+// numbers the entries by position.
 func (r Release) checksURL() bool { return r.since(V510) }
 func (r Release) takesID() bool   { return r.since(V600) }
 
@@ -58,7 +58,8 @@ func (r Release) takesID() bool   { return r.since(V600) }
 // that an address has four groups of digits.
 //
 // If ss_interconnect_url precedes ss_enable_dms in postgresql.conf, the server skips the check when
-// it reads the setting. The text is then parsed as in 5.0.0, except that IDs are used since 6.0.0.
+// it reads the setting. The text is then parsed as in 5.0.0, except that 6.0.0 and later still take
+// the IDs from the entries.
 func ParseServer(text string, r Release) Reading {
 	if i := strings.IndexByte(text, 0); i >= 0 {
 		text = text[:i] // a C string ends at the NUL
@@ -137,7 +138,7 @@ func isDotted(ip string) bool {
 	return true
 }
 
-// scanEntry mirrors scanURL, except for the ID.
+// scanEntry parses an entry as the server's scanURL does, but does not read the ID.
 func scanEntry(text string) (i ServerInstance, key string, at int) {
 	parts, ok := names(text, ':')
 	if !ok || len(parts) != 3 {

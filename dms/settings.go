@@ -248,8 +248,8 @@ func (k *settingsChecker) interconnect() {
 	}
 }
 
-// disaster finds parameters that disaster recovery disables (ENABLE_SS_BCAST_SNAPSHOT in
-// ss_common_attr.h).
+// disaster reports parameters that have no effect when disaster recovery is enabled
+// (ENABLE_SS_BCAST_SNAPSHOT in ss_common_attr.h).
 func (k *settingsChecker) disaster() {
 	mode := lowerASCII(k.Text(ParamDisasterMode, k.release))
 	if mode == "" || mode == "single" {
@@ -262,8 +262,8 @@ func (k *settingsChecker) disaster() {
 	}
 }
 
-// recovery checks on-demand recovery
-// (postmaster.cpp, CheckExtremeRtoGUCConflicts).
+// recovery checks the settings for on-demand recovery (postmaster.cpp,
+// CheckExtremeRtoGUCConflicts).
 func (k *settingsChecker) recovery() {
 	onDemand := k.is(ParamOnDemand)
 	if onDemand {

@@ -8,7 +8,7 @@ import "strings"
 // maxName is how many bytes of a name the server keeps (NAMEDATALEN - 1).
 const maxName = 63
 
-// isSpace is isspace of the C locale.
+// isSpace reports whether c is white space, like isspace in the C locale.
 func isSpace(c byte) bool { return c == ' ' || c >= '\t' && c <= '\r' }
 
 // names splits a text at a separator as the server's SplitIdentifierString does (varlena.cpp).
@@ -52,7 +52,7 @@ func names(text string, separator byte) (list []name, ok bool) {
 // name is one name of a list.
 type name struct {
 	text string
-	at   int // where it begins in the text
+	at   int // byte offset of the name in the input
 }
 
 func skipSpace(text string, i int) int {

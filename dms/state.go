@@ -99,7 +99,7 @@ type RunMode uint8
 
 // The run modes.
 const (
-	RunModePrimary RunMode = iota // accepts writes, or is a standalone cluster
+	RunModePrimary RunMode = iota // the cluster that accepts writes in a pair, or a standalone cluster
 	RunModeStandby                // follows the other cluster
 )
 

@@ -94,8 +94,8 @@ type Judgement struct {
 // (dms_reform_judge.c, dms_reform_judgement_step_log).
 var judgementKeys = [...]string{"inst_id", "role", "catalog", "reform_type", "full_clean", "ddl_2phase", "step"}
 
-// ParseJudgement parses a judgement line. It returns false and no error for any other line. Older
-// versions of the library write fewer fields, which is accepted. The error wraps [ErrFormat].
+// ParseJudgement parses a judgement line. It returns false and no error for any other line. It also
+// accepts lines from older library versions, which have fewer fields. The error wraps [ErrFormat].
 func ParseJudgement(line string) (Judgement, bool, error) {
 	_, body, ok := strings.Cut(line, "[DMS REFORM]"+judgementKeys[0]+":")
 	if !ok || !strings.Contains(body, ", step:") {
@@ -156,7 +156,7 @@ func (j Judgement) String() string {
 // library returns the type as the library writes it.
 func (t ReformType) library() string {
 	if !reformTypeWords.has(int(t)) || t == ReformFailover {
-		t = ReformUnknown // the library has no text for the other products' failover
+		t = ReformUnknown // the library has no name for ReformFailover, which only other products use
 	}
 	for _, spelling := range reformTypeWords[t] {
 		if spelling == strings.ToUpper(spelling) && !strings.HasPrefix(spelling, "DMS_") {

@@ -26,9 +26,9 @@ func (i Instance) String() string {
 // lists every instance of the cluster with its address, in ID order, and is the same on every
 // instance. The zero URL has no instances.
 //
-// A standby that forwards writes finds the primary by a text comparison between the primary's
-// address in the URL and remotehost in the standby's replconninfoN (SSStandbySetLibpqswConninfo in
-// ss_reform_common.cpp). Spell the two identically.
+// Spell each address exactly as in the remotehost field of replconninfoN. A standby that forwards
+// writes compares the two as text to find the primary (SSStandbySetLibpqswConninfo in
+// ss_reform_common.cpp).
 type URL struct {
 	Instances []Instance
 }

@@ -149,8 +149,8 @@ func (p Param) number(text string) (n int64, reason Reason, detail string) {
 	return n, 0, ""
 }
 
-// paramTxnCache has a constraint in addition to its range (check_ss_txnstatus_cache_size in
-// guc_storage.cpp).
+// paramTxnCache names a parameter that needs more validation than a range check
+// (check_ss_txnstatus_cache_size in guc_storage.cpp).
 const paramTxnCache = "ss_txnstatus_cache_size"
 
 // same reports whether two values of the parameter are equivalent.

@@ -21,7 +21,7 @@ type NodeReform struct {
 	RedoEnd      time.Time
 	HashmapBuilt time.Time // when on-demand recovery finished building its page map
 	XLogBytes    int64     // amount of WAL replayed; -1 if unknown
-	Action       Action    // unreliable for IDs above 30, because the server shifts a 32-bit number
+	Action       Action    // what the reform did to the instance; unreliable for IDs above 30 because of a 32-bit overflow in the server
 }
 
 // NodeReformQuery returns a query that yields one [NodeReform] for each instance that was a member
@@ -60,7 +60,7 @@ func NodeReformQuery(r Release) (Query[NodeReform], error) {
 // setType parses the server's names for reform types (query_node_reform_info in pgstatfuncs.cpp),
 // which differ from the library's.
 func (n *NodeReform) setType(s string) error {
-	n.Own = s != null // the server's own text
+	n.Own = s != null // only the primary's own row has a non-NULL reform type
 	switch s {
 	case "Normal reform":
 		n.Type = ReformOpenGaussNormal
@@ -104,8 +104,8 @@ func InfoQuery(current bool, r Release) (Query[Fact], error) {
 	}), nil
 }
 
-// PageHolder is an instance that is a page's master, owns the page, or holds a copy of it. It is
-// comparable.
+// PageHolder describes an instance's relationship to a page: the instance can be the page's master,
+// its owner, or the holder of a copy. PageHolder is comparable.
 type PageHolder struct {
 	Instance int
 	Master   bool // whether this instance holds the directory entry for the page
@@ -194,7 +194,7 @@ func OnDemandQuery(r Release) (Query[OnDemand], error) {
 // TxnCache counts an instance's transaction status lookups, grouped by where the answer was found.
 // It is comparable.
 type TxnCache struct {
-	VarCacheGets  uint64  // lookups answered from the most recently requested transaction
+	VarCacheGets  uint64  // lookups answered from the cached result of the previous lookup
 	HashCacheGets uint64  // lookups answered from the cache (ss_txnstatus_cache_size)
 	NetworkGets   uint64  // lookups answered by another instance
 	HashCacheTime float64 // average duration of a cache lookup, in microseconds
@@ -225,7 +225,7 @@ func TxnCacheQuery(r Release) (Query[TxnCache], error) {
 type StorageIO struct {
 	ReadKB  uint64 // kilobytes read per second
 	WriteKB uint64 // kilobytes written per second
-	IOs     int    // total count
+	IOs     int    // total number of I/O operations
 }
 
 // StorageIOQuery returns a query that measures I/O for 1 to 60 seconds. The query takes that long

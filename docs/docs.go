@@ -7,7 +7,7 @@ package docs
 
 import _ "embed"
 
-// Operate is the page about requests to a cluster.
+// Operate is the manual page on operating a cluster.
 //
 //go:embed operate.md
 var Operate string // read-only

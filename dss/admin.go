@@ -15,10 +15,10 @@ import (
 )
 
 // Switch makes this instance the master. Releases up to and including 7.0.0-RC2 lack this command,
-// and the error then matches [errors.ErrUnsupported]; use [Client.SetMaster] instead. Both servers
-// must be running. If the master is down, release its lock instead. Switch returns the resulting
-// status. If another instance is still the master afterwards, dsscmd reports success, but Switch
-// returns an error that matches [ErrNotMaster].
+// and the error then matches [errors.ErrUnsupported]; use [Client.SetMaster] instead. Both this
+// instance and the current master must be running. If the master is down, release the master lock
+// instead. Switch returns the resulting status. If another instance is still the master afterwards,
+// dsscmd reports success, but Switch returns an error that matches [ErrNotMaster].
 func (c Cmd) Switch(ctx context.Context) (Status, error) {
 	s, err := output(ParseSwitch)(c.run(ctx, mutating, nil, "switch", c.client()...))
 	if err == nil && s.Master != s.Instance {

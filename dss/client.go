@@ -42,7 +42,7 @@ type shared struct {
 	mu struct {
 		sync.Mutex
 		files map[*openFile]struct{}  // nil when the client is closed
-		locks map[creation]*fileLocks // the write locks of these files
+		locks map[creation]*fileLocks // the write locks of the open files
 	}
 }
 
@@ -187,7 +187,8 @@ func (c *Client) Close() error {
 	return err
 }
 
-// currentConnection returns the current connection, and starts a new one if the last is closed.
+// currentConnection returns the current connection, or starts a new one if the previous connection
+// is closed.
 func (c *Client) currentConnection(ctx context.Context) (*connection, error) {
 	if c.pinned != nil && !c.pinned.isClosed() {
 		return c.pinned, nil
@@ -219,7 +220,7 @@ func (c *Client) currentConnection(ctx context.Context) (*connection, error) {
 		return nil, err
 	}
 	if last != nil {
-		s.ended.Go(func() { _ = last.Caller.Close() }) // waits for its remaining calls
+		s.ended.Go(func() { _ = last.Caller.Close() }) // Close waits for the old connection's remaining calls
 	}
 	l := &connection{Caller: caller, number: number, library: library, retired: new(atomic.Bool)}
 	s.current.Store(l)
@@ -255,8 +256,8 @@ func (c *Client) do(ctx context.Context, op, path string, call dsscall.Call) (ds
 	}
 }
 
-// classify converts a failed call to an error. It also reports whether the call can be retried in a
-// new connection, which is safe if it never started or cannot have changed anything.
+// classify converts a failed call to an error. It also reports whether the call can be retried on a
+// new connection. A retry is safe if the call never started or cannot have changed anything.
 func (s *shared) classify(l *connection, op, path string, what dsscall.Op, r dsscall.Result, err error) (error, bool) {
 	var lost *dsscall.LostError
 	switch {
@@ -312,8 +313,8 @@ func (e *missingError) Is(target error) bool { return target == errors.ErrUnsupp
 // Pin runs f with a client that has a dedicated library thread. If the library runs in process, f
 // runs on that thread and calls the library directly, without switching threads. Those calls ignore
 // their context and return when the library does, and their buffers should be aligned
-// ([AlignedBuffer]). The client must not be used by other goroutines or after f has returned. To
-// use an open file with it, call [File.On].
+// ([AlignedBuffer]). The pinned client must not be used by other goroutines or after f has
+// returned. To use an already open file with the pinned client, call [File.On].
 func (c *Client) Pin(ctx context.Context, f func(*Client) error) error {
 	l, err := c.currentConnection(ctx)
 	if err != nil {

@@ -22,8 +22,9 @@ const (
 	timeSize   = 24
 )
 
-// Status returns the instance's state and the current master. With the library of openGauss 5.0.0,
-// which reports only one number, the error matches [errors.ErrUnsupported].
+// Status returns the instance's state and the current master. The library in openGauss 5.0.0
+// reports only a single number, so with that version Status returns an error that matches
+// [errors.ErrUnsupported].
 func (c *Client) Status(ctx context.Context) (Status, error) {
 	const op = "status"
 	r, err := c.do(ctx, op, "", dsscall.Call{Op: dsscall.OpStatus})
@@ -62,8 +63,8 @@ func (c *Client) Maintenance(ctx context.Context) (bool, error) {
 	return r.N != 0, err
 }
 
-// SetMaster makes the instance the master. It does nothing on the master. The current master takes
-// part in the switch, so it must be running.
+// SetMaster makes the instance the master. It does nothing if the instance is already the master.
+// The current master takes part in the switch, so it must be running.
 func (c *Client) SetMaster(ctx context.Context) error {
 	_, err := c.do(ctx, "set master", "", dsscall.Call{Op: dsscall.OpSetMain})
 	return err
@@ -116,9 +117,9 @@ func (c *Client) SetConfig(ctx context.Context, name, value string, scope Scope)
 	return err
 }
 
-// SetLogLevel sets the library's log level in its current process, using the same bit mask as
-// _LOG_LEVEL. A mask of 0 disables logging. A helper that starts later uses the configured level
-// again.
+// SetLogLevel sets the log level in the process that currently runs the library, using the same bit
+// mask as _LOG_LEVEL. A mask of 0 disables logging. A helper that starts later uses the configured
+// level again.
 func (c *Client) SetLogLevel(ctx context.Context, bits uint32) error {
 	_, err := c.do(ctx, "set log level", "", dsscall.Call{Op: dsscall.OpLogLevel, X: int64(bits)})
 	return err

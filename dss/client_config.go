@@ -21,13 +21,14 @@ const (
 	DefaultConnectTimeout = 5 * time.Second
 	DefaultStartTimeout   = 10 * time.Second
 
-	maxThreads = 256     // each thread is a server session; the default limit is 8192
+	maxThreads = 256     // each thread uses one server session; the server allows 8192 by default
 	slotBytes  = 1 << 20 // maximum data per request; longer reads and writes are split
 )
 
 // HelperCommand specifies how to start the helper process. dssapi.Helper in package dss/dssapi
 // returns one for the current program. The helper can be any program that was built with cgo and
-// calls dssapi.Helper first in main; the calling program then does not need cgo.
+// calls dssapi.Helper at the start of main. If the helper is a separate program, the program that
+// uses the Client does not need cgo.
 type HelperCommand struct {
 	Path string   // path of the program
 	Args []string // its arguments, excluding the program name
@@ -77,8 +78,8 @@ type ClientConfig struct {
 	// in the instance's dss_inst.ini. If VolumeGroups is empty, it is read from the instance's
 	// dss_vg_conf.ini.
 	Home string
-	// VolumeGroups lists the volume groups that [Client.FS] shows in its root directory. Write the
-	// names without the leading "+". The library cannot list them.
+	// VolumeGroups lists the volume groups that [Client.FS] shows in its root directory. The names
+	// must be given here, without the leading "+", because the library cannot list volume groups.
 	VolumeGroups []string
 	// Library is the path of libdssapi.so, or a file name to search for in GAUSSHOME/lib and then
 	// in the linker's search path. Empty means libdssapi.so.

@@ -205,7 +205,7 @@ type dirFile struct {
 
 var _ fs.ReadDirFile = (*dirFile)(nil)
 
-// Stat describes the directory as it was opened.
+// Stat returns the file information that was read when the directory was opened.
 func (d *dirFile) Stat() (fs.FileInfo, error) {
 	if d.closed {
 		return nil, failed("stat", d.name, fs.ErrClosed)

@@ -35,8 +35,8 @@ func FuzzLogLine(f *testing.F) {
 	})
 }
 
-// TestStatusOfTheLibrary includes the 5.0.0 library, which fills in only the first number. The
-// remaining fields must not be guessed.
+// TestStatusOfTheLibrary parses the status structure that the library returns. The 5.0.0 library
+// fills in only the first number, and the parser must not guess the remaining fields.
 func TestStatusOfTheLibrary(t *testing.T) {
 	b := make([]byte, statusSize)
 	binary.NativeEndian.PutUint32(b, 2)

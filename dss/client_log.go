@@ -59,8 +59,9 @@ func (l *logReader) close() {
 	l.ours.Close()
 }
 
-// parseLogLine parses a message from log_line in libdss.c: log, level and line as 32-bit numbers,
-// followed by file, module and text as NUL-terminated strings.
+// parseLogLine parses a message from log_line in libdss.c. The message starts with three 32-bit
+// numbers (log type, level and line number), followed by three NUL-terminated strings (file, module
+// and text).
 func parseLogLine(b []byte) (LogLine, bool) {
 	if len(b) < 12 {
 		return LogLine{}, false

@@ -52,7 +52,8 @@ func (c *Client) Remove(ctx context.Context, path string) error {
 }
 
 // Rename renames a file within its directory, replacing any file that has the new name. DSS cannot
-// rename directories. Files that this client has open take the new name.
+// rename directories. If this client has the file open, the open [File] uses the new name from then
+// on.
 func (c *Client) Rename(ctx context.Context, from, to string) error {
 	if err := checkPaths("rename", from, to); err != nil {
 		return err

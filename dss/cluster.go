@@ -11,7 +11,7 @@ import (
 // Member is one instance of a cluster and its files, for [LintCluster].
 type Member struct {
 	Name string // unique name, used in messages
-	Host string // its machine; empty means its address in DSS_NODES_LIST
+	Host string // the machine that the instance runs on; defaults to the instance's address in DSS_NODES_LIST
 	Home Home
 }
 
@@ -139,7 +139,8 @@ func (l *clusterLinter) lists() {
 	}
 }
 
-// groups compares dss_vg_conf.ini: names and paths, in their order.
+// groups checks that every member's dss_vg_conf.ini lists the same names and paths in the same
+// order.
 func (l *clusterLinter) groups() {
 	var first *known
 	for i := range l.members {
@@ -207,8 +208,8 @@ func (l *clusterLinter) same(name string, r Reason, of func(Value) string) {
 	}
 }
 
-// machines finds resources that instances on one machine must not share. It also checks that
-// STORAGE_MODE=DISK is used with one machine and one lock directory.
+// machines reports paths and shared memory keys that clash between instances on one machine. With
+// STORAGE_MODE=DISK, it also checks that all instances use the same machine and lock directory.
 func (l *clusterLinter) machines() {
 	for i, m := range l.members {
 		for _, o := range l.members[:i] {

@@ -22,7 +22,7 @@ const window = 64 // number of entries in flight
 // BenchmarkWrites measures commits on the leader of a three-node group whose followers run in
 // separate processes. It compares three writers: a loop in C; 64 goroutines that call Write; and
 // Submit with Events.Entry, which is equivalent to the C loop. One operation is one write. Compare
-// writes/s, because ns/op for C includes the startup of the group.
+// writes/s, because the ns/op figure for the C loop includes the time to start the group.
 func BenchmarkWrites(b *testing.B) {
 	for _, size := range []int{16, 1024, 16384} {
 		b.Run(fmt.Sprintf("%d/C", size), func(b *testing.B) { benchC(b, size) })

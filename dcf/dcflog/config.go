@@ -29,12 +29,12 @@ const (
 	maxPath            = 255
 )
 
-// Config specifies the group and the node to run in this process. Optional fields use their default
-// when zero.
+// Config specifies a DCF group and which of its nodes runs in this process. Optional fields use
+// their default when zero.
 type Config struct {
 	// Group lists the nodes, including this one, using the types of package dcf. It takes effect
-	// only while DataDir is empty. After that the library uses the membership stored in DataDir,
-	// which [Log.ChangeGroup] changes. Required.
+	// only while DataDir is empty. After that the library uses the membership stored in DataDir.
+	// Use [Log.ChangeGroup] to change the stored membership. Required.
 	Group dcf.Config
 	// Node is the id of this node in Group. Required.
 	Node int
@@ -79,7 +79,7 @@ type TLS struct {
 	Password Secret
 }
 
-// Secret is a string that prints as "***" with every verb and in JSON.
+// Secret is a string that appears as "***" in all fmt output and in JSON.
 type Secret string
 
 // Format prints "***", or nothing when the secret is empty.
@@ -129,7 +129,7 @@ func (c Config) withDefaults() (Config, error) {
 }
 
 // checkGroup checks the group, but skips the rules of [dcf.Config.Check] that apply only to an
-// openGauss server: at least three voters, at most ten nodes, and stream 1.
+// openGauss server: at least three voters, at most ten nodes, and no stream other than stream 1.
 func (c Config) checkGroup(p *problems) {
 	if _, err := dcf.Parse(c.Group.String()); err != nil {
 		p.add("Group", "%w", err)
@@ -194,7 +194,8 @@ func (c Config) checkPaths(p *problems) {
 	}
 }
 
-// private applies the library's file permission check (cs_ssl_verify_file_stat).
+// private checks the permissions of a file in the same way as the library's
+// cs_ssl_verify_file_stat.
 func private(path string) error {
 	info, err := os.Stat(path)
 	switch {
@@ -234,7 +235,8 @@ func checkSettings(s dcf.Settings) error {
 			errs = append(errs, p.Check(value))
 		}
 	}
-	// Check the combination too: a pool's initial size may exceed its maximum.
+	// Check the settings together too, for example that a pool's initial size does not exceed its
+	// maximum.
 	if errors.Join(errs...) == nil {
 		with := dcf.Settings{}
 		for _, p := range params(s) {

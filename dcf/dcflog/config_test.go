@@ -70,8 +70,8 @@ func TestConfigRefuses(t *testing.T) {
 	}
 }
 
-// TestParams verifies that parameters use the library's units and that unset ones get their
-// defaults, so that no earlier value remains.
+// TestParams verifies that parameters are converted to the library's units. Unset parameters must
+// get their defaults, so that the library does not keep values from an earlier start.
 func TestParams(t *testing.T) {
 	cfg := valid()
 	cfg.ElectionTimeout, cfg.FileSize, cfg.Elections = 5*time.Second, 64<<20, dcf.ElectionManual

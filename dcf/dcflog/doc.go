@@ -20,14 +20,15 @@
 // operations.
 //
 // The library is loaded at run time from a given path, from GAUSSHOME/lib, or from the linker's
-// search path. It needs libsecurec, liblz4, libzstd, OpenSSL and libcjson there.
+// search path. Its dependencies (libsecurec, liblz4, libzstd, OpenSSL and libcjson) must be
+// available there too.
 //
 // # Promised
 //
 // An entry that Write has acknowledged appears exactly once in the log of every later leader, at
-// the returned index. An entry that Write has reported as lost appears in none. If the outcome is
-// unknown, Write returns [ErrUncertain]. In minority mode these guarantees depend on the operator;
-// see [Log.SetRunMode].
+// the returned index. An entry that Write has reported as lost does not appear in any later
+// leader's log. If the outcome is unknown, Write returns [ErrUncertain]. In minority mode these
+// guarantees depend on the operator; see [Log.SetRunMode].
 //
 // Events.Entry receives each committed entry once per node lifetime, in order. The library's
 // threads never wait for Go code, because their events are buffered. If more than 64 MiB of entries

@@ -73,8 +73,8 @@ func (e *Error) Error() string {
 // Unwrap returns Err.
 func (e *Error) Unwrap() error { return e.Err }
 
-// problem converts a failed call to an error. Set leaderOnly if only the leader may make the call.
-// On other nodes, the library rejects such a call without giving a reason.
+// problem converts a failed call to an error. Set leaderOnly for calls that require the leader,
+// because the library rejects them on other nodes without giving a reason.
 func problem(lib *libdcf.Library, op string, stream int, r libdcf.Result, leaderOnly bool) error {
 	if r.Missing != "" {
 		return fmt.Errorf("dcflog: %s: %w", op, lib.Missing(r.Missing))

@@ -22,10 +22,10 @@ type Events struct {
 	Entry func(Entry)
 	// Role is called when this node becomes leader or returns to follower.
 	Role func(stream int, role dcf.Role)
-	// Leader reports the current leader to a node that is not the leader.
+	// Leader is called on non-leader nodes with the ID of the current leader.
 	Leader func(stream, node int)
-	// Exception is called once a second from the time a fault occurs on the node until [Log.Resume]
-	// is called.
+	// Exception reports a fault on this node. It is called once a second until the program calls
+	// [Log.Resume].
 	Exception func(stream int, what Exception)
 	// Message receives what another node has sent with [Log.Send] or [Log.Broadcast].
 	Message func(stream, from int, text []byte)
@@ -47,7 +47,7 @@ type Entry struct {
 	Data   []byte
 }
 
-// Exception is a fault of a node.
+// Exception identifies a fault that the library has detected on a node.
 type Exception uint8
 
 // The exceptions. The values match dcf_exception_t in the DCF library.

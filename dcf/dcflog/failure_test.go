@@ -161,8 +161,8 @@ func TestNoAcknowledgedWriteIsLost(t *testing.T) {
 	running = l.writers([]*process{last}, 4, stop)
 	l.awaitCount(t, l.count()+200)
 
-	// Restart the other nodes and let them catch up, one at a time. Together they form a majority
-	// and would elect one of themselves.
+	// Restart the other nodes and let them catch up, one at a time. If they started together, they
+	// would form a majority and elect their own leader.
 	for _, p := range []*process{first, second} {
 		launchAll(t, []*process{p})
 		awaitAll(t, last, []*process{p})
@@ -234,8 +234,9 @@ func (p *process) awaitText(t testing.TB, text string) []dcflog.Entry {
 	}
 }
 
-// TestFrozenFollowers writes to a leader whose followers are frozen. The outcome must be uncertain
-// or "not leader". The entry may be committed at most once, and not at all after "not leader".
+// TestFrozenFollowers writes to a leader whose followers are frozen. The write must fail with
+// ErrUncertain or ErrNotLeader. After ErrUncertain, the entry may be committed at most once. After
+// ErrNotLeader, it must never be committed.
 func TestFrozenFollowers(t *testing.T) {
 	all := processes(t, groupOf(t, 3))
 	launchAll(t, all)

@@ -22,7 +22,7 @@ const (
 
 const (
 	changeTimeout = 10 * time.Second // timeout of a change whose context has no deadline
-	connectDelay  = 5 * time.Second  // minimum time between a node's joining and its removal
+	connectDelay  = 5 * time.Second  // time allowed for connecting to a new node before it can be removed
 	holdTime      = 5 * time.Second  // maximum time that a promotion blocks writes, even if it fails
 )
 
@@ -84,9 +84,9 @@ func (l *Log) ChangeGroup(ctx context.Context, step dcf.Step) error {
 	return l.settled(ctx)
 }
 
-// awaitConnections waits for all nodes to connect to a node that is about to be removed and may
-// have only just joined. The library would crash on any node without a connection to the removed node
-// (mec_close_node_pipe in mec_api.c). Nodes connect within a second or two.
+// awaitConnections delays the removal of a node, which may have only just joined, so that the other
+// nodes have time to connect to it. Connecting takes a second or two. The library would crash on
+// any node without a connection to the removed node (mec_close_node_pipe in mec_api.c).
 func (l *Log) awaitConnections(ctx context.Context, step dcf.Step) error {
 	if step.Kind != dcf.StepRemove {
 		return nil
@@ -97,8 +97,8 @@ func (l *Log) awaitConnections(ctx context.Context, step dcf.Step) error {
 	return l.sleep(ctx, "change group", connectDelay, nil)
 }
 
-// hasBadValue reports whether err contains a problem with a value. It ignores the problems that
-// arise only because a single node is not a valid group.
+// hasBadValue reports whether err includes an invalid configuration value. It ignores the problems
+// that arise only because a single node is not a valid group.
 func hasBadValue(err error) bool {
 	var all dcf.Problems
 	if !errors.As(err, &all) {
@@ -188,8 +188,8 @@ func (l *Log) StepDown() error {
 // for a group that has permanently lost its majority. [dcf.Votes.MinorityVotes] computes the number
 // of votes.
 //
-// There is no safety check. If the other nodes are running, or return with a majority, there will
-// be two leaders and two logs, so all other nodes must be known to be stopped. Entries that only
+// There is no safety check. If the other nodes are running, or restart and form a majority, there
+// will be two leaders and two logs. Make sure that all other nodes are stopped. Entries that only
 // the lost nodes had acknowledged are lost.
 //
 // Bring the other nodes back one at a time, each after the previous one has the whole log.
@@ -264,7 +264,8 @@ func (l *Log) send(c libdcf.Call) error {
 
 // Connected reports whether this node has a connection to another node. Use it to detect failed
 // nodes, because the group's reports continue to list them. For a node that was added after this
-// one started, it returns [errors.ErrUnsupported], because the library would crash.
+// one started, it returns [errors.ErrUnsupported], because querying such a node would crash the
+// library.
 func (l *Log) Connected(node int) (bool, error) {
 	if !l.node.early[node] {
 		return false, fmt.Errorf("dcflog: query connection: stream %d: node %d was not in the group when the local node started: %w",

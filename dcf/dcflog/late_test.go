@@ -16,8 +16,8 @@ import (
 
 // TestLateAnswers abandons requests to a frozen leader. The library numbers requests from 0 to 255
 // and can mistake a late response for the response to a later request. Even then, an entry that is
-// in the log must not be reported as lost, and a barrier must not be older than the entries
-// acknowledged before it.
+// in the log must not be reported as lost, and Barrier must return an index that covers all
+// previously acknowledged entries.
 func TestLateAnswers(t *testing.T) {
 	list := processes(t, groupOf(t, 3))
 	launchAll(t, list)

@@ -28,9 +28,9 @@ const (
 	leaderInterval = 20 * time.Millisecond
 )
 
-// rejections is how many times a write is retried if the library rejects it without a reason
-// although the leader reports that it is ready. The leader may have become ready between the write
-// and the readiness check.
+// rejections is the retry limit for a write that the library rejects without a reason. The write is
+// retried if the leader then reports that it is ready, because it may have become ready just after
+// the rejection.
 const rejections = 3
 
 // Write appends an entry to the log and returns its index once a majority has it on disk. From then
@@ -164,11 +164,12 @@ func (l *Log) Truncate(first uint64) error {
 	return err
 }
 
-// Applied returns the index of the last entry for which Events.Entry has returned.
+// Applied returns the index of the last entry that the Events.Entry callback has finished
+// processing.
 func (l *Log) Applied() uint64 { return l.applied.now() }
 
-// Await waits until Events.Entry has returned for the entry at index or a later one. Call it after
-// Write to ensure that the program's state includes the write.
+// Await waits until the Events.Entry callback has processed the entry at index or a later one. Call
+// it after Write to ensure that the program's state includes the write.
 func (l *Log) Await(ctx context.Context, index uint64) error {
 	if err := l.applied.await(ctx, l.node.closing, index); err != nil {
 		return &Error{Op: "await", Stream: l.stream, Err: err}
@@ -196,7 +197,7 @@ func (l *Log) Barrier(ctx context.Context) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	if r.N == 0 { // the response of a node that is not the leader
+	if r.N == 0 { // the responding node is not the leader
 		return 0, &Error{Op: "barrier", Stream: l.stream, Err: ErrNotLeader}
 	}
 	if r.N < applied { // ctx expired first

@@ -128,7 +128,7 @@ func short(t testing.TB) context.Context {
 	return ctx
 }
 
-// testRead reads entries of all sizes back on each node.
+// testRead writes entries of various sizes and reads them back on each node.
 func testRead(t *testing.T, members []*member) {
 	for _, size := range []int{1, 1000, 64 << 10, 64<<10 + 1, 1 << 20, 3 << 20} {
 		data := bytes.Repeat([]byte{byte(size), 7}, size/2+1)[:size]

@@ -22,7 +22,7 @@ import (
 // library can run only one node per process, so each node gets its own copy.
 type site struct {
 	skip string
-	dir  string // holds the copies
+	dir  string // directory for the copies of the library
 	path string
 	real bool
 }

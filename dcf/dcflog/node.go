@@ -19,7 +19,8 @@ import (
 	"github.com/gausskit/gausskit/internal/clib/libdcf"
 )
 
-// Constants for the library's reports. A report on a stream with ten nodes is about 2 kB.
+// Constants for reading the library's status reports. The report for a stream with ten nodes is
+// about 2 kB.
 const (
 	maxInfo     = 4 << 20
 	queryFailed = 801 // ERR_QUERY_DCF_INFO_ERR
@@ -41,7 +42,7 @@ type Node struct {
 	readers sync.WaitGroup
 	late    atomic.Bool // a request timed out and its response may still arrive; see ask
 
-	buffers sync.Pool // of *[]byte, for Read
+	buffers sync.Pool // pool of *[]byte buffers used by Read
 }
 
 // Start loads the library and starts the node. It returns when the library has read its log and is
@@ -165,9 +166,9 @@ func (n *Node) call(op string, stream int, leaderOnly bool, c libdcf.Call) (libd
 	return r, nil
 }
 
-// ask wraps the call method for requests that the library sends to the leader. The library abandons
-// a request after 3 s and may mistake a late response for the response to another request, because
-// it has only 256 request numbers (universal_write_ack_proc in dcf_interface.c).
+// ask is like [Node.call], but for requests that the library sends to the leader. The library
+// abandons a request after 3 s and may mistake a late response for the response to another request,
+// because it has only 256 request numbers (universal_write_ack_proc in dcf_interface.c).
 func (n *Node) ask(op string, stream int, c libdcf.Call) (libdcf.Result, error) {
 	r, err := n.call(op, stream, false, c)
 	if r.Ret == timedOut {
@@ -178,8 +179,8 @@ func (n *Node) ask(op string, stream int, c libdcf.Call) (libdcf.Result, error) 
 
 const timedOut = 1
 
-// text wraps the call method for functions that fill a buffer with text. If the buffer is too
-// small, the library returns the same error as for any other failed query.
+// text calls a library function that fills a buffer with text, and returns that text. If the buffer
+// is too small, the library returns the same error as for any other failed query.
 func (n *Node) text(op string, stream int, c libdcf.Op) (string, error) {
 	pooled := n.buffers.Get().(*[]byte)
 	defer n.buffers.Put(pooled)
@@ -272,8 +273,8 @@ func (n *Node) Set(settings dcf.Settings) error {
 	return errors.Join(errs...)
 }
 
-// readAgain reads the data of an entry that was queued without it. It returns false if the node was
-// closed in the meantime.
+// readAgain reads an entry's data from the log, for an entry that was queued without data. It
+// returns false if the node was closed in the meantime.
 func (n *Node) readAgain(e *Entry) bool {
 	for {
 		data, err := n.logs[e.Stream].Read(e.Index)

@@ -40,7 +40,7 @@ type Setup struct {
 	Applied                  uint64
 }
 
-// pipes holds one side of the pair of pipes.
+// pipes holds the read and write pipe ends that one process uses.
 type pipes struct{ in, out *os.File }
 
 func (p pipes) Read(b []byte) (int, error)  { return p.in.Read(b) }

@@ -115,7 +115,8 @@ func TestStartRefused(t *testing.T) {
 	if ok, err := m.log().Connected(1); !ok || err != nil {
 		t.Errorf("the first node: %v, %v", ok, err)
 	}
-	// The library can be used again, and the directory still holds the group of the failed attempt.
+	// The library can be used again, and the directory still holds the membership that the failed
+	// start stored.
 	if err := m.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -127,7 +128,7 @@ func TestStartRefused(t *testing.T) {
 }
 
 // TestNewNodeFromACopy adds a node to a group whose log was truncated. The node gets the
-// application state from another node, and receives the log that follows its Applied index.
+// application state from another node, and receives the log entries after its Applied index.
 func TestNewNodeFromACopy(t *testing.T) {
 	ctx, stop := context.WithTimeout(t.Context(), 3*patience) // covers one group startup, two node starts and three membership changes
 	defer stop()
@@ -147,7 +148,7 @@ func TestNewNodeFromACopy(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, m := range members { // truncate only now, or a slow node would miss entries
+	for _, m := range members { // truncating any earlier could discard entries that a slow node needs
 		if err := m.log().Truncate(last); err != nil {
 			t.Fatal(err)
 		}
@@ -161,7 +162,7 @@ func TestNewNodeFromACopy(t *testing.T) {
 	if err := leader.log().ChangeGroup(ctx, steps[0]); err != nil {
 		t.Fatal(err)
 	}
-	// Without the application state, the node cannot catch up and reports that.
+	// Without the application state, the node cannot catch up and reports ExceptionMissingLog.
 	empty := start(t, configOf(t, grown, 4))
 	empty.awaitNotice(t, "exception 1 missing log")
 	if err := errors.Join(empty.log().Resume(), empty.Close()); err != nil {

@@ -27,7 +27,7 @@ type write struct {
 	finished bool
 	done     chan struct{}
 
-	forwarded bool // the index comes from a response attributed to the leader
+	forwarded bool // sent with Forward, so the index may come from a late response to another request
 }
 
 // begin registers a write with a unique key. It must be called before the entry is passed to the
@@ -56,7 +56,7 @@ func (ws *writes) placed(w *write, index uint64) {
 	heap.Push(&ws.order, w)
 }
 
-// forget drops a write that its caller no longer waits for.
+// forget removes a pending write when the caller stops waiting for the result.
 func (ws *writes) forget(w *write) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()

@@ -39,7 +39,7 @@ func TestWriteOutcomesMatchTheLog(t *testing.T) {
 					continue
 				}
 			}
-			switch r.IntN(3) { // another leader's entry; a leader's first entry is never delivered
+			switch r.IntN(3) { // simulate another leader's entry; case 0 is its first entry, which is never delivered
 			case 0:
 			default:
 				ws.Told(index, 1<<60+index)
