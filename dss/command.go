@@ -19,7 +19,8 @@ import (
 	"github.com/gausskit/gausskit/internal/command"
 )
 
-// Errors of [Cmd] that callers can test for, in addition to those that an [*Error] matches.
+// These errors are returned by [Cmd] methods and can be tested with errors.Is. See [*Error] for the
+// other errors that callers can test for.
 var (
 	// ErrUncertain means that the command was interrupted and may or may not have taken effect.
 	ErrUncertain = errors.New("dss: outcome is not known")
@@ -54,7 +55,8 @@ type Cmd struct {
 	// SearchPath is the PATH in which dsscmd searches for perctrl. Empty means the directory of
 	// Path, /usr/bin and /bin.
 	SearchPath string
-	// LibraryPath is LD_LIBRARY_PATH. Empty means the lib directory next to the directory of Path.
+	// LibraryPath is the value of LD_LIBRARY_PATH. Empty means ../lib, relative to the directory that
+	// contains dsscmd.
 	LibraryPath string
 	Env         []string      // additional environment variables, as name=value; not for secrets
 	Timeout     time.Duration // timeout of one command; 0 means DefaultTimeout
@@ -71,7 +73,7 @@ type CommandError struct {
 	Err       error // the cause, such as an [*Error]; may be nil
 }
 
-// Error returns the verb, the exit status and the relevant output line.
+// Error returns the subcommand, its exit status and the relevant output line.
 func (e *CommandError) Error() string {
 	var b strings.Builder
 	b.WriteString("dss: dsscmd " + e.Verb)
@@ -158,8 +160,8 @@ const (
 	mutating effect = true
 )
 
-// run runs one command and returns its output if the exit status is in results. If results is
-// empty, only status 0 is accepted.
+// run runs one command and returns its output. The results argument lists the exit statuses that
+// count as success; if it is empty, only 0 does.
 func (c Cmd) run(ctx context.Context, does effect, results []int, verb string, args ...string) (string, error) {
 	if err := c.Validate(); err != nil {
 		return "", err
@@ -321,10 +323,9 @@ func (c Cmd) Unregister(ctx context.Context) error {
 	return err
 }
 
-// Registration returns whether an instance is registered. The result [RegNone] means only that the
-// instance is not registered on the entry volumes; dsscmd then skips the other volumes and does not
-// check for a reservation. dsscmd also reports RegNone for every instance if dss_vg_conf.ini is
-// empty.
+// Registration returns whether an instance is registered. If the instance is not registered on the
+// entry volumes, dsscmd reports [RegNone] without checking the other volumes or the reservation.
+// dsscmd also reports RegNone for every instance if dss_vg_conf.ini is empty.
 func (c Cmd) Registration(ctx context.Context, instance int) (Registration, error) {
 	id, err := instanceArg("inq_reg", instance)
 	if err != nil {

@@ -266,8 +266,8 @@ func TestVerbsOfReleases(t *testing.T) {
 
 func second(_ any, err error) error { return err }
 
-// TestSecretIsNotEchoed covers dsscmd output that contains a secret, which dsscmd prints even when
-// it fails.
+// TestSecretIsNotEchoed verifies that a secret in the output of dsscmd does not appear in the
+// error. dsscmd prints the secret even when the command fails.
 func TestSecretIsNotEchoed(t *testing.T) {
 	cmd := newStandIn(t, map[string]string{
 		"getcfg": "echo 'Failed to get cfg, name is SSL_PWD_CIPHERTEXT, value is s3cr3t.'\necho ' detail reason [2400] : Invalid DSS parameter: x'\nexit 255",

@@ -39,8 +39,8 @@
 // # Files on a server
 //
 // [Open] connects to a server through its client library, libdssapi. The library runs in a helper
-// process, because it terminates its process when the server dies. Package dssapi, which uses cgo,
-// provides the call that main needs:
+// process, because it terminates the calling process when the server dies. To set up the helper,
+// call dssapi.Helper at the start of main (package dssapi uses cgo):
 //
 //	helper := dssapi.Helper() // first in main
 //	client, err := dss.Open(ctx, dss.ClientConfig{Home: "/opt/omm/dss", Helper: helper})

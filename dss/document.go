@@ -10,8 +10,9 @@ import (
 // document is a file of "name separator value" lines. Unchanged parts are preserved byte for byte.
 //
 // The grammar of both files follows cm_parse_config of CBB (cm_config.c) and dss_parse_vg_config of
-// DSS (dss_diskgroup.c). Bytes up to 0x20 are trimmed from both ends of a line, a line that then
-// starts with '#' is a comment, and a line is split at its first separator.
+// DSS (dss_diskgroup.c). Spaces and control characters (bytes up to 0x20) are trimmed from both
+// ends of each line. If the line then starts with '#', it is a comment. Otherwise it is split at
+// the first separator.
 type document struct {
 	name   string
 	origin string // the text that was read

@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// Errors of [EditInst] and [EditVGs] that callers can test for.
+// These errors are returned by [EditInst] and [EditVGs], and can be tested with errors.Is.
 var (
 	// ErrChanged means that another program changed the file during the edit. Nothing was written.
 	ErrChanged = errors.New("dss: file was modified concurrently")
@@ -69,7 +69,7 @@ func EditVGs(ctx context.Context, path string, change func(*VGs) error) error {
 	})
 }
 
-// replace rewrites a file with the result of applying change to its content.
+// replace reads a file, passes its content to the change function and writes the result back.
 func replace(ctx context.Context, path string, change func(current string) (string, error)) (err error) {
 	defer func() {
 		if err != nil && !strings.HasPrefix(err.Error(), "dss: ") {

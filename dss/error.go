@@ -14,7 +14,7 @@ import (
 	"syscall"
 )
 
-// Errors that callers can test for, in addition to [fs.ErrNotExist], [fs.ErrExist],
+// Callers can test for these errors with errors.Is, as well as for [fs.ErrNotExist], [fs.ErrExist],
 // [fs.ErrPermission], [fs.ErrInvalid], [os.ErrDeadlineExceeded], [errors.ErrUnsupported] and system
 // errors such as ENOSPC and ENOTEMPTY. An [*Error] matches those that apply.
 var (
@@ -29,8 +29,8 @@ var (
 	// ErrConnectionLost means that the connection was lost during a request, which may or may not
 	// have been carried out.
 	ErrConnectionLost = errors.New("dss: connection to the server lost")
-	// ErrServerRestarted means that the process was connected to the server before a restart and
-	// cannot reconnect.
+	// ErrServerRestarted means that the server has restarted since this process connected, and that
+	// the process cannot reconnect.
 	ErrServerRestarted = errors.New("dss: server was restarted")
 	// ErrNotMaster means that the operation requires the master instance.
 	ErrNotMaster = errors.New("dss: not the master")
@@ -47,11 +47,11 @@ type Cause struct {
 type Error struct {
 	Op   string // the operation, such as "mkdir"; may be empty
 	Path string // the path that the operation was applied to; may be empty
-	Code Code   // 0 if DSS returned none, as for a closed handle
+	Code Code   // 0 if DSS returned no error number, for example for a closed handle
 	Text string
-	// Earlier holds the errors that DSS reported before this one, oldest first. They are the causes
-	// of this error if Code only indicates a failed request (2403, 2418). Otherwise they may be
-	// left over from earlier calls.
+	// Earlier holds the errors that DSS reported before this one, oldest first. If Code is a generic
+	// "request failed" code (2403, 2418), they give the actual cause. Otherwise they may be left over
+	// from earlier calls.
 	Earlier []Cause
 	// Remote is the master's error, if the request was forwarded to the master (2417).
 	Remote *Error
@@ -100,7 +100,7 @@ func NewError(op, path string, code Code, text string) *Error {
 // closed, or an earlier request got no response and the new request does not fit in the buffer.
 func isLost(code Code) bool { return code == CodeConnectionClosed || code == codePacketSend }
 
-// chainedError reads "ERR-02403, text".
+// chainedError parses a line of the form "ERR-02403, text".
 func chainedError(line string) (Code, string, bool) {
 	rest, ok := strings.CutPrefix(line, "ERR-")
 	number, text, ok2 := strings.Cut(rest, ",")
@@ -111,7 +111,8 @@ func chainedError(line string) (Code, string, bool) {
 	return Code(n), text, true
 }
 
-// remoteError reads "... errcode: 2190, errmsg: text" of error 2417.
+// remoteError extracts the master's error from the message of error 2417, which has the form "...
+// errcode: 2190, errmsg: text".
 func remoteError(text string) *Error {
 	code, message, ok := osError(text)
 	if !ok {
@@ -120,8 +121,8 @@ func remoteError(text string) *Error {
 	return NewError("", "", Code(code), message)
 }
 
-// osError reads the number and text of "..., errcode: 13, errmsg: Permission
-// denied".
+// osError extracts the error number and text from a message such as "..., errcode: 13, errmsg:
+// Permission denied".
 func osError(text string) (int, string, bool) {
 	_, rest, ok := strings.Cut(text, "errcode: ")
 	number, message, ok2 := strings.Cut(rest, ",")
@@ -228,7 +229,7 @@ func meaning(code Code, text string, target error) bool {
 		if target == ErrUnreachable {
 			return true
 		}
-		// A missing socket is not a missing file, so fs.ErrNotExist does not match.
+		// A missing socket must not match fs.ErrNotExist, which callers take to mean a missing file.
 		n, _, ok := osError(text)
 		return ok && n != 0 && (target == syscall.Errno(n) || target == fs.ErrPermission && syscall.Errno(n) == syscall.EACCES)
 	case CodeVolumeRead, CodeVolumeWrite, 2060:

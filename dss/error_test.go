@@ -74,7 +74,7 @@ func TestErrorsMean(t *testing.T) {
 		{2421, "", []error{dss.ErrServerRestarted}},
 		{2425, "", []error{dss.ErrNotMaster}},
 		{2422, "Command \"x\" is not supported", []error{errors.ErrUnsupported}},
-		// A stale error from an earlier call must not classify the failing call.
+		// The first error is left over from an earlier call, so errors.Is must ignore it.
 		{2190, "The file f3 of +data/d1/f3 does not exist\nERR-02400, Invalid DSS parameter: dss_dir_item_t", []error{fs.ErrInvalid}},
 		{0, "", nil},
 	} {

@@ -25,9 +25,10 @@ const DefaultFenceInterval = 500 * time.Millisecond
 // FenceOptions configures [Cmd.Fence]. The zero value is recommended.
 type FenceOptions struct {
 	Interval time.Duration // pause between attempts; 0 means DefaultFenceInterval
-	// EntryVolumesOnly accepts the result of inq_reg as sufficient, as CM does. That result covers
-	// only the entry volumes and does not show whether a reservation is held. Use it for volumes on
-	// which "inq -t reg" does not work (DISK_TYPE=VTABLE).
+	// EntryVolumesOnly verifies fencing using only the result of "dsscmd inq_reg", as the openGauss
+	// cluster manager (CM) does. That result covers only the entry volumes and does not show whether
+	// a reservation is held. Use it for volumes on which "inq -t reg" does not work
+	// (DISK_TYPE=VTABLE).
 	EntryVolumesOnly bool
 }
 
@@ -127,7 +128,7 @@ type fencing struct {
 	opts  FenceOptions
 	start time.Time
 	self  int        // ID of the local instance; -1 if unknown
-	err   FenceError // what is known so far
+	err   FenceError // the results collected so far
 }
 
 // possible returns an error if kickh would reject the request or could not be started.
@@ -159,8 +160,8 @@ func (f *fencing) fail(err error) error {
 	return &f.err
 }
 
-// attempt runs kickh once and verifies the result. It reports whether the proof is complete, and
-// otherwise records in f.err what is missing.
+// attempt runs kickh once and verifies the result. It returns true if fencing is confirmed.
+// Otherwise it records the reason in f.err.
 func (f *fencing) attempt(ctx context.Context) bool {
 	e := &f.err
 	e.Attempts++
@@ -210,8 +211,8 @@ func (f *fencing) permanent() error {
 	return nil
 }
 
-// unproven returns the reason why a result of inq_reg does not prove fencing. It returns "" if the
-// result is sufficient proof.
+// unproven returns "" if the result of inq_reg proves that the victim is fenced. Otherwise it
+// explains why the result is insufficient.
 func unproven(reg Registration, victim, self int) string {
 	switch {
 	case reg.State != RegNone:

@@ -38,14 +38,14 @@ var _ interface {
 	io.WriterAt
 } = (*File)(nil)
 
-// openFile is the state shared by all Files for one open call.
+// openFile is the state shared by all File values that derive from the same open call.
 type openFile struct {
 	access  int        // os.O_RDONLY, os.O_WRONLY or os.O_RDWR
-	created FileInfo   // as of the first open; zero if unknown
+	created FileInfo   // file metadata from when the file was first opened; zero if unknown
 	locks   *fileLocks // coordinates all writers of the file in this client
 
-	// The lock is held while the file is reopened, because other callers that need the handle would
-	// otherwise reopen it too.
+	// This lock is held while the file is being reopened, so that concurrent callers do not each
+	// reopen it.
 	open struct {
 		sync.Mutex
 		conn   uint64 // the connection that the handle belongs to
@@ -145,8 +145,8 @@ func (f *File) first(ctx context.Context) error {
 	return nil
 }
 
-// openIn opens a handle in the given connection. The caller must hold the mutex named "open" or
-// have exclusive access to the file.
+// openIn opens the file on the given connection and saves the handle. The caller must hold the lock
+// of f.o.open or have exclusive access to the file.
 func (f *File) openIn(ctx context.Context, l *connection, path string) (err error, again bool) {
 	r, err := l.Call(ctx, dsscall.Call{Op: dsscall.OpOpen, A: path, Flags: int32(f.o.access)})
 	if err != nil || r.Failed {
@@ -172,8 +172,8 @@ func (f *File) openIn(ctx context.Context, l *connection, path string) (err erro
 	return nil, false
 }
 
-// handle returns the file's handle in a connection. It reopens the file if its handle belongs to an
-// earlier connection.
+// handle returns the file's handle for the given connection. If the file was opened on an earlier
+// connection, it is reopened first.
 func (f *File) handle(ctx context.Context, l *connection) (handle int32, path string, err error, again bool) {
 	o := f.o
 	path = o.path()
@@ -213,7 +213,7 @@ func (f *File) do(ctx context.Context, op string, call dsscall.Call) (dsscall.Re
 	}
 }
 
-// Name returns the path with which the file was opened, or to which it was renamed.
+// Name returns the path used to open the file, or the new path if the file has been renamed.
 func (f *File) Name() string { return f.o.path() }
 
 // On returns a File that accesses the same open file through a pinned client; see [Client.Pin].
@@ -237,7 +237,7 @@ func (f *File) Close() error {
 	o.open.closed = true
 	l := s.current.Load()
 	if l == nil || l.isClosed() || l.number != o.open.conn || s.closed.Load() {
-		return nil // the handle was released when its process exited
+		return nil // the process that held the handle has exited, so there is nothing to close
 	}
 	if f.c.pinned != nil {
 		l = f.c.pinned

@@ -68,8 +68,8 @@ func fileType(t uint32) FileType {
 	return FileType(t)
 }
 
-// parseInfo parses a dss_stat_t. The name is the one that the library reports, which for a link is
-// that of the target.
+// parseInfo parses a dss_stat_t. It uses the file name that the library reports. For a link, the
+// library reports the target's name.
 func parseInfo(op, path string, b []byte) (FileInfo, error) {
 	if len(b) < statSize {
 		return FileInfo{}, wrap(op, path, ErrOutput)

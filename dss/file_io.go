@@ -46,8 +46,8 @@ func (f *File) ReadAtContext(ctx context.Context, p []byte, offset int64) (int, 
 }
 
 // WriteAt writes p at offset and extends the file if necessary. A gap before offset is filled with
-// zeros; see [File.SetRawGaps]. If the write is interrupted, the count is the number of bytes known
-// to be written, and any part of the rest may have been written too.
+// zeros; see [File.SetRawGaps]. If the write is interrupted, the returned count is the number of
+// bytes known to be written, and any part of the rest may have been written too.
 func (f *File) WriteAt(p []byte, offset int64) (int, error) {
 	return f.WriteAtContext(context.Background(), p, offset)
 }

@@ -12,10 +12,11 @@ import (
 	"github.com/gausskit/gausskit/internal/dsscall"
 )
 
-// SetRawGaps leaves unwritten ranges of the file uninitialized, so they expose old volume content,
-// such as another file's data. This speeds up [File.WriteAt] past the end, [File.Truncate] and
-// [File.Allocate], and is meant for callers that go on to write the whole file, in any order. By
-// default such ranges are filled with zeros, provided that no other program extends the file.
+// SetRawGaps controls whether unwritten ranges of the file are left uninitialized. Reading such a
+// range returns old volume content, such as another file's data. Enabling raw gaps speeds up
+// [File.WriteAt] past the end, [File.Truncate] and [File.Allocate], and is meant for callers that
+// go on to write the whole file, in any order. By default such ranges are filled with zeros,
+// provided that no other program extends the file.
 //
 // Within a [Client], writes that extend the file run one at a time. Separate programs are not
 // coordinated, so they must set the final length with Truncate before any of them writes.
@@ -34,9 +35,9 @@ func (f *File) put(ctx context.Context, p []byte, offset int64) error {
 	return f.putExclusive(ctx, p, offset)
 }
 
-// putShared writes concurrently with other writers, unless the write needs exclusive access. That
-// is the case if it starts past the end, or if it extends a file with raw gaps: the server then
-// zeroes the rest of a new page after the write, which would overwrite a neighboring write.
+// putShared writes under a shared lock. It does nothing if the write needs exclusive access,
+// because it starts past the end of the file or extends a file that has SetRawGaps enabled. In the
+// second case the server zeroes the rest of the new page, which could erase a concurrent write.
 func (f *File) putShared(ctx context.Context, p []byte, offset int64) (done bool, err error) {
 	const op = "write"
 	leave, err := f.o.locks.share(ctx)
@@ -66,9 +67,10 @@ func (f *File) putExclusive(ctx context.Context, p []byte, offset int64) error {
 	})
 }
 
-// extend fills the file with zeros up to the given length, unless SetRawGaps has disabled filling,
-// and then calls the rest callback. If the operation is known to have failed, extend restores the
-// old length, which frees the allocated space. The caller must have exclusive access.
+// extend fills the file with zeros up to the given length and then calls rest() to complete the
+// operation. The filling is skipped if SetRawGaps is enabled. If the operation is known to have
+// failed, extend restores the old length, which frees the allocated space. The caller must have
+// exclusive access.
 func (f *File) extend(ctx context.Context, op string, to int64, rest func() error) error {
 	before, err := f.length(ctx, op)
 	if errors.Is(err, errors.ErrUnsupported) { // the library's structure layout is unknown
@@ -169,8 +171,8 @@ func (f *File) Allocate(ctx context.Context, offset, length int64) error {
 	return f.grow(ctx, op, offset+length, func() error { return allocate(offset, length) })
 }
 
-// grow calls extend with exclusive access, because a length change must not overlap a write that
-// has already read the length.
+// grow locks the file exclusively and calls extend. The lock prevents the length from changing
+// while a concurrent write relies on it.
 func (f *File) grow(ctx context.Context, op string, length int64, rest func() error) error {
 	leave, err := f.o.locks.acquire(ctx)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 // because an overlapping write would be lost.
 type fileLocks struct {
 	slots     chan struct{} // one element per slot in use
-	exclusive chan struct{} // holds one element while a caller acquires all slots
+	exclusive chan struct{} // acts as a mutex for callers that acquire all slots
 	creations []creation    // the keys of this entry in shared.locks
 	users     int           // number of open files
 }

@@ -45,10 +45,10 @@ func (c *Inst) suggestFix(p Problem, t Target) bool {
 		entries := strings.FieldsFunc(value, func(r rune) bool { return r == ',' || r <= ' ' })
 		list := strings.Join(entries, ",")
 		if list == value {
-			return true // already fixed along with the first such problem
+			return true // fixing an earlier problem in this list also fixed this one
 		}
 		if LintNodes(list).Has(ReasonNodeSyntax) {
-			return false // a space inside an entry
+			return false // a space inside an entry cannot be fixed automatically
 		}
 		c.setValue(i, list)
 		return true

@@ -98,8 +98,8 @@ func FuzzVGs(f *testing.F) {
 	})
 }
 
-// FuzzNodes verifies that an accepted list contains no spaces and is unchanged when printed, and
-// that a rejected list has a problem whose offset is inside the text.
+// FuzzNodes checks the node list parser. A valid list must contain no spaces and must format back
+// to the input. For an invalid list, the reported offset must lie within the input.
 func FuzzNodes(f *testing.F) {
 	for _, text := range []string{"0:127.0.0.1:17102,1:127.0.0.1:18102", "0:127.0.0.1:17102, 1:127.0.0.1:18102", ",", "63:1.2.3.4:65535"} {
 		f.Add(text)

@@ -38,8 +38,8 @@ func (c Cmd) AddVolume(ctx context.Context, group, volume string) error {
 	return c.volume(ctx, "adv", group, volume)
 }
 
-// RemoveVolume removes a volume from a group while the server is running. DSS rejects the first
-// volume and any volume that is not empty.
+// RemoveVolume removes a volume from a group while the server is running. DSS refuses to remove the
+// first volume or any volume that is not empty.
 func (c Cmd) RemoveVolume(ctx context.Context, group, volume string) error {
 	return c.volume(ctx, "rmv", group, volume)
 }

@@ -10,7 +10,7 @@ import (
 
 // Home is the configuration of one instance: the two files in the cfg directory of its DSS_HOME.
 type Home struct {
-	Dir  string // DSS_HOME; may be empty when the files came from elsewhere
+	Dir  string // DSS_HOME; may be empty if the files were not read from a DSS_HOME
 	Inst *Inst
 	VGs  *VGs
 }

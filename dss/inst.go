@@ -119,8 +119,8 @@ func (c *Inst) Get(name string) (Setting, bool) {
 	return last, found
 }
 
-// Value returns a parameter's value for a release: the one in the file, or the default. The error
-// is [Problems].
+// Value returns the parameter's value from the file or, if it is not set, its default in the given
+// release. Any error is of type [Problems].
 func (c *Inst) Value(name string, r release.Release) (Value, error) {
 	p, ok := ParamByName(name, r)
 	if !ok {
@@ -153,13 +153,13 @@ func (ps Problems) at(s Setting) Problems {
 // newest is the release used to read parameters that are common to all releases.
 const newest = release.V700RC2
 
-// InstanceID returns INST_ID. The error is [Problems].
+// InstanceID returns the value of INST_ID. Any error is of type [Problems].
 func (c *Inst) InstanceID() (int, error) {
 	v, err := c.Value(nameInstance, newest)
 	return int(v.Int()), err
 }
 
-// Nodes returns DSS_NODES_LIST. The error is [Problems].
+// Nodes returns the parsed value of DSS_NODES_LIST. Any error is of type [Problems].
 func (c *Inst) Nodes() (Nodes, error) {
 	s, ok := c.Get(nameNodes)
 	if !ok {
@@ -175,8 +175,8 @@ func (c *Inst) Nodes() (Nodes, error) {
 	return nodes, at(err, s)
 }
 
-// Socket returns the path of the server's socket, derived from LSNR_PATH. Prefixed with "UDS:", it
-// is the value for dsscmd -U and ss_dss_conn_path.
+// Socket returns the path of the server's socket, derived from LSNR_PATH. Add the prefix "UDS:" to
+// use the path with dsscmd -U or ss_dss_conn_path.
 func (c *Inst) Socket() (string, error) {
 	v, err := c.Value(nameSocketDir, newest)
 	if err != nil {
@@ -194,8 +194,8 @@ var ErrOverridden = errors.New("dss: overridden by an included file")
 // out. Set does not check whether the release supports the parameter or the value; [Inst.Lint] and
 // [EditInst] do.
 //
-// The error is [Problems] if the name or value cannot be written as a line, or wraps
-// [ErrOverridden]. On an error nothing is changed.
+// Set returns [Problems] if the name or value cannot be written as a line, and an error wrapping
+// [ErrOverridden] if an included file would override the value. On an error nothing is changed.
 func (c *Inst) Set(name, value string) error {
 	name = upper(name)
 	if !isParamName(name) || name == nameInclude {
@@ -275,7 +275,8 @@ func (c *Inst) Rename(name, to string) int {
 	return n
 }
 
-// unknownDetail describes a parameter that release r lacks by listing the releases that have it.
+// unknownDetail returns the message for a parameter that release r does not support. The message
+// lists the releases that do.
 func unknownDetail(name string, r release.Release) string {
 	if in := ParamReleases(name); in != 0 {
 		return fmt.Sprintf("release %s does not have this parameter; it exists in %s", r, in)
@@ -283,7 +284,8 @@ func unknownDetail(name string, r release.Release) string {
 	return "no release knows it"
 }
 
-// renamed returns the name that a parameter has in a release, if it differs.
+// renamed returns the name that release r uses for a parameter, if that differs from the given
+// name.
 func renamed(name string, r release.Release) (string, bool) {
 	for _, pair := range [...][2]string{{nameOldLockPath, nameLockPath}, {nameLockPath, nameOldLockPath}} {
 		if upper(name) == pair[0] && ParamReleases(pair[1]).Has(r) {

@@ -82,8 +82,9 @@ func TestInstOfRealServersHasNoProblems(t *testing.T) {
 	}
 }
 
-// TestPublishedRecipe lints the files from the 2023 article. They are invalid for the current
-// release. For their own release, the only problems are a space and the missing cluster manager.
+// TestPublishedRecipe lints the configuration from a 2023 installation guide. It is invalid for the
+// current release. For the release it was written for, Lint reports only a stray space and the
+// missing cluster manager.
 func TestPublishedRecipe(t *testing.T) {
 	text := read(t, "recipe/dss_inst.inst0.ini")
 	c := dss.ParseInst("f", text)
@@ -332,8 +333,8 @@ func TestIncludes(t *testing.T) {
 	}
 }
 
-// TestInstFromWindows verifies that a byte order mark and other invisible characters are named in
-// the problem.
+// TestInstFromWindows verifies that problem messages identify invisible characters, such as a byte
+// order mark.
 func TestInstFromWindows(t *testing.T) {
 	for text, want := range map[string]string{
 		"\ufeffINST_ID=0\n":               "character 1 is a byte-order mark (U+FEFF)",

@@ -10,7 +10,7 @@ import (
 	"github.com/gausskit/gausskit/internal/plaintext"
 )
 
-// Target identifies the programs for which a file is intended.
+// Target describes the DSS release and build that a configuration file is checked against.
 type Target struct {
 	Release   release.Release
 	Debug     bool   // a debug build, which supports more parameters
@@ -19,8 +19,8 @@ type Target struct {
 }
 
 // Lint reports all problems in the file for a target. Errors prevent dssserver and most dsscmd
-// verbs from starting. Warnings ([Reason.IsWarning]) are settings that will probably not work as
-// intended. Parameters that the file omits are checked with their defaults.
+// subcommands from starting. Warnings ([Reason.IsWarning]) are settings that will probably not work
+// as intended. Parameters that the file omits are checked with their defaults.
 func (c *Inst) Lint(t Target) Problems {
 	if !HasDSS(t.Release) {
 		return Problems{{Reason: ReasonNoDSS, File: c.name, Offset: -1, Detail: t.Release.String()}}
@@ -85,7 +85,7 @@ func (l *instLinter) include(c *Inst, i int, main bool) {
 	case c.failed[i] != nil:
 		p.Detail = includeDetail(c.failed[i])
 	case inc == nil:
-		return // the text was not read from a file
+		return // includes are not loaded when the configuration is parsed from a string
 	case l.files[inc.name]:
 		p.Detail = "included a second time"
 	default:

@@ -14,8 +14,8 @@ import (
 
 // lockDir prevents other processes that use this package from changing the files of a directory.
 // DSS has no lock for its configuration, and locking the directory itself leaves no lock file
-// behind. DSS runs only on Linux; on systems that cannot lock directories, files can be read but
-// not changed.
+// behind. On systems that cannot lock directories, the files can be read but not edited. DSS itself
+// runs only on Linux.
 func lockDir(ctx context.Context, dir string) (unlock func() error, err error) {
 	d, err := os.Open(dir)
 	if err != nil {

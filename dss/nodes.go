@@ -24,12 +24,12 @@ func (i Instance) String() string {
 	return strconv.Itoa(i.ID) + ":" + i.Addr.Addr().String() + ":" + strconv.Itoa(int(i.Addr.Port()))
 }
 
-// Nodes is the list of a cluster's instances, DSS_NODES_LIST, in the order of
-// the text.
+// Nodes lists a cluster's instances in the order in which they appear in DSS_NODES_LIST.
 type Nodes []Instance
 
 // ParseNodes parses DSS_NODES_LIST, which consists of comma-separated "id:ip:port" entries without
-// any spaces. On failure the list is nil and the error is [Problems] with all problems.
+// any spaces. On failure it returns a nil list and a [Problems] error that lists everything wrong
+// with the text.
 //
 // The server is too lenient (cm_split_mes_urls of CBB). It uses the last of two entries with the
 // same ID, and treats a bare number as the port of instance 0. ParseNodes rejects both.
@@ -126,8 +126,8 @@ func (p *nodeParser) entry(text string, offset int) {
 	p.nodes = append(p.nodes, inst)
 }
 
-// order warns about lists that cannot be changed while the server is running
-// (check_nodes_list_validity in dss_nodes_list.c).
+// order warns if the IDs have gaps or are out of order. Such a list cannot be changed while the
+// server is running (check_nodes_list_validity in dss_nodes_list.c).
 func (p *nodeParser) order() {
 	if len(p.found) > 0 || len(p.nodes) == 0 {
 		return
@@ -214,9 +214,9 @@ func (n Nodes) contiguous() bool {
 	return true
 }
 
-// CheckChange reports what would prevent a running server (7.0.0-RC1 or later) from replacing its
-// current list, n, with the list next. The list must not shrink, its IDs must be consecutive from
-// 0, and the text must not be too long. An instance's address may change.
+// CheckChange reports any problems that would prevent a running server (7.0.0-RC1 or later) from
+// switching from n to the given node list. The list must not shrink, its IDs must be consecutive
+// from 0, and the text must not be too long. An instance's address may change.
 func (n Nodes) CheckChange(next Nodes) Problems {
 	text := next.String()
 	found := LintNodes(text)

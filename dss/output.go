@@ -18,8 +18,8 @@ var ErrOutput = errors.New("dss: output not understood")
 
 // OutputError identifies a line of a command's output that could not be parsed.
 type OutputError struct {
-	Verb   string // the dsscmd verb, such as "lsvg"
-	Line   int    // starting at 1; 0 if something is missing from the output
+	Verb   string // the dsscmd subcommand, such as "lsvg"
+	Line   int    // line number, starting at 1; 0 if an expected line is missing
 	Text   string // the text of the line
 	Reason string // what was expected
 }
@@ -80,7 +80,7 @@ type ServerMode uint8
 
 // The modes of a server.
 const (
-	ModeNormal    ServerMode = iota // not decided yet
+	ModeNormal    ServerMode = iota // the server is not yet a master or a standby
 	ModeReadOnly                    // a standby, which forwards changes to the master
 	ModeReadWrite                   // the master; there is at most one
 	numModes
@@ -120,8 +120,8 @@ func (s Status) String() string {
 }
 
 // ParseStatus parses the output of "dsscmd getstatus". The first two lines are required, and
-// unknown lines are ignored. The output of 5.0.0, which is only a number, is rejected; 3.1.1 does
-// not have the command.
+// unknown lines are ignored. Release 5.0.0 prints only a number, which is rejected. Release 3.1.1
+// does not have the command.
 func ParseStatus(text string) (Status, error) {
 	const verb = "getstatus"
 	s := Status{Master: -1}
@@ -285,7 +285,7 @@ func ParseLink(text string) (link, target string, err error) {
 // Usage is one line of "dsscmd du".
 type Usage struct {
 	Path string
-	Size int64 // in bytes, to the printed precision
+	Size int64 // in bytes; only as precise as the value that dsscmd printed
 }
 
 // ParseUsage parses the output of "dsscmd du".
@@ -320,7 +320,7 @@ func ParseFind(text string) ([]string, error) {
 	return all, nil
 }
 
-// Measure is the unit of a printed size, as option -m of dsscmd names it.
+// Measure is a size unit, represented by the letter used with dsscmd's -m option.
 type Measure byte
 
 // The units in which dsscmd prints sizes.
@@ -335,8 +335,8 @@ const (
 // String returns the letter that stands for the unit.
 func (m Measure) String() string { return string(rune(m)) }
 
-// measured parses a size. Sizes are printed with five decimal places, so they are rounded in units
-// larger than bytes.
+// measured converts a size in unit m to bytes. dsscmd prints five decimal places, so the result is
+// approximate for units larger than a byte.
 func measured(text string, m Measure) (int64, error) {
 	shift := strings.IndexByte("BKMGT", byte(m))
 	f, err := strconv.ParseFloat(text, 64)

@@ -145,7 +145,7 @@ func TestRecordedValues(t *testing.T) {
 	const gib = 1 << 30
 	table := dss.Space{Name: "data", VolumeCount: 1, Size: 4 * gib, Free: 4185915392, Used: 109051904, UsedPercent: 2.54, Recycle: -1}
 	inGiB := table
-	inGiB.Free, inGiB.Used = 4185918076, 109049220 // limited by the five printed decimals
+	inGiB.Free, inGiB.Used = 4185918076, 109049220 // approximate, because dsscmd prints only five decimal places
 	detail := table
 	detail.Recycle = 268435456
 	detail.Volumes = []dss.Volume{{Path: "/opt/omm/dss_home0/dss-dba", Size: 4 * gib, Free: 3917479936, Used: 377487360}}

@@ -76,7 +76,7 @@ type Rule uint8
 const (
 	RuleOwn      Rule = iota // each instance may have its own value
 	RuleEqual                // must be equal, or the cluster does not work
-	RuleAlike                // should be equal; the cluster works with different values, but not as well
+	RuleAlike                // should be equal; different values work but are not recommended
 	RuleDistinct             // must differ
 	numRules
 )
@@ -102,8 +102,8 @@ type Param struct {
 	Debug    bool   // supported only by debug builds; a release build fails to start if it is set
 }
 
-// entry is a row of the table. It holds the newest form of a parameter and the differences in older
-// releases.
+// entry is a row of the parameter table. It holds a parameter's latest definition and how older
+// releases differ from it.
 type entry struct {
 	Param
 	in     release.Set // releases that support the parameter
@@ -111,7 +111,7 @@ type entry struct {
 	older  [2]variant
 }
 
-// variant describes how some releases differ from the newest form.
+// variant describes how a parameter's definition in some releases differs from the latest one.
 type variant struct {
 	in       release.Set
 	def      string
@@ -189,11 +189,11 @@ func upper(s string) string {
 	return s
 }
 
-// HasDSS reports whether this package describes the DSS of a release.
+// HasDSS reports whether this package has DSS parameter definitions for release r.
 func HasDSS(r release.Release) bool { return every.Has(r) }
 
-// SetcfgNames returns the sorted names of the parameters that "dsscmd setcfg" can change on a
-// running server of a release. Debug-only parameters are omitted.
+// SetcfgNames returns the sorted names of the parameters that "dsscmd setcfg" can change at run
+// time in release r. Debug-only parameters are omitted.
 func SetcfgNames(r release.Release) []string {
 	var names []string
 	for p := range Params(r) {

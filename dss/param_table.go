@@ -114,7 +114,7 @@ var table = [...]entry{ // read-only
 	{Param: Param{Name: nameXlogVG, Kind: KindInt, Default: "1", Min: 1, Max: 64, Rule: RuleEqual}, in: from501},
 	{Param: Param{Name: "_AUDIT_BACKUP_FILE_COUNT", Kind: KindInt, Default: "20", Min: 0, Max: 1024}, in: every, setcfg: every,
 		older: [2]variant{{in: to500, def: "10", min: 0, max: 128}, {in: to600 &^ to500, def: "20", min: 0, max: 128}}},
-	// Bit 1 records changes, bit 2 queries.
+	// The value is a bit mask: 1 audits changes and 2 audits queries.
 	{Param: Param{Name: "_AUDIT_LEVEL", Kind: KindInt, Default: "1", Min: 0, Max: 255}, in: every, setcfg: every},
 	{Param: Param{Name: "_AUDIT_MAX_FILE_SIZE", Kind: KindSize, Unit: UnitByte, Default: "256M", Min: mib, Max: 4 * gib}, in: every, setcfg: every,
 		older: [2]variant{{in: to500, def: "10M", min: mib, max: 4 * gib}}},
@@ -125,8 +125,9 @@ var table = [...]entry{ // read-only
 	{Param: Param{Name: "_LOG_BACKUP_FILE_COUNT", Kind: KindInt, Default: "20", Min: 0, Max: 1024}, in: every, setcfg: every,
 		older: [2]variant{{in: to600, def: "20", min: 0, max: 128}}},
 	{Param: Param{Name: "_LOG_FILE_PERMISSIONS", Kind: KindMode, Default: "600", Min: 600, Max: 777}, in: every},
-	// Bits: run errors 1, warnings 2, information 4; debug 16, 32, 64; mec 128,
-	// long SQL 256, operations 512, trace 1024, profile 2048.
+	// The value is a bit mask. 1, 2 and 4 enable errors, warnings and information in the run log; 16,
+	// 32 and 64 control the debug log. The other logs are MEC (128), long SQL (256), operations
+	// (512), trace (1024) and profile (2048).
 	{Param: Param{Name: "_LOG_LEVEL", Kind: KindInt, Default: "519", Min: 0, Max: 4087}, in: every, setcfg: every,
 		older: [2]variant{{in: to500, def: "7", min: 0, max: 4087}}},
 	{Param: Param{Name: "_LOG_MAX_FILE_SIZE", Kind: KindSize, Unit: UnitByte, Default: "256M", Min: mib, Max: 4 * gib}, in: every, setcfg: every},
@@ -176,5 +177,5 @@ const (
 	maxLine      = 2*kib - 1
 	maxValue     = 1023 // CM_PARAM_BUFFER_SIZE without its terminating NUL
 	maxLockPath  = 107  // DSS_UNIX_PATH_MAX
-	maxSocketDir = 169  // DSS_MAX_PATH_BUFFER_SIZE minus the socket's name
+	maxSocketDir = 169  // DSS_MAX_PATH_BUFFER_SIZE minus the length of the socket name
 )

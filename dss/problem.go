@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/internal/problem"
 )
 
-// ErrInvalid matches, with errors.Is, every [Problem] and every error that holds a list of
-// problems.
+// ErrInvalid indicates an invalid configuration. Every [Problem], and every error that contains a
+// list of problems, matches it with errors.Is.
 var ErrInvalid = errors.New("dss: invalid configuration")
 
 // Reason identifies the kind of a problem. Its text form, such as "duplicate-key", is stable and
@@ -28,10 +28,10 @@ const (
 	ReasonNoKey                          // '=' without a name before it
 	ReasonUnknownKey                     // no such parameter in the release
 	ReasonRenamedKey                     // the parameter has a different name in the release
-	ReasonDebugKey                       // only debug builds know the parameter
+	ReasonDebugKey                       // the parameter is supported only by debug builds
 	ReasonDuplicateKey                   // a parameter is set twice
 	ReasonInclude                        // an included file is unreadable, has its own include, or is included twice
-	ReasonNoDSS                          // this package knows no DSS version for the release
+	ReasonNoDSS                          // this package has no DSS parameter definitions for the release
 
 	// Invalid values in dss_inst.ini.
 	ReasonValueLength  // a value is 1024 bytes or longer
@@ -53,7 +53,7 @@ const (
 	ReasonWaterMarks    // VG_SPACE_USAGE_LWM above VG_SPACE_USAGE_HWM
 	ReasonDetectDays    // SSL_PERIOD_DETECTION above SSL_CERT_NOTIFY_TIME
 	ReasonMultipath     // LINUX_MULTIBUS without MPATHPERSIST_DSS_PATH
-	ReasonNoCM          // several instances but no CM library, so none becomes master
+	ReasonNoCM          // no cluster manager library is set, so multiple instances cannot elect a master
 	ReasonSimulation    // DSS_CM_SO_NAME=simulation, which only test builds support
 	ReasonSocketPath    // LSNR_PATH differs from DSS_HOME, but tools assume that they are equal
 	ReasonIncomplete    // only some of the SSL parameters are set
@@ -62,7 +62,7 @@ const (
 	ReasonNoNodes       // the list is empty
 	ReasonNodeSyntax    // an entry is not id:ip:port
 	ReasonBlank         // a space in the list
-	ReasonEmptyEntry    // two commas in a row, or one at an end
+	ReasonEmptyEntry    // the list has a leading, trailing or doubled comma
 	ReasonNodeID        // an id that is not a number below 64
 	ReasonBadIP         // not an IPv4 address
 	ReasonPort          // a port outside 1024..65535
@@ -85,7 +85,7 @@ const (
 	// Conflicts between the instances of a cluster.
 	ReasonNoSettings   // an instance has no settings file to compare with the others
 	ReasonSameID       // two instances have the same INST_ID
-	ReasonNodeUnseen   // a listed instance whose files were not provided
+	ReasonNodeUnseen   // an instance is in the node list, but its files were not provided
 	ReasonNotListed    // an instance is missing from another instance's list
 	ReasonNodesDiffer  // the node lists of the instances have different entries
 	ReasonTextDiffers  // the lists are equivalent but formatted differently
@@ -231,9 +231,10 @@ func quoteShort(s string) string { return problem.Quote(s, 96) }
 // Is makes every Problem match [ErrInvalid].
 func (p Problem) Is(target error) bool { return target == ErrInvalid }
 
-// Problems is a list of problems in a stable order: by line, then problems that span lines, then
-// problems that span instances. As an error it matches [ErrInvalid], and [errors.As] finds the
-// first [Problem].
+// Problems is a list of problems in a stable order. Problems on a single line come first, sorted by
+// line number. They are followed by problems that involve several lines, and then by those that
+// involve several instances. As an error it matches [ErrInvalid], and [errors.As] finds the first
+// [Problem].
 //
 // An error variable that holds an empty list is not nil. Use [Problems.Err] to convert the list to
 // an error.

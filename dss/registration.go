@@ -11,13 +11,13 @@ import (
 	"github.com/gausskit/gausskit/internal/enum"
 )
 
-// RegState is the extent to which an instance's key is registered on the volumes.
+// RegState indicates whether an instance's key is registered on none, some or all of the volumes.
 type RegState uint8
 
 // The registration states, numbered as in "dsscmd inq_reg".
 const (
 	RegNone   RegState = iota // not registered on any entry volume
-	RegPartly                 // registered on only some volumes, or on all while no reservation is held
+	RegPartly                 // either registered on only some volumes, or registered on all but no reservation exists
 	RegFull                   // registered on all volumes
 	numRegStates
 )

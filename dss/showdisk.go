@@ -153,7 +153,7 @@ type FreeList struct {
 	First, Last BlockID
 }
 
-// VolumeAttr is the space of one volume, in bytes.
+// VolumeAttr describes the space usage of one volume, in bytes.
 type VolumeAttr struct {
 	ID, Size, HighWaterMark, Free uint64
 }
@@ -193,7 +193,7 @@ func (s *Struct) CoreCtrl() (CoreCtrl, error) {
 	return c, r.done()
 }
 
-// VolumeDef is the entry of one volume.
+// VolumeDef describes one volume in the volume_ctrl structure.
 type VolumeDef struct {
 	ID      uint64
 	Flag    uint64 // 0 free, 1 in use, 2 not registered yet, 3 being added, 4 being removed
@@ -263,7 +263,7 @@ func (r *structReader) u32(path string) uint32 {
 
 func (r *structReader) list(path string) FreeList {
 	first := "first"
-	if _, ok := r.s.Get(path + ".frist.auid"); ok { // dsscmd misspells it for au_root
+	if _, ok := r.s.Get(path + ".frist.auid"); ok { // dsscmd prints "frist" instead of "first" for au_root
 		first = "frist"
 	}
 	return FreeList{r.u64(path + ".count"), r.block(path + "." + first), r.block(path + ".last")}

@@ -42,7 +42,8 @@ func ParseBlockID(text string) (BlockID, error) {
 	return id, nil
 }
 
-// ClientProcess is one line of "dsscmd lscli". In this release, the command lists only itself.
+// ClientProcess is one line of "dsscmd lscli". Currently that command lists only the dsscmd process
+// itself.
 type ClientProcess struct {
 	PID     int
 	Started uint64 // clock ticks since boot

@@ -12,8 +12,8 @@ import (
 	"unicode/utf8"
 )
 
-// Value is a parameter's value as the server interprets it. It is comparable, and equivalent texts
-// yield equal values.
+// Value is a parameter's value as the server interprets it. It is comparable, and different
+// spellings of the same value compare equal.
 type Value struct {
 	kind Kind
 	unit Unit
@@ -76,8 +76,8 @@ func (v Value) String() string {
 	return v.text
 }
 
-// Check validates a value for the parameter and returns any errors as [Problems]. It returns nil if
-// a server interprets the value as intended.
+// Check validates a value for the parameter. It returns nil if the server would interpret the value
+// as intended, and a [Problems] error otherwise.
 func (p Param) Check(text string) error {
 	_, err := p.Parse(text)
 	return err
@@ -164,8 +164,8 @@ func (p Param) int(text string, bad func(Reason, string)) int64 {
 	return n
 }
 
-// mode parses permissions. The server compares them as decimal numbers, so it accepts 688, and then
-// takes each digit modulo 8.
+// mode parses file permissions. The server checks their range as a decimal number and then takes
+// each digit modulo 8, so it accepts invalid octal values such as 688.
 func (p Param) mode(text string, bad func(Reason, string)) int64 {
 	n, err := strconv.ParseInt(text, 8, 32)
 	if err != nil || len(text) != 3 {

@@ -11,8 +11,9 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// verbs lists the dsscmd verbs that were added after the first DSS release. The others exist in all
-// releases. The exception is "switch": no known release has it, so it is attempted without a check.
+// verbs lists the dsscmd subcommands that were added after the first DSS release. Unlisted
+// subcommands are run without a release check. They exist in every release, except for "switch",
+// which no known release has.
 var verbs = map[string]release.Capability{
 	"getstatus":          release.DSSStatus,
 	"clean_vglock":       release.DSSStatus,
@@ -22,7 +23,8 @@ var verbs = map[string]release.Capability{
 	"query_latch_remain": release.DSSLatches,
 }
 
-// checkVerb rejects a verb that the release lacks, and names the first release that has it.
+// checkVerb returns an error if release r does not support the subcommand. The error names the
+// first release that does.
 func checkVerb(verb string, r release.Release) error {
 	needs, known := verbs[verb]
 	if !known || r == release.Unknown || r.Can(needs) {

@@ -21,8 +21,8 @@ type Space struct {
 	Volumes     []Volume
 }
 
-// Volume is one volume of a group. Its used space counts whole areas, so the total for all volumes
-// differs from the used space that is reported for the group.
+// Volume is one volume of a group. Used space is counted in whole areas, so the sum over all
+// volumes differs from the used space reported for the group.
 type Volume struct {
 	Path             string
 	Size, Free, Used int64
@@ -92,11 +92,12 @@ func parseSpaceTable(lines []outputLine, m Measure) ([]Space, error) {
 func mergedColumns(text string) (name, count string, ok bool) {
 	name = strings.TrimRight(text, "0123456789")
 	count = text[len(name):]
-	// A group has at most 256 volumes, and a name of 13 characters is still followed by a space.
+	// Only a name longer than 13 characters runs into the count. The count can be up to 256, so with
+	// several trailing digits it is unclear where the name ends.
 	return name, count, len(name) > 13 && len(count) == 1 && count != "0"
 }
 
-// isSummary reports whether a line is the closing message of an output.
+// isSummary reports whether a line is the status message that ends a command's output.
 func isSummary(line string) bool {
 	return strings.HasPrefix(line, "Succeed to ") || strings.HasPrefix(line, "Success to ")
 }

@@ -19,13 +19,14 @@ import (
 // span is the part of the file that the benchmarks read and write.
 const span = 64 << 20
 
-// BenchmarkCall compares a call from C with the same call through a helper, in process, and in
-// process on a pinned thread. With DSSSTUB_DIRECT=1 the stub uses direct disk I/O, like the real
-// library.
+// BenchmarkCall measures the same library call in four ways: from C, through a helper process, in
+// process, and in process on a pinned thread. With DSSSTUB_DIRECT=1 the stub uses direct disk I/O,
+// like the real library.
 //
 // best-ns/op is the mean of the fastest 16 consecutive calls, which approximates the cost on an
-// idle machine. The targets are an overhead over C of 15 us through the helper and 300 ns on a
-// pinned thread. At 8 KiB and above, the targets are 85% and 95% of C's throughput.
+// idle machine. Compared with C, a call should take at most 15 us longer through the helper and
+// 300 ns longer on a pinned thread. Transfers of 8 KiB or more should reach 85% and 95% of the
+// throughput of C, respectively.
 func BenchmarkCall(b *testing.B) {
 	cfg := config(b)
 	c, err := dss.Open(context.Background(), cfg)

@@ -65,7 +65,7 @@ func TestFileSystem(t *testing.T) {
 		create(t, c, dir+"/long", random(530)) // fstest reads it byte by byte
 		check(t, c.Symlink(ctx, dir+"/base/1", dir+"/link"))
 		check(t, c.Symlink(ctx, dir+"/base", dir+"/linkdir"))
-		for i := range 20 { // more than fit in one server message
+		for i := range 20 { // too many entries for a single server message
 			check(t, c.Mkfile(ctx, dir+"/base/many"+string(rune('a'+i)), true))
 		}
 		name := dir[1:]
@@ -157,8 +157,8 @@ func TestReadWriteSeek(t *testing.T) {
 	})
 }
 
-// TestInvalidCallsDoNotReachTheLibrary covers invalid calls that the library accepts. The library
-// would write to the wrong location or report a false success.
+// TestInvalidCallsDoNotReachTheLibrary verifies that the client rejects invalid calls itself. The
+// library would accept them, and then write to the wrong location or falsely report success.
 func TestInvalidCallsDoNotReachTheLibrary(t *testing.T) {
 	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
 		ctx := t.Context()

@@ -77,8 +77,8 @@ func TestGapsAreZeros(t *testing.T) {
 	})
 }
 
-// TestWritesIntoGapsAreRead verifies that data written into gaps left by other programs can be read
-// back, especially in a file with a map of written pages.
+// TestWritesIntoGapsAreRead writes to ranges of a file that another program left unwritten, and
+// reads the data back. This matters most for files in which the server tracks the written pages.
 func TestWritesIntoGapsAreRead(t *testing.T) {
 	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
 		for _, mapped := range []bool{false, true} {
@@ -101,8 +101,9 @@ func TestWritesIntoGapsAreRead(t *testing.T) {
 	})
 }
 
-// TestWritesBeyondTheEnd extends one file from many writers, through two names and through a handle
-// opened before a rename. One writer's zero fill must not overwrite another writer's data.
+// TestWritesBeyondTheEnd has many writers extend the same file. They access it under two names and
+// through a handle opened before a rename. A writer that fills a gap with zeros must not overwrite
+// another writer's data.
 func TestWritesBeyondTheEnd(t *testing.T) {
 	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
 		const writers, blocks = 16, 20
@@ -164,8 +165,8 @@ func TestCopiesAreAsLongAsTheirSource(t *testing.T) {
 	})
 }
 
-// TestFirstWritesDoNotWait writes to a volume group that has no files yet. Creating maps of written
-// pages there would block all writers for seconds.
+// TestFirstWritesDoNotWait verifies that the first writes to an empty volume group do not stall. If
+// they caused the server to create its maps of written pages, all writers would block for seconds.
 func TestFirstWritesDoNotWait(t *testing.T) {
 	_, cfg := newServer(t)
 	cfg.Timeout = 2 * time.Second // the stub takes 3 s to create the maps

@@ -19,8 +19,8 @@ import (
 	"github.com/gausskit/gausskit/dss"
 )
 
-// envVictim holds the library, the server and the call for a process that is expected to exit when
-// its server dies.
+// envVictim is the environment variable that tells a child process which library, server and
+// operation to use. The child is expected to exit when the server dies.
 const envVictim = "GAUSSKIT_TEST_VICTIM"
 
 // calls lists the operations that a child process attempts after its server dies. They use a
@@ -69,10 +69,11 @@ var calls = map[string]func(ctx context.Context, c *dss.Client, dir string, f *d
 
 func second(_ any, err error) error { return err }
 
-// TestFirstCallAfterAServerCrash covers a process that loads the library itself. The library
-// reports success for most changes after a crash, so changes must be reported as uncertain, and
-// reads as a lost connection. The library then terminates the process on the next call, without any
-// Go error. This behavior is the reason for the helper process.
+// TestFirstCallAfterAServerCrash covers a process that loads the library itself. After a server
+// crash, the library falsely reports success for most changes. The client must instead report an
+// uncertain outcome for a change, and a lost connection for a read. The library then terminates the
+// process on the next call, without any Go error. This behavior is the reason for the helper
+// process.
 func TestFirstCallAfterAServerCrash(t *testing.T) {
 	server, cfg := newServer(t)
 	type victim struct {
@@ -99,7 +100,7 @@ func TestFirstCallAfterAServerCrash(t *testing.T) {
 		_ = v.cmd.Wait() // the exit status is checked below
 		want := "lost, uncertain\n"
 		switch name {
-		case "read at the end", "open", "readdir", "readlink", "stat", "write behind the end": // such a write queries the file size first
+		case "read at the end", "open", "readdir", "readlink", "stat", "write behind the end": // a write past the end first queries the file size
 			want = "lost\n"
 		}
 		if shared.real.Program != "" && len(out) == 0 {

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package dssapi is the part of a [dss.Client] that calls C. It loads libdssapi, the DSS client
-// library. It is a separate package so that programs that use package dss only for files and
-// commands do not need cgo.
+// library. It is separate from package dss so that editing configuration files and running dsscmd
+// do not require cgo.
 //
 // [Helper] is used with [dss.Open], which runs the library in a helper process. Call it first in
 // main:

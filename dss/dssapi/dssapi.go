@@ -12,9 +12,9 @@ import (
 	"github.com/gausskit/gausskit/internal/dsscall"
 )
 
-// Helper returns the command with which dss.Open starts this program again as a helper. In the
-// helper process, Helper serves requests until the parent exits and then exits too, so the rest of
-// the caller's main function never runs there.
+// Helper returns the command that dss.Open uses to start a copy of this program as a helper
+// process. In the helper process, Helper serves requests until the parent exits and then exits too,
+// so the rest of the caller's main function never runs there.
 func Helper() dss.HelperCommand {
 	// exits: the helper's main is here
 	if dsscall.IsHelper() {

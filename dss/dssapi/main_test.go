@@ -23,15 +23,15 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/dssstub"
 )
 
-// site is the test environment: the stubs, or the real library named by GAUSSKIT_LIBDSSAPI with
-// real servers. GAUSSKIT_DSSSERVER is the path of dssserver, and dsscmd must be in the same
-// directory. If GAUSSKIT_DSSSERVER is unset, GAUSSKIT_DSS_SERVER ("UDS:...") and GAUSSKIT_DSS_GROUP
-// ("data") name a running server, which is never killed. A process cannot reconnect after a server
-// restart, so all tests in this process share one server.
+// site is the test environment. It uses stubs by default. If GAUSSKIT_LIBDSSAPI names the real
+// library, it uses that library and real servers. GAUSSKIT_DSSSERVER is the path of dssserver, and
+// dsscmd must be in the same directory. If GAUSSKIT_DSSSERVER is unset, GAUSSKIT_DSS_SERVER
+// ("UDS:...") and GAUSSKIT_DSS_GROUP ("data") name a running server, which is never killed. A
+// process cannot reconnect after a server restart, so all tests in this process share one server.
 type site struct {
 	skip    string
-	stub    dssstub.Files // empty with a real library
-	real    dssstub.Real  // empty with the stub
+	stub    dssstub.Files // empty when testing the real library
+	real    dssstub.Real  // empty when testing the stub
 	library string
 	url     string
 	server  *dssstub.Server // a real server, started on first use
@@ -101,8 +101,8 @@ func runReal(m *testing.M, library string) int {
 	return m.Run()
 }
 
-// keys counts the shared memory keys that this process has assigned to real servers, from 64
-// downward.
+// keys counts the shared memory keys that this process has assigned to real servers. The first key
+// is 64, and each later key is one lower.
 var keys atomic.Int32
 
 func nextKey() int { return 64 - int(keys.Add(1)-1)%32 }
@@ -142,7 +142,7 @@ func bareConfig(t testing.TB) dss.ClientConfig {
 	}
 	cfg := dss.ClientConfig{Library: shared.library, Helper: shared.helper, VolumeGroups: []string{shared.group}}
 	if shared.stub.Server == "" {
-		cfg.Timeout, cfg.ConnectTimeout = 3*time.Minute, time.Minute // allows for maps of written pages and a busy machine
+		cfg.Timeout, cfg.ConnectTimeout = 3*time.Minute, time.Minute // creating the maps of written pages is slow, and the machine may be busy
 	}
 	return cfg
 }

@@ -20,9 +20,9 @@ import (
 
 var update = flag.Bool("update", false, "write testdata anew, from the library that the test runs on")
 
-// TestLibraryQuirks compares the behavior of libdssapi, called without this package, with
-// recordings of two real libraries: one built from the June 2026 sources and one from 7.0.0-RC2.
-// The stubs must behave identically, or tests that use them would prove nothing.
+// TestLibraryQuirks calls libdssapi directly and compares its behavior with recordings of two real
+// libraries: one built from the June 2026 sources and one from 7.0.0-RC2. The stubs must behave
+// identically, or tests that use them would prove nothing.
 func TestLibraryQuirks(t *testing.T) {
 	if shared.stub.Library == "" {
 		server, cfg := newServer(t)

@@ -177,8 +177,8 @@ func TestOpenFilesAreReopened(t *testing.T) {
 	}
 }
 
-// nextSecond waits until new files get a later creation time, in whole seconds, than all existing
-// ones.
+// nextSecond waits until the file creation time advances to the next second, so that new files can
+// be distinguished from existing ones.
 func nextSecond(t *testing.T, c *dss.Client) {
 	t.Helper()
 	now := func() time.Time {
@@ -205,7 +205,7 @@ func TestInterruptedChangesAreUncertain(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
 	_, err := c.Stat(ctx, "+data/warm")                 // blocks long enough for the other request to start
-	answered := err == nil && shared.real.Program != "" // served from a real server's shared memory
+	answered := err == nil && shared.real.Program != "" // with a real server, Stat may be served from shared memory
 	if !answered && !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, dss.ErrUncertain) {
 		t.Errorf("a look whose time is up: %v", err)
 	}
@@ -239,8 +239,9 @@ func TestDeadlines(t *testing.T) {
 	if err := c.Mkdir(canceled, "+data/y"); !errors.Is(err, context.Canceled) || errors.Is(err, dss.ErrUncertain) {
 		t.Errorf("canceled before it began: %v", err)
 	}
-	// One thread is blocked on the server. The other still serves calls that do not need the
-	// server. A real server may have been stopped while holding the volume group lock.
+	// One thread is blocked on the server. The other still serves calls that do not need the server.
+	// This is checked only with the stub, because a real server may have been stopped while holding
+	// the volume group lock.
 	if n, err := f.ReadAt(make([]byte, 512), 0); n != 512 && shared.real.Program == "" {
 		t.Errorf("read from the volume: %d, %v", n, err)
 	}
@@ -267,7 +268,8 @@ func connect(t *testing.T, c *dss.Client, n int) {
 	}))
 }
 
-// TestStuckHelpersAreReplaced uses a server that stops responding.
+// TestStuckHelpersAreReplaced verifies that the client replaces a helper process that is blocked on
+// an unresponsive server.
 func TestStuckHelpersAreReplaced(t *testing.T) {
 	server, cfg := newServer(t)
 	// The call timeout allows for starting the next helper and for one failed connection attempt.
@@ -316,8 +318,9 @@ func TestStandbyErrorsAreClassified(t *testing.T) {
 	}
 }
 
-// TestStandbysHaveStaleLengths covers a file that was extended through another client. Zero-filling
-// the range that this instance considers a gap would overwrite the new data.
+// TestStandbysHaveStaleLengths covers a file that was extended through another client. The standby
+// still has the old length, so it sees the new data as a gap. That range must not be filled with
+// zeros.
 func TestStandbysHaveStaleLengths(t *testing.T) {
 	cfg := newStandby(t)
 	ctx := t.Context()
@@ -365,7 +368,7 @@ func TestCloseLeaksNothing(t *testing.T) {
 			for range 3 {
 				round()
 			}
-			// A thread closes its connection shortly after it exits.
+			// The connection of an exited thread is closed after a short delay.
 			waitFor(t, func() bool { d2, p2, _, m2 := settle(); return d2 <= d && p2 <= p && m2 <= m })
 		})
 	}

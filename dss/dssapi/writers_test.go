@@ -89,8 +89,9 @@ func (op fileOp) onDSS(ctx context.Context, f *dss.File) error {
 	return err
 }
 
-// TestConcurrentWritersMatchALocalFile runs seeded rounds of concurrent operations, with a
-// truncation between rounds, and compares length and content with those of a local file.
+// TestConcurrentWritersMatchALocalFile applies the same random operations to a DSS file and a local
+// file, and compares their length and content. Operations run concurrently in rounds, and the files
+// are truncated between rounds.
 func TestConcurrentWritersMatchALocalFile(t *testing.T) {
 	seeds := uint64(20)
 	if testing.Short() {
@@ -117,7 +118,7 @@ func compareRounds(t *testing.T, r *rand.Rand, o fileOptions, files [2]*dss.File
 	canAllocate := !errors.Is(files[0].Allocate(t.Context(), 0, 0), errors.ErrUnsupported)
 	from := int64(0)
 	for range 2 {
-		ops := commutingOps(r, from, !o.raw) // the content of a raw gap is undefined
+		ops := commutingOps(r, from, !o.raw) // in raw mode, gaps have undefined content
 		queue := make(chan fileOp, len(ops))
 		for _, op := range ops {
 			if op.data != nil || canAllocate {
@@ -159,8 +160,8 @@ func TestEmptyWriteChangesNothing(t *testing.T) {
 	})
 }
 
-// TestRefusedWriteFreesItsSpace verifies that a single write at a wrong offset does not fill the
-// volume group.
+// TestRefusedWriteFreesItsSpace verifies that a failed write far past the end of a file releases
+// the space it allocated. Otherwise one such write could fill the volume group.
 func TestRefusedWriteFreesItsSpace(t *testing.T) {
 	_, cfg := newServer(t, "-t")
 	c := withHelper(t, cfg)

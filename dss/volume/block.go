@@ -13,14 +13,14 @@ import (
 	"sync"
 )
 
-// rereads is how many times a structure with a bad checksum is read. On a live volume, a server may
-// have been writing it.
+// rereads is the maximum number of attempts to read a structure whose checksum is wrong. On a live
+// volume, a concurrent write by the server can cause a temporary mismatch.
 const rereads = 3
 
 var castagnoli = sync.OnceValue(func() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) })
 
-// checksum mirrors dss_get_checksum in persist/dss_diskgroup.h: the CRC-32C of everything except
-// the first four bytes, which store it.
+// checksum returns the CRC-32C of b, excluding the first four bytes, where the checksum is stored.
+// It matches dss_get_checksum in persist/dss_diskgroup.h.
 func checksum(b []byte) uint32 { return crc32.Checksum(b[4:], castagnoli()) }
 
 func u16(b []byte, off int) uint16 { return binary.LittleEndian.Uint16(b[off:]) }

@@ -39,7 +39,7 @@ type Checked struct {
 // the volumes, each pass reads a block only a few times, and memory use grows only with the number
 // of allocation units and directories.
 func (g *Group) Check(ctx context.Context, report func(Finding)) (Checked, error) {
-	var before map[string]bool // faults found by every pass so far; nil before the first
+	var before map[string]bool // faults common to all passes so far; nil before the first pass
 	for pause := 100 * time.Millisecond; ; pause *= 2 {
 		l := &pass{before: before}
 		done, err := g.check(ctx, l.add)
@@ -76,7 +76,7 @@ type pass struct {
 
 const maxFound = 1 << 16
 
-// add records a finding and reports whether it counts.
+// add records a finding and reports whether it should be included in the statistics.
 func (l *pass) add(f Finding) bool {
 	if f.Severity == Fault && l.before != nil && !l.before[f.where()] {
 		return false
@@ -117,8 +117,8 @@ func (g *Group) snapshot() snapshot {
 	return m
 }
 
-// reopen opens the current state of the group on the same volumes. The result does not need to be
-// closed.
+// reopen reads the same volumes again and returns a Group that reflects their current state. The
+// result does not need to be closed.
 func (g *Group) reopen() (*Group, error) {
 	var sources []Source
 	for _, d := range g.devices {
@@ -190,7 +190,7 @@ func (c *checker) mirrors() {
 		structure string
 		off       int64
 		size      int
-		version   int // 0 if upgrades do not update the backup copy
+		version   int // offset of the version field; 0 if upgrades do not update the backup copy
 	}{
 		{"volume header", offHeader, sizeUnit, 0},
 		{"core control", offCore, sizeCore, coreVersion},
@@ -256,7 +256,7 @@ func (c *checker) volumes() {
 // log checks the redo log for unapplied changes and marks the log's allocation units as in use.
 func (c *checker) log() {
 	r, err := c.g.Redo()
-	if c.g.head.software < 2 || c.g.redo != nil { // otherwise already reported when the group was opened
+	if c.g.head.software < 2 || c.g.redo != nil { // an unreadable redo control structure was already reported when the group was opened
 		c.fault("", err)
 	}
 	if r != nil {
@@ -341,8 +341,8 @@ func (c *checker) freeBlocks(list freeList, structure, field string, kind uint32
 	}
 }
 
-// listError returns the error for a list, with the number of missing entries if the list ends
-// early.
+// listError returns the error to report when a list cannot be traversed. If the list ends early,
+// the error includes the number of missing entries.
 func (c *checker) listError(err error, id ID, at Place, seen, count uint64) error {
 	if id == NoID {
 		return &CorruptError{at, fmt.Sprintf("the list ends early: %d of %d entries are missing", count-seen, count)}

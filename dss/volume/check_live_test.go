@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestCheckOfALiveVolume opens a group just before a file grows. The new units lie beyond the limit
-// in the core control that was read when the group was opened. Check must not report them as damage.
+// TestCheckOfALiveVolume opens a group just before a file grows. The new allocation units lie
+// beyond the limit that was read when the group was opened. Check must not report them as damage.
 func TestCheckOfALiveVolume(t *testing.T) {
 	for _, damaged := range []bool{false, true} {
 		img := writeImage(sample())

@@ -123,7 +123,7 @@ func (c *checker) content(n *Node, path string) {
 		c.fault(path, n.corrupt("size", "is %d, want a multiple of %d", n.Allocated, auSize))
 	}
 	if n.Entry == NoID && n.Allocated == 0 {
-		return // being created or deleted
+		return // the file is being created or deleted
 	}
 	units, whole := c.space(n, path)
 	if whole && units != n.Allocated/auSize {

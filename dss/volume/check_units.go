@@ -25,9 +25,9 @@ type unitUse struct {
 	seen []uint64
 }
 
-// claim records that block id, of size bytes, is in use. It reports a fault and returns false if
-// the unit was never allocated, if the unit is used for something else, or if the block was already
-// claimed.
+// claim marks the block with the given ID and size as in use. It reports a fault and returns false
+// if the unit was never allocated, if the unit is used for something else, or if the block was
+// already claimed.
 func (c *checker) claim(kind unitKind, id ID, size int64, path string, at Place) bool {
 	bad := func(reason string) bool {
 		c.fault(path, &CorruptError{at, "is " + id.String() + ": " + reason})

@@ -14,7 +14,7 @@ import (
 	"testing"
 )
 
-// copied lists the content of each file and the target of each link in a copy.
+// copied returns a listing of dir with the content of each file and the target of each link.
 func copied(t *testing.T, dir string) string {
 	t.Helper()
 	var out []string

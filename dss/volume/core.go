@@ -24,7 +24,7 @@ type freeList struct {
 	first, last ID
 }
 
-// attr is a volume's entry in the core control.
+// attr holds one volume's attributes from the core control structure.
 type attr struct {
 	id              int
 	size, hwm, free int64

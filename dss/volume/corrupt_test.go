@@ -22,7 +22,7 @@ type spot struct {
 	backup bool // the structure has a backup copy
 }
 
-// spots returns every kind of structure that has a checksum.
+// spots returns the locations of sample structures, covering every kind that has a checksum.
 func spots(g *image) []spot {
 	list := []spot{
 		{"volume header", 0, offHeader, sizeUnit, true},
@@ -127,7 +127,7 @@ func TestBackupIsUsed(t *testing.T) {
 			img.change(0, off, s.size, false, func(b []byte) { b[s.size-1]++ })
 		}
 		g, err := Open(img.sources()...)
-		if s.name == "redo control" { // not needed for reading
+		if s.name == "redo control" { // files can be read without the redo control structure
 			if err != nil || len(g.Findings()) != 1 || g.Findings()[0].Severity != Fault {
 				t.Errorf("%s: %v", s.name, err)
 			} else if _, err := g.Redo(); !errors.Is(err, ErrCorrupt) {
@@ -161,7 +161,7 @@ type edit struct {
 	field string
 }
 
-// nodeEdit returns an edit of a field of a node.
+// nodeEdit returns an edit that changes one field in the node at path.
 func nodeEdit(name, path, field string, put func(b []byte)) edit {
 	return edit{
 		name: name, place: "node", field: field,
@@ -310,7 +310,7 @@ func tryEdit(t *testing.T, img *image, e edit) {
 	list := []Finding{{Severity: Fault, Err: err}}
 	if err == nil {
 		list, _ = check(t, g)
-		_ = fs.WalkDir(g.FS(), ".", func(path string, _ fs.DirEntry, _ error) error { // must terminate
+		_ = fs.WalkDir(g.FS(), ".", func(path string, _ fs.DirEntry, _ error) error { // only checks that the walk terminates
 			_, _ = fs.ReadFile(g.FS(), path)
 			return nil
 		})

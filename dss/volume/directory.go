@@ -72,12 +72,12 @@ type walk struct {
 	g     *Group
 	dir   *Node
 	seen  idSet
-	left  uint32 // entries that were not seen yet
+	left  uint32 // number of entries not yet visited
 	yield func(*Node, error) bool
 }
 
-// forward follows the list from its first entry. It returns false if the caller stopped or the list
-// is exhausted.
+// forward follows the list from its first entry. It returns false if the caller stopped iterating
+// or no entries remain.
 func (w *walk) forward() (end ID, more bool) {
 	at := w.dir.fieldPlace("items.first")
 	id := w.dir.First
@@ -107,8 +107,9 @@ func (w *walk) backward(broken ID) {
 	}
 }
 
-// step reads an entry. An error ends the traversal in this direction. An entry that belongs to
-// another directory is an error too, because many directories could otherwise share one long list.
+// step reads an entry. An error ends the traversal in this direction. Finding an entry that belongs
+// to another directory is also an error. Without this check, a corrupt volume could cause the same
+// long list to be read for many directories.
 func (w *walk) step(id ID, at Place) (*Node, error) {
 	if id == NoID {
 		return nil, &CorruptError{at, "the list ends early: " + itoa(w.left) + " of " + itoa(w.dir.Children) + " entries are missing"}
@@ -127,9 +128,8 @@ func (w *walk) step(id ID, at Place) (*Node, error) {
 	return n, nil
 }
 
-// claim handles a node that has no parent field. It records which directory lists the node, and
-// reports whether that is the same directory as before. Without this check the tree could contain
-// loops.
+// claim records the parent directory of a node that does not store its parent on disk. It returns
+// false if the node was already found in a different directory. This prevents loops in the tree.
 func (g *Group) claim(id, parent ID) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -147,5 +147,6 @@ func (n *Node) fieldPlace(field string) Place {
 	return p
 }
 
-// hidden reports whether servers hide an entry everywhere except in the listing of the root.
+// hidden reports whether n is a deleted entry or the recycle directory. Servers show such entries
+// only when listing the root directory.
 func (g *Group) hidden(n *Node) bool { return n.Deleted() || n.ID == g.core.recycle }

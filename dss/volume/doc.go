@@ -37,8 +37,9 @@
 // # What it does not
 //
 // The package never writes, replays redo or takes locks. If a server is writing the volumes, the
-// results are not a consistent snapshot; reopen the group to see changes. [Group.Check] checks
-// again before it reports such a group as damaged. Groups on Ceph or VTABLE are not supported.
+// results are not a consistent snapshot; reopen the group to see changes. [Group.Check] repeats its
+// check so that concurrent writes are not mistaken for damage. Groups on Ceph or VTABLE are not
+// supported.
 //
 // The package supports the format of software version 2, and of versions 0 and 1, which keep the
 // redo log elsewhere. layout.go lists the offsets and their sources.

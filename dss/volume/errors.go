@@ -14,7 +14,8 @@ import (
 var (
 	// ErrCorrupt is wrapped by every [*CorruptError].
 	ErrCorrupt = errors.New("dss/volume: corrupt")
-	// ErrNotVolume means that there is no volume header, or that the volume has left its group.
+	// ErrNotVolume means that there is no volume header, or that the volume was removed from its
+	// group.
 	ErrNotVolume = errors.New("dss/volume: not a DSS volume")
 	// ErrNoEntry means that the entry volume, which holds the group's metadata, was not provided.
 	ErrNoEntry = errors.New("dss/volume: the entry volume of the group is missing")
@@ -116,8 +117,8 @@ type Finding struct {
 	Err      error  // a [*CorruptError], [*ReadError] or [*NoticeError]
 }
 
-// where identifies a finding across passes. It omits the reason, whose numbers may change from one
-// pass to the next.
+// where returns a key that identifies the same finding in different passes. The key omits the
+// reason text, which may contain numbers that change between passes.
 func (f Finding) where() string {
 	var corrupt *CorruptError
 	if errors.As(f.Err, &corrupt) {

@@ -31,7 +31,7 @@ var (
 	_ io.Seeker   = (*File)(nil)
 )
 
-// OpenNode opens a file by its node. [Node.Length] bytes can be read.
+// OpenNode opens the file that n describes. The file has [Node.Length] readable bytes.
 func (g *Group) OpenNode(n *Node) (*File, error) {
 	if n.Type != RegularFile {
 		return nil, &fs.PathError{Op: "open", Path: n.Name, Err: n.corrupt("type", "is %v, want file", n.Type)}
@@ -43,7 +43,7 @@ func (g *Group) open(n *Node, path, base string) *File {
 	return &File{g: g, node: n, name: path, info: fileInfo{base, n}, size: n.Length(), m: mapping{g: g, n: n}}
 }
 
-// Stat returns the name, size, mode and time. Its Sys method returns the [*Node].
+// Stat returns the name, size, mode and time. The Sys method of the result returns the [*Node].
 func (f *File) Stat() (fs.FileInfo, error) {
 	if err := f.check("stat"); err != nil {
 		return nil, err
@@ -109,8 +109,8 @@ func (f *File) ReadAt(p []byte, off int64) (int, error) {
 	return n, nil
 }
 
-// extent looks up an extent. It holds the lock only for the mapping, which caches blocks, so that
-// data can be read concurrently.
+// extent maps a range of the file to its location on a volume. The lock protects the block cache
+// and is held only during this lookup, so data reads can run concurrently.
 func (f *File) extent(off, end int64) (extent, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

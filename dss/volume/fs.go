@@ -24,7 +24,7 @@ import (
 type FS struct {
 	g       *Group
 	root    *Node
-	recycle bool // entries are named name#fid
+	recycle bool // this is a RecycleFS, whose entry names have the form "name#fid"
 
 	mu    sync.Mutex
 	cache map[ID]*listing
@@ -34,8 +34,8 @@ type FS struct {
 
 // Limits of the directory cache of an FS.
 const (
-	maxKept  = 1 << 16     // approximate total number of entries cached for small directories
-	maxSmall = maxKept / 8 // maximum size of a small directory; only the last large one is cached
+	maxKept  = 1 << 16     // approximate limit on the total entries of all cached small directories
+	maxSmall = maxKept / 8 // directories with more entries are large; only the latest large one is cached
 )
 
 var (
@@ -50,9 +50,10 @@ var (
 func (g *Group) FS() *FS { return &FS{g: g, root: g.root.dir, cache: map[ID]*listing{}} }
 
 // RecycleFS returns the remains of deleted files, which are readable until their space is reused.
-// It contains the recycle area and, at its root, the deleted files that are still in their
-// directories. A server leaves them there for a few seconds, or as long as they are open. If the
-// server exits before that, they stay until a server starts again.
+// It shows the contents of the recycle area. Deleted files that the server has not yet moved to
+// that area appear in the root directory. The server moves a deleted file after a few seconds,
+// provided that the file is no longer open. If the server exits first, the move waits until a
+// server starts again.
 //
 // Deleted files may share a name, so each is named name#fid. When a file is truncated, the removed
 // part appears as a separate file, whose name ends in _sz followed by the size and the time. Such a
@@ -66,7 +67,7 @@ func (g *Group) RecycleFS() (*FS, error) {
 	return &FS{g: g, root: n, recycle: true, cache: map[ID]*listing{}}, nil
 }
 
-// listing is a directory that was read.
+// listing holds the result of reading a directory.
 type listing struct {
 	id      ID
 	entries []fs.DirEntry // sorted
@@ -244,7 +245,7 @@ func (f *FS) ReadLink(name string) (string, error) {
 	return relative(path.Dir(name), target), nil
 }
 
-// fileInfo describes a node under a name.
+// fileInfo implements fs.FileInfo for a node, using the given name.
 type fileInfo struct {
 	name string
 	node *Node

@@ -14,8 +14,7 @@ import (
 	"testing"
 )
 
-// budget is a volume that limits the number of bytes read, to verify that reading terminates for
-// any content.
+// budget wraps a volume and limits the total number of bytes read, to detect endless read loops.
 type budget struct {
 	*memory
 	left *atomic.Int64 // remaining bytes
@@ -68,7 +67,7 @@ func mutate(img *image, targets []spot, data []byte) {
 			sizes[img.vols[s.vol]] = int64(value % uint64(img.vols[s.vol].size+1))
 		}
 	}
-	for v, size := range sizes { // truncate last, because the changes need their offsets
+	for v, size := range sizes { // truncate last, so that the offsets of the other mutations stay valid
 		v.size = size
 	}
 }

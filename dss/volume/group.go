@@ -27,14 +27,14 @@ type Group struct {
 	core    *core
 	volumes *volumeControl
 	root    *tableRoot
-	redo    *redoControl // nil if it is damaged, or older than version 2
+	redo    *redoControl // nil if the structure is damaged or the format version is below 2
 	devices [maxVolumes]*device
 	nodes   uint64 // bitmap of the cluster's nodes
 	notes   []Finding
 	closers []io.Closer
 
 	mu     sync.Mutex
-	parent map[ID]ID // parents of nodes that have no parent field
+	parent map[ID]ID // parent directory of each node that does not store its parent on disk
 }
 
 // Info holds the general properties of a group.
@@ -48,7 +48,7 @@ type Info struct {
 	CoreVersion    uint64 // increases with every allocation
 	VolumesVersion uint64 // increases with every change to the list of volumes
 	TableVersion   uint64 // increases with every change to the file table's root
-	NextFID        uint64 // number of the next file
+	NextFID        uint64 // ID to assign to the next new file
 	Instances      uint64 // bitmap of the cluster's instances
 }
 
@@ -81,8 +81,8 @@ func Open(sources ...Source) (*Group, error) {
 	return g, nil
 }
 
-// readHeaders identifies the volumes and returns the first one. The group's header is that of the
-// entry volume, or of another volume if the entry volume is missing.
+// readHeaders identifies the volumes and returns the first one. It takes the group header from the
+// entry volume, or from another volume if the entry volume is missing.
 func (g *Group) readHeaders(sources []Source) (first *device, err error) {
 	if len(sources) == 0 {
 		return nil, fmt.Errorf("%w: no volume given", ErrNoEntry)
@@ -162,7 +162,7 @@ func loadInto[T any](g *Group, d *device, n int, off int64, structure string, pa
 	return err
 }
 
-// Close closes what [OpenFiles] and [OpenGroup] opened.
+// Close closes any files or devices that were opened by [OpenFiles] or [OpenGroup].
 func (g *Group) Close() error {
 	var errs []error
 	for _, c := range g.closers {
@@ -207,7 +207,7 @@ func (g *Group) Volumes() []Volume {
 // Usage is the space usage of a group in bytes, counted as dsscmd lsvg does.
 type Usage struct {
 	Size     int64
-	Free     int64 // never allocated, or recycled
+	Free     int64 // space that was never allocated, plus the recycled space
 	Recycled int64 // held by deleted files and reused when needed
 	Used     int64
 }

@@ -7,14 +7,14 @@ import "time"
 
 // header is the first unit of a volume, st_dss_disk_group_header_t.
 type header struct {
-	entry    bool // the volume with the group's metadata
+	entry    bool // true for the entry volume, which holds the group's metadata
 	id       int
 	path     string // the path of this volume, whether or not it is the entry volume
 	group    string
 	software uint32
 	proto    uint32
 	created  time.Time
-	backup   uint32 // backup level; 0 means only the first MiB of the entry volume
+	backup   uint32 // backup level; at level 0, only the first MiB of the entry volume is backed up
 }
 
 // readHeader reads and checks the header of a volume, using the backup copy if the main copy is

@@ -17,7 +17,7 @@ type ID uint64
 const (
 	// NoID marks the end of a list or an empty slot (DSS_INVALID_64).
 	NoID ID = 1<<64 - 1
-	// initID marks the owner of a block that is being initialised (DSS_BLOCK_ID_INIT).
+	// initID is stored in a block's owner field during initialization (DSS_BLOCK_ID_INIT).
 	initID ID = 1<<64 - 2
 
 	itemAux = 1 // item bit: the ID refers to an auxiliary block or a partly written unit
@@ -28,8 +28,8 @@ func MakeID(volume int, au uint64, block uint32, item uint8) ID {
 	return ID(volume)&0x3ff | ID(au)&(1<<34-1)<<10 | ID(block)&(1<<17-1)<<44 | ID(item)<<61
 }
 
-// Volume returns the number of the volume in the group, 0 to 1023; a group has
-// at most 256.
+// Volume returns the volume number. The field can hold 0 to 1023, although a group has at most 256
+// volumes.
 func (id ID) Volume() int { return int(id & 0x3ff) }
 
 // AU returns the number of the allocation unit in its volume.
@@ -52,10 +52,10 @@ func (id ID) String() string {
 	return fmt.Sprintf("%d (volume %d au %d block %d item %d)", uint64(id), id.Volume(), id.AU(), id.Block(), id.Item())
 }
 
-// unit returns the id of the allocation unit that id is in.
+// unit returns the ID of the enclosing allocation unit.
 func (id ID) unit() ID { return id & (1<<44 - 1) }
 
-// block returns id without its item.
+// block returns the ID of the enclosing block by clearing the item bits.
 func (id ID) block() ID { return id & (1<<61 - 1) }
 
 // itoa formats a number for an error message.

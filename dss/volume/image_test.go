@@ -24,7 +24,7 @@ type groupSpec struct {
 	recycled []item
 	pending  []change // a batch that was not applied
 	redoAt   int64    // position in the redo log
-	page     int64    // bytes per bit of an auxiliary block; 0 for 8 KiB
+	page     int64    // page size covered by each bit of an auxiliary block's bitmap; 0 means 8 KiB
 }
 
 // item describes a file, a directory or a link.
@@ -39,8 +39,8 @@ type item struct {
 	flags  NodeFlags        // in addition to FlagNormal
 	holes  []int            // unwritten pages of a tracked file
 	inited int64
-	cut    bool // recycled remainder of a truncation, with written size 0
-	orphan bool // has no reference to its parent
+	cut    bool // the item is the tail removed from a truncated file; its written size is 0
+	orphan bool // the node does not store its parent's ID
 }
 
 // change is an entry of a redo batch.
@@ -80,7 +80,7 @@ type image struct {
 
 const (
 	testTime = 1_790_000_000
-	pageSize = 8192 // bytes per bit of an auxiliary block
+	pageSize = 8192 // bytes covered by each bit of an auxiliary block's bitmap
 )
 
 func p32(b []byte, off int, v uint32) { binary.LittleEndian.PutUint32(b[off:], v) }
@@ -105,7 +105,7 @@ func writeImage(spec groupSpec) *image {
 		g.vols = append(g.vols, newMemory(head+units*g.au))
 		g.hwm = append(g.hwm, head)
 	}
-	g.redoAU = g.unitOn(0) // a log of two units in two areas
+	g.redoAU = g.unitOn(0) // the redo log has two areas of one allocation unit each
 	g.unitOn(0)
 	g.initRoot()
 	recycle := g.newNode(0, dir(recycleName), FlagSystem)
@@ -174,7 +174,7 @@ func (g *image) take(list *[]ID, blocks map[ID][]byte, size int64, kind uint32, 
 	return id
 }
 
-// nodeBytes returns the node's part of its block.
+// nodeBytes returns the slice of a file table block that stores the given node.
 func (g *image) nodeBytes(id ID) []byte {
 	if id == 0 {
 		return g.root[tableNode:]
@@ -334,7 +334,7 @@ func (g *image) write(id ID, within int64, p []byte) {
 func (g *image) flush() {
 	g.linkFree(g.freeFT, g.table, tableNode+nodeNext, NoID)
 	g.linkFree(g.freeFS, g.space, spaceNext, NoID)
-	g.linkFree(g.freeFA, g.aux, auxNext, 0) // the root was all zeros when the first blocks were created
+	g.linkFree(g.freeFA, g.aux, auxNext, 0) // this list ends with 0, because its root starts out zeroed
 	for id, b := range g.table {
 		g.write(id, int64(id.Block())*sizeTable, seal(b))
 	}
@@ -391,7 +391,7 @@ func (g *image) software() uint32 {
 	if g.spec.software == 0 {
 		return newestVersion
 	}
-	return g.spec.software - 1 // 1 means version 0
+	return g.spec.software - 1 // spec.software holds the format version plus one
 }
 
 func putList(b []byte, count, first, last int, free []ID) {
@@ -510,7 +510,8 @@ func (g *image) sources() []Source {
 	return list
 }
 
-// change applies edit to n bytes of a volume, and recomputes their checksum if sealed is true.
+// change calls the edit function on n bytes of a volume. If sealed is true, it then recomputes
+// their checksum.
 func (g *image) change(vol int, off int64, n int, sealed bool, edit func(b []byte)) {
 	b := make([]byte, n)
 	if _, err := g.vols[vol].ReadAt(b, off); err != nil {

@@ -65,11 +65,11 @@ const (
 	coreAuxRoot   = 152
 	coreAttrs     = 512
 
-	rootFreeCount = 8 // within a space or auxiliary root
+	rootFreeCount = 8 // offset within the root structure for file space or auxiliary blocks
 	rootFreeFirst = 16
 	rootFreeLast  = 24
 
-	auRecycle = 8 // within the AU root
+	auRecycle = 8 // offset within the allocation unit root structure
 	auCount   = 16
 
 	attrSize      = 32
@@ -115,7 +115,7 @@ const (
 	tableNext  = 40
 	tableNode  = 256
 
-	rootTableFreeCount = 56 // the table's root, in the root block only
+	rootTableFreeCount = 56 // offset of a file table root field; present only in the root block
 	rootTableFreeFirst = 64
 	rootTableFreeLast  = 72
 	rootTableNextFID   = 104
@@ -186,6 +186,6 @@ const (
 
 	entryHead = 8
 
-	redoSlots    = 65     // CM_HASH_SHM_MAX_ID: before version 2, one slot per group of an instance
+	redoSlots    = 65     // CM_HASH_SHM_MAX_ID; before format version 2, each volume group has one redo slot
 	redoSlotSize = 129024 // DSS_INSTANCE_LOG_SPLIT_SIZE
 )

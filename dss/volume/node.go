@@ -61,10 +61,10 @@ type Node struct {
 	Updated   time.Time
 	Allocated int64  // allocated size in bytes; a multiple of the allocation unit
 	Written   int64  // the length of a file
-	Inited    int64  // all bytes of a tracked file below this offset were written
+	Inited    int64  // if FlagTracked is set, all bytes below this offset have been written
 	Version   uint64 // increases when the file is truncated
-	Entry     ID     // files and links: the first block of the file space
-	Children  uint32 // directories: the number of entries; First and Last are the ends of the list
+	Entry     ID     // for a file or link, the first block of its allocation map (file space)
+	Children  uint32 // number of entries in a directory; First and Last point to its first and last entry
 	First     ID
 	Last      ID
 
@@ -85,7 +85,7 @@ func (n *Node) Length() int64 {
 	return n.Written
 }
 
-// Deleted reports whether a server would no longer show the node.
+// Deleted reports whether the node is marked as deleted. Servers hide such nodes.
 func (n *Node) Deleted() bool { return n.Flags&FlagDeleted != 0 }
 
 // corrupt returns an error for a field of the node.

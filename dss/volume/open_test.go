@@ -66,7 +66,8 @@ func TestOpenFiles(t *testing.T) {
 	}
 }
 
-// TestOpenGroup verifies that the other volumes are found through the paths in the volume control.
+// TestOpenGroup verifies that OpenGroup finds the remaining volumes by the paths stored on the
+// entry volume.
 func TestOpenGroup(t *testing.T) {
 	img := writeImage(sample())
 	base := t.TempDir()
@@ -145,7 +146,8 @@ func TestDirectFile(t *testing.T) {
 	}
 }
 
-// TestConcurrentReads is also intended for the race detector.
+// TestConcurrentReads reads a group from several goroutines. Run it with -race to detect data
+// races.
 func TestConcurrentReads(t *testing.T) {
 	g := writeImage(sample()).open(t)
 	const name = "pg_xlog/000000010000000000000001"
@@ -176,8 +178,7 @@ func TestConcurrentReads(t *testing.T) {
 	wg.Wait()
 }
 
-// TestClaimsCostNoMemory verifies that maximal counts in the metadata do not cause large
-// allocations.
+// TestClaimsCostNoMemory verifies that huge counts in the metadata do not cause large allocations.
 func TestClaimsCostNoMemory(t *testing.T) {
 	img := writeImage(sample())
 	vol, off := img.at(img.paths["base"], sizeTable)

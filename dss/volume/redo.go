@@ -30,7 +30,7 @@ func (t RedoType) String() string { return enum.Name(t, redoTypes[:]) }
 type RedoEntry struct {
 	Type  RedoType
 	Size  int      // size of its data, in bytes
-	Names []string // names of the changed nodes, for the types that carry nodes
+	Names []string // names of the changed nodes, if this type of entry contains nodes
 }
 
 // RedoBatch is a set of changes that belong together.
@@ -58,7 +58,7 @@ type redoControl struct {
 	place   Place
 }
 
-// redoArea is a run of allocation units.
+// redoArea is a contiguous range of allocation units that holds part of the redo log.
 type redoArea struct {
 	start ID
 	size  int64
@@ -94,9 +94,9 @@ func parseRedoControl(d *device, b []byte, off int64) (*redoControl, error) {
 	return c, nil
 }
 
-// Redo reads the redo log to find batches that were written but not applied. A running group has
-// such a batch briefly. If the batch persists, the last server stopped in the middle of a change,
-// and this package may show that change half applied.
+// Redo reads the redo log to find batches that were written but not applied. While a server is
+// running, it is normal for a batch to be pending briefly. If the batch persists, the last server
+// stopped in the middle of a change, and this package may show that change half applied.
 func (g *Group) Redo() (*Redo, error) {
 	if g.head.software < 2 {
 		return g.redoSlots()
@@ -153,16 +153,16 @@ func (g *Group) readBatch() (*RedoBatch, error) {
 	return parseBatch(b, d.place(start, "redo batch", ""))
 }
 
-// locateArea locates an area of the log. The area spans several units, so only its start is checked
-// here; reads check the rest.
+// locateArea returns the device and offset of a redo log area. It validates only the first
+// allocation unit; the others are checked when they are read.
 func (g *Group) locateArea(a redoArea, i int) (*device, int64, error) {
 	at := g.redo.place
 	at.Field = "redo_start_au[" + itoa(i) + "]"
 	return g.locate(a.start, sizeUnit, "redo log", at)
 }
 
-// redoSlots finds the batches of groups older than version 2. They are stored in the first group of
-// an instance, with one slot per group.
+// redoSlots finds pending redo batches in formats older than version 2. Those formats keep the redo
+// for all volume groups in the first group, with one slot for each.
 func (g *Group) redoSlots() (*Redo, error) {
 	r := &Redo{Size: redoSlots * redoSlotSize}
 	d := g.devices[0]
@@ -214,7 +214,7 @@ func parseBatch(b []byte, place Place) (*RedoBatch, error) {
 		hash != batchSum(b[batchHead:size]) {
 		return nil, nil
 	}
-	// Microseconds since 2000 by the local clock: cm_now in CBB's cm_date.c.
+	// The timestamp is in microseconds since 2000, in local time (cm_now in CBB's cm_date.c).
 	micros := int64(u64(b, batchTime))
 	batch := &RedoBatch{
 		Place: place, LSN: u64(b, batchLSN),
@@ -248,10 +248,10 @@ func parseEntry(t RedoType, data []byte) RedoEntry {
 	const tableRootSize = 72 // gft_root_t
 	e := RedoEntry{Type: t, Size: len(data)}
 	switch t {
-	case 4, 5: // the table's root, followed by nodes
+	case 4, 5: // the entry holds the file table root, followed by nodes
 		data = data[min(tableRootSize, len(data)):]
 	case 6: // nodes
-	case 8: // a node, its new name, its old name
+	case 8: // the entry holds a node, followed by its new and old names
 		data = data[:min(nodeSize, len(data))]
 	default:
 		return e

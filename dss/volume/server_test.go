@@ -70,7 +70,7 @@ func TestCoreControlOfAServer(t *testing.T) {
 	}
 }
 
-// TestIDsOfAServer uses IDs that dsscmd printed together with their components.
+// TestIDsOfAServer checks that IDs decode to the same components that a real dsscmd printed.
 func TestIDsOfAServer(t *testing.T) {
 	for _, test := range []struct {
 		id   ID

@@ -3,8 +3,8 @@
 
 package volume
 
-// spaceBlock is a block of the file space: the ids of second-level blocks, or
-// of the allocation units with a file's data.
+// spaceBlock is a block of a file's two-level allocation map. A first-level block lists
+// second-level blocks, and a second-level block lists the allocation units that hold the data.
 type spaceBlock struct {
 	b     []byte
 	id    ID
@@ -21,9 +21,9 @@ func (s *spaceBlock) slotPlace(i int) Place {
 	return p
 }
 
-// readSpace reads a block that belongs to node n and is at position index in its parent block
-// (dss_check_fs_block_affiliation in src/common/dss_file.c). The at argument is the location from
-// which id was read.
+// readSpace reads a file space block and verifies that it belongs to node n and has the given index
+// in its parent block (dss_check_fs_block_affiliation in src/common/dss_file.c). The last argument
+// is the on-disk location of the reference to the block, for use in errors.
 func (g *Group) readSpace(id ID, n *Node, index int, at Place) (*spaceBlock, error) {
 	const structure = "file space block"
 	d, off, err := g.locate(id, sizeSpace, structure, at)
@@ -54,7 +54,7 @@ func checkOwned(d *device, b []byte, off int64, structure string, kind uint32, i
 		return d.corrupt(off, structure, "flags", "is %d, want %d: file %s uses the block", f, flagUsed, quoteName(n.Name))
 	}
 	if n.recycled && o.want != indexEntry {
-		return nil // truncation moves blocks to a recycled file unchanged
+		return nil // truncation moves blocks to a recycled file without updating their owner or index
 	}
 	if owner := idAt(b, o.owner); owner != n.ID && owner != NoID {
 		return d.corrupt(off, structure, "ftid", "is %v, want %v: file %s uses the block", owner, n.ID, quoteName(n.Name))
@@ -70,11 +70,11 @@ type auxBlock struct {
 	b     []byte
 	data  ID // the allocation unit
 	whole bool
-	page  int64 // bytes per bit
+	page  int64 // number of bytes covered by each bit of the bitmap
 	place Place
 }
 
-// readAux reads the auxiliary block id of node n (src/common/persist/dss_fs_aux.h).
+// readAux reads one of the auxiliary blocks of node n (src/common/persist/dss_fs_aux.h).
 func (g *Group) readAux(id ID, n *Node, index int, at Place) (*auxBlock, error) {
 	const structure = "auxiliary block"
 	d, off, err := g.locate(id.block(), sizeAux, structure, at)
@@ -108,7 +108,7 @@ func auxPage(auSize int64, bitmap uint32) int64 {
 }
 
 // written reports whether the page at offset off in the unit has been written. It also returns the
-// length of the range from off in which all pages have that same state.
+// number of bytes, starting at off, for which the answer is the same.
 func (a *auxBlock) written(off, end int64) (int64, bool) {
 	if a.whole {
 		return end - off, true
@@ -131,7 +131,7 @@ type extent struct {
 	n      int64
 }
 
-// mapping locates a file's bytes. It caches the most recently read blocks.
+// mapping translates file offsets to volume offsets. It caches the most recently read blocks.
 type mapping struct {
 	g      *Group
 	n      *Node
@@ -139,15 +139,16 @@ type mapping struct {
 	second *spaceBlock
 	index  int // position of the second-level block in the entry block
 	aux    *auxBlock
-	auxAt  int64 // index of the file's unit that aux describes
+	auxAt  int64 // index, within the file, of the allocation unit that aux describes
 
-	// The location of the last unit used, if it is fully written.
+	// These fields cache the location of the most recently used allocation unit. Only fully written
+	// units are cached.
 	last      *device
 	lastAt    int64
 	lastStart int64
 }
 
-// at returns the longest extent that begins at off, up to end.
+// at returns the longest extent that starts at offset off and does not go past offset end.
 func (m *mapping) at(off, end int64) (extent, error) {
 	auSize := m.g.core.auSize
 	unit, within := off/auSize, off%auSize
@@ -188,8 +189,8 @@ func (m *mapping) at(off, end int64) (extent, error) {
 	return extent{d, start + within, n}, nil
 }
 
-// unit returns the ID of the file's allocation unit with the given index, and the location of that
-// ID.
+// unit looks up an allocation unit by its index in the file. It returns the unit's ID and the
+// on-disk location where that ID is stored.
 func (m *mapping) unit(unit int64) (ID, Place, error) {
 	i, j := unit/spaceSlots, int(unit%spaceSlots)
 	at := m.n.place

@@ -3,14 +3,14 @@
 
 package volume
 
-// tableRoot is the root of the file table: the root directory and the table metadata in the first
-// block.
+// tableRoot holds the first block of the file table, which contains the root directory and the
+// table's metadata.
 type tableRoot struct {
 	version uint64
 	dir     *Node
 	free    freeList
 	nextFID uint64
-	first   ID // ends of the list of table blocks, in creation order
+	first   ID // head of the list of file table blocks, which is in creation order
 	last    ID
 }
 
@@ -47,8 +47,8 @@ func checkBlock(d *device, b []byte, off int64, structure string, kind uint32, i
 }
 
 // locate returns the volume and offset of a block of the given size. It checks that the whole block
-// lies in a usable allocation unit and within the volume. The at argument is the location from
-// which the ID was read, for use in errors.
+// lies in a usable allocation unit and within the volume. The last argument tells where the ID is
+// stored on disk, for use in errors.
 func (g *Group) locate(id ID, size int64, structure string, at Place) (*device, int64, error) {
 	bad := func(reason string) (*device, int64, error) {
 		return nil, 0, &CorruptError{at, "is " + id.String() + ": " + reason}
@@ -78,7 +78,8 @@ func (g *Group) locate(id ID, size int64, structure string, at Place) (*device, 
 	return d, off, nil
 }
 
-// node reads the node with the given ID. The at argument is the location from which that ID was read.
+// node reads the node with the given ID. The last argument tells where the ID is stored on disk,
+// for use in errors.
 func (g *Group) node(id ID, at Place) (*Node, error) {
 	b := make([]byte, sizeTable)
 	place, err := g.readTable(b, id, at)
@@ -96,7 +97,7 @@ func (g *Group) node(id ID, at Place) (*Node, error) {
 	return n, err
 }
 
-// readTable reads the 512-byte block of the node with the given ID into b, and returns the block's
+// readTable reads the 512-byte block that contains the given node into b, and returns the block's
 // location.
 func (g *Group) readTable(b []byte, id ID, at Place) (Place, error) {
 	const structure = "file table block"

@@ -262,7 +262,8 @@ func TestFileAfterClose(t *testing.T) {
 	}
 }
 
-// TestLargeDirectory reads a directory with more entries than an FS caches for small directories.
+// TestLargeDirectory reads a directory that exceeds the FS cache's size limit for small
+// directories.
 func TestLargeDirectory(t *testing.T) {
 	spec := groupSpec{name: "data", volumes: []int64{60}, tree: []item{dir("d")}}
 	for i := range maxSmall + 100 {
@@ -271,7 +272,7 @@ func TestLargeDirectory(t *testing.T) {
 	img := writeImage(spec)
 	sources := img.sources()
 	var left atomic.Int64
-	left.Store(32 << 20) // a few times the size of the directory
+	left.Store(32 << 20) // limit the bytes read to a few times the directory's size
 	sources[0].Reader = budget{img.vols[0], &left}
 	g, err := Open(sources...)
 	if err != nil {

@@ -33,10 +33,10 @@ func (s VolumeState) String() string {
 type Volume struct {
 	ID        int
 	Path      string // path of the volume on the servers that use the group
-	Device    string // the name with which it was opened; "" if it was not provided
+	Device    string // the name used to open the volume; "" if the volume was not passed to Open
 	State     VolumeState
 	Size      int64 // size recorded in the group's metadata
-	HighWater int64 // space from this offset on was never allocated
+	HighWater int64 // offset at which the never-allocated space begins
 	Free      int64 // space beyond the high-water mark, excluding recycled files
 }
 

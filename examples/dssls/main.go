@@ -179,7 +179,8 @@ func (o *options) work(ctx context.Context, zone *time.Location, out, errs io.Wr
 	return l.list(ctx, name)
 }
 
-// inside turns "+group/dir", "/dir", "dir/" and "" into a name in the group.
+// inside converts a path such as "+group/dir", "/dir", "dir/" or "" to a path relative to the
+// group's root.
 func inside(g *volume.Group, path string) (string, error) {
 	if rest, ok := strings.CutPrefix(path, "+"); ok {
 		group, rest, _ := strings.Cut(rest, "/")

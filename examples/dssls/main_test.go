@@ -186,8 +186,8 @@ func TestCopy(t *testing.T) {
 	}
 }
 
-// TestDamagedCopyLeavesNothing verifies that no partial copy remains of a file that cannot be read
-// completely.
+// TestDamagedCopyLeavesNothing verifies that copying a partly unreadable file leaves no partial
+// file behind.
 func TestDamagedCopyLeavesNothing(t *testing.T) {
 	volumes := images(t)
 	if err := os.Truncate(volumes[0], 7<<20); err != nil {

@@ -74,7 +74,7 @@ func (b *bench) say(m mode, format string, args ...any) {
 	fmt.Fprintf(b.says, "%8.1f  %-12s %s\n", b.now().Seconds(), m, fmt.Sprintf(format, args...))
 }
 
-// trial is the measurement of one cluster.
+// trial holds the state of the benchmark for one cluster.
 type trial struct {
 	*bench
 	mode   mode
@@ -217,7 +217,7 @@ func (r *trial) repeat(ctx context.Context, f fault, i int) error {
 	case err != nil:
 		return err
 	}
-	testbed.Wait(ctx, calm) // the records may predate the fault
+	testbed.Wait(ctx, calm) // the members' published status may still be from before the fault
 	if err := r.awaitWhole(ctx); err != nil {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)

@@ -16,11 +16,11 @@ import (
 
 const (
 	writeLimit   = 500 * time.Millisecond // timeout for one write or one connection attempt
-	askPause     = 10 * time.Millisecond  // between queries to a standby
-	connectPause = 50 * time.Millisecond  // after the first failed connection attempt; doubles each time
-	connectMost  = 200 * time.Millisecond // longest pause; each rejected attempt makes the server fork a process
-	grudge       = 300 * time.Millisecond // head start for the other servers after one has timed out
-	tendPause    = time.Second            // between checks of the spare sessions
+	askPause     = 10 * time.Millisecond  // interval for polling a standby to see whether it has been promoted
+	connectPause = 50 * time.Millisecond  // initial backoff after a failed connection attempt; doubles each time
+	connectMost  = 200 * time.Millisecond // maximum backoff; retries back off because the server forks for each attempt
+	grudge       = 300 * time.Millisecond // delay before retrying a server that timed out, so that the others are tried first
+	tendPause    = time.Second            // interval between health checks of the spare sessions
 )
 
 // seeker is the application's database client. It searches all members for the primary
@@ -45,7 +45,7 @@ func newSeeker(table string, members []node, ports map[string]ha.MemberID, now f
 		table: table, servers: map[ha.MemberID]*pgx.ConnConfig{}, ports: ports, now: now, reserve: map[ha.MemberID]chan *testbed.Session{},
 	}
 	for _, m := range members {
-		cfg, err := m.appConfig() // a session with a standby is kept until its promotion
+		cfg, err := m.appConfig() // accepts standbys too, so that a session is ready when one is promoted
 		if err != nil {
 			return nil, err
 		}
@@ -54,7 +54,7 @@ func newSeeker(table string, members []node, ports map[string]ha.MemberID, now f
 	return s, nil
 }
 
-// Insert writes row n through the primary, when there is one.
+// Insert writes row n to the primary. If there is no primary, it waits for one.
 func (s *seeker) Insert(ctx context.Context, n int64) (testbed.Ack, error) {
 	if s.session == nil {
 		session, err := s.seek(ctx)
@@ -101,7 +101,8 @@ func (s *seeker) take(name ha.MemberID) *testbed.Session {
 	}
 }
 
-// tend ensures that there is a working session with each of the other members.
+// tend checks the spare sessions and reconnects as needed. It skips the member that is currently
+// used for writes.
 func (s *seeker) tend(ctx context.Context) {
 	for name, cfg := range s.servers {
 		if name == s.session.Member {
@@ -159,13 +160,14 @@ func (s *seeker) seek(ctx context.Context) (*testbed.Session, error) {
 	}
 }
 
-// scout waits until the given member accepts writes or ctx is done. It returns the session that it
-// has at that point.
+// scout waits until the given member accepts writes or ctx is done. In either case it returns the
+// open session, if there is one.
 func (s *seeker) scout(ctx context.Context, name ha.MemberID, cfg *pgx.ConnConfig) (session *testbed.Session, writable bool) {
 	session = s.take(name)
 	pause := connectPause
 	for ctx.Err() == nil {
-		// Waiting for the response is cheaper than opening a new session.
+		// Let the query finish even if ctx is canceled. Interrupting it would close the session, and
+		// reconnecting costs more than waiting.
 		limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), writeLimit)
 		var err error
 		if session == nil {

@@ -33,11 +33,11 @@
 // connection that it rejects. A gap of a few milliseconds means that clients did not notice the
 // fault.
 //
-// After each repetition, failbench checks that every acknowledged row is present. Each member also
-// has a pinned client, like a forgotten client of a former primary. If the former primary
-// acknowledges a row after another member's server has started to acknowledge rows, that row is
-// counted in the column "two". Lease mode gives no guarantee if a manager is killed or frozen (see
-// package ha); quorum mode does.
+// After each repetition, failbench checks that every acknowledged row is present. To detect split
+// brain, it also runs one client per member that writes only to that member. If the former primary
+// acknowledges a row after another member has started accepting writes, the row is counted in the
+// report column named "two". Quorum mode prevents this even if a manager is killed or frozen; lease
+// mode does not (see package ha).
 //
 // # Patroni
 //

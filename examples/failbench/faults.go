@@ -20,7 +20,7 @@ type fault uint8
 const (
 	killServer fault = iota
 	killManager
-	killNode // kills the server and the manager, and silences the network
+	killNode // kills the server and the manager, and drops the member's network traffic
 	freezeManager
 	freezeNode
 	stopEtcd
@@ -52,8 +52,8 @@ func (f fault) lasts() bool {
 	return f == killManager || f == killNode || f == freezeManager || f == freezeNode
 }
 
-// excused reports whether a mode gives no guarantee for writes acknowledged during a fault. No
-// guarantees are asserted for Patroni.
+// excused reports whether mode m is allowed to violate the write safety checks during this fault.
+// It is always true for Patroni, for which the benchmark asserts no guarantees.
 func (f fault) excused(m mode) bool {
 	return m.patroni() || m == modeLease && (f == killManager || f == freezeManager || f == freezeNode)
 }
@@ -75,7 +75,7 @@ type system interface {
 	isolate(m node) (heal func())
 	// stopEtcd stops etcd.
 	stopEtcd() (start func() error)
-	// switchOver hands over to another member and returns when it is done.
+	// switchOver moves the primary role to another member and waits for the switchover to finish.
 	switchOver(ctx context.Context, from node) error
 }
 

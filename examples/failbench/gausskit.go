@@ -16,7 +16,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// table is the table that receives the rows in every cluster.
+// table is the name of the table into which the benchmark inserts rows.
 const table = "failbench"
 
 // memberNames returns the names of the members.

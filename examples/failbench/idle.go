@@ -18,7 +18,7 @@ import (
 // election has finished.
 const calmDown = 10 * time.Second
 
-// idling is the CPU use of a member of an idle cluster.
+// idling holds one member's CPU use while the cluster is idle.
 type idling struct {
 	Mode    string      `json:"mode"`
 	Member  ha.MemberID `json:"member"`

@@ -82,7 +82,7 @@ func TestMeasure(t *testing.T) {
 		t.Fatalf("%d results, want 4: %+v", len(r.Results), r.Results)
 	}
 	for _, c := range r.Results {
-		taken := c.Taken // quorum mode replaces a server that does not return within SuspectAfter
+		taken := c.Taken // quorum mode fails over if the server does not restart within SuspectAfter
 		switch {
 		case c.Fault == killNode.String():
 			taken = 1

@@ -23,13 +23,13 @@ var engineNames = [numEngines]string{"postgres", "opengauss"} // read-only
 // String returns the engine's name.
 func (e engine) String() string { return engineNames[e] }
 
-// mode is a kind of cluster.
+// mode selects the cluster manager to benchmark and its configuration.
 type mode uint8
 
 // The modes.
 const (
 	modeLease       mode = iota // gausskit: the lease holder is primary
-	modeQuorum                  // gausskit: the synchronous standbys decide
+	modeQuorum                  // gausskit: the synchronous standbys decide which member is primary
 	modePatroni                 // Patroni with its defaults
 	modePatroniFast             // Patroni with the shortest timeouts that its manual allows
 	numModes
@@ -57,7 +57,7 @@ func settingsOf(m mode, ttl time.Duration) ha.Settings {
 	return s
 }
 
-// settings returns settingsOf with the flags applied.
+// settings returns the cluster settings for mode m, with command-line overrides applied.
 func (o options) settings(m mode) ha.Settings {
 	s := settingsOf(m, o.ttl)
 	if o.atOnce {

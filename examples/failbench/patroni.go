@@ -24,7 +24,8 @@ import (
 )
 
 // patroni is a cluster run by Patroni, using the same PostgreSQL and etcd as the other clusters.
-// Each member has three proxies: to its server, to its REST API, and from the member to etcd.
+// Each member has three proxies: one in front of its server, one in front of its REST API, and one
+// for its connections to etcd.
 type patroni struct {
 	mode     mode
 	keep     bool
@@ -190,7 +191,7 @@ func (p *patroni) primary(ctx context.Context) (node, error) {
 	return nil, fmt.Errorf("leader %q is not a member", leader)
 }
 
-// leader returns the member that Patroni reports as the running leader. The handy result reports
+// leader returns the member that Patroni reports as the running leader. The boolean result reports
 // whether there is a synchronous standby to switch over to.
 func (p *patroni) leader(ctx context.Context) (leader ha.MemberID, handy bool, err error) {
 	var errs []error
@@ -219,7 +220,7 @@ func (p *patroni) switchOver(ctx context.Context, from node) error {
 	return from.(*patroniNode).switchOver(limited)
 }
 
-// chown makes the cluster's account the owner of a file.
+// chown changes a file's owner to the operating system user that runs the cluster.
 func (p *patroni) chown(path string) error {
 	if p.user == nil {
 		return nil

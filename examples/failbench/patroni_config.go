@@ -38,8 +38,8 @@ func (m *patroniNode) configure() error {
 	return errors.Join(errs...)
 }
 
-// config returns Patroni's configuration. All traffic to the member, and from it to etcd, passes
-// through its proxies.
+// config returns Patroni's configuration. It routes the member's incoming connections and its etcd
+// connections through proxies.
 func (m *patroniNode) config() string {
 	p, self := m.cluster, testbed.Party(m.name)
 	times := patroniTimes(p.mode)

@@ -64,7 +64,7 @@ func (m *patroniNode) start(context.Context) error {
 	cmd := exec.Command(m.cluster.program, m.path("patroni.yml"))
 	cmd.Dir, cmd.Stdout, cmd.Stderr = m.path("run"), log, log
 	cmd.Env = []string{"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C.UTF-8", "HOME=" + m.path("run")}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // keep Ctrl-C away from Patroni
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // a separate process group prevents Ctrl-C from reaching Patroni
 	if u := m.cluster.user; u != nil {
 		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: uint32(u.uid), Gid: uint32(u.gid)}
 	}
@@ -73,7 +73,7 @@ func (m *patroniNode) start(context.Context) error {
 	}
 	meant, done := make(chan struct{}), make(chan struct{})
 	m.manager, m.meant, m.done = cmd, meant, done
-	go func() { // exits with the process, which killManager waits for
+	go func() { // this goroutine ends when Patroni exits; killManager waits for that
 		defer close(done)
 		err := cmd.Wait()
 		select {
@@ -169,8 +169,8 @@ func (m *patroniNode) request(ctx context.Context, method, path string, body any
 // osUser is a user of the operating system.
 type osUser struct{ uid, gid int }
 
-// serverUser returns the account for the servers if this process is root, because PostgreSQL
-// refuses to run as root.
+// serverUser returns the unprivileged account that runs the servers when this process is root.
+// PostgreSQL refuses to run as root.
 func serverUser() (*osUser, error) {
 	if os.Geteuid() != 0 {
 		return nil, nil

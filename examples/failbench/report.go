@@ -39,7 +39,7 @@ type report struct {
 	cells []*cell
 }
 
-// result is the JSON form of a cell. All times are in seconds.
+// result is the JSON summary of all repetitions of one fault in one mode. Times are in seconds.
 type result struct {
 	Fault  string    `json:"fault"`
 	Mode   string    `json:"mode"`
@@ -49,10 +49,10 @@ type result struct {
 	P90    float64   `json:"p90"`
 	Max    float64   `json:"max"`
 	Gaps   []float64 `json:"gaps"`
-	Taken  int       `json:"takenOver"`       // how often another member was primary afterwards
+	Taken  int       `json:"takenOver"`       // number of repetitions that ended with a different primary
 	Lost   int       `json:"lost"`            // number of acknowledged rows that were lost
 	Two    int       `json:"twoAcknowledged"` // rows acknowledged by a former primary
-	Stuck  int       `json:"stuck"`           // how often the cluster did not recover by itself
+	Stuck  int       `json:"stuck"`           // number of repetitions in which the cluster did not recover by itself
 }
 
 func newReport(o options, bin postgres.Binaries) *report {
@@ -175,7 +175,7 @@ func (r *report) print(out io.Writer) error {
 	return err
 }
 
-// printGaps writes the table of the faults.
+// printGaps prints a table of the write gaps measured for each fault.
 func (r *report) printGaps(w io.Writer) {
 	servers := fmt.Sprintf("PostgreSQL %d", r.Postgres)
 	if r.Engine == onGauss.String() {

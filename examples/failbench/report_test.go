@@ -48,7 +48,7 @@ func TestSpread(t *testing.T) {
 	}
 }
 
-// filled returns a report like that of a completed run.
+// filled returns a report populated with sample results.
 func filled() *report {
 	r := newReport(options{n: 2, ttl: 5 * time.Second, hold: 20 * time.Second, faults: allFaults(), modes: allModes()}, postgres.Binaries{Major: 15})
 	r.CPUs, r.Patroni = 2, "3.0.2"

@@ -43,9 +43,8 @@ func (c *cell) add(s sample) {
 // spread summarizes the distribution of gaps.
 type spread struct{ min, median, p90, max time.Duration }
 
-// spreadOf summarizes the write gaps, of which there must be at least one. For an even count, the
-// median is the mean of the two middle values. The 90th percentile is the smallest gap that at
-// least 90 % of the gaps do not exceed.
+// spreadOf computes summary statistics for a non-empty list of write gaps. For an even count, the
+// median is the mean of the two middle values. The 90th percentile uses the nearest-rank method.
 func spreadOf(gaps []time.Duration) spread {
 	s := slices.Sorted(slices.Values(gaps))
 	n := len(s)

@@ -21,7 +21,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest"
 )
 
-// programVariable makes the test binary run as the member program.
+// programVariable is the environment variable that makes the test binary run as the member program.
 const programVariable = "GAUSSKIT_MEMBER_PROGRAM"
 
 func TestMain(m *testing.M) {
@@ -94,7 +94,7 @@ func TestThreeMembers(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() {
-			_ = cmd.Process.Signal(syscall.SIGTERM) // Wait reports a process that has already exited
+			_ = cmd.Process.Signal(syscall.SIGTERM) // if the process has already exited, Wait reports its status
 			if err := cmd.Wait(); err != nil || t.Failed() {
 				t.Errorf("%s: %v:\n%s", name, err, said.String())
 			}
@@ -117,8 +117,8 @@ func TestThreeMembers(t *testing.T) {
 	}
 }
 
-// awaitPrimary waits until the load balancer health check succeeds on a member other than the one
-// in the "not" argument.
+// awaitPrimary waits until a member passes the load balancer's health check for the primary. It
+// ignores the member named by the last argument.
 func awaitPrimary(t *testing.T, checks map[string]string, not string) string {
 	t.Helper()
 	for until := time.Now().Add(3 * time.Minute); time.Now().Before(until); <-time.After(50 * time.Millisecond) {

@@ -55,8 +55,8 @@ func options(seed uint64) hatest.Options {
 	}
 }
 
-// story shows a failover that the policy decides and a switchover that the
-// hook refuses.
+// story runs a scenario in which the custom policy picks the new primary in a failover, and the
+// hook rejects a switchover.
 func story(out io.Writer) error {
 	c := hatest.NewCluster(options(1))
 	c.Settle(time.Minute)

@@ -30,22 +30,24 @@
 //  10. all members are compared
 //
 // The program ends by printing a table. It exits with 0 only if every step succeeded within the
-// time that the settings guarantee, no two members acknowledged writes, and no write protected by
-// the durability setting was lost. Otherwise it exits with 1, or with 2 for an invalid flag and 130
-// after an interrupt. It never leaves a process behind, and leaves files only with -keep.
+// time that the settings guarantee, two members never acknowledged writes at the same time, and no
+// write protected by the durability setting was lost. Otherwise it exits with 1, or with 2 for an
+// invalid flag and 130 after an interrupt. It never leaves a process behind, and leaves files only
+// with -keep.
 //
 // # Two primaries
 //
-// Each member also has a pinned client that writes only to it, like a forgotten client of a former
-// primary. In both modes it is a failure if a member acknowledges a row after its successor has
-// acknowledged one. In quorum mode (-mode quorum, the default), two members may briefly be
-// writable, because only one of them gets acknowledgements from the standbys; this is counted but
-// is not a failure. In lease mode (-mode lease) it is a failure.
+// To detect split brain, the program runs one extra client per member. It writes only to that
+// member, like a client that is unaware of a failover. In both modes it is a failure if a member
+// acknowledges a row after its successor has acknowledged one. In quorum mode (-mode quorum, the
+// default), two members may briefly be writable, because only one of them gets acknowledgements
+// from the standbys; this is counted but is not a failure. In lease mode (-mode lease) it is a
+// failure.
 //
 // # Where to start reading
 //
 // walk.go contains the steps, and outage.go the outages that writes survive in quorum mode.
 // timeline.go and table.go print the output. For a typical manager program, with an engine, a store
-// and ha.Start, see manager.go in internal/testinfra/etcdtest/testbed, the package that starts, kills and
-// monitors the members.
+// and ha.Start, see manager.go in internal/testinfra/etcdtest/testbed. That package starts, kills
+// and monitors the members.
 package main

@@ -186,11 +186,11 @@ func isKilled(process string) bool {
 
 func pidText() string { return filepath.Base(must(os.Readlink("/proc/self"))) }
 
-// must ignores an error. Use it only where a failure makes the check stricter.
+// must discards the error. Use it only where an error cannot cause a check to pass incorrectly.
 func must(s string, _ error) string { return s }
 
-// moments returns the line counts after which to interrupt the program: the first few, while
-// resources are being created, and some random ones.
+// moments returns the points at which to interrupt the program, as numbers of output lines. It
+// includes the first few lines, when resources are still being created, and some random ones.
 func moments(random int) []int {
 	out := []int{1, 3}
 	for range random {
@@ -244,8 +244,8 @@ func (p *program) awaitNothingLeft() {
 	}
 }
 
-// TestKilledWithAFrozenManager verifies that a manager stopped with SIGSTOP also cleans up, because
-// the kernel resumes it when it is orphaned.
+// TestKilledWithAFrozenManager verifies that a manager stopped with SIGSTOP still cleans up after
+// quickstart is killed. The kernel resumes the manager when it becomes an orphan.
 func TestKilledWithAFrozenManager(t *testing.T) {
 	needPostgres(t)
 	t.Parallel()

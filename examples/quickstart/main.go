@@ -75,7 +75,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return exitGood
 }
 
-// show sets up the stage, runs the steps and always cleans up, even after a panic.
+// show starts the demo cluster, runs the steps and always cleans up, even after a panic.
 func show(ctx context.Context, opts options, t *timeline) (r *result, err error) {
 	r = newResult(opts)
 	s := newStage(ctx, opts, t)

@@ -19,7 +19,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// programVariable makes the test binary run as quickstart, so that tests can interrupt and kill it.
+// programVariable is the environment variable that makes the test binary run as quickstart, so that
+// tests can interrupt and kill it.
 const programVariable = "GAUSSKIT_QUICKSTART_PROGRAM"
 
 func TestMain(m *testing.M) {
@@ -141,7 +142,7 @@ func checkWalk(t *testing.T, events []event, r result) {
 	}
 	steps, terms := 8, "first primary, switchover, failover"
 	if r.Mode == modeQuorum {
-		steps, terms = 10, "first primary, switchover, resumed, failover" // "resumed" follows the thawing of the manager
+		steps, terms = 10, "first primary, switchover, resumed, failover" // the "resumed" term starts when the frozen manager continues running
 	}
 	if len(r.Steps) != steps {
 		t.Fatalf("%d steps, want %d: %+v", len(r.Steps), steps, r.Steps)
@@ -185,7 +186,7 @@ func checkWalk(t *testing.T, events []event, r result) {
 	}
 }
 
-// checkGoesOn checks the steps that must not affect the cluster.
+// checkGoesOn verifies that writes continue during the steps that should not affect the cluster.
 func checkGoesOn(t *testing.T, events []event, steps []outcome) {
 	t.Helper()
 	for _, s := range steps {

@@ -15,7 +15,7 @@ import (
 
 // options holds the values of the flags.
 type options struct {
-	engine   string // postgres, opengauss, sim, or empty to detect
+	engine   string // postgres, opengauss or sim; if empty, the engine is chosen automatically
 	settings ha.Settings
 	keep     bool
 	json     bool
@@ -55,17 +55,17 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 		return o, fmt.Errorf("-ttl %v: want 1s to 20s", o.settings.TTL)
 	}
 	if o.engine != engineOpenGauss {
-		// A small PostgreSQL server is faster than the defaults assume, so the timeouts can be
-		// tighter. gaussdb needs several seconds to start.
+		// A small PostgreSQL server is faster than the defaults assume, so the timeouts can be tighter.
+		// This does not apply to gaussdb, which needs several seconds to start.
 		o.settings.PromoteLimit = 15 * time.Second
 		o.settings.RestartLimit = 5 * time.Second
 		o.settings.SwitchoverLimit = 10 * time.Second
 	}
-	o.settings.FailoverLimit = -1 // every failover here is intended
+	o.settings.FailoverLimit = -1 // no limit, because the demo causes failovers on purpose
 	return o, o.settings.Validate()
 }
 
-// durabilityOf parses -mode, which may be empty, and -durability.
+// durabilityOf parses the -mode and -durability flags. The mode may be empty.
 func durabilityOf(mode, durability string) (d ha.Durability, err error) {
 	switch durability {
 	case "sync":
@@ -91,11 +91,11 @@ func durabilityOf(mode, durability string) (d ha.Durability, err error) {
 
 // The modes.
 const (
-	modeQuorum = "quorum" // the synchronous standbys decide who is primary
+	modeQuorum = "quorum" // the synchronous standbys decide which member is primary
 	modeLease  = "lease"  // the lease holder is primary
 )
 
-// mode returns the name of the mode that chooses the primary.
+// mode returns "quorum" or "lease", depending on how the primary is chosen.
 func (o options) mode() string {
 	if o.settings.Durability.Quorum {
 		return modeQuorum

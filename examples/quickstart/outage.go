@@ -16,7 +16,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// hiccup is the longest write gap that is tolerated on a busy machine without a fault.
+// hiccup is the longest write gap that still counts as uninterrupted service. It allows for delays
+// on a busy machine.
 const hiccup = 2 * time.Second
 
 // unmoved checks that writes continued on the same server.
@@ -57,7 +58,7 @@ func (w *walker) freezeManager(ctx context.Context) error {
 	return err
 }
 
-// alive reports whether a member has a session.
+// alive reports whether a member has a live session in the coordination store.
 func alive(st *ha.ClusterStatus, name ha.MemberID) bool {
 	return slices.ContainsFunc(st.Members, func(m ha.MemberReport) bool { return m.Name == name && m.Alive })
 }
@@ -75,7 +76,7 @@ func (w *walker) stopEtcd(ctx context.Context) error {
 	hold := etcdAway(w.opts.settings)
 	w.t.say(kindFault, "etcd is stopped for %v", hold)
 	start := sync.OnceValue(w.cluster.StopEtcd())
-	defer func() { _ = start() }() // for early returns
+	defer func() { _ = start() }() // restart etcd even if the function returns early
 	away, cancel := context.WithTimeout(ctx, hold)
 	defer cancel()
 	for _, m := range w.cluster.Members {

@@ -16,7 +16,7 @@ import (
 
 const (
 	stepLimit = 5 * time.Minute // timeout for a step that does not create a database
-	stepQuiet = 2 * time.Minute // a step that creates a database fails if no member writes files for this long
+	stepQuiet = 2 * time.Minute // database creation times out if no member writes to its files for this long
 	tellEvery = 5 * time.Second // interval between progress reports
 )
 

@@ -32,7 +32,7 @@ const (
 )
 
 // stage holds everything that the steps need: the cluster, the writer, the watcher and a temporary
-// directory, which close removes.
+// directory. The close method removes the directory.
 type stage struct {
 	opts   options
 	t      *timeline
@@ -117,8 +117,8 @@ func (s *stage) open() error {
 	return nil
 }
 
-// findLoyal creates a writer pinned to each member, like a forgotten client of a former primary.
-// These writers reveal whether two members acknowledge writes.
+// findLoyal creates one writer per member that never switches to another member. These writers
+// detect split brain, in which two members acknowledge writes at the same time.
 func (s *stage) findLoyal() error {
 	s.ledger = testbed.NewLedger()
 	for _, m := range s.cluster.Members {
@@ -133,7 +133,8 @@ func (s *stage) findLoyal() error {
 	return nil
 }
 
-// sayFailure reports the first failed write, unless no write has succeeded yet.
+// sayFailure reports the first failed write. Failures before the first successful write are
+// ignored.
 func (s *stage) sayFailure(n int64, err error) {
 	if s.writer.Newest() > 0 {
 		s.t.say(kindWrites, "write %d fails: %v", n, short(err.Error()))
@@ -166,8 +167,8 @@ func (s *stage) chooseEngine() (postgres.Binaries, error) {
 	return bin, nil
 }
 
-// findGauss locates openGauss or builds the simulated gaussdb, if the members use that engine, and
-// prints which one it chose.
+// findGauss locates openGauss or builds the simulated gaussdb, and prints which one it uses. It
+// does nothing for other engines.
 func (s *stage) findGauss() (testbed.Gauss, error) {
 	if s.engine != engineOpenGauss {
 		return testbed.Gauss{}, nil
@@ -214,8 +215,8 @@ func (s *stage) spawn(group *sync.WaitGroup, what string, f func()) {
 	})
 }
 
-// complain prints a member's problem once it has persisted for a while. Most problems clear before
-// they could be read.
+// complain prints a member's problem once it has persisted for a while. Most problems are too brief
+// to be worth printing.
 func (s *stage) complain() {
 	const every, patience = 500 * time.Millisecond, 6
 	lasts, told := map[ha.MemberID]int{}, map[string]bool{}

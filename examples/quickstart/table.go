@@ -30,7 +30,7 @@ type result struct {
 
 	Acknowledged int `json:"acknowledged"`
 	Lost         int `json:"lost"`
-	Writable     int `json:"doubleWritable"`     // times at which two members were writable
+	Writable     int `json:"doubleWritable"`     // number of times that two members were writable at once
 	Acking       int `json:"doubleAcknowledged"` // rows that a former primary acknowledged
 	Asked        int `json:"probes"`             // how often a server was asked whether it is writable
 
@@ -40,7 +40,7 @@ type result struct {
 	keep      bool
 }
 
-// outcome is a row of the table.
+// outcome is the result of one step, shown as a row in the summary table.
 type outcome struct {
 	Event        string        `json:"event"`
 	Gap          time.Duration `json:"-"`

@@ -21,7 +21,7 @@ const (
 	kindOrder  = "order"  // an operator request
 	kindFault  = "fault"  // an injected fault
 	kindState  = "state"  // a node changes state
-	kindWrites = "writes" // what the writer sees
+	kindWrites = "writes" // an event reported by the writing client
 	kindCheck  = "check"  // the result of the checks after a step
 	kindNote   = "note"
 )
@@ -45,9 +45,9 @@ type event struct {
 	Kind    string          `json:"kind"` // "event"
 	At      float64         `json:"at"`   // seconds since the start
 	What    string          `json:"what"`
-	Primary ha.MemberID     `json:"primary,omitempty"` // holder of the grant
+	Primary ha.MemberID     `json:"primary,omitempty"` // the member that has been granted the primary role
 	Term    ha.Term         `json:"term,omitempty"`
-	LSN     string          `json:"lsn,omitempty"` // latest position seen on a primary
+	LSN     string          `json:"lsn,omitempty"` // latest WAL position seen on a primary
 	Text    string          `json:"text"`
 	State   *ha.StateChange `json:"state,omitempty"`
 }
@@ -66,7 +66,7 @@ func (t *timeline) sawStatus(s *ha.ClusterStatus) {
 	t.primary, t.term = s.Primary, s.Term
 }
 
-// sawLSN records the position of a primary.
+// sawLSN records the primary's WAL position.
 func (t *timeline) sawLSN(lsn ha.LSN) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

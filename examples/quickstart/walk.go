@@ -184,7 +184,7 @@ func (w *walker) primary(ctx context.Context) (testbed.Member, ha.ClusterStatus,
 	return m, st, nil
 }
 
-// changes runs an action after which another server, or a restarted one, must accept writes.
+// changes runs an action and then waits until a different or restarted server accepts writes.
 func (w *walker) changes(ctx context.Context, do func() error) error {
 	before := w.watcher.Runs()
 	if err := do(); err != nil {
@@ -270,7 +270,7 @@ func (w *walker) crash(ctx context.Context) error {
 	})
 }
 
-// comeBack only restarts the manager, which does the rest by itself.
+// comeBack restarts the crashed member's manager, which then rejoins the cluster automatically.
 func (w *walker) comeBack(ctx context.Context) error {
 	m := w.cluster.Member(w.down)
 	w.t.say(kindFault, "%s is started again", m.Name())

@@ -23,20 +23,21 @@ import (
 const (
 	// DefaultAnswerLimit is how long the store may take to answer a lock request.
 	DefaultAnswerLimit = 3 * time.Second
-	// MaxAnswerLimit leaves one second for the response to arrive. The client library treats anything
-	// that arrives 5 s after a request as the response to its next request. If this process was paused
-	// or the client was silent, part of the time may already have passed, and the store has less time
-	// to answer.
+	// MaxAnswerLimit is the maximum value of Config.AnswerLimit. It is one second below the client
+	// library's 5 s timeout, after which the library would mistake the response for the answer to its
+	// next request. The store gets less time if the request may already have been waiting, for
+	// example after this process was paused or the client was idle.
 	MaxAnswerLimit = 4 * time.Second
 	// requestTimeout is the age after which a request is no longer answered.
 	requestTimeout = 4500 * time.Millisecond
 
-	// idleTimeout is how long a client may stay silent; it sends a heartbeat every second. CM's
-	// agent waits one second longer. Because idleTimeout is shorter than the library's 5 s timeout,
-	// the agent also closes a connection that it has not read for that long. The response to a
-	// request still waiting on such a connection could be mistaken for the response to a later one.
+	// idleTimeout is how long the agent keeps a connection open without reading a message from it.
+	// Clients send a heartbeat every second. The timeout is one second shorter than those of CM's
+	// agent and client library, so an agent that was paused closes the connection instead of
+	// answering an expired request. The client could mistake that answer for the response to a later
+	// request.
 	idleTimeout = 4 * time.Second
-	// writeTimeout is how long a client may leave a response unread.
+	// writeTimeout is the timeout for writing a message to a client.
 	writeTimeout = time.Second
 
 	maxSocketPath = 107 // maximum bytes in a Unix socket address
@@ -59,7 +60,7 @@ type Local struct {
 type Config struct {
 	Path        string // socket path, see SocketPath; at most 107 bytes
 	Instances   []Local
-	AnswerLimit time.Duration // 0 is DefaultAnswerLimit; at most MaxAnswerLimit
+	AnswerLimit time.Duration // store timeout for a lock request, at most MaxAnswerLimit; 0 means DefaultAnswerLimit
 	Logger      *zap.Logger   // nil disables logging
 }
 
@@ -137,9 +138,9 @@ func Listen(cfg Config) (*Agent, error) {
 	return a, nil
 }
 
-// claim takes the lock next to the socket, checks that no other program is listening (a real agent
-// ignores the lock), and removes a stale socket. The lock file is never removed, because two
-// processes could then lock the old and the new file at once.
+// claim acquires the socket's lock file and removes any stale socket. Before the removal it checks
+// that no other program is listening, because the real cm_agent ignores the lock file. The lock
+// file is never removed, because two processes could then lock the old and the new file at once.
 func claim(path string) (*os.File, error) {
 	f, err := os.OpenFile(path+".lock", os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
@@ -159,8 +160,8 @@ func claim(path string) (*os.File, error) {
 }
 
 // Serve answers clients until ctx is done. It then closes their connections, removes the socket and
-// returns nil. Call it only once. Clients keep their current list and role, and try to reconnect
-// every 200 ms.
+// returns nil. Call it only once. After it returns, clients keep their current instance list and
+// role, and try to reconnect every 200 ms.
 func (a *Agent) Serve(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -191,7 +192,7 @@ func (a *Agent) Serve(ctx context.Context) error {
 	return errors.Join(err, a.lock.Close())
 }
 
-// Close releases a socket on which Serve is not running.
+// Close closes the socket and releases its lock file. Use it only if Serve is not running.
 func (a *Agent) Close() error { return errors.Join(a.socket.Close(), a.lock.Close()) }
 
 // Clients returns the connected clients that have identified themselves, sorted.
@@ -226,7 +227,7 @@ func (a *Agent) groups() []*Group {
 	return out
 }
 
-// accept serves a client, if there is room for one more.
+// accept starts serving a client, unless the connection limit has been reached.
 func (a *Agent) accept(ctx context.Context, group *errgroup.Group, socket *net.UnixConn) {
 	c := &conn{agent: a, socket: socket, requests: make(chan request, 1)}
 	a.mu.Lock()
@@ -250,10 +251,10 @@ func (a *Agent) accept(ctx context.Context, group *errgroup.Group, socket *net.U
 	})
 }
 
-// follow tracks the latest state of a group and notifies its clients when the list changes. While
-// the store sends no updates, clients keep their current list.
+// follow tracks the latest state of a group and notifies its clients when the instance list
+// changes. While the store sends no updates, clients keep their current list.
 func (a *Agent) follow(ctx context.Context, g *Group) {
-	var silent time.Time // when updates stopped; the interruption and the recovery are each logged once
+	var silent time.Time // time at which store updates stopped; used to log each outage and recovery only once
 	for u := range g.watch(ctx) {
 		switch {
 		case u.err != nil && silent.IsZero():
@@ -285,14 +286,14 @@ func (a *Agent) follow(ctx context.Context, g *Group) {
 	}
 }
 
-// list returns the latest known list of a group.
+// list returns the group's latest known instance list.
 func (a *Agent) list(g *Group) State {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.latest[g]
 }
 
-// local finds an instance of this host.
+// local returns the local instance that a client's init message names.
 func (a *Agent) local(m initMessage) (Local, bool) {
 	for _, l := range a.cfg.Instances {
 		if l.ID == m.instance && l.Group.resource == m.resource {

@@ -25,7 +25,7 @@ import (
 
 const beat = 50 * time.Millisecond
 
-// cut is a store that can be made unreachable for a host.
+// cut wraps a store so that a test can simulate a network partition between it and one host.
 type cut struct {
 	dcs.Store
 	off atomic.Bool
@@ -167,8 +167,8 @@ func TestLocksBehaveAsInCM(t *testing.T) {
 	expect(t, b, owner, 0, cmagent.CodeNoOwner, 0)
 }
 
-// TestTwoProcessesContend counts the holders of a lock while two clients of two agents acquire and
-// release it.
+// TestTwoProcessesContend verifies mutual exclusion when two clients, each connected to a different
+// agent, repeatedly acquire and release the same lock.
 func TestTwoProcessesContend(t *testing.T) {
 	store := newStore(t)
 	one, two := newHost(t, store, 6001), newHost(t, store, 6002)
@@ -182,7 +182,7 @@ func TestTwoProcessesContend(t *testing.T) {
 				if err != nil {
 					return err
 				}
-				if a.code == cmagent.CodeTimeout { // kept losing the race until the timeout
+				if a.code == cmagent.CodeTimeout { // contention caused the request to time out
 					continue
 				}
 				if a.code != cmagent.CodeDone {
@@ -273,8 +273,8 @@ func TestStoreIsUnreachable(t *testing.T) {
 	expect(t, b, owner, 0, cmagent.CodeDone, 6001)
 }
 
-// TestLeaving verifies that a member loses its lock in the same step in which it leaves, and that
-// this happens only after the member is fenced.
+// TestLeaving verifies that an expelled member is fenced first, and then loses its membership and
+// its lock in a single step.
 func TestLeaving(t *testing.T) {
 	store := newStore(t)
 	one, two := newHost(t, store, 6001), newHost(t, store, 6002)
@@ -463,7 +463,7 @@ func TestStaleRequests(t *testing.T) {
 	expect(t, c, owner, 0, cmagent.CodeDone, 6002)
 }
 
-// TestLateQuestions stalls the agent until the client may have timed out. The delayed request must
+// TestLateQuestions stalls the agent for longer than the request timeout. The delayed request must
 // get no response and have no effect.
 func TestLateQuestions(t *testing.T) {
 	h := newHost(t, newStore(t), 6001)

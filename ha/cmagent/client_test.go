@@ -30,8 +30,8 @@ type client struct {
 	mu      sync.Mutex
 	version uint64
 	list    []cmagent.Instance
-	changes int           // number of unsolicited lists received
-	news    chan struct{} // closed when the next list arrives
+	changes int           // number of instance lists that the agent pushed without being asked
+	news    chan struct{} // closed when the next instance list arrives
 }
 
 type answer struct {

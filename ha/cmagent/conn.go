@@ -29,41 +29,41 @@ type conn struct {
 	instance Local
 	set      bool
 	closed   bool // the connection is being closed
-	// answered is when the last response was sent. The client that received it cannot have sent
-	// another request before then.
+	// answered is when the last response was sent. The client waits for each response, so its next
+	// request cannot be older than this.
 	answered time.Time
 }
 
-// request is a lock request. The client sent it after the time in the since field, which gives an
-// upper bound on how long the client has been waiting.
+// request is a lock request. Its "since" field is the earliest time at which the client could have
+// sent it, and is used to detect requests that may have timed out.
 type request struct {
 	message lockMessage
 	since   time.Time
 }
 
-// reader reads from a client's connection. Data may have waited in the socket for as long as this
-// process was paused. All that is known is that the data arrived after the socket was last empty.
+// reader reads from a client's connection and tracks when the socket was last empty. That time
+// bounds the age of the data, which may have waited in the socket while this process was paused.
 type reader struct {
 	raw   syscall.RawConn
 	empty time.Time // when a read last found no data
 }
 
-// known returns the instance that the client identified itself as.
+// known returns the instance named in the client's init message.
 func (c *conn) known() (Local, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.instance, c.set
 }
 
-// served is like known, but only while the connection is open.
+// served is like conn.known, but returns false once the connection is being closed.
 func (c *conn) served() (Local, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.instance, c.set && !c.closed
 }
 
-// leave removes the client from the list before its connection is closed, so that anyone who
-// observes the close no longer finds it in Clients.
+// leave removes the client from the result of Agent.Clients. It is called before the socket is
+// closed, so that a closed connection is never listed.
 func (c *conn) leave() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -123,14 +123,16 @@ func (c *conn) read(ctx context.Context) error {
 		if _, err := io.ReadFull(in, text); err != nil {
 			return err
 		}
-		// A deadline does not interrupt a read that finds data; see silence.
+		// Check idleTimeout explicitly. If this process was paused, a read that finds buffered data can
+		// succeed despite the deadline.
 		now := time.Now()
 		if now.Sub(last) > c.agent.idleTimeout {
 			return fmt.Errorf("the client has read nothing for %v", now.Sub(last))
 		}
 		last = now
 		since := in.empty
-		// Anything sent after the response to this message cannot have arrived yet.
+		// Record whether the socket is empty before responding. This gives a lower bound on the arrival
+		// time of the client's next message.
 		if err := in.peek(); err != nil {
 			return err
 		}
@@ -140,7 +142,8 @@ func (c *conn) read(ctx context.Context) error {
 	}
 }
 
-// take handles one message. The since argument is the earliest time at which it can have arrived.
+// take handles one message. The last argument is the earliest time at which the message could have
+// arrived.
 func (c *conn) take(ctx context.Context, k kind, body []byte, since time.Time) error {
 	switch k {
 	case kindInit:
@@ -158,8 +161,8 @@ func (c *conn) take(ctx context.Context, k kind, body []byte, since time.Time) e
 	}
 	if _, ok := c.known(); !ok {
 		// After reconnecting, the library sends its queued requests first and only then identifies
-		// itself. The caller of a queued request may no longer be waiting, so a later request would
-		// receive this response. Without a response, both requests time out.
+		// itself. A queued request may already have timed out, and the library would mistake its
+		// response for that of a later request. Send no response, and let the requests time out.
 		c.agent.log.Info("ignoring a lock request that was issued before this connection was opened", zap.Uint32("operation", uint32(m.op)), zap.String("lock", m.name))
 		return nil
 	}
@@ -178,7 +181,7 @@ func (c *conn) take(ctx context.Context, k kind, body []byte, since time.Time) e
 	}
 }
 
-// handleInit answers an init message. A rejected client gives up.
+// handleInit answers an init message. A client that is rejected does not retry.
 func (c *conn) handleInit(m initMessage) error {
 	who, ok := c.agent.local(m)
 	if ok {
@@ -190,8 +193,9 @@ func (c *conn) handleInit(m initMessage) error {
 	return c.write(initAck(ok))
 }
 
-// heartbeat responds with the list if the client's version is older, even if the client got that
-// version before this agent started. A client is never sent a list older than its own.
+// heartbeat sends the current instance list if it is newer than the client's version. This also
+// works for a version that the client received before this agent started. An older list is never
+// sent.
 func (c *conn) heartbeat(version uint64) error {
 	who, ok := c.known()
 	if ok {
@@ -256,7 +260,7 @@ func (c *conn) do(ctx context.Context, q request) []byte {
 	switch {
 	case err != nil:
 		c.agent.log.Warn("lock request failed: the store did not respond", fields...)
-	case m.op == opOwner, code == CodeCannot: // clients poll these constantly
+	case m.op == opOwner, code == CodeCannot: // log at debug level, because clients repeat these requests constantly
 		c.agent.log.Debug("lock", fields...)
 	default:
 		c.agent.log.Info("lock", fields...)
@@ -275,8 +279,7 @@ func (c *conn) write(message []byte) error {
 	return err
 }
 
-// send is like write, but for messages that no caller waits for. If the write fails, the reader
-// closes the connection.
+// send writes a message and closes the connection on failure instead of returning an error.
 func (c *conn) send(message []byte) {
 	if err := c.write(message); err != nil {
 		c.leave()

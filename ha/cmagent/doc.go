@@ -1,9 +1,9 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package cmagent replaces CM's agent. It serves the socket through which CM's client library,
-// inside unmodified dssserver and gaussdb, learns which instances are members and takes locks. It
-// is backed by a coordination store (ha/dcs) instead of CM's servers.
+// Package cmagent replaces the agent of CM, the openGauss cluster manager. Unmodified dssserver and
+// gaussdb processes connect to its socket through CM's client library to read the membership list
+// and to take locks. The agent is backed by a coordination store (ha/dcs) instead of CM's servers.
 //
 // Each resource ("dss" for DSS, "dms_res" for DMS) has a versioned list of instances and a set of
 // locks. The holder of "dms_reformer_lock" is the database's primary. A [Group] is one resource in
@@ -16,9 +16,9 @@
 // says so, so the side of a partition without quorum never frees a lock.
 //
 // An instance leaves the list only through [Group.Expel], which fences it first. During fencing the
-// list shows it as offline, and no reform starts while a member is offline. The caller chooses how
-// to fence; dss.Cmd.Fence, for example, evicts a host from the storage and verifies that it is
-// unregistered.
+// list shows it as offline, and no reform (DMS cluster reconfiguration) starts while a member is
+// offline. The caller chooses how to fence; dss.Cmd.Fence, for example, evicts a host from the
+// storage and verifies that it is unregistered.
 //
 // A program that maintains the lists itself, instead of leaving that to package ha, must respect
 // how the servers use the lists. A database cannot start while the DSS master (the owner of "dss cm
