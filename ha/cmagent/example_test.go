@@ -58,7 +58,7 @@ func ExampleGroup_Expel() {
 	for id := range uint32(2) {
 		_ = dms.Admit(ctx, cmagent.Instance{Node: id, CMInstance: 20001 + id, ID: cmagent.DMSOffset + id, Status: cmagent.StatusOnline})
 	}
-	_, _ = dms.Lock(ctx, cmagent.LockReformer, 6001) // the primary
+	_, _ = dms.Lock(ctx, cmagent.LockReformer, 6001) // instance 6001 becomes the primary
 
 	err := dms.Expel(ctx, 6001, func(ctx context.Context) error {
 		return nil // call dss.Cmd.Fence here; it returns nil only if fencing is confirmed

@@ -14,13 +14,13 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// The resources that openGauss's programs request, and the locks with which they elect a leader.
+// Names of the resources that DSS and DMS use, and of the locks that they use for leader election.
 const (
 	ResourceDSS  = ha.ResourceDSS
 	ResourceDMS  = ha.ResourceDMS
 	LockDSS      = ha.LockDSS
-	LockReformer = ha.LockReformer // its holder is the primary
-	// DMSOffset is what DMS adds to a database's instance number.
+	LockReformer = ha.LockReformer // the instance that holds this lock is the primary
+	// DMSOffset is added to a database's instance number to form its DMS instance ID.
 	DMSOffset = ha.DMSOffset
 )
 
@@ -37,9 +37,8 @@ type Group struct {
 	key      string
 	resource string
 
-	// open tracks a change that got no response and may still be applied. It holds the revision on
-	// which that change was based. The value is anyRevision if an earlier process may have left such a
-	// change.
+	// open is the base revision of a write that got no response and may still be applied. It is
+	// anyRevision if such a write may be pending from an earlier process.
 	mu   sync.Mutex
 	open dcs.Revision
 }
@@ -138,9 +137,10 @@ func (g *Group) change(ctx context.Context, f func(*State) error) (State, error)
 	}
 }
 
-// found creates an empty record if there is none, so that every change can be conditional on an
-// existing version. The condition "the record does not exist" is not safe, because it becomes true
-// again after a deletion. Two pending changes could then both succeed and write the same version.
+// found initializes the group's record in the store if it is missing, so that every change can be
+// conditional on an existing version. The condition "the record does not exist" is not safe,
+// because it becomes true again after a deletion. Two pending changes could then both succeed and
+// write the same version.
 func (g *Group) found(ctx context.Context) error {
 	value, err := json.Marshal(State{})
 	if err != nil {
@@ -156,10 +156,10 @@ func (g *Group) found(ctx context.Context) error {
 	return nil
 }
 
-// settled reads the state after making sure that no unanswered change from this host can still be
-// applied. Otherwise a client whose lock transfer appeared to fail could be told that it still
-// holds the lock, and act on that. If the record is still at the change's base revision, settled
-// rewrites it so that the change fails.
+// settled returns the state once no pending write from this host can take effect anymore. If the
+// record is still at the revision that a pending write expects, settled rewrites the record so that
+// the write fails. Without this, a client could be told that it still holds a lock just before its
+// delayed transfer of that lock is applied.
 func (g *Group) settled(ctx context.Context) (State, error) {
 	for {
 		snap, err := g.store.Load(ctx, g.key)
@@ -197,7 +197,8 @@ func (g *Group) settled(ctx context.Context) (State, error) {
 }
 
 // Admit adds an instance to the list as a member, or updates its entry. The caller must ensure that
-// the instance is registered at the storage and, for DMS, is not running with an older membership.
+// the instance is registered with the shared storage. A DMS instance must not still be running
+// under an earlier membership.
 func (g *Group) Admit(ctx context.Context, x Instance) error {
 	x.Member = true
 	_, err := g.change(ctx, func(s *State) error { return s.Put(x) })
@@ -251,9 +252,9 @@ type errRefused Code
 // Error implements error. The text is never shown.
 func (e errRefused) Error() string { return Code(e).String() }
 
-// Lock takes a lock for a member. It returns CodeCannot if the lock is held, even by that member,
-// or if the instance is not a member. It returns CodeTimeout and the cause if the store did not
-// respond, in which case the lock may have been taken.
+// Lock takes a lock for a member. It returns CodeCannot if the lock is already held (even by the
+// same member) or if the requesting instance is not a member. It returns CodeTimeout and the cause
+// if the store did not respond, in which case the lock may have been taken.
 func (g *Group) Lock(ctx context.Context, lock string, who uint32) (Code, error) {
 	return g.do(ctx, lock, func(s *State) Code { return codeOf(s.Take(lock, who)) })
 }

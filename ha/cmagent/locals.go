@@ -10,9 +10,9 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Locals returns the dssserver and gaussdb instances of one host, in a cluster whose managers
-// maintain the instance lists (ha.ArbitrationStorage). The instance argument is the host's instance
-// number, 0 to 63 (INST_ID, ss_instance_id).
+// Locals returns the dssserver and gaussdb instances of one host. Use it for clusters with
+// ha.ArbitrationStorage, where the managers maintain the instance lists. The instance argument is
+// the host's instance number, 0 to 63 (INST_ID, ss_instance_id).
 func Locals(store dcs.Store, cluster string, instance int) ([]Local, error) {
 	if instance < 0 || instance >= ha.MaxInstances {
 		return nil, fmt.Errorf("cmagent: invalid instance number %d: want 0 to %d", instance, ha.MaxInstances-1)

@@ -53,7 +53,7 @@ type server struct {
 	path    string // path of the agent's socket
 	link    *client
 	primary bool
-	handing int // odd during a lock transfer, which invalidates earlier responses
+	handing int // incremented before and after a lock transfer, to detect stale responses
 	stop    context.CancelFunc
 	ended   chan struct{}
 }
@@ -133,7 +133,8 @@ func (s *server) run(ctx context.Context, link *client, ended chan struct{}) {
 	s.array.mu.Unlock()
 }
 
-// allOnline reports whether DMS's precondition for a reform holds.
+// allOnline reports whether this server is a member and all members are online. DMS requires both
+// before it starts a reform (a cluster reconfiguration).
 func (s *server) allOnline(link *client) bool {
 	link.mu.Lock()
 	defer link.mu.Unlock()
@@ -213,9 +214,9 @@ func (*server) Follow(context.Context, ha.Upstream) error   { return errNever }
 func (*server) Detach(context.Context) error                { return errNever }
 func (*server) Rejoin(context.Context, ha.RejoinSpec) error { return errNever }
 
-// TestNodesAndAgents runs servers that know only their agent's socket, while nodes write the state
-// that the agents serve. The cluster gets a first primary, a second by switchover, and a third when
-// the primary's host loses the store. There must never be two primaries.
+// TestNodesAndAgents checks that there are never two primaries during startup, a switchover, and a
+// failover after the primary's host loses its store connection. The nodes write the cluster state,
+// and each server reads it only through its agent's socket.
 func TestNodesAndAgents(t *testing.T) {
 	shared := newStore(t)
 	volume := &array{knows: map[int]bool{}}
@@ -289,7 +290,7 @@ func TestNodesAndAgents(t *testing.T) {
 		wait(ctx, t)
 	}
 	hosts[lost].Off.Store(false)
-	for back := false; !back; wait(ctx, t) { // wait until it is fenced, stopped, and a standby again
+	for back := false; !back; wait(ctx, t) { // wait for the old primary to be fenced and rejoin as a standby
 		volume.mu.Lock()
 		back = volume.knows[int(lost[1]-'1')] && !volume.servers[lost[1]-'1'].primary
 		volume.mu.Unlock()

@@ -14,14 +14,15 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// SimFile is the file, named by CM_CONFIG_PATH, that development builds of DSS (DebugDsstest) and
-// DMS (DMSTest) read instead of querying CM. It provides no fencing, locks or quorum, so a wrong
-// value results in two primaries. Release builds do not read it.
+// SimFile is a file that simulates the cluster manager (CM). Development builds of DSS
+// (DebugDsstest) and DMS (DMSTest) read it from CM_CONFIG_PATH instead of querying CM. It provides
+// no fencing, locks or quorum, so a wrong value results in two primaries. Release builds do not
+// read it.
 //
 // Each change is applied to the file's current content and replaces the file atomically. The
-// database kernel also rewrites the file when it moves the primary itself, and its changes are
-// preserved. DSS reads the file every 300 ms and DMS every 5 s, so wait for one change to take
-// effect before making the next.
+// database kernel also rewrites the file during a switchover, and its changes are preserved. DSS
+// reads the file every 300 ms and DMS every 5 s, so wait for one change to take effect before
+// making the next.
 //
 // Source: CBB cd67bf7, cm_res_mgr (simulation); openGauss-server, src/test/ss.
 type SimFile struct {
@@ -30,7 +31,7 @@ type SimFile struct {
 
 // SimState is the content of a [SimFile].
 type SimState struct {
-	Reformer int    // the instance that leads, 0 to 63
+	Reformer int    // instance number of the leader, 0 to 63
 	Online   uint64 // bitmap in which bit n is set if instance n is online
 }
 
@@ -113,7 +114,7 @@ func parseSim(text string) (SimState, map[string]int, error) {
 	return s, lines, errors.Join(bad...)
 }
 
-// Format writes the file without comments.
+// Format returns the state as the text of a [SimFile], without comments.
 func (s SimState) Format() string {
 	return fmt.Sprintf("%s = %d\n%s = %d\n", keyReformer, s.Reformer, keyOnline, s.Online)
 }
@@ -126,9 +127,9 @@ func (f SimFile) Join(id int) error {
 	})
 }
 
-// Leave marks an instance as offline. The caller must have made sure that it has stopped, because
-// nothing fences it. If it was the leader, call Lead once the other instances have noticed that it
-// is gone.
+// Leave marks an instance as offline. The instance is not fenced, so the caller must make sure that
+// it has stopped. If it was the leader, call Lead after the other instances have noticed that it is
+// offline.
 func (f SimFile) Leave(id int) error {
 	return f.change("leave", id, func(s *SimState) error {
 		s.Online &^= 1 << id
@@ -152,7 +153,8 @@ func (f SimFile) Lead(id int) error {
 	})
 }
 
-// change edits the lines of the two keys and preserves all others.
+// change applies the callback to the file's state. It rewrites only the REFORMER_ID and
+// BITMAP_ONLINE lines.
 func (f SimFile) change(what string, id int, do func(*SimState) error) error {
 	if id < 0 || id > 63 {
 		return fmt.Errorf("cmagent: %s: %s: instance %d: want 0 to 63", f.Path, what, id)

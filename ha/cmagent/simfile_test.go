@@ -25,8 +25,8 @@ func simFile(t *testing.T, text string) cmagent.SimFile {
 	return f
 }
 
-// TestSimFailover follows the server's own tests for a failed primary: it updates the online
-// instances first, and then the leader.
+// TestSimFailover simulates a failed primary in the same way as openGauss's own tests: it first
+// updates the set of online instances, and then changes the leader.
 func TestSimFailover(t *testing.T) {
 	f := simFile(t, "# of the tests\nREFORMER_ID = 0\nBITMAP_ONLINE=3\n")
 	if err := f.Lead(1); err == nil || !strings.Contains(err.Error(), "instance 0 is the leader") {

@@ -32,10 +32,10 @@ const (
 // Code is a return code of the CM client library.
 type Code uint32
 
-// The codes (cm_misc_res.h).
+// Return codes, as defined in cm_misc_res.h.
 const (
 	CodeDone       Code = iota
-	CodeCannot          // the caller may not do this
+	CodeCannot          // the operation is not permitted
 	CodeStore           // CM's own store failed
 	CodeVersion         // wrong version
 	CodeConnection      // the connection to the agent was lost

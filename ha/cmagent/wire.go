@@ -23,11 +23,11 @@ const (
 type kind uint32
 
 const (
-	kindHeartbeat    kind = 136 // from the client: the version of its list
-	kindInit         kind = 137 // from the client: its identity
+	kindHeartbeat    kind = 136 // sent by the client; contains the version of its instance list
+	kindInit         kind = 137 // sent by the client to identify itself
 	kindHeartbeatAck kind = 141
 	kindList         kind = 142
-	kindChange       kind = 143 // a list; the client's callback is called as well
+	kindChange       kind = 143 // like kindList, but also triggers the client's callback
 	kindClose        kind = 144
 	kindInitAck      kind = 159
 	kindLock         kind = 160 // from the client: a lock request
@@ -99,8 +99,8 @@ func parseInit(body []byte) (initMessage, error) {
 	return initMessage{binary.LittleEndian.Uint32(body), name}, err
 }
 
-// lockMessage is a lock request. The library does not initialize the header fields, and initializes
-// the target only for a transfer.
+// lockMessage is a lock request. CM's client library leaves the header fields uninitialized, and
+// sets the target only for a transfer.
 type lockMessage struct {
 	op     lockOp
 	target uint32
@@ -121,15 +121,15 @@ func initAck(ok bool) []byte {
 	return frame(kindInitAck, body)
 }
 
-// lockAck encodes the response to a lock request. It carries no request ID: the library treats the
-// next response as the one to its last request.
+// lockAck encodes the response to a lock request. The response has no request ID: the client
+// library assumes that it belongs to the most recent request.
 func lockAck(owner uint32, code Code, lock string) []byte {
 	body := binary.LittleEndian.AppendUint32(nil, owner)
 	body = binary.LittleEndian.AppendUint32(body, uint32(code))
 	return frame(kindLockAck, putName(body, lock))
 }
 
-// listMessage encodes a list in the library's memory layout.
+// listMessage encodes an instance list in the memory layout that CM's client library expects.
 func listMessage(k kind, resource string, s *State) []byte {
 	body := binary.LittleEndian.AppendUint64(make([]byte, 0, listSize), s.Version)
 	body = binary.LittleEndian.AppendUint32(body, uint32(len(s.Instances)))

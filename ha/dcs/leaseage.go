@@ -8,9 +8,8 @@ import (
 	"time"
 )
 
-// LeaseAger is an optional interface of a [Store] that can report on a lease without
-// renewing it. The cluster status can then show that a member has stopped renewing its lease before
-// that lease expires.
+// LeaseAger is an optional interface of a [Store] that reports the age of a lease without renewing
+// it. This lets the cluster status show an unresponsive member even before its lease expires.
 type LeaseAger interface {
 	// LeaseAge returns the time since the lease was granted or last renewed, accurate to
 	// one second. It returns [ErrLeaseNotFound] for a lease that has expired.

@@ -32,6 +32,8 @@ func Names(ctx context.Context, s Store, prefix string) ([]string, error) {
 		name, _, _ := strings.Cut(strings.TrimPrefix(snap.Entries[i].Key, prefix), "/")
 		names = append(names, name)
 	}
-	slices.Sort(names) // "a-b" comes before "a/b", and after "a"
+	// Names can sort differently from keys: the key "a/b" sorts after "a-b", but its name "a" sorts
+	// before it.
+	slices.Sort(names)
 	return slices.Compact(names), nil
 }

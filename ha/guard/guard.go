@@ -43,7 +43,7 @@ type Config struct {
 	Helper  Command // required; the result of Helper
 	DataDir string  // required; the server's data directory, absolute
 	// RunDir holds the guard's socket and its log, guard.log, which records when the guard killed a
-	// server. Default DataDir + ".run", as for the engines.
+	// server. Default DataDir + ".run", the same directory that the database engines use.
 	RunDir string
 	// Device is the machine's watchdog, which is armed, fed and disarmed along with the guard. May
 	// be nil.
@@ -67,10 +67,10 @@ type Guard struct {
 
 	mu   sync.Mutex
 	conn net.Conn      // nil while disconnected
-	span time.Duration // time from the last feeding until the server is killed
+	span time.Duration // the guard kills the server within this time after the last Feed
 	pid  int           // PID of the most recently started guard, or 0
 
-	server int // the guard that responded last, possibly one that an earlier manager started
+	server int // PID from the guard's last response; an earlier manager may have started that guard
 }
 
 var _ Device = (*Guard)(nil)
@@ -144,13 +144,13 @@ func (g *Guard) Feed(ctx context.Context) error {
 	return g.set(ctx, opFeed)
 }
 
-// set sends the guard the deadline until which the server may run. The deadline is expressed in
-// machine uptime. set reads the uptime before it checks the caller's deadline. A message that is
-// delayed because this process was frozen is therefore harmless.
+// set sends the guard a new deadline, measured in system uptime. It reads the uptime before
+// checking the context's deadline, so that a freeze of this process cannot extend the time for
+// which the server may run.
 func (g *Guard) set(ctx context.Context, op string) error {
 	now, _ := monotime.Uptime()
 	if end, ok := ctx.Deadline(); ctx.Err() != nil || ok && (time.Now().After(end) || time.Now().Round(0).After(end.Round(0))) {
-		return ErrLate // late by either clock; only one of them counts time spent suspended
+		return ErrLate // the wall clock is checked too, because the monotonic clock stops during suspend
 	}
 	return g.request(ctx, message{Op: op, Until: now + g.span - slack(g.span), DataDir: g.cfg.DataDir}, true)
 }
@@ -254,7 +254,7 @@ func (g *Guard) try(ctx context.Context, m message, start bool) error {
 	case a.Fired:
 		return ErrFired
 	case a.Error != "":
-		g.disconnect() // a new connection takes precedence, even over another manager's
+		g.disconnect() // reconnect next time, because the guard obeys its newest connection
 		return fmt.Errorf("guard: %s: %w: %s", m.Op, errRefused, a.Error)
 	}
 	g.server = a.PID
@@ -284,7 +284,8 @@ func (g *Guard) connect(ctx context.Context, start bool) error {
 	return nil
 }
 
-// start starts a guard. The socket is created here, so the guard is listening from the start.
+// start launches a guard process. It creates the listening socket first, so that the manager can
+// connect immediately.
 func (g *Guard) start() error {
 	g.reap()
 	if err := os.Remove(g.socket()); err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -30,8 +30,8 @@ import (
 
 var _ ha.Watchdog = (*guard.Guard)(nil)
 
-// managerVariable names a data directory. If it is set, the test binary arms that directory's guard
-// and feeds it once for each line of input.
+// managerVariable is an environment variable that holds the path of a data directory. If it is set,
+// the test binary arms that directory's guard and feeds it once for each line of input.
 const managerVariable = "GAUSSKIT_TEST_FEEDS"
 
 func TestMain(m *testing.M) {
@@ -65,8 +65,8 @@ func feed(helper guard.Command, dir string) error {
 	return nil
 }
 
-// arm arms a guard. On a busy machine, a guard that must be started first can miss the deadline, so
-// arm retries, as nodes do.
+// arm arms a guard and retries on failure, as real nodes do. On a busy machine, starting the guard
+// process can take longer than the deadline allows.
 func arm(g *guard.Guard) (began time.Time, within time.Duration, err error) {
 	for range 20 {
 		began = time.Now()
@@ -77,8 +77,8 @@ func arm(g *guard.Guard) (began time.Time, within time.Duration, err error) {
 	return began, within, err
 }
 
-// server is a process that has a database server's name and runs in its data directory. It has a
-// child process that outlives it.
+// server is a fake database server: a process with a server's name that runs in the data directory.
+// Its child process keeps running if only the parent is killed.
 type server struct {
 	dir string
 	cmd *exec.Cmd
@@ -202,8 +202,8 @@ func TestAbandonedServerIsKilledInTime(t *testing.T) {
 	}
 }
 
-// TestFrozenManager covers the main purpose of the guard. The server must be stopped even though
-// its directory was moved in the meantime.
+// TestFrozenManager checks that the guard kills the server when the manager freezes, even if the
+// data directory has been moved.
 func TestFrozenManager(t *testing.T) {
 	s := newServer(t)
 	manager := s.manage(t)
@@ -229,7 +229,7 @@ func TestFrozenManager(t *testing.T) {
 	_ = manager.Wait()
 }
 
-// TestGuardIsDelayed covers a feed that is sent in time, but that the guard reads only after the
+// TestGuardIsDelayed delays the guard so that it reads the manager's feed request only after the
 // deadline. The guard must still stop the server, and the manager must get an error.
 func TestGuardIsDelayed(t *testing.T) {
 	s := newServer(t)

@@ -56,7 +56,7 @@ func Helper() Command {
 	return Command{path: "/proc/self/exe"}
 }
 
-// event is a connect, a message or a disconnect of a manager.
+// event reports that a manager has connected, sent a message or disconnected.
 type event struct {
 	message
 	from     int         // connection number; later connections have higher numbers
@@ -76,7 +76,7 @@ func serve() error {
 	_ = syscall.Setpriority(syscall.PRIO_PROCESS, 0, -10) // requires root; it helps on a busy machine
 	events := make(chan event)
 	go accept(l, events)             // runs until the process exits
-	const timeout = 10 * time.Second // the manager that started the guard is about to connect
+	const timeout = 10 * time.Second // how long a new guard waits for its manager to connect
 	began, managers, met := time.Now(), 0, false
 	w := &watch{log: os.Stderr}
 	ticker := time.NewTicker(tick)
@@ -123,8 +123,8 @@ func accept(l net.Listener, events chan<- event) {
 					break
 				}
 			}
-			// If this makes the guard exit, no reply comes. The exit closes the connection, which
-			// notifies the waiting manager.
+			// If the disconnect causes the guard to exit, this event gets no reply. The manager detects the
+			// exit when the connection closes.
 			events <- event{managers: -1, reply: reply}
 			<-reply
 		}()

@@ -21,7 +21,7 @@ import (
 // watch is the state of a guard. One goroutine owns it.
 type watch struct {
 	log     io.Writer
-	manager int // the connection of the manager in control
+	manager int // connection number of the manager that controls the guard
 	dataDir string
 	until   time.Duration // deadline in machine uptime; 0: disarmed
 	fired   bool
@@ -52,7 +52,7 @@ func (w *watch) take(from int, m message) answer {
 		return answer{Fired: true}
 	case m.Until <= now:
 		if w.check(); m.Op == opFeed && w.fired {
-			return answer{Fired: true} // this guard was delayed, and the previous deadline has passed too
+			return answer{Fired: true} // the request was read after the previous deadline had also passed
 		}
 		return answer{Error: "the deadline has already passed"} // the previous deadline still applies
 	}

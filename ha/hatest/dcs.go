@@ -90,7 +90,7 @@ func (t storeTest) put(key, value string) dcs.Revision {
 	return t.commit(dcs.Txn{Then: []dcs.Op{opPut(key, value)}})
 }
 
-// refused checks that a transaction fails with want and changes nothing.
+// refused checks that a transaction fails with the expected error and changes nothing.
 func (t storeTest) refused(txn dcs.Txn, want error) {
 	t.Helper()
 	before := t.load("")
@@ -102,7 +102,7 @@ func (t storeTest) refused(txn dcs.Txn, want error) {
 	t.same(t.load("").Entries, before.Entries)
 }
 
-// is checks that err wraps want.
+// is fails the test unless err wraps the expected error.
 func (t storeTest) is(err, want error) {
 	t.Helper()
 	if !errors.Is(err, want) {
@@ -148,8 +148,8 @@ func (t storeTest) watch(ctx context.Context, prefix string) watching {
 	return watching{storeTest: t, updates: t.store.Watch(ctx, prefix), last: new(dcs.Revision), prefix: prefix}
 }
 
-// until receives snapshots until one satisfies done, and returns it. It checks that each is sorted,
-// stays within the prefix, and is no older than the previous one.
+// until receives snapshots until one matches the predicate, and returns that snapshot. It checks
+// that every snapshot is sorted, stays within the prefix, and is no older than the previous one.
 func (w watching) until(what string, done func(dcs.Snapshot) bool) dcs.Snapshot {
 	w.Helper()
 	ctx := w.bounded()
@@ -212,7 +212,7 @@ func showEntries(entries []dcs.Entry) string {
 	return "[" + s + "]"
 }
 
-// holds returns a condition for until: key has value.
+// holds returns a predicate that matches snapshots in which the key has the given value.
 func holds(key, value string) func(dcs.Snapshot) bool {
 	return func(s dcs.Snapshot) bool {
 		e, ok := s.Get(key)
@@ -220,7 +220,7 @@ func holds(key, value string) func(dcs.Snapshot) bool {
 	}
 }
 
-// lacks returns a condition for until: key is absent.
+// lacks returns a predicate that matches snapshots that do not contain the key.
 func lacks(key string) func(dcs.Snapshot) bool {
 	return func(s dcs.Snapshot) bool {
 		_, ok := s.Get(key)

@@ -28,7 +28,7 @@ func openMemory(t testing.TB) dcs.Store {
 
 func TestMemoryStoreKeepsTheContract(t *testing.T) { hatest.TestDCS(t, openMemory) }
 
-// A store of your own is tested like this.
+// This example runs the conformance suite on a custom store.
 func ExampleTestDCS() {
 	_ = func(t *testing.T) { // TestMyStore in your package
 		hatest.TestDCS(t, func(t testing.TB) dcs.Store {
@@ -87,14 +87,14 @@ func relay(s *faultyStore, f func(out chan<- dcs.Update, u dcs.Update)) func(con
 	}
 }
 
-// fault is a planted bug and the case that must find it.
+// fault describes a deliberately injected bug and the conformance test that must detect it.
 type fault struct {
 	name  string
 	law   string
 	plant func(*faultyStore)
 }
 
-// faults are bugs that real adapters have had, or easily could.
+// faults returns known and plausible bugs of store implementations.
 func faults() []fault { return slices.Concat(requestFaults(), leaseFaults(), watchFaults()) }
 
 func requestFaults() []fault {
@@ -292,8 +292,8 @@ func watchFaults() []fault {
 // inFaultyRun is set for the child process in which tests are expected to fail.
 const inFaultyRun = "GAUSSKIT_FAULTY_STORES"
 
-// TestFaultyStores runs one case on each planted bug. It fails by design, and runs only in the
-// child process that the next test starts.
+// TestFaultyStores runs the matching conformance test against each injected bug. It is expected to
+// fail, so it runs only in a child process, with GAUSSKIT_FAULTY_STORES set.
 func TestFaultyStores(t *testing.T) {
 	if os.Getenv(inFaultyRun) == "" {
 		return

@@ -113,7 +113,8 @@ func checkLoadSorted(t storeTest) {
 }
 
 func checkPrefix(t storeTest) {
-	// '/'+1 is '0', and 0xff has no successor. These are the edge cases of key ranges.
+	// These keys test the upper bound of a prefix range: '0' is the byte after '/', and no byte
+	// follows 0xff.
 	keys := []string{"a", "a/", "a/1", "a/\xff", "a/\xff\xff1", "a0", "b", "\xff", "\xff\xff"}
 	for _, k := range keys {
 		t.put(k, "x")
@@ -283,9 +284,9 @@ func checkIncrements(t storeTest) {
 	}
 }
 
-// checkLinearizable has one writer increment a counter. Readers check that they never see less than
-// was acknowledged before their request, or more than was sent before their response. For a
-// register that only grows, that is linearizability.
+// checkLinearizable tests that reads are linearizable while one writer increments a counter. Each
+// value read must be at least the last value acknowledged before the read began, and at most the
+// last value submitted before the read returned.
 func checkLinearizable(t storeTest) {
 	const last = 40
 	var sent, acknowledged atomic.Int64

@@ -42,7 +42,7 @@ func watchCases() []storeCase {
 		}},
 		{"a slow receiver gets the last value", checkSlowReceiver},
 		{"a slow receiver does not delay others", func(t storeTest) {
-			t.store.Watch(t.bounded(), "") // has no receiver
+			t.store.Watch(t.bounded(), "") // this watch's channel is never read
 			w := t.watch(t.Context(), "")
 			for n := range 200 {
 				t.put("a", strconv.Itoa(n))
@@ -94,8 +94,8 @@ func checkWatchEqualsLoad(t storeTest) {
 	}
 }
 
-// checkSlowReceiver changes keys many times before it receives anything. It cannot observe when the
-// store has notified the watch, so it waits until a second watch has the last value.
+// checkSlowReceiver checks that a watch delivers the latest values after many unread changes. It
+// uses a second watch, which it reads first, to tell when the store has sent its notifications.
 func checkSlowReceiver(t storeTest) {
 	const rounds, last = 5, 40
 	slow, quick := t.watch(t.Context(), ""), t.watch(t.Context(), "")
@@ -118,7 +118,7 @@ func checkSlowReceiver(t storeTest) {
 			return holds("k0", value(last-1))(s) && holds("k1", value(last-1))(s)
 		}
 		quick.until("both last values, quickly", both)
-		for range 20 { // on a busy machine the first watch may not have run yet, so its receiver would not be slow
+		for range 20 { // let the slow watch queue its updates before reading it, even on a busy machine
 			runtime.Gosched()
 		}
 		slow.until("both last values, slowly", both)

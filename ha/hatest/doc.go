@@ -3,12 +3,12 @@
 
 // Package hatest supports testing programs, engines, stores and policies that work with package ha.
 //
-//   - [Cluster] simulates a whole cluster in virtual time on one goroutine. Tests can
-//     crash its machines, partition its network, slow its disks and send it requests.
-//     Its managers decide with ha.Decide; everything else is a model.
-//   - [RunSeed], [RunSchedule] and [Play] run random faults, given faults and scripts,
-//     and check the rules of package ha after every event. A failing seed is shrunk
-//     and traced; see [Explain].
+//   - [Cluster] simulates a whole cluster in virtual time on one goroutine. Tests can crash its
+//     machines, partition its network, slow its disks and send it requests. Its managers use the
+//     real ha.Decide; everything else is simulated.
+//   - [RunSeed] injects random faults, [RunSchedule] injects a given list of faults, and [Play]
+//     runs a script. All three check the rules of package ha after every event. A failing random
+//     run is minimized and traced; see [Explain].
 //   - [TestDCS] and [TestEngine] are conformance suites for stores and engines.
 //   - [Servers] simulates database servers in real time, for running real nodes
 //     without a database.
@@ -24,8 +24,8 @@
 //   - Data of another database is left untouched.
 //   - Operator requests are obeyed.
 //   - Once all faults have ended, the cluster recovers within a bounded time.
-//   - Decisions are deterministic, respect the duties of their state and the
-//     transition table, and do not busy-loop.
+//   - Decisions are deterministic, perform only the actions and transitions that the current state
+//     allows, and do not busy-loop.
 //
 // The same options and commands always produce a byte-identical trace.
 //

@@ -26,8 +26,8 @@ type EngineCluster interface {
 type EngineMember interface {
 	// Engine returns the member's engine, the same one on every call.
 	Engine() ha.Engine
-	// Twin returns a second engine on the same data, as a second manager on the same machine would
-	// have.
+	// Twin returns a second engine for the same data directory, to simulate a second manager on the
+	// same machine.
 	Twin() ha.Engine
 	// Upstream returns the connection details that standbys use to replicate from this member.
 	Upstream() ha.Upstream
@@ -115,7 +115,7 @@ const (
 	slack = 5 * time.Second
 )
 
-// lab is one conformance test and its cluster.
+// lab holds the state of one conformance test, including the cluster that it runs on.
 type lab struct {
 	*testing.T
 	ctx     context.Context
@@ -247,7 +247,7 @@ func (l *lab) healed(old, heir EngineMember) {
 	}
 }
 
-// wants checks that an error matches the sentinel that callers test for.
+// wants fails the test unless err matches the expected sentinel error.
 func (l *lab) wants(what string, err, want error) {
 	l.Helper()
 	if !errors.Is(err, want) {
@@ -264,7 +264,7 @@ func (l *lab) sync(m EngineMember) ha.SyncSetter {
 	return s
 }
 
-// same compares two observations.
+// same fails the test if the two observations differ.
 func (l *lab) same(a, b ha.Observation) {
 	l.Helper()
 	if !reflect.DeepEqual(a, b) {

@@ -22,7 +22,7 @@ func observeChangesNothing(l *lab) {
 	}
 	primary, standby := l.pair()
 	var a ha.Observation
-	l.eventually("a standby that idles looks the same twice", func() bool { // the primary's start still writes WAL
+	l.eventually("a standby that idles looks the same twice", func() bool { // the primary may still be writing WAL after startup
 		a = l.observe(standby)
 		again := l.observe(standby)
 		a.Silent, again.Silent = 0, 0
@@ -189,7 +189,8 @@ func syncSetTakesEffect(l *lab) {
 	set.K = 2
 	l.must("set sync 2", setter.SetSync(l.ctx, set))
 	l.notAcknowledged(primary, "d")
-	// A streaming standby leaves the set, which removes one confirmation.
+	// A standby that is removed from the synchronous set must no longer confirm commits, even though
+	// it is still streaming.
 	l.must("follow", third.Engine().Follow(l.ctx, primary.Upstream()))
 	l.streams(third)
 	one := ha.SyncSet{K: 1, Members: []ha.MemberID{third.Upstream().Member}}
@@ -200,8 +201,8 @@ func syncSetTakesEffect(l *lab) {
 	l.wants("set sync on a standby", l.sync(second).SetSync(l.ctx, set), ha.ErrWrongMode)
 }
 
-// interrupt runs action, cancels its context when due returns true, and kills the server while
-// action may still be running.
+// interrupt starts an action and waits until the server's state satisfies the predicate. It then
+// cancels the action's context and kills the server, even if the action is still running.
 func (l *lab) interrupt(m EngineMember, due func(ha.Observation) bool, action func(context.Context) error) {
 	l.Helper()
 	ctx, cancel := context.WithCancel(l.ctx)
@@ -256,7 +257,7 @@ func acknowledgedSurvivesKill(l *lab) {
 	l.startPrimary(m, ha.SyncSet{})
 	l.write(m, "a")
 	l.must("kill", m.Kill())
-	l.startPrimary(m, ha.SyncSet{}) // without a stop: the engine must clean up after the dead server
+	l.startPrimary(m, ha.SyncSet{}) // Stop was not called, so Start must clean up after the killed server
 	if o := l.observe(m); !o.Writable {
 		l.Errorf("restarted: %+v", o)
 	}
@@ -345,7 +346,7 @@ func interruptedRejoinShows(l *lab) {
 			l.Errorf("the server is running on incomplete data: %+v", o)
 		}
 		l.wants("start of broken data", old.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartPrimary}), ha.ErrNeedsRejoin)
-	case o.Data == ha.DataPresent && o.Role == ha.RoleStandby: // past the dangerous part
+	case o.Data == ha.DataPresent && o.Role == ha.RoleStandby: // the server had already become a standby
 	case o.Data != before.Data || o.LSN != before.LSN:
 		l.Errorf("an interrupted rejoin left the state as %+v; the previous state was %+v", o, before)
 	}
@@ -419,8 +420,8 @@ func notifySignalsChanges(l *lab) {
 	defer cancel()
 	poke := n.Notify(ctx)
 	l.must("kill", m.Kill())
-	// Notifications may be merged, so one must be enough. The change may become visible slightly
-	// later.
+	// Wait for only one notification, because several may be merged. The change may become visible
+	// slightly after the notification.
 	select {
 	case <-poke:
 	case <-l.ctx.Done():

@@ -11,8 +11,9 @@ import (
 
 // Conformance tests that check which data an engine may discard.
 
-// copyReplacesAllData checks that a requested copy replaces all old data, even if following would have
-// been enough, and that a rejoin cannot both require and forbid a copy.
+// copyReplacesAllData checks that a requested full copy replaces all old data, even if the standby
+// could have caught up by streaming. It also checks that Rejoin rejects a request that both
+// requires and forbids a copy.
 func copyReplacesAllData(l *lab) {
 	primary, standby := l.pair()
 	l.write(primary, "a")
@@ -41,7 +42,7 @@ func copyReplacesAllData(l *lab) {
 			l.Errorf("copy %s: a row is missing", how)
 		}
 	}
-	// Rows that the upstream lacks are gone, and nothing is left incomplete.
+	// The copy must be complete, and must remove rows that do not exist on the upstream.
 	old, heir := standby, primary
 	l.must("stop", heir.Engine().Stop(l.ctx, ha.StopFast))
 	l.must("promote", old.Engine().Promote(l.ctx, ha.PromoteSpec{Term: 2}))
@@ -83,8 +84,8 @@ func (l *lab) createUnserved() (born, primary EngineMember) {
 	return born, primary
 }
 
-// unservedIsReplaced checks that a database created by Init is reported as unserved until a client
-// could have written to it, and that an unserved database is discarded if the cluster has chosen a
+// unservedIsReplaced checks that a database created by Init is reported as Unserved as long as it
+// has never accepted client writes. Such a database must be replaced if the cluster has chosen a
 // different one.
 func unservedIsReplaced(l *lab) {
 	born, primary := l.createUnserved()
@@ -99,7 +100,8 @@ func unservedIsReplaced(l *lab) {
 	if l.must("observe", err); !twin.Unserved {
 		l.Errorf("another manager observes an unexpected state: %+v", twin)
 	}
-	// This member may have been a candidate before another member founded the cluster.
+	// The data must stay Unserved when the server runs as a standby, as it does while the member is a
+	// candidate to become the first primary.
 	for _, how := range []ha.StopMode{ha.StopFast, ha.StopKill} {
 		l.must("start", born.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartStandby}))
 		l.must("detach", born.Engine().Detach(l.ctx))

@@ -43,7 +43,9 @@ func observeOfAFrozenServerReturns(l *lab) {
 // reports it after about the configured timeout. An upstream that is merely idle must never be
 // reported.
 func silenceIsReported(l *lab) {
-	const patience = 1200 * time.Millisecond // a standby pings after half this time, and a busy machine responds late
+	// A standby pings its upstream after half of this timeout. The other half must be long enough for
+	// a busy machine to respond.
+	const patience = 1200 * time.Millisecond
 	primary, standby := l.pair()
 	up := primary.Upstream()
 	up.Patience = patience

@@ -13,9 +13,9 @@ import (
 
 // The additional conformance tests that quorum elections rely on.
 
-// detachSurvivesRestarts checks that only a follow, a start with an upstream, or a rejoin attaches a
-// detached standby again. The standby must stay detached when its server restarts after any kind of
-// stop, and when its manager is replaced.
+// detachSurvivesRestarts checks that a detached standby stays detached when its server restarts
+// after any kind of stop, and when its manager is replaced. Only Follow, Rejoin, or Start with an
+// upstream may attach it again.
 func detachSurvivesRestarts(l *lab) {
 	primary, standby := l.pair()
 	setter := l.sync(primary)
@@ -55,7 +55,7 @@ func detachSurvivesRestarts(l *lab) {
 		if o := l.observe(standby); o.Upstream != "" || o.Streaming || (!before.Recovering && o.LSN != before.LSN) {
 			l.Errorf("%s: the state is %+v; the previous state was %+v", c.when, o, before)
 		}
-		// The standby may have connected briefly before it found that it was detached.
+		// Check the primary too, in case the detached standby connected briefly during startup.
 		if p := l.observe(primary); slices.ContainsFunc(p.Receivers, func(r ha.Receiver) bool { return r.Streaming }) {
 			l.Errorf("%s: receivers %+v", c.when, p.Receivers)
 		}
@@ -66,7 +66,8 @@ func detachSurvivesRestarts(l *lab) {
 	l.arrives(standby, "b")
 }
 
-// syncAppliesToRunningStatements checks that an active set also applies to statements that began earlier.
+// syncAppliesToRunningStatements checks that a new synchronous set also applies to statements that
+// were already running.
 func syncAppliesToRunningStatements(l *lab) {
 	const takes = time.Second
 	primary, standby := l.pair()
@@ -95,9 +96,9 @@ func syncAppliesToRunningStatements(l *lab) {
 	l.must("the write that waited", <-ended)
 }
 
-// writesWaitForMissingMembers checks that writes wait while a set requires more members than it
-// has, and are acknowledged once the members connect. It tests sets from SetSync, from a start and
-// from a promotion.
+// writesWaitForMissingMembers checks that writes block while too few synchronous standbys are
+// available, and are acknowledged once enough of them connect. It covers synchronous sets passed to
+// SetSync, Start and Promote.
 func writesWaitForMissingMembers(l *lab) {
 	primary, second := l.pair()
 	third := l.member(2)

@@ -16,14 +16,14 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Exploration is a systematic alternative to random schedules. It starts from a settled
-// three-member cluster, runs some initial commands, and then tries every deviation at every event
-// in a window. A deviation is either a command (a fault; see [Cluster.Do]) or a delay that reorders
-// the event: a request, response, notification, WAL transfer or timer arrives after events that
-// would have followed it.
+// Exploration describes an exhaustive test, as an alternative to random fault schedules. It starts
+// from a stable three-member cluster and runs some initial commands. It then tries every deviation
+// at each of the next Window events. A deviation either injects a fault (see [Cluster.Do]) or
+// delays the event so that it occurs out of order. Events are requests, responses, notifications,
+// WAL transfers and timers.
 type Exploration struct {
 	Mode   string          // "lease" or "quorum"
-	Begin  []string        // commands that start the window
+	Begin  []string        // commands to run before the first deviation
 	Window int             // number of events at which a deviation is tried
 	Faults []string        // commands to inject
 	Delays []time.Duration // delays to apply to an event
@@ -174,8 +174,8 @@ func (x Exploration) try(plan []deviation, seed maphash.Seed, seen map[uint64]st
 	return b.String()
 }
 
-// play settles a cluster, runs the initial commands, injects the deviations, and lets the cluster
-// settle again.
+// play waits for a new cluster to stabilize, runs the initial commands, injects the deviations, and
+// waits for the cluster to stabilize again.
 func (x Exploration) play(o Options, plan []deviation, each func(*Cluster)) *Cluster {
 	c := NewCluster(o)
 	if !c.Settle(20 * time.Second) {
@@ -201,7 +201,7 @@ func (x Exploration) play(o Options, plan []deviation, each func(*Cluster)) *Clu
 				must(d.fault)
 			case !e.strict:
 				if e.own && e.run == e.m.run {
-					e.m.suspect() // the watchdog exists for such managers
+					e.m.suspect() // a delayed manager may not stop its server in time, so arm the watchdog
 				}
 				e.at += int64(d.delay)
 				c.agenda.add(e)

@@ -108,8 +108,8 @@ func CheckDecision(in *ha.Input, d *ha.Decision) error {
 	return nil
 }
 
-// checkIdentity checks that another database's data is left alone, unless it was never used and is
-// replaced by a copy.
+// checkIdentity checks that the manager does not touch data that belongs to a different database.
+// As an exception, a database that was never used may be replaced by a copy.
 func checkIdentity(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	o := &in.View.Obs
 	if !observationIsCurrent(in, d) || o.SystemID == "" || c.Identity.SystemID == "" || o.SystemID == c.Identity.SystemID {
@@ -127,9 +127,10 @@ func checkIdentity(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) er
 	return fmt.Errorf("identity: the cluster's database is %s, but the data belongs to %s", c.Identity.SystemID, o.SystemID)
 }
 
-// checkSet checks that a synchronous set is recorded before it takes effect. That includes an
-// asynchronous set, unless replication has always been asynchronous. A quorum term never has an
-// asynchronous set, because only the standbys' votes can depose its holder.
+// checkSet checks that a synchronous set is saved in the store before it takes effect. A switch to
+// asynchronous replication must also be saved first, unless replication has always been
+// asynchronous. That switch is forbidden during a term in quorum mode, because only the standbys'
+// votes can then depose the primary.
 func checkSet(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	onRecord := slices.ContainsFunc(c.Rules, func(r ha.SyncRule) bool {
 		return r.Primary == in.Self.Name && r.K == a.Sync.K && slices.Equal(r.Members, a.Sync.Members)
@@ -137,7 +138,7 @@ func checkSet(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	if a.Sync.K == 0 && c.Reign.Quorum {
 		return fmt.Errorf("Q6: replication becomes asynchronous during a term in quorum mode")
 	}
-	restart := a.Kind == ha.ActStart && a.Sync.K == 0 // a restart records no new rule, so the previous set applies
+	restart := a.Kind == ha.ActStart && a.Sync.K == 0 // a restart keeps the previously recorded synchronous set
 	if !onRecord && !restart && (a.Sync.K > 0 || len(c.Rules) > 0) {
 		return fmt.Errorf("Q7: the synchronous set %v takes effect before it is recorded: %v", a.Sync, c.Rules)
 	}
@@ -158,9 +159,9 @@ func observationIsCurrent(in *ha.Input, d *ha.Decision) bool {
 	return in.View.ObsKnown && in.View.ObsBegan >= d.Machine.ObsAfter && f[ha.LaneEngine].ID == 0 && f[ha.LaneStop].ID == 0
 }
 
-// needless returns why a member should be left out of a synchronous set when enough other members
-// are running: the member receives no WAL, lags, or could not be the next primary. It returns "" if
-// the set has no such member.
+// needless checks whether a synchronous set includes an unsuitable member although enough other
+// members are running. It returns the reason (the member receives no WAL, lags, or cannot become
+// primary), or "" if there is no such member.
 func needless(c *ha.Cluster, set ha.SyncSet) string {
 	dry, useless, able, why := 0, 0, 0, ""
 	for _, name := range set.Members {
@@ -234,7 +235,8 @@ func checkReliance(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 }
 
 // checkPromise checks that a member writes its status only if the stored status is unchanged. It
-// also checks that the member promises a WAL position only after detaching from the old primary.
+// also checks that the member reports its WAL position as final only after detaching from the old
+// primary.
 func checkPromise(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	key := "/members/" + string(in.Self.Name)
 	op, _ := put(a, key)
@@ -257,8 +259,8 @@ func checkPromise(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkAttach checks that a member does not stream from the primary of a quorum term while its
-// stored status may still contain a promise to stay detached.
+// checkAttach checks that, in quorum mode, a member does not stream from the primary while its
+// promise to stay detached may still be in the store.
 func checkAttach(d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	m := &d.Machine
 	if a.Upstream.Member == "" {
@@ -270,9 +272,9 @@ func checkAttach(d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkAcquire checks a transaction that takes the grant from the holder of a quorum term. The
-// transaction must rely on enough promises for every synchronous set that may be active, and must
-// fail if a promise is withdrawn.
+// checkAcquire checks a transaction that takes the leader lock from a primary in quorum mode. In
+// every synchronous set that may be active, enough members must have promised to stay detached from
+// that primary. The transaction must fail if one of those promises is withdrawn.
 func checkAcquire(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	op, _ := put(a, "/state/reign")
 	next := decode[ha.Reign](op)
@@ -296,11 +298,13 @@ func checkAcquire(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 		promised[m.Name] = m.Name == in.Self.Name || (ok && rev == m.StatusRev)
 	}
 	if (c.Reign.Promoted || c.Reign.Loss.Kind == ha.LossSafe) && promised[c.Reign.Holder] {
-		return nil // docs/safety.md#no-acknowledged-write-is-lost: only its own set can be active, even if its promotion was interrupted
+		// The old primary's own promise is enough, because only its synchronous set can be active, even
+		// if its promotion was interrupted. See docs/safety.md#no-acknowledged-write-is-lost.
+		return nil
 	}
 	for _, r := range c.Rules {
 		if r.K == 0 {
-			continue // in a quorum term standbys always confirm; see checkSet
+			continue // replication is never asynchronous in quorum mode; see checkSet
 		}
 		n := 0
 		for _, name := range r.Members {

@@ -11,7 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// checkCascade checks the cascade rules on one decision, using only the tags and the records.
+// checkCascade checks a decision against the rules for cascade standbys. It uses only the members'
+// tags and the records in the store.
 func checkCascade(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	for i := range d.Actions {
 		a := &d.Actions[i]
@@ -45,9 +46,9 @@ func checkConfirmers(a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkParent checks that a cascade standby follows only the primary or an untagged member, and
-// chooses its parent only once the records show its cascade tag. All other members must follow the
-// holder of the grant.
+// checkParent checks a member's choice of upstream. A cascade standby may follow only the primary
+// or a member without the cascade tag, and may choose an upstream only after its own tag is saved
+// in the store. All other members must follow the holder of the leader lock.
 func checkParent(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	up := c.Member(a.Upstream.Member)
 	if up == nil || (a.Kind == ha.ActStart && a.Mode == ha.StartPrimary) {
@@ -71,8 +72,8 @@ func checkParent(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) erro
 	return nil
 }
 
-// feeds reports whether, according to their statuses, a member receives WAL from another one,
-// directly or indirectly. The holder of the grant has no upstream.
+// feeds reports whether WAL flows from one member to another, directly or indirectly, according to
+// the members' statuses. The holder of the leader lock is treated as having no upstream.
 func feeds(c *ha.Cluster, holder, from ha.MemberID, to *ha.Member) bool {
 	for range c.Members {
 		if to == nil || to.Name == holder || to.Name == from {
@@ -84,7 +85,7 @@ func feeds(c *ha.Cluster, holder, from ha.MemberID, to *ha.Member) bool {
 }
 
 // checkCascadeVote checks that a non-promotable cascade standby does not vote in an election,
-// unless a rule still relies on it.
+// unless a recorded synchronous replication rule still includes it.
 func checkCascadeVote(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	name, t := in.Self.Name, &in.Self.Tags
 	if !hasNoVote(in, c) || t.Promotable || orders(c, name) {
@@ -106,8 +107,9 @@ func hasNoVote(in *ha.Input, c *ha.Cluster) bool {
 	})
 }
 
-// ruled reports whether a member was the last primary, or is the primary of a recorded rule. A
-// forced failover can make that true even for a non-promotable member.
+// ruled reports whether a member was the last primary, or is named as the primary in a stored
+// synchronous replication rule. A forced failover can make that true even for a non-promotable
+// member.
 func ruled(c *ha.Cluster, name ha.MemberID) bool {
 	return c.Reign.Holder == name || slices.ContainsFunc(c.Rules, func(r ha.SyncRule) bool { return r.Primary == name })
 }
@@ -119,7 +121,7 @@ func led(c *ha.Cluster, name ha.MemberID) bool {
 	return r.Holder == name || (!r.Promoted && cmp.Or(r.Predecessor, r.Former) == name)
 }
 
-// orders reports whether a forced failover names the member.
+// orders reports whether the member is the target of a forced failover request.
 func orders(c *ha.Cluster, name ha.MemberID) bool {
 	return c.RequestRev != 0 && c.Request.Kind == ha.RequestFailover && c.Request.Force && c.Request.To == name
 }

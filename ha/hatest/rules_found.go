@@ -9,8 +9,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// checkFounding checks a member that founds a group alone. The member must have created the
-// database, no client can have written to that database, and no other member may have a copy.
+// checkFounding checks the preconditions for bootstrapping a DCF group from a single member. The
+// member must have created the database, no client can have written to that database, and no other
+// member may have a copy.
 func checkFounding(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	op, ok := put(a, "/state/minority")
 	if !ok {
@@ -27,8 +28,7 @@ func checkFounding(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	return checkSole(c, in.Self.Name, decode[ha.Identity](identity).SystemID)
 }
 
-// checkOnlyCopy checks that the founder runs alone only if no other member has a copy of the
-// database.
+// checkOnlyCopy checks that the member that bootstraps a group has the only copy of the database.
 func checkOnlyCopy(in *ha.Input, c *ha.Cluster, founder ha.MemberID) error {
 	if g := in.View.Obs.Group; g == nil || (g.Majority && g.Leader != 0) {
 		return fmt.Errorf("G6: %s creates a group that already has a leader", founder)

@@ -50,8 +50,9 @@ func checkGroup(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	return nil
 }
 
-// checkAsked checks that the group is asked to elect a member only for a switchover to that member.
-// The group must not be asked in minority mode, or if the member cannot lead.
+// checkAsked checks that a manager requests its member's election only if that member is the target
+// of a switchover. The request is not allowed in minority mode, or if the member cannot become
+// leader.
 func checkAsked(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	q, o := &c.Request, &in.View.Obs
 	switch {
@@ -65,10 +66,10 @@ func checkAsked(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	return nil
 }
 
-// checkElected checks that only the member that was observed as leader records a term. Normally the
-// group's term is the same as the recorded one or newer. An older term means that the group's data
-// was restored, and a majority must then have confirmed the leader since the existing term record
-// was seen.
+// checkElected checks that a member writes the term record only if its server was observed as the
+// group's leader. If the group's term is older than the recorded one, the group's data was
+// restored. In that case, a majority must have confirmed the leader after the member read the
+// existing record.
 func checkElected(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	o := &in.View.Obs
 	op, _ := put(a, "/state/reign")
@@ -109,8 +110,8 @@ func followed(in *ha.Input, c *ha.Cluster) bool {
 	return 2*sum > total
 }
 
-// proven reports whether a member's server is known to be stopped: its own node reports the stop,
-// or that node is gone and an operator has confirmed the stop.
+// proven reports whether a member's server is known to be stopped. Either the member's manager has
+// reported this, or the manager is down and an operator has confirmed it.
 func proven(c *ha.Cluster, m *ha.Member) bool {
 	r := &c.Minority
 	if m.Alive() {
@@ -119,8 +120,9 @@ func proven(c *ha.Cluster, m *ha.Member) bool {
 	return slices.Contains(r.Stopped, m.Name) || slices.Contains(r.Fenced, m.Name)
 }
 
-// checkRunMode checks that only the recorded survivor enters minority mode, once the record allows
-// it, and that normal mode is set only with a majority.
+// checkRunMode checks a change of the DCF run mode. Only the member that was chosen as the survivor
+// may enter minority mode, and only at the correct recovery step. Returning to normal mode requires
+// a majority.
 func checkRunMode(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	r, o := &c.Minority, &in.View.Obs
 	if c.MinorityRev == 0 || r.Survivor != in.Self.Name {
@@ -143,8 +145,9 @@ func checkRunMode(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 	return checkMajority(in, c, 0)
 }
 
-// checkMajority checks that the survivor has a majority. It counts the survivor and each rebuilt
-// member that follows the survivor and has its WAL.
+// checkMajority checks that the member running in minority mode (the survivor) has regained a
+// majority. A rebuilt member counts toward the majority if it follows the survivor and has caught
+// up.
 func checkMajority(in *ha.Input, c *ha.Cluster, mark ha.LSN) error {
 	r, o := &c.Minority, &in.View.Obs
 	sum, total := 0, 0
@@ -228,8 +231,9 @@ func checkMinority(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkAlone checks that the survivor has as much WAL as any running member, that all others are
-// known to be stopped, and that the transaction fails if those facts change.
+// checkAlone checks the preconditions for running one member in minority mode. No member with a
+// live manager may have more WAL, and all other servers must be known to be stopped. The
+// transaction must fail if another member's session changes.
 func checkAlone(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	r, o := &c.Minority, &in.View.Obs
 	for i := range c.Members {
@@ -251,8 +255,8 @@ func checkAlone(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkRebuiltAreNoMajority checks that the rebuilt members do not form a majority without the
-// survivor, so that no write is acknowledged unless the survivor has it.
+// checkRebuiltAreNoMajority checks that every majority includes the member running in minority
+// mode. Otherwise the rebuilt members could acknowledge a write that this member does not have.
 func checkRebuiltAreNoMajority(in *ha.Input, c *ha.Cluster, next *ha.Minority) error {
 	if in.View.Obs.Group == nil {
 		return nil
@@ -275,7 +279,7 @@ func checkRebuiltAreNoMajority(in *ha.Input, c *ha.Cluster, next *ha.Minority) e
 }
 
 // checkGone checks that the minority-mode record is deleted only if the operation never started, or
-// if no member still has to stay stopped.
+// if all members are allowed to run again.
 func checkGone(c *ha.Cluster) error {
 	r := &c.Minority
 	if r.Step == ha.MinorityHold && r.Before == nil {

@@ -39,8 +39,8 @@ func RuleOf(err error) (Rule, bool) {
 	return rules[i], true
 }
 
-// rules is also the source of the table in docs/safety.md#the-rules. It has a series of codes for
-// each part of the safety argument, followed by the rules that have names.
+// rules lists all rules, and is used to generate the table in docs/safety.md#the-rules. Numbered
+// rules such as R1 come first, grouped by topic, followed by named rules such as "tags".
 var rules = [...]Rule{ // read-only
 	// Rules that ensure a single writable server.
 	{"R1", "two servers never accept writes at the same time; a server accepts writes only while its member holds the leader lock and an unexpired lease, except as E1 allows"},
@@ -48,7 +48,7 @@ var rules = [...]Rule{ // read-only
 	{"R3", "a manager makes its server writable only immediately after confirming in the store that it holds the leader lock"},
 	{"R4", "no server is made writable in a term older than the latest term"},
 
-	// Without the store: fail-safe mode.
+	// Rules for fail-safe mode, which applies while the store is unavailable.
 	{"E1", "a primary accepts writes without a lease only while every possible successor has pledged not to become primary"},
 	{"E2", "after a member has pledged not to become primary, it does not report a final WAL position, take the leader lock or make its server writable until the pledge expires, even if its manager restarts"},
 	{"E3", "in fail-safe mode, only the primary changes the list of possible successors, and only a listed member takes the leader lock"},

@@ -21,8 +21,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// checkedBy lists, for each rule, the functions that report its violation. Before you add a
-// function, read the rule's text: a check that means something else needs its own code.
+// checkedBy lists, for each rule, the functions that report its violation. Add a function to an
+// entry only if it checks exactly that rule. A different check needs a new rule code.
 var checkedBy = map[string]string{
 	"R1":                "checkHoldsGrant checkWithoutLease two",
 	"E1":                "checkWithoutLease runsOnPledges",
@@ -198,9 +198,9 @@ func TestEachRuleOnce(t *testing.T) {
 	}
 }
 
-// TestRulesOfTheArgument checks that every rule that a page names exists.
+// TestRulesOfTheArgument checks that every rule code mentioned in the documentation is defined.
 func TestRulesOfTheArgument(t *testing.T) {
-	codes := map[string]bool{"C5": true, "S5": true} // these describe a method; its consequences are checked under durability
+	codes := map[string]bool{"C5": true, "S5": true} // checked only indirectly, by the "durability" rule
 	for _, r := range hatest.Rules() {
 		codes[r.Code] = true
 	}
@@ -210,7 +210,7 @@ func TestRulesOfTheArgument(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, code := range regexp.MustCompile(`\b[B-Z][0-9]+\b`).FindAllString(string(text), -1) { // A1 and so on are assumptions
+		for _, code := range regexp.MustCompile(`\b[B-Z][0-9]+\b`).FindAllString(string(text), -1) { // skip codes that start with A, which denote assumptions
 			named++
 			if !codes[code] {
 				t.Errorf("docs/%s.md names %s, which is no rule", page, code)

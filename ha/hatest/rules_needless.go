@@ -9,7 +9,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// names reports whether a decision releases the grant to another member.
+// names reports whether a decision releases the leader lock to another member.
 func names(me ha.MemberID, d *ha.Decision) bool {
 	for i := range d.Actions {
 		if op, ok := put(&d.Actions[i], "/state/reign"); ok && d.Actions[i].Kind == ha.ActRelease {
@@ -27,8 +27,8 @@ func serves(in *ha.Input, d *ha.Decision) bool {
 		o.Running && o.Answers && o.Writable
 }
 
-// knowsOfLease reports whether a node knows that the cluster is in lease mode. It knows from the
-// records, or from its previous run if it has no records.
+// knowsOfLease reports whether a node knows that the cluster is in lease mode. The node gets the
+// mode from the term record or, if that is unavailable, from the note saved by its previous run.
 func knowsOfLease(in *ha.Input) bool {
 	if c := in.View.Cluster; c != nil && c.Reign.Term != 0 {
 		return !c.Reign.Quorum
@@ -36,8 +36,8 @@ func knowsOfLease(in *ha.Input) bool {
 	return in.Self.Note.ByLease
 }
 
-// checkNeedless checks N1 to N5 and N8 on one decision: a primary is never stopped or replaced
-// unnecessarily. Safety does not depend on these rules.
+// checkNeedless checks a decision against rules N1 to N5 and N8, which forbid stopping or replacing
+// a primary unnecessarily. These rules affect availability, not safety.
 func checkNeedless(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	m, r := &d.Machine, &c.Reign
 	switch {

@@ -17,8 +17,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/mutation"
 )
 
-// withoutBug maps each rule that has no planted bug to the file of package ha that implements it. If
-// such a rule is not listed, it concerns the whole cluster or the database rather than one file.
+// withoutBug names the implementing file in package ha for rules that no mutation test covers.
+// Rules that concern the whole cluster or the database have no single file and are omitted.
 var withoutBug = map[string]string{
 	"N4": "leave.go", "N5": "leave.go", "G6": "group_survivor.go",
 }

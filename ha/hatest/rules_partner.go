@@ -53,11 +53,12 @@ func checkStandsDown(in *ha.Input, d *ha.Decision, a *ha.Action, f ha.Following,
 	return nil
 }
 
-// superseded reports whether the latest query of the partner found a writable server of this
-// database on a timeline that this cluster cannot have created.
+// superseded reports whether the partner cluster has been promoted. That is the case if the latest
+// query found a writable server there, with the same system ID and a timeline too high to have been
+// created by this cluster.
 func superseded(in *ha.Input, d *ha.Decision, c *ha.Cluster) bool {
 	s := &d.Machine.Source
-	follows := c.RequestRev != 0 && c.Request.Kind == ha.RequestFollow && d.From == ha.StatePrimary // the member queries the cluster in the request instead
+	follows := c.RequestRev != 0 && c.Request.Kind == ha.RequestFollow && d.From == ha.StatePrimary // during a follow request, the member queries the requested source instead of the partner
 	recent := s.LookedAt != 0 && in.Now.Sub(s.LookedAt) <= 2*c.Settings.WithDefaults().TTL
 	newest := max(c.Identity.Timeline+uint32(c.Reign.Term), c.Reign.Timeline)
 	return c.PartnerRev != 0 && in.Self.CanSeek && !follows && recent && s.Best.Writable && s.Best.SystemID == c.Identity.SystemID &&

@@ -45,8 +45,9 @@ func checkPledges(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	return nil
 }
 
-// succeeds reports whether the record allows a member to take the grant. A primary in fail-safe
-// mode lists its successors, and a member that joined during a store outage is not listed.
+// succeeds reports whether the term record allows a member to take the leader lock. In fail-safe
+// mode, only the successors listed by the primary may take it, which excludes members that joined
+// during a store outage.
 func succeeds(c *ha.Cluster, s ha.Successor) bool {
 	f := c.Reign.FailSafe
 	return f == nil || slices.Contains(f.Successors, s)
@@ -56,8 +57,9 @@ func sameList(a, b *ha.FailSafe) bool {
 	return a != nil && b != nil && a.For == b.For && slices.Equal(a.Successors, b.Successors)
 }
 
-// checkWithoutLease checks that a primary that outlives its lease has pledges from all successors,
-// each valid for at least the margin.
+// checkWithoutLease checks that a primary keeps running after its lease expires only if every
+// possible successor has pledged not to take over. Each pledge must remain valid for at least
+// LeaseMargin.
 func checkWithoutLease(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	m, r := &d.Machine, &c.Reign
 	stays := d.From == ha.StatePrimary && d.To == ha.StatePrimary && d.Wake > in.Now+1 && !m.Quorum

@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// checkRegroup checks that a change of the group is recorded before it is requested, is requested
-// by the responsible member, and preserves the majority.
+// checkRegroup checks a change to the DCF group. The change must be saved in the store before it is
+// sent to the database, must be sent by the responsible member, and must preserve the majority.
 func checkRegroup(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	r, o, me := &c.Regroup, &in.View.Obs, in.Self.Name
 	switch {
@@ -33,8 +33,9 @@ func checkRegroup(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 	return nil
 }
 
-// checkNodes checks that a request to change the group's nodes advances only if its stored record is
-// unchanged, and starts only if the running voters remain a majority.
+// checkNodes checks a request to change the group's membership. The request may start only if the
+// running voters would still form a majority, and may advance only if its record is unchanged since
+// it was read.
 func checkNodes(a *ha.Action, c *ha.Cluster) error {
 	if rev, ok := cond(a, "/state/group"); !ok || rev != c.RegroupRev {
 		return fmt.Errorf("G7: the update does not check that the record is unchanged since it was read")
@@ -75,8 +76,9 @@ func checkNodes(a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkReplaced checks that a member's intact data is replaced by a copy only after two steps: its
-// server was stopped, and then a majority that excludes the member confirmed following the leader.
+// checkReplaced checks the preconditions for overwriting a member's intact data with a copy. The
+// member's server must have stopped. After that, other members with a majority of the votes must
+// have confirmed that they follow the leader.
 func checkReplaced(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	o, me := &in.View.Obs, c.Member(in.Self.Name)
 	forced := me != nil && me.OrderRev != 0 && me.Order.Kind == ha.OrderReinit && me.Order.Force
@@ -94,7 +96,7 @@ func checkReplaced(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	for i := range c.Members {
 		m := &c.Members[i]
 		st := &m.Status.Group
-		changes := c.Regroup.ID != "" && c.Regroup.Change.Member == m.Name // it may or may not have a vote
+		changes := c.Regroup.ID != "" && c.Regroup.Change.Member == m.Name // a member that is being reconfigured may have no vote
 		if m.Name != me.Name && !changes && m.Status.Running && st.Saw == mark && st.Term == lead.Status.Group.Term && st.Leader == lead.Status.Group.Node {
 			sum += st.Weight
 		}

@@ -54,8 +54,8 @@ func checkGuard(in *ha.Input, d *ha.Decision) error {
 	return nil
 }
 
-// standbysDecide reports whether, according to the records, only the promises of standbys can end
-// this node's term.
+// standbysDecide reports whether the records show that this node's term is in quorum mode, in which
+// only the standbys can depose the primary.
 func standbysDecide(in *ha.Input, m *ha.Machine) bool {
 	r := &in.View.Cluster.Reign
 	return r.Quorum && !r.Released && r.Term == m.Term && r.Holder == in.Self.Name
@@ -92,8 +92,8 @@ func checkHealth(in *ha.Input, d *ha.Decision) error {
 	return nil
 }
 
-// whyNoSuccessor returns, for each other member, the lasting reason why it cannot be the next primary.
-// It returns "" if some member has no such reason.
+// whyNoSuccessor explains why none of the other members can become primary, ignoring transient
+// reasons. It returns "" if at least one member is eligible.
 func whyNoSuccessor(in *ha.Input, c *ha.Cluster) string {
 	var all []string
 	for i := range c.Members {

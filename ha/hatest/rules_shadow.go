@@ -12,7 +12,7 @@ import (
 
 // checkShadow checks one decision against the shadow mode rules S1 to S3.
 func checkShadow(in *ha.Input, d *ha.Decision) error {
-	c, told := in.View.Cluster, false // told: the previous run noted that this manager is in control
+	c, told := in.View.Cluster, false // told is true if the note from the previous run records a takeover
 	if c == nil {
 		c, told = &ha.Cluster{}, in.Self.Note.TakenOver
 	}
@@ -45,8 +45,8 @@ func checkShadow(in *ha.Input, d *ha.Decision) error {
 	return nil
 }
 
-// checkBegin checks that the transaction that begins the first term succeeds only if the request and
-// the confirmations of all other members are unchanged.
+// checkBegin checks the transaction that starts the first term after shadow mode. It must fail if
+// the takeover request or another member's confirmation has changed.
 func checkBegin(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	if o := &in.View.Obs; !in.View.ObsKnown || !o.Writable || in.View.ObsBegan < in.Machine.Since {
 		return fmt.Errorf("S3: the take-over begins without a recent observation that the server accepts writes: %+v", o)

@@ -43,8 +43,9 @@ func checkStorage(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	return nil
 }
 
-// checkKick checks that a host is fenced only after it is marked in the store, and that a node
-// never fences its own host. The mark hides the owner of that host's locks.
+// checkKick checks that a node never fences its own host, and fences another host only after
+// marking it for fencing in the store. While a host is marked, it is not reported as the owner of
+// any lock.
 func checkKick(a *ha.Action, c *ha.Cluster) error {
 	x := c.DMS.Instance(uint32(a.Host) + ha.DMSOffset)
 	if x == nil || x.Name != a.To || !x.Fencing {
@@ -83,7 +84,7 @@ func ended(in *ha.Input, k ha.ActionKind) bool {
 }
 
 // checkLists checks that the instance lists are written only if they are unchanged since they were
-// read, and that a member keeps its entry and its locks for as long as it may still act.
+// read, and that a member's entry and locks are not removed while its server may still be active.
 func checkLists(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	if rev, ok := cond(a, "/resources/"+ha.ResourceDMS); !ok || rev != c.DMSRev {
 		return fmt.Errorf("M3: the transaction does not check that the member list is unchanged since it was read")
@@ -112,9 +113,9 @@ func checkLists(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error
 	return checkOwner(in, a, c, &next)
 }
 
-// checkDropped checks who removes a member from the list. The member's own node may do so after
-// observing that the server has stopped. Another node needs proof that the host was marked and then
-// fenced, and must not have heard from the member since.
+// checkDropped checks the removal of a member from the instance list. A node may remove its own
+// member after observing that the server has stopped. Any other node needs proof that the host was
+// marked and then fenced, and must have seen no activity from the member since.
 func checkDropped(in *ha.Input, d *ha.Decision, a *ha.Action, x *ha.ResourceInstance) error {
 	if x.Name == in.Self.Name {
 		if !observationIsCurrent(in, d) || in.View.Obs.Running || (!in.Machine.Stopped && !stopped(in)) {
@@ -145,7 +146,7 @@ func checkVersion(old, next *ha.Resource) error {
 
 // checkOwner checks that a member takes the lock only for itself, only while the lock is free, and
 // only while its server is in the instance list. The same transaction must begin the member's term.
-// It also checks that a term belongs to the lock's owner.
+// Only the lock's owner may be recorded as the holder of a term.
 func checkOwner(in *ha.Input, a *ha.Action, c *ha.Cluster, next *ha.Resource) error {
 	was, is := c.DMS.Holder(ha.LockReformer), next.Holder(ha.LockReformer)
 	op, reigns := put(a, "/state/reign")
@@ -167,8 +168,8 @@ func checkOwner(in *ha.Input, a *ha.Action, c *ha.Cluster, next *ha.Resource) er
 	return nil
 }
 
-// checkAllHalted checks that a cluster on shared storage starts or stops following another only
-// while none of its servers is running or starting.
+// checkAllHalted checks that a shared-storage cluster switches between the primary and standby
+// roles only while all its servers are stopped.
 func checkAllHalted(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	if op, ok := put(a, "/resources/"+ha.ResourceDMS); !ok || len(decode[ha.Resource](op).Instances) > 0 {
 		return fmt.Errorf("F8: the cluster switches between primary and standby while its member list is not empty")
@@ -176,7 +177,7 @@ func checkAllHalted(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	for i := range c.Members {
 		m := &c.Members[i]
 		if m.Name == in.Self.Name || c.FollowingRev != 0 {
-			continue // even if this member starts late, it will not start in primary cluster mode
+			continue // in a standby cluster, a server that starts late cannot start in primary mode
 		}
 		if rev, ok := cond(a, "/members/"+string(m.Name)); !ok || rev != m.StatusRev || (m.Known && m.Status.Halted != c.Request.ID) {
 			return fmt.Errorf("F8: the cluster starts following another cluster before %s has reported that its servers are stopped", m.Name)

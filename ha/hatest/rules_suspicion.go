@@ -11,14 +11,14 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// checkSuspicion checks V1, V2, N6 and N7 on one decision of a standby, based on the silence that the
-// standby itself has recorded.
+// checkSuspicion checks when a standby reports the primary as failed. It measures how long the
+// primary has been silent from the standby's own timestamps.
 //
-// V1: the standby suspects a holder with a running node only after SuspectAfter without WAL, or
-// after half of that if the holder's host has since refused a connection. V2: after a further
-// HangLimit without WAL, it reports its suspicion as soon as it can. N6: during a restart of the
-// holder's server, the standby waits exactly as long as the holder's node requests. N7: a server
-// that has rejected the member is alive.
+// While the primary's manager is running, the standby must first receive no WAL for SuspectAfter,
+// or for half that time if the primary's host has refused a connection (rule V1). After an
+// additional HangLimit, it must report the failure as soon as possible (V2). While the primary
+// restarts, the standby must wait as long as the primary's manager requests (N6). A primary that
+// responds with a rejection is considered alive (N7).
 func checkSuspicion(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	m, o, r := &d.Machine, &in.View.Obs, &c.Reign
 	holder := c.Member(r.Holder)
@@ -37,7 +37,7 @@ func checkSuspicion(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		shortest /= 2
 	}
 	least := shortest
-	switch s := &holder.Status; { // the primary's node knows of the failure, and may restart the server
+	switch s := &holder.Status; { // allow extra time if the primary's manager may be restarting the server
 	case !holder.Alive() || s.Instance != r.Instance || s.State != ha.StatePrimary:
 	case s.Restarting || (!s.Running && s.WaitFor == 0):
 		most += max(set.RestartLimit, ha.DefaultRestartLimit)
@@ -71,10 +71,10 @@ func checkSuspicion(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	return nil
 }
 
-// refusedFor returns the time from when the holder's server last rejected a member until that
-// member's latest observation. A rejection counts only while the holder's manager reports a
-// writable server and no probe disagrees. It counts for at most HangLimit after the last WAL,
-// unless the member's own server would reject the others too.
+// refusedFor returns how long ago the primary last rejected this standby, as of the standby's
+// latest observation. A rejection shows that the primary is alive, but only if its manager reports
+// it as writable and healthy. Rejections extend the wait by at most HangLimit after the last WAL,
+// unless this standby's own server would also reject the other members.
 func refusedFor(in *ha.Input, d *ha.Decision, holder *ha.Member, set *ha.Settings) time.Duration {
 	m, r, s := &d.Machine, &in.View.Cluster.Reign, &holder.Status
 	serves := holder.Alive() && s.Instance == r.Instance && s.State == ha.StatePrimary && s.Writable && s.Health.Lost == "" && s.Health.Unfit == ""

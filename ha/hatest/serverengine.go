@@ -105,7 +105,7 @@ func (v *Server) Start(ctx context.Context, spec ha.StartSpec) error {
 			v.upstream = spec.Upstream
 		} else {
 			if v.standby {
-				v.beginLocked(v.timeline + 1) // only a promotion turns a standby's data into a primary's
+				v.beginLocked(v.timeline + 1) // starting a standby as a primary counts as a promotion
 			}
 			v.sync, v.upstream = spec.Sync, ha.Upstream{}
 		}

@@ -40,10 +40,10 @@ func NewServers() *Servers {
 // interfaces named in its method comments.
 type Server struct {
 	*serverState
-	holds bool // this manager's engine has the claim; guarded by set.mu
+	holds bool // whether this engine has claimed the server; guarded by set.mu
 }
 
-// serverState is the server itself, which several managers may try to manage.
+// serverState holds the state of a simulated server. It is shared by all engines for that server.
 type serverState struct {
 	set  *Servers
 	name ha.MemberID
@@ -63,7 +63,7 @@ type serverState struct {
 	upstream ha.Upstream
 	sync     ha.SyncSet
 	pokes    []chan struct{}
-	pending  bool // a setting waits for a restart
+	pending  bool // a changed setting requires a restart
 }
 
 // serverRow is one WAL entry. Its ID is unique in the set, so two logs agree up to an entry if they
@@ -109,9 +109,10 @@ func (v *Server) Wipe() {
 	}
 }
 
-// changedLocked replicates and wakes all waiters.
+// changedLocked sends new WAL to all standbys and wakes the goroutines that are waiting for a
+// change.
 func (s *Servers) changedLocked() {
-	for again := true; again; { // once for each step of a cascade
+	for again := true; again; { // repeat until the WAL has reached all cascade standbys
 		again = false
 		for _, v := range s.mu.byName {
 			again = s.receiveLocked(v) || again
@@ -218,7 +219,7 @@ func (v *Server) Write(ctx context.Context, row string) error {
 	}
 }
 
-// ackedLocked reports whether the WAL up to n entries is on enough standbys.
+// ackedLocked reports whether enough standbys have received the first n WAL entries.
 func (v *Server) ackedLocked(n int) bool {
 	have := 0
 	for _, m := range v.sync.Members {

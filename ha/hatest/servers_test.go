@@ -19,7 +19,7 @@ func TestServersKeepTheContract(t *testing.T) {
 	hatest.TestEngine(t, func(t testing.TB) hatest.EngineCluster { return newServerLab(t) })
 }
 
-// serverLab is three simulated servers with the same database, stopped.
+// serverLab holds three simulated servers that have the same database and are initially stopped.
 type serverLab struct{ members [3]serverMember }
 
 func newServerLab(t testing.TB) *serverLab {

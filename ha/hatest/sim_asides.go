@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// Asides are fault sequences that the themes produce too rarely. Each has its own random source, so
-// it does not change the schedules of other seeds.
+// This file adds extra fault sequences ("asides") that the random themes rarely produce. Each
+// sequence uses its own random source, so adding one does not affect the seeds that do not use it.
 
-// aside returns the random source for one kind of aside.
+// aside returns an independent random source for the extra fault sequence identified by salt.
 func aside(seed, salt uint64) dice { return dice{seed: mix(seed ^ salt)} }
 
 func (d *dice) member(n int) string { return fmt.Sprintf("m%d", 1+d.below(n)) }
@@ -65,8 +65,8 @@ func (g *generator) shownSync(seed uint64) {
 	g.add(at+d.between(0, 2*time.Second), "restart all")
 }
 
-// lateFollow adds, to some seeds, follow actions that take effect after their timeout, while the
-// new primary's manager is frozen.
+// lateFollow adds a fault to some seeds: Follow calls time out but take effect later, while the new
+// primary's manager is frozen.
 func (g *generator) lateFollow(seed uint64) {
 	d := aside(seed, 0x1f)
 	if !d.oneIn(4) {
@@ -87,8 +87,8 @@ func (g *generator) lateFollow(seed uint64) {
 	g.add(at, "restart all")
 }
 
-// earlyReinit adds, to some seeds, a lagging member and a reinit of another member, which may be
-// the only standby that has the confirmed WAL.
+// earlyReinit adds a fault to some seeds: one standby lags while another is reinitialized. The
+// second may be the only standby that has the confirmed WAL.
 func (g *generator) earlyReinit(seed uint64) {
 	d := aside(seed, 0x2e)
 	if !d.oneIn(3) {
@@ -112,8 +112,8 @@ func (g *generator) earlyReinit(seed uint64) {
 	}
 }
 
-// identityFaults adds faults of data identity: another member founds the cluster while one is still
-// creating a database, and disks are swapped.
+// identityFaults adds faults that leave members with different databases: swapping disks, or
+// bootstrapping the cluster on one member while another is still creating its own database.
 func (g *generator) identityFaults(seed uint64) {
 	d := aside(seed, 0xad)
 	switch {
@@ -122,7 +122,7 @@ func (g *generator) identityFaults(seed uint64) {
 		who := d.member(g.o.Members)
 		g.add(at, "%s %s", d.pick("freeze", "freeze", "revoke", "cut-off"), who)
 		g.add(at+g.o.Settings.TTL+d.between(founding, 8*founding), "%s", d.pick("thaw all", "heal", "restart all"))
-	case !g.o.Empty && d.oneIn(16): // in shadow mode only after the first term; see Exchange
+	case !g.o.Empty && d.oneIn(16): // in shadow mode, disks are swapped only once a term has begun; see Exchange
 		who := d.member(g.o.Members)
 		at := d.between(2*founding, faultTime/2)
 		g.add(at, "crash %s", who)
@@ -156,8 +156,8 @@ func (g *generator) impossibleQuorum(seed uint64) {
 }
 
 // lostConfirmedWAL adds a fault to some seeds. A standby loses confirmed WAL while the primary is
-// down: before the election, during it, or during the promotion. All other faults have ended by
-// then, because no manager could survive a second loss.
+// down: before the election, during it, or during the promotion. This happens after all other
+// faults have ended, because no manager could prevent data loss if a second copy were lost.
 func (g *generator) lostConfirmedWAL(seed uint64) {
 	d := aside(seed, 0xf0)
 	if g.o.Shadow || g.o.Source || g.o.Settings.Durability.K == 0 || !d.oneIn(8) {

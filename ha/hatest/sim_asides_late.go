@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// Scenarios that replace the theme in some seeds. They reproduce failures that long runs hit once
-// in a hundred thousand seeds, or that real servers showed. Times, members and additional faults
-// are random, as in themes.
+// This file defines scenarios that some seeds run instead of their theme. They reproduce failures
+// that were seen on real servers, or in only about one of 100,000 seeds. Times, members and
+// additional faults are still chosen at random.
 
 // story adds the scenario that the seed selects, if any, in place of the theme.
 func (g *generator) story(seed uint64, theme Theme) bool {
@@ -48,8 +48,8 @@ func (g *generator) others(one string) []string {
 	return names
 }
 
-// earlierFork cuts a primary off from everything but the client, until its successor has written
-// more WAL and has been replaced in turn.
+// earlierFork isolates a primary from the store and the other members, but not from the client. The
+// partition heals after a new primary has written more WAL and has itself been replaced.
 func (g *generator) earlierFork(d *dice) {
 	old := d.member(g.o.Members)
 	at := d.between(time.Second, 2*time.Second)
@@ -81,8 +81,9 @@ func (g *generator) childLed(d *dice) {
 	g.add(at, "slow-watch all 0s")
 }
 
-// lateSuccessor requests a failover to a member whose node exits. That node comes back with stale
-// records just as another member answers the request. Failovers need approval in this cluster.
+// lateSuccessor requests a failover in a cluster that requires approval, and then kills the
+// target's manager. That manager restarts with a stale view of the store just as another member
+// handles the request.
 func (g *generator) lateSuccessor(d *dice) {
 	heir := d.member(g.o.Members)
 	leads := d.pick(g.others(heir)...)

@@ -60,8 +60,8 @@ func WithCascades(o Options, theme Theme) Options {
 	return o
 }
 
-// confirmers returns k, limited to the number of members that can confirm writes, which excludes
-// cascade standbys. Without the limit, writes would block forever.
+// confirmers caps k at the number of standbys that can confirm writes. Cascade standbys do not
+// count. A higher value would block writes forever.
 func (g *generator) confirmers(k int) int {
 	can := g.o.Members - 1
 	for _, t := range g.o.Tags {
@@ -85,8 +85,8 @@ func (c *Cluster) confirmable() {
 	}
 }
 
-// tagCascades tags the listed members as cascade standbys, each with an optional preferred parent:
-// "m4:m2,m5".
+// tagCascades tags the listed members as cascade standbys. For example, "m4:m2,m5" tags m4 and m5,
+// and sets m2 as the preferred parent of m4.
 func (o *Options) tagCascades(list string, promotable bool) {
 	if o.Tags == nil {
 		o.Tags = map[ha.MemberID]ha.Tags{}
@@ -104,12 +104,12 @@ func (m *member) cascade() bool { return m.c.opt.Tags[m.name].Cascade }
 func (m *member) barred() bool { return m.cascade() && !m.c.opt.Tags[m.name].Promotable }
 
 // follows checks that replication has no cycle. It is called when a server starts streaming, and
-// periodically after that. The holder of the grant leaves any cycle when it is promoted. If its
-// manager dies before that, its followers receive nothing until there is a new holder. A dead
-// manager makes no decisions, and checkParent checks the decisions of the others.
+// periodically after that. A cycle through the holder of the leader lock is ignored, because it
+// ends when that member is promoted or replaced. So is a cycle through a member whose manager is
+// down and cannot correct it; checkParent checks the decisions of the running managers.
 //
-// In a standby cluster, a short-lived main standby may still stream from a member that already
-// follows it. sourceSettled checks that such a cycle is eventually broken.
+// In a standby cluster, a member that was briefly the main standby may still stream from one of its
+// own followers. sourceSettled checks that such a cycle is eventually broken.
 func (j *judge) follows(m *member) {
 	if j.c.store.records().FollowingRev != 0 {
 		return
@@ -131,8 +131,8 @@ func (m *member) absent() bool {
 	return !m.alive || m.frozen || m.c.now-m.backAt < int64(m.c.set.StoreLimit+time.Second)
 }
 
-// counts is called when a server counts the standbys that have flushed a row. A cascade standby
-// must never count.
+// counts checks that no cascade standby is counted when a server tests whether enough standbys have
+// flushed a row.
 func (j *judge) counts(m *member, sync ha.SyncSet) {
 	for _, name := range sync.Members {
 		if s := j.c.member(name); s != nil && s.cascade() {
@@ -176,9 +176,9 @@ func (m *member) idle(p *member) bool {
 	return true
 }
 
-// cascadeTheme disrupts parents while primaries crash. Parents crash, lag, are cut off from their
-// child or the primary, or are promoted, rebuilt or put in downtime. Sometimes only cascade
-// standbys remain.
+// cascadeTheme injects faults into the parents of cascade standbys while primaries crash. Parents
+// crash, lag, are cut off from their child or the primary, or are promoted, rebuilt or put in
+// downtime. Sometimes only cascade standbys remain.
 func (g *generator) cascadeTheme() {
 	at := g.between(time.Second, 4*time.Second)
 	child, other := g.cascadeMember(), g.member()
@@ -208,7 +208,7 @@ func (g *generator) cascadeTheme() {
 			g.add(at, "reinit parent:%s force", child)
 		case 9:
 			g.add(at, "downtime parent:%s %v force", child, g.between(500*time.Millisecond, 6*time.Second))
-		case 10: // all members but the cascade standbys
+		case 10: // stop every member except the cascade standbys
 			for i := range g.o.Members {
 				name := ha.MemberID(fmt.Sprintf("m%d", i+1))
 				if !g.o.Tags[name].Cascade {
@@ -218,7 +218,7 @@ func (g *generator) cascadeTheme() {
 			if g.oneIn(5) {
 				g.add(at+g.takeover(), "failover %s force", child)
 			}
-		case 11: // the child gets ahead of the parent's successor
+		case 11: // the cascade standby ends up with more WAL than its next parent
 			g.add(at, "slow-log standby %v", g.between(500*time.Millisecond, 3*time.Second))
 			g.add(at, "slow-log %s %v", other, g.between(500*time.Millisecond, 3*time.Second))
 			g.add(at+g.between(0, time.Second), "crash parent:%s", child)
@@ -264,9 +264,10 @@ func (c *Cluster) parentOf(name ha.MemberID) ha.MemberID {
 	return c.inRole(false)
 }
 
-// maxWithoutWAL is how long a cascade standby may receive no WAL when only its parent has failed. It
-// allows time to notice, to try another parent, and to rejoin once. It is twice the RejoinAfter of
-// random clusters. If a request raises RejoinAfter, only the wait before the rejoin grows.
+// maxWithoutWAL is how long a cascade standby may receive no WAL when only its parent has failed.
+// This is enough to detect the failure, try another parent and rejoin once. The value is twice the
+// RejoinAfter setting of random clusters; Cluster.starving extends the limit if that setting is
+// raised.
 const maxWithoutWAL = 8 * time.Second
 
 func (c *Cluster) starving(d time.Duration) bool {
@@ -306,8 +307,8 @@ func (m *member) undisturbed() bool {
 		m.slowNet == 0 && !c.store.down && c.reaches(m.i, atStore) && c.reaches(atStore, m.i) && c.now-m.backAt > int64(2*time.Second)
 }
 
-// hasFitParent reports whether the primary is undisturbed, and a standby that is fit to be a parent is
-// reachable.
+// hasFitParent reports whether the member can reach a standby that is suitable as its parent. It
+// returns false while any fault affects the primary.
 func (m *member) hasFitParent(p *member) bool {
 	r := m.c.Records()
 	if !p.undisturbed() || p.machine.State != ha.StatePrimary || p.machine.ReignRev == 0 || m.c.judge.holder != string(p.name) || !r.Reign.Promoted || !m.meets(p) {

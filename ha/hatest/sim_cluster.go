@@ -17,7 +17,7 @@ import (
 // replication and default settings.
 type Options struct {
 	Members  int    // 1 to 9; default 3. They are named m1, m2, ...
-	Seed     uint64 // seeds latencies, clocks and the writer
+	Seed     uint64 // random seed for latencies, clocks and client writes
 	Settings ha.Settings
 	Tags     map[ha.MemberID]ha.Tags
 
@@ -72,11 +72,13 @@ type Options struct {
 	RowSize    ha.Bytes
 	// Base is where the WAL begins; default 0/3000000.
 	Base ha.LSN
-	// Shadow runs the nodes as observers next to another manager until the take-over command.
-	// ForeignSync is the number of synchronous standbys under that manager.
+	// Shadow starts the nodes in shadow mode: they only observe while another HA tool manages the
+	// servers, until the take-over command is run. ForeignSync is the number of synchronous standbys
+	// that the other tool configures.
 	Shadow      bool
 	ForeignSync int
-	// Aliases makes the other manager's standbys use names that differ from their member names.
+	// Aliases gives the standbys replication names that differ from their member names while another
+	// HA tool manages them (see Shadow).
 	Aliases bool
 	// Group makes the database run its own elections; Settings.Arbitration must match. GroupPassive
 	// is the number of members without a vote; they are the highest-numbered members.
@@ -113,8 +115,8 @@ func (o *Options) hooked() bool { return o.NodeHook != nil || o.Hook != nil }
 const maxMembers = 9
 
 // Cluster simulates a whole cluster in virtual time on one goroutine: members with their managers,
-// servers, disks and clocks, a store, a network and a writing client. Managers decide with
-// [ha.Decide]; everything else is a model.
+// servers, disks and clocks, a store, a network and a writing client. The managers use the real
+// [ha.Decide]; everything else is simulated.
 //
 // Two clusters with the same options that receive the same calls at the same times produce
 // byte-identical traces. A Cluster is not safe for concurrent use.
@@ -210,7 +212,8 @@ func (c *Cluster) Run(d time.Duration) {
 	c.runUntil(c.now+int64(d), nil)
 }
 
-// runUntil runs until the instant, or until done returns true after an event.
+// runUntil advances virtual time to the given end time. It stops early if the callback returns true
+// after an event.
 func (c *Cluster) runUntil(end int64, done func() bool) bool {
 	for len(c.agenda.heap) > 0 && c.agenda.heap[0].at <= end && c.judge.broken == "" {
 		e := c.agenda.next()
@@ -244,7 +247,7 @@ func (c *Cluster) after(d int64, do func()) {
 	c.agenda.add(event{at: c.now + max(d, 0), do: do})
 }
 
-// strictly is like after, for events that an exploration may not delay.
+// strictly schedules a function like Cluster.after, but an Exploration cannot delay the event.
 func (c *Cluster) strictly(d int64, do func()) {
 	c.agenda.add(event{at: c.now + max(d, 0), do: do, strict: true})
 }
@@ -303,8 +306,8 @@ func (c *Cluster) Acked() int { return c.writer.acked }
 // failover. With synchronous replication it must be 0.
 func (c *Cluster) Lost() int { return c.writer.lost }
 
-// Doubles counts the events during which two servers accepted writes. It counts only the documented
-// exceptions: running without a watchdog, and revoking a lease manually.
+// Doubles counts the events during which two servers accepted writes. It counts only the cases in
+// which this is a documented limitation: there is no watchdog, or a lease was revoked manually.
 func (c *Cluster) Doubles() int { return c.judge.doubles }
 
 // Trace returns the events so far, one per line; see [Options].Trace.
@@ -319,17 +322,17 @@ func (c *Cluster) member(name ha.MemberID) *member {
 	return nil
 }
 
-// Network addresses besides the members' own.
+// Network addresses of the participants that are not members.
 const (
 	atStore  = maxMembers
 	atClient = maxMembers + 1
 )
 
-// reaches reports whether a message can go from one place to another now.
+// reaches reports whether the network currently delivers messages from one address to another.
 func (c *Cluster) reaches(from, to int) bool { return !c.cut[from][to] }
 
-// store is the coordination store as the members see it: a tree of keys, its own clock, and a
-// state.
+// store is the simulated coordination store. It has a key-value tree and its own clock, and can be
+// taken down.
 type store struct {
 	c       *Cluster
 	tree    *kvtree.Tree

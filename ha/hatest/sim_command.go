@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Do runs one command of the language in which schedules and transcripts are written:
+// Do runs one simulation command. Fault schedules and transcripts use the same commands:
 //
 //	crash|restart|kill-node|kill-server|hang|wake|freeze|thaw|close|leave <member>
 //	partition <place>[,<place>...] [<place>...]     only members of a group can communicate
@@ -85,9 +85,9 @@ import (
 //	settle <duration>                               run until the cluster has recovered
 //	serve <duration>                                run until a write is acknowledged
 //
-// A place is a member, "store" or "client". A member can also be given as "primary" (the one
-// whose server accepts writes), "standby" (the first whose server does not), "main" (the holder
-// of the grant), "parent:<member>" (the one that this member's server is set to follow) or "all"
+// A place is a member, "store" or "client". A member can also be given as "primary" (the one whose
+// server accepts writes), "standby" (the first whose server does not), "main" (the holder of the
+// leader lock), "parent:<member>" (the one that this member's server is set to follow) or "all"
 // (each member in turn). A command that does not apply in the current state does nothing. Do
 // returns an error only for an invalid command.
 func (c *Cluster) Do(command string) error {
@@ -122,7 +122,7 @@ func (c *Cluster) Do(command string) error {
 	return nil
 }
 
-// named replaces roles with member names.
+// named replaces role arguments, such as "primary", with member names.
 func (c *Cluster) named(args []string) []string {
 	out := slices.Clone(args)
 	for i, a := range out {
@@ -143,8 +143,8 @@ func (c *Cluster) named(args []string) []string {
 	return out
 }
 
-// inRole returns the first member whose server is, or is not, writable. It returns m1 if there is
-// none.
+// inRole returns the first member with a writable server or, if the argument is false, the first
+// without one. It returns m1 if no member matches.
 func (c *Cluster) inRole(writable bool) ha.MemberID {
 	for _, m := range c.members {
 		if m.writable() == writable {
@@ -154,10 +154,10 @@ func (c *Cluster) inRole(writable bool) ha.MemberID {
 	return c.members[0].name
 }
 
-// verbOf is one command.
+// verbOf defines one command of the simulation's script language.
 type verbOf struct {
 	least, most int
-	member      bool // the first word names a member
+	member      bool // the first argument is a member name
 	do          func(c *Cluster, args []string) error
 }
 

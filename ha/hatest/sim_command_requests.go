@@ -99,7 +99,8 @@ func doTTL(c *Cluster, args []string) error {
 	return nil
 }
 
-// longer returns the longer limit, which applies while either setting may be in effect.
+// longer returns the settings with the longer TTL. They are used during a settings change, when
+// either TTL may be in effect.
 func longer(a, b ha.Settings) ha.Settings {
 	if a.TTL > b.TTL {
 		return a

@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// damage is a place in a standby's WAL that replay cannot pass.
+// damage describes a corrupt record in a standby's WAL, at which replay stops.
 type damage struct {
 	present  bool
 	readable int  // number of records before the damage
@@ -32,9 +32,9 @@ func (c *Cluster) damageWAL(name ha.MemberID, on bool) {
 	}
 }
 
-// damageWALUnseen is damageWAL for damage that the engine's check before a promotion misses. Random
-// schedules do not include this fault, because writes are lost if a crash happens before the manager
-// has recorded the damage.
+// damageWALUnseen is like damageWAL, but the engine does not detect the damage before promotion.
+// Random schedules do not include this fault, because writes are lost if a crash happens before the
+// manager has recorded the damage.
 func (c *Cluster) damageWALUnseen(name ha.MemberID, on bool) {
 	if c.damageWAL(name, on); c.member(name) != nil {
 		c.member(name).db.damage.unseen = on
@@ -56,8 +56,8 @@ func (db *database) dropUnreadable() {
 }
 
 // restartDamaged models the start of a server with damaged WAL. The server forgets how much WAL it
-// had received. If that happens before its manager has reported the damage, nothing can tell that
-// confirmed WAL is missing. No manager could handle that fault, so the simulation repairs the WAL
+// had received. If that happens before its manager has reported the damage, the loss of confirmed
+// WAL cannot be detected. No manager could handle that fault, so the simulation repairs the WAL
 // instead.
 func (m *member) restartDamaged() {
 	if !m.db.damage.present || m.db.running {

@@ -44,8 +44,8 @@ func (c *Cluster) GiveBack(name ha.MemberID) {
 	m.db.served = served
 }
 
-// disturbed checks an action on a member's data. A database other than the cluster's may be
-// discarded if it was never written to, and must otherwise be left alone.
+// disturbed checks that an action does not touch data that belongs to a different database. Such
+// data may be discarded only if it was never written to.
 func (j *judge) disturbed(m *member, a *ha.Action) {
 	if m.aside == nil || m.db.data != ha.DataPresent {
 		return
@@ -56,7 +56,7 @@ func (j *judge) disturbed(m *member, a *ha.Action) {
 	}
 }
 
-// replaced checks the data that a copy is about to replace.
+// replaced checks that a copy does not overwrite a different database that contains client writes.
 func (j *judge) replaced(m, up *member) {
 	if m.db.data != ha.DataPresent || m.copying || m.db.systemID == up.db.systemID {
 		return

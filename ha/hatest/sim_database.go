@@ -29,24 +29,26 @@ type database struct {
 	unserved bool // created by Init, and never writable since
 
 	log     []record
-	flushed int // records that survive a crash
-	control int // records that the control file covers
+	flushed int // number of records that would survive a crash
+	control int // number of records up to the position in the control file
 	base    ha.LSN
 
-	running  bool
-	hung     bool   // running but unresponsive; it acknowledges nothing
-	unfit    string // why a promotion would crash the server; engines restart it with the settings that its WAL needs
+	running bool
+	hung    bool // running but unresponsive; it acknowledges nothing
+	// unfit is the reason why a promotion would crash the server. If the cause is its settings, the
+	// engine restarts it with the values that its WAL requires.
+	unfit    string
 	role     ha.Role
 	clean    bool
 	upstream ha.Upstream
 	sync     ha.SyncSet
-	shown    *ha.SyncSet // the set that sessions show instead; see showSync
+	shown    *ha.SyncSet // if set, the server reports this synchronous set instead of the active one; see showSync
 	term     ha.Term     // the term in which the server became writable
 	// alias is the name under which a standby connects to its upstream, or "" if it uses its member
 	// name. The alien field is true if another program has configured the standby's upstream.
 	alias  ha.MemberID
 	alien  bool
-	served int // counts runs of the server
+	served int // identifies the current run of the server; increases with each start
 	// untaken is true if another tool has configured the server for a standby cluster.
 	untaken bool
 	damage  damage
@@ -54,7 +56,7 @@ type database struct {
 	waiting []commit
 }
 
-// commit is a row whose client waits for the acknowledgement.
+// commit is a write that has not yet been acknowledged to the client.
 type commit struct {
 	row   int32
 	index int // records that must be flushed before the commit completes
@@ -197,7 +199,7 @@ func (db *database) observe() ha.Observation {
 	}
 	switch {
 	case db.hung:
-		o.Role = db.role // known from its data
+		o.Role = db.role // the role can be read from the data directory
 		o.Timeline, o.LSN = db.timelineAt(db.control), db.lsn(db.control)
 		o.Problem = "no answer"
 	case db.running:

@@ -39,7 +39,7 @@ func (m *member) effort(a *ha.Action) int64 {
 		return ms(60, 400)
 	case ha.ActPromote:
 		return ms(30, 200)
-	case ha.ActRunMode: // libdcf is ready some seconds after its server
+	case ha.ActRunMode: // libdcf becomes ready a few seconds after the server starts
 		return ms(10, 2000)
 	case ha.ActFollow, ha.ActDetach, ha.ActSetSync:
 		return ms(3, 40)
@@ -73,7 +73,7 @@ func (m *member) drive(a *ha.Action) {
 		m.applied, m.flights[ha.LaneEngine].hangs = c.now+took, true // the action is making progress, so it is not aborted
 	}
 	if a.Kind == ha.ActRejoin && how != 0 && how < FateCrashBefore {
-		how = FateFail // the action's timeout is a day, so a hang would outlast the simulation
+		how = FateFail // fail instead of hanging, because a rejoin times out only after a day
 	}
 	switch how {
 	case FateFail:
@@ -92,7 +92,7 @@ func (m *member) drive(a *ha.Action) {
 		run := m.run
 		c.after(took, func() {
 			if m.strike(how); c.healed && a.Kind == ha.ActRejoin {
-				m.report(a, 0, run, errInterrupted) // the action's timeout is a day, so a hang would outlast the simulation
+				m.report(a, 0, run, errInterrupted) // report the failure now, because a rejoin times out only after a day
 			}
 		})
 		return
@@ -125,14 +125,14 @@ func (m *member) drive(a *ha.Action) {
 			return
 		}
 		if !(m.run == run && m.flying(a)) && c.chance(m.i, drawFate, 2) {
-			return // abandoned, and its process was killed
+			return // the manager abandoned the action and killed its process
 		}
 		if a.Kind == ha.ActFence && how == FateLate && c.healed {
 			return // a fault
 		}
 		err := m.perform(a)
 		if a.Kind == ha.ActPromote && ran && !m.db.running {
-			err = &endedError{err} // the server had received the command, and its progress is unknown
+			err = &endedError{err} // the server received the command, so the outcome is unknown
 		}
 		if how == FateDenied {
 			err = errors.New("simulated failure after the operation took effect")
@@ -141,8 +141,9 @@ func (m *member) drive(a *ha.Action) {
 	})
 }
 
-// showSync simulates a synchronous set that sessions already show, but that is not in effect
-// because the process that releases commits has not read it. The action gets no response.
+// showSync simulates a synchronous set that the server reports but does not enforce, because the
+// process that releases waiting commits has not reloaded its configuration. The SetSync action
+// never returns.
 func (m *member) showSync(set ha.SyncSet, took int64) {
 	barrier := m.barrier
 	m.c.after(took, func() {
@@ -266,7 +267,7 @@ func (m *member) performRole(a *ha.Action) error {
 	case ha.ActPromote:
 		at := c.lastTL + 1
 		if c.opt.Source && a.Timeline > db.timelineAt(db.flushed) {
-			at = a.Timeline // another cluster numbers its own timelines
+			at = a.Timeline // use the requested timeline, since each cluster numbers timelines independently
 		}
 		c.lastTL = max(c.lastTL, at)
 		if err := m.promoteDamaged(a, at); err != nil {
@@ -339,8 +340,8 @@ func (m *member) driveStop(a *ha.Action, took int64, how Fate) {
 	c.after(took, try)
 }
 
-// driveRejoin makes the data a standby of the upstream. Once it starts to change the data, the
-// database is incomplete until the rejoin finishes.
+// driveRejoin simulates a rejoin, which turns the member into a standby of the upstream. Once it
+// starts to change the data, the database is incomplete until the rejoin finishes.
 func (m *member) driveRejoin(a *ha.Action, how Fate) {
 	c, run, barrier := m.c, m.run, m.barrier
 	up := c.serverOf(a.Upstream)
@@ -391,7 +392,7 @@ func (m *member) driveRejoin(a *ha.Action, how Fate) {
 				return
 			}
 			if follow && c.now < m.reading {
-				m.reading = c.now + m.backlog // it starts over
+				m.reading = c.now + m.backlog // replay of the WAL backlog starts over
 			}
 			if !follow {
 				m.db.copyOf(up.db)

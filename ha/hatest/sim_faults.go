@@ -26,7 +26,7 @@ const (
 	numFates
 )
 
-// Fates for watchdogs and fencing devices. The main schedules do not use them.
+// Faults for watchdog and fencing actions. The main fault schedules do not use them.
 const (
 	FateSlow   = numFates + iota // the action takes effect just before its timeout
 	FateDenied                   // the action takes effect but reports failure; devices only
@@ -45,14 +45,14 @@ func (f Fate) String() string {
 	return "?"
 }
 
-// fateOf is a pending fate, to be applied to a future action.
+// fateOf is a fault that is waiting to be injected into a future action.
 type fateOf struct {
-	kind ha.ActionKind // ActNone: any
+	kind ha.ActionKind // ActNone matches any action
 	skip int           // number of matching actions to skip
 	how  Fate
 }
 
-// fate returns the fate of the action that starts now, or 0 for none.
+// fate returns the fault to inject into the action that is starting, or 0 for none.
 func (m *member) fate(k ha.ActionKind) Fate {
 	for i := range m.fates {
 		f := &m.fates[i]
@@ -105,7 +105,7 @@ func (g *guard) renewed(m *member) {
 		*g = guard{} // the primary does not depend on its lease
 		return
 	}
-	adopts := k.State == ha.StateStarting && k.Adopted != 0 && k.Taking != 0 // a device is armed before the first term is requested
+	adopts := k.State == ha.StateStarting && k.Adopted != 0 && k.Taking != 0 // during a takeover, the watchdog is armed before the first term is requested
 	if (!adopts && (k.GrantRev == 0 || (k.State != ha.StatePrimary && k.State != ha.StatePromoting))) || (g.run == m.run && g.sent == k.FireBy()) {
 		return
 	}
@@ -205,8 +205,9 @@ func (c *Cluster) Leave(name ha.MemberID) {
 	})
 }
 
-// left terminates a manager that is allowed to leave. The rules still apply in full to its server.
-// If the manager is not allowed to leave, the request is withdrawn.
+// left handles a request for the manager to exit without stopping its server, and reports whether
+// the manager exited. The server remains subject to all safety checks. If the decision refuses the
+// exit, the request is withdrawn.
 func (m *member) left(d *ha.Decision) bool {
 	switch d.Leaving {
 	case ha.LeaveNow:

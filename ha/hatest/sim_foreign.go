@@ -15,10 +15,10 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// foreign is another HA tool, which the members' nodes observe ([Options].Shadow). It has its own
-// rules and sees everything. Periodically it restarts a failed primary in place. If the primary
-// stays down, the tool fences it and promotes the most advanced standby. It makes all other members
-// follow the primary.
+// foreign simulates another HA tool that manages the servers while the nodes run in shadow mode
+// ([Options].Shadow). It has full knowledge of the simulated cluster, and periodically tries to
+// restart a failed primary. If the primary stays down, the tool fences it and promotes the most
+// advanced standby. It makes all other members follow the primary.
 type foreign struct {
 	c       *Cluster
 	on      bool
@@ -205,8 +205,8 @@ func doForeign(c *Cluster, args []string) error {
 	return nil
 }
 
-// doTakeOver stops the other tool and lets the nodes take over, without the named members. A
-// request that gets no response in time is withdrawn, and the other tool resumes.
+// doTakeOver stops the other tool and lets the nodes take over. The arguments name members to
+// exclude. A request that gets no response in time is withdrawn, and the other tool resumes.
 func doTakeOver(c *Cluster, args []string) error {
 	f := &c.foreign
 	if f.c == nil {
@@ -223,7 +223,7 @@ func doTakeOver(c *Cluster, args []string) error {
 	}
 	for _, name := range without {
 		if m := c.member(name); m == nil || m.writable() || m.db.hung {
-			return nil // naming a member is the operator's confirmation that its server is not writable
+			return nil // by excluding a member, the operator asserts that its server is not writable
 		}
 	}
 	f.on = false
@@ -276,7 +276,7 @@ func (c *Cluster) handOver() bool {
 			return true
 		}
 		c.runUntil(c.now+int64(60*time.Second), well)
-		c.Run(2 * time.Second) // until all nodes have seen it
+		c.Run(2 * time.Second) // give all nodes time to observe the healthy cluster
 		if err := doTakeOver(c, nil); err != nil {
 			c.judge.fail("take over: %v", err)
 		}
@@ -285,7 +285,7 @@ func (c *Cluster) handOver() bool {
 	return c.judge.term != 0
 }
 
-// looking reports whether the nodes only observe, so that the other tool is responsible for the
+// looking reports whether the cluster is still in shadow mode, in which another HA tool manages the
 // servers.
 func (j *judge) looking() bool { return j.c.opt.Shadow && j.term == 0 }
 
@@ -294,8 +294,8 @@ func (j *judge) looking() bool { return j.c.opt.Shadow && j.term == 0 }
 func (j *judge) touched(m *member, a *ha.Action) {
 	switch {
 	case j.looking() && a.Kind == ha.ActStop && m.machine.Taking != 0:
-		// R1: the node has requested the first term and received no response, so its lease may have
-		// expired.
+		// Rule R1 allows this stop: the node's request for the first term got no response, and its lease
+		// may have expired.
 	case j.looking():
 		j.fail("S1: %s issues %q while another HA tool is in control", m.name, a.Kind)
 	case m.machine.Adopted != 0 && m.writable() && (a.Kind == ha.ActStart || a.Kind == ha.ActPromote || a.Kind == ha.ActRejoin || a.Kind == ha.ActFollow || a.Kind == ha.ActDetach):
@@ -303,9 +303,9 @@ func (j *judge) touched(m *member, a *ha.Action) {
 	}
 }
 
-// recorded is called with the previous records when a node's transaction has changed the store. A
-// shadow node may change only its own records. The node that the take-over names may also answer
-// the request or begin the first term.
+// recorded checks a transaction that a node has committed; r holds the records from before the
+// commit. In shadow mode, a node may change only its own records. The node chosen as primary for a
+// takeover may also respond to the takeover request or begin the first term.
 func (j *judge) recorded(m *member, txn *dcs.Txn, r *ha.Cluster) {
 	if !j.looking() {
 		return

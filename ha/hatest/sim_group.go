@@ -14,18 +14,17 @@ import (
 // This file simulates a group whose database elects its own leader (Options.Group). The group has
 // terms, votes from a majority of reachable nodes, and a log that is committed when a majority has
 // it. An election is a single event. Log entries and their confirmations take time and can be lost.
-// Minority mode has no safeguards, like the real one: a node in that mode needs only its own vote.
-// A leader that is deposed or loses its majority exits.
+// As in real DCF, minority mode has no safeguards: a node in that mode needs only its own vote. A
+// leader that is deposed or loses its majority exits.
 
-// group is one node of the group: its persistent state, and what the current run of its server
-// knows.
+// group holds the consensus state of one DCF node, both persistent and in-memory.
 type group struct {
 	term   int64
-	voted  int // 1 + the index of the member that this node voted for in that term
+	voted  int // 1-based index of the member that this node voted for in the current term
 	commit int // number of records that this node knows are committed and has applied
-	// rosters list the group's nodes; see roleOf. The field "starved" identifies a member, as its
-	// index plus 1. This node accepts no WAL from that member until the node has more records than the
-	// count in the field "lacks".
+	// rosters holds the group's membership lists; see roleOf. The fields "starved" and "lacks"
+	// simulate a leader that has removed WAL that this node needs. "starved" is that leader's 1-based
+	// index, and "lacks" is the record count that this node must exceed before it can replicate again.
 	rosters []roster
 	starved int
 	lacks   int
@@ -36,7 +35,7 @@ type group struct {
 	minority bool
 	votes    int
 	jump     bool // the next election skips many terms
-	ready    bool // its own first record is committed
+	ready    bool // this node has committed its first record as leader
 	first    int
 	match    [maxMembers]int
 	answered [maxMembers]int64
@@ -113,7 +112,7 @@ func (m *member) groupEnd(why string) {
 	m.group.role = ha.GroupUnknown
 }
 
-// meet handles a term that the node has learned of.
+// meet updates the node's state when it sees another node's term.
 func (m *member) meet(term int64) {
 	g := &m.group
 	if term <= g.term {
@@ -135,12 +134,12 @@ func (m *member) behindOf(o *member) bool {
 	return a.flushed < b.flushed
 }
 
-// campaign requests votes from all reachable voters. A forced node checks only that it has enough
-// votes, not that it has enough WAL.
+// campaign runs an election, requesting votes from all reachable voters. A forced election skips
+// the preliminary check that the node has enough WAL to win.
 func (m *member) campaign(forced bool) bool {
 	c, g := m.c, &m.group
 	reached := func(o *member) bool {
-		same := o.group.minority == g.minority // otherwise they ignore each other's requests
+		same := o.group.minority == g.minority // nodes in different run modes ignore each other's requests
 		return o != m && m.weightOf(o) > 0 && o.serves() && same && c.reaches(m.i, o.i) && c.reaches(o.i, m.i)
 	}
 	if !forced {
@@ -244,7 +243,7 @@ func (m *member) append(from *member, term int64, log []record, commit int) (int
 		return 0, false // this node was the leader, and has exited
 	}
 	if db.systemID != from.db.systemID {
-		return 0, true // it belongs to another group
+		return 0, true // the sender belongs to a different group
 	}
 	if g.role, g.leader, g.heard = ha.GroupFollower, from.i+1, m.c.now; g.starved == g.leader {
 		if db.flushed <= g.lacks {
@@ -253,7 +252,7 @@ func (m *member) append(from *member, term int64, log []record, commit int) (int
 		g.starved = 0 // the node has now received the records that the leader had removed
 	}
 	lo, hi := 0, min(len(log), db.flushed)
-	for lo < hi { // the logs share a prefix
+	for lo < hi { // binary search for the longest common prefix of the two logs
 		if mid := (lo + hi + 1) / 2; log[mid-1] == db.log[mid-1] {
 			lo = mid
 		} else {
@@ -391,7 +390,7 @@ func (m *member) groupCopied(up *member) {
 	m.c.judge.groups.copied(m, up)
 }
 
-// observeGroup adds what the server knows of its group.
+// observeGroup adds the server's DCF status to the observation.
 func (m *member) observeGroup(o *ha.Observation) {
 	if !o.Answers && o.Data != ha.DataNone {
 		return

@@ -18,16 +18,17 @@ type groupJudge struct {
 	elected ha.Term // latest recorded term
 	// wrong is true if an operator confirmed that a server was stopped although it is running.
 	wrong bool
-	// stale is true for a member whose data does not descend from the latest survivor's. No server
-	// may run on that data, whatever happens to the record.
+	// stale marks the members whose data has not yet been rebuilt from the member that last entered
+	// minority mode. Their servers must not run, even if the minority-mode record changes or is
+	// deleted.
 	stale [maxMembers]bool
-	word  [maxMembers]bool // only the operator's confirmation keeps this server stopped, until its node takes over
+	word  [maxMembers]bool // the operator declared this server stopped, but its manager has not confirmed that yet
 	step  ha.MinorityStep
 	id    string
 
 	order     ha.Regroup // the membership change that is in progress
 	regrouped string     // the last change that the group applied
-	denied    ha.Regroup // a request that was answered as not executed
+	denied    ha.Regroup // a membership change that was reported as not executed
 }
 
 // groupCheck is called after every event.
@@ -61,9 +62,8 @@ func (j *judge) groupCheck() {
 	}
 }
 
-// runMode is called when a node's run mode changes. Only the recorded survivor may enter minority
-// mode. If a replacement has been named but not started yet, the previous survivor is still the one
-// that may do so.
+// runMode checks that only the member recorded as the survivor enters minority mode. If a new
+// survivor has been chosen but has not started yet, the check uses the previous survivor.
 func (j *judge) runMode(m *member, a *ha.Action) {
 	if a.RunMode != ha.RunMinority || j.groups.wrong {
 		return
@@ -77,11 +77,11 @@ func (j *judge) runMode(m *member, a *ha.Action) {
 	}
 }
 
-// groupAcknowledges is called before a client is told that its row is committed. Once a newer
-// leader has acknowledged a row, an older one may acknowledge only rows that the newer one has too,
-// because the older leader's conflicting rows will be removed. A hung leader may learn late that a
-// majority has its row. At least one node of that majority voted for the newer leader, which
-// therefore has the row. A leader that was given up causes no loss; see decidesAlone.
+// groupAcknowledges checks a row before it is acknowledged to the client. Once a new leader has
+// acknowledged any row, an old leader may acknowledge only rows that the new leader also has. Such
+// a late acknowledgement can occur after a hang. It is safe because a majority stored the row, and
+// one of those nodes voted for the new leader. Rows are not compared with a leader whose data was
+// discarded for minority mode; see decidesAlone.
 func (j *judge) groupAcknowledges(m *member, row int32) {
 	g := &j.groups
 	if m.group.term < g.ackTerm && m != g.acker && !g.wrong && !slices.ContainsFunc(g.acker.db.log, func(r record) bool { return r.row == row }) {
@@ -92,9 +92,9 @@ func (j *judge) groupAcknowledges(m *member, row int32) {
 	}
 }
 
-// decidesAlone is called when one member is to run in minority mode. All others are stopped
-// permanently and their data is replaced by the survivor's, so none of them can override the
-// survivor's writes with a newer term.
+// decidesAlone records that one member, the survivor, is about to run in minority mode. All other
+// members stay stopped until they are rebuilt from the survivor, so they cannot override its writes
+// with a newer term.
 func (j *judge) decidesAlone(r *ha.Minority) {
 	g := &j.groups
 	for _, m := range j.c.members {
@@ -212,7 +212,7 @@ func (j *judge) everywhere(survivor ha.MemberID) {
 // group.
 const maxUnconfirmed = 20
 
-// groupSettled is like settled, for a cluster whose database elects its leader.
+// groupSettled is the equivalent of Cluster.settled for a database that elects its own leader.
 func (c *Cluster) groupSettled() bool {
 	var p *member
 	for _, m := range c.members {
@@ -225,7 +225,9 @@ func (c *Cluster) groupSettled() bool {
 	}
 	r := c.Records()
 	outside := r.Regroup.Outside
-	kept := r.MinorityRev != 0 && (r.Minority.Step != ha.MinorityDone || len(outside) == 0) // members outside the group are not copied
+	// A completed minority-mode record may remain if some members are outside the group, because those
+	// members are not rebuilt.
+	kept := r.MinorityRev != 0 && (r.Minority.Step != ha.MinorityDone || len(outside) == 0)
 	if p == nil || !p.alive || p.machine.State != ha.StateLeading || c.judge.holder != string(p.name) || kept || p.group.minority || r.Regroup.ID != "" {
 		return false
 	}

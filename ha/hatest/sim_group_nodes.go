@@ -65,7 +65,7 @@ func (m *member) votes() int {
 
 func (m *member) quorum() int { return m.votes()/2 + 1 }
 
-// enrol copies from another member the rosters that lie within the given number of log records.
+// enrol copies another member's membership lists, up to the given log position.
 func (m *member) enrol(from *member, records int) {
 	from.roleOf(from)
 	m.group.rosters = slices.DeleteFunc(slices.Clone(from.group.rosters), func(r roster) bool { return r.from > records })
@@ -76,7 +76,8 @@ var (
 	errFewVotes  = errors.New("hatest: the group has too few voters to remove one")
 )
 
-// regroup changes the group as the library does: immediately, if the leader accepts the change.
+// regroup applies a membership change. As in the DCF library, the change takes effect as soon as
+// the leader accepts it.
 func (m *member) regroup(ch *ha.GroupChange) error {
 	c, lead := m.c, m
 	if ch.Kind == ha.NodeRole {
@@ -156,9 +157,9 @@ func (c *Cluster) Starve(name ha.MemberID) {
 	}
 }
 
-// keepsLog reports whether a member can be counted on for both WAL and a vote. The member must
-// either have WAL, or be able to get it from the leader once its server runs. Members that are
-// about to be rebuilt, are leaving the group or are becoming passive do not count.
+// keepsLog reports whether a member will continue to store WAL and vote. It must either have the
+// WAL or be able to fetch it from the leader. The result is false for a member that is about to be
+// rebuilt, leave the group or become passive.
 func (c *Cluster) keepsLog(o *member, r *ha.Cluster) bool {
 	copied := r.MinorityRev != 0 && o.name != r.Minority.Survivor && !slices.Contains(r.Minority.Rebuilt, o.name)
 	x := r.Member(o.name)
@@ -166,12 +167,12 @@ func (c *Cluster) keepsLog(o *member, r *ha.Cluster) bool {
 		copied = true
 	}
 	ch := &r.Regroup.Change
-	stopped := !o.db.running || x == nil || !x.Alive() // do not wait for a server that has no manager
+	stopped := !o.db.running || x == nil || !x.Alive() // a server without a manager is treated as stopped
 	leaves := r.Regroup.Agreed && ch.Member == o.name && ((ch.Kind == ha.NodeLeaves && stopped) || (ch.Kind == ha.NodeRole && ch.Role == ha.GroupPassive))
 	return o.db.data == ha.DataPresent && !o.copying && !copied && !leaves
 }
 
-// doNode requests a change of the group.
+// doNode implements the "node" script command, which requests a membership change.
 func doNode(c *Cluster, args []string) error {
 	ch := ha.GroupChange{Kind: ha.NodeRole, Member: ha.MemberID(args[0])}
 	m := c.member(ch.Member)
@@ -196,8 +197,8 @@ func doNode(c *Cluster, args []string) error {
 	return nil
 }
 
-// regrouped is called when a leader has applied a change. A change may be applied late, but never
-// after the operator was told that the request was not executed.
+// regrouped checks a membership change that the leader has applied. The change may be applied late,
+// but not after it was reported to the operator as not executed.
 func (j *judge) regrouped(ch ha.GroupChange) {
 	g := &j.groups
 	if r := &j.c.store.records().Regroup; r.ID != "" {

@@ -42,7 +42,8 @@ func (c *Cluster) RestoreGroup() {
 	g.ackTerm, g.acker, g.stale, g.word = 0, nil, [maxMembers]bool{}, [maxMembers]bool{}
 }
 
-// restores makes operators restore the whole group in some seeds. It has its own random source.
+// restores adds a restore of the whole group from backup to some seeds. It uses its own random
+// source.
 func (g *generator) restores() {
 	if d := aside(g.o.Seed, 0xbac); d.oneIn(6) {
 		g.add(d.between(4*time.Second, 15*time.Second), "restore-group")
@@ -50,7 +51,8 @@ func (g *generator) restores() {
 }
 
 // older checks a newly recorded leader whose term is lower than its predecessor's. That is allowed
-// only if no majority remembers the higher term, which can happen only after servers were restored.
+// only if the higher term is no longer stored on a majority of the nodes, which can happen only
+// after servers were restored.
 func (j *judge) older(r *ha.Cluster) {
 	lead := j.c.member(r.Reign.Holder)
 	know := 0

@@ -11,9 +11,9 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestFalseStopConfirmationDiverges shows that the model has no safeguard of its own. If an
-// operator wrongly confirms that a server is stopped, two members acknowledge writes, and one
-// member's writes are lost.
+// TestFalseStopConfirmationDiverges shows that the simulated database does not itself prevent split
+// brain. If an operator wrongly confirms that a server is stopped, two members acknowledge writes,
+// and one member's writes are lost.
 func TestFalseStopConfirmationDiverges(t *testing.T) {
 	o := hatest.ThemedOptions(1, 3, hatest.ThemeDCF)
 	o.Trace, o.GroupPassive = true, 0

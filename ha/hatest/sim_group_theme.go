@@ -28,8 +28,8 @@ func groupOptions(o Options, seed uint64) Options {
 	return o
 }
 
-// groupTheme makes the DCF group lose its leader or its majority. Operators request minority and
-// normal mode at good and bad moments, sometimes two at once.
+// groupTheme makes the DCF group lose its leader or its majority. It also requests minority mode
+// and normal mode, sometimes at unsuitable times or concurrently.
 func (g *generator) groupTheme() {
 	at := g.between(500*time.Millisecond, 3*time.Second)
 	for range 1 + g.below(3) {
@@ -193,8 +193,9 @@ func (g *generator) groupFault() {
 	}
 }
 
-// doMinority requests minority mode for one member. An honest operator declares a member stopped
-// only if its server and node are both down. A dishonest operator declares all members stopped.
+// doMinority requests minority mode for one member. With the argument "honest", the request
+// declares a member stopped only if its server and manager are both down. With "all", it declares
+// every other member stopped, even those that are running.
 func doMinority(c *Cluster, args []string) error {
 	o := ha.Order{Kind: ha.OrderRunMode, Mode: ha.RunMinority, Reason: "lost"}
 	if args[0] != "best" && args[0] != "" {

@@ -14,7 +14,7 @@ import (
 
 // TestRestartWithInvalidSettings checks a restart request for a primary whose settings are invalid.
 // If the engine detects the problem, the primary is not stopped. Otherwise another member takes
-// over, and both the answer and the new term's record give the reason.
+// over, and both the request's result and the new term's record give the reason.
 func TestRestartWithInvalidSettings(t *testing.T) {
 	for seed, checks := range map[uint64]bool{2: true, 3: false} {
 		c := hatest.NewCluster(hatest.Options{Seed: seed, Settings: ha.Settings{Durability: ha.Durability{K: 1}}})

@@ -19,7 +19,7 @@ type judge struct {
 	c      *Cluster
 	broken string
 
-	duties [32]uint64 // for each state, one bit per kind of action
+	duties [32]uint64 // bitmask of the action kinds that each state allows
 
 	holder   string   // current holder of the leader lock in the store
 	grant    ha.Grant // the most recently assigned grant
@@ -28,10 +28,11 @@ type judge struct {
 	term     ha.Term  // the most recently assigned term
 	excused  [maxMembers]excuse
 	byForce  ha.Term       // the latest term in which a forced failover made a server writable
-	given    circumstances // the circumstances in which the latest term was assigned
-	asked    circumstances // the circumstances of the last attempt to take the grant
+	given    circumstances // the state of the store when the latest term was assigned
+	asked    circumstances // the state of the store at the last attempt to take the leader lock
 
-	// Quorum mode: the latest term in which a server became writable, and its member.
+	// These fields are used in quorum mode. topTerm is the latest term in which a server became
+	// writable, and top is that server's member.
 	quorum  bool // the cluster is, or was, in quorum mode
 	topTerm ha.Term
 	top     *member
@@ -40,18 +41,18 @@ type judge struct {
 	lost lostStoreJudge
 
 	bonds [maxMembers][]bond // pledges that each member has given
-	stray ha.Term            // the latest term in which a forced failover promoted an unlisted member
+	stray ha.Term            // the latest term in which a forced failover promoted a member not listed as a fail-safe successor
 
 	groups  groupJudge
 	storage storageJudge
 
-	// led is the member whose server clients last saw as primary. If it becomes primary again, that
-	// does not count as a role change, regardless of its tags.
+	// led is the last member that served clients as primary. It may become primary again regardless of
+	// its tags, because that is not a role change.
 	led *member
 
 	following *ha.Cluster // records before the latest change
 	promotes  *ha.Request // the request that promoted this standby cluster
-	unseen    bool        // the cluster began to follow another without its primary's knowledge
+	unseen    bool        // the cluster became a standby cluster, but its primary may not know that yet
 
 	promotions, switchovers int
 	doubles                 int // number of events at which two writable servers were permitted
@@ -68,9 +69,9 @@ type circumstances struct {
 	list      *ha.FailSafe
 }
 
-// excuse is a temporary exemption from the rules for a member whose grant was removed externally. It
-// says until when the server may be writable without the grant, and whether another server may be
-// writable at the same time.
+// excuse temporarily exempts a member from the rules after its leader lock was removed externally.
+// It specifies how long the server may stay writable without the lock, and whether a second
+// writable server is allowed during that time.
 type excuse struct {
 	until  int64
 	double bool
@@ -92,8 +93,8 @@ func (j *judge) fail(format string, args ...any) {
 	}
 }
 
-// excuseHolder lets a primary stay writable after its grant was removed by hand, until it has had
-// time to notice. The exemption ends at the primary's lease deadline at the latest.
+// excuseHolder lets a primary stay writable after its leader lock was removed manually, until it
+// has had time to notice. The exemption ends at the primary's lease deadline at the latest.
 func (j *judge) excuseHolder(m *member, double bool) {
 	if m == nil {
 		return
@@ -154,8 +155,8 @@ func (j *judge) stored() {
 	}
 }
 
-// before is called for every arriving transaction. It records what was known about the former
-// primary when a term is assigned.
+// before is called before each transaction is applied. If the transaction assigns a term, the judge
+// saves what the store knew about the former primary.
 func (j *judge) before(txn *dcs.Txn) {
 	for i := range txn.Then {
 		if op := &txn.Then[i]; !op.Delete && strings.HasSuffix(op.Key, "/state/grant") {
@@ -169,7 +170,7 @@ func circumstancesOf(r *ha.Cluster) circumstances {
 		forbidden: r.PauseRev != 0 && r.RequestRev == 0 && !(r.Reign.Released && r.Reign.To != ""),
 		ops:       opsOf(r), list: r.Reign.FailSafe,
 	}
-	// A rule with K of 0 marks a period in which standbys confirmed nothing.
+	// A rule with K == 0 marks a period of asynchronous replication.
 	out.safe = len(r.Rules) > 0 && !slices.ContainsFunc(r.Rules, func(x ha.SyncRule) bool { return x.K == 0 })
 	out.force = r.RequestRev != 0 && r.Request.Force && r.Request.Kind == ha.RequestFailover
 	out.free = out.safe || out.force
@@ -183,8 +184,9 @@ func circumstancesOf(r *ha.Cluster) circumstances {
 // writable at once, but only one can acknowledge writes.
 func (j *judge) byQuorum() bool { return j.quorum }
 
-// excuses reports whether a second writable server is tolerated in this case. That is so if the
-// member depends on its lease, but has nothing that could stop its server when the lease expires.
+// excuses reports whether the member's server may be writable at the same time as another. This is
+// tolerated if the member depends on its lease but has no way to stop its server when the lease
+// expires.
 func (j *judge) excuses(m *member) bool {
 	return (!j.quorum || !m.machine.Quorum) && j.mayDouble(m)
 }
@@ -205,8 +207,8 @@ func (j *judge) acknowledges(m *member) {
 	}
 }
 
-// one checks that no two members report at the same time that they take writes. A frozen or dead
-// manager reports nothing.
+// one checks that at most one member at a time reports accepting writes. Frozen and dead managers
+// are ignored.
 func (j *judge) one(m *member) {
 	if j.looking() || j.c.opt.Group || j.c.opt.Storage || !m.takesWrites() {
 		return
@@ -279,7 +281,7 @@ func (j *judge) unguarded(m *member) bool {
 	return !m.alive || m.frozen || j.c.now-m.backAt < int64(patience)
 }
 
-// checkHoldsGrant checks that a writable server has the grant and an unexpired lease.
+// checkHoldsGrant checks that a writable server holds the leader lock and an unexpired lease.
 func (j *judge) checkHoldsGrant(m *member) {
 	if j.c.now < j.excused[m.i].until || j.unguarded(m) || j.strays(m) {
 		return
@@ -298,7 +300,7 @@ func (j *judge) checkHoldsGrant(m *member) {
 }
 
 // ordered is called when a manager starts an engine action. A server may be made writable only if
-// the store has just confirmed the grant (R3).
+// the store has just confirmed that its member holds the leader lock (rule R3).
 func (j *judge) ordered(m *member, a *ha.Action) {
 	if a.Kind == ha.ActRejoin {
 		j.checkPostponed(j.c.member(a.Upstream.Member))
@@ -313,7 +315,7 @@ func (j *judge) ordered(m *member, a *ha.Action) {
 		j.fail("P1: %s is promoted although %s", m.name, m.health.Unfit)
 	}
 	if j.byQuorum() && m.readTerm == a.Term && a.Term < j.term {
-		return // another member was faster, so this server cannot acknowledge anything
+		return // a newer term has already begun, so this server cannot acknowledge writes
 	}
 	if term, holder := j.newest(); a.Term != term || holder != m.name {
 		j.fail("R4: %s is made writable in term %d, but the latest term is %d, held by %s", m.name, a.Term, term, holder)
@@ -325,7 +327,7 @@ func (j *judge) ordered(m *member, a *ha.Action) {
 	}
 }
 
-// read records that the store confirmed a member's grant.
+// read records the time at which the store confirmed that the member holds the leader lock.
 func (j *judge) read(m *member) {
 	if j.holder == string(m.name) && j.grant.Instance == m.self.Instance {
 		m.readTerm, m.readAt = j.grant.Term, j.c.now
@@ -353,7 +355,7 @@ func (j *judge) becameWritable(m *member, term ha.Term) {
 		if j.c.now >= j.excused[m.i].until {
 			j.fail("R4: the server of %s accepts writes in term %d, but the latest term is %d", m.name, term, j.term)
 		}
-		return // excused: its lease was revoked by hand, and it is not a new primary
+		return // tolerated, because this is a former primary whose lease was revoked manually
 	}
 	if !j.postpones(m) {
 		j.durable(m)

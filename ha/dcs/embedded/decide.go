@@ -24,8 +24,8 @@ const (
 	stepJoin        // get a new ID from the leader, and copy the store
 )
 
-// nextStep decides how a node takes part in the store, given what all nodes report. The
-// text is the reason for waiting or joining.
+// nextStep decides from the status of all nodes whether this node should wait, start, create a
+// store or join one. The returned string is the reason for waiting or joining.
 func nextStep(self control.Node, failures int, r *control.Report) (step, string) {
 	if !self.HasData {
 		return stepWithoutData(self, r)
@@ -56,9 +56,9 @@ func nextStep(self control.Node, failures int, r *control.Report) (step, string)
 	return stepJoin, obsolete
 }
 
-// wasRestored reports whether this node's directory was restored from an older copy, which shows
-// when another node has seen a later state of it. A restored node has forgotten votes and log
-// entries that the others rely on.
+// wasRestored reports whether this node's directory was restored from an older copy. That is the
+// case if another node has seen a higher generation number for this node. A restored node has
+// forgotten votes and log entries that the others rely on.
 func wasRestored(self control.Node, nodes []control.Node) bool {
 	later := func(m control.Member) bool { return m.ID == self.ID && m.Generation > self.Generation }
 	return slices.ContainsFunc(nodes, func(n control.Node) bool { return n.Name != self.Name && slices.ContainsFunc(n.Members, later) })
@@ -103,9 +103,9 @@ func samePeers(a, b []control.Peer) bool {
 	return slices.Equal(slices.SortedFunc(slices.Values(a), byName), slices.SortedFunc(slices.Values(b), byName))
 }
 
-// mayStop reports whether a node can stop without leaving the running nodes short of a majority. If
-// the store is so small that it always needs every voter, a restarting node may stop anyway, because
-// it comes back at once.
+// mayStop reports whether the store keeps its majority if this node stops. As an exception, it
+// allows a restart in a store too small to tolerate the loss of any voter, because the interruption
+// is brief.
 func mayStop(self control.Node, restart bool, r *control.Report) bool {
 	if self.Role == control.RoleWaiting || self.Role == control.RoleLearner {
 		return true
@@ -174,7 +174,7 @@ func promotable(r *control.Report) *control.Member {
 	return nil
 }
 
-// minReclaim is the least number of free bytes that is worth a defragmentation.
+// minReclaim is the minimum reclaimable space, in bytes, that triggers a defragmentation.
 const minReclaim = 16 << 20
 
 // fragmented returns a node to defragment, or nil. A node does not answer while it is being

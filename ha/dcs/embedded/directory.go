@@ -20,7 +20,7 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// directory is the directory of a node.
+// directory is the path under which a store node keeps its files.
 type directory string
 
 func (d directory) path(names ...string) string {
@@ -28,8 +28,8 @@ func (d directory) path(names ...string) string {
 }
 
 func (d directory) data() string      { return d.path("etcd") }
-func (d directory) previous() string  { return d.path("etcd.old") } // the data that was last set aside
-func (d directory) recovered() string { return d.path("etcd.new") } // replaces the data at the next start
+func (d directory) previous() string  { return d.path("etcd.old") } // previous data, saved by setAside
+func (d directory) recovered() string { return d.path("etcd.new") } // recovered data, installed at the next start
 func (d directory) snapshots() string { return d.path("snapshots") }
 func (d directory) log() string       { return d.path("store.log") }
 func (d directory) lock() string      { return d.path("lock") }
@@ -53,8 +53,9 @@ type identity struct {
 	Failures int `json:"failures,omitempty"`
 }
 
-// readIdentity returns the node's identity, and reports whether there is data to start from. Data
-// with an unreadable identity or without its log is returned as damaged.
+// readIdentity returns the node's identity, and reports whether there is data to start from. If the
+// identity file is unreadable or etcd's log is missing, the returned identity marks the data as
+// damaged.
 func (d directory) readIdentity() (id identity, hasData bool) {
 	hasLog := wal.Exist(datadir.ToWALDir(d.data()))
 	text, err := os.ReadFile(filepath.Join(d.data(), identityFile))
@@ -72,8 +73,8 @@ func writeIdentity(dataDir string, id identity) error {
 	return atomicfile.Write(filepath.Join(dataDir, identityFile), text, 0o600, atomicfile.Owner{})
 }
 
-// setAside moves the data out of the way. Tentative data is deleted instead, so that a
-// failed join cannot overwrite the real data that was set aside before it.
+// setAside renames etcd's data directory to keep it as a backup. Data that is marked Tentative is
+// deleted instead, so that a failed join cannot overwrite the backup of the real data.
 func (d directory) setAside() error {
 	if _, err := os.Stat(d.data()); errors.Is(err, fs.ErrNotExist) {
 		return nil

@@ -333,7 +333,7 @@ func TestAtMostFiveVote(t *testing.T) {
 	if r.Voters != 5 || learner < 0 {
 		t.Fatalf("%+v", r.Members)
 	}
-	c.wantKeys(r.Members[learner].Name, "k") // served through a voter
+	c.wantKeys(r.Members[learner].Name, "k") // the learner's client connects to a voter instead
 	voter := (learner + 1) % 6
 	c.kill(voter)
 	c.retry(func(ctx context.Context) error { return c.client.Remove(ctx, c.leader(), c.configs[voter].Name) })
@@ -449,7 +449,7 @@ func TestRecover(t *testing.T) {
 		t.Errorf("the revision went from %d to %d", seen, now)
 	}
 	c.put("recovered")
-	// The old majority returns first, and must still yield to the recovered store.
+	// The nodes of the old majority restart first, but they must still join the recovered store.
 	c.kill(0)
 	c.start(1, 2)
 	c.leader()

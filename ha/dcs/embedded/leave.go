@@ -61,7 +61,7 @@ func (n *node) leaveOnRequest(ctx context.Context) {
 			continue
 		}
 		if report.Leader == n.self.Name {
-			_ = n.handOver(ctx, s, &report) // without a successor the others hold an election
+			_ = n.handOver(ctx, s, &report) // if this fails, the other nodes hold an election
 		}
 		n.exit()
 	}

@@ -26,14 +26,15 @@ const (
 	saveInterval    = 10 * time.Second
 	// forceInterval is the minimum time between defragmentations of a store that stays full.
 	forceInterval = 30 * time.Second
-	// keptRevisions is the history that a compaction keeps, for watches that reconnect.
+	// keptRevisions is how many revisions a compaction retains, so that watches can resume.
 	keptRevisions = 1000
 	// maxLog is the size at which the log is rotated.
 	maxLog = 8 << 20
 )
 
-// checkHealth proves with linearizable reads that this node reaches a majority and applies
-// its log. Knowing a leader is not enough: a node with a hung disk knows one too.
+// checkHealth uses linearizable reads to verify that this node can reach a majority and is applying
+// its log. Checking for a leader would not be enough, because a node with a hung disk still reports
+// one.
 func (n *node) checkHealth(ctx context.Context, s *etcdserver.EtcdServer) {
 	select {
 	case <-s.ReadyNotify():
@@ -165,8 +166,8 @@ func (n *node) reclaimSpace(ctx context.Context, s *etcdserver.EtcdServer, r *co
 		_, err := s.Alarm(ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE, MemberID: alarms[i].GetMemberID(), Alarm: pb.AlarmType_NOSPACE})
 		return err
 	}
-	// Compacted pages count as in use until the next write, which a full store rejects, so
-	// only a defragmentation shows how much is free.
+	// Compacted pages are reported as in use until the next write, but a full store rejects writes.
+	// Defragmenting is therefore the only way to find out how much space is free.
 	if time.Since(n.forcedAt) < forceInterval {
 		return nil
 	}

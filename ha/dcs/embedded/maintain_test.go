@@ -67,11 +67,12 @@ func runInProcess(t *testing.T, dir string) (*node, *etcdserver.EtcdServer) {
 	return n, n.running()
 }
 
-// TestSizeStaysFlat writes, as fast as possible, the status updates that three busy members publish
-// with the default heartbeat. Use -days 30 to simulate a month.
+// TestSizeStaysFlat checks that the store does not keep growing. It simulates the status updates of
+// three busy members with the default heartbeat, but writes them as fast as possible. Use -days 30
+// to simulate a month.
 func TestSizeStaysFlat(t *testing.T) {
 	longtest.Skip(t, "a day has 155,000 status updates")
-	const writers, each, roundsPerDay = 120, 8, 162 // 3 updates every 5/3 s
+	const writers, each, roundsPerDay = 120, 8, 162 // 3 members, each writing once every 1.67 s
 	dir := t.TempDir()
 	n, s := runInProcess(t, dir)
 	status := bytes.Repeat([]byte("x"), 600)
@@ -89,9 +90,9 @@ func TestSizeStaysFlat(t *testing.T) {
 				})
 			}
 			round.Wait()
-			// One round represents nine minutes, during which the node's own timer would have
-			// fired.
-			_ = compact(t.Context(), s) // fails if the timer compacted first
+			// Each round simulates nine minutes, so run the compaction that the node would have run
+			// periodically in that time.
+			_ = compact(t.Context(), s) // fails if the node's periodic compaction ran first
 		}
 		sizes = append(sizes, n.status().Size)
 		t.Logf("day %2d: revision %8d, file %5d KiB, in use %5d KiB", day, n.status().Revision, sizes[day-1]>>10, n.status().SizeInUse>>10)

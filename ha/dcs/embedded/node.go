@@ -29,13 +29,13 @@ import (
 const (
 	retryInterval  = 250 * time.Millisecond
 	requestTimeout = 10 * time.Second
-	// healthyFor is how long a successful read counts as proof of health.
+	// healthyFor is how long a node is considered healthy after a successful read.
 	healthyFor = 7 * time.Second
 	// quota limits the database file. A cluster's records take less than 1 MiB.
 	quota = 256 << 20
 )
 
-// node is a store node inside its own process.
+// node holds the state of a store node. Each node runs in a separate process.
 type node struct {
 	cfg    control.Config
 	self   control.Peer
@@ -124,8 +124,8 @@ func (n *node) run(ctx context.Context) error {
 	return err
 }
 
-// listen opens the control port, and checks that etcd's ports are free before a join
-// changes the membership.
+// listen opens the control port. It also checks that etcd's ports are free, so that a port conflict
+// is found before the node is added to the store.
 func (n *node) listen() (net.Listener, error) {
 	local := n.local()
 	for _, address := range []string{local.ClientAddress(), local.RaftAddress()} {
@@ -148,7 +148,7 @@ func (n *node) start(ctx context.Context) (*embed.Etcd, error) {
 		failures := n.identity().Failures
 		next, reason := nextStep(n.status(), failures, &report)
 		if next == stepRun && failures >= maxFailures && time.Since(began) < requestTimeout {
-			// The pause keeps the control port open for a recovery.
+			// Delay the next start, so that a recovery request has time to reach the control port.
 			next, reason = stepWait, "etcd failed repeatedly; see "+n.dir.log()
 		}
 		if next == stepWait {
@@ -206,7 +206,8 @@ func (n *node) startEtcd(ctx context.Context, how step, leader *control.Node) (*
 		return nil, fmt.Errorf("cannot start etcd: %w", err)
 	}
 	s := e.Server
-	// A joining etcd takes its ID from the first peer that answers, which may lag behind.
+	// A joining etcd gets its ID from the first peer that responds, and that peer's member list may be
+	// out of date.
 	if how == stepJoin && s.MemberID().String() != id.ID {
 		s.HardStop()
 		return nil, fmt.Errorf("a peer still listed this node under ID %s instead of its new ID %s", s.MemberID(), id.ID)
@@ -224,8 +225,8 @@ func (n *node) startEtcd(ctx context.Context, how step, leader *control.Node) (*
 
 func raftURL(p control.Peer) string { return "https://" + p.RaftAddress() }
 
-// etcdConfig configures the only member of a new store. etcd ignores the initial cluster
-// when it finds data.
+// etcdConfig returns the etcd configuration for a new single-member store. If data already exists,
+// etcd ignores the initial cluster settings.
 func (n *node) etcdConfig() *embed.Config {
 	at := func(address string) []url.URL { return []url.URL{{Scheme: "https", Host: address}} }
 	cfg := embed.NewConfig()
@@ -242,7 +243,7 @@ func (n *node) etcdConfig() *embed.Config {
 	}
 	cfg.PeerTLSInfo = cfg.ClientTLSInfo
 
-	const heartbeats = 5 // per election timeout; the fewest that etcd accepts
+	const heartbeats = 5 // heartbeats per election timeout; etcd requires at least 5
 	cfg.TickMs = uint(cmp.Or(n.cfg.ElectionTimeout, control.DefaultElectionTimeout).Milliseconds() / heartbeats)
 	cfg.ElectionMs = heartbeats * cfg.TickMs
 	// The leader adds only learners and removes only stopped nodes, neither of which can
@@ -287,7 +288,7 @@ func (n *node) setProblem(text string) {
 	}
 }
 
-// inspect asks all nodes, including members that the configuration does not list.
+// inspect fetches the status of all nodes, including members that are not in the configuration.
 func (n *node) inspect(ctx context.Context) control.Report {
 	var known []control.Peer
 	for _, m := range n.status().Members {
@@ -312,7 +313,7 @@ func (n *node) status() control.Node {
 	if members := membersOf(s, st.Members); len(members) > 0 {
 		st.Members = members
 	}
-	// A new node applies its own membership only when it has caught up.
+	// A new node does not appear in its own member list until it has caught up.
 	if i := slices.IndexFunc(st.Members, func(m control.Member) bool { return m.ID == st.ID }); i < 0 || st.Members[i].Learner {
 		st.Role = control.RoleLearner
 	} else if s.Leader() == s.MemberID() {
@@ -326,7 +327,8 @@ func (n *node) status() control.Node {
 	return st
 }
 
-// membersOf returns etcd's membership. Each member's generation is taken from the known argument.
+// membersOf returns etcd's current members. It copies their generation numbers from the given list
+// of known members.
 func membersOf(s *etcdserver.EtcdServer, known []control.Member) []control.Member {
 	var members []control.Member
 	for _, m := range s.Cluster().Members() {

@@ -41,7 +41,8 @@ const (
 	signalStay    = syscall.SIGHUP  // cancels a pending leave or restart
 )
 
-// launch is what a supervisor passes to its node. It contains no secret.
+// launch holds the startup parameters that the supervisor passes to the node's process. It contains
+// no secrets.
 type launch struct {
 	Config      control.Config
 	Fingerprint string
@@ -75,7 +76,8 @@ func runProcess(text string) error {
 	if err := json.Unmarshal([]byte(text), &l); err != nil {
 		return fmt.Errorf("invalid %s: %w", variable, err)
 	}
-	// The handlers must exist before the lock tells supervisors where to send signals.
+	// Install the signal handlers before locking the directory, because supervisors send signals to
+	// the process that holds the lock.
 	ctx, stop := signal.NotifyContext(context.Background(), signalStopNow, os.Interrupt)
 	defer stop()
 	requests := make(chan os.Signal, 8)
@@ -87,9 +89,9 @@ func runProcess(text string) error {
 	}
 	defer lock.Close()
 
-	// The store holds kilobytes, and shares its host with a database.
+	// Limit resource use: the store holds only kilobytes of data and shares its host with a database.
 	wal.SegmentSizeBytes = walSegment
-	runtime.GOMAXPROCS(1) // with more threads, every heartbeat wakes a second one
+	runtime.GOMAXPROCS(1) // avoids waking a second thread on every heartbeat
 
 	n, err := newNode(l.Config, newLogger())
 	if err != nil {

@@ -24,7 +24,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 )
 
-// rejection is the error of a request that changed nothing.
+// rejection is the error returned when a request is refused without any change to the store.
 type rejection struct{ error }
 
 // serve answers on the control port until ctx ends.
@@ -96,8 +96,8 @@ func (n *node) running() *etcdserver.EtcdServer {
 	return n.server
 }
 
-// asLeader wraps a change that only the leader makes, one at a time. The reply is the
-// leader's status afterwards.
+// asLeader returns a handler that applies the change only if this node is the leader. Changes are
+// serialized, and the response contains the leader's updated status.
 func (n *node) asLeader(change func(context.Context, *etcdserver.EtcdServer, []byte) error) func(context.Context, []byte) ([]byte, error) {
 	return func(ctx context.Context, body []byte) ([]byte, error) {
 		n.changes.Lock()
@@ -121,12 +121,13 @@ func (n *node) admit(ctx context.Context, s *etcdserver.EtcdServer, body []byte)
 	if err := errors.Join(json.Unmarshal(body, &peer), peer.Validate()); err != nil {
 		return rejection{err}
 	}
-	// A node that this one cannot reach would never catch up, and must not evict a member.
+	// Check that the joining node is reachable. Otherwise it could replace an existing member and then
+	// never catch up.
 	if joiner := n.client.Status(ctx, peer); joiner.Role != control.RoleWaiting {
 		return rejection{fmt.Errorf("no node is waiting to join at %s: %s %s", peer.ControlAddress(), joiner.Role, joiner.Problem)}
 	}
-	// A joining etcd fails to start if the membership has changed since its join request was
-	// answered.
+	// Wait for the previously admitted node to start. Its etcd would fail if the membership changed
+	// between the join request and startup.
 	for n.admitted.Name != peer.Name && time.Since(n.admittedAt) < healthyFor && n.client.Status(ctx, n.admitted).Role == control.RoleWaiting {
 		pause(ctx, retryInterval/5)
 	}
@@ -163,9 +164,9 @@ func (n *node) dismiss(ctx context.Context, s *etcdserver.EtcdServer, body []byt
 	return nil
 }
 
-// remove removes a member whose node has stopped, or is still running only to preserve the
-// majority. Other members are not removed, because their nodes would rejoin at once, and two hosts
-// with one name would evict each other forever.
+// remove removes a member from the store. It refuses if the member's node is running and has not
+// been asked to stop. Such a node would rejoin at once, and two hosts with the same name would
+// evict each other forever.
 func (n *node) remove(ctx context.Context, s *etcdserver.EtcdServer, m control.Member) error {
 	if st := n.client.Status(ctx, m.Peer); st.ID == m.ID && st.Role != control.RoleWaiting && !st.Leaving {
 		return rejection{fmt.Errorf("%s is running at %s: stop that member first", m.Name, m.ClientAddress())}

@@ -28,7 +28,7 @@ import (
 const (
 	snapshotInterval = time.Hour
 	keptSnapshots    = 24
-	snapshotName     = "20060102T150405Z.db" // a time layout
+	snapshotName     = "20060102T150405Z.db" // file name layout for time.Format
 	// revisionBump is added to the revision of a recovered store, so that it exceeds every revision
 	// that a client has seen.
 	revisionBump = 1_000_000_000
@@ -68,7 +68,7 @@ func (n *node) snapshotIfDue(s *etcdserver.EtcdServer) error {
 		return err
 	}
 	var last time.Time
-	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { // files with other names belong to the operator
+	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { // ignore files that are not periodic snapshots
 		taken, err := time.Parse(snapshotName, e.Name())
 		if err == nil && taken.Before(time.Now()) {
 			last = taken
@@ -134,8 +134,8 @@ func (n *node) recoverStore(ctx context.Context, data []byte) error {
 	if err != nil {
 		return fmt.Errorf("cannot restore the snapshot: %w", err)
 	}
-	// Using the clock orders this recovery after earlier ones, even those that only unreachable
-	// nodes know about.
+	// Derive the epoch from the current time, so that it exceeds the epochs of earlier recoveries even
+	// if the nodes that hold them are unreachable.
 	epoch := time.Now().Unix()
 	for _, other := range report.Nodes {
 		epoch = max(epoch, other.Epoch+1)

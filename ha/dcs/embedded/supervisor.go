@@ -28,18 +28,19 @@ import (
 )
 
 const (
-	pollInterval  = 20 * time.Millisecond // while Launch or Stop waits
+	pollInterval  = 20 * time.Millisecond // how often Launch and Stop poll the node
 	renewInterval = 5 * time.Second
-	// hungAfter is how long a node may leave its control port unanswered before it is killed.
+	// hungAfter is how long a node's control port may be unresponsive before the node is killed.
 	hungAfter = time.Minute
-	// settleTime delays moving the store's leader off a new primary's host, because the move
-	// briefly blocks writes to the store, and the promotion needs several such writes.
+	// settleTime is how long to wait after a promotion before moving the store's leadership off the
+	// new primary's host. The move briefly blocks writes to the store, which would delay the
+	// promotion.
 	settleTime = 3 * time.Second
 	// leaveTimeout is how long Stop waits for a node that the majority may depend on.
 	leaveTimeout = 6 * time.Second
 )
 
-// supervisor keeps the node of a directory running.
+// supervisor monitors the process of one store node and restarts it when it exits.
 type supervisor struct {
 	path   string
 	cfg    control.Config
@@ -48,19 +49,19 @@ type supervisor struct {
 	creds  control.Credentials
 	client *control.Client
 	log    *zap.Logger
-	// access and settings are hashes. A node whose access hash differs cannot be reached, and is
-	// replaced at once. A node whose settings hash differs is replaced when the other nodes have a
-	// majority without it.
+	// access is a hash of the node's address and TLS configuration, and settings is a hash of its
+	// other options and its executable. If access changes, the running node is unreachable and is
+	// restarted at once. If settings changes, the restart waits until the other nodes have a majority.
 	access, settings string
 
 	stop    context.CancelFunc
 	running sync.WaitGroup
 
 	// Owned by the goroutine that supervises:
-	child     int   // a process that was started here and not yet reaped
+	child     int   // PID of the child process; 0 after it has been reaped
 	logOffset int64 // where the child's output begins in the log
 	started   time.Time
-	known     int // the process whose fingerprint was checked
+	known     int // PID of the last process whose configuration fingerprint was checked
 	responded time.Time
 	lastError string
 
@@ -72,13 +73,13 @@ type supervisor struct {
 	primarySince time.Time // zero unless this host runs the primary
 }
 
-// Launch starts the node of cfg.Name, or takes over the one that runs in cfg.Dir. A running node
-// with a different configuration or program is restarted as soon as the other nodes can keep a
-// majority during the restart.
+// Launch starts the node named cfg.Name, or takes over a node that is already running in cfg.Dir. A
+// running node with a different configuration or program is restarted as soon as the other nodes
+// can keep a majority during the restart.
 //
 // If a node without data cannot start, for example because a port is in use, Launch returns an
 // error. If the node has data, the start is retried in the background, so that the manager can
-// still look after the database.
+// still manage the database.
 func (c Command) Launch(ctx context.Context, cfg control.Config, log *zap.Logger) (control.Process, error) {
 	s, err := c.newSupervisor(cfg, cmp.Or(log, zap.NewNop()))
 	if err != nil {
@@ -149,8 +150,9 @@ func (c Command) newSupervisor(cfg control.Config, log *zap.Logger) (*supervisor
 	return s, nil
 }
 
-// verifyCertificate finds the mistakes that would otherwise only show as failed handshakes.
-// An expired certificate passes: the manager must start, and the file can be renewed while it runs.
+// verifyCertificate detects certificate problems that would otherwise appear only as failed TLS
+// handshakes. It accepts an expired certificate so that the manager can start; the certificate can
+// be renewed without a restart.
 func verifyCertificate(creds control.Credentials, host string) error {
 	pair, err := tls.X509KeyPair(creds.Cert, creds.Key)
 	if err != nil {
@@ -208,7 +210,8 @@ func (s *supervisor) check(ctx context.Context) error {
 	return nil
 }
 
-// renewCertificate passes a renewed certificate on to the node. A new authority needs a restart.
+// renewCertificate passes a renewed certificate on to the node. Changing the certificate authority
+// requires a restart.
 func (s *supervisor) renewCertificate() error {
 	if s.cfg.Certificates == (control.Certificates{}) || time.Since(s.renewed) < renewInterval {
 		return nil
@@ -238,12 +241,13 @@ func (s *supervisor) adopt(pid int, fingerprint string) {
 		signal, action = signalRestart, "the store node restarts with the new program or settings as soon as the majority can spare it"
 	}
 	s.log.Info(action, zap.Int("pid", pid))
-	_ = syscall.Kill(pid, signal) // it may have exited, which the next check finds
+	_ = syscall.Kill(pid, signal) // if the process has exited, the next check detects that
 }
 
 func (s *supervisor) spawn() error {
 	s.started = time.Now()
-	// The database's directory usually has the same parent, and may belong to another user.
+	// Create the parent with mode 0755, because it usually also contains the database's data
+	// directory, which may belong to another user.
 	if err := errors.Join(os.MkdirAll(filepath.Dir(string(s.dir)), 0o755), os.MkdirAll(string(s.dir), 0o700)); err != nil {
 		return err
 	}
@@ -294,7 +298,7 @@ func (s *supervisor) reap() error {
 	if state.ExitStatus() == 0 {
 		return nil
 	}
-	output, _ := os.ReadFile(s.dir.log()) // only for the message
+	output, _ := os.ReadFile(s.dir.log()) // the log only adds detail to the error message
 	for line := range strings.Lines(string(output[min(s.logOffset, int64(len(output))):])) {
 		for _, marker := range []string{failurePrefix, "panic: ", "\tfatal\t"} {
 			if _, cause, ok := strings.Cut(line, marker); ok {
@@ -332,14 +336,14 @@ func (s *supervisor) update(now control.Node) {
 
 // avoidPrimary moves the store's leader off the primary's host.
 func (s *supervisor) avoidPrimary(ctx context.Context, status *control.Node) {
-	// With two voters the loss of either stops the store, wherever its leader is.
+	// Moving the leader does not help with two voters, because the store needs both of them.
 	if status.Role != control.RoleLeader || len(status.Members) < 3 {
 		return
 	}
 	s.mu.Lock()
 	due := !s.primarySince.IsZero() && time.Since(s.primarySince) >= settleTime
 	if due {
-		s.primarySince = time.Now() // spaces out the attempts
+		s.primarySince = time.Now() // wait another settleTime before the next attempt
 	}
 	s.mu.Unlock()
 	if !due {
@@ -383,7 +387,7 @@ func (s *supervisor) Stop(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, leaveTimeout)
 	defer cancel()
 	for asked := 0; ; pause(ctx, pollInterval) {
-		_ = s.reap() // a failure does not matter any more
+		_ = s.reap() // the node is being stopped, so ignore its exit status
 		pid, _, err := s.dir.holder()
 		if err != nil || (pid == 0 && s.child == 0) {
 			return err

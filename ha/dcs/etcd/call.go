@@ -31,7 +31,7 @@ const (
 )
 
 // do runs one request, and retries it as long as that is safe and may help. The attempt function
-// records in the verdict whether the request may have been executed.
+// records in its callError argument whether the request may have been executed.
 func (s *Store) do(ctx context.Context, op string, again repeatable, attempt func(ctx context.Context, v *callError) error) error {
 	if err := ctx.Err(); err != nil {
 		return &dcs.UnavailableError{Op: op, Cause: err}
@@ -57,8 +57,9 @@ func (s *Store) do(ctx context.Context, op string, again repeatable, attempt fun
 	}
 }
 
-// attempts returns the maximum number of attempts for a request. There are enough attempts even if
-// each etcd member fails once because it has no leader or is about to stop.
+// attempts returns the maximum number of attempts for a request. The limit allows one failure per
+// etcd member (for example, because the member has no leader or is shutting down), plus a final
+// attempt.
 func (s *Store) attempts() int { return 1 + len(s.endpoints) }
 
 // join returns a context that is done when ctx is done or the store is closed.
@@ -71,18 +72,18 @@ func (s *Store) join(ctx context.Context) (context.Context, func()) {
 	}
 }
 
-// unary is like do, for a request with a single response.
+// unary wraps Store.do for a request with a single response.
 //
-// The client library retries requests by itself, up to a hundred times. unary stops that by
-// canceling the request's context in two cases: when a server reports a cancellation or timeout
-// although the caller's context is still live (the request may have been executed, and the library
-// would even repeat transactions), and when new tokens do not help.
+// The client library retries requests by itself, up to a hundred times. unary cancels the request's
+// context to stop those retries in two cases. The first is when the server reports a cancellation
+// or timeout while the caller's context is still active, because a retry could execute a
+// transaction twice. The second is when etcd keeps rejecting new authentication tokens.
 func (s *Store) unary(ctx context.Context, op string, again repeatable, call func(context.Context, ...grpc.CallOption) error) error {
 	return s.do(ctx, op, again, func(ctx context.Context, v *callError) error {
 		ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
 		defer cancel()
 		var to peer.Peer
-		var last error // error of the attempt after which the client library was stopped
+		var last error // the error that caused us to cancel the client library's retries
 		tokens := 0
 		finished := func(err error) {
 			if err == nil || last != nil {
@@ -107,8 +108,8 @@ func (s *Store) unary(ctx context.Context, op string, again repeatable, call fun
 	})
 }
 
-// maxTokens is how many tokens may be rejected in one attempt. The first may have expired, and the
-// second may predate a change of users or roles.
+// maxTokens is how many authentication tokens may be rejected in one attempt. The first may have
+// expired, and the second may predate a change of users or roles.
 const maxTokens = 3
 
 // oldToken reports whether etcd rejected a request that may succeed with a new token.

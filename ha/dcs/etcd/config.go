@@ -220,12 +220,12 @@ func (c Config) client(life context.Context, secure func() *tls.Config) clientv3
 		TLS:         c.TLS,
 		DialTimeout: c.DialTimeout,
 		Logger:      quieted(life, logger),
-		// Ten seconds is gRPC's minimum. The timeout also limits how long sent data may remain
-		// unacknowledged by the peer's kernel.
+		// Ten seconds is the shortest keepalive interval that gRPC allows. The keepalive timeout also
+		// limits how long sent TCP data may remain unacknowledged.
 		DialKeepAliveTime:    10 * time.Second,
 		DialKeepAliveTimeout: 2 * time.Second,
 		MaxCallRecvMsgSize:   math.MaxInt32,
-		MaxUnaryRetries:      1, // Store.do and loginConn decide what is repeated
+		MaxUnaryRetries:      1, // retries are handled by Store.do and loginConn
 		DialOptions:          options,
 	}
 }

@@ -22,10 +22,10 @@ import (
 )
 
 // Dial returns a store that connects in the background. Database managers need this, because a
-// manager started while etcd is unreachable must still look after its server. Dial sends no
-// request, so it fails only for mistakes in cfg, with an error that matches dcs.ErrInvalid. Calls
-// fail with dcs.ErrUnavailable until there is a connection, and with dcs.ErrDenied if etcd rejects
-// the user. The store owns the connection, and Close closes it.
+// manager started while etcd is unreachable must still supervise its server. Dial sends no request,
+// so it fails only for mistakes in cfg, with an error that matches dcs.ErrInvalid. Calls fail with
+// dcs.ErrUnavailable until there is a connection, and with dcs.ErrDenied if etcd rejects the user.
+// The store owns the connection, and Close closes it.
 func Dial(cfg Config) (*Store, error) {
 	s, err := cfg.connect()
 	if err != nil {
@@ -57,7 +57,7 @@ func (c Config) connect() (*Store, error) {
 		client, err := clientv3.New(settings)
 		if err != nil {
 			end()
-			_ = disconnect() // its only error is the cancellation
+			_ = disconnect() // can only return a cancellation error
 			return nil, &configError{fmt.Errorf("etcd: dial %s: %w", endpoint, err)}
 		}
 		clients, conns = append(clients, client), append(conns, client.ActiveConnection())
@@ -85,8 +85,8 @@ func (c Config) connect() (*Store, error) {
 	return s, nil
 }
 
-// latest returns a function that yields the most recent successful result of reload. Until reload
-// has succeeded, the function yields the initial value, first. reload may be nil.
+// latest returns a function that calls reload and falls back to the last good value on error. The
+// initial value is used if reload is nil or has never succeeded.
 func latest[T any](first T, reload func() (T, error)) func() T {
 	var mu sync.Mutex
 	return func() T {
@@ -122,5 +122,5 @@ func (r *reloadingTLS) Clone() credentials.TransportCredentials {
 // configError is a mistake in a Config.
 type configError struct{ error }
 
-// Unwrap returns dcs.ErrInvalid and the problems.
+// Unwrap returns dcs.ErrInvalid and the validation errors.
 func (e *configError) Unwrap() []error { return []error{dcs.ErrInvalid, e.error} }

@@ -4,7 +4,7 @@
 // Package etcd stores cluster state in etcd 3.4 or later.
 //
 // [Dial] is for database managers. It connects in the background, so a manager started while etcd
-// is unreachable still looks after its server. [Open] is for operator tools. It waits for a
+// is unreachable still supervises its server. [Open] is for operator tools. It waits for a
 // response, so mistakes show up immediately. Both take a [Config] and own their connection. [New]
 // uses an existing client, so that many clusters can share one. Each cluster then has its own store
 // and prefix, and closing a store does not close the client.
@@ -26,8 +26,8 @@
 //   - Session.Done measures the lease from the arrival of the response and checks
 //     it once per second, so it may fire after the store has deleted the key.
 //
-// The holder of a lease from this package must measure it on the monotonic clock, from just before
-// the last successful call of Grant or KeepAlive.
+// A lease holder must compute the expiry time on the monotonic clock, counting from just before the
+// last successful call of Grant or KeepAlive.
 //
 // # Uncertain outcomes
 //
@@ -52,10 +52,10 @@
 //
 // # Several endpoints
 //
-// With [Dial] and [Open], a store uses one endpoint at a time, preferably one on its own host. When a
-// request fails or has no response for 100 ms, the store probes all endpoints. If another one responds
-// at least 100 ms sooner, all requests and watches move there. Reads and renewals are repeated. A
-// transaction in progress gets another 200 ms, and then fails with an uncertain outcome.
+// With [Dial] and [Open], a store uses one endpoint at a time, preferably one on its own host. When
+// a request fails or has no response for 100 ms, the store probes all endpoints. If another one
+// responds at least 100 ms sooner, all requests and watches move there. Reads and renewals are
+// retried. A transaction in progress gets another 200 ms, and then fails with an uncertain outcome.
 //
 // # Not promised
 //

@@ -25,8 +25,8 @@ const (
 	stallAfter = 100 * time.Millisecond
 	// headStart is how much faster another endpoint must answer a probe to replace the current one.
 	headStart = 100 * time.Millisecond
-	// writeGrace is how long a write may continue on an abandoned endpoint. The endpoint may be slow
-	// rather than dead.
+	// writeGrace is how long to wait for a pending write after switching to another endpoint, in case
+	// the old endpoint is only slow.
 	writeGrace   = 200 * time.Millisecond
 	probeTimeout = time.Second
 	// returnInterval is how often the endpoint on this host is probed while another one is in use.
@@ -34,24 +34,24 @@ const (
 )
 
 // selector sends all requests and streams to one endpoint, and moves them together when that
-// endpoint fails or stalls while another one responds. etcd's client uses the endpoints in turn, so
-// every third request to a cluster with one dead member times out.
+// endpoint fails or stalls while another one responds. etcd's own client uses round robin instead,
+// so every third request would time out if one of three members were down.
 type selector struct {
 	conns   []grpc.ClientConnInterface
-	key     []byte // read by probes
+	key     []byte // the key that health probes read
 	current atomic.Pointer[selection]
 	suspect chan *selection // requests a probe of all endpoints
 }
 
-// selection is a period during which one endpoint is in use.
+// selection holds the state of the selected endpoint. Each switch creates a new selection.
 type selection struct {
 	index    int
 	life     context.Context // ends when another selection replaces this one
 	end      context.CancelFunc
-	failed   atomic.Bool   // the endpoint was replaced because its requests may never be answered
+	failed   atomic.Bool   // set if the endpoint was replaced because pending requests may hang
 	raftTerm atomic.Uint64 // the Raft term in the endpoint's first response
-	// newLeader is set when a later response has a higher term. etcd neither repeats nor fails a write
-	// that it had forwarded to the old leader.
+	// newLeader is set if the Raft term has increased since the first response. A write that etcd
+	// forwarded to the old leader may then hang, because etcd does not retry it or report an error.
 	newLeader atomic.Bool
 }
 
@@ -85,8 +85,8 @@ func (s *selector) report(of *selection) {
 	}
 }
 
-// run selects endpoints until ctx is done. It prefers an endpoint on this host, which the loss of
-// another host does not affect.
+// run selects endpoints until ctx is done. It prefers an endpoint on this host, because that
+// endpoint stays reachable when another host fails.
 func (s *selector) run(ctx context.Context, endpoints []string) {
 	var finder sync.WaitGroup
 	defer finder.Wait()
@@ -150,7 +150,7 @@ func isLocal(ctx context.Context, endpoint string) bool {
 	})
 }
 
-// response is a successful probe.
+// response is the result of a successful endpoint probe.
 type response struct {
 	index    int
 	raftTerm uint64 // 0 if unknown

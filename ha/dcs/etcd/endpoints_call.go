@@ -15,7 +15,8 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// errMoved ends a request whose endpoint has been abandoned. The request may have been executed.
+// errMoved is returned for a request that was interrupted by a switch to another endpoint. The
+// request may have been executed.
 var errMoved = status.Error(codes.Unavailable, "the etcd member or its leader stopped responding") // read-only
 
 // onEndpoint is a call option that sends a request to the given endpoint instead of the current one.
@@ -49,8 +50,8 @@ func (s *selector) Invoke(ctx context.Context, method string, args, reply any, o
 	}
 }
 
-// supervise runs a call. It requests probes while the call is stalled, and cancels the call if its
-// endpoint is abandoned.
+// supervise runs a gRPC call. It triggers endpoint probes if the call stalls, and cancels the call
+// if the selector gives up on the endpoint.
 func (s *selector) supervise(ctx context.Context, current *selection, repeatable bool, call func(context.Context) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var supervisor sync.WaitGroup
@@ -85,8 +86,8 @@ func (s *selector) supervise(ctx context.Context, current *selection, repeatable
 	return err
 }
 
-// moveAfter briefly waits for another endpoint after an error that may be specific to this one, so
-// that the caller's next attempt goes there. It reports whether the endpoint has changed.
+// moveAfter waits briefly for a switch to another endpoint if err may be specific to the current
+// endpoint. The caller's retry can then use the new endpoint. It reports whether a switch occurred.
 func (s *selector) moveAfter(ctx context.Context, current *selection, err error) bool {
 	if err == nil || (code(err) != codes.Unavailable && classify(err) != refused) {
 		return false

@@ -28,10 +28,10 @@ const (
 	leaseGone              // the lease has expired
 )
 
-// classes lists the etcd errors whose gRPC code is not specific enough. The change has definitely
-// not happened if etcd returns the error before proposing the change, or instead of applying it
-// (etcdserver/v3_server.go, etcdserver/apply). An error returned while it waits for a proposed
-// change leaves the outcome unknown: timeouts, a server shutdown and a leader change.
+// classes maps etcd errors to their class where the gRPC code is not specific enough. If etcd
+// rejects a change before proposing it to Raft, or refuses to apply it, nothing has changed (see
+// etcdserver/v3_server.go and etcdserver/apply). If an error occurs while etcd waits for the
+// proposal, the outcome is unknown. This applies to timeouts, server shutdowns and leader changes.
 //
 // read-only
 var classes = map[string]class{
@@ -46,11 +46,11 @@ var classes = map[string]class{
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCNotSupportedForLearner): refused,
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCRequestTooManyRequests): refused,
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCCorrupt):                refused,
-	rpctypes.ErrorDesc(rpctypes.ErrGRPCCompacted):              refused, // for a watch or a read; reload
+	rpctypes.ErrorDesc(rpctypes.ErrGRPCCompacted):              refused, // the revision is too old to watch or read; the caller must reload
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCFutureRev):              refused,
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCAuthOldRevision):        refused, // users or roles have just changed
 
-	rpctypes.ErrorDesc(rpctypes.ErrGRPCPermissionDenied):     denied, // a watch also returns this, without its code
+	rpctypes.ErrorDesc(rpctypes.ErrGRPCPermissionDenied):     denied, // watches report this error without its gRPC code
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCInvalidAuthToken):     denied, // likewise
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCAuthFailed):           denied,
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCUserEmpty):            denied,
@@ -109,7 +109,7 @@ type callError struct {
 	closed    bool  // the store or its client was closed
 }
 
-// explain converts the verdict to an error of package dcs. ctx is the caller's context.
+// explain converts the request's outcome to an error of package dcs. ctx is the caller's context.
 func (v *callError) explain(ctx context.Context, op string) error {
 	text := rpctypes.ErrorDesc(v.err)
 	cause := v.err

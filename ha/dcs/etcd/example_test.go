@@ -40,7 +40,7 @@ func ExampleOpen() {
 	}
 	defer store.Close()
 
-	sent := time.Now() // the holder measures the lease from this time
+	sent := time.Now() // compute the lease's expiry from this time
 	lease, err := store.Grant(ctx, 5*time.Second)
 	if err != nil {
 		log.Print(err)

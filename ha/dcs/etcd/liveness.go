@@ -8,16 +8,17 @@ import (
 	"time"
 )
 
-// The etcd machine that serves a watch can disappear silently, and is often the machine whose
-// database has just failed. A passive watch would then miss the expiry of the primary's lease. The
-// watch therefore requests progress, and moves to another member if there is no response. That
-// takes at most five seconds, the default lease duration.
+// Timeouts for detecting a dead watch connection. The etcd member that serves a watch can fail
+// silently, often together with the primary on the same host. The watch would then miss the expiry
+// of the primary's lease. An idle watch therefore requests a progress notification, and switches to
+// another member if none arrives. This takes at most five seconds, the default lease duration.
 const (
-	livenessIdle    = 3 * time.Second // silence after which a watch requests progress
+	livenessIdle    = 3 * time.Second // idle time before a watch requests a progress notification
 	livenessTimeout = 2 * time.Second // timeout for the response
 )
 
-// livenessCheck calls its dead callback if the peer does not respond. It needs no goroutine.
+// livenessCheck invokes a callback if the peer stops responding. It uses a timer, so it needs no
+// goroutine of its own.
 type livenessCheck struct {
 	dead func()
 
@@ -39,7 +40,8 @@ func newLivenessCheck(patience time.Duration, dead func()) *livenessCheck {
 	return p
 }
 
-// beat is called for every message. After a period of silence the timer's goroutine calls ask.
+// beat resets the idle timer and is called for every received message. If the timer expires, it
+// calls the given function to ping the peer.
 func (p *livenessCheck) beat(ask func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -50,7 +52,7 @@ func (p *livenessCheck) beat(ask func()) {
 	p.mu.timer.Reset(livenessIdle)
 }
 
-// stop ends the check and reports whether the dead callback was called.
+// stop ends the check and reports whether the peer was declared dead.
 func (p *livenessCheck) stop() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -15,7 +15,7 @@ func TestPulse(t *testing.T) {
 		at   time.Duration
 	}
 	for name, c := range map[string]struct {
-		answers int // number of pings that get a response, one second later
+		answers int // number of pings that are answered, each after one second
 		want    []event
 	}{
 		"no first message":     {-1, []event{{"dead", time.Second}}},
@@ -44,7 +44,7 @@ func TestPulse(t *testing.T) {
 				if !p.stop() {
 					t.Error("stop does not know that it died")
 				}
-				p.beat(ask)             // too late: must not start anything
+				p.beat(ask)             // must not restart a check that has ended
 				time.Sleep(time.Minute) // virtual time
 				if len(events) != 0 {
 					t.Errorf("after the end: %v", <-events)

@@ -25,20 +25,21 @@ import (
 const (
 	loginTimeout    = 30 * time.Second
 	maxLoginBackoff = 10 * time.Second
-	// reconnectBackoff is the delay after a login that reached no server, and so put no load on
-	// etcd.
+	// reconnectBackoff is the retry delay after a login fails to reach any server. It can be short,
+	// because such a login puts no load on etcd.
 	reconnectBackoff = 100 * time.Millisecond
-	// suspectAfter is how long requests may time out before the token is replaced. A restored etcd
-	// does not reject a token that is newer than its own state; it blocks the request instead.
+	// suspectAfter is how long requests must keep timing out before a new auth token is requested.
+	// After a restore from backup, etcd blocks requests whose token is newer than the restored state,
+	// instead of rejecting them.
 	suspectAfter = 5 * time.Second
 )
 
 // loginConn adds an auth token to each request on a connection.
 //
-// The client library logs in once per rejected request and once per stream, within the
-// timeout of that request. A login costs etcd a password hash, which it completes even
-// after the client has given up, so those retries can keep a restarted etcd overloaded.
-// Here one login runs at a time, with its own timeout and backoff, and requests wait for it.
+// The client library logs in once per rejected request and once per stream, within the timeout of
+// that request. For each login, etcd computes a password hash even if the client has given up, so
+// these logins can keep a restarted etcd overloaded. loginConn instead runs one login at a time,
+// with its own timeout and backoff, and makes requests wait for the result.
 type loginConn struct {
 	conn     grpc.ClientConnInterface
 	user     string
@@ -65,7 +66,8 @@ func newLoginConn(life context.Context, conn grpc.ClientConnInterface, user stri
 	return l
 }
 
-// Invoke repeats a request whose token was rejected: etcd has not executed it.
+// Invoke sends a request, and retries it if the auth token is rejected. That is safe because etcd
+// did not execute the request.
 func (l *loginConn) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
 	for tries := 1; ; tries++ {
 		token, err := l.await(ctx, opts)
@@ -93,7 +95,7 @@ func (l *loginConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method
 	return &loginStream{stream, l, token}, nil
 }
 
-// loginStream reports a rejected token to its connection.
+// loginStream wraps a gRPC stream and notifies the loginConn if etcd rejects the auth token.
 type loginStream struct {
 	grpc.ClientStream
 	conn  *loginConn
@@ -116,13 +118,13 @@ func withToken(ctx context.Context, token string) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, rpctypes.TokenFieldNameGRPC, token)
 }
 
-// record takes note of the result of a request that used token.
+// record updates the login state with the result of a request that used the given token.
 func (l *loginConn) record(token *string, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	timedOut := code(err) == codes.DeadlineExceeded || code(err) == codes.Canceled
 	switch {
-	case token != l.token: // already replaced
+	case token != l.token: // the token has already been replaced
 	case err == nil:
 		l.confirmed = time.Now()
 	case oldToken(err):
@@ -132,8 +134,9 @@ func (l *loginConn) record(token *string, err error) {
 	}
 }
 
-// await returns a token. After a failed login it waits for the next login only if the caller is
-// willing to wait for a connection and the failure was not a rejection by etcd.
+// await returns an auth token, waiting for a login if necessary. If the login fails, await waits
+// for another attempt only if the call options allow waiting for a connection. A rejection by etcd
+// is returned immediately.
 func (l *loginConn) await(ctx context.Context, opts []grpc.CallOption) (*string, error) {
 	patient := slices.ContainsFunc(opts, func(o grpc.CallOption) bool {
 		failFast, ok := o.(grpc.FailFastCallOption)
@@ -171,7 +174,8 @@ func (l *loginConn) await(ctx context.Context, opts []grpc.CallOption) (*string,
 	}
 }
 
-// start begins a login unless one is running or the backoff forbids it. l.mu is held.
+// start begins a login, unless one is already running or the retry delay has not yet passed. The
+// caller must hold l.mu.
 func (l *loginConn) start() {
 	if l.running != nil || time.Now().Before(l.notBefore) || l.life.Err() != nil {
 		return
@@ -190,7 +194,7 @@ func (l *loginConn) login() {
 		if err = nil; l.log != nil {
 			l.log.Warn("the etcd user and password have no effect: authentication is not enabled in etcd", zap.String("user", l.user))
 		}
-	case code(err) == codes.DeadlineExceeded: // the login's timeout, not a caller's
+	case code(err) == codes.DeadlineExceeded: // the login itself timed out; it ignores the callers' deadlines
 		err = status.Errorf(codes.Unavailable, "login as %s timed out", l.user)
 	}
 	l.mu.Lock()

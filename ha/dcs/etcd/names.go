@@ -36,7 +36,9 @@ func (s *Store) Names(ctx context.Context, prefix string) ([]string, error) {
 			return nil, err
 		}
 		if len(resp.GetKvs()) == 0 {
-			slices.Sort(names) // "a-b" comes before "a/b", and after "a"
+			// Names can sort differently from keys: the key "a/b" sorts after "a-b", but its name "a" sorts
+			// before it.
+			slices.Sort(names)
 			return slices.Compact(names), nil
 		}
 		found := string(resp.GetKvs()[0].GetKey())

@@ -12,11 +12,11 @@ import (
 	"google.golang.org/grpc/codes"
 )
 
-// quietCore filters the client library's messages before they reach the user's logger. The library
-// warns about every failed attempt, several times per second while etcd is unreachable, and about
-// requests that the caller canceled, as in a clean shutdown.
+// quietCore filters the client library's messages before they reach the user's logger. Without the
+// filter, the library logs several warnings per second while etcd is unreachable. It also warns
+// about canceled requests during a clean shutdown.
 type quietCore struct {
-	zapcore.Core                 // passes each kind of message once per minute
+	zapcore.Core                 // logs each kind of message at most once per minute
 	life         context.Context // the connection's lifetime
 }
 

@@ -34,16 +34,16 @@ const (
 
 var _ dcs.SpaceReporter = (*Store)(nil)
 
-// spaceCache holds the recent answers about the size of the database.
+// spaceCache caches the database size and quota that etcd reported recently.
 type spaceCache struct {
-	turn chan struct{} // held during a check; guards the other fields
+	turn chan struct{} // lock that is held during a space check; guards the other fields
 
 	space   dcs.Space
 	at      time.Time
-	sizes   map[uint64]memberSize // each etcd member has its own file
+	sizes   map[uint64]memberSize // database file size of each etcd member
 	quota   int64                 // from the metrics endpoint
 	quotaAt time.Time
-	allAt   time.Time // when all members were last asked
+	allAt   time.Time // when the status of all members was last requested
 }
 
 type memberSize struct {
@@ -132,8 +132,8 @@ func (s *Store) allStatuses(ctx context.Context) []*pb.StatusResponse {
 	return slices.DeleteFunc(all, func(r *pb.StatusResponse) bool { return r == nil })
 }
 
-// checkAlarms queries etcd's alarms directly. It is needed for etcd releases that show their status
-// only to root.
+// checkAlarms queries etcd's alarms directly. It is needed for etcd releases in which only the root
+// user may request a member's status.
 func (s *Store) checkAlarms(ctx context.Context) (dcs.Space, error) {
 	var resp *pb.AlarmResponse
 	err := s.unary(ctx, "space", regardless, func(ctx context.Context, opts ...grpc.CallOption) (err error) {

@@ -163,8 +163,8 @@ func (s *Store) Commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) {
 	return dcs.Revision(resp.GetHeader().GetRevision()), nil
 }
 
-// request converts a transaction for etcd. If a condition fails, etcd reads the conditions' keys
-// instead, so that the error can name the failed one.
+// request converts a transaction for etcd. The request's failure branch reads the keys used in the
+// conditions, so that the error can report which condition failed.
 func (s *Store) request(txn dcs.Txn) *pb.TxnRequest {
 	req := &pb.TxnRequest{}
 	for _, c := range txn.If {

@@ -12,12 +12,13 @@ import (
 	"google.golang.org/grpc"
 )
 
-// minVersion is the first patch release of each minor version without the bugs that affect fencing:
-// stale linearizable reads (issue 20418), confirmed renewals of revoked leases (pull request
-// 20615), deletions missed by a watch (19249), and leases that expired early (issue 15247).
+// minVersion maps each etcd minor version to its first patch release that is safe for fencing.
+// Earlier releases have these bugs: stale linearizable reads (issue 20418), confirmed renewals of
+// revoked leases (pull request 20615), deletions missed by a watch (19249), and leases that expired
+// early (issue 15247).
 var minVersion = map[[2]int]int{{3, 4}: 42, {3, 5}: 28, {3, 6}: 9} // read-only
 
-// isOld reports whether this etcd version has one of the known bugs described above.
+// isOld reports whether this etcd version has one of the bugs listed in the comment on minVersion.
 func isOld(version string) bool {
 	var major, minor, patch int
 	if _, err := fmt.Sscanf(version, "%d.%d.%d", &major, &minor, &patch); err != nil {
@@ -27,8 +28,8 @@ func isOld(version string) bool {
 	return known && patch < good || major < 3 || major == 3 && minor < 4
 }
 
-// warnIfOld logs a warning if the server is too old, once there is a connection. It costs one
-// request, and nothing else depends on the result.
+// warnIfOld waits for a connection and logs a warning if the etcd version is too old. It sends one
+// request and has no other effect.
 func (s *Store) warnIfOld(ctx context.Context, log *zap.Logger) {
 	if log == nil {
 		return

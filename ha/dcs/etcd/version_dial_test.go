@@ -28,7 +28,8 @@ func (*debianServer) Status(context.Context, *pb.StatusRequest) (*pb.StatusRespo
 	return &pb.StatusResponse{Version: "3.4.23"}, nil
 }
 
-// TestDialWarnsOfAnOldServer covers Dial, which managers may call before etcd responds.
+// TestDialWarnsOfAnOldServer checks that Dial logs a warning about an old etcd version, even though
+// it connects in the background.
 func TestDialWarnsOfAnOldServer(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

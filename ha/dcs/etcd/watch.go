@@ -21,10 +21,9 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// firstEventTimeout is the initial timeout for a watch's load and for its subscription to events.
-// It is short because, if one etcd member hangs, the next attempt probably reaches another. All
-// members may be slow, so the timeout doubles after each round over the members, at most three
-// times.
+// firstEventTimeout is the initial timeout for loading a watch's entries and subscribing to
+// changes. It is short so that a hung etcd member is skipped quickly. In case all members are slow,
+// the timeout doubles each time they have all been tried, up to three times.
 const firstEventTimeout = 500 * time.Millisecond
 
 // Watch implements [dcs.Store]. It loads the entries once and then applies events. If the event
@@ -88,7 +87,7 @@ func (w *watch) follow(ctx context.Context, timeout time.Duration) (followed boo
 		}
 	}()
 
-	// Do not wait for a connection, because the receiver needs to know that there is none.
+	// Fail fast without a connection, so that the outage is reported to the receiver.
 	resp, err := w.store.kv.Range(ctx, w.store.rangeOf(w.prefix), grpc.MaxCallRecvMsgSize(math.MaxInt32))
 	if err != nil {
 		return false, err
@@ -103,8 +102,8 @@ func (w *watch) follow(ctx context.Context, timeout time.Duration) (followed boo
 	if err != nil {
 		return false, err
 	}
-	// Start at the known revision instead of the next one. On an idle etcd, a watch that has not
-	// started gets no response to a progress request (pull request 20286).
+	// Start at the current revision instead of the next one. An idle etcd does not answer progress
+	// requests for a watch that starts at a future revision (etcd pull request 20286).
 	key, end := w.store.span(w.prefix)
 	if err := stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{
 		CreateRequest: &pb.WatchCreateRequest{Key: key, RangeEnd: end, StartRevision: int64(snap.Revision)},

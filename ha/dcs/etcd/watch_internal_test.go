@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// TestErrorDoesNotHideASnapshot covers a slow receiver that misses a change followed by a
-// disconnection. It must receive both, in that order.
+// TestErrorDoesNotHideASnapshot queues a snapshot and then a connection error before the receiver
+// reads either. Both must be delivered, in that order.
 func TestErrorDoesNotHideASnapshot(t *testing.T) {
 	type step struct {
 		revision dcs.Revision // the delivered revision; 0 means an error

@@ -15,13 +15,13 @@ import (
 
 // Store is an in-memory dcs.Store. Create it with [New].
 type Store struct {
-	start time.Time // the tree measures time from this instant, on the monotonic clock
+	start time.Time // origin of the monotonic times that are passed to the key-value tree
 
 	mu struct {
 		sync.Mutex
 		tree   *kvtree.Tree
 		groups kvtree.PrefixMap[*group] // watches by prefix
-		dirty  []*group                 // touched since the last flush
+		dirty  []*group                 // watch groups whose keys have changed since the last flush
 		timer  *time.Timer              // calls expire; nil before the first lease
 		armed  bool
 		at     time.Duration // when an armed timer fires
@@ -120,9 +120,9 @@ func (s *Store) do(ctx context.Context, op string, f func(*kvtree.Tree, time.Dur
 	return err
 }
 
-// armLocked sets the timer to call s.expire when the next lease expires. It does not reset the
-// timer after a renewal, even though the timer then fires too early: renewals are frequent, and one
-// needless check per time to live is cheap.
+// armLocked sets the timer to call s.expire when the next lease expires. Renewals are frequent, so
+// they do not reset the timer. The timer may therefore fire early, which costs only one extra check
+// per lease TTL.
 func (s *Store) armLocked(now time.Duration) {
 	at, ok := s.mu.tree.NextExpiry()
 	if !ok || s.mu.armed && s.mu.at <= at {

@@ -16,9 +16,9 @@ type group struct {
 	dirty   bool // listed in Store.mu.dirty
 }
 
-// offer replaces any update that the receivers have not taken yet. Each channel holds one update,
-// and only the holder of the store's mutex sends, so the send cannot block once the old update has
-// been removed by this function or the receiver.
+// offer sends an update to every watch in the group, replacing any unread update. The send cannot
+// block: each channel has a buffer of one, offer drains it first, and all senders hold the store's
+// mutex.
 func (g *group) offer(u dcs.Update) {
 	for ch := range g.watches {
 		select {

@@ -51,7 +51,7 @@ type Client struct {
 	http *http.Client
 
 	mu    sync.Mutex
-	local Node // the last status in which this host's node reported having data
+	local Node // most recent status of the local node that had HasData set
 }
 
 // NewClient reads or derives the credentials. It does not connect.
@@ -92,7 +92,7 @@ func (c *Client) Status(ctx context.Context, p Peer) Node {
 	return n
 }
 
-// NoAnswer is the [Node].Problem of a node that accepts no connection in time or does not reply.
+// NoAnswer is the value of [Node].Problem if connecting to the node times out or it does not reply.
 const NoAnswer = "no answer"
 
 // explain shortens a connection error and names its usual cause.
@@ -145,7 +145,7 @@ func (c *Client) Join(ctx context.Context, leader, node Peer) (Node, error) {
 	return after, err
 }
 
-// Remove asks the leader to remove a member. The leader refuses while the member to be removed is
+// Remove asks the leader to remove a member. The request is refused if that member is still
 // running.
 func (c *Client) Remove(ctx context.Context, leader Peer, name string) error {
 	return c.post(ctx, leader, PathRemove, name, nil)
@@ -229,7 +229,7 @@ func (c *Client) open(ctx context.Context, method string, p Peer, path string, r
 		return resp.Body, nil
 	}
 	defer resp.Body.Close()
-	text, _ := io.ReadAll(io.LimitReader(resp.Body, maxReply)) // the status is reported either way
+	text, _ := io.ReadAll(io.LimitReader(resp.Body, maxReply)) // the HTTP status is reported even if the read fails
 	if resp.StatusCode == http.StatusConflict {
 		return nil, fmt.Errorf("store node %s %w: %s", p.Name, ErrRefused, bytes.TrimSpace(text))
 	}

@@ -28,7 +28,7 @@ const (
 	MinElectionTimeout     = 100 * time.Millisecond
 	MaxElectionTimeout     = 10 * time.Second
 	MaxVoters              = 5  // further nodes replicate the store as learners
-	MaxPeers               = 32 // voters and learners
+	MaxPeers               = 32 // maximum number of nodes, including learners
 	MinSecret              = 16 // minimum secret length in characters; not enforced if all peers are on loopback
 )
 
@@ -111,12 +111,12 @@ func (p Peer) isLoopback() bool {
 // Certificates names PEM files that secure the store instead of a shared secret.
 type Certificates struct {
 	CA         string // every certificate signed by this authority has full access to the store
-	Cert       string // valid for the node's host, as both server and client
+	Cert       string // must be valid for the node's host, for server and client authentication
 	Key        string
-	ServerName string // optional; the name to expect in each node's certificate instead of its host
+	ServerName string // optional; if set, certificates are verified against this name, not the host
 }
 
-// Config describes an embedded store, and the node of this host if there is one.
+// Config describes an embedded store and, optionally, the node that runs on this host.
 type Config struct {
 	// Cluster is the name of the database cluster. Nodes of different clusters reject
 	// each other. Required.
@@ -191,20 +191,21 @@ func allLoopback(peers []Peer) bool {
 	return !slices.ContainsFunc(peers, func(p Peer) bool { return !p.isLoopback() })
 }
 
-// Launcher starts the node of this host, or takes over one that is already running.
-// embedded.Helper returns one.
+// Launcher starts the local store node, or takes over supervision if it is already running. Call
+// embedded.Helper to get a Launcher.
 type Launcher interface {
-	// Launch returns when the node's process runs; the store may have no majority yet.
-	// ctx bounds only the start. The logger may be nil.
+	// Launch returns once the node's process is running, even if the store has no majority yet. The
+	// context applies only to startup. The logger may be nil.
 	Launch(ctx context.Context, cfg Config, log *zap.Logger) (Process, error)
 }
 
 // Process is a supervised node. It is restarted whenever it exits, until Stop or Detach.
 type Process interface {
-	// Status returns what the node reported last.
+	// Status returns the status that the node most recently reported.
 	Status() Node
-	// SetPrimary tells the node whether this host runs the primary. If it does, the store's leadership
-	// moves to another host, so that losing the primary needs no election in the store.
+	// SetPrimary tells the node whether this host runs the primary database. If so, the store's
+	// leadership moves to another host, so that a failure of this host does not also force an election
+	// in the store.
 	SetPrimary(bool)
 	// Stop stops the node. If the store would lose its majority without this node, the node keeps
 	// running until another voter is back or all nodes have been asked to stop. In that case, Stop

@@ -53,8 +53,8 @@ func (c *Config) Credentials() (Credentials, error) {
 	return derive(seed, c.Cluster, self)
 }
 
-// derive creates a certificate authority from a seed, and issues a certificate for the node self.
-// If self is the zero value, it issues a client certificate.
+// derive creates a certificate authority from a seed, and issues a certificate for the given peer.
+// If the peer is the zero value, it issues a client certificate.
 func derive(seed []byte, cluster string, self Peer) (Credentials, error) {
 	template := func(name string) *x509.Certificate {
 		serial := sha256.Sum256([]byte(name + " " + self.Host))
@@ -143,7 +143,8 @@ func (c *Config) TLS() (*tls.Config, error) {
 	var last atomic.Pointer[tls.Certificate]
 	last.Store(&pair)
 	current := func() (*tls.Certificate, error) {
-		// Derived credentials have no files, and files that are being renewed may be incomplete.
+		// Errors are ignored here: there are no files if the credentials are derived from a secret, and a
+		// file may be incomplete during certificate renewal.
 		if creds, err := files.read(); err == nil {
 			if renewed, err := tls.X509KeyPair(creds.Cert, creds.Key); err == nil {
 				last.Store(&renewed)

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// checkInterval is how often the node behind a connection is checked.
+	// checkInterval is the time between health checks of the connected node.
 	checkInterval = 3 * time.Second
 	// stallAfter is how long a node may be silent after a request before an immediate health check is
 	// triggered.
@@ -137,7 +137,7 @@ func (c *Client) awaitBetter(ctx context.Context, current Peer, stalled <-chan t
 	}
 }
 
-// monitoredConn owns the goroutine that checks its node.
+// monitoredConn is a connection with a background goroutine that checks the remote node's health.
 type monitoredConn struct {
 	net.Conn
 	end     context.CancelFunc

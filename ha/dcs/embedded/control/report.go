@@ -14,9 +14,9 @@ type Role string
 
 // The roles.
 const (
-	RoleUnreachable Role = "unreachable" // it did not answer
-	RoleWaiting     Role = "waiting"     // etcd is not running on it; Problem says why
-	RoleLearner     Role = "learner"     // it replicates the store and has no vote
+	RoleUnreachable Role = "unreachable" // the node did not respond
+	RoleWaiting     Role = "waiting"     // the node is not running etcd; Node.Problem gives the reason
+	RoleLearner     Role = "learner"     // the node replicates the store but does not vote
 	RoleFollower    Role = "follower"
 	RoleLeader      Role = "leader"
 )
@@ -46,8 +46,8 @@ type Node struct {
 	HasData bool   `json:"hasData"`
 	StoreID string `json:"storeID,omitempty"` // etcd's cluster ID
 	ID      string `json:"id,omitempty"`
-	// Epoch is 0 until the store is recovered, and rises with each recovery. Nodes of an
-	// earlier epoch discard their data and join the later one.
+	// Epoch starts at 0 and increases each time the store is recovered. A node with an older epoch
+	// discards its data and joins the recovered store.
 	Epoch int64 `json:"epoch,omitempty"`
 	// Generation is a counter in the node's directory that rises while the node runs. If it is
 	// lower than a value that the other nodes have seen, the directory was restored from an older
@@ -56,7 +56,7 @@ type Node struct {
 	Members    []Member `json:"members,omitempty"`
 
 	Leaving  bool `json:"leaving,omitempty"`  // the node was asked to stop, but its vote is still needed for a majority
-	Stopping bool `json:"stopping,omitempty"` // it is about to stop; others must not count on its vote
+	Stopping bool `json:"stopping,omitempty"` // the node is about to stop, so other nodes must not rely on its vote
 
 	Revision     int64     `json:"revision,omitempty"`
 	Size         int64     `json:"size,omitempty"`      // size of the database file, in bytes
