@@ -9,10 +9,10 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// The judge's checks that confirmed data is not lost.
+// This file checks that the cluster does not lose data that standbys have confirmed.
 
-// durable checks that a new primary has every row that standbys confirmed, and has lost no more of
-// the other rows than the lag limit allows.
+// durable checks that a new primary has every row that standbys confirmed. It may lack unconfirmed
+// rows, but only up to the lag limit.
 func (j *judge) durable(m *member) {
 	c := j.c
 	lost, promised := c.writer.missing(m.db)
@@ -72,7 +72,7 @@ func (j *judge) checkDiscard(m *member) {
 			continue
 		}
 		db := o.db
-		if o.aside != nil { // its disk still exists, like that of a powered-off machine
+		if o.aside != nil { // the original database was set aside, but still counts as a copy
 			db = o.aside
 		}
 		for i := range db.log[:db.flushed] {

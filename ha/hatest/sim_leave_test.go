@@ -15,8 +15,8 @@ import (
 )
 
 // TestLeavingBreaksNoRule makes managers exit and leave their servers running, during all kinds of
-// faults. Some managers never return. Two writable servers may be tolerated after a manager is
-// killed, but never after such a deliberate exit.
+// faults. Some managers never return. Such a deliberate exit must never result in two writable
+// servers, although that may be tolerated when a manager is killed.
 func TestLeavingBreaksNoRule(t *testing.T) {
 	seeds := uint64(150)
 	if testing.Short() {
@@ -47,9 +47,9 @@ func TestLeavingBreaksNoRule(t *testing.T) {
 	}
 }
 
-// TestManagerLeavesItsPrimary checks that writes continue without a manager, and that the next
-// manager adopts the server. The manager must refuse to leave if nothing else could stop the server
-// in time.
+// TestManagerLeavesItsPrimary checks that a primary keeps accepting writes after its manager exits,
+// and that the next manager adopts the server. The manager must refuse to leave the server running
+// if nothing else could stop the server in time.
 func TestManagerLeavesItsPrimary(t *testing.T) {
 	for _, c := range []struct {
 		device, quorum bool

@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// member is one machine: a disk, a server, and a manager, which is the simulator's counterpart of
-// ha.Node.
+// member is one simulated machine with a disk, a server and a manager. The manager is the
+// simulator's counterpart of ha.Node.
 type member struct {
 	c    *Cluster
 	i    int
@@ -23,29 +23,33 @@ type member struct {
 	ppm  int64
 
 	// The machine and its server.
-	db         *database
-	aside      *database // the member's own database, set aside while Exchange has replaced it
-	up         bool      // the machine has power
-	stream     stream
-	ended      endedStream   // the stream that ended last
-	slowNet    time.Duration // delay of the WAL sent to this member
-	slowIO     int64         // slowdown factor for engine actions; 0 means 1
-	dirty      int64         // time that the next checkpoint or clean shutdown takes to write
-	cleanAt    int64         // when the requested checkpoint finishes
-	ending     int           // set to barrier+1 during a shutdown checkpoint, which finishes at endsAt
-	endsAt     int64
-	backlog    int64         // time that a promotion takes to apply received WAL; each attempt starts over
-	applied    int64         // when the current promotion will have applied the received WAL
-	barrier    int           // counts stops and crashes; each aborts all earlier actions
-	detaches   int           // counts detaches
-	modes      int           // counts run mode changes; a newer one supersedes a late one
-	reading    int64         // time until which a restarted standby reads its own WAL
-	booting    int64         // time until which a starting primary replays its WAL and rejects connections
-	booted     int           // set to barrier+1 when the server starts as primary
+	db      *database
+	aside   *database // the member's own database, set aside while Exchange has replaced it
+	up      bool      // the machine has power
+	stream  stream
+	ended   endedStream   // the stream that ended last
+	slowNet time.Duration // delay of the WAL sent to this member
+	slowIO  int64         // slowdown factor for engine actions; 0 means 1
+	dirty   int64         // how long the next checkpoint or clean shutdown will take
+	cleanAt int64         // when the requested checkpoint finishes
+	// ending equals barrier+1 while the server writes a shutdown checkpoint. The checkpoint
+	// finishes at endsAt.
+	ending   int
+	endsAt   int64
+	backlog  int64 // how long each promotion attempt takes to replay the received WAL
+	applied  int64 // when the current promotion will have applied the received WAL
+	barrier  int   // incremented by each stop or crash, to abort the actions in progress
+	detaches int   // number of detach actions so far
+	modes    int   // incremented by each run mode change, so that delayed older changes are ignored
+	reading  int64 // time until which a restarted standby reads its own WAL
+	booting  int64 // time until which a starting primary replays its WAL and rejects connections
+	// booted is set to barrier+1 when the server starts as primary, so that the next stop or crash
+	// invalidates it.
+	booted     int
 	copying    bool          // a rejoin has begun to replace the data
 	parted     int64         // the last time the upstream was known to be alive; set when a watched stream ends
 	flicker    int64         // until this time the receiver appears to stream, although its upstream will reject it
-	inStep     bool          // during a flicker, every observation shows the receiver as streaming
+	inStep     bool          // until the time in flicker, every observation shows the WAL receiver as streaming
 	withoutWAL time.Duration // how long a cascade standby has received no WAL although WAL was available
 
 	// The manager.
@@ -66,26 +70,26 @@ type member struct {
 	slowWatch time.Duration
 	slowStore time.Duration
 	skew      time.Duration // offset of the member's wall clock
-	note      ha.Note       // stored next to its data
-	saved     *ha.Cluster   // records on its disk
-	saving    *ha.Cluster   // records that its manager is saving
+	note      ha.Note       // the note that the manager stores next to the server's data
+	saved     *ha.Cluster   // the cluster records saved on the member's disk
+	saving    *ha.Cluster   // the cluster records that are being written to disk
 	savedAt   int64         // when the save completes
-	backAt    int64         // when it was started or unfrozen
-	blindAt   int64         // when its manager was last unable to read the store of a standby cluster
-	readAt    int64         // when the store last confirmed that this member holds the grant
-	readTerm  ha.Term       // term of the leader lock that was read
+	backAt    int64         // when the manager was last started or unfrozen
+	blindAt   int64         // when the manager last failed to read a standby cluster's store
+	readAt    int64         // when the store last confirmed that this member holds the leader lock
+	readTerm  ha.Term       // the leader lock's term at readAt
 
-	group         group     // its state as a node of a group (Options.Group)
-	sharer        sharer    // its state on shared storage (Options.Storage)
+	group         group     // the member's state in a consensus group (Options.Group)
+	sharer        sharer    // the member's shared storage state (Options.Storage)
 	opening       int       // set to barrier+1 when the member's dssserver starts
-	doubt         bool      // its agent does not know whether a lock change may still arrive
-	health        ha.Health // the results of its probes
-	sight         Sight     // what it sees of other servers
+	doubt         bool      // the agent cannot tell whether an earlier lock change is still in flight
+	health        ha.Health // the results of the member's health probes
+	sight         Sight     // what the member can observe about other servers
 	quiet         bool      // the member receives no WAL, although all other traffic gets through
-	refuses       bool      // its server rejects other members
-	full          bool      // there is no space for its WAL
-	invalidConfig bool      // its server would not restart
-	hidden        bool      // its server cannot be observed
+	refuses       bool      // the server rejects connections from other members
+	full          bool      // the disk has no space left for WAL
+	invalidConfig bool      // an invalid configuration would prevent the server from restarting
+	hidden        bool      // the manager cannot observe the server
 	crowded       *crowding
 	fates         []fateOf
 	guard         guard
@@ -94,8 +98,8 @@ type member struct {
 	recent        [64]int64 // when the last decisions were made
 
 	pledges  pledges           // the pledges that the manager is requesting
-	question *ha.PledgeRequest // the request that this decision answers
-	said     *ha.PledgeAnswer  // the answer of the last decision
+	question *ha.PledgeRequest // the pledge request that the current decision must answer
+	said     *ha.PledgeAnswer  // the answer to the pledge request, from the latest decision
 	made     uint64
 }
 
@@ -189,7 +193,7 @@ func (m *member) boot() {
 	})
 }
 
-// later schedules a function within this run of the manager.
+// later schedules do to run after delay d, unless the manager exits or restarts first.
 func (m *member) later(d int64, do func()) {
 	m.c.agenda.add(event{at: m.c.now + max(d, 0), m: m, run: m.run, do: do})
 }
@@ -249,7 +253,7 @@ func (m *member) decide(o *ha.Outcome, poked bool) {
 	}
 }
 
-// confirms returns how many standbys a primary requires to confirm a write.
+// confirms returns the number of standbys that must confirm each write on the primary.
 func (m *member) confirms(k *ha.Machine) int {
 	want := m.c.Records().Settings.Durability.K
 	if k.Degraded {
@@ -339,7 +343,7 @@ func (m *member) cancel(l ha.Lane) {
 // flying reports whether the manager is still waiting for an action.
 func (m *member) flying(a *ha.Action) bool { return m.flights[a.Kind.Lane()].id == a.ID }
 
-// finish reports the end of an action, once.
+// finish reports the outcome of an action if the manager is still waiting for it.
 func (m *member) finish(a *ha.Action, o ha.Outcome) {
 	if m.flying(a) {
 		m.finishAs(a, m.flights[a.Kind.Lane()].began, o)

@@ -98,7 +98,7 @@ func (c *Cluster) StoreUp() {
 	c.rewatch()
 }
 
-// DeleteGrant deletes the grant's key, as a careless operator might.
+// DeleteGrant deletes the leader lock from the store, as a careless operator might.
 func (c *Cluster) DeleteGrant() {
 	r := c.Records()
 	if c.store.down || r.GrantRev == 0 {
@@ -176,8 +176,9 @@ func (c *Cluster) Configure(s ha.Settings) string {
 	return c.Order(ha.Order{Kind: ha.OrderConfig, Settings: &s})
 }
 
-// HealAll ends all faults at once: power, network, store and clock faults, hung servers and any Fate
-// that has not taken effect yet. Members that were set up to join late now join the cluster.
+// HealAll ends all power, network, store and clock faults, resumes hung servers, and cancels any
+// injected [Fate] that has not taken effect yet. Members that were set up to join late now join the
+// cluster.
 func (c *Cluster) HealAll() {
 	c.tell("all faults end")
 	c.healed = true

@@ -11,7 +11,8 @@ import (
 
 // This file simulates how a manager observes its own server.
 
-// observe observes the server at one instant within the duration of the query.
+// observe simulates a status query. It samples the server's state at some point between the start
+// and the end of the query.
 func (m *member) observe(a *ha.Action) {
 	c := m.c
 	took := c.span(m.i, drawObserve, time.Millisecond, 15*time.Millisecond)
@@ -74,7 +75,7 @@ func (m *member) observation() ha.Observation {
 		} else if m.watches() && m.parted != 0 {
 			o.Silent = time.Duration(m.c.now - m.parted)
 		}
-		// Its receiver connects, and is rejected a moment later.
+		// The standby's WAL receiver appears to stream briefly before the upstream rejects it.
 		o.Streaming = o.Streaming || (m.c.now < m.flicker && m.stream.trying)
 	}
 	if m.c.opt.Storage {

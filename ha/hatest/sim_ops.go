@@ -13,12 +13,12 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Operator actions other than changing the primary, and their rules.
+// This file simulates and checks operator actions, except those that change the primary.
 
 // epoch is the wall clock's time when a simulation begins.
 const epoch = 1_800_000_000_000_000_000
 
-// wall returns the true time of day. The method named "in" returns that time plus d.
+// wall returns the simulated time of day, without any member's clock skew.
 func (c *Cluster) wall() int64                       { return epoch + c.now }
 func (c *Cluster) clockIn(d time.Duration) time.Time { return time.Unix(0, c.wall()+int64(d)).UTC() }
 
@@ -39,7 +39,7 @@ func duration(word string) (time.Duration, error) {
 	return time.ParseDuration(word)
 }
 
-// until returns the end of a period whose length is given by an argument.
+// until parses a duration argument and adds it to the current time.
 func (c *Cluster) until(word string) (time.Time, error) {
 	d, err := duration(word)
 	if err != nil || d == 0 {
@@ -134,8 +134,8 @@ func ordering(kind ha.OrderKind) verbOf {
 	return plain(func(c *Cluster) { c.Order(ha.Order{Kind: kind}) })
 }
 
-// attend acts as a diligent operator once a second after all faults have ended: it resolves
-// whatever waits for a person.
+// attend simulates an operator. After all faults have ended, it runs once a second and resolves any
+// condition that requires manual intervention.
 func (c *Cluster) attend() {
 	if c.judge.broken != "" || !c.healed {
 		return
@@ -167,7 +167,8 @@ type opsJudge struct {
 	former    *ha.Cluster
 }
 
-// opsCircumstances are the conditions that allowed a term, as the judge sees them.
+// opsCircumstances records the conditions under which a term began, so that the judge can check
+// them.
 type opsCircumstances struct {
 	holder    ha.MemberID // leader of the previous term
 	automatic bool        // the previous term ended in a failure, and no operator requested or approved a successor
@@ -191,8 +192,8 @@ func opsOf(r *ha.Cluster) opsCircumstances {
 	return out
 }
 
-// withdrawn forgets the latest failover if it was removed from the record and no server became
-// writable in its term. Without a promotion it does not count.
+// withdrawn stops counting the latest failover if it did not lead to a promotion: its entry was
+// removed from the failover history, and no server became writable in its term.
 func (j *judge) withdrawn(r *ha.Cluster) {
 	newest := func(f ha.Failover) bool { return f.Term == j.ops.newest }
 	if n := len(j.ops.failovers); n > 0 && j.ops.newest > j.topTerm && !slices.ContainsFunc(r.Failovers, newest) {
@@ -200,7 +201,8 @@ func (j *judge) withdrawn(r *ha.Cluster) {
 	}
 }
 
-// granted checks a term that was assigned to another member.
+// granted checks that operator controls, such as downtimes, allowed the leader lock to move to
+// another member.
 func (j *judge) granted(r *ha.Cluster) {
 	g := &j.given.ops
 	if r.Grant.Holder == g.holder {
@@ -279,7 +281,8 @@ func (j *judge) operated(r *ha.Cluster) {
 // skewedWall returns the time of day on a member's clock.
 func (m *member) skewedWall() int64 { return m.c.wall() + int64(m.skew) }
 
-// statusOfOrders returns the operator controls for a script's status output.
+// statusOfOrders describes the active operator controls, such as a pause or a scheduled switchover,
+// for a script's status output.
 func statusOfOrders(r *ha.Cluster, members []*member) []string {
 	var lines []string
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }

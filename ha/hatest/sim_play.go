@@ -12,17 +12,17 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Play runs a script and returns it annotated with the events after each command, on lines that
-// start with a tab. Such lines in the input are removed first, so playing the result yields the
-// same result.
+// Play runs a script and returns a copy in which each command is followed by the events that it
+// caused. Event lines start with a tab. Play ignores such lines in its input, so the output can be
+// played again with the same result.
 //
-// A script starts with "cluster", followed by options. These take the form name=value: members,
-// late, seed, sync, degrade, ttl, maxlag, settle (Settings.ParentSettle), cascade and promotable
-// (cascade standbys, each with an optional preferred parent: m4:m2,m5), never (members that are
-// never promoted), foreignsync, and passive (with dcf). These are flags without a value: quorum,
-// empty, noclaim, nonote, nosaved, nowatchdog, device and required (Options.Device,
-// Options.DeviceRequired), drift, waits (Settings.CascadeWaits), shadow, aliases, source
-// (Options.Source) and dcf.
+// A script starts with "cluster", followed by options. The following options take the form
+// name=value: members, late, seed, sync, degrade, ttl, maxlag, settle (Settings.ParentSettle),
+// cascade and promotable (cascade standbys, each with an optional preferred parent: m4:m2,m5),
+// never (members that are never promoted), foreignsync, and passive (with dcf). The following
+// options take no value: quorum, empty, noclaim, nonote, nosaved, nowatchdog, device and required
+// (Options.Device, Options.DeviceRequired), drift, waits (Settings.CascadeWaits), shadow, aliases,
+// source (Options.Source) and dcf.
 //
 // The remaining lines are commands (see [Cluster.Do]) or "status", which describes each member.
 // Empty lines and lines that start with # are preserved.

@@ -5,8 +5,8 @@ package hatest
 
 import "testing"
 
-// TestBriefKeepsVerdicts checks that a violation stays in the trace even if it reads like an
-// action.
+// TestBriefKeepsVerdicts checks that brief keeps a trace line that reports a rule violation, even
+// if the line resembles the action lines that brief removes.
 func TestBriefKeepsVerdicts(t *testing.T) {
 	for line, want := range map[string]bool{
 		`   13.967  --- BROKEN: S1: m1 orders "stop" while another manager is in charge`: true,

@@ -14,14 +14,14 @@ import (
 // Managers request pledges from each other (ha.Settings.FailSafe) over the same network as their
 // servers, not through the store.
 
-// pledges are the responses to the request in progress.
+// pledges collects the responses to the current round of pledge requests.
 type pledges struct {
 	action uint64
 	got    []ha.Successor
 	done   int
 }
 
-// askPledges sends each member its request. Requests and responses travel independently.
+// askPledges sends each member a pledge request. Requests and responses travel independently.
 func (m *member) askPledges(a *ha.Action) {
 	c, how := m.c, m.fate(a.Kind)
 	m.pledges = pledges{action: a.ID}
@@ -120,8 +120,8 @@ func (j *judge) bound(m *member) bool {
 	return r.Reign.FailSafe != nil && slices.ContainsFunc(j.bonds[m.i], func(b bond) bool { return b.until > j.c.now+int64(time.Millisecond) })
 }
 
-// successors returns the members that may succeed the last primary. Wiping the store does not
-// change whose pledges that primary needs.
+// successors returns the members that may succeed the last primary. That primary needs pledges from
+// these members even after the store has been wiped.
 func (j *judge) successors() *ha.FailSafe {
 	if r := j.c.store.records(); r.Reign.Term != 0 {
 		return r.Reign.FailSafe
@@ -129,8 +129,8 @@ func (j *judge) successors() *ha.FailSafe {
 	return j.lost.successors
 }
 
-// runsOnPledges checks E1 for a server that is writable without a lease: every member that the
-// store allows to take the grant must have pledged not to take it.
+// runsOnPledges checks safety rule E1 for a server that is writable without a lease: every member
+// that is eligible for the leader lock must have pledged not to take it.
 func (j *judge) runsOnPledges(m *member) bool {
 	f := j.successors()
 	if f == nil {
@@ -148,8 +148,8 @@ func (j *judge) runsOnPledges(m *member) bool {
 	return true
 }
 
-// unlisted reports whether a forced failover gave the grant to a member that the last primary had
-// not listed as a successor. That primary may keep running, as the plan warns.
+// unlisted reports whether a forced failover gave the leader lock to a member that the last primary
+// had not listed as a successor. The failover plan warns that the old primary may keep running.
 func (c *circumstances) unlisted(r *ha.Cluster) bool {
 	return c.force && c.list != nil && !slices.ContainsFunc(c.list.Successors, func(s ha.Successor) bool { return s.Member == r.Grant.Holder && s.Claim == r.Grant.Claim })
 }
@@ -184,7 +184,7 @@ func (g *generator) failSafeTheme() {
 	at := g.between(time.Second, 5*time.Second)
 	for range 1 + g.below(2) {
 		end := at + g.between(g.o.Settings.TTL/2, 4*g.o.Settings.TTL)
-		if g.oneIn(4) { // the record is about to change
+		if g.oneIn(4) { // change the settings or the running members just before the outage
 			g.add(at-g.between(0, 30*time.Millisecond), "%s", g.pick("restart all", "fail-safe off", "fail-safe on", "ttl 2s", "ttl 5s", "kill-node standby"))
 		}
 		if g.oneIn(5) {

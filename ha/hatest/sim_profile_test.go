@@ -109,9 +109,9 @@ func pausing(t *testing.T, o hatest.Options, pause time.Duration) ha.Term {
 	return c.Term() - before
 }
 
-// TestBalancedIsCalm checks that neither pauses of 1.5 s nor the loss of every fifth packet cause a
-// failover. The same pauses do cause one with the fast settings, which shows that the test can
-// fail.
+// TestBalancedIsCalm checks that the balanced settings tolerate pauses of 1.5 s and the loss of
+// every fifth packet without a failover. As a control, it checks that the same pauses cause a
+// failover with the fast settings.
 func TestBalancedIsCalm(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		set := ha.Balanced()

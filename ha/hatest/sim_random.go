@@ -37,7 +37,7 @@ func mix(x uint64) uint64 {
 	return x ^ x>>31
 }
 
-// draw returns the next number for a member (or the store or the client).
+// draw returns the next random number for a member, the store or the client.
 func (c *Cluster) draw(who int, what drawing) uint64 {
 	key := who*int(numDraws) + int(what)
 	c.draws[key]++

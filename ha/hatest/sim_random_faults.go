@@ -80,7 +80,7 @@ func (g *generator) fault() {
 	}
 }
 
-// fate makes an action fail, and ensures that such an action occurs.
+// fate injects a failure into one kind of action, and schedules an event that triggers that action.
 func (g *generator) fate(at, end time.Duration, m string) {
 	kind := ha.ActionKind(g.below(int(ha.ActDue)) + 1)
 	g.add(at, "fail %s %s %s %d", m, strings.ReplaceAll(kind.String(), " ", "-"), Fate(1+g.below(int(numFates)-1)), g.below(3))

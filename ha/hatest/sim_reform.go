@@ -9,16 +9,17 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// This file simulates reforms, modelled on DMS. The owner of the database lock checks twice a
-// second whether a reform is due. No reform begins while a listed member is offline. A newly
-// started server accepts no connections until its first reform has finished, and exits if that
-// reform fails. When a member fails, sessions on all other members block, because they need pages
-// that the failed member held. They resume once a reform has removed that member. Not modelled: a
-// database exits after waiting for ten minutes.
+// This file simulates DMS reforms, which reconfigure a shared-storage cluster when its members or
+// roles change. The owner of the database lock checks twice a second whether a reform is due. No
+// reform begins while a listed member is offline. A newly started server accepts no connections
+// until its first reform has finished, and exits if that reform fails. When a member fails,
+// sessions on all other members block, because they need pages that the failed member held. They
+// resume once a reform has removed that member. A real database exits after waiting for ten
+// minutes; the simulation omits this.
 
-// judgeReform begins a reform if the list requires one: every listed member is online and
-// reachable, and either the membership or the primary has changed, or a server has restarted. The
-// very first reform has a single member.
+// judgeReform begins a reform if the membership or the primary has changed, or if a server has
+// restarted. Every member on the member list must be online and reachable. The cluster's first
+// reform includes only one member.
 func (m *member) judgeReform(r *ha.Cluster) {
 	c, v := m.c, &m.c.volume
 	set := uint64(0)
@@ -92,8 +93,8 @@ func (m *member) judgeReform(r *ha.Cluster) {
 	})
 }
 
-// reformDue reports whether a reform is in progress, or begins when this server next reads the
-// list.
+// reformDue reports whether a reform is in progress or will begin when this server next reads the
+// member list.
 func (m *member) reformDue() bool {
 	set := uint64(0)
 	for i := range m.c.store.records().DMS.Instances {
@@ -102,7 +103,7 @@ func (m *member) reformDue() bool {
 	return m.sharer.reforming || set != m.c.volume.stable
 }
 
-// leads returns the role that the lock's owner takes after a reform.
+// leads returns the role that the owner of the database lock takes after a reform.
 func (v *volume) leads() ha.Role {
 	if v.following {
 		return ha.RoleMainStandby
@@ -128,7 +129,8 @@ func (m *member) reformFailed(set uint64, runs *[maxMembers]int) {
 	}
 }
 
-// together reports whether the servers of two members can work together.
+// together reports whether o is m itself, or has a running server that can exchange messages with
+// m.
 func (m *member) together(o *member) bool {
 	return o == m || (o.serves() && !o.sharer.asleep && m.c.reaches(m.i, o.i) && m.c.reaches(o.i, m.i))
 }
@@ -157,8 +159,8 @@ func (m *member) masterGone() bool {
 	return !runs || !m.c.reaches(m.i, o.i) || !m.c.reaches(o.i, m.i)
 }
 
-// startTime returns how long the servers take to start. In every third seed the start takes longer
-// than the hang limit, which applies once a server has responded.
+// startTime returns how long the servers take to start. For every third seed, startup exceeds the
+// hang limit. That limit applies only after a server has first responded.
 func (m *member) startTime() int64 {
 	if m.c.set.HangLimit == 0 || mix(m.c.opt.Seed^0x57a7)%3 != 0 {
 		return 0

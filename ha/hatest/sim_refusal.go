@@ -35,8 +35,8 @@ func (c *Cluster) TurnAway(name ha.MemberID, on bool) {
 	}
 }
 
-// asksRefusal reports whether the member's engine can detect that it is rejected. Three in four
-// simulated engines can.
+// asksRefusal reports whether the member's engine can detect that the upstream server rejects its
+// logins. Three in four simulated engines can.
 func (m *member) asksRefusal() bool { return mix(m.c.opt.Seed^0x4ef0^uint64(m.i))%4 != 0 }
 
 // refusals makes healthy servers reject their standbys, for some seeds. Either one server's access

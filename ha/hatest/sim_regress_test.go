@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// brokenSeed is a seed, among many thousands, that once violated a rule.
+// brokenSeed is a random seed that exposed a rule violation in the past.
 type brokenSeed struct {
 	seed  uint64
 	theme hatest.Theme // the theme that the seed had when it violated the rule
@@ -132,8 +132,8 @@ func TestSeedsThatBrokeARule(t *testing.T) {
 }
 
 // TestHandOverThatFails covers a switchover with asynchronous replication. The target lacks the end
-// of the WAL, and the member that has that WAL dies. The target takes over, but neither the term's
-// record nor the response may call the change a switchover.
+// of the WAL, and the member that has that WAL dies. The target takes over, but the change must not
+// be reported as a switchover, either in the term's record or in the response.
 func TestHandOverThatFails(t *testing.T) {
 	c := hatest.NewCluster(hatest.Options{Seed: 5})
 	do := func(commands ...string) {
@@ -199,10 +199,10 @@ func TestAbandonedWALIsNotCountedAsLag(t *testing.T) {
 	}
 }
 
-// TestElectionWithoutCandidateWaitsQuietly covers servers that all delay their replay, so none can
-// replace a primary whose machine has crashed. The old primary also returns with delayed replay.
-// The members must not start further elections, and must finish the first one when a member becomes
-// eligible.
+// TestElectionWithoutCandidateWaitsQuietly crashes the primary's machine while all standbys use
+// delayed replay and so cannot be promoted. The old primary then restarts with delayed replay too.
+// The members must keep the first election open instead of starting new ones, and complete it when
+// a member becomes eligible.
 func TestElectionWithoutCandidateWaitsQuietly(t *testing.T) {
 	const script = `cluster members=3 sync=1 quorum
 settle 20s
@@ -231,9 +231,10 @@ run 40s
 	}
 }
 
-// TestNewRunUsesInitialSettings covers a primary's manager that restarts without the store after
-// the timeouts were shortened. The manager keeps reporting that it takes writes for as long as its
-// configured settings allow, and its successor must wait just as long.
+// TestNewRunUsesInitialSettings shortens the cluster's timeouts, then restarts the primary's
+// manager while the store is unreachable. The manager falls back to its initial settings, and
+// reports its server as writable for as long as they allow. The next primary must wait until that
+// period has passed.
 func TestNewRunUsesInitialSettings(t *testing.T) {
 	for _, seed := range []string{"2", "7", "10", "11"} {
 		story, err := hatest.Play("cluster members=3 sync=1 quorum ttl=9s seed=" + seed + `

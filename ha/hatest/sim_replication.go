@@ -14,13 +14,13 @@ import (
 type stream struct {
 	up        *member // the upstream, or nil if there is none
 	connected bool
-	gen       int  // counts connections; what was sent on an old one is lost
+	gen       int  // incremented for each connection; messages sent on an older one are dropped
 	inflight  bool // WAL is in transit to the standby
-	acking    bool // a position is in transit to the upstream
-	acked     int  // records that the upstream knows to be flushed
+	acking    bool // an acknowledgement is in transit to the upstream
+	acked     int  // number of WAL records that the standby has acknowledged as flushed
 	stalled   int64
 	heard     int64 // when the upstream was last known to be alive
-	told      bool  // the node was notified of the silence
+	told      bool  // the node has been notified that the upstream is not responding
 	trying    bool  // a new connection attempt is scheduled
 }
 
@@ -44,7 +44,9 @@ func (m *member) reconnect() {
 
 func (m *member) disconnect() {
 	if m.stream.connected && m.watches() {
-		m.parted = m.c.now // any silence so far was short or has been reported
+		// Treat the upstream as alive until now. If it had been silent for long, the node would
+		// already have been notified.
+		m.parted = m.c.now
 		if p := m.db.upstream.Patience; p > 0 && m.silent() >= p {
 			m.parted = m.stream.heard
 		}
@@ -65,8 +67,7 @@ type endedStream struct {
 	heard       int64
 }
 
-// seems reports whether an upstream still considers the connection open, because the close has not
-// reached it.
+// seems reports whether the upstream has not yet noticed that the standby closed the connection.
 func (l *endedStream) seems(up *member) bool {
 	return l.up == up && l.served == up.db.served && up.c.now-l.heard < int64(receiverTimeout) && !(l.standby.up && up.c.reaches(l.standby.i, up.i))
 }
@@ -99,8 +100,8 @@ func (m *member) alarm() time.Duration {
 	return m.db.upstream.Patience
 }
 
-// listen models the receiver of a silent, watched stream: it pings the upstream after half of its
-// timeout.
+// listen simulates the WAL receiver's keepalive for engines that monitor their stream. The receiver
+// pings the upstream if nothing has arrived for half of the receiver timeout.
 func (m *member) listen() {
 	p, gen := m.db.upstream.Patience, m.stream.gen
 	if p == 0 || !m.watches() {
@@ -126,8 +127,8 @@ func (m *member) listen() {
 	})
 }
 
-// giveUp closes a watched stream shortly after the receiver's timeout, because the receiver checks
-// its clock ten times a second. A hung receiver keeps the stream open.
+// giveUp closes a monitored stream when the WAL receiver times out. It adds a short delay, because
+// the receiver checks its timeout only ten times a second. A hung receiver keeps the stream open.
 func (m *member) giveUp() {
 	gen, after := m.stream.gen, mix(m.c.opt.Seed^uint64(m.c.now))%uint64(100*time.Millisecond)
 	m.c.after(int64(after), func() {
@@ -149,7 +150,7 @@ func (m *member) retry() {
 	})
 }
 
-// connect makes a standby stream if it can, and otherwise retries later.
+// connect tries to start streaming replication on a standby, and schedules a retry if that fails.
 func (m *member) connect() {
 	db, c := m.db, m.c
 	if m.stream.connected || !m.up || !db.running || db.hung || db.role != ha.RoleStandby || db.data != ha.DataPresent {
@@ -249,8 +250,8 @@ func (m *member) stall() {
 	})
 }
 
-// silent returns how long nothing has arrived from the upstream. A receiver pings a silent
-// upstream.
+// silent returns the time since the standby last heard from its upstream. Responses to the WAL
+// receiver's pings count as contact.
 func (m *member) silent() time.Duration {
 	if m.meets(m.stream.up) {
 		// Both the ping and its response took time to arrive.
@@ -259,7 +260,7 @@ func (m *member) silent() time.Duration {
 	return time.Duration(m.c.now - m.stream.heard)
 }
 
-// unheard returns how long a standby's upstream has heard nothing from it.
+// unheard returns the time since the upstream last received a message from this standby.
 func (m *member) unheard() time.Duration {
 	if m.meets(m.stream.up) {
 		return 0
@@ -310,7 +311,7 @@ func (m *member) stopCleanly() {
 	}
 }
 
-// release acknowledges the rows that satisfy the active synchronous set.
+// release acknowledges to the client the rows that enough synchronous standbys have confirmed.
 func (m *member) release() {
 	db := m.db
 	if m.c.opt.Group {

@@ -70,7 +70,7 @@ func TestNewManagerWithoutStore(t *testing.T) {
 }
 
 // TestManagersRestartInPause restarts each manager while the cluster is paused, as in an upgrade.
-// No role changes, and all servers come back.
+// Every member must keep its role, and all servers must start again.
 func TestManagersRestartInPause(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		o := hatest.Options{Settings: ha.Settings{Durability: ha.Durability{K: 1, Quorum: quorum}}}
@@ -107,8 +107,8 @@ func TestNodesExitWithoutStore(t *testing.T) {
 	}
 }
 
-// TestLongReplayIsNotDivergence checks that a standby that reads its own WAL for longer than
-// RejoinAfter is not restarted.
+// TestLongReplayIsNotDivergence checks that the manager does not restart a standby just because
+// replaying its local WAL takes longer than RejoinAfter.
 func TestLongReplayIsNotDivergence(t *testing.T) {
 	c, primary := restarted(t, hatest.Options{}, "crash standby")
 	slow := c.Members()[1]
@@ -160,7 +160,7 @@ func TestVetoLeavesStandbysAlone(t *testing.T) {
 }
 
 // TestOneMemberTakesWrites isolates a primary in quorum mode, so that only its clients can reach
-// it. The judge checks at each event that no two members report that they take writes.
+// it. After each event, the judge checks that at most one member reports itself as writable.
 func TestOneMemberTakesWrites(t *testing.T) {
 	o := hatest.Options{Settings: ha.Settings{Durability: ha.Durability{K: 1, Quorum: true}}}
 	for _, writes := range []string{"on", "off"} {
@@ -182,8 +182,8 @@ func TestOneMemberTakesWrites(t *testing.T) {
 
 // TestPrimaryThatRestartsIsWaitedFor kills the primary's server in quorum mode. The member must
 // stay primary if its server is back before another member could have taken over, even though the
-// standbys heard nothing for longer than SuspectAfter (N6). The primary is replaced if the restart
-// takes longer, or if its manager also died.
+// standbys heard nothing for longer than SuspectAfter (rule N6). The primary is replaced if the
+// restart takes longer, or if its manager also died.
 func TestPrimaryThatRestartsIsWaitedFor(t *testing.T) {
 	for _, x := range []struct {
 		how   string
@@ -247,8 +247,9 @@ func TestRequestedRestartWaitsForTheCheckpoint(t *testing.T) {
 	}
 }
 
-// TestRemovedMemberThatComesBackIsKnown covers a removed member whose manager was only disconnected.
-// Nothing was written in the meantime, so its status has not changed.
+// TestRemovedMemberThatComesBackIsKnown removes a member while its manager is disconnected, and
+// checks that the member is known to the cluster again after it reconnects. There are no writes in
+// the meantime, so the member's status does not change.
 func TestRemovedMemberThatComesBackIsKnown(t *testing.T) {
 	c, primary := restarted(t, hatest.Options{Seed: 1}, "writes off", "run 10s")
 	away := ha.MemberID("m1")

@@ -27,10 +27,10 @@ type Report struct {
 	Promotions  int // servers that began to accept writes
 	Terms       int
 	Switchovers int
-	Acked, Lost int // rows written by the client
+	Acked, Lost int // number of client rows that were acknowledged and lost, respectively
 	Resets      int // machines that a watchdog reset
 	Left        int // managers that exited and left their servers running
-	Doubles     int // events at which two servers were writable in a situation that the documentation allows
+	Doubles     int // number of events with two writable servers, counting only the documented exceptions
 }
 
 // String returns the full report: the options, the schedule, the trace and, last, the violated rule
@@ -200,8 +200,9 @@ func (c *Cluster) finish() {
 	c.judge.agree()
 }
 
-// recovery bounds the time from the end of all faults to a healthy cluster. It is the sum of the
-// longest chain of timeouts, and is generous because it must hold whatever was in progress.
+// recovery returns the time allowed for the cluster to become healthy after all faults have ended.
+// It adds up the longest sequence of timeouts. The limit is generous because any operation may have
+// been in progress.
 func (c *Cluster) recovery() time.Duration {
 	s := c.set
 	cascades := time.Duration(0)
@@ -209,7 +210,8 @@ func (c *Cluster) recovery() time.Duration {
 		cascades = 2*s.ParentSettle + 4*s.RejoinAfter // a parent that sends no WAL is avoided for a while
 	}
 	if c.opt.Group {
-		cascades += time.Duration(len(c.members)) * (3*s.Heartbeat + 20*time.Second) // each member in turn is stopped, gets a copy and catches up
+		// Allow time to stop each member in turn, copy the data to it and let it catch up.
+		cascades += time.Duration(len(c.members)) * (3*s.Heartbeat + 20*time.Second)
 	}
 	return cascades + 2*(s.TTL+c.opt.Sweep) + s.PromoteLimit + max(s.RestartLimit, 0) + s.HangLimit + s.SwitchoverLimit + 2*s.RejoinAfter +
 		s.ElectionWait + 20*s.StoreLimit + 4*receiverTimeout

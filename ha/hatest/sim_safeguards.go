@@ -10,9 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// safeguardActions are the kinds of actions that the fate method never selects, because they occur
-// only with a watchdog, a fencing device, pings of the primary, or shadow mode. This list and the
-// one that fate uses together cover all kinds.
+// safeguardActions returns the kinds of actions that occur only with a watchdog, a fencing device,
+// pings of the primary, or shadow mode. Failures of all other kinds are injected by generator.fate.
 func safeguardActions(o *Options) []ha.ActionKind {
 	var kinds []ha.ActionKind
 	if o.Device || o.DeviceRequired {
@@ -30,8 +29,8 @@ func safeguardActions(o *Options) []ha.ActionKind {
 	return kinds
 }
 
-// safeguardFates returns the possible outcomes of a safeguard action. They include those of devices
-// that report false results.
+// safeguardFates returns the failures that can be injected into a safeguard action, including false
+// results from a device.
 func safeguardFates(k ha.ActionKind) []Fate {
 	fates := []Fate{FateFail, FateLost, FateUnanswered, FateLate, FateSlow, FateCrashBefore, FateCrashAfter, FateKillBefore, FateKillAfter}
 	if k == ha.ActFence || k.Lane() == ha.LaneGuard {
@@ -81,7 +80,7 @@ func (g *generator) safeguardFaults(seed uint64) {
 		for _, end := range []string{"heal", "quiet-log all off", "thaw all", "restart all"} {
 			g.add(at, "%s", end)
 		}
-		if d.oneIn(2) { // the same device is needed again
+		if d.oneIn(2) { // inject a second event that needs the same device
 			g.add(at+d.between(0, time.Second), "%s", d.pick("switchover", "failover", "crash primary", "kill-server primary"))
 			g.add(at+d.between(g.o.Settings.TTL, 2*g.o.Settings.TTL), "restart all")
 		}

@@ -40,14 +40,14 @@ func TestSchedulesDrawEveryKind(t *testing.T) {
 	}
 }
 
-// TestWatchdogThatMayBeDisarmed checks that a member is not promoted without a watchdog (W2). It
-// covers two cases: disarming took effect but reported a failure, and disarming was confirmed just
-// before the promotion.
+// TestWatchdogThatMayBeDisarmed checks that a member is not promoted without a watchdog (rule W2).
+// It covers two cases: disarming took effect but reported a failure, and disarming was confirmed
+// just before the promotion.
 func TestWatchdogThatMayBeDisarmed(t *testing.T) {
 	for _, how := range []string{"denied", "unanswered", "late", "slow", "fail", "lost"} {
 		for seed := range uint64(3) {
 			o := hatest.Options{Seed: seed, Members: 2, Device: true, DeviceRequired: true}
-			o.Settings.TTL = 10 * time.Second // so that the device does not fire first
+			o.Settings.TTL = 10 * time.Second // long enough that the watchdog does not fire first
 			c := hatest.NewCluster(o)
 			for _, s := range []string{"settle 30s", "fail primary disarm-watchdog " + how, "switchover standby", "run 1500ms", "switchover standby", "run 30s", "settle 60s"} {
 				if err := c.Do(s); err != nil {
@@ -65,7 +65,7 @@ func TestWatchdogThatMayBeDisarmed(t *testing.T) {
 }
 
 // TestSafeguardsThatFail checks a cluster that requires a safeguard device. The cluster must obey
-// the safety rules and recover, however the device's operations fail.
+// the safety rules and recover, no matter how the device's operations fail.
 func TestSafeguardsThatFail(t *testing.T) {
 	for _, kind := range []string{"arm-watchdog", "feed-watchdog", "disarm-watchdog", "fence"} {
 		for _, how := range []string{"fail", "lost", "unanswered", "late", "slow", "denied", "crash-before", "kill-after"} {

@@ -76,11 +76,14 @@ func RandomOptions(seed uint64, members int) Options {
 	s.MaxLag = []ha.Bytes{64 * ha.KiB, 1 * ha.MiB, 16 * ha.MiB}[d.below(3)]
 	s.PromoteLimit, s.RestartLimit, s.HangLimit = 8*time.Second, 3*time.Second, 3*time.Second
 	s.SwitchoverLimit, s.RejoinAfter = 6*time.Second, 4*time.Second
-	// The WAL passes a position at which comparing positions as text gives the wrong result.
+	// Start the WAL just before an LSN that needs one more hex digit, to catch code that compares
+	// LSNs as text.
 	o.Base = ha.LSN(0x10000000) - ha.LSN(d.below(int(3*ha.MiB)))
 	if d.oneIn(3) {
 		o.Tags = map[ha.MemberID]ha.Tags{}
-		apart := d.below(12) // at most one of five members, so that two can confirm
+		// Tag at most one of five members with NeverSync, so that two standbys can still confirm
+		// commits.
+		apart := d.below(12)
 		for i := range o.Members {
 			t := ha.Tags{Priority: d.below(3)}
 			switch {
@@ -142,7 +145,7 @@ const (
 	ThemeSync                 // synchronous standbys join, leave and lag while primaries crash
 	ThemeTail                 // an isolated primary keeps writing, and returns when its successor crashes
 	ThemeLease                // requests and responses are slow or lost while leases expire
-	ThemeGrant                // operators delete grants, revoke leases and send requests while roles change
+	ThemeGrant                // operators delete the leader lock, revoke leases and send requests during role changes
 	ThemeHand                 // operators send requests while members lag and observations are stale
 	ThemeCut                  // servers lose contact, managers freeze, and the store fails intermittently
 	ThemeOps                  // pauses, downtimes, schedules, approvals and limits while members crash
@@ -151,16 +154,16 @@ const (
 	// ThemeShadow selects scenarios in which the nodes first run in shadow mode alongside another
 	// manager, and then take over the cluster.
 	ThemeShadow = numThemes
-	// ThemeDCF lets the database run its own elections. Leaders and majorities are lost, and
-	// operators request minority and normal mode.
+	// ThemeDCF lets the database run its own elections. Leaders fail, the group loses its majority,
+	// and operators switch between minority mode and normal mode.
 	ThemeDCF = numThemes + 1
 	// ThemeStorage puts all members on shared storage. Hosts freeze, are isolated and are fenced
 	// while their servers are changing state.
 	ThemeStorage = numThemes + 2
 	// ThemeSource runs two clusters with the same database, either of which may follow the other.
 	ThemeSource = numThemes + 3
-	// ThemeFailSafe makes the store unreachable for longer than the lease TTL. The primary
-	// continues on acknowledgements from the other members (ha.Settings.FailSafe).
+	// ThemeFailSafe makes the store unreachable for longer than the lease TTL. The primary stays
+	// writable as long as the other members acknowledge it (ha.Settings.FailSafe).
 	ThemeFailSafe = numThemes + 4
 )
 
@@ -209,7 +212,7 @@ func RandomSchedule(seed uint64, o Options, theme Theme) Schedule {
 	o = o.withDefaults()
 	g := generator{dice: dice{seed: mix(seed ^ 0x5c)}, o: o}
 	if theme == ThemeShadow && !o.Shadow {
-		theme = ThemeAny // there is no other HA tool
+		theme = ThemeAny // ThemeShadow needs another HA tool, and this cluster has none
 	}
 	if o.Group || theme == ThemeDCF {
 		g.groupTheme()
@@ -292,7 +295,8 @@ func (g *generator) theme(seed uint64, theme Theme) {
 	}
 }
 
-// probes makes probes fail in some seeds. Its own random source leaves the other faults unchanged.
+// probes injects probe failures for some seeds. It uses a separate random source, so that the other
+// faults in the schedule are unaffected.
 func (g *generator) probes(seed uint64) {
 	d := dice{seed: mix(seed ^ 0x9b)}
 	if !d.oneIn(4) {

@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// settled reports whether the cluster is healthy: it has one writable primary that holds the grant,
-// all members know that, and all others stream from it.
+// settled reports whether the cluster is healthy: one writable primary holds the leader lock, and
+// all other members recognize that primary and stream from it.
 func (c *Cluster) settled() bool {
 	if c.opt.Group {
 		return c.groupSettled()

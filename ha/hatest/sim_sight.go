@@ -17,9 +17,9 @@ type Sight uint8
 
 // The values of Sight. SightBlind and SightRosy give false results.
 const (
-	SightTrue  Sight = iota // the real state
-	SightBlind              // no server responds
-	SightRosy               // every server responds
+	SightTrue  Sight = iota // the member sees each server's real state
+	SightBlind              // every server appears to be unreachable
+	SightRosy               // every server appears to respond
 	numSights
 )
 
@@ -46,8 +46,8 @@ func (c *Cluster) Quiet(name ha.MemberID, quiet bool) {
 	}
 }
 
-// InStep synchronizes a member's observations with the retries of a rejected WAL receiver, so that
-// every observation sees the receiver as streaming.
+// InStep makes a member's observations coincide with its WAL receiver's connection attempts. The
+// receiver then always appears to be streaming, even though the upstream rejects every attempt.
 func (c *Cluster) InStep(name ha.MemberID, on bool) {
 	if m := c.member(name); m != nil && m.inStep != on {
 		m.tell("looks in step with its receiver's attempts: %v", on)
@@ -122,9 +122,9 @@ func (c *Cluster) membersAt(addresses []string) (found []*member) {
 	return found
 }
 
-// askMembers queries the servers of other members in parallel. As in the engines, the responses are
-// returned together, and the wait for a silent server lasts three quarters of the timeout. It draws
-// no random numbers, so it does not change other events of a seed.
+// askMembers queries the servers of other members in parallel. Like the real engines, it returns
+// all responses together, and gives up on an unresponsive server after three quarters of the
+// timeout. It draws no random numbers, so it does not affect other events in the run.
 func (m *member) askMembers(a *ha.Action) {
 	const way = int64(2 * time.Millisecond)
 	c := m.c

@@ -20,7 +20,7 @@ type other struct {
 	idle    bool // no client writes to the other cluster
 	lags    bool // the other cluster's second server receives no WAL
 	stopped bool // the other cluster was shut down cleanly, and has accepted no writes since
-	unled   bool // the cluster under test was forced to follow this one while no member held the grant
+	unled   bool // a forced request to follow the other cluster was made while the leader lock was free
 	split   bool // an operator has accepted that both clusters may accept writes
 	end     int  // number of records that the other cluster had at its clean shutdown
 	last    record
@@ -69,7 +69,7 @@ func (c *Cluster) setUpStandbys() {
 	}
 }
 
-// source returns the source that the nodes of a new cluster are configured to follow.
+// source returns the replication source for the initial configuration of a new cluster's nodes.
 func (o *other) source() *ha.Source {
 	if o.c == nil || !o.c.opt.Empty {
 		return nil
@@ -77,8 +77,8 @@ func (o *other) source() *ha.Source {
 	return o.named()
 }
 
-// named returns the other cluster as an operator specifies it. With some seeds, one server is
-// omitted, as if it had been added later or forgotten.
+// named returns the other cluster's server list, as an operator would enter it. With some seeds,
+// one server is omitted, as if it had been added later or forgotten.
 func (o *other) named() *ha.Source {
 	s := &ha.Source{Cluster: otherName}
 	without := mix(o.c.opt.Seed^0x7a40) % 8
@@ -140,8 +140,8 @@ func (o *other) tick() {
 
 func (m *member) isAbroad() bool { return m != nil && m.i > maxMembers-3 }
 
-// fetch copies WAL from the members' cluster to the other cluster's main standby. It reads from the
-// writable server, or else from any server that has more WAL.
+// fetch copies WAL from the cluster under test to the other cluster's main standby. It reads from
+// the writable server, or else from any server that has more WAL.
 func (o *other) fetch(lead *member) {
 	for _, m := range o.c.members {
 		if !m.up || !m.db.running || m.db.hung || m.copying || m.db.systemID != lead.db.systemID || !o.c.reaches(m.i, lead.i) {
@@ -182,8 +182,8 @@ func (o *other) promote(i int, on uint32) {
 		return
 	}
 	o.lead, o.follows = i, false
-	// If the server is promoted before it reaches the WAL end that the members' cluster reported,
-	// the rows that it lacks are lost. All other rows must survive.
+	// If the server is promoted before it has received all the WAL that the cluster under test
+	// reported, the missing rows are lost. All other rows must survive.
 	if s.db.end() < c.Records().Following.End {
 		if lost, _ := c.writer.missing(s.db); lost > 0 {
 			s.tell("of the other cluster: lacks %d acknowledged rows", lost)
@@ -192,7 +192,8 @@ func (o *other) promote(i int, on uint32) {
 	s.tell("of the other cluster: promoted on timeline %d at %s", c.lastTL, s.db.end())
 }
 
-// stop ends the other cluster's writes cleanly, and makes it follow the members' cluster.
+// stop shuts down the other cluster's primary cleanly, and makes that cluster a standby of the
+// cluster under test.
 func (o *other) stop() {
 	p := o.primary()
 	if p == nil {
@@ -201,7 +202,7 @@ func (o *other) stop() {
 	p.db.stop()
 	p.db.running, p.db.clean, p.db.role = true, false, ha.RoleStandby
 	o.follows, o.end, o.last = true, p.db.flushed, p.db.log[p.db.flushed-1]
-	o.stopped = o.c.Records().FollowingRev != 0 // otherwise no cluster needs its WAL
+	o.stopped = o.c.Records().FollowingRev != 0 // the clean stop matters only if the cluster under test is a standby
 	for _, s := range o.servers {
 		if s != p && s.up {
 			o.copy(s, p)
@@ -211,8 +212,9 @@ func (o *other) stop() {
 	p.tell("of the other cluster: stopped in order at %s, and follows now", p.db.end())
 }
 
-// hasLogTo reports whether the other cluster has the members' WAL up to the given end. Comparing
-// positions is not enough, because the two WALs may have diverged before that position.
+// hasLogTo reports whether the other cluster has received the WAL from the cluster under test up to
+// the given position. Comparing positions is not enough, because the two WALs may have diverged
+// before that position.
 func (o *other) hasLogTo(end ha.LSN) bool {
 	log := o.servers[o.lead].db.log
 	last := slices.IndexFunc(log, func(r record) bool { return r.end == end })
@@ -222,7 +224,7 @@ func (o *other) hasLogTo(end ha.LSN) bool {
 }
 
 // givenUp reports whether an operator has confirmed, or is confirming, that the other cluster
-// accepts no writes. None of its servers is promoted then.
+// accepts no writes. In that case the simulation does not promote any of that cluster's servers.
 func (o *other) givenUp() bool {
 	return o.c.Records().FollowingRev == 0 || o.givenUpBy(ha.RequestPromote)
 }
@@ -232,9 +234,9 @@ func (o *other) givenUpBy(kind ha.RequestKind) bool {
 	return r.RequestRev != 0 && r.Request.Kind == kind
 }
 
-// yield stops writes on the other cluster when that cluster sees that the cluster under test was
-// promoted to replace it. Real nodes do the same. The other cluster's operator then makes it a
-// standby cluster.
+// yield simulates how the other cluster reacts when the cluster under test is promoted to replace
+// it. The other cluster stops accepting writes, as real nodes would, and its operator then turns it
+// into a standby cluster.
 func (o *other) yield() {
 	p := o.primary()
 	if p == nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Script commands for two clusters that follow each other.
+// This file implements the script commands for replication between two clusters.
 
 func doSource(c *Cluster, args []string) error {
 	if c.twin.c != nil {
@@ -23,11 +23,11 @@ func doSource(c *Cluster, args []string) error {
 	switch args[0] {
 	case "stop":
 		o.stop()
-	case "promote": // promoted by its operator, who knows where the members' WAL ended
+	case "promote": // promote the other cluster only if it has received all WAL
 		if r := c.Records(); o.follows && !o.givenUp() && o.hasLogTo(r.Following.End) {
 			o.promote(o.lead, newCluster)
 		}
-	case "seize": // promoted by an operator who cannot see the members' cluster, or ignores it
+	case "seize": // promote the other cluster regardless of the cluster under test
 		if o.follows && lead.up && !o.givenUpBy(ha.RequestPromote) {
 			o.split = true
 			o.promote(o.lead, newCluster)
@@ -46,7 +46,7 @@ func doSource(c *Cluster, args []string) error {
 		if next := 1 - o.lead; !o.follows && !o.givenUp() {
 			o.promote(next, 1)
 		}
-	case "lost": // its primary is gone, and the second server takes over
+	case "lost": // the other cluster fails over to its second server
 		if err := doSource(c, []string{"crash"}); err != nil || o.follows || o.givenUp() {
 			return err
 		}
@@ -81,7 +81,7 @@ func doSource(c *Cluster, args []string) error {
 	return nil
 }
 
-// doFollowCluster makes the members' cluster follow the other one.
+// doFollowCluster turns the cluster under test into a standby of the other cluster.
 func doFollowCluster(c *Cluster, args []string) error {
 	if c.twin.c != nil {
 		c.Order(ha.Order{Kind: ha.OrderFollowCluster, Source: c.twin.named(), Force: args[0] == "force", Reason: "move"})
@@ -91,7 +91,7 @@ func doFollowCluster(c *Cluster, args []string) error {
 		return nil
 	}
 	force := args[0] == "force"
-	switch r := c.Records(); { // the plans state what is lost
+	switch r := c.Records(); { // a forced request may lose data, as its plan warns
 	case force && r.FollowingRev != 0 && r.Following.Rival.Address != "":
 		c.writer.giveUp()
 	case force && r.FollowingRev == 0 && r.GrantRev == 0:
@@ -111,8 +111,9 @@ func doPartner(c *Cluster) {
 	}
 }
 
-// doPromoteCluster promotes the members' cluster, either with the position at which the other one
-// stopped, or by force. With "unseen", the operator confirms the stop without checking.
+// doPromoteCluster promotes the cluster under test. The request either gives the WAL position at
+// which the other cluster stopped, or is forced. The argument "unseen" simulates an operator who
+// declares the other cluster stopped without checking.
 func doPromoteCluster(c *Cluster, args []string) error {
 	if c.twin.c != nil {
 		c.twin.promoteUs(args[0])
@@ -131,7 +132,7 @@ func doPromoteCluster(c *Cluster, args []string) error {
 	return nil
 }
 
-// mainStandby returns the holder of the grant, or m1 if there is none.
+// mainStandby returns the holder of the leader lock, or m1 if there is none.
 func (c *Cluster) mainStandby() ha.MemberID {
 	if r := c.Records(); r.GrantRev != 0 && c.member(r.Grant.Holder) != nil {
 		return r.Grant.Holder

@@ -65,7 +65,9 @@ func (c *Cluster) switchBack(bound time.Duration) {
 		_ = doPromoteCluster(c, []string{""})
 		c.runUntil(c.now+int64(bound), func() bool { return c.Records().RequestRev == 0 })
 		if c.Records().FollowingRev != 0 {
-			o.promote(o.lead, newCluster) // refused because WAL is missing; the source resumes, and the next attempt has the WAL
+			// The promotion was refused because WAL is missing. Resume the source cluster, so that
+			// the missing WAL arrives before the next attempt.
+			o.promote(o.lead, newCluster)
 		}
 	}
 	if c.Records().FollowingRev != 0 {
@@ -73,8 +75,8 @@ func (c *Cluster) switchBack(bound time.Duration) {
 	}
 }
 
-// resolveSplit resolves two writable clusters: the members' cluster detects that the other was
-// promoted to replace it, and an operator decides whose writes to keep.
+// resolveSplit ends a split brain between the two clusters. The cluster under test detects that the
+// other cluster was promoted, and an operator decides which cluster's writes to keep.
 func (c *Cluster) resolveSplit(bound time.Duration) bool {
 	o := &c.other
 	c.runUntil(c.now+int64(bound), func() bool { return c.Records().RequestRev == 0 })
@@ -84,9 +86,9 @@ func (c *Cluster) resolveSplit(bound time.Duration) bool {
 			c.Order(ha.Order{Kind: ha.OrderPartner, Source: o.named()})
 		}
 		if !c.runUntil(c.now+int64(bound), func() bool { return c.Records().FollowingRev != 0 || o.primary() == nil }) {
-			// A promoted cluster skips a fixed number of timelines. If the members have since held
-			// more elections than that, it is unknown which promotion came later. An alarm reports
-			// this case.
+			// A promoted cluster skips a fixed number of timelines. If the cluster under test has
+			// since held more elections than that number, the timelines no longer show which
+			// promotion came later. An alarm reports this case.
 			p := ha.StatusOf("", c.Records()).Partner
 			if p == nil || !p.Status.Writable || p.Newer {
 				c.judge.fail("F6: both clusters accept writes although they can reach each other: %s", c.unsettled())

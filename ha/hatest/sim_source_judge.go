@@ -11,7 +11,8 @@ import (
 
 // This file checks the rules for a standby cluster, independently of its members' decisions.
 
-// sourceCheck checks rule F1 after every event.
+// sourceCheck checks after every event that no server in a standby cluster accepts writes (rule
+// F1).
 func (j *judge) sourceCheck() {
 	if j.c.twin.c != nil {
 		j.twinCheck()
@@ -29,10 +30,12 @@ func (j *judge) sourceCheck() {
 			m.blindAt = j.c.now
 		}
 		if j.unseen && j.byQuorum() && m == j.top && j.c.now-m.blindAt < int64(2*time.Second) {
-			continue // the plan states this risk; the server cannot acknowledge writes, and its manager will stop it
+			// The request's plan warns that the old primary may keep running briefly. That server
+			// cannot acknowledge writes, and its manager will stop it.
+			continue
 		}
 		if j.byQuorum() && r.Following.Rival.Address != "" {
-			continue // its standbys have detached, or it has stopped; see acknowledges
+			continue // the old primary has stopped or lost its standbys; see the acknowledges method
 		}
 		// In quorum mode a deposed primary may not know that it was replaced, but it cannot
 		// acknowledge writes.
@@ -47,7 +50,8 @@ func (m *member) readsStore() bool {
 	return m.alive && !m.frozen && !m.c.store.down && m.c.reaches(m.i, atStore) && m.c.reaches(atStore, m.i)
 }
 
-// sourceStored checks rule F2 when the records have changed.
+// sourceStored checks that the cluster starts or stops following the other cluster only as rule F2
+// allows. It runs whenever the records change.
 func (j *judge) sourceStored(r *ha.Cluster) {
 	if j.c.twin.c != nil {
 		j.twinStored(r)
@@ -56,7 +60,7 @@ func (j *judge) sourceStored(r *ha.Cluster) {
 	was := j.following
 	j.following = r
 	if was != nil && (was.FollowingRev == 0) != (r.FollowingRev == 0) && was.RequestRev != 0 && was.Request.Force {
-		j.c.writer.giveUp() // rows that either cluster lacks, as the plan states
+		j.c.writer.giveUp() // a forced role change may lose rows that only one cluster has
 	}
 	if was != nil && was.FollowingRev == 0 && r.FollowingRev != 0 {
 		unled := was.GrantRev == 0 && was.RequestRev == 0
@@ -66,7 +70,9 @@ func (j *judge) sourceStored(r *ha.Cluster) {
 			}
 		}
 		if r.Following.Rival.Address == "" && (unled || j.c.other.split) {
-			j.c.writer.giveUp() // the operator accepted the loss, by making the request without a primary or by promoting the other cluster
+			// The operator accepted data loss, either by making the request while there was no
+			// primary or by promoting the other cluster.
+			j.c.writer.giveUp()
 		}
 	}
 	if was == nil || was.FollowingRev == 0 || r.FollowingRev != 0 {
@@ -83,7 +89,7 @@ func (j *judge) sourceStored(r *ha.Cluster) {
 }
 
 // sourcePromoted is called when a server begins to accept writes. It checks that, after a planned
-// switchover, the server has every row of the source (F3).
+// switchover, the server has every row that was written on the source cluster (rule F3).
 func (j *judge) sourcePromoted(m *member) {
 	o := &j.c.other
 	if o.c == nil || j.promotes == nil {

@@ -9,7 +9,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// sourceOptions configures a seed's cluster as one of two that follow each other.
+// sourceOptions adds a second cluster to a seed's options. Either cluster can be the standby of the
+// other.
 func sourceOptions(o Options, seed uint64) Options {
 	d := dice{seed: mix(seed ^ 0x50c)}
 	o.Source, o.Late, o.Empty = true, 0, d.oneIn(2)
@@ -69,7 +70,7 @@ func (g *generator) sourceTheme() {
 		case 3:
 			g.add(at, "source cut")
 			g.add(at+g.between(100*time.Millisecond, 4*time.Second), "source reach")
-		case 4, 5: // move the writes to the members' cluster, perhaps too early
+		case 4, 5: // promote the cluster under test, possibly too early
 			g.add(at, "source stop")
 			g.add(at+g.between(0, 500*time.Millisecond), "promote-cluster")
 		case 6, 7: // move the writes to the other cluster

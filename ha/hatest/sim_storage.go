@@ -14,21 +14,21 @@ import (
 // This file simulates storage that all members share (Options.Storage). The storage accepts writes
 // only from registered hosts, and a fenced host notices that it is fenced only at its next write.
 // Each member has two servers, one for the storage and one for the database. Twice a second they
-// ask their host's agent for the list of members and the owners of the locks. The agent is part of
-// the manager's program and asks the store. The server that finds itself with the database lock
-// runs a reform with all listed members (sim_reform.go) and then is primary. A server that was
-// frozen acts on its old knowledge when it resumes.
+// ask their host's agent for the list of members and the owners of the locks. The agent runs in the
+// manager's process and reads this information from the store. When a server learns that it owns
+// the database lock, it runs a reform with all listed members (see sim_reform.go) and becomes
+// primary. A frozen server acts on outdated information when it resumes.
 
 // volume models the storage that all members share.
 type volume struct {
 	knows   [maxMembers]bool // hosts that may write
-	primary int              // index of the member that the control file names, plus 1
-	stable  uint64           // members of the last reform
+	primary int              // 1-based index of the primary recorded in the control file
+	stable  uint64           // bitmap of the members that took part in the last reform
 	runs    [maxMembers]int  // incarnation of each member's server
 	rows    int
-	log     []int32 // the rows, if another site replicates them
+	log     []int32 // the written rows; kept only if another site replicates them
 
-	following bool // set in the control file; the next reform creates a main standby
+	following bool // the control file marks a standby cluster, so the next reform creates a main standby
 	clean     bool // the last primary shut down cleanly
 }
 
@@ -39,15 +39,15 @@ type sharer struct {
 	reforming bool
 	main      bool // its dssserver writes the volume's metadata
 	failing   bool // the host has lost its path to the storage
-	asleep    bool // nothing on the host runs
-	handing   bool // the server is handing the database lock over, which is also a reform
-	asked     int  // counts requests to the agent, which are sequential
+	asleep    bool // the whole host is suspended
+	handing   bool // the server is in a reform that hands the database lock to another member
+	asked     int  // number of requests sent to the agent; they are sent one at a time
 	following bool // its servers were started for a standby cluster
 
 	since   int64 // when the database was started
 	reform  int64 // when the last reform that included this member began
 	hung    int64 // when the server began to hang; 0 once it has responded again
-	joined  bool  // it has completed a reform with the other members
+	joined  bool  // the server has completed a reform with the other members
 	answers int64 // when the database starts responding after it has joined
 }
 
@@ -63,7 +63,7 @@ var (
 	errNoStorage = errors.New("hatest: the storage is unreachable")
 )
 
-// watchStorage runs the servers of each member periodically.
+// watchStorage schedules the periodic work of each member's servers.
 func (c *Cluster) watchStorage() {
 	for _, m := range c.members {
 		c.after(c.span(m.i, drawNet, 0, 500*time.Millisecond), m.storageStep)
@@ -84,9 +84,9 @@ func (m *member) once(served int, do func()) {
 }
 
 // askAgent asks this host's agent to read the records from the store. There is no response if the
-// agent or the store is down. An unanswered lock change may still arrive, so the agent rewrites the
-// record before it next reports an owner. After the rewrite, any transaction that depends on the
-// old revision fails.
+// agent or the store is down. A lock change that got no response may still reach the store later.
+// The agent therefore rewrites the lock's record before it next reports an owner, so that the
+// delayed change fails its revision check.
 func (m *member) askAgent(then func(r *ha.Cluster)) {
 	m.atAgent(func(r *ha.Cluster) []dcs.Txn {
 		if !m.doubt {
@@ -215,7 +215,7 @@ func (m *member) storageStep() {
 }
 
 // lookAtMain simulates the dssserver's periodic check of the DSS lock. The lock's owner writes the
-// volume's metadata, and the first server to ask gets a free lock.
+// volume's metadata, and if the lock is free, the first server to request it becomes the owner.
 func (m *member) lookAtMain(r *ha.Cluster) {
 	owner := r.DSS.Holder(ha.LockDSS)
 	switch {
@@ -340,8 +340,8 @@ func (m *member) startSharing(following bool) error {
 	return nil
 }
 
-// kick fences another host at the storage, if this host is registered itself, and verifies the
-// result.
+// kick revokes another host's access to the storage and verifies the result. Only a host that is
+// registered with the storage can do this.
 func (m *member) kick(a *ha.Action, how Fate, run int) {
 	c, v := m.c, &m.c.volume
 	if !m.up || !v.knows[m.i] || m.sharer.failing {
@@ -407,7 +407,7 @@ func (m *member) handLock(a *ha.Action, how Fate, run int) {
 	})
 }
 
-// end returns the end of a member's WAL, or of the shared WAL.
+// end returns the end of the member's WAL. On shared storage, all members have the same WAL.
 func (m *member) end() ha.LSN {
 	if m.c.opt.Storage {
 		return m.c.opt.Base + ha.LSN(m.c.volume.rows)*0x100
@@ -415,7 +415,7 @@ func (m *member) end() ha.LSN {
 	return m.db.end()
 }
 
-// observeStorage adds what the host knows of the storage.
+// observeStorage adds this host's view of the shared storage to the observation.
 func (m *member) observeStorage(o *ha.Observation) {
 	o.Storage = &ha.Attachment{Instance: m.i, Fenced: !m.c.volume.knows[m.i], Dual: m.c.twin.c != nil,
 		Follows: m.c.volume.following, Together: ones(m.c.volume.stable)}

@@ -69,14 +69,14 @@ func (j *judge) silenced(m *member, in *ha.Input, d *ha.Decision) {
 		return
 	}
 	if c := in.View.Cluster; c == nil || c.DMS.Of(m.name) == nil || (c.RequestRev != 0 && c.Request.Agreed) {
-		return // all servers stop on request
+		return // the servers are being stopped deliberately
 	}
 	began := s.since
 	if in.Machine.Storage.Answered {
 		began = s.reform
 	}
 	if s.hung != 0 {
-		began = min(began, s.hung) // the two silences are indistinguishable
+		began = min(began, s.hung) // the manager cannot tell a hung server from one that waits for a reform
 	}
 	if waited := time.Duration(j.c.now - began); waited < j.c.set.PromoteLimit*98/100 {
 		j.fail("M6: the server of %s is declared failed after %v while it is waiting for a reform", m.name, waited)

@@ -15,8 +15,8 @@ import (
 
 // TestLostHostIsReplacedSoon checks that another member has the database's lock one second after
 // the session of the primary's host has expired. The database itself then runs a reform, which took
-// two seconds on a real server. Each failed attempt to fence the host costs a second, so such runs
-// are not counted.
+// two seconds on a real server. Runs in which fencing fails are excluded, because each failed
+// attempt adds a second.
 func TestLostHostIsReplacedSoon(t *testing.T) {
 	set := ha.Settings{Arbitration: ha.ArbitrationStorage}.WithDefaults()
 	const sweep = 500 * time.Millisecond
@@ -24,7 +24,7 @@ func TestLostHostIsReplacedSoon(t *testing.T) {
 	counted := 0
 	for seed := range uint64(60) {
 		c := hatest.NewCluster(hatest.Options{Seed: seed, Members: 2 + int(seed%2), Storage: true, Settings: set, Sweep: sweep, Trace: true})
-		if !c.Settle(5 * time.Minute) { // some reforms have much to recover
+		if !c.Settle(5 * time.Minute) { // some reforms include a long recovery
 			t.Fatalf("seed %d: not settled", seed)
 		}
 		old := c.Primary()

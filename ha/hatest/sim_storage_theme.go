@@ -79,7 +79,7 @@ func (g *generator) sites(seed uint64) {
 		case 5:
 			g.add(at, "%s", d.pick("promote-cluster force", "promote-cluster unseen", "source seize", "follow-cluster force"))
 		}
-		if d.oneIn(2) { // while all servers stop, or start
+		if d.oneIn(2) { // inject a fault while the servers are stopping or starting
 			g.add(at+d.between(0, 2*time.Second), "%s %s", d.pick("crash", "kill-node", "kill-server", "suspend", "cut-off", "close", "freeze"), d.pick("main", "primary", "standby", "m1", "m2", "m3"))
 		}
 		if d.oneIn(4) {

@@ -24,8 +24,8 @@ func (s *store) init(c *Cluster) {
 
 const maxPPM = ha.MaxDrift * 1000
 
-// time returns the store's own clock. It pauses while the store is down, like etcd's leases without
-// a leader.
+// time returns the store's own clock. The clock stops while the store is down, just as leases do
+// not expire in an etcd cluster that has no leader.
 func (s *store) time() time.Duration {
 	at := s.c.now
 	if s.down {
@@ -36,7 +36,7 @@ func (s *store) time() time.Duration {
 
 func (s *store) clock() clock { return clock{origin: s.offset, ppm: s.ppm} }
 
-// records returns the decoded records at the tree's revision.
+// records returns the decoded cluster records at the store's current revision.
 func (s *store) records() *ha.Cluster {
 	if rev := s.tree.Revision(); s.decoded == nil || s.decoded.Revision != rev {
 		next, err := s.c.keys.DecodeAfter(s.decoded, s.tree.Load(s.c.keys.State()))
@@ -49,7 +49,7 @@ func (s *store) records() *ha.Cluster {
 	return s.decoded
 }
 
-// changed is called after everything that may have changed the tree.
+// changed is called after any operation that may have modified the store's keys.
 func (s *store) changed() {
 	s.plan()
 	if !s.dirty {

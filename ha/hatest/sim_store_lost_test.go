@@ -14,8 +14,9 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// lostStoreScript lets members become stale at different times, cuts the power, loses the store
-// with the given command, and starts the members in any order.
+// lostStoreScript returns a script in which members fall behind at different times and all machines
+// then lose power. The script destroys the store's data with the given command, and restarts the
+// members in random order.
 func lostStoreScript(r *rand.Rand, members int, command string) []string {
 	pick := func(words ...string) string { return words[r.IntN(len(words))] }
 	some := func(most time.Duration) string { return "run " + time.Duration(r.Int64N(int64(most))).String() }
@@ -81,8 +82,9 @@ func TestLostStoreInOtherArbitrations(t *testing.T) {
 	}
 }
 
-// TestStoreIsLostDuringAPromotion wipes the store at each step of a switchover. The new holder may
-// already have read its grant, and then it is promoted in a term that the store no longer has.
+// TestStoreIsLostDuringAPromotion wipes the store at each step of a switchover. If the target has
+// already seen that it holds the leader lock, it is promoted in a term that is no longer recorded
+// in the store.
 func TestStoreIsLostDuringAPromotion(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		for after := time.Duration(0); after < 600*time.Millisecond; after += 10 * time.Millisecond {
@@ -96,7 +98,7 @@ func TestStoreIsLostDuringAPromotion(t *testing.T) {
 }
 
 // TestStoreReturnsEmptyAfterTheServerWasStopped restarts the primary's manager while the store is
-// unreachable, so that it has stopped its server before it sees the empty store.
+// unreachable, so that the manager stops its server before the store comes back empty.
 func TestStoreReturnsEmptyAfterTheServerWasStopped(t *testing.T) {
 	for members := 1; members <= 3; members++ {
 		c := hatest.NewCluster(hatest.Options{Seed: 3, Members: members})

@@ -13,9 +13,9 @@ import (
 	"github.com/gausskit/gausskit/internal/kvtree"
 )
 
-// A store that has permanently lost its quorum is restored from a backup. That violates assumption
-// A1: terms are assigned a second time, and a primary relies on a lease that the store does not
-// know.
+// This file simulates restoring the store from a backup after it has permanently lost its quorum. A
+// restored store is not linearizable (assumption A1 in docs/safety.md): it may assign a term a
+// second time, and it may lack the lease that the primary relies on.
 
 func (c *Cluster) backUpStore() {
 	c.tell("store is backed up in term %d", c.Records().Reign.Term)
@@ -52,8 +52,8 @@ func (c *Cluster) replaceStore(with *kvtree.Backup) {
 	s.changed()
 }
 
-// restored makes the judge forget the terms that the store has lost. It keeps its knowledge of
-// rows, and two writable servers remain a violation.
+// restored makes the judge forget the terms that the store has lost. The judge keeps tracking all
+// rows, and still treats two writable servers as a violation.
 func (j *judge) restored(r *ha.Cluster) {
 	term, holder := j.newest()
 	j.grant, j.grantRev, j.term = r.Grant, int64(r.GrantRev), r.Reign.Term
@@ -74,18 +74,18 @@ func (j *judge) restored(r *ha.Cluster) {
 // lostStoreJudge is what the judge remembers of a store that was wiped or restored.
 type lostStoreJudge struct {
 	recovery dcs.Revision // revision at which a member last repopulated the store
-	snapshot bool         // the records are those of a backup, and no member has refilled them
-	backedUp dcs.Revision // when that backup was taken
-	// unchecked is a member that became primary on restored records and could not tell that they
-	// were restored. Nothing is lost until it acknowledges a write or another member rejoins as its
-	// standby.
+	snapshot bool         // the store was restored from a backup, and no member has repopulated it yet
+	backedUp dcs.Revision // store revision at which the backup was taken
+	// unchecked is a member that became primary without being able to detect that the store had
+	// been restored. The check for lost rows is postponed until this member acknowledges a write or
+	// another member rejoins as its standby, because no data is lost before then.
 	unchecked *member
 	// successors are the members whose pledges the last primary needs. An empty store no longer has
 	// this list.
 	successors *ha.FailSafe
 
-	// The newest term before the store lost its records, that term's holder, and the grant's
-	// revision just after the loss.
+	// These fields hold the latest term and its leader from before the store lost its records, and
+	// the leader lock's revision from just after the loss.
 	term     ha.Term
 	holder   ha.MemberID
 	grantRev int64
@@ -100,7 +100,8 @@ func (j *judge) newest() (ha.Term, ha.MemberID) {
 	return j.term, j.grant.Holder
 }
 
-// refilled is called when the store has changed. A refill deletes the grant while its holder is
+// refilled updates the judge if a member has repopulated the store from its saved records.
+// Repopulating deletes the leader lock, so the judge must tolerate that the previous holder is
 // still running.
 func (j *judge) refilled(r *ha.Cluster) {
 	if r.RecoveryRev == j.lost.recovery {
@@ -132,8 +133,8 @@ func (j *judge) checkPostponed(m *member) {
 	}
 }
 
-// startNewRun does what an ha.Node does when the store has reverted to an older state: it starts a
-// new run. A primary does so immediately; other members wait until the engine is idle.
+// startNewRun resets the manager's state after the store has reverted to older contents, as ha.Node
+// does. A primary resets immediately; other members wait until their engine is idle.
 func (m *member) startNewRun() bool {
 	k := &m.machine
 	busy := k.Flights[ha.LaneEngine].ID != 0 || k.Flights[ha.LaneStop].ID != 0
@@ -152,8 +153,8 @@ func (m *member) startNewRun() bool {
 	return true
 }
 
-// save writes records to the member's disk. The write completes only at a later decision, so a
-// crash can lose them.
+// save starts writing the cluster records to the member's disk. The write completes during a later
+// decision, so the records are lost if the member crashes first.
 func (m *member) save(d *ha.Decision) {
 	if m.c.now >= m.savedAt || d.To == ha.StateStopped {
 		m.saved = m.saving
@@ -164,7 +165,8 @@ func (m *member) save(d *ha.Decision) {
 }
 
 // lostStore wipes the store in some schedules, either while the managers are running or during a
-// power loss. After a power loss, the members start in random order. It has its own random source.
+// power loss. After a power loss, the members start in random order. The function uses its own
+// random source.
 func (g *generator) lostStore(seed uint64) {
 	d := dice{seed: mix(seed ^ 0x10575)}
 	if !d.oneIn(8) || g.o.Shadow || g.o.Source {

@@ -48,8 +48,8 @@ func restoredStore(seed uint64, trace bool) *hatest.Cluster {
 	return c
 }
 
-// TestStoreIsRestored checks that no confirmed row is lost, that no two servers acknowledge writes,
-// and that the cluster recovers by itself and survives the next failure.
+// TestStoreIsRestored checks that no confirmed row is lost, that only one server at a time
+// acknowledges writes, and that the cluster recovers by itself and survives the next failure.
 func TestStoreIsRestored(t *testing.T) {
 	for seed := range uint64(40) {
 		c := restoredStore(seed, false)

@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestClusterWithoutAlarmsFailsOver checks the purpose of alarms: whatever is wrong with the
-// standbys, either the status reports it or the cluster survives the loss of the primary.
+// TestClusterWithoutAlarmsFailsOver injects faults into the standbys. If the status shows no alarm,
+// the cluster must survive the loss of the primary.
 func TestClusterWithoutAlarmsFailsOver(t *testing.T) {
 	well, ill := 0, 0
 	for seed := range uint64(120) {

@@ -8,9 +8,10 @@ import (
 	"time"
 )
 
-// TestSilentPrimaryIsReplacedAtOnce covers receivers that time out just after their members have
-// reported suspicion, which triggers another observation. No member may withdraw its suspicion
-// then, or the others would abort the election and the next would start SuspectAfter later.
+// TestSilentPrimaryIsReplacedAtOnce covers a WAL receiver that times out just after its member has
+// reported the primary as suspect. The timeout makes the member observe its server again. The
+// member must keep suspecting the primary; otherwise the election would be aborted, and the
+// failover would be delayed by SuspectAfter.
 func TestSilentPrimaryIsReplacedAtOnce(t *testing.T) {
 	set := asking(false)
 	limit := set.WithDefaults().SuspectAfter * 3 / 2

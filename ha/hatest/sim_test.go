@@ -51,7 +51,7 @@ func TestTranscripts(t *testing.T) {
 	}
 }
 
-// difference shows the first line that differs, with what came before.
+// difference shows the first line that differs, with the preceding lines as context.
 func difference(want, got string) string {
 	w, g := strings.Split(want, "\n"), strings.Split(got, "\n")
 	for i := range min(len(w), len(g)) {
@@ -65,7 +65,9 @@ func difference(want, got string) string {
 // TestSeeds runs random faults. To run more seeds, use go run ./internal/testinfra/cmd/hasim.
 func TestSeeds(t *testing.T) {
 	seeds := uint64(400)
-	if testing.Short() || raceEnabled { // each seed is single-threaded; hasim's TestSeeds runs more seeds without the race detector
+	// The race detector adds little here, because each seed is single-threaded. TestSeeds in hasim
+	// runs more seeds without it.
+	if testing.Short() || raceEnabled {
 		seeds = 60
 	}
 	const parts = 4
@@ -111,8 +113,8 @@ func TestShrinkKeepsWhatBreaks(t *testing.T) {
 	}
 }
 
-// TestHoleWithoutWatchdog shows what package ha documents: without a watchdog
-// a frozen manager leaves two servers writable, for as long as it is frozen.
+// TestHoleWithoutWatchdog demonstrates a limitation that package ha documents: without a watchdog,
+// two servers can be writable for as long as the old primary's manager is frozen.
 func TestHoleWithoutWatchdog(t *testing.T) {
 	for _, without := range []bool{false, true} {
 		c := hatest.NewCluster(hatest.Options{Seed: 1, NoWatchdog: without})
@@ -167,8 +169,8 @@ func TestInvalidCommands(t *testing.T) {
 	}
 }
 
-// TestPlayedRule checks that a failure to settle is a violation, and that text in a comment or an
-// old trace is not.
+// TestPlayedRule checks that PlayedRule reports a violation if the cluster fails to settle, but
+// ignores violation messages in the script's comments and old trace lines.
 func TestPlayedRule(t *testing.T) {
 	for script, want := range map[string]string{
 		"# --- BROKEN: R1: no\ncluster members=3 seed=2\nsettle 20s\n\t 1.0  --- not settled after 20s\n": "",

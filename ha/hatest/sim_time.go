@@ -9,8 +9,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// event is something that happens at one instant of virtual time. An event that belongs to a run of
-// a member's manager is dropped if that run has ended, and waits while the manager is frozen.
+// event is something that happens at one instant of virtual time. An event scheduled by a manager
+// is dropped if that manager has since exited, and is deferred while the manager is frozen.
 type event struct {
 	at  int64 // nanoseconds of virtual time
 	seq uint64
@@ -19,7 +19,8 @@ type event struct {
 	do  func()
 	// strict marks an event that is never delayed, such as the timeout of a working watchdog.
 	strict bool
-	// own marks the manager's own timers. If one is late, the manager was not running.
+	// own is true for the manager's own timers. Such a timer fires late only if the manager was not
+	// running at the scheduled time.
 	own bool
 }
 
@@ -93,7 +94,7 @@ func (c clock) local(at int64) ha.Instant {
 
 // real returns the first virtual time at which the clock shows t or more.
 func (c clock) real(t ha.Instant) int64 {
-	if t > ha.Instant(1e15) { // more than eleven days counts as never
+	if t > ha.Instant(1e15) { // treat a time beyond about eleven days as unreachable
 		return int64(1e15) * 2
 	}
 	l := int64(t)

@@ -10,9 +10,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// The trace has one line per event, in fixed columns, for a person who wants to know what happened.
+// This file writes the human-readable trace, which has one line per event in fixed columns.
 
-// line writes what happened to a member.
+// line adds an event of the given member to the trace.
 func (c *Cluster) line(m *member, what string) {
 	role := "down"
 	switch {
@@ -57,7 +57,7 @@ const StoryHeader = "   time s  who state      server   term lsn        lease  e
 func (m *member) alwaysTraced(k ha.ActionKind) bool {
 	switch k {
 	case ha.ActConfirm:
-		return !m.writable() // a primary does this routinely
+		return !m.writable() // omit this action on a primary, where it is routine
 	case ha.ActInit, ha.ActStart, ha.ActStop, ha.ActPromote, ha.ActFollow, ha.ActRejoin, ha.ActSetSync, ha.ActHook,
 		ha.ActAcquire, ha.ActRelease, ha.ActReign, ha.ActSyncRules, ha.ActIdentify, ha.ActAnswer, ha.ActLease, ha.ActRevoke:
 		return true

@@ -13,16 +13,16 @@ import (
 
 // twin is a simple model of another site's storage and its cluster (Options.Storage with
 // Options.Source). The log is replicated from the writable site to the other one, either over a
-// connection while both leaders are running, or synchronously by a storage array. An array lets
-// only one site write, and its operator chooses which.
+// connection while both leaders are running, or synchronously by a storage array. A storage array
+// allows writes from only one site, which the array's operator selects.
 type twin struct {
 	c      *Cluster
 	log    []int32 // rows on the storage; those written by the other site are negative
 	own    int32
 	writes bool // the other site's cluster accepts writes
 	array  bool
-	near   bool // the members' site may write to the log that an array copies
-	far    bool // the other site may write to the replicated WAL
+	near   bool // the storage array allows the site under test to write WAL
+	far    bool // the storage array allows the other site to write WAL
 	cut    bool
 	down   bool
 	idle   bool
@@ -42,8 +42,8 @@ func (t *twin) init(c *Cluster) {
 	c.after(int64(otherEvery), t.tick)
 }
 
-// source returns the source that the nodes of a new cluster are configured to follow. Their storage
-// has a copy of the source's data.
+// source returns the replication source for the initial configuration of a new cluster's nodes. The
+// new cluster's storage starts with a copy of the source's data.
 func (t *twin) source() *ha.Source {
 	if t.c == nil || !t.writes || t.c.Records().Reign.Term != 0 {
 		return nil
@@ -69,8 +69,8 @@ func begins(a, b []int32) bool {
 	return len(a) <= len(b) && (len(a) == 0 || a[len(a)-1] == b[len(a)-1])
 }
 
-// copy replicates the log from the writable site to the other one. last is true during a primary's
-// clean shutdown, which sends everything.
+// copy replicates the log from the writable site to the other one. The parameter last is true
+// during a primary's clean shutdown, when all remaining log records are sent.
 func (t *twin) copy(last bool) {
 	v := &t.c.volume
 	leads := (*member)(nil)
@@ -117,7 +117,7 @@ func (t *twin) peers() []ha.Peer {
 	return []ha.Peer{{Address: twinAddress, Writable: t.writes, SystemID: t.c.members[0].db.systemID, Timeline: 1, LSN: t.end()}}
 }
 
-// turn lets the array's operator choose which site may write.
+// turn sets which sites the storage array allows to write.
 func (t *twin) turn(near, far bool) { t.near, t.far = near, far }
 
 func (t *twin) do(what string) error {
@@ -130,20 +130,20 @@ func (t *twin) do(what string) error {
 			t.writes, t.closed = false, true
 			t.c.tell("the other site is stopped in order at %s", t.end())
 		}
-	case "promote": // promoted by its operator, who knows where the members' log ended
+	case "promote": // promote the other site, given the final WAL position of the cluster under test
 		if r.FollowingRev == 0 || promoting || t.writes || t.down || t.end() < r.Following.End || (!begins(t.log, t.c.volume.log) && !begins(t.c.volume.log, t.log)) {
 			return nil
 		}
 		t.turn(false, true)
 		t.promote()
 		t.c.judge.twinHasAll()
-	case "seize": // promoted by an operator who cannot see the members' cluster, or ignores it
+	case "seize": // promote the other site regardless of the cluster under test
 		if !t.writes && !t.down && !promoting {
 			t.split = true
 			t.turn(true, true)
 			t.promote()
 		}
-	case "take": // the operator knows that all servers here are lost, and ensures that only one site writes
+	case "take": // the other site takes over as the only writer after all local servers are lost
 		if slices.ContainsFunc(t.c.members, func(m *member) bool { return m.db.running }) {
 			return errors.New("this command requires all servers to be stopped")
 		}
@@ -175,7 +175,8 @@ func (t *twin) promote() {
 	t.c.tell("the other site is promoted at %s", t.end())
 }
 
-// promoteUs requests the promotion of the members' cluster, and lets it write to the log.
+// promoteUs requests the promotion of the cluster under test, and gives its site write access to
+// the log.
 func (t *twin) promoteUs(how string) {
 	o := ha.Order{Kind: ha.OrderPromoteCluster, SourceStopped: !t.writes || how == "unseen", Force: how == "force", Reason: "move"}
 	if t.closed {
@@ -188,10 +189,11 @@ func (t *twin) promoteUs(how string) {
 	t.turn(true, t.writes)
 }
 
-// follows reports whether the members' cluster is the standby cluster.
+// follows reports whether the cluster under test is the standby cluster.
 func (c *Cluster) follows() bool { return c.Records().FollowingRev != 0 }
 
-// switchBack ends a run: the sites switch over until the members' cluster accepts writes.
+// switchBack is the last step of a run. It retries the switchover between the sites until the
+// cluster under test accepts writes.
 func (t *twin) switchBack(bound time.Duration) {
 	c := t.c
 	t.down, t.lags, t.idle, t.cut = false, false, false, false
@@ -228,7 +230,7 @@ func (t *twin) switchBack(bound time.Duration) {
 			return
 		}
 		if c.follows() && t.end() >= c.Records().Following.End {
-			_ = t.do("promote") // if refused, the other site resumes; the WAL has arrived by the next attempt
+			_ = t.do("promote") // the switchover was refused; resume the other site so that it sends the missing WAL
 		}
 	}
 	if c.follows() {
@@ -236,7 +238,8 @@ func (t *twin) switchBack(bound time.Duration) {
 	}
 }
 
-// twinCheck checks F8 and its consequences after every event.
+// twinCheck runs after every event. It checks that no server of a standby cluster runs in primary
+// cluster mode (rule F8) or accepts writes (F1), and that only one site writes (F7).
 func (j *judge) twinCheck() {
 	t, follows := &j.c.twin, j.c.store.records().FollowingRev != 0
 	for _, m := range j.c.members {
@@ -254,7 +257,8 @@ func (j *judge) twinCheck() {
 	}
 }
 
-// twinStored checks rule F2 when the records have changed.
+// twinStored checks that the cluster changes between the primary and standby roles only as rule F2
+// allows. It runs whenever the records change.
 func (j *judge) twinStored(r *ha.Cluster) {
 	was := j.following
 	if j.following = r; was == nil || (was.FollowingRev == 0) == (r.FollowingRev == 0) {

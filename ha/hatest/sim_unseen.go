@@ -19,8 +19,8 @@ var (
 )
 
 // hide makes every observation of a member's server fail while the server keeps running, as if its
-// directory had moved or its processes were hidden. The engine can still stop the process that it
-// knows.
+// directory had moved or its processes were hidden. The engine can still stop a server process that
+// it had already identified.
 func (c *Cluster) hide(name ha.MemberID, on bool) {
 	if m := c.member(name); m != nil && m.hidden != on {
 		m.tell("server cannot be looked at: %v", on)
@@ -64,8 +64,8 @@ func (m *member) shutOut() *ha.Observation {
 	return &o
 }
 
-// unseen makes a server unobservable, or exhausts the primary's connections, for longer than the
-// hang limit. It applies only to some seeds. It then forces a role change.
+// unseen adds a fault for some seeds: a server becomes unobservable, or the primary runs out of
+// connections. The fault lasts longer than the hang limit, and is followed by a role change.
 func (g *generator) unseen(seed uint64) {
 	d := aside(seed, 0x5ee)
 	if !d.oneIn(8) {

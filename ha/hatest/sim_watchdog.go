@@ -15,11 +15,11 @@ import (
 type device struct {
 	fires int64 // when the device fires; 0 if it is not armed
 	span  int64
-	armed uint64 // counts armings and feedings
+	armed uint64 // number of times that the timer has been started or reset
 }
 
-// tick is the device's resolution: whole seconds, like real hardware, if the timeout is long
-// enough.
+// tick returns the resolution of the watchdog's timer. If the timeout is long enough, the
+// resolution is one second, as on real hardware.
 func tick(within time.Duration) time.Duration {
 	if within >= time.Second {
 		return within.Truncate(time.Second)
@@ -30,13 +30,13 @@ func tick(within time.Duration) time.Duration {
 // driveWatchdog executes a manager's watchdog action.
 func (m *member) driveWatchdog(a *ha.Action) {
 	c, how, run := m.c, m.fate(a.Kind), m.run
-	took := c.span(m.i, drawHook, // a separate kind would change the random numbers of all seeds
+	took := c.span(m.i, drawHook, // reuse drawHook; a new constant would change every seed's random numbers
 		20*time.Microsecond, 2*time.Millisecond)
 	limit := m.clock.real(m.clock.local(c.now).Add(a.Limit))
 	switch how {
 	case FateSlow:
 		took = max(limit-c.now-int64(time.Millisecond), 0) // allow for clock rounding
-	case FateLate: // no call to a device can be interrupted, so the node waits
+	case FateLate: // device calls cannot be interrupted, so the node waits
 		m.flights[ha.LaneGuard].hangs = true
 		took += (limit - c.now) * 5 / 2
 	case FateFail:
@@ -97,14 +97,15 @@ func (d *device) fed(m *member) {
 	})
 }
 
-// leaveDevice handles the watchdog device when a node exits.
+// leaveDevice disarms the watchdog when a node exits, if that is safe.
 func (m *member) leaveDevice() {
 	if m.machine.MayDisarm() {
 		m.device.fires = 0
 	}
 }
 
-// watched checks the watchdog rules W1 and W2.
+// watched checks that an armed watchdog would fire before the lease expires (rule W1), and that a
+// required watchdog is armed while the server is writable (rule W2).
 func (j *judge) watched() {
 	for _, m := range j.c.members {
 		if !m.writable() || (m.device.fires == 0 && !j.c.opt.DeviceRequired) {
@@ -115,7 +116,7 @@ func (j *judge) watched() {
 		case m.device.fires == 0 && k.State != ha.StateStarting && j.c.now >= j.excused[m.i].until:
 			j.fail("W2: the server of %s is writable and its watchdog is not armed", m.name)
 		case m.alive && k.State == ha.StatePrimary && !k.Quorum && k.Guard == ha.GuardArmed && !j.byQuorum() &&
-			m.device.fires > m.clock.real(k.FireBy())+int64(time.Millisecond): // the device's span is rounded
+			m.device.fires > m.clock.real(k.FireBy())+int64(time.Millisecond): // allow for rounding of the watchdog timeout
 			j.fail("W1: the watchdog of %s fires %v after its deadline", m.name, time.Duration(m.device.fires-m.clock.real(k.FireBy())))
 		}
 	}
@@ -136,8 +137,8 @@ func (m *member) fence(name ha.MemberID) error {
 	return nil
 }
 
-// fenced checks L1 when a server becomes writable: if a fencing device is required, no other server
-// may be writable, in any mode.
+// fenced checks rule L1 when a server becomes writable: if a fencing device is required, no other
+// server may be writable, in any mode.
 func (j *judge) fenced(m *member, term ha.Term) {
 	if j.c.opt.Settings.Fencing != ha.FenceDevice || term != j.term {
 		return

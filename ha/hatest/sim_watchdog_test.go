@@ -79,7 +79,9 @@ func TestWatchdogStopsUnmanagedServers(t *testing.T) {
 					t.Fatalf("seed %d: %d resets within %v, want one before the lease of 5s ends", seed, c.Resets(), took)
 				}
 				c.Run(8 * time.Second)
-				if c.Primary() == "" { // usually another member; the old one if it was back before its lease expired
+				// Any primary is acceptable. The old primary keeps its role if it restarted before
+				// its lease expired.
+				if c.Primary() == "" {
 					t.Errorf("seed %d: no primary", seed)
 				}
 				if err := c.Broken(); err != nil {
@@ -117,8 +119,9 @@ func TestWatchdogInQuorumMode(t *testing.T) {
 	}
 }
 
-// TestRequiredWatchdogThatFails checks that a member whose device cannot be armed is not promoted,
-// and another one is. In automatic mode the failure does not prevent promotion.
+// TestRequiredWatchdogThatFails covers a candidate whose watchdog cannot be armed. If the watchdog
+// is required, another member must be promoted instead. In automatic mode the failure does not
+// prevent promotion.
 func TestRequiredWatchdogThatFails(t *testing.T) {
 	for _, required := range []bool{false, true} {
 		c := watchedCluster(t, hatest.Options{DeviceRequired: required, Settings: ha.Settings{TTL: 3 * time.Second}})

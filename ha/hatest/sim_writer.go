@@ -13,10 +13,10 @@ import (
 // old primary, and records which rows were acknowledged.
 type writer struct {
 	c       *Cluster
-	rows    []rowState // by number
+	rows    []rowState // indexed by row number
 	acked   int
 	lost    int
-	big     bool // rows are large for a while
+	big     bool // the client is currently writing large rows
 	paused  bool
 	nothing bool // replication is asynchronous, or is about to become so
 }
@@ -88,9 +88,9 @@ func (w *writer) acknowledged(m *member, row int32) {
 		return
 	}
 	w.rows[row].acked, w.rows[row].k = true, int8(m.db.sync.K)
-	w.rows[row].waived = w.nothing // even if the server does not know yet
+	w.rows[row].waived = w.nothing // applies even if the server has not yet loaded the new settings
 	if w.c.judge.excuses(m) || w.c.judge.givenUp(m) {
-		w.rows[row].lost = true // without a watchdog there is no guarantee in this gap
+		w.rows[row].lost = true // the row is exempt from the durability check, for example for lack of a watchdog
 	}
 	w.acked++
 }
@@ -104,8 +104,8 @@ func (w *writer) waiveCopies() {
 	}
 }
 
-// dropConfirmation is called when a member is removed by force. Each row then counts as confirmed by one
-// standby fewer.
+// dropConfirmation reduces each row's count of confirming standbys by one. It is called when a
+// member is removed by force.
 func (w *writer) dropConfirmation() {
 	for i := range w.rows {
 		w.rows[i].k = max(0, w.rows[i].k-1)
@@ -119,8 +119,8 @@ func (w *writer) giveUp() {
 	}
 }
 
-// missing counts the acknowledged rows that a new primary lacks, and how many of them were
-// guaranteed never to be lost.
+// missing returns the number of acknowledged rows that a new primary lacks, and the number of those
+// rows that were guaranteed to be durable.
 func (w *writer) missing(db *database) (lost, promised int) {
 	has := make([]bool, len(w.rows))
 	for i := range db.log {

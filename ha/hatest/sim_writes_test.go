@@ -57,8 +57,9 @@ func TestWritesMoveSoon(t *testing.T) {
 	}
 }
 
-// TestWritesStayWithoutStoreAndStandby checks that the primary keeps passing load balancer health
-// checks while it is checking whether it has been replaced and a lost machine does not respond.
+// TestWritesStayWithoutStoreAndStandby covers a primary that can reach neither the store nor one of
+// its standbys. The primary must keep passing load balancer health checks while it tries to find
+// out whether it has been replaced.
 func TestWritesStayWithoutStoreAndStandby(t *testing.T) {
 	for seed, ttl := range []time.Duration{2 * time.Second, 5 * time.Second, 30 * time.Second, 2 * time.Second, 5 * time.Second, 30 * time.Second} {
 		var until ha.Instant

@@ -46,9 +46,9 @@ type DiskConfig struct {
 var ErrDisk = errors.New("probe: invalid disk probe")
 
 // Disk returns a probe of the disk that holds cfg.Dir. The disk is dead if a write fails or takes
-// too long, or if it is almost full. The probe has the defaults of ha.Probe, except that its Limit
-// is twice cfg.Dead. The caller must set its Uses field. Errors wrap [ErrDisk] and name the invalid
-// field.
+// too long, or if it is almost full. The returned probe's Limit is twice cfg.Dead, and its other
+// settings are the ha.Probe defaults. The caller must set the probe's Uses field. Errors wrap
+// [ErrDisk] and name the invalid field.
 func Disk(cfg DiskConfig) (ha.Probe, error) {
 	cfg.Name = cmp.Or(cfg.Name, "disk")
 	cfg.Slow, cfg.Dead = cmp.Or(cfg.Slow, DefaultSlow), cmp.Or(cfg.Dead, DefaultDead)
@@ -71,7 +71,8 @@ func Disk(cfg DiskConfig) (ha.Probe, error) {
 	return ha.Probe{Name: cfg.Name, Limit: 2 * cfg.Dead, Check: d.check}, nil
 }
 
-// disk probes a disk. It makes its system calls through two function fields.
+// disk implements the disk probe. Its system calls are function fields so that tests can replace
+// them.
 type disk struct {
 	cfg   DiskConfig
 	write func(dir string) error

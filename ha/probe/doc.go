@@ -12,6 +12,6 @@
 //
 // Package ha/postgres has a probe that writes through the server (Engine.WriteProbe).
 //
-// A hung write is also detected. If a check exceeds its Limit, the node treats the result as dead.
-// The check stays in its own goroutine, so it blocks nothing else.
+// A hung write is also detected. If a check exceeds its Limit, the node considers the disk dead.
+// The check runs in its own goroutine, so it blocks nothing else.
 package probe

@@ -17,7 +17,7 @@ func freeSpace(dir string) (percent float64, ok bool, err error) {
 		return 0, false, &os.PathError{Op: "statfs", Path: dir, Err: err}
 	}
 	if s.Blocks == 0 {
-		return 0, false, nil // a file system without a size
+		return 0, false, nil // the file system does not report its size
 	}
 	return 100 * float64(s.Bavail) / float64(s.Blocks), true, nil
 }

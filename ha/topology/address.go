@@ -15,8 +15,9 @@ import (
 
 var hostName = regexp.MustCompile(`^[a-z0-9_]([a-z0-9_.-]{0,252})$`) // read-only
 
-// ParseAddress returns the canonical form host:port of an address. If the address has no port, it
-// uses defaultPort, unless that is 0. Errors do not repeat text that may contain a password.
+// ParseAddress returns the canonical form host:port of an address. If the address has no port,
+// defaultPort is used; if defaultPort is 0, the port is required. Errors never quote input that may
+// contain a password.
 func ParseAddress(text string, defaultPort uint16) (string, error) {
 	text = strings.TrimSpace(text)
 	if strings.ContainsAny(text, "@/=") {

@@ -32,7 +32,7 @@ type Rule struct {
 	Severity  Severity `json:"severity"`
 	Condition string   `json:"condition"`
 	Advice    string   `json:"advice"`
-	// Orchestrator lists the codes of Orchestrator and Ham4DB that the rule covers.
+	// Orchestrator lists the corresponding analysis codes of the tools Orchestrator and Ham4DB.
 	Orchestrator []string `json:"orchestrator,omitempty"`
 }
 
@@ -62,8 +62,8 @@ func (f finding) with(related ...*node) finding {
 	return f
 }
 
-// named selects the rule's name at the index of the first true argument. If all n arguments are
-// false, it selects the name at index n.
+// named selects which entry of rule.names is reported for the finding. It uses the index of the
+// first true argument, or len(cases) if all are false.
 func (f finding) named(cases ...bool) finding {
 	if f.name = slices.Index(cases, true); f.name < 0 {
 		f.name = len(cases)
@@ -110,7 +110,7 @@ func Analyze(s Snapshot, limits Thresholds) []Problem {
 	return problems
 }
 
-// count returns a number with its noun.
+// count formats n followed by the singular or plural form of noun.
 func count(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun

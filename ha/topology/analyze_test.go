@@ -102,7 +102,7 @@ func TestAnalysis(t *testing.T) {
 		{pg(star, down("p a"), lost("b")), "p dead-primary-and-some-replicas DeadMasterAndSomeReplicas, a dead-replica DownInstance"},
 		{my(pair, down("p"), set("a", func(m *Member) { m.Upstream.Heartbeat, m.Upstream.Silence = time.Second, 3*time.Second })), "p dead-primary DeadMaster"},
 
-		// The replicas must agree.
+		// An unreachable primary counts as dead only if its replicas have lost contact with it too.
 		{pg(star, down("p")), "p unreachable-primary UnreachableMaster"},
 		{pg(star, down("p"), lost("a")), "p unreachable-primary UnreachableMaster, a replica-not-receiving FirstTierReplicaFailingToConnectToMaster"},
 		{pg(star, down("p"), lost("a"), link("b", "")), "p unreachable-primary UnreachableMaster, a replica-not-receiving FirstTierReplicaFailingToConnectToMaster"},
@@ -122,7 +122,7 @@ func TestAnalysis(t *testing.T) {
 		{pg("o p", promoted("p")), "o multiple-primaries DuplicatePrimary, o diverged-history"},
 		{pg("o p p>a", writable("o", false)), "o stray-primary"},
 		{my("o o>a p", down("o"), lost("a")), "o dead-former-primary, a replica-not-receiving FirstTierReplicaFailingToConnectToMaster"},
-		// A former primary that returns does not hide the death of its successor.
+		// The new primary must be reported as dead even if the former primary is running again.
 		{pg("o p p>a", promoted("p a"), down("p"), lost("a")), "p dead-primary DeadMaster, o multiple-primaries DuplicatePrimary"},
 
 		{pg(pair, syncing(Sync{Required: 1, Connected: 1, Waiting: 5})), ""},

@@ -13,8 +13,9 @@ import (
 	"time"
 )
 
-// searchInterval is how often a refresh repeats a search that found nothing. Such a search can take
-// a whole timeout, which would delay the detection of failures.
+// searchInterval is how often a refresh searches again for members that it could not find before.
+// Searching on every refresh would delay failure detection, because an unsuccessful search can last
+// until the probe times out.
 const searchInterval = 30 * time.Second
 
 // collection turns the probes of one discovery or refresh into a snapshot. It does no I/O.
@@ -23,7 +24,7 @@ type collection struct {
 	old       map[string]*Member // members of the previous snapshot, by address
 	ports     []uint16
 	now       time.Time
-	searching bool // this collection repeats the searches that found nothing
+	searching bool // whether to search again for members that were not found before
 	systemID  string
 	results   map[string]result
 	guessed   map[string]bool // addresses that were probed only as guesses of a replica's address
@@ -46,9 +47,9 @@ func (c *collection) add(address string, r result) {
 	c.results[address] = r.ofCluster(c.previous.Kind, c.systemID)
 }
 
-// known returns the addresses of the remembered members, and the aliases that replicas connect to.
-// Such an alias may be a virtual address that has moved. A member that has failed may still answer at
-// any of its aliases.
+// known returns the addresses to probe for the members of the previous snapshot. It includes the
+// aliases that replicas connect to, because these may be virtual addresses that have moved. It also
+// includes all aliases of failed members, which may still be reachable at one of them.
 func (c *collection) known() []string {
 	addresses := map[string]bool{}
 	for _, m := range c.previous.Members {
@@ -129,7 +130,7 @@ func sameUpstream(old, m *Member) bool {
 	return old != nil && old.Upstream != nil && m.Upstream != nil && old.Upstream.Address == m.Upstream.Address
 }
 
-// unidentified returns the replicas of a member that match no other member.
+// unidentified returns the replicas that m reports but that match no known member.
 func unidentified(m *Member) []Downstream {
 	var found []Downstream
 	for _, d := range m.Downstreams {
@@ -178,7 +179,8 @@ func (c *collection) assemble() Snapshot {
 	return s
 }
 
-// whyUnidentified returns the most telling error from the addresses on a replica's host.
+// whyUnidentified explains why a replica was not found. It returns the most informative error from
+// probing the addresses on the replica's host.
 func (c *collection) whyUnidentified(d Downstream, old *Member) string {
 	if d.Member != "" || len(d.Addresses) == 0 {
 		return ""
@@ -232,8 +234,9 @@ func (c *collection) answered() []*Member {
 	}
 	var members []*Member
 	for id, addresses := range byID {
-		// A member keeps its address. A new one gets the address that its replicas use, so that the
-		// result does not depend on where the discovery started.
+		// Choose the server's main address. A known member keeps its address. A new member gets the
+		// address that its replicas use, so that the result does not depend on where the discovery
+		// started.
 		rank := func(address string) int {
 			switch old := c.old[address]; {
 			case old != nil && old.ID == id:
@@ -268,7 +271,8 @@ func (c *collection) remembered(owner map[string]*Member) []*Member {
 		}
 		r := c.results[old.Address]
 		if now := owner[old.Address]; now != nil {
-			// If the address has moved to another member, the former owner continues under an alias.
+			// If the address now belongs to another member, list its former owner under one of that
+			// server's aliases.
 			free := slices.IndexFunc(old.Aliases, func(alias string) bool { return owner[alias] == nil })
 			if now.Address == old.Address || free < 0 {
 				continue
@@ -304,7 +308,8 @@ func (c *collection) keepAliases(m *Member, owner map[string]*Member) {
 	}
 }
 
-// neverSeen returns the servers that the user or a member names, and that have never answered.
+// neverSeen returns the servers that were specified by the user or reported by a member, but have
+// never answered a probe.
 func (c *collection) neverSeen(members []*Member, owner map[string]*Member) []*Member {
 	named := slices.Clone(c.previous.Seeds)
 	for _, m := range members {

@@ -27,9 +27,9 @@ const (
 type Collector struct {
 	Drivers []Driver
 	// Networks restricts which server-reported addresses the collector connects to, and therefore
-	// where it sends credentials. The addresses given to Discover are always allowed. An empty list
-	// allows the hosts of those addresses, loopback, and the private networks of RFC 1918 and RFC
-	// 4193.
+	// where it sends credentials. The addresses given to Discover are always allowed. If the list
+	// is empty, the collector may connect to the hosts given to Discover, loopback addresses, and
+	// private networks (RFC 1918 and RFC 4193).
 	Networks []netip.Prefix
 	// Ports lists the ports to try on a replica's host when the upstream does not know the
 	// replica's port.
@@ -51,8 +51,8 @@ func (c *Collector) Driver(kind Kind) Driver {
 	return nil
 }
 
-// Discover finds the cluster of the servers at the given addresses (host:port). It fails only if
-// none of them can be probed; [FailureOf] classifies that error.
+// Discover finds the members of a cluster, starting from the given addresses (host:port). It fails
+// only if none of these addresses can be probed; [FailureOf] classifies that error.
 func (c *Collector) Discover(ctx context.Context, addresses ...string) (Snapshot, error) {
 	var seeds []string
 	for _, text := range addresses {
@@ -92,7 +92,8 @@ func (c *Collector) Refresh(ctx context.Context, previous Snapshot) Snapshot {
 	return c.collect(ctx, newCollection(previous, c.Ports, time.Now()))
 }
 
-// Probe probes one member again. It keeps the member's place in the tree.
+// Probe returns the current state of one member, without changing its position in the replication
+// tree.
 func (c *Collector) Probe(ctx context.Context, m Member) Member {
 	if m.Seen.IsZero() {
 		ctx = c.restrict(ctx, m.Address, nil)
@@ -187,7 +188,7 @@ func (c *Collector) probe(ctx context.Context, address string, probe func(contex
 	case <-ctx.Done():
 	}
 	if r.err != nil && ctx.Err() != nil {
-		// The caller gave up, which says nothing about the server.
+		// The caller's context ended, so this failure does not mean that the server is down.
 		r.err = &ProbeError{Unavailable, fmt.Errorf("the probe was interrupted: %w", ctx.Err())}
 	}
 	if r.err == nil {
@@ -248,7 +249,8 @@ func updated(old Member, r result) Member {
 	return m
 }
 
-// heardNothing reports whether a replica that counts heartbeats received no message between two probes.
+// heardNothing reports whether a replica received no message from its upstream between two probes.
+// It applies only to replicas that report a heartbeat count.
 func heardNothing(old, m *Member) bool {
 	if old.Upstream == nil || m.Upstream == nil || m.Upstream.Silence != 0 {
 		return false
@@ -258,7 +260,7 @@ func heardNothing(old, m *Member) bool {
 	return sameLink && before.Heartbeats == now.Heartbeats && old.Received.Compare(m.Received) == Equal
 }
 
-// overtaken returns the primaries that appear to lack something that one of their replicas has.
+// overtaken returns the addresses of the primaries that appear to be behind one of their replicas.
 func overtaken(s Snapshot) []string {
 	var addresses []string
 	for _, n := range newTree(s, Thresholds{}).nodes {

@@ -21,7 +21,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
-// network is a driver for scripted servers. It opens no connection. Other addresses time out.
+// network is a fake driver that returns scripted results without opening connections. Probes of
+// unknown addresses time out.
 type network struct {
 	mu            sync.Mutex
 	servers       map[string]*Member

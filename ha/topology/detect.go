@@ -15,8 +15,8 @@ import (
 	"time"
 )
 
-// greetingWait is how long detection waits for a server to speak first. A MySQL server that takes
-// longer is still detected, after the other drivers have failed.
+// greetingWait is how long detection waits for a server to send a greeting. A MySQL server that
+// takes longer is still detected, after the other drivers have failed.
 const greetingWait = 150 * time.Millisecond
 
 // greets reports whether servers of this kind send the first message of a connection.
@@ -27,8 +27,9 @@ type greetingKey struct{}
 var errNoDatabase = errors.New("the service on this port is not a supported database")
 
 // detect probes a server of unknown kind. MySQL blocks a host after failed handshakes, so the
-// drivers are tried in an order that avoids such failures. MySQL's driver only listens at first,
-// and openGauss's driver can also log in to PostgreSQL.
+// drivers are tried in an order that avoids such failures. The MySQL driver goes first, because it
+// sends nothing until it receives a greeting. The openGauss driver goes next, because it can also
+// log in to PostgreSQL.
 func (c *Collector) detect(ctx context.Context, address string) (Member, error) {
 	if len(c.Drivers) == 1 {
 		return c.Drivers[0].Probe(ctx, address)
@@ -56,7 +57,9 @@ func (c *Collector) detect(ctx context.Context, address string) (Member, error) 
 		}
 		drivers = append(drivers, listener)
 	}
-	var denied error // the login error from openGauss's driver; PostgreSQL's may have other credentials
+	// denied holds the openGauss driver's login error. The PostgreSQL driver is still tried,
+	// because it may have different credentials.
+	var denied error
 	for _, d := range drivers {
 		if d == listener && denied != nil {
 			break
@@ -72,7 +75,8 @@ func (c *Collector) detect(ctx context.Context, address string) (Member, error) 
 			denied = err
 			continue
 		}
-		// A driver that times out after others got an answer is talking to the wrong kind of server.
+		// The server responded to the other drivers, so a timeout in the MySQL driver only means
+		// that the server is not MySQL.
 		if d == listener && FailureOf(err) == Unreachable {
 			break
 		}
@@ -83,9 +87,9 @@ func (c *Collector) detect(ctx context.Context, address string) (Member, error) 
 	return Member{}, cmp.Or(denied, error(&ProbeError{Foreign, errNoDatabase}))
 }
 
-// awaitGreeting has an effect only if ctx was created by the detect method. In that case, it fails
-// unless the server sends MySQL's greeting. If the server speaks first, awaitGreeting records
-// whether the message was such a greeting.
+// awaitGreeting waits for a MySQL greeting and returns an error if none arrives. If the server
+// sends a message, awaitGreeting records in ctx whether it was a greeting. The function does
+// nothing unless ctx was created by Collector.detect.
 func awaitGreeting(ctx context.Context, conn net.Conn) (net.Conn, error) {
 	greeted, ok := ctx.Value(greetingKey{}).(*atomic.Value)
 	if !ok {
@@ -97,8 +101,9 @@ func awaitGreeting(ctx context.Context, conn net.Conn) (net.Conn, error) {
 	if err == nil {
 		head, err = reader.Peek(5)
 	}
-	// MySQL sends a short packet with number 0: its protocol version or an error. PostgreSQL waits
-	// for the client, unless it cannot fork and sends an error.
+	// MySQL starts with a short packet that has sequence number 0 and contains the protocol version
+	// or an error. PostgreSQL normally waits for the client, and sends a message first only to
+	// report that it cannot fork.
 	switch {
 	case err != nil:
 	case head[2] == 0 && head[3] == 0 && (head[4] == 10 || head[4] == 0xff):

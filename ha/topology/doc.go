@@ -5,7 +5,8 @@
 //
 // A [Driver] reads one server into a [Member]. A collector follows the addresses that members
 // report and returns a [Snapshot] of the cluster. Analysis is a pure function from a snapshot to a
-// list of [Problem] values. None of this changes a server; changes go through an [Operator].
+// list of [Problem] values. Discovery and analysis are read-only; all changes go through an
+// [Operator].
 //
 // The package links no database driver. Each database has its own sub-package.
 package topology

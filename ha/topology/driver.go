@@ -118,18 +118,19 @@ type Operator interface {
 	// Supports reports whether an operation is available for a member with the driver's configuration.
 	// It does no I/O.
 	Supports(op Operation, m Member) bool
-	// Detach stops a replica from receiving and acknowledging until Follow or Promote. The replica
-	// keeps what it has received and continues to apply it. Detach returns that final position.
+	// Detach stops a replica from receiving and acknowledging changes until Follow or Promote is
+	// called. The replica continues to apply the changes that it has already received. Detach
+	// returns the position of the last change received.
 	Detach(ctx context.Context, m Member) (Position, error)
 	// WaitApplied waits until a replica has applied everything up to p.
 	WaitApplied(ctx context.Context, m Member, p Position) error
 	// Promote applies all changes that a replica has received, and then turns the replica into a
-	// primary. The server may stay read-only until SetReadOnly.
+	// primary. The server may stay read-only until SetReadOnly is called to allow writes.
 	Promote(ctx context.Context, m Member, p Promotion) error
 	// Follow points a replica at parent and waits until it streams. It discards no transaction.
 	Follow(ctx context.Context, m, parent Member) error
 	// SetReadOnly rejects or allows new writes on a primary. Its replicas continue to stream.
-	// Allowing writes also lifts a fence.
+	// Allowing writes also undoes Fence.
 	SetReadOnly(ctx context.Context, m Member, readOnly bool) error
 	// Fence ensures that a primary acknowledges no more commits, not even commits that are already
 	// waiting.
@@ -168,8 +169,9 @@ type Switcher interface {
 // Reconnector is implemented by drivers for databases whose replicas are slow to notice that their
 // upstream has stopped responding.
 type Reconnector interface {
-	// Reconnect makes a streaming replica open a new connection to its upstream, and gives it a moment
-	// to succeed. The next probe shows the result. The replica keeps what it has received.
+	// Reconnect makes a streaming replica open a new connection to its upstream, and waits briefly
+	// for the connection to be established. The next probe shows the result. The replica keeps what
+	// it has received.
 	Reconnect(ctx context.Context, m Member) error
 }
 
@@ -181,6 +183,8 @@ type Hosts struct {
 	// Executor runs programs as the database's operating system user. The host is taken from the
 	// member's address. If Executor is nil, operations that need a program are unsupported.
 	Executor plan.Executor
-	BinDir   string   // directory of the database's programs; if empty, the directory the server last started from, then PATH
-	Env      []string // environment of the programs, as NAME=value
+	// BinDir is the directory that contains the database's programs. If it is empty, the driver
+	// tries the directory from which the server was last started, and then PATH.
+	BinDir string
+	Env    []string // environment of the programs, as NAME=value
 }

@@ -188,8 +188,9 @@ func (s GTIDSet) covers(r gtidRange) bool {
 	return false
 }
 
-// Floor returns, for each MariaDB domain in s, all transactions up to the highest sequence number,
-// whichever server wrote them.
+// Floor returns a set with one wildcard entry, such as "0-*-43", for each MariaDB domain in s. The
+// entry covers all transactions up to the domain's highest sequence number, regardless of which
+// server wrote them.
 func (s GTIDSet) Floor() GTIDSet {
 	var floors []gtidRange
 	for _, r := range s.ranges {
@@ -212,9 +213,9 @@ func (s GTIDSet) WrittenBy(server string) bool {
 	})
 }
 
-// Lacks returns how many transactions in the other set are missing from s. MariaDB servers share
-// the sequence numbers of a domain, so for MariaDB the result is the difference between those
-// numbers, which is a lower bound.
+// Lacks returns how many transactions in the other set are missing from s. For MariaDB, the result
+// is a lower bound: it is the difference between the sets' highest sequence numbers in each domain,
+// because all servers in a domain share one sequence.
 func (s GTIDSet) Lacks(other GTIDSet) uint64 {
 	var count uint64
 	counted := map[string]bool{}

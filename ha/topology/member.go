@@ -27,7 +27,7 @@ type Role string
 
 // The roles. A replica of a replica is a [Replica] too; see [Snapshot.Depth].
 const (
-	Primary     Role = "primary"      // has no upstream, or leads its group
+	Primary     Role = "primary"      // has no upstream, or is the leader of a replication group
 	Replica     Role = "replica"      // follows an upstream or a group leader
 	MainStandby Role = "main-standby" // openGauss: follows the primary of another site
 )
@@ -37,7 +37,7 @@ type Failure string
 
 // The reasons for a failed probe.
 const (
-	Refused     Failure = "refused"     // the host answered, and nothing listens on the port
+	Refused     Failure = "refused"     // the host is reachable, but nothing is listening on the port
 	Unreachable Failure = "unreachable" // timeout, no route, or the connection was lost
 	Unresolved  Failure = "unresolved"  // the host name cannot be resolved
 	Denied      Failure = "denied"      // the server rejected the credentials
@@ -56,9 +56,9 @@ const (
 	CM       Manager = "cm"
 )
 
-// Member is one server as a probe saw it. After a failed probe, Failure and Error are set and all
-// other fields keep the values of the last successful probe, whose time is in Seen. Its slices and
-// maps are shared between snapshots and must not be modified.
+// Member is the state of one server, as read by a probe. After a failed probe, Failure and Error
+// are set and all other fields keep the values of the last successful probe, whose time is in Seen.
+// A Member's slices and maps are shared between snapshots and must not be modified.
 type Member struct {
 	// Set by the collector.
 
@@ -93,7 +93,7 @@ type Member struct {
 	Manager  Manager `json:"manager,omitempty"`
 	Term     uint64  `json:"term,omitempty"` // openGauss only
 
-	Received Position `json:"received,omitzero"` // everything that the server has, applied or not
+	Received Position `json:"received,omitzero"` // position of all changes received, including those not yet applied
 	Applied  Position `json:"applied,omitzero"`  // on a primary, equal to Received
 	Purged   Position `json:"purged,omitzero"`   // the part of the log that the server can no longer send
 
@@ -108,23 +108,25 @@ type Member struct {
 	Slots   []Slot   `json:"slots,omitempty"`
 	Archive *Archive `json:"archive,omitempty"` // nil if archiving is off
 
-	// NeedsRebuild is the reason, as reported by the server, why it needs a new copy of the data
-	// before it can follow any upstream.
+	// NeedsRebuild is set if the server cannot replicate until it gets a new copy of the data. It
+	// holds the reason that the server reports.
 	NeedsRebuild string `json:"needs_rebuild,omitempty"`
 	// Settings are the parameters that should be equal on all members of a cluster.
 	Settings map[string]string `json:"settings,omitempty"`
-	// MissingRights lists the statements to run to give the probe its missing privileges.
+	// MissingRights lists SQL statements that would grant the monitoring user the privileges that
+	// it lacks.
 	MissingRights []string `json:"missing_rights,omitempty"`
 }
 
 // Up reports whether the last probe succeeded.
 func (m *Member) Up() bool { return m.Failure == "" }
 
-// Down reports whether the last probe found no sign of life. A server that answers with an error, or
-// that was not contacted, is neither up nor down. A member that is down may still be running.
+// Down reports whether the last probe failed because the connection was refused or the server was
+// unreachable. Such a server may still be running. If the server returned an error or was not
+// contacted, both Up and Down return false.
 func (m *Member) Down() bool { return m.Failure == Refused || m.Failure == Unreachable }
 
-// Receiving reports whether the member is up and its upstream is sending to it.
+// Receiving reports whether the member is up and is receiving changes from its upstream.
 func (m *Member) Receiving() bool {
 	return m.Up() && m.Upstream != nil && m.Upstream.State == Streaming && !m.Upstream.Silent()
 }
@@ -172,8 +174,9 @@ func (u *Upstream) Silent() bool { return u.Heartbeat > 0 && u.Silence > 2*u.Hea
 
 // Downstream is a server's view of a connected replica.
 type Downstream struct {
-	// Addresses are the candidates for the replica's address, most likely first. Servers often know
-	// only a replica's host. A candidate that does not answer does not become a member.
+	// Addresses lists the possible addresses of the replica, most likely first. There may be
+	// several, because a server often knows its replica's host but not the port. The collector adds
+	// a member only for an address that responds.
 	Addresses []string `json:"addresses,omitempty"`
 	ID        string   `json:"id,omitempty"`     // the replica's Member.ID, if the server knows it
 	Name      string   `json:"name,omitempty"`   // the replica's Member.Name
@@ -200,7 +203,7 @@ type Sync struct {
 	// Setting is the raw value that the server reports, such as the value of
 	// synchronous_standby_names.
 	Setting   string `json:"setting,omitempty"`
-	Connected int    `json:"connected"` // connected replicas that may acknowledge
+	Connected int    `json:"connected"` // number of connected replicas that are allowed to acknowledge commits
 	Waiting   int    `json:"waiting"`   // commits that are waiting for an acknowledgement
 	// LongestWait is the age of the oldest waiting commit; 0 if the server does not report it.
 	LongestWait time.Duration `json:"longest_wait_ns,omitempty"`
@@ -218,7 +221,7 @@ type Sync struct {
 func (s Sync) Strict() bool { return s.Required > 0 && !s.FellBack && len(s.Gaps) == 0 }
 
 // Admits reports whether the acknowledgements of a direct replica can count towards synchronous
-// commits. If the replica's name or link is unknown, it assumes that they can.
+// commits. It assumes that they can count if the replica's name or upstream connection is unknown.
 func (s Sync) Admits(m *Member) bool {
 	if s.Required == 0 || (m.Upstream != nil && !m.Upstream.Acknowledges) {
 		return false
@@ -257,11 +260,12 @@ type Binlog struct {
 	LogsApplied bool   `json:"logs_applied"`        // log_replica_updates
 	Format      string `json:"format,omitempty"`    // ROW, MIXED or STATEMENT
 	GTIDMode    string `json:"gtid_mode,omitempty"` // empty on MariaDB
-	UsesGTID    bool   `json:"uses_gtid"`           // a replica connects by GTID; a primary assigns GTIDs
+	UsesGTID    bool   `json:"uses_gtid"`           // whether the server connects by GTID (replica) or assigns GTIDs (primary)
 	Filtered    bool   `json:"filtered,omitempty"`  // replication filters are set
 	File        string `json:"file,omitempty"`
 	Offset      uint64 `json:"offset,omitempty"`
-	// Channels is the number of sources. If there are several, Member.Upstream is the first.
+	// Channels is the number of replication sources. If there are several, Member.Upstream
+	// describes the first one.
 	Channels int `json:"channels,omitempty"`
 	// RetryWindow is how long a receiver tries to reconnect before it gives up; 0 if unknown.
 	RetryWindow time.Duration `json:"retry_window_ns,omitempty"`

@@ -60,13 +60,13 @@ var equalOnAll = [...]string{
 func RuleOf(name string) Rule {
 	name = strings.ToLower(name)
 	switch name {
-	case "pgxc_node_name": // OM sets the same name on all members, which tablespaces require
+	case "pgxc_node_name": // tablespaces require the same name on all members, and openGauss OM sets it that way
 		return RuleOwn
 	case "application_name", "dcf_node_id", "ss_instance_id":
 		return RuleDistinct
 	case "max_locks_per_transaction":
-		// This is the only one of PostgreSQL's five such parameters that openGauss still compares
-		// with the primary's value (CheckRequiredParameterValues in xlog.cpp).
+		// PostgreSQL has five parameters that must be at least as high on a standby as on the
+		// primary. openGauss checks only this one (CheckRequiredParameterValues in xlog.cpp).
 		return RuleNotLower
 	}
 	d, isDCF := dcf.ParamByName(name)
@@ -91,8 +91,9 @@ type Difference struct {
 func (d Difference) String() string { return d.Name + ": " + d.Rule.String() + ": " + d.Detail }
 
 // Diff compares the settings of a cluster's members and returns, sorted by name, every parameter
-// whose values violate its [RuleOf]. Equivalent texts compare equal, such as 6s and 6000 for
-// wal_sender_timeout. A parameter that a member does not set has its default value.
+// whose values violate the parameter's rule (see [RuleOf]). Different spellings of the same value
+// compare equal, such as 6s and 6000 for wal_sender_timeout. A parameter that a member does not set
+// has its default value.
 func Diff(members []Member) []Difference {
 	names := map[string]bool{}
 	for _, m := range members {

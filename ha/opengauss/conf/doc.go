@@ -13,9 +13,9 @@
 //	})
 //
 // [Params] describes every parameter related to high availability: its type, unit, range and
-// default, when a change takes effect, and which releases support it. [Lint] finds what would
-// prevent a server from starting. [Diff] finds parameters that must be equal on all members of a
-// cluster but differ.
+// default, when a change takes effect, and which releases support it. [Lint] finds problems that
+// would prevent a server from starting. [Diff] finds parameters that must be equal on all members
+// of a cluster but differ.
 //
 // # What it promises
 //
@@ -32,6 +32,6 @@
 // confirm the value. On a standby, configuration sync replaces all settings with the primary's,
 // except the parameters for which [IsMemberOwn] is true.
 //
-// The tables of names and parameters describe the community's single-node builds. Parameters of
-// extensions have a dot in their name and are always accepted.
+// The tables of names and parameters describe the single-node builds of the openGauss community
+// edition. Parameters of extensions have a dot in their name and are always accepted.
 package conf

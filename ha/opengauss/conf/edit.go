@@ -57,7 +57,7 @@ func (f *File) Save(ctx context.Context) error {
 }
 
 // Edit reads the file at path, changes it and saves it, all under gs_guc's lock. It fails in the
-// same cases as [File.Save]. If the change function returns an error, Edit returns it unchanged.
+// same cases as [File.Save]. If the change function returns an error, Edit returns that error.
 // Nothing is written in that case, or if the function leaves the file as it was.
 func Edit(ctx context.Context, path string, change func(*File) error) error {
 	return replace(ctx, path, func(current string) (string, error) {
@@ -139,8 +139,8 @@ func replace(ctx context.Context, path string, change func(current string) (stri
 	return err
 }
 
-// wasInterrupted reports whether an empty file has a non-empty backup, which is the check that
-// gs_guc makes (do_gucset in pg_guc.cpp).
+// wasInterrupted reports whether an empty file has a non-empty backup, which indicates an
+// interrupted write. gs_guc performs the same check (do_gucset in pg_guc.cpp).
 func wasInterrupted(path string) bool {
 	for _, suffix := range []string{".guc.bak", ".bak"} {
 		if info, err := os.Stat(path + suffix); err == nil && info.Size() > 0 {
@@ -150,7 +150,8 @@ func wasInterrupted(path string) bool {
 	return false
 }
 
-// notBuilding returns an error while gs_ctl is copying the data directory, as gs_guc does.
+// notBuilding returns an error if gs_ctl is copying the data directory. gs_guc also refuses to edit
+// files during such a copy.
 func notBuilding(dir string) error {
 	mark := filepath.Join(dir, "build_completed.start")
 	if _, err := os.Stat(mark); err == nil {

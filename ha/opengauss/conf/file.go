@@ -96,7 +96,7 @@ func (f *File) Err() error {
 	return errors.Join(errs...)
 }
 
-// Settings yields the lines that set something, in the order of the file.
+// Settings yields the file's parameter assignments and include directives, in order.
 func (f *File) Settings() iter.Seq[Setting] {
 	return func(yield func(Setting) bool) {
 		for i, l := range f.lines {
@@ -128,11 +128,11 @@ func (f *File) sets(i int, name string) bool {
 	return l.active && strings.EqualFold(l.name.of(l.text), name)
 }
 
-// Set sets a parameter by changing the last line that sets it. If there is none, it reuses the last
-// commented-out line for the parameter, as gs_guc does, unless an include follows that line.
-// Otherwise it appends a line. Set preserves the spacing, the spelling of the name, a trailing
-// comment and, if the value allows, the quoting style. It adds "=" to a line that lacks it, because
-// gs_guc and configuration sync require it.
+// Set assigns a value to a parameter by editing the parameter's last assignment in the file. If
+// there is no assignment, Set reuses the last commented-out one, as gs_guc does, unless an include
+// directive comes after it. Otherwise it appends a line. Set preserves the spacing, the spelling of
+// the name, a trailing comment and, if the value allows, the quoting style. It adds "=" to a line
+// that lacks it, because gs_guc and configuration sync require the equals sign.
 //
 // value is the plain text, without quotes. Errors wrap [ErrInvalid]; on an error nothing is
 // changed.
@@ -179,10 +179,10 @@ func (f *File) Set(name, value string) error {
 	return nil
 }
 
-// Spell rewrites each line that sets a parameter so that configuration sync recognizes the line as
-// member-specific. Spell writes the name exactly as given and follows it with "=". Configuration
-// sync compares names case-sensitively and ignores lines without "=" (find_guc_option in guc.cpp).
-// Values and everything else are preserved.
+// Spell rewrites every assignment of a parameter to use exactly the given name, followed by "=".
+// Values and all other text are preserved. The server's configuration sync recognizes a
+// member-specific parameter only in this form, because it compares names case-sensitively and
+// ignores lines without "=" (find_guc_option in guc.cpp).
 func (f *File) Spell(name string) {
 	for i := range f.lines {
 		if !f.sets(i, name) {
@@ -222,7 +222,7 @@ func (f *File) lineFor(name string) (int, bool) {
 	return commented, true
 }
 
-// isCommentedOut reports whether a line is "#name = value", followed by at most a comment.
+// isCommentedOut reports whether a line is "#name = value", optionally followed by a comment.
 func isCommentedOut(text, name string) bool {
 	rest, ok := strings.CutPrefix(strings.TrimLeft(text, " \t"), "#")
 	if !ok {
@@ -267,7 +267,8 @@ func needsQuotes(value string) bool {
 }
 
 // Unset comments out every line of this file that sets the parameter, and returns the number of
-// such lines. gs_guc comments out only the last one, which makes the previous one effective.
+// such lines. In contrast, gs_guc comments out only the last such line, so an earlier line can take
+// effect.
 func (f *File) Unset(name string) int {
 	n := 0
 	for i := range f.lines {

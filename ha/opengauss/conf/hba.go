@@ -248,8 +248,8 @@ func (r HBARule) prefix() (netip.Prefix, bool) {
 	return netip.PrefixFrom(ip, bits).Masked(), true
 }
 
-// covers reports whether r matches every connection that o matches, as far as the text shows. If
-// so, and r comes first, o never applies.
+// covers reports whether rule r matches every connection that rule o matches, judging only by the
+// text of the rules. In that case o has no effect if it comes after r.
 func (r HBARule) covers(o HBARule) bool {
 	if r.Type != o.Type && (r.Type != "host" || o.Type != "hostssl" && o.Type != "hostnossl") {
 		return false
@@ -257,7 +257,8 @@ func (r HBARule) covers(o HBARule) bool {
 	return coversDatabases(r.Databases, o.Databases) && coversNames(r.Users, o.Users) && r.coversAddress(o)
 }
 
-// coversDatabases is coversNames for databases, where "all" does not include replication.
+// coversDatabases is like coversNames, but for the database field, in which "all" does not match
+// replication connections.
 func coversDatabases(r, o []HBAToken) bool {
 	isAll := slices.ContainsFunc(r, func(t HBAToken) bool { return t.is("all") })
 	for _, t := range o {

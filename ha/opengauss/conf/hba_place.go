@@ -11,8 +11,8 @@ import (
 )
 
 // SetBefore is like [HBA.Set], but also places the rule above every rule for which the before
-// function returns true, so that the new rule takes precedence. An existing rule that is too far
-// down is moved. Errors wrap [ErrInvalid].
+// function returns true, so that the new rule takes precedence. If the rule already exists lower in
+// the file, it is moved up. Errors wrap [ErrInvalid].
 func (h *HBA) SetBefore(rule HBARule, before func(HBARule) bool) error {
 	if _, err := h.line(rule); err != nil {
 		return err

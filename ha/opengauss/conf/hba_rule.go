@@ -48,7 +48,7 @@ func hbaTokens(text string) (tokens []HBAToken, spans []span, err error) {
 
 // hbaWord reads one word. Quotes may appear anywhere in it, and a doubled quote is a literal one.
 // The server considers a word quoted if it starts with a quote. The server also accepts an
-// unterminated quote; in that case the result named whole is false.
+// unterminated quote; hbaWord then returns whole = false.
 func hbaWord(text string, i int) (t HBAToken, end int, whole bool) {
 	var b strings.Builder
 	quoted, inside := text[i] == '"', false
@@ -223,9 +223,9 @@ func joinTokens(tokens []HBAToken) string {
 	return strings.Join(parts, ",")
 }
 
-// String formats the word, with quotes if it needs them. A word that did not start with a quote,
-// such as +"my group", keeps its first character outside the quotes, because the word would
-// otherwise be read as an ordinary name.
+// String formats the token and adds quotes where needed. If the token did not start with a quote,
+// as in +"my group", its first character stays outside the quotes. Otherwise the server would treat
+// the token as an ordinary name.
 func (t HBAToken) String() string {
 	const special = "\" \t\r\n,#"
 	quote := func(s string) string { return `"` + strings.ReplaceAll(s, `"`, `""`) + `"` }

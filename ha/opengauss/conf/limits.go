@@ -11,7 +11,7 @@ import (
 	"sync"
 )
 
-// limitsByName holds the lists of limits_table.go, keyed by lower-case name.
+// limitsByName holds the parameter types and limits from limits_table.go, keyed by lower-case name.
 var limitsByName = sync.OnceValue(func() map[string]Param {
 	all := map[string]Param{}
 	for kind, list := range map[Kind]string{KindBool: boolNames, KindText: freeTextNames, KindInt: intLimits, KindReal: realLimits, KindEnum: enumWords} {
@@ -29,7 +29,7 @@ func parseLimits(kind Kind, fields []string) Param {
 		if text == "max" {
 			return map[Kind]float64{KindInt: maxInt, KindReal: math.MaxFloat64}[kind]
 		}
-		f, _ := strconv.ParseFloat(text, 64) // the lists are constants
+		f, _ := strconv.ParseFloat(text, 64) // cannot fail: the text comes from the constants in limits_table.go
 		return f
 	}
 	switch kind {
@@ -44,8 +44,8 @@ func parseLimits(kind Kind, fields []string) Param {
 	return p
 }
 
-// ruleFor returns the description against which [Lint] checks a parameter's values. ok is false if
-// there is none, in which case the server may reject a value that Lint accepts.
+// ruleFor returns the type and limits that [Lint] uses to check a parameter's value. If they are
+// unknown, ok is false, and the server may reject a value that Lint accepts.
 func ruleFor(name string) (p Param, ok bool) {
 	if p, ok := ParamByName(name); ok && p.Kind != KindText {
 		return p, true

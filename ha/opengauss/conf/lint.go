@@ -12,9 +12,9 @@ import (
 	"github.com/gausskit/gausskit/internal/plaintext"
 )
 
-// Lint reports the problems in a configuration for servers of a release, in line order.
-// [Reason.IsFatal] identifies those that prevent a server from starting. [Unchecked] lists the
-// values that Lint cannot check.
+// Lint checks a configuration against the given openGauss release and returns the problems in line
+// order. [Reason.IsFatal] identifies those that prevent a server from starting. [Unchecked] lists
+// the values that Lint cannot check.
 func Lint(c *Config, r release.Release) []Problem {
 	l := linter{release: r, last: map[string]Setting{}}
 	for _, s := range c.all {
@@ -95,8 +95,8 @@ func (l *linter) value(s Setting, ln *line) {
 		return
 	}
 	if _, described := ParamByName(s.Name); !described && l.release != l.release.Like() {
-		// A newer server may accept the value, and a fatal problem would prevent the engine from starting
-		// that server.
+		// The release is newer than the parameter tables and may accept this value. Report a
+		// non-fatal problem, so that the engine can still start the server.
 		l.add(s.File, s.Line, s.Name, ReasonUnlisted, fmt.Sprintf("%s; %s is newer than these tables", trimInvalid(err), l.release))
 		return
 	}
@@ -117,7 +117,8 @@ func invisible(line string) string {
 	return ""
 }
 
-// trimInvalid removes the prefix that the problem's other fields already contain.
+// trimInvalid returns the error message without its prefix, which would repeat other fields of the
+// [Problem].
 func trimInvalid(err error) string {
 	text := err.Error()
 	if errors.Is(err, ErrInvalid) {

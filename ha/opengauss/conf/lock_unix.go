@@ -49,8 +49,8 @@ func lock(ctx context.Context, path string, owner atomicfile.Owner) (unlock func
 }
 
 // openLock opens the lock file, creating it if necessary. It never changes the owner of an existing
-// file. Otherwise a user who can write to the directory could substitute any file, and root would
-// give that file away.
+// file. Otherwise, when this code runs as root, a user with write access to the directory could
+// gain ownership of any file by substituting it for the lock file.
 func openLock(path string, owner atomicfile.Owner) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	switch {
@@ -65,8 +65,8 @@ func openLock(path string, owner atomicfile.Owner) (*os.File, error) {
 	return f, nil
 }
 
-// isAlive reports whether text is the ID of a running process. gs_ctl writes 0 when it has
-// finished.
+// isAlive reports whether text is the ID of a running process. gs_ctl writes 0 to its PID file when
+// it has finished.
 func isAlive(text string) bool {
 	pid, err := strconv.Atoi(text)
 	if err != nil || pid <= 0 {

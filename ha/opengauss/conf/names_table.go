@@ -11,8 +11,9 @@ const every release.Set = 1<<(release.V700RC2+1) - 2
 // names.
 //
 // Source: the tables in guc.cpp and guc_*.cpp of each release, for a single-node build without
-// assertions and with HTAP, like the published builds. Those define USE_SPQ since 6.0.0-RC1, and
-// always define TRACE_SORT. The lists were compared with pg_settings of a 7.0.0-RC2 server.
+// assertions and with HTAP, like the published builds. The published builds define USE_SPQ since
+// 6.0.0-RC1, and always define TRACE_SORT. The lists were compared with pg_settings of a 7.0.0-RC2
+// server.
 var knownNames = [...]struct {
 	in    release.Set
 	names string

@@ -18,7 +18,7 @@ import (
 // Kind is the type of a parameter.
 type Kind uint8
 
-// The types.
+// The parameter types.
 const (
 	KindBool Kind = iota
 	KindInt
@@ -33,11 +33,11 @@ var kindNames = [numKinds]string{"bool", "integer", "real", "text", "enum"}
 // String returns the type's name, "integer" for instance.
 func (k Kind) String() string { return enum.Name(k, kindNames[:]) }
 
-// Unit is the unit of a number without a suffix. It also determines the allowed suffixes: kB, MB
-// and GB for memory; ms, s, min, h and d for time.
+// Unit is the unit that the server assumes when a parameter's value has no suffix. It also
+// determines the allowed suffixes: kB, MB and GB for memory; ms, s, min, h and d for time.
 type Unit uint8
 
-// The units.
+// The units of numeric parameters.
 const (
 	UnitNone        Unit = iota
 	UnitKB               // 1024 bytes
@@ -52,14 +52,14 @@ var unitNames = [numUnits]string{"", "kB", "8kB", "ms", "s"}
 // String returns the unit as pg_settings shows it, "" for a plain number.
 func (u Unit) String() string { return enum.Name(u, unitNames[:]) }
 
-// Apply specifies when a changed line takes effect.
+// Apply specifies when a change to a parameter takes effect.
 type Apply uint8
 
-// When a change takes effect.
+// The values of [Apply].
 const (
 	ApplyReload  Apply = iota // at the next reload (SIGHUP)
 	ApplyRestart              // at the next server restart
-	ApplySession              // at the next reload, for sessions that have not set it themselves
+	ApplySession              // at the next reload, except in sessions that have overridden the parameter
 	numApply
 )
 
@@ -68,7 +68,7 @@ var applyNames = [numApply]string{"reload", "restart", "session"}
 // String returns "reload", "restart" or "session".
 func (a Apply) String() string { return enum.Name(a, applyNames[:]) }
 
-// Param describes a parameter. It is comparable.
+// Param describes a server parameter. Params can be compared with ==.
 type Param struct {
 	Name     string
 	Kind     Kind
@@ -114,8 +114,8 @@ func ParamByName(name string) (Param, bool) {
 	return Param{}, false
 }
 
-// ofDCF converts the description of a DCF parameter. DCF's numbers never have a unit suffix in the
-// file, whatever they measure.
+// ofDCF converts a dcf.Param to a Param. The result has no unit, because DCF parameters are written
+// without a unit suffix even if they are times or sizes.
 func ofDCF(d dcf.Param) Param {
 	p := Param{Name: d.Name, Kind: KindText, Default: d.Default, Apply: ApplyReload}
 	if d.Apply != dcf.ApplyReload {
@@ -144,7 +144,7 @@ func (p Param) Check(value string) error {
 
 // IsMemberOwn reports whether a parameter is specific to each member. Configuration sync keeps such
 // lines when it overwrites a standby's file with the primary's (g_reserve_param in
-// walreceiver.cpp). The list is that of release 7.0; earlier releases keep fewer parameters.
+// walreceiver.cpp). The result applies to release 7.0; earlier releases keep fewer parameters.
 func IsMemberOwn(name string) bool {
 	name = strings.ToLower(name)
 	if strings.HasPrefix(name, "uwal_") {
@@ -183,7 +183,8 @@ func Known(name string) release.Set {
 	return releasesByName()[strings.ToLower(name)]
 }
 
-// releasesByName is the inverse of knownNames, keyed by lower-case name.
+// releasesByName maps each lower-case parameter name to the releases that support it. It is built
+// from knownNames.
 var releasesByName = sync.OnceValue(func() map[string]release.Set {
 	in := map[string]release.Set{}
 	for _, k := range knownNames {
@@ -216,7 +217,7 @@ func (p Param) limits() (lo, hi int64) {
 	if p.Max < maxExact {
 		hi = int64(p.Max)
 	} else if p.Max < math.MaxInt64 {
-		hi = int64(p.Max) - 1 // the conversion to float64 rounded it up to a power of two
+		hi = int64(p.Max) - 1 // the true maximum was rounded up to a power of two when stored as a float64
 	}
 	return int64(p.Min), hi
 }

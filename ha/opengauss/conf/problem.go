@@ -11,8 +11,8 @@ import (
 
 // Errors that callers can test for with errors.Is.
 var (
-	// ErrSyntax means that the server would reject a line. That is fatal at startup, and makes a
-	// reload ignore the whole file.
+	// ErrSyntax means that the server would reject a line. Such a line prevents the server from
+	// starting, and causes a reload to ignore the whole file.
 	ErrSyntax = errors.New("conf: syntax error")
 	// ErrChanged means that another program changed the file after it was read. Nothing was
 	// written.
@@ -48,7 +48,7 @@ func (e *SyntaxError) Is(target error) bool { return target == ErrSyntax }
 // Problem is an error in a setting.
 type Problem struct {
 	File   string
-	Line   int // starting at 1; 0 if no line is affected
+	Line   int // 1-based line number; 0 if the problem does not concern a specific line
 	Name   string
 	Reason Reason
 	Detail string
@@ -63,13 +63,13 @@ const (
 	ReasonUnknown                       // the release does not know the parameter: same effect as ReasonSyntax
 	ReasonValue                         // the server rejects the value: fatal at startup, skipped in a reload
 	ReasonDuplicate                     // set more than once: the last line wins, but the others must still be valid
-	ReasonUnprotected                   // a member's own setting that configuration sync would overwrite
+	ReasonUnprotected                   // a member-specific setting that configuration sync would overwrite
 	ReasonLong                          // a line so long that configuration sync or gs_guc fails on it
 	ReasonQuote                         // a value that gs_guc or ALTER SYSTEM would damage when it edits the file
 	ReasonDebug                         // supported only by servers built with assertions
 	ReasonShadowed                      // a pg_hba.conf rule that an earlier rule shadows
 	ReasonTrust                         // a pg_hba.conf rule that uses trust for remote addresses
-	ReasonUnlisted                      // the parameter or value is not in the tables, but the server is newer and may accept it
+	ReasonUnlisted                      // this package does not know the parameter or value, but the server is newer and may accept it
 	numReasons
 )
 

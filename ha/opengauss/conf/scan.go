@@ -28,7 +28,7 @@ type token uint8
 const (
 	tokenEnd    token = iota // end of line or a comment
 	tokenID                  // a word
-	tokenDotted              // a word with one dot: the name of a parameter of an extension
+	tokenDotted              // an extension parameter's name, which contains one dot
 	tokenValue               // unquoted text or a number
 	tokenString              // between single quotes
 	tokenEqual
@@ -139,7 +139,7 @@ func numeric(line string, i int) (token, span) {
 	if end < len(line) && line[end] == '.' {
 		end++
 		digits(isDigit)
-		// An exponent has digits; an "e" alone is the letter of a unit.
+		// An "e" starts an exponent only if digits follow. Otherwise it is part of the unit suffix.
 		if rest := line[end:]; len(rest) > 1 && (rest[0] == 'e' || rest[0] == 'E') {
 			at := 1
 			if rest[at] == '+' || rest[at] == '-' {

@@ -16,14 +16,14 @@ import (
 	"github.com/gausskit/gausskit/internal/guc"
 )
 
-// Value is a parameter's value as the server interprets it. It is comparable, and equivalent texts
-// yield equal values.
+// Value is a parameter's value as the server interprets it. Values can be compared with ==, and
+// different spellings of the same value are equal.
 type Value struct {
 	kind Kind
 	unit Unit
 	n    int64   // an integer in the parameter's unit, or 1 for a true Boolean
-	f    float64 // for reals
-	text string  // for texts and enums; enums are in lower case
+	f    float64 // the value of a floating-point parameter
+	text string  // the value of a string parameter, or of an enum in lower case
 }
 
 // Kind returns the type of the value.
@@ -101,7 +101,8 @@ func (v Value) String() string {
 	return v.text
 }
 
-// factor is a unit suffix, relative to the parameter's unit: value = number * mul / div.
+// factor converts a number with a unit suffix to the parameter's base unit: value = number * mul /
+// div.
 type factor struct {
 	name     string
 	mul, div int64
@@ -186,7 +187,7 @@ func parseBool(text string) (bool, error) {
 	return value, nil
 }
 
-// enum parses an enum value. synchronous_commit also accepts boolean spellings and 2.
+// enum parses an enum value. synchronous_commit also accepts Boolean values and the value "2".
 func (p Param) enum(text string) (string, error) {
 	s := strings.ToLower(text)
 	if p.Name == "synchronous_commit" {
@@ -214,9 +215,9 @@ func trimBlanks(text string) string { return strings.Trim(text, " \t\n\v\f\r") }
 var wide = [...]string{"max_standby_base_page_size", "max_standby_lsn_info_size", "uwal_disk_size", "vacuum_defer_cleanup_age",
 	"walwriter_sleep_threshold", "xlog_file_size"}
 
-// parseInt reads an integer with an optional unit (guc.cpp: parse_int). As in
-// C, 0x is hexadecimal and a leading 0 is octal, unless the parameter has 64
-// bits (parse_int64).
+// parseInt parses an integer with an optional unit, like parse_int in guc.cpp. As in C, the prefix
+// 0x means hexadecimal and a leading 0 means octal. Values of 64-bit parameters are always decimal
+// (parse_int64).
 func parseInt(text string, units []factor, decimal bool) (int64, error) {
 	s := trimBlanks(text)
 	end := 0

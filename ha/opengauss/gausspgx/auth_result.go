@@ -11,12 +11,12 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 )
 
-// invalidPassword is the SQLSTATE of a refused password, in both databases.
+// invalidPassword is the SQLSTATE that both openGauss and PostgreSQL return for a wrong password.
 const invalidPassword = "28P01"
 
 // authResultReader passes the messages of a SCRAM exchange to pgx one at a time. If the server
-// rejects the password, it ends the exchange with the same error as the other methods, so that a
-// program can test for one error with either database.
+// rejects the password, the reader returns the same error as the other authentication methods, so
+// that callers can test for one error with both openGauss and PostgreSQL.
 type authResultReader struct {
 	r     io.Reader
 	user  string
@@ -64,7 +64,7 @@ func (v *authResultReader) next() {
 		return
 	}
 	switch header[0] {
-	case 'R': // an authentication request, or 0 for "accepted"
+	case 'R': // an authentication message; code 0 means success
 		v.done = size >= 4 && binary.BigEndian.Uint32(body) == 0
 	case 'E':
 		v.done = true
@@ -77,11 +77,11 @@ func (v *authResultReader) next() {
 	}
 }
 
-// refusedSCRAM carries a WrongPasswordError through pgx. After a read error, pgx sends a cancel
-// request over an extra connection, for a session that never began, and then closes the connection
-// in the background. After a timeout pgx does neither and leaves the closing to the connecting
-// code. This error therefore claims to be a timeout the first time pgx asks, and not for any later
-// caller.
+// refusedSCRAM wraps a WrongPasswordError so that pgx treats it as a timeout. After any other read
+// error, pgx would open a second connection to send a needless cancel request, and would close the
+// first connection in the background. After a timeout, pgx leaves the connection for its connect
+// function to close. Timeout returns true only on the first call, which comes from pgx, so
+// applications do not see a timeout.
 type refusedSCRAM struct {
 	*WrongPasswordError
 	asked bool

@@ -13,9 +13,9 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 )
 
-// BenchmarkConnect connects and disconnects over loopback. The hash-% metric is the share of
-// password hashing in the login time. The test server verifies with only two short hashes, so the
-// remainder is the protocol and pgx.
+// BenchmarkConnect connects and disconnects over loopback. The hash-% metric is the percentage of
+// the login time that is spent hashing the password. The rest is protocol and pgx overhead, because
+// the test server needs only two cheap hashes to verify a login.
 func BenchmarkConnect(b *testing.B) {
 	for _, bench := range []struct {
 		name      string
@@ -49,7 +49,7 @@ func BenchmarkConnect(b *testing.B) {
 				if err := conn.Close(b.Context()); err != nil {
 					b.Fatal(err)
 				}
-				if bench.opts.NoKeyCache { // measured next to each login, under the same machine load
+				if bench.opts.NoKeyCache { // time the hash alongside each login, so that both run under the same load
 					b.StopTimer()
 					hash += hashTime(b, gausspgx.Method(bench.behaviour.method))
 					b.StartTimer()

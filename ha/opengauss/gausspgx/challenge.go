@@ -34,9 +34,9 @@ const (
 	storedSM3    = 3
 )
 
-// openGauss's minor versions of protocol 3. In versions up to and including gaussMinor, a challenge
-// has no iteration count. In versions before gaussMinor, it carries the server's signature instead
-// (PG_PROTOCOL_GAUSS_BASE).
+// The minor versions of protocol 3 that openGauss uses. A challenge includes an iteration count
+// only in versions above gaussMinor (PG_PROTOCOL_GAUSS_BASE), and the server's signature only in
+// versions below gaussMinor.
 const (
 	plainMinor = 0
 	gaussMinor = 50
@@ -55,9 +55,9 @@ type challenge struct {
 	mechanisms []string // the mechanisms that the server offers, for SCRAM and OAuth
 }
 
-// parseChallenge decodes the body of an 'R' message sent to a client of protocol 3.minor. The body
-// determines the meaning of code 10: a SASL request continues with a mechanism name, and a SHA256
-// request with a number below 256. Lengths must match exactly.
+// parseChallenge decodes the body of an authentication ('R') message for the given minor protocol
+// version. Code 10 is ambiguous: it is a SASL request if a mechanism name follows, and a SHA256
+// request if a number below 256 follows. The body must have exactly the expected length.
 func parseChallenge(body []byte, minor int) (challenge, error) {
 	if len(body) < 4 {
 		return challenge{}, &ChallengeError{Problem: fmt.Sprintf("authentication request of %d bytes, want at least 4", len(body))}
@@ -106,8 +106,8 @@ func lengthError(method Method, got, want int) error {
 	return &ChallengeError{Method: method, Problem: fmt.Sprintf("the authentication request has %d bytes after the code, want %d", got, want)}
 }
 
-// parseSalted parses the stored method, salt and token, and the fields that depend on the minor
-// protocol version (sendAuthRequest in src/common/backend/libpq/auth.cpp).
+// parseSalted parses the password storage method, salt and token, and the fields that depend on the
+// minor protocol version (sendAuthRequest in src/common/backend/libpq/auth.cpp).
 func parseSalted(method Method, stored uint32, rest []byte, minor int) (challenge, error) {
 	if len(rest) < 4 {
 		return challenge{}, lengthError(method, len(rest), 4)

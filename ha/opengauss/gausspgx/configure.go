@@ -50,7 +50,7 @@ func Configure(cfg *pgconn.Config, opts Options) error {
 	delete(cfg.RuntimeParams, keyServerProof)
 	cfg.AfterNetConnect = h.connected
 	cfg.BuildFrontend = h.build
-	cfg.RequireAuth = "!password,!md5" // pgx itself must not use these methods; this package's handshake may
+	cfg.RequireAuth = "!password,!md5" // only this package's handshake may use these methods, not pgx
 	cfg.ValidateConnect = forOpenGauss(cfg.ValidateConnect)
 	return nil
 }
@@ -108,8 +108,8 @@ func (h *hook) connected(ctx context.Context, cfg *pgconn.Config, conn net.Conn)
 	return conn, nil
 }
 
-// build is the BuildFrontend function. A connection that is not new (pgconn.Construct) needs no
-// filtering.
+// build implements pgconn.Config.BuildFrontend. Connections that come from pgconn.Construct are
+// already authenticated, so their messages are not filtered.
 func (h *hook) build(r io.Reader, w io.Writer) *pgproto3.Frontend {
 	if q, ok := w.(*question); ok {
 		q.yes = true

@@ -14,12 +14,12 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 )
 
-// ParseConfig is pgx.ParseConfig for openGauss. connString is a URL or a keyword/value string, as
-// in libpq. To select a member by role, list several hosts and set target_session_attrs to primary,
-// read-write, standby, prefer-standby and so on. For options that a connection string cannot
-// express, use pgx.ParseConfig followed by Configure. The URL scheme must be postgres, postgresql,
-// opengauss or gaussdb. ParseConfig rejects a string in which part of the password could be
-// mistaken for a host, user, database or parameter.
+// ParseConfig is like pgx.ParseConfig, but also supports openGauss. connString is a URL or a
+// keyword/value string, as in libpq. To select a member by role, list several hosts and set
+// target_session_attrs to primary, read-write, standby, prefer-standby and so on. For options that
+// a connection string cannot express, use pgx.ParseConfig followed by Configure. The URL scheme
+// must be postgres, postgresql, opengauss or gaussdb. ParseConfig rejects a string in which part of
+// the password could be mistaken for a host, user, database or parameter.
 //
 // Errors never include the connection string, because a malformed one may contain a password
 // anywhere.

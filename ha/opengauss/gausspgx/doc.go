@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package gausspgx lets jackc/pgx v5 log in to openGauss without a fork and without changes to the
-// rest of a program:
+// Package gausspgx lets jackc/pgx v5 log in to openGauss without requiring a fork of pgx or changes
+// to the rest of the program:
 //
 //	conn, err := gausspgx.Connect(ctx,
 //		"postgres://app@db1,db2,db3:5432/orders?target_session_attrs=primary")
@@ -26,27 +26,27 @@
 // # Promised
 //
 // The password is used only with a method listed in [Options].Methods. MD5 and clear text are
-// rejected for every server unless they are listed there. A second authentication request after the
-// first was answered is also rejected. The hash iteration count that the server requests must be
-// within limits. The lower limit makes it expensive to guess the password from the client's
-// response.
+// rejected for every server unless they are listed there. The client answers only one
+// authentication request per connection. It also enforces a lower and an upper limit on the hash
+// iteration count that the server requests. The lower limit makes it expensive to guess the
+// password from the client's response.
 //
 // Errors distinguish a wrong password ([ErrWrongPassword], also for PostgreSQL's SCRAM), a server
 // that does not prove its identity ([ErrServerProof]), a method that is not allowed
 // ([ErrDowngrade]) and a lost connection ([ErrCut]). Retry only after [ErrCut], because openGauss
-// locks accounts after repeated failures. Rejections that are specific to openGauss, such as
-// connecting to the replication port, a remote login as the initial user, or a server that is
-// waiting for its role, are returned with advice as a [RefusedError]. No error or other output
-// contains a password or anything derived from one. Contexts, timeouts (connect_timeout) and host
-// order work as in pgx.
+// locks accounts after repeated failures. A [RefusedError] explains how to fix a rejection that is
+// specific to openGauss, for example when the client connects to the replication port, the initial
+// user logs in remotely, or the server has no role yet. No error or other output contains a
+// password or anything derived from one. Contexts, timeouts (connect_timeout) and host order work
+// as in pgx.
 //
 // # Not promised
 //
 // openGauss's exchange proves to the server that the client knows the password, but not the
 // reverse: in protocol 3.51, any peer can pose as the server. Verify the server with TLS
 // (sslmode=verify-full). If that is impossible, [Options].ServerProof uses protocol 3.0, in which
-// the server signs first. Anyone who can observe an unencrypted login can test password guesses
-// against it.
+// the server first proves that it knows the password. Anyone who can observe an unencrypted login
+// can test password guesses against it.
 //
 // openGauss rejects LISTEN, NOTIFY and UNLISTEN (utility.cpp) with any driver.
 //

@@ -11,8 +11,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// Reasons for a failed connection attempt in the startup phase. pgx wraps them, so use errors.Is
-// and errors.As. The comments name the types that hold the details.
+// These errors identify why a connection attempt failed during startup. pgx wraps them, so use
+// errors.Is. For details, use errors.As with the error type named next to each variable.
 var (
 	ErrWrongPassword = errors.New("gausspgx: wrong password or no such user")                                    // WrongPasswordError
 	ErrServerProof   = errors.New("gausspgx: the server did not prove its identity")                             // ServerProofError
@@ -52,9 +52,10 @@ func (e *WrongPasswordError) Unwrap() []error { return []error{ErrWrongPassword,
 type ServerProofError struct {
 	User   string
 	Method Method
-	// Wrong is true if the server sent an incorrect proof. Either it is not the intended server, or
-	// the client's password is wrong, or the password was stored with an iteration count other than
-	// Options.Iterations. Wrong is false if the method that the server chose has no proof.
+	// Wrong is true if the server sent an incorrect proof. This happens if the client reached the
+	// wrong server, the client's password is wrong, or the password was stored with an iteration
+	// count other than Options.Iterations. Wrong is false if the server chose an authentication
+	// method that provides no proof.
 	Wrong bool
 }
 
@@ -113,9 +114,9 @@ func (e *CutError) Unwrap() []error { return []error{ErrCut, e.Err} }
 // SafeToRetry reports to pgconn.SafeToRetry that no query has been sent yet.
 func (e *CutError) SafeToRetry() bool { return true }
 
-// ChallengeError reports that an authentication request, or a message sent instead of one, is
-// unacceptable. It may be malformed, ask for too few or too many iterations, or ask for something
-// that this package does not support.
+// ChallengeError reports that the server sent an invalid authentication request or an unexpected
+// message. A request is invalid if it is malformed, its iteration count is out of range, or it
+// requires a feature that this package does not support.
 type ChallengeError struct {
 	Method  Method // "" if unknown
 	Problem string

@@ -51,7 +51,7 @@ type handshake struct {
 	in    *bufio.Reader
 
 	state    string
-	answered Method // the method with which the password is used, here or by pgx
+	answered Method // the authentication method in use, whether this package or pgx performs it
 	replay   []byte // the bytes that pgx must read first
 }
 
@@ -127,7 +127,8 @@ func (h *handshake) start() error {
 	return h.send(packet)
 }
 
-// request handles one 'R' message. It reports whether pgx takes over.
+// request handles one authentication ('R') message. It reports whether pgx must handle the rest of
+// the exchange.
 func (h *handshake) request(body []byte) (done bool, err error) {
 	c, err := parseChallenge(body, h.rules.minor())
 	if err != nil {
@@ -173,8 +174,8 @@ func (h *handshake) request(body []byte) (done bool, err error) {
 	return false, nil
 }
 
-// permit checks a method against the rules before anything is derived from the
-// password.
+// permit checks that the options allow an authentication method. It runs before anything is derived
+// from the password.
 func (h *handshake) permit(m Method) error {
 	if !slices.Contains(h.rules.allowed, m) {
 		switch m {

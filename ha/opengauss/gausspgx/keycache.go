@@ -8,8 +8,8 @@ import (
 	"sync"
 )
 
-// cachedKeys bounds a keyCache. A program rarely uses more than a few users,
-// and each has one salt, which the members of a cluster share.
+// cachedKeys is the capacity of a keyCache. A small cache is enough, because a program rarely logs
+// in as more than a few users, and a user's salt is the same on all members of a cluster.
 const cachedKeys = 32
 
 // keyCache caches derived keys, so that a pool that reconnects after a failover computes the slow
@@ -55,7 +55,7 @@ func (c *keyCache) entry(key cacheKey) *cacheEntry {
 		return e
 	}
 	if len(c.mu.entries) >= cachedKeys {
-		clear(c.mu.entries) // the cache is full of salts from nonexistent users or a fake server
+		clear(c.mu.entries) // a full cache probably holds salts from nonexistent users or a fake server
 	}
 	if c.mu.entries == nil {
 		c.mu.entries = make(map[cacheKey]*cacheEntry)

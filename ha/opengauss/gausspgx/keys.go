@@ -13,8 +13,8 @@ import (
 	"encoding/hex"
 )
 
-// Sizes in the exchange, in bytes (src/include/libpq/sha2.h of openGauss). On the wire, all except
-// the MD5 salt are in hexadecimal.
+// The sizes of the values in the authentication exchange, in bytes (src/include/libpq/sha2.h of
+// openGauss). All values except the MD5 salt are sent in hexadecimal.
 const (
 	saltSize  = 32
 	tokenSize = 4
@@ -29,9 +29,9 @@ type keys struct {
 
 // deriveKeys computes the keys for the SHA256 and SM3 methods (pg_sha256_encrypt and GsSm3Encrypt
 // in src/common/backend/libpq/sha2.cpp). Despite their names, both stretch the password with PBKDF2
-// over HMAC-SHA1. They differ in the hash of the stored key and in one label, which openGauss
-// misspells for SHA256. An error occurs only if the Go runtime is in FIPS 140-only mode, which
-// forbids SHA1.
+// over HMAC-SHA1. The methods use different hash functions for the stored key. They also use
+// different labels for the server key, because openGauss misspells the label for SHA256. An error
+// occurs only if the Go runtime is in FIPS 140-only mode, which forbids SHA1.
 func deriveKeys(method Method, password string, salt [saltSize]byte, iterations int) (keys, error) {
 	k, err := pbkdf2.Key(sha1.New, password, salt[:], iterations, keySize)
 	if err != nil {
@@ -43,7 +43,7 @@ func deriveKeys(method Method, password string, salt [saltSize]byte, iterations 
 		out.server = mac(k, []byte("Server Key"))
 		out.stored = sm3Sum(out.client[:])
 	} else {
-		out.server = mac(k, []byte("Sever Key")) // the server's spelling
+		out.server = mac(k, []byte("Sever Key")) // openGauss misspells "Server" here
 		out.stored = sha256.Sum256(out.client[:])
 	}
 	return out, nil
@@ -57,8 +57,8 @@ func mac(key, data []byte) (out [keySize]byte) {
 	return out
 }
 
-// response is the client's proof for one token: ClientKey XOR
-// HMAC(StoredKey, token), 64 lower-case hexadecimal digits.
+// response returns the client's proof for a token. The proof is ClientKey XOR HMAC(StoredKey,
+// token), encoded as 64 lower-case hexadecimal digits.
 func (k *keys) response(token [tokenSize]byte) string {
 	proof := mac(k.stored[:], token[:])
 	subtle.XORBytes(proof[:], proof[:], k.client[:])

@@ -158,7 +158,7 @@ func TestFourErrors(t *testing.T) {
 	}
 }
 
-// checkNoSecret checks that err does not contain the password in any form that was sent.
+// checkNoSecret checks that err contains neither the password nor the responses derived from it.
 func checkNoSecret(t *testing.T, err error, answers ...string) {
 	t.Helper()
 	for _, text := range []string{fmt.Sprint(err), fmt.Sprintf("%+v", err)} {
@@ -328,8 +328,8 @@ func TestVerifiedTLS(t *testing.T) {
 	}
 }
 
-// TestRejectionsHaveAdvice verifies that rejections specific to openGauss include advice and are
-// still server errors, and that the next host is tried after a rejection.
+// TestRejectionsHaveAdvice verifies that rejections specific to openGauss include advice and still
+// wrap the server's error, and that the next host is tried after a rejection.
 func TestRejectionsHaveAdvice(t *testing.T) {
 	for _, c := range []struct{ state, text, advice string }{
 		{"0A000", "the local listen ip and port is not for the gsql client", "one below"},

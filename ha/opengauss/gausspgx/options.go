@@ -15,7 +15,7 @@ import (
 // Method is an authentication method, named as in pg_hba.conf.
 type Method string
 
-// Methods that can be allowed.
+// The authentication methods that Options.Methods may list.
 const (
 	MethodSHA256   Method = "sha256"        // openGauss's own password method
 	MethodSM3      Method = "sm3"           // like sha256, with the SM3 hash
@@ -40,8 +40,8 @@ func DefaultMethods() []Method {
 	return []Method{MethodSHA256, MethodSM3, MethodSCRAM, MethodOAuth, MethodGSS, MethodTrust}
 }
 
-// Limits and defaults of iteration counts. The first two are the range and the
-// default of the server's parameter auth_iteration_count.
+// Limits and defaults for the hash iteration count. The first two constants are the minimum and the
+// default of the server parameter auth_iteration_count.
 const (
 	DefaultMinIterations = 2048
 	DefaultIterations    = 10_000
@@ -121,8 +121,9 @@ func (o Options) merge(cfg *pgconn.Config) (Options, error) {
 	return o, nil
 }
 
-// fromRequireAuth translates libpq's list, which pgx has already validated. libpq does not know
-// openGauss's methods, so a list of allowed methods excludes them.
+// fromRequireAuth converts the value of libpq's require_auth parameter, which pgx has already
+// validated. That parameter cannot name openGauss's own methods, so they are excluded whenever it
+// lists the allowed methods explicitly.
 func fromRequireAuth(list string) []Method {
 	var named []Method
 	negative := false
@@ -140,7 +141,7 @@ func fromRequireAuth(list string) []Method {
 	return named
 }
 
-// check returns the rules, or all problems in the options.
+// check validates the options and converts them to rules. The error lists every invalid option.
 func (o Options) check() (rules, error) {
 	r := rules{allowed: slices.Clone(o.Methods), serverProof: o.ServerProof,
 		minIterations: o.MinIterations, maxIterations: o.MaxIterations, iterations: o.Iterations}

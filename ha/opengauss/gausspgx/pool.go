@@ -12,8 +12,9 @@ import (
 	"github.com/jackc/pgx/v5/stdlib"
 )
 
-// ParsePoolConfig is pgxpool.ParseConfig for openGauss. connString may also contain pool parameters
-// such as pool_max_conns. It sets AfterConnect to register openGauss's types.
+// ParsePoolConfig is like pgxpool.ParseConfig, but also supports openGauss. connString may contain
+// pool parameters such as pool_max_conns. The returned configuration has an AfterConnect function
+// that registers openGauss's types.
 func ParsePoolConfig(connString string) (*pgxpool.Config, error) {
 	connString, err := parseURL(connString)
 	if err != nil {

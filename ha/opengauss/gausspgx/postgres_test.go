@@ -34,7 +34,7 @@ import (
 
 const superuser = "super"
 
-// hba has one user for each authentication method.
+// hba is the test server's pg_hba.conf. It has one user for each authentication method.
 const hba = `
 host all super 127.0.0.1/32 trust
 host all scram 127.0.0.1/32 scram-sha-256

@@ -31,7 +31,8 @@ type packet struct {
 	bytes      []byte
 }
 
-// readCapture reads a file of "C|S <tab> what <tab> hex" lines. The first line holds the login: "#
+// readCapture reads a captured exchange. Each line has three tab-separated fields: the sender (C or
+// S), a description, and the message in hex. The first line holds the login details, in the form "#
 // role user password db minor: name password db 51".
 func readCapture(tb testing.TB, name string) (login []string, packets []packet) {
 	tb.Helper()
@@ -53,8 +54,9 @@ func readCapture(tb testing.TB, name string) (login []string, packets []packet) 
 	return login, packets
 }
 
-// replay acts as the server of a capture. It sends what the real server sent and expects, byte for
-// byte, what the real client sent. Only the order of the startup parameters may differ.
+// replay plays the server's side of a captured exchange. It sends what the real server sent and
+// expects, byte for byte, what the real client sent. Only the order of the startup parameters may
+// differ.
 func replay(conn net.Conn, packets []packet) error {
 	for i, p := range packets {
 		if !p.fromClient {
@@ -92,7 +94,7 @@ func TestReplay(t *testing.T) {
 	tests := []struct {
 		file   string
 		opts   gausspgx.Options
-		failed func(error) bool // nil if the login succeeds and "select 1" returns 1
+		failed func(error) bool // matches the expected error; nil if the login and "select 1" must succeed
 	}{
 		{file: "sha256.protocol-3.51.hex.tsv"},
 		{file: "both.sha256-method.protocol-3.51.hex.tsv"},

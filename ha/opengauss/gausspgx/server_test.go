@@ -360,8 +360,8 @@ func (s *server) challenge(minor int, user string) ([]byte, func(answer string) 
 	}
 }
 
-// saltedPassword computes the salted password only once, because a real server stores the keys
-// derived from it.
+// saltedPassword returns the salted password. The result is cached, because a real server stores
+// the derived keys and does not recompute them for each login.
 func (s *server) saltedPassword() []byte {
 	s.once.Do(func() {
 		var err error

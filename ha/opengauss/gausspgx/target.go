@@ -11,11 +11,11 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// forOpenGauss replaces the target_session_attrs checks that test for a role. pgx uses
-// pg_is_in_recovery(), which detects only a standby that receives WAL. In a shared-storage
-// (resource-pooling) cluster, a standby gets its role from the shared-storage manager, and only the
-// server's reported role covers both kinds. The read-write and read-only checks test whether the
-// session can write, which is correct everywhere, so they are kept, as are user-defined functions.
+// forOpenGauss replaces the target_session_attrs checks that test for a role. pgx's checks call
+// pg_is_in_recovery(), which misses the standbys of a shared-storage (resource-pooling) cluster,
+// because those get their role from the shared-storage manager. The replacements therefore also
+// query the role that the server reports. The read-write and read-only checks work on every kind of
+// cluster and are returned unchanged, as are user-defined checks.
 func forOpenGauss(check pgconn.ValidateConnectFunc) pgconn.ValidateConnectFunc {
 	is := func(f pgconn.ValidateConnectFunc) bool {
 		return check != nil && reflect.ValueOf(check).Pointer() == reflect.ValueOf(f).Pointer()
@@ -59,13 +59,13 @@ func forOpenGauss(check pgconn.ValidateConnectFunc) pgconn.ValidateConnectFunc {
 	return check
 }
 
-// roleQuery needs no privileges. Its columns are defined in pg_stat_get_stream_replications in
-// src/gausskernel/storage/replication/walreceiver.cpp.
+// roleQuery reads the server's role, and needs no privileges. Its columns are defined in
+// pg_stat_get_stream_replications in src/gausskernel/storage/replication/walreceiver.cpp.
 const roleQuery = "select pg_catalog.pg_is_in_recovery(), local_role from pg_catalog.pg_stat_get_stream_replications()"
 
-// isStandby queries an openGauss server for its role. known is false for other servers, which lack
-// the parameter is_sysadmin. A server counts as a standby while it is in recovery, even if it
-// already reports itself as primary.
+// isStandby queries an openGauss server for its role. It returns known = false if the server is not
+// openGauss, which it detects by the missing is_sysadmin parameter. A server counts as a standby
+// while it is in recovery, even if it already reports itself as primary.
 func isStandby(ctx context.Context, conn *pgconn.PgConn) (standby, known bool, err error) {
 	if conn.ParameterStatus("is_sysadmin") == "" {
 		return false, false, nil

@@ -28,8 +28,8 @@ var (
 	// The keywords whose values may contain an @.
 	freeKeywords = []string{"user", "password", "dbname", "database", "host", "application_name", "options", "passfile", "service", "servicefile",
 		"sslpassword", "sslcert", "sslkey", "sslrootcert", "krbspn", "krbsrvname"}
-	// Other drivers' names for the parts of a login. pgx would ignore them and connect to the
-	// default server.
+	// foreignKeywords lists the keywords that other drivers use for the server address and
+	// credentials. pgx would ignore them and connect to the default server.
 	foreignKeywords = []string{"host", "hostaddr", "server", "port", "user", "username", "uid", "password", "passwd", "pwd", "dbname"}
 )
 
@@ -38,21 +38,21 @@ var (
 // read-only
 var loginInside = regexp.MustCompile(`(?i)://[^/]*:.*@|\bpassword=`)
 
-// parseURL rewrites a connection string so that pgx reads it as intended. pgx treats any string
-// without one of its two schemes as keywords and values, and would send another driver's URL,
-// including its password, to the default server as a parameter name. In a URL, pgx ends the
-// password at the first @ and would send the rest of the password to DNS as part of the host name.
+// parseURL rewrites a connection string so that pgx reads it as intended. This prevents two
+// password leaks. First, pgx parses a URL with an unknown scheme as a keyword/value string, and
+// would send the whole URL to the default server as a parameter name. Second, pgx ends the password
+// at the first @ in a URL, and would send the rest to DNS as part of the host name.
 func parseURL(connString string) (string, error) {
 	text := strings.TrimSpace(connString)
 	scheme, rest, ok := strings.Cut(text, "://")
 	if !ok || strings.ContainsAny(scheme, "= \t\r\n'") {
-		return text, nil // keywords and values
+		return text, nil // a keyword/value string, not a URL
 	}
 	switch strings.ToLower(scheme) {
 	case "postgres", "postgresql", "gaussdb", "opengauss":
 	default:
 		if len(scheme) > 40 || strings.ContainsAny(strings.TrimPrefix(scheme, "jdbc:"), ":@/") {
-			scheme = "..." // it may contain a secret
+			scheme = "..." // omit the scheme from the error, because it may contain a secret
 		}
 		return "", fmt.Errorf("gausspgx: connection string: scheme %q: want postgres, postgresql, opengauss or gaussdb", scheme)
 	}
@@ -83,12 +83,12 @@ func parseURL(connString string) (string, error) {
 // removed.
 func cutUser(rest string) (user, place string) {
 	before, _, _ := strings.Cut(rest, "/")
-	first := strings.IndexByte(before, '@') // even after a question mark, as in libpq
+	first := strings.IndexByte(before, '@') // as in libpq, an @ ends the user info even if it follows a question mark
 	if first < 0 {
 		return "", rest
 	}
-	// The exception is host?password=a@b, where that rule would turn the end of the password into a
-	// host.
+	// In a URL such as host?password=a@b, the @ belongs to the query. Splitting there would turn
+	// the end of the password into the host name.
 	_, query, _ := strings.Cut(before[:first], "?")
 	for part := range strings.SplitSeq(query, "&") {
 		if key, _, ok := strings.Cut(part, "="); ok && slices.Contains(freeKeywords, key) {
@@ -116,9 +116,9 @@ func isHex(c byte) bool {
 	return '0' <= c && c <= '9' || 'a' <= c && c <= 'f' || 'A' <= c && c <= 'F'
 }
 
-// checkParts rejects a configuration that pgx has misread. pgx would otherwise look up part of the
-// login as a host, or send it to a server as an unknown parameter or as a user or database name,
-// which then appears in errors.
+// checkParts rejects a configuration in which pgx has parsed credentials into the wrong field. pgx
+// would otherwise look them up as a host name, or send them to a server as a parameter, user name
+// or database name. They could then appear in error messages.
 func checkParts(cfg *pgconn.Config) error {
 	for name := range cfg.RuntimeParams {
 		if strings.Trim(strings.ToLower(name), "abcdefghijklmnopqrstuvwxyz0123456789_.$-") != "" || name == "" {

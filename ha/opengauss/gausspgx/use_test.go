@@ -32,7 +32,7 @@ func TestUse(t *testing.T) {
 		}
 		t.Cleanup(func() { conn.Close(context.Background()) })
 		useFeatures(t, conn, s)
-		if tls && s.mu.tls < 2 { // the session and its cancel request
+		if tls && s.mu.tls < 2 { // expect one TLS connection for the session and one for its cancel request
 			t.Errorf("%d connections with TLS, want 2", s.mu.tls)
 		}
 	}
@@ -119,8 +119,8 @@ func TestHijack(t *testing.T) {
 	}
 }
 
-// TestTargetSessionAttrs selects the requested member from a pending server, both kinds of standby,
-// and a primary.
+// TestTargetSessionAttrs checks that target_session_attrs selects the right host from a list that
+// contains a pending server, a streaming standby, a shared-storage standby and a primary.
 func TestTargetSessionAttrs(t *testing.T) {
 	members := []struct {
 		name string
@@ -187,8 +187,8 @@ func TestTargetSessionAttrs(t *testing.T) {
 }
 
 // TestWrongPasswordTriesNoOtherHost verifies that a rejected password is not tried on other hosts,
-// because every attempt counts toward the account lockout on that member. A dropped connection does
-// move on to the next host.
+// because every attempt counts toward the account lockout on that member. After a dropped
+// connection, however, pgx must try the next host.
 func TestWrongPasswordTriesNoOtherHost(t *testing.T) {
 	for _, test := range []struct {
 		first behaviour

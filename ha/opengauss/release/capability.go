@@ -10,8 +10,8 @@ type Capability uint8
 
 // The differences between releases that matter to a cluster manager.
 const (
-	// StateFileChannel means that gaussdb.state records which channel is in use, and all of its 72
-	// bytes are meaningful (GaussState in replicainternal.h).
+	// StateFileChannel means that gaussdb.state records which replication channel is in use, so all
+	// 72 bytes of the file are meaningful (GaussState in replicainternal.h).
 	StateFileChannel Capability = iota
 	// MainStandby means that the release has a separate role for the first standby of a standby
 	// cluster, and supports "gs_ctl start -M hadr_main_standby".
@@ -40,17 +40,18 @@ const (
 	// SharedStorage means that the release supports the ss_... parameters and "pg_controldata
 	// --enable-dss".
 	SharedStorage
-	// ReformPage means that pg_controldata prints the reform page.
+	// ReformPage means that pg_controldata prints the control file's reform page on shared storage.
 	ReformPage
-	// ClusterRunMode means that the reform page holds the cluster's run mode.
+	// ClusterRunMode means that the control file's reform page holds the cluster's run mode.
 	ClusterRunMode
 	// ReformInfo means that the server has the function query_node_reform_info().
 	ReformInfo
-	// GucBackupName means that gs_guc uses postgresql.conf.guc.bak. Other releases use
-	// postgresql.conf.bak, which ALTER SYSTEM also uses.
+	// GucBackupName means that gs_guc names its backup file postgresql.conf.guc.bak. Other releases
+	// use postgresql.conf.bak, which ALTER SYSTEM also uses.
 	GucBackupName
-	// RunModeFlag means that "gaussdb -z" with cluster_primary or cluster_standby sets a cluster's
-	// role in a pair. Earlier releases use the parameter cluster_run_mode.
+	// RunModeFlag means that "gaussdb -z cluster_primary" or "gaussdb -z cluster_standby" selects
+	// whether a cluster is the primary or the standby cluster. Earlier releases use the parameter
+	// cluster_run_mode.
 	RunModeFlag
 	// DSSStatus means that dsscmd has the commands getstatus and clean_vglock.
 	DSSStatus
@@ -63,15 +64,15 @@ const (
 	// DSSStatusWords means that dsscmd getstatus prints the server's state and the master. Earlier
 	// releases print only a number; see DSSStatus.
 	DSSStatusWords
-	// DSSMaintain means that a dssserver with DSS_MAINTAIN=TRUE becomes master without CM.
+	// DSSMaintain means that a dssserver with DSS_MAINTAIN=TRUE becomes master without the
+	// openGauss cluster manager (CM).
 	DSSMaintain
 	// DSSMaintainShown means that dsscmd getstatus reports maintenance mode.
 	DSSMaintainShown
-	// DSSOwnHost means that dsscmd reghl and unreghl read the instance from dss_inst.ini. Earlier
-	// releases require it as an option.
+	// DSSOwnHost means that dsscmd reghl and unreghl read the instance ID from dss_inst.ini.
+	// Earlier releases require the ID as a command-line option.
 	DSSOwnHost
-	// CrossClusterStorage means that "gs_ctl build -b cross_cluster_full" writes to a shared
-	// storage.
+	// CrossClusterStorage means that "gs_ctl build -b cross_cluster_full" writes to shared storage.
 	CrossClusterStorage
 	// DCFElection means that a DCF node's election group and priority can be changed, and a role
 	// change request has the form "role_group_priority". Earlier releases use the two letters "fo"
@@ -80,8 +81,9 @@ const (
 	numCapabilities
 )
 
-// capabilities is based on the source of every release: pg_ctl.cpp, replicainternal.h,
-// pg_controldata.cpp, gs_guc, builtin_funcs.ini, and dsscmd.c of DSS.
+// capabilities lists the releases that have each capability. It is based on these sources of each
+// release: pg_ctl.cpp, replicainternal.h, pg_controldata.cpp, gs_guc, builtin_funcs.ini, and
+// dsscmd.c of DSS.
 var capabilities = [numCapabilities]struct {
 	name string
 	in   Set

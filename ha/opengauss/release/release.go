@@ -46,8 +46,8 @@ const (
 	numDescribed
 )
 
-// The releases that are newer than the tables. [Release.Like] returns the known release that is
-// used in place of each.
+// These releases are newer than this package's capability tables. Each is treated like an earlier
+// release; see [Release.Like].
 const (
 	V505    = numDescribed + iota // 5.0.5
 	V511                          // 5.1.1
@@ -63,12 +63,12 @@ var names = [numReleases]string{
 	"5.0.5", "5.1.1", "6.0.3", "7.0.0-RC3", "7.0.0",
 }
 
-// like holds the result of Like for the releases from V505 on.
+// like maps V505 and each following constant to the release that [Release.Like] returns for it.
 var like = [numReleases - numDescribed]Release{V503, V510, V602, V700RC2, V700RC2}
 
-// Like returns the release whose table entries apply to r. This is normally r itself. If r is newer
-// than the tables, it is the closest earlier release that the tables describe. Capabilities and
-// parameters that r added are therefore unknown. [Release.Can] and [Set.Has] call Like
+// Like returns the release whose capabilities and parameters are assumed for r. This is normally r
+// itself. If r is too new to be in this package's tables, Like returns the closest earlier release
+// that is, so features introduced in r are not detected. [Release.Can] and [Set.Has] call Like
 // automatically.
 func (r Release) Like() Release {
 	if r >= numDescribed && r < numReleases {
@@ -117,19 +117,20 @@ func Parse(text string) (Release, error) {
 	return Unknown, fmt.Errorf("%w: %q: want one of %s", ErrUnknown, version, strings.Join(names[1:], ", "))
 }
 
-// Latest returns the newest release that the tables describe.
+// Latest returns the newest release whose capabilities are known to this package.
 func Latest() Release { return numDescribed - 1 }
 
-// All yields every release that the tables describe, in version order.
+// All yields every release whose capabilities are known to this package, in version order.
 func All() iter.Seq[Release] { return all.All() }
 
-// Set is a set of releases that the tables describe. Bit n represents the release with the value n.
+// Set is a set of releases whose capabilities are known to this package. Bit n represents the
+// release with the value n.
 type Set uint32
 
 const all Set = 1<<numDescribed - 2 // all but Unknown
 
-// Of returns the set of the given releases. A release that is newer than the tables is replaced by
-// [Release.Like].
+// Of returns the set of the given releases. A release that is too new for this package's capability
+// tables is replaced by the result of [Release.Like].
 func Of(releases ...Release) Set {
 	var s Set
 	for _, r := range releases {

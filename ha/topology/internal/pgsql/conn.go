@@ -15,9 +15,9 @@ import (
 	"github.com/gausskit/gausskit/ha/wal"
 )
 
-// Conn is a session.
+// Conn is a connection to a PostgreSQL or openGauss server.
 type Conn struct {
-	// Cache holds a driver's values that do not change during a session.
+	// Cache lets a driver store values that stay constant for the life of the connection.
 	Cache map[string]string
 
 	pg     *pgconn.PgConn
@@ -59,7 +59,8 @@ func (r Row) Seconds(name string) time.Duration {
 	return max(time.Duration(seconds*float64(time.Second)), 0)
 }
 
-// Settings turns the rows of "SELECT name, setting" into one row.
+// Settings converts the result of "SELECT name, setting" into a single Row that maps each parameter
+// name to its value.
 func (r Rows) Settings() Row {
 	settings := Row{}
 	for _, row := range r {
@@ -138,7 +139,8 @@ func (c *Conn) Close() {
 	_ = c.pg.Close(ctx) // the socket is closed in any case
 }
 
-// Literal quotes a string, whatever the value of standard_conforming_strings.
+// Literal quotes text as an SQL string literal that is valid with any setting of
+// standard_conforming_strings.
 func Literal(text string) string {
 	return "E'" + strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace(text) + "'"
 }
@@ -149,8 +151,8 @@ func Identifier(name string) string { return `"` + strings.ReplaceAll(name, `"`,
 // List formats space-separated words as a quoted list for SQL's IN operator.
 func List(words string) string { return "('" + strings.Join(strings.Fields(words), "','") + "')" }
 
-// Poll calls done until it returns true or an error. The what argument is appended to "timed out
-// waiting for" in the error.
+// Poll calls done repeatedly until it returns true or an error. On timeout, the error reads "timed
+// out waiting for <what>".
 func Poll(ctx context.Context, what string, done func() (bool, error)) error {
 	for pause := 5 * time.Millisecond; ; pause = min(2*pause, 100*time.Millisecond) {
 		if ok, err := done(); ctx.Err() == nil && (ok || err != nil) {

@@ -65,7 +65,7 @@ func parseURI(match []string) (Conninfo, error) {
 	return c, nil
 }
 
-// String returns the keyword form.
+// String formats the connection string as keyword=value pairs.
 func (c Conninfo) String() string {
 	escape := strings.NewReplacer(`\`, `\\`, `'`, `\'`)
 	var pairs []string
@@ -85,7 +85,8 @@ func (c Conninfo) Addresses() []string {
 	return addresses
 }
 
-// Address joins libpq's host and port. A Unix socket is on the server's own host.
+// Address combines libpq's host and port values into host:port. A Unix socket directory is treated
+// as the local host.
 func Address(host, port string) string {
 	if host == "" || host[0] == '/' || host[0] == '@' {
 		host = "localhost"

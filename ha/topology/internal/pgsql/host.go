@@ -15,12 +15,13 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// HasHost reports whether programs can run on a member's data directory.
+// HasHost reports whether the driver can run programs on a member's host and knows the member's
+// data directory.
 func HasHost(hosts topology.Hosts, m topology.Member) bool {
 	return hosts.Executor != nil && path.IsAbs(m.DataDir) && path.Clean(m.DataDir) != "/"
 }
 
-// ScriptError is a script that ended with a non-zero status.
+// ScriptError reports that a script exited with a non-zero status.
 type ScriptError struct {
 	Exit   int
 	Output string // the last lines of the script's output
@@ -29,17 +30,19 @@ type ScriptError struct {
 // Error returns the output and the status.
 func (e *ScriptError) Error() string { return fmt.Sprintf("%s (exit status %d)", e.Output, e.Exit) }
 
-// prelude is the shell code at the start of every script. Scripts must run as the server's owner: to
-// any other user, a running server can look stopped, and so would be mistaken for a fenced one.
-// Packages rarely put the programs on PATH, but postmaster.opts records their directory.
+// prelude is the shell code at the start of every script. Scripts must run as the operating system
+// user that owns the server. Another user might see a running server as stopped, and wrongly
+// conclude that it is fenced. The prelude also looks up the directory of the database programs in
+// postmaster.opts, because packages rarely add it to PATH.
 const prelude = `exec 2>&1; set -e; umask 077; cd /; bin=$1; data=$2; shift 2
 [ ! -e "$data" ] || [ -O "$data" ] || { echo "$data does not belong to the user $(id -un); log in as its owner"; exit 1; }
 [ -n "$bin" ] || [ ! -f "$data/postmaster.opts" ] || bin=$(sed -n 's/ ".*//; s|^\(/.*\)/[^/]*$|\1|p' "$data/postmaster.opts")
 PATH=${bin:+$bin:}$PATH; export PATH
 `
 
-// Script runs a shell script on a member's host and returns its output. The script stops at the first
-// failure. It has the data directory in $data, the programs on PATH, and args as its arguments.
+// Script runs a shell script on a member's host and returns its output. The script stops at the
+// first failure. Within the script, $data is the data directory, PATH includes the database
+// programs, and args are the positional parameters.
 func Script(ctx context.Context, hosts topology.Hosts, m topology.Member, script string, stdin []byte, args ...string) (string, error) {
 	if !HasHost(hosts, m) {
 		return "", fmt.Errorf("%w: the operation needs access to the host and a known data directory", errors.ErrUnsupported)

@@ -22,8 +22,8 @@ func passwordFile() string {
 	return filepath.Join(home, ".pgpass")
 }
 
-// filePassword reads libpq's password file. Unlike pgx, it reports a file that it cannot read, and
-// accepts the encodings of Windows editors.
+// filePassword looks up a password in libpq's password file. Unlike pgx, it returns an error if the
+// file is unreadable, and accepts the text encodings that Windows editors produce.
 func filePassword(host, port, database, user string) (string, error) {
 	raw, err := os.ReadFile(passwordFile())
 	if errors.Is(err, fs.ErrNotExist) {

@@ -1,8 +1,9 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package pgsql contains the code that the drivers for PostgreSQL and openGauss share: connections,
-// logins, synchronous_standby_names and programs on the database hosts.
+// Package pgsql contains code shared by the PostgreSQL and openGauss drivers. It manages
+// connections and logins, handles synchronous_standby_names, and runs programs on the database
+// hosts.
 package pgsql
 
 import (
@@ -33,10 +34,11 @@ type Pool struct {
 	Credentials topology.Credentials
 	// Configure adapts the configuration of a new connection; it may be nil.
 	Configure func(*pgconn.Config) error
-	// Classify returns the failure reason for a login error, or "". It handles the login methods that
-	// Configure sets up. The function may be nil.
+	// Classify maps a login error to a failure reason, or returns "" if it does not recognize the
+	// error. It is needed for the authentication methods that Configure adds, and may be nil.
 	Classify func(error) topology.Failure
-	// Backoff doubles the pause after each rejected password, for servers that lock accounts.
+	// Backoff doubles the retry delay after each rejected password. Set it for servers that lock an
+	// account after repeated failures.
 	Backoff bool
 
 	mu       sync.Mutex
@@ -149,7 +151,8 @@ func (p *Pool) Config(address string) (*pgconn.Config, error) {
 	case os.Getenv("PGPASSWORD") == "" && os.Getenv("PGSERVICE") == "":
 		cfg.Password, err = filePassword(host, port, cfg.Database, cfg.User)
 	}
-	// A schema of another user must not be able to shadow the functions that an administrator calls.
+	// Restrict search_path so that other users cannot override the functions called by this
+	// privileged session.
 	cfg.RuntimeParams["search_path"] = "pg_catalog"
 	return cfg, err
 }
@@ -199,7 +202,8 @@ func (p *Pool) Connect(ctx context.Context, address string) (*Conn, error) {
 	return nil, err
 }
 
-// explain shortens and classifies an error of pgx, which lists every attempt with and without TLS.
+// explain classifies a pgx connection error and shortens its message, which would otherwise list
+// every attempt with and without TLS.
 func (p *Pool) explain(ctx context.Context, err error, cfg *pgconn.Config, seen *attempt) error {
 	pg, answered := errors.AsType[*pgconn.PgError](err)
 	failure, cause := topology.Unavailable, lastCause(err)
@@ -241,7 +245,7 @@ func lastCause(err error) error {
 	return err
 }
 
-// attempt records what the network did during one login.
+// attempt records whether one login attempt reached the server, and how the server responded.
 type attempt struct {
 	dialError         error
 	answered, foreign atomic.Bool

@@ -16,8 +16,9 @@ import (
 
 var syncToken = regexp.MustCompile(`"(?:[^"]|"")*"|[(),]|[^\s(),"]+`) // read-only
 
-// ParseSync reads a value of synchronous_standby_names that a server has accepted. For openGauss's
-// multiple groups, it adds up the required acknowledgements.
+// ParseSync parses a value of synchronous_standby_names that a server has accepted. If the value
+// has several standby groups, as openGauss allows, the required number of acknowledgements is the
+// sum over all groups.
 func ParseSync(setting string) topology.Sync {
 	sync := topology.Sync{Setting: setting}
 	tokens := syncToken.FindAllString(setting, -1)
@@ -54,7 +55,8 @@ FROM (SELECT setrole, setdatabase, unnest(setconfig) AS item FROM pg_db_role_set
 LEFT JOIN pg_roles r ON r.oid = s.setrole LEFT JOIN pg_database d ON d.oid = s.setdatabase
 WHERE s.item LIKE 'synchronous_commit=%' ORDER BY 1, 2`
 
-// SyncOf returns the synchronous replication that a server's settings and overrides configure.
+// SyncOf derives a server's synchronous replication configuration from its settings and from the
+// result of [OverridesQuery].
 func SyncOf(settings Row, overrides Rows) topology.Sync {
 	sync := ParseSync(settings["synchronous_standby_names"])
 	if !Waits(settings["synchronous_commit"]) {
@@ -73,7 +75,8 @@ func SyncOf(settings Row, overrides Rows) topology.Sync {
 	return sync
 }
 
-// NameOf returns the name that a member uses as a standby. A primary may have none yet.
+// NameOf returns the name that a member uses as a standby. It falls back to the member's address,
+// because a primary may not have such a name yet.
 func NameOf(m topology.Member) string { return cmp.Or(m.Name, m.Address) }
 
 // PromotedSync returns synchronous_standby_names for a promoted member. It keeps the number of
@@ -117,7 +120,7 @@ func PromotedSync(m topology.Member, p topology.Promotion) string {
 	for i, name := range names {
 		names[i] = Identifier(name)
 	}
-	for len(names) < sync.Required { // openGauss rejects a shorter list
+	for len(names) < sync.Required { // openGauss requires at least as many names as acknowledgements
 		names = append(names, Identifier(fmt.Sprintf("gausskit:missing%d", len(names))))
 	}
 	method := "FIRST"
