@@ -21,9 +21,9 @@ var ErrTooLarge = errors.New("file is too large")
 
 var errReadTimeout = errors.New("timed out: the file may be a pipe without a writer, or on a hung file system")
 
-// ReadFile reads a file that the configuration names. Whatever the path leads to, it
-// returns within readTimeout and reads at most limit bytes. Pipes work, because shells and
-// secret managers provide files that way.
+// ReadFile reads a file that the configuration refers to. For any type of file, it returns within
+// readTimeout and reads at most limit bytes. Pipes are supported, because shells and secret
+// managers provide files that way.
 func ReadFile(path string, limit int64) ([]byte, error) {
 	type result struct {
 		text []byte

@@ -29,7 +29,8 @@ func Decode(raw []byte) (string, error) {
 	return text, nil
 }
 
-// layout is the text with normalized indentation. It can map positions back to the file.
+// layout holds the text of a file with normalized indentation, and maps positions in that text back
+// to the original file.
 type layout struct {
 	lines []string // the original lines
 	text  string

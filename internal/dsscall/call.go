@@ -12,8 +12,8 @@ import (
 // Op identifies a library function.
 type Op uint32
 
-// The library functions. Each comment lists the fields of Call that it uses and, after the arrow,
-// those of Result.
+// These constants identify the library functions. Each comment lists the inputs (fields of Call)
+// before the arrow and the outputs (fields of Result) after it.
 const (
 	OpStatus      Op = iota // -> Data: dss_server_status_t
 	OpMaintenance           // -> N: 0 or 1
@@ -25,7 +25,7 @@ const (
 	OpRename                // A, B
 	OpOpen                  // A, Flags -> N: handle, Data: dss_stat_t or nothing
 	OpClose                 // Handle
-	OpRead                  // Handle, X: offset, Y: length -> N: read
+	OpRead                  // Handle, X: offset, Y: length -> N: number of bytes read
 	OpWrite                 // Handle, X: offset, Y: length, Flags: WriteGap -> N: Y, or 0 if X is past the end and nothing was written
 	OpTruncate              // Handle, X: length
 	OpAllocate              // Handle, X: offset, Y: length
@@ -48,7 +48,7 @@ const (
 	NumOps
 )
 
-// The call flags that this package defines. All other flags are the library's.
+// These call flags are specific to this package. All other flags are defined by the library.
 const (
 	// WriteGap allows OpWrite to write past the end of the file. The gap then exposes the previous
 	// content of the volume.
@@ -77,16 +77,16 @@ func (op Op) ByHandle() bool {
 	return false
 }
 
-// MaxText is the maximum length of A and B, in bytes.
+// MaxText is the maximum length of the string arguments Call.A and Call.B, in bytes.
 const MaxText = 1024
 
-// Call is one call of a function.
+// Call identifies a library function and holds its arguments.
 type Call struct {
 	Op            Op
 	Flags, Handle int32
 	X, Y          int64
 	A, B          string
-	// Buf holds the Y bytes that OpWrite writes or OpRead reads.
+	// Buf is the data buffer for OpWrite and OpRead. The Y field gives the number of bytes.
 	Buf []byte
 }
 
@@ -95,13 +95,14 @@ type Result struct {
 	Failed bool
 	Code   int32  // code of the first error; 0 if the library gave no reason
 	Text   string // text of all errors, or the name of a missing function
-	// Missing means that the library lacks the function, or that its structures are unknown.
+	// Missing means that the library lacks the function, or that the layout of the C structures
+	// that the function uses is unknown.
 	Missing bool
 	N       int64
 	Data    []byte
 }
 
-// TooLong is the result of a call whose A or B has more than MaxText bytes.
+// TooLong returns the failure result for a call with a string argument longer than MaxText bytes.
 func TooLong() Result { return Result{Failed: true, Code: 2409, Text: "text is too long"} }
 
 // Caller executes calls. Its methods are safe for concurrent use.
@@ -110,8 +111,8 @@ type Caller interface {
 	// call started but its outcome is unknown, because the executing process exited or the call
 	// timed out. Any other error means that the call did not start.
 	Call(ctx context.Context, c Call) (Result, error)
-	// Pin runs f with a caller that has a dedicated thread. If that thread is in this process, f
-	// runs on it and its calls cannot be interrupted.
+	// Pin passes f a Caller that executes all calls on one dedicated thread. If that thread is in
+	// this process, f itself runs on the thread, and the calls cannot be interrupted.
 	Pin(ctx context.Context, f func(Caller) error) error
 	// Lost returns a channel that is closed when the caller can no longer execute calls.
 	Lost() <-chan struct{}
@@ -146,10 +147,10 @@ type Thread interface {
 
 // Settings holds the library's initial configuration. It is sent to the helper as JSON.
 type Settings struct {
-	Library        string        // file name or path; empty: libdssapi.so
+	Library        string        // file name or path (default: libdssapi.so)
 	Server         string        // "UDS:" and the path of the socket
 	ConnectTimeout time.Duration // in whole milliseconds, at least one
-	LogHome        string        // where the library keeps log files; empty: none
+	LogHome        string        // directory for the library's log files; empty disables them
 	LogLevel       uint32        // bits
 	LogFD          int           // the socket for log lines, -1 for none
 	Threads        int
@@ -159,10 +160,10 @@ type Settings struct {
 // BlockSize is the required alignment of read lengths and read buffers, in bytes.
 const BlockSize = 512
 
-// PageSize is the required alignment of read offsets, in bytes. DSS accepts block-aligned offsets,
-// but it may keep a map of a file's written pages, which it walks in steps from the start of the
-// read. A read that starts within a page would return zeros for parts of the next page
-// (dss_read_volume_with_fs_aux).
+// PageSize is the required alignment of read offsets, in bytes. DSS accepts any block-aligned
+// offset, but a read that starts in the middle of a page can wrongly return zeros for parts of the
+// next page. This happens when DSS keeps a map of the file's written pages, because it steps
+// through the map from the read offset (see dss_read_volume_with_fs_aux).
 const PageSize = 8192
 
 // pageSize is the alignment of buffers.

@@ -23,9 +23,9 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
-// fake implements the library in Go, so that the call transport can be tested without C. It has one
-// file, content, which requires aligned reads. OpMkdir blocks until gate opens, possibly forever.
-// OpReadDir returns A bytes.
+// fake implements the library in Go, so that the call transport can be tested without C. It serves
+// a single file and requires aligned reads. OpMkdir blocks until the gate channel is closed,
+// possibly forever. For OpReadDir, Call.A specifies how many bytes to return.
 type fake struct {
 	mu      sync.Mutex
 	tids    map[int]bool
@@ -93,7 +93,7 @@ func (t *fakeThread) Do(c dsscall.Call) dsscall.Result {
 		t.f.mu.Lock()
 		defer t.f.mu.Unlock()
 		return dsscall.Result{N: int64(t.f.begun)}
-	case dsscall.OpRmdir: // opens the gate
+	case dsscall.OpRmdir: // unblocks the calls that are waiting on the gate channel
 		t.f.open()
 	case dsscall.OpReadDir:
 		return dsscall.Result{Data: bytes.Repeat([]byte("ab"), len(c.A)*1000)}
@@ -132,8 +132,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// envProgram is set for a child process that starts a helper, blocks one of its threads, and is
-// then killed.
+// envProgram is the environment variable that makes the test binary start a helper, block one
+// helper thread, and wait to be killed.
 const envProgram = "GAUSSKIT_TEST_PROGRAM"
 
 func TestHelperExitsWithItsProgram(t *testing.T) {
@@ -349,8 +349,8 @@ func TestStuckHelperIsKilled(t *testing.T) {
 	}
 }
 
-// TestNotBegun verifies that a call that the helper did not accept before it exited is reported as
-// not begun. Such a call can be retried even if it modifies data.
+// TestNotBegun verifies that a call is reported as not started if the helper exits before accepting
+// it. Such a call is safe to retry even if it modifies data.
 func TestNotBegun(t *testing.T) {
 	h := startHelper(t, 1, time.Minute)
 	if _, err := h.Call(t.Context(), dsscall.Call{Op: dsscall.OpStatus}); err != nil {

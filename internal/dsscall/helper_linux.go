@@ -37,13 +37,13 @@ type Helper struct {
 	all     []*channel
 	free    *stack
 	lost    chan struct{}
-	err     error // why the helper exited; valid once lost is closed
+	err     error // why the helper exited; valid after the lost channel is closed
 	drains  sync.WaitGroup
 	closing sync.Once
 }
 
-// channel is the connection to one helper thread. A caller that takes it from the free stack has
-// exclusive use of it and its slot.
+// channel is the connection to one helper thread. After taking a channel from the free stack, the
+// caller has exclusive use of the channel and its shared data buffer.
 type channel struct {
 	f    *os.File // socket for wake-ups
 	slot []byte
@@ -53,7 +53,7 @@ type channel struct {
 // stack holds the free channels. The most recently returned one is reused first, because its thread
 // is connected and its memory is likely to be cached.
 type stack struct {
-	tokens chan struct{} // as many as there are channels
+	tokens chan struct{} // semaphore with one token per free channel
 	mu     sync.Mutex
 	list   []*channel
 }
@@ -79,9 +79,10 @@ func (s *stack) pop() *channel {
 // ErrGone means that the helper exited before the call started.
 var ErrGone = errors.New("dsscall: the helper process exited")
 
-// StartHelper starts a helper and waits until it has loaded the library. timeout limits each call
-// whose context has no earlier deadline. A thread that has not responded after twice that time is
-// considered lost, and the helper is killed. log is the library's end of the log socket, or nil.
+// StartHelper starts a helper process and waits until it has loaded the library. The timeout
+// applies to each call whose context has no earlier deadline. If a thread has not responded after
+// twice the timeout, the helper is killed. The log argument is the socket that the library writes
+// log lines to; it may be nil.
 func StartHelper(ctx context.Context, command Command, s Settings, timeout time.Duration, log *os.File) (*Helper, error) {
 	file, memory, err := newMemory(s.Threads * shareSize(s))
 	if err != nil {
@@ -301,8 +302,9 @@ func (h *Helper) exchange(ctx context.Context, ch *channel, c Call, deadline tim
 	}
 }
 
-// message sends one request and reads one response. If the response data is in the slot, inSlot is
-// its total length and N is the length of the part in the slot.
+// message sends one request and reads one response. If the response data is passed through the slot
+// (the shared data buffer), inSlot is the total length of the data and r.N is the number of bytes
+// currently in the slot.
 func (h *Helper) message(ctx context.Context, ch *channel, c Call, deadline time.Time) (r Result, inSlot int64, err error) {
 	if len(c.A) > MaxText || len(c.B) > MaxText {
 		return TooLong(), 0, nil
@@ -311,7 +313,7 @@ func (h *Helper) message(ctx context.Context, ch *channel, c Call, deadline time
 		copy(ch.slot, c.Buf)
 	}
 	if err := ch.mail.send(appendRequest(ch.mail.room(), c)); err != nil {
-		h.kill() // the other end is closed
+		h.kill() // the helper has closed its end of the socket
 		return Result{}, 0, h.gone()
 	}
 	r, inSlot, err = ch.read(ctx, deadline)
@@ -360,7 +362,7 @@ func (ch *channel) sleep(ctx context.Context, deadline time.Time) error {
 		})
 		defer func() {
 			if !stop() {
-				<-fired // the deadline must not affect the next call
+				<-fired // wait for the callback, so that the deadline it sets cannot affect the next call
 			}
 		}()
 	}
@@ -410,11 +412,12 @@ func (p *helperPin) Call(ctx context.Context, c Call) (Result, error) { return p
 // Pin runs f with the same channel.
 func (p *helperPin) Pin(_ context.Context, f func(Caller) error) error { return f(p) }
 
-// Close does nothing, because a pin does not own the helper.
+// Close does nothing, because a helperPin does not own the helper process.
 func (p *helperPin) Close() error { return nil }
 
-// tail keeps the end of the helper's standard error, which explains why it exited. After a crash it
-// keeps the beginning instead, which has the cause and the location.
+// tail keeps the last part of the helper's standard error, to explain why the helper exited. If the
+// helper crashes, tail keeps the start of the output instead, which shows the cause and location of
+// the crash.
 type tail struct {
 	mu struct {
 		sync.Mutex
@@ -428,7 +431,7 @@ const maxTail = 2048
 // trace marks the start of the goroutine dump that follows a crash. The dump can be long.
 var trace = []byte("\n\ngoroutine ") // read-only
 
-// Write keeps the last bytes.
+// Write appends p to the buffer and discards output that exceeds the size limit.
 func (t *tail) Write(p []byte) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -5,8 +5,9 @@ package dsscall
 
 import "errors"
 
-// Loading is a request to load the library into this process. Package dss provides the settings, and
-// a package that uses cgo loads the library. Package dss exposes it to programs as an opaque type.
+// Loading is a request to load the library into this process. Package dss fills in the settings,
+// and a separate package that uses cgo loads the library. Applications see Loading only as an
+// opaque type in package dss.
 type Loading struct {
 	Settings Settings
 	Library  Library

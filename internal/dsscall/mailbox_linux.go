@@ -12,12 +12,12 @@ import (
 	"unsafe"
 )
 
-// A box is one direction of a channel in shared memory. It holds the latest message, its sequence
-// number and the state that both ends share.
+// A box is a region of shared memory that carries messages in one direction. It holds the latest
+// message, preceded by header fields at these byte offsets.
 const (
 	boxNumber = 4 * iota // sequence number of the message
 	boxSize              // length of the message
-	boxTaken             // number of the last message that its reader has taken
+	boxTaken             // sequence number of the last message that the reader received
 	boxAsleep            // 1 if the reader is asleep and needs a wake-up
 	boxHead   = 64
 	boxBytes  = boxHead + maxMessage
@@ -32,13 +32,14 @@ type mailbox struct {
 	in, out box
 	wakeup  io.ReadWriter // a byte written here wakes a sleeping reader
 	awake   *spinners
-	taken   uint32 // number of the last message taken from the incoming box
+	taken   uint32 // sequence number of the last message received
 	called  bool   // a wake-up was requested and has not arrived yet
-	skip    int    // number of waits that skip spinning
-	misses  int    // backoff counter that determines the skip field after unsuccessful spins
+	skip    int    // number of upcoming waits that will sleep without spinning first
+	misses  int    // grows when spinning times out; determines the next value of the skip field
 }
 
-// newMailbox creates one end of a channel from its two boxes. The first box holds requests.
+// newMailbox creates one end of a channel. The memory contains two message buffers (boxes): the
+// first for requests and the second for responses.
 func newMailbox(memory []byte, helper bool, bell io.ReadWriter, awake *spinners) mailbox {
 	requests, answers := box(memory[:boxBytes]), box(memory[boxBytes:2*boxBytes])
 	if helper {
@@ -68,8 +69,8 @@ func (m *mailbox) wasTaken() bool {
 
 func (m *mailbox) hasMessage() bool { return m.in.word(boxNumber).Load() != m.taken }
 
-// watch spins briefly while waiting for a message. If spinning keeps failing, because calls are
-// slow or all processors are busy, watch backs off until it spins only once in maxSkip calls.
+// watch busy-waits briefly for a message. If this repeatedly times out, because calls are slow or
+// all processors are busy, watch busy-waits less often, down to once every maxSkip calls.
 func (m *mailbox) watch() bool {
 	if m.hasMessage() {
 		return true

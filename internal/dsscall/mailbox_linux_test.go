@@ -45,8 +45,8 @@ func mailboxes(t *testing.T, most int32) (*mailbox, *os.File) {
 	return &a, bell
 }
 
-// sharedMemory allocates memory like that shared between two processes. The race detector handles
-// atomic operations on such memory differently from those on Go memory.
+// sharedMemory maps the same kind of memory that a program shares with its helper process. The race
+// detector handles atomic operations on such memory differently from those on Go memory.
 func sharedMemory(t *testing.T) []byte {
 	t.Helper()
 	f, memory, err := newMemory(2 * boxBytes)
@@ -142,7 +142,7 @@ func TestMailbox(t *testing.T) {
 	}
 }
 
-// sleepUntil reports whether a message has arrived.
+// sleepUntil waits for a message until the given deadline and reports whether one arrived.
 func sleepUntil(t *testing.T, m *mailbox, bell *os.File, limit time.Time) bool {
 	t.Helper()
 	err := bell.SetReadDeadline(limit)

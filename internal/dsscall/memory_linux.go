@@ -52,8 +52,8 @@ func mapMemory(fd, size int) ([]byte, error) {
 	return b, nil
 }
 
-// For each thread, the shared memory holds a slot and, at the end of the slot's last page, a
-// mailbox.
+// Each thread has its own region of shared memory. The region starts with a data buffer (the slot)
+// and ends with a mailbox, which shares the slot's last page.
 
 // slotSize returns the size of a slot, including the margin for unaligned reads.
 func slotSize(s Settings) int { return s.Slot + slotMargin }
@@ -65,7 +65,7 @@ func shareSize(s Settings) int {
 	return (slotSize(s) + 2*boxBytes + pageSize - 1) / pageSize * pageSize
 }
 
-// share returns the slot and the boxes of thread i.
+// share returns the data buffer and the mailbox memory of thread i.
 func share(memory []byte, s Settings, i int) (slot, boxes []byte) {
 	size := shareSize(s)
 	memory = memory[i*size : (i+1)*size]

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// ErrClosed means that the caller was closed.
+// ErrClosed means that the [Caller] has been closed.
 var ErrClosed = errors.New("dsscall: closed")
 
 // Pool executes calls in this process on a fixed number of goroutines locked to their threads. Each
@@ -184,7 +184,8 @@ func (p *Pool) Pin(ctx context.Context, f func(Caller) error) error {
 	}
 }
 
-// Lost returns nil, because the library terminates the process if the server dies.
+// Lost returns nil. There is never a loss to report, because the library terminates the whole
+// process if the server dies.
 func (p *Pool) Lost() <-chan struct{} { return nil }
 
 // Close waits for calls in progress and stops the threads.
@@ -197,7 +198,8 @@ func (p *Pool) Close() error {
 	return nil
 }
 
-// pinned is the Caller that a pinned function uses on its own thread.
+// pinned is the Caller that Pool.Pin passes to its callback. It executes calls directly on the
+// current thread.
 type pinned struct {
 	*Pool
 	t     Thread
@@ -241,5 +243,5 @@ func (p *pinned) Pin(ctx context.Context, f func(Caller) error) error {
 	return f(p)
 }
 
-// Close does nothing, because a pin does not own the pool.
+// Close does nothing, because a pinned Caller does not own the pool.
 func (p *pinned) Close() error { return nil }

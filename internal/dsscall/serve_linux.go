@@ -139,9 +139,9 @@ func (s *session) do(c Call) Result {
 	return r
 }
 
-// more copies the directory listing, starting at the given offset, into the slot. In the result,
-// only the length of Data is sent, which is the size of the whole listing. N is the number of bytes
-// in the slot.
+// more copies part of the directory listing into the shared data buffer, starting at the given
+// offset. Result.N is the number of bytes copied. Result.Data is the whole listing, but only its
+// length is sent to the parent process.
 func (s *session) more(from int64) Result {
 	if from < 0 || from > int64(len(s.dir)) {
 		return Result{Failed: true, Missing: true, Text: "to resume a directory listing at this offset"}

@@ -50,15 +50,15 @@ func (w *watch) wait() {
 			return
 		}
 		if err != nil && err != syscall.EINTR {
-			return // without the watch, calls still fail by timing out
+			return // stop monitoring; if the server exits, calls will still time out
 		}
 	}
 }
 
 const refusal = 10 * time.Millisecond
 
-// check registers the sockets that a call has connected. A socket that the library closes is removed
-// from the epoll set automatically.
+// check adds newly opened server connections to the epoll set. A socket that the library closes is
+// removed from the set automatically.
 func (w *watch) check() {
 	entries, err := os.ReadDir("/proc/self/fd")
 	if err != nil {

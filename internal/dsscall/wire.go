@@ -8,11 +8,14 @@ import (
 	"errors"
 )
 
-// A request consists of op, flags and handle (32 bits each), the lengths of A and B (16 bits each),
-// X and Y (64 bits each), A and B. A response consists of kind and code (32 bits each), N and the
-// data length (64 bits each), and the text or data. The data of reads and directory listings is in
-// the slot. Numbers are little-endian. Both ends are the same build or have agreed on
-// protocolVersion.
+// A request consists of these Call fields: Op, Flags and Handle (32 bits each); the lengths of the
+// strings A and B (16 bits each); X and Y (64 bits each); and the two strings.
+//
+// A response consists of its kind and error code (32 bits each); Result.N and the data length (64
+// bits each); and the error text or data. File data and directory listings are passed separately,
+// in the shared data buffer.
+//
+// Numbers are little-endian. Both processes must use the same protocolVersion.
 const (
 	protocolVersion = 3
 	requestHead     = 32
@@ -64,8 +67,8 @@ func parseRequest(b []byte) (Call, error) {
 	return c, nil
 }
 
-// appendAnswer encodes a response. Data longer than maxInline is omitted, because it is in the
-// slot.
+// appendAnswer encodes a response. Data longer than maxInline is omitted, because it is passed
+// through the shared data buffer instead.
 func appendAnswer(b []byte, r Result) []byte {
 	kind := kindOK
 	body := r.Data
@@ -85,7 +88,8 @@ func appendAnswer(b []byte, r Result) []byte {
 	return b
 }
 
-// parseAnswer decodes a response. If the data is in the slot, inSlot is its length.
+// parseAnswer decodes a response. If the data was passed through the shared data buffer, inSlot is
+// the length of that data.
 func parseAnswer(b []byte) (r Result, inSlot int64, err error) {
 	if len(b) < answerHead {
 		return Result{}, 0, errMessage
@@ -112,7 +116,7 @@ func parseAnswer(b []byte) (r Result, inSlot int64, err error) {
 	return r, 0, nil
 }
 
-// greeting is the helper's response to its settings.
+// greeting is the message that the helper sends after it has received the settings.
 type greeting struct {
 	Version int
 	Library string // description of the library version

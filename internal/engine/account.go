@@ -20,9 +20,9 @@ type Account struct {
 	Owner atomicfile.Owner // owner of created files
 }
 
-// FindAccount selects the account that runs the server. If no user is requested, it selects the
-// current user. For root, it instead selects the first of the usual user names that exists. The
-// product argument is the server's name in error messages.
+// FindAccount selects the operating system account that runs the server. The default is the current
+// user or, when running as root, the first existing account in the "usual" list. The product
+// argument is the server's name in error messages.
 func FindAccount(wanted, product string, usual ...string) (Account, error) {
 	if me := os.Getuid(); me != 0 {
 		u, err := user.LookupId(strconv.Itoa(me))

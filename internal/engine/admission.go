@@ -17,18 +17,19 @@ import (
 )
 
 const (
-	admissionInterval = 3 * time.Second // from the end of one login to the next
+	admissionInterval = 3 * time.Second // pause between login attempts
 	secondLoginDelay  = time.Second     // how long the first login must keep failing before the second starts
 	admissionTimeout  = 4 * time.Second // how long the first login must keep failing before that is reported
 	slowLoginTimeout  = 8 * time.Second // how long a login may be pending before the server counts as hung
 )
 
-// Admission checks that a server admits new sessions. The engines observe over a session that stays
-// open. Such a session keeps answering even when the postmaster hangs.
+// Admission checks that a server accepts new sessions. This needs a separate check because the
+// engines monitor the server over a long-lived session, which keeps working even when the
+// postmaster hangs.
 //
-// A login has no timeout and is not repeated while it is pending. So a slow server passes
-// as soon as one login completes, and a hung one is not flooded. The zero value is ready
-// for use.
+// A login attempt has no timeout and is not repeated while it is pending. A slow server therefore
+// passes as soon as one login completes, and a hung server is not flooded with connections. The
+// zero value is ready for use.
 type Admission struct {
 	mu     sync.Mutex
 	server int
@@ -46,10 +47,11 @@ func (l *login) failsFor(now time.Time, d time.Duration) bool {
 	return !l.failing.IsZero() && now.Sub(l.failing) >= d
 }
 
-// Check returns why the server with this process ID admits no sessions, or nil if it admits them.
-// It never blocks: logins that are due are started through the run function. The try function logs
-// in once. Its "second" parameter is true only while the first login is failing, in which case try
-// should use another database if there is one.
+// Check returns an error if the server with the given process ID does not accept new sessions. It
+// never blocks, because it starts login attempts in the background through the run callback.
+//
+// The try callback performs one login. While the regular login is failing, Check also calls try
+// with second=true, and try should then connect to a different database if there is one.
 func (a *Admission) Check(now time.Time, server int, run func(func(context.Context)), try func(ctx context.Context, second bool) error) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -90,11 +92,12 @@ func (a *Admission) Check(now time.Time, server int, run func(func(context.Conte
 	return cmp.Or(first.err, errors.New("the server does not respond to login attempts"))
 }
 
-// errSlowLogin raises the alarms, but is no reason to replace a server that may only be overloaded.
+// errSlowLogin raises alarms but does not cause the server to be replaced, because the server may
+// only be overloaded.
 var errSlowLogin = errors.New("logins have been pending for several seconds")
 
-// ErrUnreachable means that the server accepts connections at none of its addresses. The try
-// function of [Admission.Check] returns it.
+// ErrUnreachable means that the server does not accept connections on any of its addresses. It is
+// returned by the login callback passed to [Admission.Check].
 var ErrUnreachable = errors.New("cannot connect to the server")
 
 // rejectsAllLogins reports whether a failed login shows that no client could log in. It returns

@@ -11,12 +11,12 @@ import (
 )
 
 // Birth is the state of the control file just after a new database was created. It is kept in a
-// marker file until the database may have received writes.
+// marker file, which is removed once the database may have received writes.
 //
-// The marker alone does not make the data disposable; the control file must also be unchanged. A
-// server started as a primary, by any program, records "in production" before it accepts
-// connections, and writes a new checkpoint when it shuts down cleanly. Data that has replaced the
-// new database has a different system identifier.
+// The data may be discarded only if the marker exists and the control file still matches it.
+// Starting the server as a primary always changes the control file: the server records "in
+// production" before it accepts connections, and writes a new checkpoint when it shuts down
+// cleanly. Replacing the data with another database changes the system identifier.
 type Birth struct {
 	SystemID   string `json:"systemId"`
 	Checkpoint ha.LSN `json:"checkpoint"`

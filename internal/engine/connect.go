@@ -11,14 +11,14 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// ParseConfig parses a keyword/value connection string and ignores the environment. Variables set
-// for psql are not meant for the engine, and a wrong one would make the server appear unresponsive.
-// The verifies argument indicates that the sslmode requires a certificate authority.
+// ParseConfig parses a keyword/value connection string, ignoring environment variables. Variables
+// set for psql are not meant for the engine, and a wrong value would make the server appear
+// unresponsive. Pass verifies=true if the sslmode requires a CA certificate.
 func ParseConfig(conninfo string, verifies bool) (*pgx.ConnConfig, error) {
 	known := "connect_timeout=0 target_session_attrs=any require_auth='' channel_binding=prefer " +
 		"min_protocol_version='' max_protocol_version='' sslnegotiation=postgres sslcertmode=allow "
-	// WAL receivers and tools ignore the environment's certificates too. The exception is an sslmode
-	// that needs a CA certificate when none is configured: the one from the environment is then used.
+	// Ignore certificates named in environment variables, as WAL receivers and tools do.
+	// PGSSLROOTCERT is used only if the sslmode needs a CA certificate and none is configured.
 	if os.Getenv("PGSSLROOTCERT") != "" && !verifies {
 		known += "sslrootcert='' "
 	}

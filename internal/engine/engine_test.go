@@ -76,8 +76,8 @@ func TestEntries(t *testing.T) {
 	want(file, true, ha.DataForeign, 0)
 }
 
-// TestMarkersOfEarlierReleases verifies that the marker files of released versions of both engines
-// can be read.
+// TestMarkersOfEarlierReleases verifies that marker files written by earlier releases can still be
+// read, for both engines.
 func TestMarkersOfEarlierReleases(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "unserved")
 	for text, want := range map[string]engine.Birth{

@@ -26,11 +26,11 @@ func Exists(path string) (bool, error) {
 	return err == nil, err
 }
 
-// LostFound is the directory at the root of a file system.
+// LostFound is the name of the recovery directory that fsck uses at the root of a file system.
 const LostFound = "lost+found"
 
-// Entries lists a data directory, omitting lost+found if leaveOut allows it. The state is
-// DataUnknown if the directory has content that the caller must inspect.
+// Entries lists a data directory, omitting lost+found if leaveOut returns true. If the directory is
+// not empty, the returned state is DataUnknown, and the caller must inspect the content.
 func Entries(dir string, leaveOut func() bool) (names []string, state ha.DataState, err error) {
 	entries, err := os.ReadDir(dir)
 	switch {

@@ -22,9 +22,9 @@ const (
 	// inspectValid is how long the last successful result stays in use if later inspections fail.
 	inspectValid = time.Minute
 
-	// How long one WAL file may stay at the head of the archive queue. The first limit applies if
-	// the server reports failures; its first retry comes within a second. The second limit applies
-	// if it reports none.
+	// These constants limit how long one WAL file may stay at the head of the archive queue. The
+	// first limit applies if the server reports archiving failures, which it starts retrying within
+	// a second. The second limit applies otherwise.
 	archiveFailsAfter  = 5 * time.Second
 	archiveStallsAfter = 2 * time.Minute
 
@@ -38,7 +38,7 @@ type Inspection struct {
 	WritesRefused string // see [ha.Observation]
 	WaitingCommit string // see [ha.Observation]
 
-	ArchiveStatus  string // the directory archive_status; empty if the server does not archive
+	ArchiveStatus  string // path of the archive_status directory; empty if archiving is off
 	ArchiveFailing bool   // the last attempt to archive a file failed
 
 	Slots     []SlotUse
@@ -58,8 +58,8 @@ type SlotUse struct {
 	Held   ha.Bytes
 }
 
-// Inspector inspects a server in the background, so that a slow query delays no
-// observation. The zero value is ready to use.
+// Inspector collects diagnostics from a server in the background, so that slow queries do not delay
+// the regular status checks. The zero value is ready to use.
 type Inspector struct {
 	mu      sync.Mutex
 	running bool
@@ -74,8 +74,8 @@ type Inspector struct {
 	firstSince time.Time
 }
 
-// inspected identifies a server in a role. A result is discarded when the server or its role
-// changes.
+// inspected identifies the server that was inspected and its role at the time. The inspection
+// result is discarded when either changes.
 type inspected struct {
 	pid     int
 	primary bool
@@ -124,7 +124,8 @@ func (in *Inspector) Apply(pid int, o *ha.Observation, run func(func(context.Con
 	})
 }
 
-// record turns an inspection into the result. The caller holds mu.
+// record derives the status and warnings from an inspection and stores them in in.result. The
+// caller must hold mu.
 func (in *Inspector) record(found *Inspection, ready []string, now time.Time) {
 	r := ha.Observation{WritesRefused: found.WritesRefused, WaitingCommit: found.WaitingCommit, Warnings: found.Warnings}
 	first := ""
@@ -170,7 +171,7 @@ func archiveWarning(how, first string, waiting int, since time.Time) ha.Warning 
 		"WAL archiving %s at %s (files waiting: %d), so backups are incomplete and the disk fills up; check archive_command and the server's log", how, first, waiting)}
 }
 
-// readyFiles returns the WAL files that wait for the archive.
+// readyFiles returns the WAL files that are waiting to be archived.
 func readyFiles(statusDir string) []string {
 	if statusDir == "" {
 		return nil
@@ -209,5 +210,6 @@ func slotsWarning(slots []SlotUse, normal ha.Bytes) (most ha.Bytes, text string)
 	return most, "replication slots hold WAL that can fill the disk: " + strings.Join(names, ", ") + "; restart their consumers or drop the slots"
 }
 
-// ReadOnlyDefault is the cause of blocked writes on a primary whose sessions start read-only.
+// ReadOnlyDefault is the message reported when a primary rejects writes because its sessions are
+// read-only by default.
 const ReadOnlyDefault = "default_transaction_read_only is on, so the server rejects writes; turn it off where it was set, and reload"

@@ -24,9 +24,9 @@ const RecordsName = "records.json"
 // Note stores a text in a file. Engines use it to implement ha.NoteKeeper and ha.RecordSaver.
 type Note struct{ writing sync.Mutex }
 
-// Keep replaces the file at path, or removes it if text is empty. The write runs in the background,
-// launched by the start function, so an unresponsive disk does not block the caller. A later write
-// cannot overtake a pending one.
+// Keep writes text to the file at path, or removes the file if text is empty. It uses the start
+// callback to write in the background, so an unresponsive disk cannot block the caller after ctx is
+// done. A later write cannot overtake a pending one.
 func (n *Note) Keep(ctx context.Context, start func(func()), path, text string, owner atomicfile.Owner) error {
 	if err := ctx.Err(); err != nil {
 		return err

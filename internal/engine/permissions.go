@@ -32,9 +32,10 @@ func (r Restricter) exceeds(info fs.FileInfo, surplus fs.FileMode) bool {
 // File removes the surplus permissions from a file or directory, if it exists.
 func (r Restricter) File(path string, surplus fs.FileMode) error {
 	if info, err := os.Stat(path); err != nil || !r.exceeds(info, surplus) {
-		return nil // the server reports a file that it cannot use
+		return nil // if the file is unusable, the server will report that itself
 	}
-	// The mode is changed through the open file, so that the owner check still holds.
+	// Use one file descriptor for the owner check and the chmod, so that the file cannot be
+	// replaced in between.
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return err
@@ -74,7 +75,7 @@ func (r Restricter) Tree(dir string, surplus fs.FileMode) error {
 			err = root.Chmod(name, info.Mode().Perm()&^surplus)
 		}
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil // a running server has removed it
+			return nil // a running server removed the file during the walk
 		}
 		return err
 	})

@@ -10,9 +10,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Aged returns a copy of receivers that were observed some time ago, and adds the elapsed time to
-// each receiver's period of silence. If stale receivers were treated as current, a primary that has
-// been voted out would appear to keep its standbys forever (W3).
+// Aged returns a copy of a cached list of WAL receivers, with the age of the list added to the time
+// since each receiver last replied. Without this adjustment, a primary that has been voted out
+// would appear to have connected standbys forever (rule W3).
 func Aged(receivers []ha.Receiver, by time.Duration) []ha.Receiver {
 	aged := slices.Clone(receivers)
 	for i := range aged {

@@ -22,19 +22,19 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// Seen tracks the server last seen on a data directory. That server keeps running and accepting
-// writes if its directory is moved or mounted over.
+// Seen remembers which server process was last seen running in a data directory. This is needed
+// because a server keeps accepting writes even if its directory is moved or hidden by a mount.
 type Seen struct {
-	Record string // file that identifies the server to the next manager, in case the data directory is moved
+	Record string // file that lets a restarted manager find the server after the data directory has moved
 
 	last     postmaster.Last
 	recalled sync.Once
 }
 
-// Lost adds previously seen servers to the processes found in the data directory dir. The argument
-// is nil if that directory does not exist. Lost returns the server's process ID (0 if none) and any
-// other processes. The astray result means that the server's directory is no longer the data
-// directory.
+// Lost takes the processes found in the data directory and adds any previously seen server that is
+// still running. Pass a nil dir if the directory does not exist. Lost returns the server's process
+// ID (0 if none) and the IDs of any other processes. The astray result is true if the server is
+// running in a directory that is no longer at the data directory's path.
 func (s *Seen) Lost(dir os.FileInfo, pid int, others []int, programs ...string) (_ int, astray bool, _ []int, err error) {
 	s.recall()
 	if pid != 0 && dir != nil {
@@ -50,7 +50,7 @@ func (s *Seen) Lost(dir os.FileInfo, pid int, others []int, programs ...string) 
 	return pid, astray, append(others, lost...), nil
 }
 
-// Blind finds the server of an inaccessible data directory; see postmaster.Last.
+// Blind finds the server process when the data directory is inaccessible; see postmaster.Last.
 func (s *Seen) Blind(why error, programs ...string) (pid int, others []int, err error) {
 	s.recall()
 	if pid, others, err = s.last.Blind(why, programs...); err != nil {
@@ -59,7 +59,7 @@ func (s *Seen) Blind(why error, programs ...string) (pid int, others []int, err 
 	return pid, others, err
 }
 
-// recall reads the file, once.
+// recall loads the file at s.Record, unless it has already been loaded.
 func (s *Seen) recall() {
 	s.recalled.Do(func() {
 		if text, err := os.ReadFile(s.Record); err == nil {
@@ -68,8 +68,8 @@ func (s *Seen) recall() {
 	})
 }
 
-// Remember records which server runs in dir, rewriting the file only if it differs. The record
-// matters only if the directory is later moved.
+// Remember saves the identity of the server running in dir. It writes the file only if the identity
+// has changed. The file is needed only if the directory is later moved.
 func (s *Seen) Remember(dir os.FileInfo, pid int, write func(path, text string) error) error {
 	s.last.Saw(pid, dir)
 	record := s.last.Record()
@@ -107,8 +107,8 @@ func StopSignal(how ha.StopMode) (syscall.Signal, error) {
 	return 0, fmt.Errorf("%v: unknown stop mode", how)
 }
 
-// PortTaken reports whether a program is already listening on a port. An address that cannot be
-// bound for another reason is left for the server to report.
+// PortTaken reports whether a program is already listening on a port. Other bind errors are
+// ignored, because the server reports them when it starts.
 func PortTaken(ctx context.Context, host string, port int) (bool, error) {
 	var lc net.ListenConfig
 	l, err := lc.Listen(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(port)))

@@ -18,8 +18,9 @@ import (
 // off.
 const FsyncOff = "fsync is off: a power loss can destroy commits that this server has confirmed"
 
-// SyncGap tracks the period in which a primary acknowledged commits without its
-// synchronous standbys. The gap stays open until they have flushed those commits.
+// SyncGap tracks a gap in synchronous replication: a period in which the primary acknowledged
+// commits without waiting for its synchronous standbys. The gap stays open until the standbys have
+// flushed those commits.
 type SyncGap struct {
 	mu       sync.Mutex
 	server   int
@@ -28,14 +29,14 @@ type SyncGap struct {
 
 	cause       string // cause of the open gap; empty for none
 	from, until time.Time
-	end         ha.LSN // end of the WAL when the gap ended; 0 while the gap lasts
+	end         ha.LSN // WAL position at which commits began waiting for standbys again; 0 until then
 
 	summary string // summary of the last gap that was closed
 	closed  time.Time
 }
 
 const (
-	// gapSettle is how long the server's processes get to read a repaired setting.
+	// gapSettle is the time allowed for the server's processes to reload a corrected setting.
 	gapSettle = 500 * time.Millisecond
 	// gapShown is how long a closed gap stays in the status.
 	gapShown = 10 * time.Minute
@@ -48,9 +49,9 @@ func (g *SyncGap) Suspect(cause string) {
 	g.reported = cause
 }
 
-// Observe updates the gap from one observation of the primary with this process ID, and records the
-// result in that observation. The cause argument says why commits currently do not wait for
-// standbys, and is empty if they do wait.
+// Observe updates the gap state from an observation of the primary, and adds the result to that
+// observation. The server argument is the primary's process ID. The cause argument explains why
+// commits are not waiting for standbys; it is empty if synchronous replication is working.
 func (g *SyncGap) Observe(now time.Time, server int, cause string, o *ha.Observation, log *zap.Logger) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -85,7 +86,8 @@ func (g *SyncGap) Observe(now time.Time, server int, cause string, o *ha.Observa
 	}
 }
 
-// flushedBySet reports whether K members of the synchronous set have flushed up to lsn.
+// flushedBySet reports whether the required number of synchronous standbys have flushed WAL up to
+// lsn.
 func flushedBySet(o *ha.Observation, lsn ha.LSN) bool {
 	n := 0
 	for _, r := range o.Receivers {

@@ -64,7 +64,8 @@ func (v Volume) Remember() error {
 	return atomicfile.Write(v.Note, []byte("The data directory is a mount point. Remove this file if it is to be one no more.\n"), 0o600, v.Owner)
 }
 
-// Missing returns ErrNotMounted if an empty data directory used to be a mount point.
+// Missing is called for an empty data directory. It returns ErrNotMounted if the directory used to
+// be a mount point and no longer is.
 func (v Volume) Missing() error {
 	if noted, err := Exists(v.Note); err != nil || !noted {
 		return err

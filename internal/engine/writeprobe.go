@@ -18,11 +18,11 @@ import (
 // DefaultSlowWrite is the default duration at which a write counts as slow.
 const DefaultSlowWrite = time.Second
 
-// Spill is a query whose rows exceed a work_mem of 64 kB.
+// Spill is a query that has to write a temporary file when work_mem is 64 kB.
 const Spill = "SELECT count(*) FROM generate_series(1, 40000)"
 
 // WriteProbe checks whether a server can write, using one session and one query at a time. Its
-// Check method serves as the check of an ha.Probe.
+// Check method can be used in an ha.Probe.
 type WriteProbe[C comparable] struct {
 	Slow    time.Duration   // how long a check may take before the server is suspect
 	Life    context.Context // canceled when the engine is closed
@@ -30,7 +30,7 @@ type WriteProbe[C comparable] struct {
 	Runs    func() (bool, error)
 	Connect func(context.Context) (C, error)
 	Wire    func(C) *pgconn.PgConn
-	Write   func(context.Context, C) (detail string, err error) // runs the check and describes it
+	Write   func(context.Context, C) (detail string, err error) // performs the test write and returns a description of it
 
 	// Owned by the goroutine that runs the check.
 	conn C
@@ -79,7 +79,7 @@ func (w *WriteProbe[C]) Check(ctx context.Context) (ha.ProbeVerdict, string) {
 	return ha.ProbeHealthy, detail
 }
 
-// ask runs the check on a goroutine that the engine waits for when it is closed.
+// ask starts the check in a new goroutine. Closing the engine waits for that goroutine.
 func (w *WriteProbe[C]) ask() *pendingWrite {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -98,7 +98,7 @@ func (w *WriteProbe[C]) ask() *pendingWrite {
 	return q
 }
 
-// write runs the check, reconnecting if the session has been lost since the last one.
+// write runs the check, reconnecting if the session has been lost since the previous check.
 func (w *WriteProbe[C]) write(ctx context.Context) (detail string, err error) {
 	var none C
 	known := w.conn != none
@@ -133,8 +133,8 @@ func (w *WriteProbe[C]) writeOnce(ctx context.Context) (detail string, err error
 // a file system that has become read-only. It is unrelated to the session's privileges.
 var ErrUnwritable = errors.New("cannot create a file")
 
-// classifyWrite converts an error to a verdict. An error that does not prove that the server cannot
-// write yields unknown, because it must not trigger a failover.
+// classifyWrite converts an error to a probe verdict. If the error is inconclusive, the verdict is
+// "unknown", because only a definite write failure may trigger a failover.
 func classifyWrite(err error) (ha.ProbeVerdict, string) {
 	var answer *pgconn.PgError
 	if !errors.As(err, &answer) {

@@ -20,8 +20,9 @@ import (
 // ErrHeld means that the file is already locked.
 var ErrHeld = errors.New("file is locked")
 
-// Wait takes the flock(2) lock, retrying until ctx is done. The error then wraps ErrHeld and the
-// cause of ctx. A free lock is taken even if ctx is already done.
+// Wait takes the flock(2) lock, retrying while the file is locked. If ctx is done first, the error
+// wraps both ErrHeld and context.Cause(ctx). Wait always tries at least once, even if ctx is
+// already done.
 func Wait(ctx context.Context, f *os.File) error { return wait(ctx, f, Try) }
 
 // WaitRecord is like Wait for the fcntl(2) lock. The file must be open for writing.

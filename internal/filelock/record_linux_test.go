@@ -27,7 +27,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// setlk takes a process-associated lock, reports it, and holds it until standard input is closed.
+// setlk locks a file with F_SETLK, prints a confirmation, and holds the lock until standard input
+// is closed.
 func setlk(path string) int {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {

@@ -35,8 +35,8 @@ func TestMain(m *testing.M) {
 	_, _ = os.Stdin.Read(make([]byte, 1)) // wait for EOF
 }
 
-// TestEachPortIsReturnedOnce verifies that no port is returned twice, within one process or across
-// two. This includes the adjacent ports that are reserved with it.
+// TestEachPortIsReturnedOnce verifies that no port is reserved twice, either within one process or
+// across two. The check includes the additional ports reserved at an offset.
 func TestEachPortIsReturnedOnce(t *testing.T) {
 	const n = 1500 // random selection would produce hundreds of duplicates
 	seen := map[int]string{}

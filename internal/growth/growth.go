@@ -61,10 +61,10 @@ func measureAll(dirs []string) Size {
 	return sum
 }
 
-// Watch returns a context that is also canceled, with a cause that wraps [ErrStalled], when nothing
-// under dir has changed for the given quiet period. The report function, if not nil, is called
-// after each scan that finds a change. The caller must call stop when the program has exited;
-// report is not called after that.
+// Watch returns a child context that is canceled when nothing under dir has changed for the given
+// quiet period. The cancellation cause wraps [ErrStalled]. The optional report callback is called
+// after each scan that finds a change. When the watched program exits, the caller must call stop,
+// which also ends the callbacks.
 func Watch(ctx context.Context, dir string, quiet time.Duration, report func(Size)) (watched context.Context, stop func()) {
 	return WatchAll(ctx, []string{dir}, quiet, report)
 }

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package guc reads values of settings as the server does.
+// Package guc parses configuration parameter values the same way as the database server.
 package guc
 
 import "strings"

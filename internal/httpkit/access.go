@@ -14,7 +14,7 @@ type Access struct {
 	Clients  []Client
 	OpenRead bool     // reading needs no authentication
 	Hosts    []string // domain names accepted in the Host header of requests without a token
-	// MemberPath is the only path that a Member client may use.
+	// MemberPath is the only URL path allowed for clients that authenticate as cluster members.
 	MemberPath string
 	// Basic, if true, also allows a token to be sent as the password of HTTP basic authentication.
 	Basic bool
@@ -34,7 +34,7 @@ func ValidToken(t string) bool {
 	return len(t) >= MinToken && !strings.ContainsFunc(t, func(r rune) bool { return r <= ' ' || r > '~' })
 }
 
-// Check returns all violations.
+// Check validates the access settings and returns all errors found.
 func (a *Access) Check() []error {
 	var errs []error
 	bad := func(wrong bool, format string, args ...any) {

@@ -45,7 +45,7 @@ const (
 	CodeUnavailable  Code = "unavailable"
 )
 
-// StatusOf is the HTTP status of a code.
+// StatusOf returns the HTTP status for an error code.
 func StatusOf(c Code) int {
 	switch c {
 	case CodeInvalid:
@@ -72,7 +72,7 @@ func StatusOf(c Code) int {
 	return http.StatusInternalServerError
 }
 
-// WriteError sends body with the status and the headers of a code.
+// WriteError sends an error response, with the HTTP status and headers that match the error code.
 func WriteError(w http.ResponseWriter, code Code, body any) {
 	switch code {
 	case CodeUnauthorized:

@@ -25,10 +25,10 @@ type Gate struct {
 	cross          *http.CrossOriginProtection
 	rates, denials rates
 
-	lingering, lingeringFrom Seats // in total, and by address
+	lingering, lingeringFrom Seats // limits on waiting anonymous requests: in total and per address
 }
 
-// NewGate returns the gate for a valid Access.
+// NewGate returns a Gate that enforces the given access settings, which must be valid.
 func NewGate(access Access, log *zap.Logger) *Gate {
 	return &Gate{
 		Busy: Seats{each: MaxBusy, taken: map[string]int{}}, Streams: Seats{each: MaxStreams, taken: map[string]int{}},
@@ -45,7 +45,7 @@ type Caller struct {
 	MayChange bool
 	Member    bool
 
-	bearer bool // used credentials that a browser never adds to a cross-site request
+	bearer bool // sent a bearer token, which browsers never add to cross-site requests
 }
 
 func (c *Client) caller(bearer bool) Caller {
@@ -67,7 +67,7 @@ func (g *Gate) Admit(r *http.Request, changes bool) (Caller, error) {
 // half of the connections, so that they cannot lock out health checks. The caller must call the
 // returned function when the request ends.
 func (g *Gate) Linger(r *http.Request) (free func(), ok bool) {
-	host, _, _ := net.SplitHostPort(r.RemoteAddr) // other kinds of address share one limit
+	host, _, _ := net.SplitHostPort(r.RemoteAddr) // addresses that are not host:port all share one limit
 	freeAddress, err := g.lingeringFrom.Take(host)
 	if err != nil {
 		return nil, false
@@ -118,7 +118,7 @@ func fromBrowser(r *http.Request) bool {
 	return slices.ContainsFunc([]string{"Sec-Fetch-Site", "Origin", "Referer"}, has) || strings.HasPrefix(r.UserAgent(), "Mozilla/")
 }
 
-// identify authenticates a request. If the request has a token, only the token counts.
+// identify authenticates a request. If the request has a token, other credentials are ignored.
 func (g *Gate) identify(r *http.Request) (Caller, error) {
 	if header := r.Header.Get("Authorization"); header != "" {
 		if _, password, ok := r.BasicAuth(); ok && g.access.Basic {
@@ -142,7 +142,8 @@ func (g *Gate) identify(r *http.Request) (Caller, error) {
 	return Caller{}, nil
 }
 
-// byToken compares the hashes of all tokens, so that timing reveals nothing about them.
+// byToken finds the client that the token belongs to. It always compares against the hash of every
+// configured token, so that the response time reveals nothing about the tokens.
 func (g *Gate) byToken(token string, bearer bool) (Caller, error) {
 	given, found := sha256.Sum256([]byte(token)), -1
 	for i := range g.access.Clients {
@@ -157,9 +158,9 @@ func (g *Gate) byToken(token string, bearer bool) (Caller, error) {
 	return g.access.Clients[found].caller(bearer), nil
 }
 
-// knownHost reports whether the Host header may name this server. It prevents DNS rebinding, where
-// another site points its own name at this address to read the response. Such a name always has a
-// dot.
+// knownHost reports whether the Host header is acceptable for this server. The check prevents DNS
+// rebinding, in which a malicious site points its own domain at this server's address to read the
+// responses. Names without a dot are safe, because such a domain always contains one.
 func (g *Gate) knownHost(host string) bool {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name

@@ -18,7 +18,7 @@ const (
 	denialRate, denialBurst = 1, 10 // log lines about rejected requests
 )
 
-// rates is a token bucket per client.
+// rates is a rate limiter with one token bucket per client.
 type rates struct {
 	mu           sync.Mutex
 	second, once float64              // refill per second, and bucket size
@@ -30,7 +30,7 @@ type allowance struct {
 	at       time.Time
 }
 
-// take consumes one request from a client's bucket, and reports whether there was one left.
+// take removes one token from the client's bucket. It returns false if the bucket is empty.
 func (r *rates) take(client string, now time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -56,7 +56,8 @@ type Seats struct {
 	taken map[string]int
 }
 
-// Take returns a function that frees the seat, or an error if the client is at its limit.
+// Take counts a request against the client's concurrency limit and returns a function to call when
+// the request ends. It returns an error if the client is already at its limit.
 func (s *Seats) Take(client string) (free func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -55,8 +55,8 @@ func CheckQuery(r *http.Request, allowed ...string) error {
 // IsDryRun reports whether the request asks only for a plan.
 func IsDryRun(r *http.Request) bool { return r.URL.Query().Get(ParamDryRun) == "true" }
 
-// checkNames rejects valid JSON in which an object has a name twice. The decoder would use
-// the last value, and matches names in any letter case.
+// checkNames rejects JSON objects with duplicate keys, because the decoder would silently use the
+// last value. Like the decoder, it compares keys case-insensitively.
 func checkNames(body []byte) error { return checkValue(json.NewDecoder(bytes.NewReader(body)), 0) }
 
 func checkValue(dec *json.Decoder, depth int) error {
@@ -101,7 +101,7 @@ func ReadJSON(w http.ResponseWriter, r *http.Request, into any, strict bool) err
 	return DecodeJSON(body, into, strict)
 }
 
-// ReadBytes reads a body that is declared as JSON.
+// ReadBytes reads the raw request body. The Content-Type must be JSON.
 func ReadBytes(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	if !isJSON(r) {
 		return nil, Errorf(CodeMediaType, "send Content-Type: application/json", "the Content-Type is not application/json")

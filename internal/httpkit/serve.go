@@ -28,9 +28,9 @@ const (
 	shutdownTimeout = 2 * time.Second // grace period for requests in progress at shutdown
 )
 
-// Serve serves HTTP on l, with TLS unless secure is nil, until ctx is canceled or the listener
-// fails. It then closes the listener. On cancellation, requests in progress get two seconds to
-// finish, and streams end immediately.
+// Serve serves HTTP on l until ctx is canceled or the listener fails, and then closes the listener.
+// It uses TLS if a TLS configuration is given. On cancellation, requests in progress get two
+// seconds to finish, and streams end immediately.
 func Serve(ctx context.Context, h http.Handler, l net.Listener, secure *tls.Config, log *zap.Logger) error {
 	errorLog, err := zap.NewStdLogAt(log, zap.DebugLevel) // reports clients that disconnect early
 	if err != nil {

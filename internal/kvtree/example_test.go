@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/internal/kvtree"
 )
 
-// This example lets a grant expire in virtual time by not renewing it.
+// This example shows a key expiring in virtual time because its lease is not renewed.
 func Example() {
 	tree := kvtree.New(kvtree.Options{Sweep: 500 * time.Millisecond})
 	now := 100 * time.Millisecond

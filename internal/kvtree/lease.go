@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// lease is a lease that has not been removed yet.
+// lease holds the state of a lease, which may have expired but has not been removed yet.
 type lease struct {
 	id       dcs.LeaseID
 	ttl      time.Duration
@@ -81,8 +81,8 @@ func (t *Tree) Grant(ttl, now time.Duration) (dcs.LeaseID, error) {
 	return l.id, nil
 }
 
-// KeepAlive restarts the TTL of a lease at now. As in etcd, it returns dcs.ErrLeaseNotFound once
-// the lease has expired, even if its entries have not been swept yet.
+// KeepAlive renews a lease, counting its TTL from the given time. As in etcd, it returns
+// dcs.ErrLeaseNotFound once the lease has expired, even if its entries have not been removed yet.
 func (t *Tree) KeepAlive(id dcs.LeaseID, now time.Duration) error {
 	t.Expire(now)
 	l := t.leases[id]
@@ -120,7 +120,8 @@ func (t *Tree) NextExpiry() (time.Duration, bool) {
 	return t.queue[0].sweep, true
 }
 
-// renew sets the expiry of l. The sums saturate at the maximum duration, about 292 years.
+// renew sets the expiry time of l. To avoid overflow, times are capped at the maximum
+// time.Duration, about 292 years.
 func (t *Tree) renew(l *lease, now time.Duration) {
 	l.deadline = saturatingAdd(now, l.ttl)
 	l.sweep = l.deadline

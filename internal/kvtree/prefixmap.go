@@ -5,9 +5,9 @@ package kvtree
 
 import "slices"
 
-// PrefixMap maps prefixes to values and finds the prefixes of a key with one lookup per distinct
-// prefix length, so three thousand prefixes of equal length cost the same as one. The zero value is
-// an empty map.
+// PrefixMap maps prefixes to values. Finding all prefixes that match a key takes one lookup per
+// distinct prefix length, regardless of how many prefixes there are. The zero value is an empty
+// map.
 type PrefixMap[V any] struct {
 	byPrefix map[string]V
 	lengths  []lengthCount // ascending

@@ -30,7 +30,7 @@ type Options struct {
 type Tree struct {
 	sweep     time.Duration
 	revision  dcs.Revision
-	entries   []*dcs.Entry // sorted by key; an entry never changes, it is replaced
+	entries   []*dcs.Entry // sorted by key; entries are replaced, never modified in place
 	leases    map[dcs.LeaseID]*lease
 	queue     leaseHeap
 	lastLease dcs.LeaseID
@@ -139,7 +139,7 @@ func (t *Tree) Commit(txn dcs.Txn, now time.Duration) (dcs.Revision, error) {
 	return t.revision, nil
 }
 
-// modified returns when key was last changed, 0 when it is absent.
+// modified returns the revision at which key was last changed, or 0 if key does not exist.
 func (t *Tree) modified(key string) dcs.Revision {
 	if i, ok := t.find(key); ok {
 		return t.entries[i].Modified
@@ -184,7 +184,7 @@ func (t *Tree) unbind(e *dcs.Entry) {
 	}
 }
 
-// find returns the index at which key is, or would be inserted.
+// find returns the index of key. If key does not exist, it returns the insertion point and false.
 func (t *Tree) find(key string) (int, bool) {
 	return slices.BinarySearchFunc(t.entries, key, func(e *dcs.Entry, k string) int {
 		return strings.Compare(e.Key, k)

@@ -64,8 +64,8 @@ func TestLeaseExpiresExactlyAtItsDeadline(t *testing.T) {
 	}
 }
 
-// TestSweepDelaysEntriesNotTheAnswer covers the more difficult of etcd's two behaviors on expiry:
-// the lease holder gets an error immediately, while other clients still see the entry.
+// TestSweepDelaysEntriesNotTheAnswer verifies that, as in etcd, renewing an expired lease fails
+// immediately, although its entries stay visible until the next sweep.
 func TestSweepDelaysEntriesNotTheAnswer(t *testing.T) {
 	tree := kvtree.New(kvtree.Options{Sweep: 500 * time.Millisecond})
 	id, err := tree.Grant(1200*time.Millisecond, 100*time.Millisecond) // expires at 1300, swept at 1500

@@ -23,8 +23,8 @@ func Start() Clock {
 	return Clock{start: time.Now(), boot: b}
 }
 
-// Since returns the time since the clock was started, using the larger of Go's clock and the system
-// clock that includes suspends.
+// Since returns the time since the clock was started. It reads both Go's monotonic clock and the
+// system clock that keeps running during a suspend, and returns the larger value.
 func (c Clock) Since() time.Duration {
 	d := time.Since(c.start)
 	if b, ok := boottime(); ok {

@@ -73,8 +73,8 @@ func Position(text string, at int) (line, column int) {
 	return 1 + strings.Count(text[:at], "\n"), 1 + utf8.RuneCountInString(text[start:at])
 }
 
-// Typed converts the substitutes that word processors, web pages and East Asian keyboards produce
-// back to ASCII: curly quotes, non-breaking spaces, and fullwidth letters and symbols. Each
+// Typed converts curly quotes, non-breaking spaces and fullwidth characters to their ASCII
+// equivalents. Such characters come from word processors, web pages and East Asian keyboards. Each
 // character maps to one character, so lines and columns are preserved.
 func Typed(text string) string {
 	return strings.Map(func(r rune) rune {

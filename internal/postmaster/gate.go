@@ -10,10 +10,11 @@ import (
 	"sync"
 )
 
-// ErrSuperseded means that a stop preempted the operation.
+// ErrSuperseded means that the operation was canceled by a request to stop the server.
 var ErrSuperseded = errors.New("the operation was preempted by a request to stop the server")
 
-// Gate serializes operations and lets a stop preempt the one in progress.
+// Gate runs operations on a server one at a time. A request to stop the server cancels the
+// operation in progress.
 type Gate struct {
 	sem chan struct{} // holds a token while an operation is in progress
 	mu  struct {
@@ -52,7 +53,7 @@ func (g *Gate) Enter(ctx context.Context) (_ context.Context, leave func(), err 
 	}, nil
 }
 
-// Do runs one operation between Enter and leave.
+// Do acquires the gate with [Gate.Enter], runs the operation, and releases the gate.
 func (g *Gate) Do(ctx context.Context, operation func(context.Context) error) error {
 	ctx, leave, err := g.Enter(ctx)
 	if err != nil {
@@ -62,8 +63,8 @@ func (g *Gate) Do(ctx context.Context, operation func(context.Context) error) er
 	return operation(ctx)
 }
 
-// EnterStop cancels the operation in progress and waits for it to leave. Operations that are
-// already waiting fail with ErrSuperseded.
+// EnterStop acquires the gate in order to stop the server. It cancels the operation in progress and
+// waits for that operation to finish. Operations that are already queued fail with ErrSuperseded.
 func (g *Gate) EnterStop(ctx context.Context) (leave func(), err error) {
 	g.mu.Lock()
 	g.mu.stops++

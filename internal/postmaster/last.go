@@ -10,9 +10,9 @@ import (
 	"sync"
 )
 
-// Last remembers the servers that have been seen on a data directory. A server keeps its working
-// directory regardless of the path, so it keeps running and accepting writes if the directory is
-// moved or another file system is mounted over it. The zero Last knows no servers.
+// Last remembers the server processes that have been seen running in a data directory. This is
+// needed because a server keeps running and accepting writes even if the directory is moved or
+// another file system is mounted over it. The zero value is ready to use.
 type Last struct {
 	mu struct {
 		sync.Mutex
@@ -24,8 +24,8 @@ type Last struct {
 type sighting struct {
 	pid     int
 	started uint64
-	dir     os.FileInfo // nil if it could not be inspected
-	until   uint64      // when it was last known to be running, in ticks since boot
+	dir     os.FileInfo // the server's working directory; nil if it could not be inspected
+	until   uint64      // when the server was last known to be running, in ticks since boot
 }
 
 func (s sighting) alive() bool {
@@ -48,10 +48,10 @@ func (l *Last) Saw(pid int, dir os.FileInfo) {
 	l.mu.seen = append(l.mu.seen, sighting{pid: pid, started: began, dir: dir, until: uptime()})
 }
 
-// Blind finds the server of a data directory that is inaccessible because its disk no longer
-// responds. It identifies the server by its process; otherwise the server could never be confirmed
-// as stopped. If no server has been seen there before, Blind returns the error that was passed to
-// it.
+// Blind finds the server when its data directory is inaccessible, for example because the disk no
+// longer responds. It checks the process that was last seen there, so that the caller can still
+// confirm that the server has stopped. If no server was ever seen there, Blind returns its error
+// argument.
 func (l *Last) Blind(why error, programs ...string) (pid int, others []int, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -60,7 +60,7 @@ func (l *Last) Blind(why error, programs ...string) (pid int, others []int, err 
 	}
 	s := l.mu.seen[len(l.mu.seen)-1]
 	others, err = ProcessesIn(s.dir, programs...)
-	if s.alive() { // the others are probably its children, and are checked once it has exited
+	if s.alive() { // other processes are probably this server's children; check them after it exits
 		pid, err = s.pid, nil
 	}
 	if err != nil {
@@ -69,8 +69,8 @@ func (l *Last) Blind(why error, programs ...string) (pid int, others []int, err 
 	return pid, slices.DeleteFunc(others, func(p int) bool { return p == pid }), err
 }
 
-// Astray returns the processes of previously seen servers that no longer run in dir, with
-// postmasters first. dir is nil if the data directory no longer exists.
+// Astray returns the processes of previously seen servers whose working directory is no longer dir.
+// Postmasters are listed first. Pass a nil dir if the data directory no longer exists.
 func (l *Last) Astray(dir os.FileInfo, programs ...string) ([]int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -79,7 +79,7 @@ func (l *Last) Astray(dir os.FileInfo, programs ...string) ([]int, error) {
 	var doubt error
 	for _, s := range l.mu.seen {
 		if dir != nil && s.dir != nil && os.SameFile(s.dir, dir) {
-			kept = append(kept, s) // a scan of dir finds this one
+			kept = append(kept, s) // this server is still in dir, where the regular scan finds it
 			continue
 		}
 		lives := s.alive()
@@ -118,8 +118,9 @@ func (s sighting) children(lives bool, programs []string) ([]int, error) {
 	}), err
 }
 
-// Record encodes the most recently seen server for the next manager. It returns "" if there is
-// none, or if this platform cannot identify processes reliably.
+// Record encodes the identity of the most recently seen server, so that the manager can find the
+// server after a manager restart. It returns "" if no server has been seen, or if this platform
+// cannot identify processes reliably.
 func (l *Last) Record() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -8,9 +8,9 @@ import (
 	"hash/fnv"
 )
 
-// StandbyName returns the name that a standby presents to its upstream. The argument named "most" is
-// the number of bytes that the server keeps, and must be at least 17. A longer name is shortened to
-// a prefix, a slash and a hash.
+// StandbyName returns the name that a standby uses when connecting to its upstream. The second
+// argument is the server's limit on name length, which must be at least 17 bytes. A longer name is
+// shortened to a prefix, a slash and a hash.
 func StandbyName(name string, most int) string {
 	if len(name) <= most {
 		return name

@@ -13,7 +13,7 @@ import (
 type Watcher struct {
 	PID     func() int      // returns the server's process ID, or 0 if none
 	Ended   func()          // called after the server exits, before the notification
-	Also    <-chan struct{} // forwarded to the listener; may be nil
+	Also    <-chan struct{} // optional source of additional notifications for the listener
 	Workers *sync.WaitGroup
 }
 
@@ -45,7 +45,7 @@ func (w Watcher) Notify(ctx, until context.Context) <-chan struct{} {
 	return poke
 }
 
-// forward calls changed for each signal on Also.
+// forward invokes the callback for each value received from the w.Also channel.
 func (w Watcher) forward(ctx context.Context, changed func()) {
 	for {
 		select {
@@ -57,8 +57,8 @@ func (w Watcher) forward(ctx context.Context, changed func()) {
 	}
 }
 
-// watch calls the changed function when the known process exits, and whenever another server
-// appears or exits.
+// watch invokes the callback when the process with the given ID exits, and whenever another server
+// starts or exits.
 func (w Watcher) watch(ctx context.Context, known int, changed func()) {
 	const appears = 250 * time.Millisecond
 	tick := time.NewTicker(appears)

@@ -28,10 +28,10 @@ func NewPeerSession[C comparable](hangUp func(C)) *PeerSession[C] {
 	return &PeerSession[C]{closeConn: hangUp, sem: make(chan struct{}, 1)}
 }
 
-// Ask queries a peer over the existing session, or over a new session that the connect function
-// opens. The ask function returns either a problem with the response or an error that prevented a
-// response. The second kind of error closes the session, and the query is retried if the session
-// had been reused.
+// Ask queries a peer, reusing the open session or calling connect to open one. The query callback
+// returns two errors: the first for an unacceptable response, and the second for a failure to get
+// any response. After a failure to get a response, Ask closes the session and, if it was a reused
+// session, retries on a new one.
 func (p *PeerSession[C]) Ask(ctx context.Context, peer string, connect func(context.Context) (C, error), ask func(context.Context, C) (wrong, err error)) error {
 	select {
 	case p.sem <- struct{}{}:

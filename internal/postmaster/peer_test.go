@@ -81,8 +81,8 @@ func TestPeerSession(t *testing.T) {
 	})
 }
 
-// TestPeerSessionClosesDuringAQuery verifies that a timer does not access the session concurrently
-// when it fires during or just before a query.
+// TestPeerSessionClosesDuringAQuery verifies that the idle timer does not race with a query, even
+// if it fires during or just before the query.
 func TestPeerSessionClosesDuringAQuery(t *testing.T) {
 	var p phone
 	s := NewPeerSession(func(l *line) { l.up.Store(false) })

@@ -11,10 +11,10 @@ import (
 // Place classifies a process's working directory relative to a given directory.
 type Place uint8
 
-// The values of Place. A process that cannot be inspected is Unseen rather than Elsewhere, because
-// it may be a server that must not be running.
+// The values of Place. A process that cannot be inspected is classified as Unseen rather than
+// Elsewhere, because it could be a server that is still running in the directory.
 const (
-	Elsewhere Place = iota // exited, another program, or in another directory
+	Elsewhere Place = iota // the process has exited, is not a server, or runs in another directory
 	Here
 	Unseen
 )

@@ -23,8 +23,9 @@ import (
 // CanScan indicates that ProcessesIn can find all processes in a directory.
 const CanScan = true
 
-// Where determines whether process pid is running, is one of the programs, and has dir as its
-// working directory, as all server processes do. A shell in the directory does not count.
+// Where checks whether process pid is a server process in dir. To qualify, the process must be
+// running one of the given programs and have dir as its working directory. An unrelated program in
+// that directory, such as a shell, does not qualify.
 func Where(pid int, dir os.FileInfo, programs ...string) Place {
 	// Check the name first: it is the cheapest test and rules out most processes.
 	name, err := programName(pid)
@@ -86,9 +87,9 @@ func isCwd(pid int, dir os.FileInfo) (bool, error) {
 	return false, nil
 }
 
-// Alive reports whether a process exists and is not a zombie. The main thread of a killed process
-// is a zombie while other threads still hold its files and locks; such a process counts as alive.
-// So does an existing process that /proc hides.
+// Alive reports whether a process exists and has not fully exited. A killed process counts as alive
+// while any of its threads still holds files and locks, even if the main thread is already a
+// zombie. A process that exists but is hidden in /proc also counts as alive.
 func Alive(pid int) bool {
 	if pid <= 0 || !exists(pid) {
 		return false
@@ -117,7 +118,7 @@ func readStat(pid int) (state byte, rest []string, err error) {
 	}
 	// The format is "pid (name) state ...", and the name may contain any character.
 	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
-	const known = 20 // up to the start time
+	const known = 20 // number of fields needed, up to and including the start time
 	if len(fields) < known || len(fields[0]) != 1 {
 		return 0, nil, fmt.Errorf("%s: %q", procPath(pid, "stat"), stat)
 	}
@@ -151,8 +152,8 @@ func uptime() uint64 {
 	return uint64(up / tick)
 }
 
-// ProcessesIn returns the processes of the given programs whose working directory is dir. The error
-// is ErrUnseen if a process that cannot be inspected may be one of them.
+// ProcessesIn returns the processes that run one of the given programs and have dir as their
+// working directory. It returns ErrUnseen if a process might match but cannot be inspected.
 func ProcessesIn(dir os.FileInfo, programs ...string) ([]int, error) {
 	entries, err := os.ReadDir("/proc")
 	if err != nil {

@@ -11,9 +11,9 @@ import (
 	"syscall"
 )
 
-// Speaks reports whether anything responds at a server's address: either the server, with any
-// response, or its operating system, by refusing the connection. It sends an SSLRequest, which a
-// server answers before authentication.
+// Speaks reports whether anything responds at a server's address. Any reply from the server counts,
+// and so does a refused connection. It sends an SSLRequest, which a server answers before
+// authentication.
 func Speaks(ctx context.Context, address string) bool {
 	var d net.Dialer
 	conn, err := d.DialContext(ctx, "tcp", address)

@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// TestSpeaks verifies that only a server that accepts the connection and sends nothing counts as
-// silent. A reply, a closed connection and a port without a listener do not.
+// TestSpeaks verifies that a server counts as unresponsive if it accepts the connection and then
+// sends nothing. A reply, a closed connection and a refused connection all count as responses.
 func TestSpeaks(t *testing.T) {
 	serve := func(answer func(net.Conn)) string {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -68,8 +68,8 @@ func closedPort(t *testing.T) string {
 	return l.Addr().String()
 }
 
-// TestExitOfASilentReceiver verifies that the exit of the WAL receiver triggers a query for how
-// long the upstream has been silent.
+// TestExitOfASilentReceiver verifies that when the WAL receiver exits, Stream checks how long ago
+// the upstream last sent data.
 func TestExitOfASilentReceiver(t *testing.T) {
 	var workers sync.WaitGroup
 	defer workers.Wait()

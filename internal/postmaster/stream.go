@@ -23,9 +23,9 @@ type Stream struct {
 		listeners int
 		id        int                // ID of the watched receiver; 0 if none
 		stop      context.CancelFunc // stops watching the receiver
-		sign      time.Time          // latest known sign of life from the upstream
-		alarm     time.Duration      // silence that triggers a notification; 0 for none
-		due       *time.Timer        // fires when the silence reaches alarm; stays stopped once the silence has been reported
+		sign      time.Time          // when the upstream was last known to be alive
+		alarm     time.Duration      // notify the listener after this long without data; 0 disables that
+		due       *time.Timer        // fires after the alarm duration without data; stays stopped after the notification
 		before    func() time.Duration
 	}
 }
@@ -34,16 +34,16 @@ type Stream struct {
 type Receiver struct {
 	ID   int
 	Gone func(ctx context.Context) error // returns nil once the receiver has exited
-	// Silence returns how long the receiver has received nothing, and false if it is not known to
-	// be streaming. The function is nil if silence cannot be measured; no notifications about silence
-	// are then sent.
+	// Silence returns the time since the receiver last received data. It returns false if the
+	// receiver is not known to be streaming. Leave it nil if this time cannot be measured, which
+	// disables inactivity notifications.
 	Silence func() (time.Duration, bool)
-	// Before is called instead of Silence once the receiver has exited. It returns how long the
-	// receiver had received nothing when it exited. The function must return quickly.
+	// Before is the callback that replaces Silence after the receiver has exited. It returns the
+	// time between the last received data and the exit. It must return quickly.
 	Before func() time.Duration
 }
 
-// NewStream creates a Stream whose goroutines exit when life is done.
+// NewStream creates a Stream. Its goroutines exit when the given context is done.
 func NewStream(life context.Context, workers *sync.WaitGroup) *Stream {
 	return &Stream{ends: make(chan struct{}, 1), life: life, workers: workers}
 }
@@ -51,8 +51,8 @@ func NewStream(life context.Context, workers *sync.WaitGroup) *Stream {
 // Ends returns the channel to use as [Watcher.Also].
 func (s *Stream) Ends() <-chan struct{} { return s.ends }
 
-// Listen registers a listener on Ends until ctx is done. Nothing is watched while there are no
-// listeners.
+// Listen declares that the caller is reading from the [Stream.Ends] channel until ctx is done. The
+// WAL receiver is monitored only while there is such a listener.
 func (s *Stream) Listen(ctx context.Context) {
 	s.mu.Lock()
 	s.mu.listeners++
@@ -64,21 +64,23 @@ func (s *Stream) Listen(ctx context.Context) {
 	})
 }
 
-// Watched returns the currently watched receiver, or 0, and whether there is a listener.
+// Watched returns the ID of the WAL receiver being monitored (0 if none) and reports whether a
+// listener is registered.
 func (s *Stream) Watched() (id int, heard bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.mu.id, s.mu.listeners > 0
 }
 
-// Watch starts watching a receiver. The sign argument is the time at which the receiver last
-// received data. The watched result reports whether the listener will be told of the receiver's
-// exit, even if the receiver has already exited. The alarmed result reports whether the listener
-// will be told of a silence that lasts for the alarm duration; it is false if the receiver has
-// already been silent that long.
+// Watch starts monitoring a WAL receiver. The sign argument is the time at which the receiver last
+// received data, and the alarm argument is the inactivity timeout.
 //
-// If sign is derived from a query result, it must be measured from before the query. Otherwise a
-// receiver that timed out would look as if its upstream had disconnected.
+// The first result is true if the listener will be notified of the receiver's exit, including an
+// exit that has already happened. The second result is true if the listener will be notified when
+// the timeout expires; it is false if the timeout has already expired.
+//
+// If sign is computed from a query result, base it on the time at which the query started.
+// Otherwise a receiver that timed out would look as if its upstream had disconnected.
 func (s *Stream) Watch(r Receiver, sign time.Time, alarm time.Duration) (watched, alarmed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -116,8 +118,8 @@ func (s *Stream) begin(r Receiver) {
 	}
 }
 
-// note records when data last arrived and reports whether the silence since then is below the alarm
-// threshold. If so, it resets the timer.
+// note records when data last arrived. If the inactivity timeout has not expired since then, it
+// resets the timer and returns true.
 func (s *Stream) note(sign time.Time) bool {
 	s.mu.sign = sign
 	silent := time.Since(sign)
@@ -128,9 +130,8 @@ func (s *Stream) note(sign time.Time) bool {
 	return true
 }
 
-// ended records the end of the stream. The receiver may have timed out on a silent upstream. If the
-// silence was shorter than the timeout, the upstream closed the connection itself, so it was alive
-// until now.
+// ended records that the WAL receiver has exited. If the receiver exited before its inactivity
+// timeout, the upstream must have closed the connection, so the upstream counts as alive until now.
 func (s *Stream) ended() {
 	if s.mu.id == 0 {
 		return
@@ -146,8 +147,9 @@ func (s *Stream) ended() {
 	}
 }
 
-// Silence returns the time since the last sign of life on the most recently watched stream, or 0 if
-// that is unknown. It applies to a server that is no longer streaming.
+// Silence returns the time since the upstream was last known to be alive, or 0 if that is unknown.
+// It is meant for a standby that has stopped streaming, and uses the most recently monitored WAL
+// receiver.
 func (s *Stream) Silence() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -178,9 +180,9 @@ func (s *Stream) awaitEnd(ctx context.Context, r Receiver) {
 	s.notify()
 }
 
-// awaitSilence sends a notification when nothing has arrived for too long. It asks the server only
-// for the time since the last message, and only when the threshold may have been reached. If the
-// query fails, the manager must investigate.
+// awaitSilence notifies the listener when the receiver has received no data for too long. Whenever
+// the timeout may have expired, it queries the server for the time since the last message. A failed
+// query also triggers a notification, so that the manager checks the server.
 func (s *Stream) awaitSilence(ctx context.Context, r Receiver, due *time.Timer) {
 	for {
 		select {

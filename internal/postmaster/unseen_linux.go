@@ -14,9 +14,9 @@ import (
 	"syscall"
 )
 
-// unseen implements Where for a process that the kernel hides. Reading /proc/pid/cwd requires the
-// process's user and group, or CAP_SYS_PTRACE (PTRACE_MODE_READ_FSCREDS in ptrace(2)), and root in
-// a container has neither.
+// unseen implements [Where] when the working directory of the process is not readable. Reading
+// /proc/pid/cwd requires either running as the process's user and group, or having CAP_SYS_PTRACE
+// (see PTRACE_MODE_READ_FSCREDS in ptrace(2)). Root in a container meets neither condition.
 func unseen(pid int, dir os.FileInfo, programs []string) Place {
 	owner, ok := dir.Sys().(*syscall.Stat_t)
 	if !ok {
@@ -24,7 +24,7 @@ func unseen(pid int, dir os.FileInfo, programs []string) Place {
 	}
 	uid, gid, err := credentials(pid)
 	if err == nil && uid != int(owner.Uid) {
-		return Elsewhere // a server refuses a directory that its user does not own
+		return Elsewhere // a server cannot run in a data directory owned by another user
 	}
 	if err != nil {
 		uid, gid = int(owner.Uid), int(owner.Gid)
@@ -62,7 +62,7 @@ func asUser(uid, gid int, f func()) {
 	}
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	// If a switch is denied, f simply gains no additional access.
+	// Errors are ignored: if the IDs cannot be changed, f runs with the existing permissions.
 	defer func() { _ = syscall.Setfsgid(os.Getgid()) }()
 	_ = syscall.Setfsgid(gid)
 	defer func() { _ = syscall.Setfsuid(0) }()
@@ -110,8 +110,9 @@ func workingDir(pid int) (os.FileInfo, error) {
 	return dir, err
 }
 
-// byLockFile locates a server by the data directory in its arguments. That directory is trusted only
-// if its lock file contains the server's PID. A child process has the same location as its parent.
+// byLockFile determines a server's data directory from its command line. The result is trusted only
+// if the lock file in that directory contains the server's PID. For a child process, the parent's
+// directory is used.
 func byLockFile(pid int, dir os.FileInfo, programs []string) Place {
 	for {
 		_, rest, err := readStat(pid)

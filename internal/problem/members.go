@@ -45,8 +45,8 @@ func Repeated[M any](members []M, same func(a, b M) bool) iter.Seq2[M, M] {
 	}
 }
 
-// Names yields the name and a description of the problem for each member whose name is empty or
-// repeats an earlier one.
+// Names checks for empty and duplicate member names. It yields each invalid name with a description
+// of the problem.
 func Names[M any](members []M, nameOf func(M) string) iter.Seq2[string, string] {
 	return func(yield func(name, why string) bool) {
 		seen := map[string]bool{}
@@ -85,8 +85,8 @@ func OfEach[M any, P comparable](members []M, check func(M) []P, shared func(P) 
 	return found
 }
 
-// Own returns a copy of the shared settings for each member, after the given function has added
-// that member's settings to it.
+// Own returns the effective settings of each member. For each member, it copies the shared settings
+// and lets the callback add the member's own settings to the copy.
 func Own[M any, S ~map[string]string](members []M, shared S, own func(M, S)) []S {
 	all := make([]S, len(members))
 	for i, m := range members {
@@ -97,9 +97,9 @@ func Own[M any, S ~map[string]string](members []M, shared S, own func(M, S)) []S
 	return all
 }
 
-// Compare compares a list, the "with" argument, against the reference list. It calls the "both"
-// function for items in both lists, "other" for items only in the reference list, and "right" for
-// items only in the compared list.
+// Compare matches the items of a reference list (first argument) with those of another list (second
+// argument). Its last three arguments are callbacks. They receive, respectively, the items in both
+// lists, those only in the first list, and those only in the second list.
 func Compare[T any](list, with []T, same func(a, b T) bool, both func(want, got T), other, right func(T)) {
 	for _, want := range list {
 		if i := slices.IndexFunc(with, func(got T) bool { return same(want, got) }); i >= 0 {

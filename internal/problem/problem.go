@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package problem contains code shared by the problem lists of the value packages: message
-// formatting, conversion to an error, and comparisons between the members of a cluster.
+// Package problem contains helpers for packages that validate configuration values. It formats
+// validation problems, converts them to errors, and compares settings between cluster members.
 package problem
 
 import (
@@ -19,9 +19,9 @@ func Text(code fmt.Stringer, what, detail string, where ...string) string {
 	return strings.Join(parts, ": ") + " (" + code.String() + ")"
 }
 
-// Place returns the location of a problem in a cluster's settings: the node, the offset in the
-// value, the index of the unit (such as "entry") at that offset, the key, and the offending text.
-// Negative numbers and empty strings are omitted.
+// Place formats the location of a problem in a cluster's settings. The parts are the node, the
+// offset in the value, the list item (unit and index, such as "entry 2"), the key, and the
+// offending text. Negative numbers and empty strings are omitted.
 func Place(node string, offset int, unit string, index int, key, text string) []string {
 	return []string{
 		If(node != "", "node "+node), If(offset >= 0, "offset "+strconv.Itoa(offset)), If(index >= 0, unit+" "+strconv.Itoa(index)), key,
@@ -48,7 +48,7 @@ func Quote(s string, most int) string {
 	return fmt.Sprintf("%q", s)
 }
 
-// Join returns the error text for a list of problems that matches the given sentinel error.
+// Join builds one error message from a sentinel error and a list of problems.
 func Join[P error](invalid error, all []P) string {
 	if len(all) == 0 {
 		name, _, _ := strings.Cut(invalid.Error(), ":")

@@ -19,7 +19,7 @@ var inShell = []string{ // read-only
 	"(Primary)", "(--primary)",
 }
 
-// Shell rewrites an alarm or a reason for command-line users.
+// Shell replaces the Go API names in a message with their command-line equivalents.
 func Shell(text string) string {
 	text = strings.ReplaceAll(text, "no node lives under its name", "its manager is not running")
 	return strings.NewReplacer(inShell...).Replace(text)

@@ -18,7 +18,7 @@ import (
 
 // Remedy is the advice in docs/alarms.md for one kind of alarm, problem or reason.
 type Remedy struct {
-	About string // the message as shown on the page, with example names
+	About string // the message as shown in docs/alarms.md, with example names
 	Do    string // the advice in Markdown, with the actual names filled in
 	Code  string // alarm code; empty if the advice comes from a table row
 }
@@ -47,7 +47,8 @@ var (
 	link   = regexp.MustCompile(`\[([^]]+)\]\(([^)]+)\)`) // read-only
 	span   = regexp.MustCompile("`([^`]+)`")              // read-only
 	member = regexp.MustCompile(`^m\d$`)                  // read-only; a member name in an example
-	// example matches the sample values on the page, which vary between actual alarms.
+	// The example pattern matches the sample names and numbers in docs/alarms.md. Real alarms have
+	// other values in these places.
 	example = regexp.MustCompile(`7312…|…|"orders"|\b(?:m\d|orders|north|south|anna?|device|lease|disk|\d+)\b`) // read-only
 )
 
@@ -55,7 +56,7 @@ var (
 type row struct {
 	Remedy
 	finds  *regexp.Regexp // has a capture group for each example value
-	names  []string       // the examples
+	names  []string       // the example values, one per capture group
 	weight int            // length of the literal text that must match
 }
 
@@ -64,7 +65,7 @@ var (
 	sections = sync.OnceValue(func() map[string]section { return parseSections(docs.Alarms) }) // read-only
 )
 
-// section is the part of the page about one alarm code.
+// section is the part of docs/alarms.md that describes one alarm code.
 type section struct {
 	examples []string // the example messages that the section quotes
 	do       string   // the section's "What to do" paragraph
@@ -91,7 +92,8 @@ func parseSections(page string) map[string]section {
 	return out
 }
 
-// parse reads the examples of all sections, and the tables of problems and reasons.
+// parse extracts the remedies from docs/alarms.md. It reads the example messages in each alarm's
+// section and the rows of the problem and reason tables.
 func parse(page string) []row {
 	var out []row
 	all := parseSections(page)
@@ -109,7 +111,7 @@ func parse(page string) []row {
 		}
 		do := strings.TrimSpace(cells[1])
 		if do == "–" {
-			continue // nothing is wrong
+			continue // this message does not indicate a problem
 		}
 		for _, m := range span.FindAllStringSubmatch(cells[0], -1) {
 			out = append(out, newRow(m[1], do))
@@ -123,7 +125,8 @@ func parse(page string) []row {
 
 func newRow(about, do string) row {
 	r := row{Remedy: Remedy{About: about, Do: do}}
-	// The remainder of a longer message may have its own remedy.
+	// Do not match the text that a trailing ellipsis stands for, because it may have its own
+	// remedy.
 	text := strings.TrimSpace(strings.TrimSuffix(about, "…"))
 	var b strings.Builder
 	b.WriteString(`(?:^|\W)`)
@@ -140,23 +143,23 @@ func newRow(about, do string) row {
 	return r
 }
 
-// ForAlarm returns the advice for an alarm's code, followed by the advice for the problems
-// and reasons that its text quotes. The member may be empty.
+// ForAlarm returns the advice for an alarm code, followed by advice for any problems and reasons
+// mentioned in the alarm's text. The member name may be empty.
 func ForAlarm(code, member, text string) []Remedy {
 	var out []Remedy
 	if s := sections()[code]; s.do != "" {
 		out = append(out, Remedy{About: code, Code: code, Do: strings.ReplaceAll(s.do, "MEMBER", cmp.Or(member, "MEMBER"))})
 	}
-	// The section's own examples are matched only to remove them from the text.
+	// Match this alarm's own example messages too, but only so that they are removed from the text.
 	quoted := match(text, func(r *row) bool { return r.Code == "" || r.Code == code })
 	return append(out, slices.DeleteFunc(quoted, func(r Remedy) bool { return r.Code != "" })...)
 }
 
-// tagged finds the code in a line of gausskit status.
+// tagged matches the alarm code in a line of "gausskit status" output.
 var tagged = regexp.MustCompile(`\[([a-z]+(?:-[a-z]+)*)[],]`) // read-only
 
-// For returns the advice for an alarm code, or for a text that an operator has copied: an
-// alarm, a problem or a reason. The best match comes first. It returns nil if there is none.
+// For looks up advice by alarm code, or by the pasted text of an alarm, problem or reason. It
+// returns the best match first, or nil if nothing matches.
 func For(text string) []Remedy {
 	if code := strings.TrimSpace(text); sections()[code].do != "" {
 		return ForAlarm(code, "", "")
@@ -167,7 +170,7 @@ func For(text string) []Remedy {
 	return match(text, func(*row) bool { return true })
 }
 
-// match returns the advice of each selected row whose pattern occurs in the text, without
+// match returns the advice from the rows that pass the filter and match the alarm text, without
 // duplicates.
 func match(alarm string, wanted func(*row) bool) []Remedy {
 	var out []Remedy

@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestEachRowFindsItself verifies that the first match for each documented alarm text is its own
-// row.
+// TestEachRowFindsItself verifies that looking up each documented message returns the advice for
+// that message first.
 func TestEachRowFindsItself(t *testing.T) {
 	if len(rows()) < 60 {
 		t.Fatalf("%d rows on the page", len(rows()))
@@ -24,7 +24,8 @@ func TestEachRowFindsItself(t *testing.T) {
 	}
 }
 
-// TestAlarmsHaveRemedies uses alarms whose names differ from those in the documentation.
+// TestAlarmsHaveRemedies verifies that advice is found even when an alarm mentions different names
+// than the documented example.
 func TestAlarmsHaveRemedies(t *testing.T) {
 	member := func(name ha.MemberID, change func(*ha.MemberReport)) ha.MemberReport {
 		m := ha.MemberReport{Name: name, Alive: true, Status: ha.MemberStatus{Running: true, Streaming: true}}

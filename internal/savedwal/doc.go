@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package savedwal copies the WAL that a rewind or a new copy would destroy into a directory
-// outside the data directory, counts its committed transactions, and removes old copies. Both
-// engines implement ha.WALSaver with it.
+// Package savedwal preserves WAL that would be lost when a member is rewound or cloned again. It
+// copies that WAL out of the data directory, counts the committed transactions in it, and removes
+// old copies. Both engines use this package to implement ha.WALSaver.
 package savedwal

@@ -25,12 +25,13 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// manifestName is the name of the file that describes a saved set. It is written last.
+// manifestName is the name of the file that describes a set of saved WAL files. The manifest is
+// written after the WAL files.
 const manifestName = "saved-wal.json"
 
-// setName matches the directory name of a set, which consists of member, time and ID. Only matching
-// directories are ever removed, so the parent directory may be shared with other members and other
-// files.
+// setName matches the name of a directory of saved WAL, which consists of the member name, a
+// timestamp and an ID. Only matching directories are ever removed, so the parent directory may be
+// shared with other members and other files.
 var setName = regexp.MustCompile(`^(.+)-\d{8}T\d{6}Z-[0-9a-f]{8}$`) // read-only
 
 // Store holds the saved WAL of one member.
@@ -78,7 +79,7 @@ func (s Store) Preserve(ctx context.Context, t Tail, reviewer ha.WALReviewer) er
 		names, saved.Size = append(names, segment.Name), saved.Size+ha.Bytes(segment.Size)
 	}
 	saved.ID, saved.Member, saved.Wall = t.identify(ctx, saved, names), s.member, time.Now().UnixNano()
-	sets, _ := s.sets() // if the directory is unusable, save reports why
+	sets, _ := s.sets() // if the directory is unusable, s.save reports the error
 	if i := slices.IndexFunc(sets, func(old ha.SavedWAL) bool { return old.ID == saved.ID }); i >= 0 {
 		saved = sets[i]
 	} else if saved, err = s.save(ctx, t, saved, names); err != nil {
@@ -90,7 +91,7 @@ func (s Store) Preserve(ctx context.Context, t Tail, reviewer ha.WALReviewer) er
 	return reviewer.Review(ctx, saved)
 }
 
-// save copies a tail that has not been saved before. It fails only when ctx ends.
+// save copies diverged WAL that has not been saved before. It returns an error only if ctx is done.
 func (s Store) save(ctx context.Context, t Tail, saved ha.SavedWAL, names []string) (ha.SavedWAL, error) {
 	if len(names) > 0 {
 		stamp := time.Unix(0, saved.Wall).UTC().Format("20060102T150405Z")
@@ -213,13 +214,14 @@ func (s Store) prune(root *os.Root, newest string) {
 	}
 }
 
-// List returns the complete sets of the member, oldest first.
+// List returns the member's complete sets of saved WAL, oldest first.
 func (s Store) List() ([]ha.SavedWAL, error) {
 	sets, err := s.sets()
 	return slices.DeleteFunc(sets, func(set ha.SavedWAL) bool { return set.ID == "" }), err
 }
 
-// sets returns all sets of the member, oldest first. One without a readable manifest has no ID.
+// sets returns all of the member's sets of saved WAL, oldest first. If a set's manifest is
+// unreadable, its ID is empty.
 func (s Store) sets() ([]ha.SavedWAL, error) {
 	root, err := os.OpenRoot(s.cfg.Dir)
 	if errors.Is(err, fs.ErrNotExist) {

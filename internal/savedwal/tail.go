@@ -16,7 +16,7 @@ import (
 
 // Tail is the part of a member's WAL that its upstream lacks.
 type Tail struct {
-	Dir *walfile.Dir // nil if it could not be listed
+	Dir *walfile.Dir // the WAL directory; nil if it could not be listed
 	Log *walfile.Log // WAL of the member's timeline; nil if Dir is nil
 	// Known holds the timelines and the position at which they diverge, if the engine knows them.
 	Known ha.SavedWAL
@@ -26,8 +26,8 @@ type Tail struct {
 	Extra []string
 }
 
-// examine counts the commits of a tail and returns the segments to save, most valuable first.
-// The found result is false if the upstream has all of the member's WAL.
+// examine counts the commits in the diverged WAL and returns the segments to save, in order of
+// priority. It returns found=false if the upstream already has all of the member's WAL.
 func (t Tail) examine(ctx context.Context) (s ha.SavedWAL, segments []walfile.Segment, found bool, err error) {
 	s = t.Known
 	s.Commits, s.End = ha.CommitsUnknown, t.Reported
@@ -49,7 +49,8 @@ func (t Tail) examine(ctx context.Context) (s ha.SavedWAL, segments []walfile.Se
 	if err != nil {
 		return s, nil, false, err
 	}
-	// Damage at the very end is visible only by comparison with what the server has received.
+	// Corruption at the very end of the WAL can only be detected by comparing with the end position
+	// that the server reported.
 	end, intact, err := t.Log.Reach(ctx, max(sum.End, s.Fork), t.Reported)
 	if sum.Gap == 0 && !intact {
 		sum.Gap = end

@@ -6,13 +6,14 @@
 //
 // [Build] compiles it with the local C compiler. The nodes of a group communicate over TCP, within
 // one process or across several. Each copy of the library file is a separate instance. The stand-in
-// holds elections, replicates, stores its log in files, and can lose its majority and run without
-// one. It reproduces this behavior, which was observed on the real library:
+// holds elections, replicates, stores its log in files, and can simulate both the loss of a
+// majority and operation without a majority. It reproduces this behavior, which was observed on the
+// real library:
 //
 //   - Each thread has one error value, which many functions do not reset.
 //   - Some requests are rejected without a reason.
 //   - A second dcf_start does nothing and reports success.
-//   - Entries from an earlier term are delivered only through the other callback.
+//   - Entries from an earlier term are delivered only through the consensus_notify callback.
 //   - A priority change is ignored within one second of the previous one.
 //   - All nodes crash when a node that has just joined is removed.
 //

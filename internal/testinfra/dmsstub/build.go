@@ -16,17 +16,17 @@ import (
 //go:embed csrc/dms.c
 var source []byte // read-only
 
-// Version is a version of the stand-in.
+// Version selects which version of libdms the fake library imitates.
 type Version struct {
 	Number int  // 0 means 179
-	Sizes  int  // offset of the sizes in its profile; 0 means 1480, as in 7.0.0-RC2
-	Old    bool // lacks the memory estimate
-	Fails  bool // the estimate fails with an error
+	Sizes  int  // offset of the size fields in the DMS profile struct (default: 1480, as in 7.0.0-RC2)
+	Old    bool // omit the function that estimates memory usage
+	Fails  bool // make the memory estimation function return an error
 }
 
-// Build compiles the library into dir, which must not contain one yet, and returns its path. Any
-// flags, such as "-fsanitize=address", are passed to the compiler. The error is cc.ErrMissing if no
-// compiler is installed.
+// Build compiles the library into dir and returns its path. The directory must not already contain
+// the library. Any flags, such as "-fsanitize=address", are passed to the compiler. The error is
+// cc.ErrMissing if no compiler is installed.
 func Build(ctx context.Context, dir string, v Version, flags ...string) (string, error) {
 	c, path := filepath.Join(dir, "dms.c"), filepath.Join(dir, "libdms.so")
 	if err := os.WriteFile(c, source, 0o600); err != nil {

@@ -40,7 +40,7 @@ func BuildOld(ctx context.Context, dir string, flags ...string) (string, error) 
 	return path, compile(ctx, dir, path, "api.c", flags...)
 }
 
-// BuildBench compiles a program that makes calls from C, see bench.c.
+// BuildBench compiles a benchmark program that calls the library directly from C; see bench.c.
 func BuildBench(ctx context.Context, dir string) (string, error) {
 	path := filepath.Join(dir, "dssbench")
 	return path, compile(ctx, dir, path, "bench.c", "-ldl")

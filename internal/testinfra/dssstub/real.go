@@ -27,9 +27,9 @@ type Real struct {
 // volumeSize is large enough for the data that tests write.
 const volumeSize = 512 << 20
 
-// Start creates an instance in dir, with a volume group in a plain file that is filled with 0xEE to
-// imitate old data. key, from 1 to 64, selects its shared memory and must be unique on the machine.
-// The path of the socket in dir must be shorter than 108 bytes.
+// Start creates a DSS instance in dir. Its volume group is stored in a regular file, filled with
+// 0xEE to imitate old data. The shared memory key must be between 1 and 64 and unique on the
+// machine. The path of the socket in dir must be shorter than 108 bytes.
 func (r Real) Start(dir, group string, key int) (*Server, error) {
 	ports, err := freeport.Take(1)
 	if err != nil {
@@ -42,8 +42,8 @@ func (r Real) Start(dir, group string, key int) (*Server, error) {
 	return s, s.Restart()
 }
 
-// makeGroup creates a volume group in dir, and the files of its instances in homes. inst holds
-// additional lines for dss_inst.ini.
+// makeGroup creates a volume group in dir and writes each instance's files to its home directory.
+// The inst argument holds additional lines for dss_inst.ini.
 func (r Real) makeGroup(dir string, homes []string, group string, key int, ports []int, inst string) error {
 	volume := filepath.Join(dir, "volume")
 	var nodes []string
@@ -69,7 +69,7 @@ func (r Real) makeGroup(dir string, homes []string, group string, key int, ports
 	return nil
 }
 
-// server returns an unstarted server for home.
+// server returns a Server for the given home directory, without starting it.
 func (r Real) server(home string, env []string) *Server {
 	s := &Server{program: r.Program, dir: home, args: []string{"-D", home}, env: env}
 	s.ready = func() error { return r.wait(s) }

@@ -20,16 +20,16 @@ type Server struct {
 	program string
 	dir     string
 	args    []string
-	env     []string     // nil: this process's environment
+	env     []string     // if nil, the server inherits this process's environment
 	ready   func() error // waits until a real server is ready
 	also    func()       // additional cleanup; may be nil
 	process *exec.Cmd
 	stderr  bytes.Buffer
 }
 
-// Start runs the server with its files in dir, and waits until it serves the groups. args precede
-// the groups; "-s" makes it a standby. The path of the socket in dir must be shorter than 108
-// bytes.
+// Start runs the server with its files in dir, and waits until the given volume groups are
+// available. Any args are placed before the group names on the command line; pass "-s" for a
+// standby. The path of the socket in dir must be shorter than 108 bytes.
 func Start(program, dir string, args []string, groups ...string) (*Server, error) {
 	s := &Server{program: program, dir: dir, args: slices.Concat([]string{"-p"}, args, []string{dir}, groups)}
 	return s, s.Restart()
@@ -72,7 +72,7 @@ func (s *Server) Restart() error {
 func (s *Server) Kill() {
 	if s.process != nil && s.process.Process != nil {
 		_ = s.process.Process.Kill() // it may have exited already
-		_ = s.process.Wait()         // only reports the signal
+		_ = s.process.Wait()         // the error only says that the process was killed
 	}
 	s.process = nil
 }

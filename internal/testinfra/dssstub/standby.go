@@ -15,9 +15,9 @@ import (
 	"github.com/gausskit/gausskit/internal/freeport"
 )
 
-// StartStandby creates two instances on one volume, with agents in place of CM, and returns the
-// second instance, which is a standby. Stopping the returned server stops both instances. See
-// Start.
+// StartStandby is like [Real.Start], but creates two instances on one volume and returns the
+// standby. It runs gausskit agents in place of the openGauss cluster manager (CM). Stopping the
+// returned server stops both instances.
 func (r Real) StartStandby(dir, group string, key int) (*Server, error) {
 	ports, err := freeport.Take(2)
 	if err != nil {
@@ -46,8 +46,8 @@ func (r Real) StartStandby(dir, group string, key int) (*Server, error) {
 	return standby, nil
 }
 
-// serveCM registers an instance for each home and runs an agent there, until the returned function
-// is called.
+// serveCM registers an instance and starts a CM agent for each home directory. The returned
+// function stops the agents.
 func serveCM(homes []string) (func(), error) {
 	store := memory.New()
 	serving, stop := context.WithCancel(context.Background())
@@ -55,7 +55,7 @@ func serveCM(homes []string) (func(), error) {
 	end := func() {
 		stop()
 		for _, s := range served {
-			<-s // the test is over
+			<-s // ignore the result, because the test is over
 		}
 		_ = store.Close()
 	}

@@ -9,8 +9,9 @@
 // connections, or holds back responses.
 //
 // This is a separate module, because the etcd server has many dependencies that users of the SDK
-// should not inherit. Its tests run the adapter dcs/etcd against these servers. Its package testbed
-// is a complete cluster with members, writers and checkers, for the torture test and the examples.
+// should not inherit. The module's tests run the dcs/etcd adapter against these servers. The
+// testbed subpackage provides a complete cluster with members, writers and checkers, for the
+// torture test and the examples.
 //
 // The server is ready for requests by the time Start returns. When Stop returns, all its goroutines
 // have exited and its ports are free. It logs nothing by default.

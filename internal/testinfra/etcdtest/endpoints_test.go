@@ -25,7 +25,8 @@ func threeEndpoints(t *testing.T, s *etcdtest.Server) (proxies []*etcdtest.Proxy
 	return proxies, endpoints
 }
 
-// TestNoRequestWaitsForASilentEndpoint gives each request one attempt. A frozen proxy never responds.
+// TestNoRequestWaitsForASilentEndpoint verifies that requests succeed on the first attempt even
+// when an endpoint never responds.
 func TestNoRequestWaitsForASilentEndpoint(t *testing.T) {
 	t.Parallel()
 	s := server(t)

@@ -135,7 +135,7 @@ func value(s dcs.Snapshot, key string) string {
 	return string(e.Value)
 }
 
-// until receives updates until one satisfies done.
+// until receives updates until the predicate returns true for one of them.
 func until(t testing.TB, updates <-chan dcs.Update, what string, done func(dcs.Update) bool) dcs.Update {
 	t.Helper()
 	ctx := bounded(t, patience)

@@ -24,7 +24,7 @@ func TestRestartLosesNothing(t *testing.T) {
 	if _, err := store.Commit(t.Context(), dcs.Txn{Then: []dcs.Op{{Key: "a", Value: []byte("1"), Lease: id}}}); err != nil {
 		t.Fatal(err)
 	}
-	if err := store.KeepAlive(t.Context(), id); err != nil { // leaves an idle stream, which will break
+	if err := store.KeepAlive(t.Context(), id); err != nil { // opens a keepalive stream that the restart will break
 		t.Fatal(err)
 	}
 	untilValue(t, updates, "a", "1")
@@ -63,7 +63,7 @@ func TestLostLeaderIsReplaced(t *testing.T) {
 	}
 	leader.Stop()
 	ctx := bounded(t, patience)
-	for { // like package ha, decide again after each failure
+	for { // retry after each failure, as package ha does
 		if err = store.KeepAlive(ctx, id); err == nil || ctx.Err() != nil {
 			break
 		}
@@ -172,7 +172,7 @@ func TestUnsentRequestHasACertainOutcome(t *testing.T) {
 		if !errors.Is(err, dcs.ErrUnavailable) || !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("%s: %v, want ErrUnavailable and context.DeadlineExceeded", name, err)
 		}
-		// An idle stream reports only that it is broken.
+		// A keepalive on a broken idle stream cannot tell whether the request was sent.
 		if dcs.Uncertain(err) && name != "keepalive" {
 			t.Errorf("%s: %v is uncertain, but was never sent", name, err)
 		}

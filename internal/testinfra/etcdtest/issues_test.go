@@ -332,10 +332,10 @@ func TestIssue17623CandidateOutlivesItsToken(t *testing.T) {
 	}
 }
 
-// TestSessionDoneIsNoFence checks how the holder computes the expiry of its lease. etcd's session
-// helper counts from the arrival of the response, so after a delayed response it relies on a lease
-// that has already expired in the store. If the holder counts from before the call, as doc.go
-// specifies, the lease cannot expire earlier than the holder expects.
+// TestSessionDoneIsNoFence compares two ways to compute when a lease expires. etcd's session helper
+// counts the TTL from the arrival of the response, so a delayed response makes it trust an expired
+// lease. Counting from before the request was sent is safe, because the lease cannot expire earlier
+// than that estimate.
 func TestSessionDoneIsNoFence(t *testing.T) {
 	t.Parallel()
 	const ttl = 5 * time.Second
@@ -364,7 +364,7 @@ func TestSessionDoneIsNoFence(t *testing.T) {
 	untilRenewed(t, observer, helper.Lease())
 	const full = int64(ttl/time.Second) - 1 // the TTL reported for a lease that was just renewed
 	untilTTL(t, observer, clientv3.LeaseID(id), func(left int64) bool { return left < full })
-	p.HoldAnswers() // renewals arrive, responses do not
+	p.HoldAnswers() // renewals reach etcd, but the responses are held back
 	asked := time.Now()
 	renewed := make(chan error, 1)
 	go func() { renewed <- ours.KeepAlive(t.Context(), id) }()

@@ -113,7 +113,8 @@ func TestOneSlowLoginServesAllRequests(t *testing.T) {
 	requests.Wait()
 	put(t, store, "a", "1")
 	untilValue(t, updates, "a", "1")
-	// A restart can also look like a blocked token, which causes one extra login.
+	// The client may mistake the restart for a request that hangs on a stale token, which causes
+	// one extra login.
 	if n := logins.total.Load(); n > 2 || logins.overlapped.Load() {
 		t.Errorf("%d logins, overlapping: %v", n, logins.overlapped.Load())
 	}

@@ -6,12 +6,13 @@
 //
 // Usage, in the root of the repository:
 //
-//	go run ./internal/testinfra/cmd/clibbench [flags for go test, for the calls]
+//	go run ./internal/testinfra/cmd/clibbench [go test flags for the call benchmarks]
 //
-// It runs the benchmarks of dss/dssapi and dcf/dcflog on the stand-ins, or on the real libraries
-// that the environment names (CONTRIBUTING.md). The DSS stand-in accesses the disk, like the real
-// library. "-benchtime 2000x" gives a quick result. The exit status is 1 if a benchmark failed. A
-// missed target is only marked in the table, because the results depend on the machine.
+// It runs the benchmarks of dss/dssapi and dcf/dcflog against fake libraries, or against the real
+// ones if environment variables point to them (see CONTRIBUTING.md). The fake DSS library accesses
+// the disk, like the real library. "-benchtime 2000x" gives a quick result. The exit status is 1 if
+// a benchmark failed. A missed target is only marked in the table, because the results depend on
+// the machine.
 package main
 
 import (
@@ -38,7 +39,7 @@ func main() {
 func run(ctx context.Context, flags []string, stdout, stderr io.Writer) error {
 	var t table
 	err := t.measure(ctx, stderr, append(flags, "-bench", "^BenchmarkCall$", "./dss/dssapi")...)
-	if err == nil { // one operation is 20000 writes
+	if err == nil { // each iteration of the next benchmark performs 20000 writes
 		err = t.measure(ctx, stderr, "-benchtime", "3x", "-bench", "^BenchmarkWrites$", "./dcf/dcflog")
 	}
 	if err != nil {

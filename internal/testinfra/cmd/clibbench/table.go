@@ -55,8 +55,9 @@ func (t *table) row(bench, call string) *row {
 	return r
 }
 
-// aim is the target for a calling method. It specifies the allowed overhead over C in nanoseconds
-// and, for 8 KiB of data or more, the required fraction of C's speed.
+// aim is the performance target for one way of calling the library, relative to calling it from C.
+// It specifies the allowed overhead in nanoseconds and, for 8 KiB of data or more, the minimum
+// relative throughput.
 type aim struct {
 	way, title string
 	more       float64
@@ -67,7 +68,7 @@ func aims() []aim {
 	return []aim{{"pinned", "in process, pinned", 300, 0.95}, {"process", "in process", 0, 0}, {"helper", "helper", 15000, 0.85}}
 }
 
-// least is the smallest size in bytes to which the fraction applies.
+// least is the smallest data size, in bytes, to which the throughput target applies.
 const least = 8192
 
 // print prints the DSS calls and then the DCF writes.
@@ -99,14 +100,15 @@ func (t *table) print(to io.Writer) error {
 	return w.Flush()
 }
 
-// judge formats a call's overhead over C, or its fraction of C's speed, and marks a missed target.
+// judge formats a call's overhead or throughput relative to the same call from C, and marks the
+// result if it misses the target.
 func (a aim) judge(r *row, c float64) string {
 	v := r.values[a.way]
 	if v == 0 {
 		return "-"
 	}
 	_, size, _ := strings.Cut(r.call, "-")
-	n, _ := strconv.Atoi(size) // 0: no data
+	n, _ := strconv.Atoi(size) // 0 if the call transfers no data
 	text, missed := more(v-c), v-c > a.more
 	if n >= least {
 		text, missed = fmt.Sprintf("%s %.0f%%", text, 100*c/v), c/v < a.share
@@ -124,7 +126,7 @@ func (r *row) speed(way string) string {
 	return fmt.Sprintf("%.0f %.0f%%", r.values[way], 100*r.values[way]/r.values["C"])
 }
 
-// more formats a difference.
+// more formats a time difference given in nanoseconds.
 func more(ns float64) string {
 	if ns < 0 {
 		return "-" + duration(-ns)

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Command gaussdbsim implements all programs of the simulated openGauss in one executable. The name
-// under which it is invoked selects the program. gaussdbsim.Install creates an installation from
-// it.
+// under which it is invoked selects the program. gaussdbsim.Install uses this executable to create
+// a simulated installation.
 package main
 
 import (

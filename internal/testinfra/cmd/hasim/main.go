@@ -158,8 +158,9 @@ type plan struct {
 	all                   bool // continue after a seed violates a rule
 }
 
-// simulate runs the seeds and returns the totals and the report of the lowest failing seed. Unless
-// all is set, it stops soon after the first failure. prepare may change the options for each seed.
+// simulate runs the seeds and returns the totals, plus the report for the lowest seed that failed.
+// Unless p.all is set, it stops soon after the first failure. The prepare callback may change the
+// options for each seed.
 func simulate(p plan, prepare func(n uint64, o *hatest.Options), each func(*hatest.Report)) (totals, *hatest.Report) {
 	var next atomic.Uint64
 	var stop atomic.Bool

@@ -1,10 +1,10 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Command haway counts the functions of package ha that a reader must know to understand a change
-// of primary. These are all functions that run between the primary's failure, or a call to
-// Admin.Switchover, and the promotion of another member's server. With -v it lists them. It runs
-// three members with simulated servers.
+// Command haway measures how much of package ha is involved in a failover or switchover. It runs
+// three members with simulated servers, and counts the functions executed from the primary's
+// failure (or the call to Admin.Switchover) until another member is promoted. With -v it also lists
+// the functions.
 package main
 
 import (

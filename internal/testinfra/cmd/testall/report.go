@@ -96,7 +96,7 @@ func (r *report) add(ev event) {
 	}
 }
 
-// finish closes a test, or a package when the test's name is empty.
+// finish records the result of a test, or of a whole package if the test name is empty.
 func (r *report) finish(action string, id testID) {
 	if id.test == "" {
 		r.finishPackage(action, id.pkg)
@@ -199,8 +199,8 @@ func isPackageLine(line string) bool {
 	return false
 }
 
-// reason returns a skipped test's message without go's framing and source location, so that equal
-// reasons compare equal.
+// reason returns a skipped test's message without the status lines and source location that go test
+// adds, so that tests can be grouped by skip reason.
 func reason(lines []string) string {
 	var said []string
 	for _, line := range lines {

@@ -6,6 +6,6 @@
 // use CM's client library as dssserver and gaussdb do. The tests kill and freeze agents, freeze
 // programs and cut networks.
 //
-// The library is a stand-in (internal/testinfra/cmstub), or the real libclient.so that
-// GAUSSKIT_LIBCMCLIENT names.
+// By default the tests use a fake client library (internal/testinfra/cmstub). To use the real
+// libclient.so, set GAUSSKIT_LIBCMCLIENT to its path.
 package cmhosts

@@ -67,8 +67,8 @@ func TestContention(t *testing.T) {
 // lock.
 func unsure() []string { return []string{"5 0", "4 0"} }
 
-// TestAgentIsKilled kills and restarts the lock owner's agent. A request made in between is sent
-// before the library has registered again.
+// TestAgentIsKilled kills and restarts the lock owner's agent. If a request is made while the agent
+// is down, the library sends it after reconnecting but before registering again.
 func TestAgentIsKilled(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -124,8 +124,8 @@ func TestStaleRequests(t *testing.T) {
 	one.expect("1", "lock", lock)
 }
 
-// TestEtcdIsUnreachable verifies that the host without etcd gets no new information and is never
-// told that a lock is free, while the other host keeps working.
+// TestEtcdIsUnreachable disconnects one of two hosts from etcd. That host must receive no updates
+// and must never see a lock as free. The other host must keep working.
 func TestEtcdIsUnreachable(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -154,8 +154,8 @@ func TestEtcdIsUnreachable(t *testing.T) {
 	one.until("newer list", func(l list) bool { return l.Version > version })
 }
 
-// TestFrozenAgent freezes an agent for longer than the library's timeout, and for slightly less. In
-// both cases, no reply may be matched to the wrong request.
+// TestFrozenAgent verifies that replies are never matched to the wrong request after an agent
+// freezes. It tests one freeze longer than the library's timeout and one slightly shorter.
 func TestFrozenAgent(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

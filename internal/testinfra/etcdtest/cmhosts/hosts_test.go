@@ -26,10 +26,10 @@ import (
 
 const (
 	cluster  = "shop"
-	patience = 60 * time.Second // expires only on failure
+	patience = 60 * time.Second // timeout for waits; only a failing test reaches it
 )
 
-// site is a separate cluster in the shared etcd.
+// site is one test's cluster, which has its own key prefix in the shared etcd server.
 type site struct {
 	etcd     *etcdtest.Server
 	prefix   string // key prefix
@@ -119,7 +119,7 @@ func (h *host) gaussdb() *member {
 	return m
 }
 
-// process is the test binary running in another role.
+// process is a child process that runs the test binary as an agent or as a CM client.
 type process struct {
 	cmd    *exec.Cmd
 	in     io.WriteCloser
@@ -171,7 +171,8 @@ type member struct {
 	t *testing.T
 }
 
-// ask runs a command (see obey) and returns the reply.
+// ask sends a command to the child process and returns the reply. The obey function defines the
+// commands.
 func (m *member) ask(words ...string) string {
 	m.t.Helper()
 	answer, err := m.tell(words...)()

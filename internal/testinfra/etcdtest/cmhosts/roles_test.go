@@ -60,8 +60,8 @@ var shared struct {
 	err  error // startup error
 }
 
-// server returns the shared etcd. The first test starts it, because testing.M.Run changes
-// os.Stderr, which etcd reads during startup.
+// server returns the shared etcd server, starting it on first use. Starting it in TestMain would
+// cause a race: etcd reads os.Stderr during startup, and testing.M.Run changes that variable.
 func server(t *testing.T) *etcdtest.Server {
 	t.Helper()
 	shared.once.Do(func() {
@@ -103,8 +103,8 @@ func run(m *testing.M) int {
 	return m.Run()
 }
 
-// agentMain serves instance args[2] of both resources in $GAUSSHOME until standard input is closed.
-// It uses the etcd at args[0] with the key prefix args[1].
+// agentMain runs an agent for the DSS and DMS resources in $GAUSSHOME until standard input is
+// closed. The arguments are the etcd endpoint, the key prefix and the instance ID.
 func agentMain(args []string) error {
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
@@ -137,8 +137,8 @@ func agentMain(args []string) error {
 	return agent.Serve(ctx)
 }
 
-// memberMain uses the CM library as instance args[2] of resource args[1], and runs one command per
-// input line.
+// memberMain runs a CM client that executes one command per input line. The resource name is
+// args[1] and the instance ID is args[2].
 func memberMain(args []string) error {
 	signal.Ignore(syscall.SIGPIPE) // as gaussdb and dssserver do, because the library may write to a dead agent
 	lib, err := libcm.Open(args[0])
@@ -185,8 +185,9 @@ func obey(lib *libcm.Library, me uint32, words []string) string {
 	return "what?"
 }
 
-// contend acquires and releases a lock repeatedly. The holder also locks a file, which must never
-// block. A call that times out, as happens on a busy machine, may still have taken effect.
+// contend acquires and releases a CM lock repeatedly. To verify mutual exclusion, the holder also
+// locks a file, which must never be locked already. A call that times out, as happens on a busy
+// machine, may still have taken effect.
 func contend(lib *libcm.Library, me uint32, lock, path string, times int) error {
 	for times > 0 {
 		if lib.Lock(lock) != int(cmagent.CodeDone) {

@@ -15,8 +15,8 @@ import (
 )
 
 // TestStartWithAnUnreachableStore verifies that in fail-safe mode writes continue beyond the lease
-// TTL while etcd is unreachable. If a member also stops responding, writes stop before its last
-// pledge expires. They resume when etcd returns.
+// TTL while etcd is unreachable. If a member also stops responding, writes must stop before that
+// member's last pledge expires. Writes resume when etcd returns.
 func TestStartWithAnUnreachableStore(t *testing.T) {
 	const ttl = 10 * time.Second
 	s := newSite(t, "ttl: 10s, heartbeat: 2s, storeLimit: 2s, failSafe: true")

@@ -129,8 +129,9 @@ func TestStoreIsWipedUnderRunningManagers(t *testing.T) {
 	}
 }
 
-// TestMoveToAnotherStore moves the standbys first, so that two stores are in use at once. The case
-// without saved records represents a move immediately after an upgrade.
+// TestMoveToAnotherStore migrates a cluster to another store, standbys first, so that both stores
+// are in use at once. One case runs without local copies of the cluster records, as happens
+// immediately after an upgrade.
 func TestMoveToAnotherStore(t *testing.T) {
 	for _, saved := range []bool{true, false} {
 		t.Run(fmt.Sprint("saved=", saved), func(t *testing.T) {
@@ -189,8 +190,8 @@ func TestMoveToAnotherStore(t *testing.T) {
 	}
 }
 
-// staleStandbyBootsFirst stops a standby after row 3 of 5, cuts the power, wipes the store, and
-// starts that standby.
+// staleStandbyBootsFirst stops a standby after three of five rows have been written. It then kills
+// the other members, wipes the store, and starts only the stale standby.
 func staleStandbyBootsFirst(t *testing.T, settings string) (s *site, stale ha.MemberID, others []ha.MemberID) {
 	s, primary, standbys := withRows(t, settings)
 	stale, others = standbys[0], []ha.MemberID{standbys[1], primary}
@@ -239,8 +240,9 @@ func TestForcedFailoverEndsTheWaitForALostMember(t *testing.T) {
 	s.healed(100)
 }
 
-// TestEmptyDiskArrivesFirst follows the alarm's advice after a replaced host has created a new
-// database in the empty store.
+// TestEmptyDiskArrivesFirst lets a host with an empty disk start first after the store was wiped,
+// so that it initializes a new database. The test then recovers by following the advice in the
+// resulting alarm.
 func TestEmptyDiskArrivesFirst(t *testing.T) {
 	s, primary, standbys := withRows(t, quorumMode)
 	replaced := s.members[standbys[0]]
@@ -265,8 +267,8 @@ func TestEmptyDiskArrivesFirst(t *testing.T) {
 	s.hasRows(4)
 }
 
-// TestForgetVoidsSavedRecords verifies that neither old data nor empty directories recreate a
-// forgotten cluster.
+// TestForgetVoidsSavedRecords verifies that members do not recreate a cluster after it has been
+// deliberately removed from the store, whether their data directories are empty or hold old data.
 func TestForgetVoidsSavedRecords(t *testing.T) {
 	s, primary, standbys := withRows(t, quorumMode)
 	forget := func() {
@@ -316,9 +318,9 @@ func (s *site) awaitReplication(standby, primary ha.MemberID) {
 	})
 }
 
-// TestBothSidesAcknowledgedAfterASnapshot restores a snapshot that a stale standby cannot recognize
-// as old, and starts that standby first. The two sides then have different rows under the same
-// timeline number.
+// TestBothSidesAcknowledgedAfterASnapshot restores the store from a snapshot and first starts a
+// stale standby, which cannot tell that the snapshot is outdated. That member and the rest of the
+// cluster end up with different rows on the same timeline number.
 func TestBothSidesAcknowledgedAfterASnapshot(t *testing.T) {
 	for _, keep := range []string{"real", "stale"} {
 		t.Run(keep, func(t *testing.T) {

@@ -267,15 +267,15 @@ func TestProgram(t *testing.T) {
 	}
 }
 
-// TestUpgradeUnderALease verifies that in lease mode the guard, which is the same executable,
-// supervises the server until the next manager starts.
+// TestUpgradeUnderALease verifies that, in lease mode, the guard process supervises the server
+// while the manager is being replaced. The guard runs from the same executable as the manager.
 func TestUpgradeUnderALease(t *testing.T) {
 	s := newSite(t, "ttl: 5m, heartbeat: 2s, storeLimit: 1s")
 	s.upgrade(t, s.primary("", 2))
 }
 
-// manager identifies the run of a member's manager that has reported its server as primary. It
-// returns "" if there is none.
+// manager returns an identifier for the member's current manager process, or "" if that manager has
+// not reported its server as primary.
 func (s *site) manager(name ha.MemberID) string {
 	status, err := s.admin.Status(s.ctx)
 	if err != nil {

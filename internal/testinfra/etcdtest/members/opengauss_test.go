@@ -28,8 +28,8 @@ import (
 )
 
 // memberVariable names an environment variable that holds a member's configuration. If it is set,
-// the test binary runs as that member, like a vendor's own program, and can read the WAL of the
-// simulated server.
+// the test binary runs that member, as a vendor's program that embeds the SDK would. This lets the
+// member read the simulated server's WAL.
 const memberVariable = "GAUSSKIT_TEST_MEMBER"
 
 func TestMain(m *testing.M) {

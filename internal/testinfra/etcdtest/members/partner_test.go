@@ -24,7 +24,7 @@ import (
 )
 
 // TestPartner runs two clusters, each with its own etcd. Their members must report the state of
-// both clusters, the data that a failover would lose, and a missed target.
+// both clusters, the data that a failover would lose, and a missed recovery point objective (RPO).
 func TestPartner(t *testing.T) {
 	if testing.Short() {
 		t.Skip("real servers take their time")

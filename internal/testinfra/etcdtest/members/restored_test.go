@@ -75,9 +75,9 @@ func TestStoreIsRestoredFromABackup(t *testing.T) {
 	}
 }
 
-// TestStoreIsRestoredUnderAHigherRevision covers a restore that can be detected only from the
-// records. etcd's manual recommends raising the revision during a restore, and writes by other
-// clients also raise it.
+// TestStoreIsRestoredUnderAHigherRevision covers a restore after which etcd's revision is higher
+// than before, so only the content of the cluster records reveals the restore. etcd's manual
+// recommends raising the revision during a restore, and writes by other clients also raise it.
 func TestStoreIsRestoredUnderAHigherRevision(t *testing.T) {
 	s := newSite(t, "durability: {k: 1, quorum: true}")
 	s.primary("", 2)

@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// buildUnsigned builds the last release of the command that does not sign fail-safe messages.
+// buildUnsigned builds gausskit from the last release before fail-safe messages were signed.
 func buildUnsigned(t *testing.T) string {
 	const root, commit = "../../../..", "c33d067b"
 	if out, err := exec.Command("git", "-C", root, "cat-file", "-e", commit+"^{commit}").CombinedOutput(); err != nil {
@@ -35,9 +35,9 @@ func buildUnsigned(t *testing.T) string {
 	return program
 }
 
-// TestFailSafeDuringAnUpgrade verifies that an older primary receives pledges from current
-// standbys. A current primary does not count pledges from an older standby, and raises an alarm in
-// advance.
+// TestFailSafeDuringAnUpgrade runs fail-safe mode with mixed versions. A primary on the old release
+// must still receive pledges from upgraded standbys. An upgraded primary must ignore pledges from a
+// standby on the old release, and raise an alarm before they are needed.
 func TestFailSafeDuringAnUpgrade(t *testing.T) {
 	const ttl = 10 * time.Second
 	s := newSite(t, "ttl: 10s, heartbeat: 2s, storeLimit: 2s, failSafe: true")
