@@ -43,8 +43,8 @@ type fault struct {
 // stops it.
 func NewProxy(addr string) (*Proxy, error) { return NewProxyAt(0, addr) }
 
-// NewProxyAt creates a proxy on the given port of 127.0.0.1, for clients that derive that port from
-// another. Port 0 selects a free one.
+// NewProxyAt creates a proxy on the given port of 127.0.0.1. Use it when clients expect the port at
+// a fixed offset from another port. Port 0 selects a free one.
 func NewProxyAt(port int, addr string) (*Proxy, error) {
 	l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
 	if err != nil {
@@ -63,8 +63,8 @@ func (p *Proxy) Addr() string { return p.listener.Addr().String() }
 // Cut closes all connections, and closes new ones immediately.
 func (p *Proxy) Cut() { p.set(fault{cut: true}) }
 
-// Freeze stops forwarding in both directions, including the close of a connection, to imitate a
-// hung server or network.
+// Freeze imitates a hung server or network by forwarding nothing in either direction. If one side
+// closes its connection, the other side does not notice.
 func (p *Proxy) Freeze() { p.set(fault{holdAsks: true, holdAnswers: true}) }
 
 // HoldAnswers forwards requests and holds back the server's responses.
@@ -177,7 +177,7 @@ type piece struct {
 	last bool // the connection was closed
 }
 
-// underWay limits the number of queued pieces per direction.
+// underWay is the maximum number of data chunks queued in each direction.
 const underWay = 64
 
 // pump forwards one direction until either side closes.
@@ -229,8 +229,8 @@ func (p *Proxy) read(from io.Reader, id uint64, pieces chan<- piece, stop <-chan
 	}
 }
 
-// await waits until a piece is due or the fault changes, in which case lost data is retransmitted
-// immediately. It reports whether to continue.
+// await waits until the given delivery time and reports whether forwarding should continue. It
+// returns early if the injected fault changes, so that delayed data is delivered immediately.
 func (p *Proxy) await(due time.Time) bool {
 	f, change := p.now()
 	wait := time.Until(due)

@@ -25,7 +25,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// The servers commit each write, so that the size of the database grows in small steps.
+// quota is the etcd database size limit in these tests. The servers commit each write separately,
+// so that the database grows toward the limit in small steps.
 const quota = 4 << 20
 
 func TestFullStoreIsAnAlarmAndRecovers(t *testing.T) {

@@ -32,7 +32,7 @@ import (
 )
 
 const (
-	nodeVariable = "GAUSSKIT_TEST_NODE" // a member as JSON; the test binary runs as its node
+	nodeVariable = "GAUSSKIT_TEST_NODE" // if set, the test binary runs the member that this JSON describes
 	password     = "Gauss_123"
 	port         = 5432 // port of the servers that the test creates itself
 	queryLimit   = 10 * time.Second
@@ -49,7 +49,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// member is the configuration of the program on a host.
+// member is the configuration of the manager process that runs on one host.
 type member struct {
 	Cluster string
 	Name    ha.MemberID

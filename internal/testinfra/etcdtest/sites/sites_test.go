@@ -165,7 +165,7 @@ func (s *site) start(names ...ha.MemberID) {
 	}
 }
 
-// cut cuts a machine's power.
+// cut simulates a power failure of a machine.
 func (s *site) cut(name ha.MemberID) {
 	s.Helper()
 	m := s.machines[name]
@@ -200,8 +200,8 @@ func (s *site) until(what string, is func(ha.ClusterStatus) bool) {
 	s.Fatalf("%s: waited in vain for %s: %+v", s.name, what, last.Source)
 }
 
-// whole reports whether all running members stream from the member first, in either a standby
-// cluster or a cluster with a primary.
+// whole reports whether all other running members stream from the given member, which is either the
+// primary or, in a standby cluster, the main standby.
 func whole(s ha.ClusterStatus, first ha.MemberID) bool {
 	return !slices.ContainsFunc(s.Members, func(m ha.MemberReport) bool {
 		return m.Alive && m.Name != first && (!m.Status.Streaming || m.Status.Upstream != first)

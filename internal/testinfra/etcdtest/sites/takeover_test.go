@@ -30,7 +30,7 @@ import (
 	"github.com/gausskit/gausskit/sdr/omsite"
 )
 
-// there is an executor that runs programs on the hosts of a cluster's members.
+// The there type is a [plan.Executor] that runs programs on the members' hosts.
 type there map[string]string
 
 // Run implements [plan.Executor].
@@ -98,10 +98,11 @@ func (s *site) adopt(c *regions.Cluster, other *regions.Cluster, source *ha.Sour
 	}
 }
 
-// TestTakeOverOfDisasterRecovery puts a gs_sdr-style setup under the control of managers while a
-// client writes. The members of the standby site replace each other as main standby, and no server
-// is rebuilt. No server on that site may accept writes, even while only one member has a manager,
-// or after that manager is killed midway. The test then switches sites over and back.
+// TestTakeOverOfDisasterRecovery starts managers on two clusters that were set up as gs_sdr would,
+// while a client keeps writing. The main standby role moves between members of the standby site
+// without any server being rebuilt. The standby site must never accept writes, even while only one
+// member has a manager or after that manager is killed. Finally, the test switches over to the
+// standby site and back.
 func TestTakeOverOfDisasterRecovery(t *testing.T) {
 	longtest.Skip(t, "two clusters of servers that are processes")
 	lan := hostlab.New(t, 4)

@@ -30,7 +30,7 @@ func (m *Real) Busy() (b Busy, err error) {
 		return b, err
 	}
 	for i, pid := range pids {
-		t, err := processTime(pid, i == 0) // the postmaster accounts for its exited children
+		t, err := processTime(pid, i == 0) // for the postmaster, include the CPU time of its exited children
 		if err != nil && i == 0 {
 			return b, err
 		}
@@ -39,8 +39,8 @@ func (m *Real) Busy() (b Busy, err error) {
 	return b, nil
 }
 
-// processTime reads /proc/PID/stat: the fields utime and stime, and cutime and
-// cstime of children that were waited for (proc(5)).
+// processTime returns the CPU time of a process (utime and stime in /proc/PID/stat). It optionally
+// adds the time of reaped children (cutime and cstime); see proc(5).
 func processTime(pid int, children bool) (time.Duration, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
@@ -48,7 +48,7 @@ func processTime(pid int, children bool) (time.Duration, error) {
 	}
 	_, rest, _ := strings.Cut(string(text), ") ") // the program name may contain spaces
 	fields := strings.Fields(rest)
-	const first, perSecond = 11, 100 // utime is field 14 and the state is field 3; the tick rate is the same for all programs
+	const first, perSecond = 11, 100 // index of utime (field 14) counted from field 3; clock ticks per second
 	n := 2
 	if children {
 		n = 4

@@ -30,7 +30,7 @@ type PostgresClient struct {
 type Session struct {
 	Conn   *pgx.Conn
 	Member ha.MemberID
-	Run    string // identifies the server's run
+	Run    string // identifies the server process; changes on restart
 	warned bool   // the server sent a warning about a commit
 }
 
@@ -57,7 +57,7 @@ func Connect(ctx context.Context, config *pgx.ConnConfig, ports map[string]ha.Me
 	return s, nil
 }
 
-// Insert writes row n to a table. now is the clock of the run.
+// Insert writes row n to a table. The now function returns the time since the test run started.
 func (s *Session) Insert(ctx context.Context, table string, n int64, now func() time.Duration) (Ack, error) {
 	s.warned = false
 	sent := now()
@@ -90,8 +90,9 @@ func hangUp(conn *pgx.Conn) {
 	_ = conn.Close(ctx) // a failure cannot be handled
 }
 
-// NewLoyalClient returns a client that stays with the server in cfg, even while it is a standby.
-// See Connect for the ports argument. The last argument is the clock of the run.
+// NewLoyalClient returns a client that always uses the server in cfg, even while that server is a
+// standby. See [Connect] for the ports argument. The now function returns the time since the test
+// run started.
 func NewLoyalClient(cfg *pgx.ConnConfig, table string, ports map[string]ha.MemberID, now func() time.Duration) *PostgresClient {
 	return &PostgresClient{table: table, config: cfg, ports: ports, now: now, loyal: true}
 }

@@ -26,7 +26,7 @@ import (
 
 // Config describes a cluster.
 type Config struct {
-	Name     string // name in the store and of the table; letters a-z only
+	Name     string // cluster name, also used as the table name; letters a-z only
 	Dir      string // holds all files; see MakeDir
 	Keep     bool   // keep the directory after Close
 	Members  []ha.MemberID
@@ -39,12 +39,12 @@ type Config struct {
 	Parameters map[string]string
 	// Unguarded omits the guards that stop the server of a frozen or killed manager.
 	Unguarded bool
-	// Asks lets the managers query each other, which fail-safe mode requires.
+	// Asks, if true, allows the managers to query each other. Fail-safe mode requires this.
 	Asks bool
-	// Embedded gives each member a node of the embedded store, instead of one etcd for all.
-	// It needs real servers.
+	// Embedded, if set, runs one embedded store node per member instead of a shared etcd server. It
+	// requires real database servers.
 	Embedded control.Launcher
-	// Now is the clock of the run.
+	// Now returns the time since the test run started.
 	Now   func() time.Duration
 	Hooks Hooks
 }
@@ -57,7 +57,7 @@ type Hooks struct {
 	// Absent is called when a manager is killed or frozen. The function that it returns is called
 	// when the manager is back.
 	Absent func(ha.MemberID) (back func())
-	// Deaf is called when etcd becomes unreachable.
+	// Deaf is called when a member's manager can no longer reach etcd.
 	Deaf func(ha.MemberID) (hears func())
 }
 
@@ -81,7 +81,8 @@ func (h Hooks) withDefaults() Hooks {
 	return h
 }
 
-// Cluster holds everything except the writers: etcd, the network, the members and their directory.
+// Cluster is a test cluster: etcd, the network, the members and their files. Clients that write to
+// it are managed separately.
 type Cluster struct {
 	Net     *Network
 	Admin   *ha.Admin
@@ -158,8 +159,8 @@ func (c *Cluster) makeSimulated() error {
 	return nil
 }
 
-// ports selects the members' ports. It also selects the ports of the proxies between members if the
-// engine restricts them.
+// ports selects the members' ports. If the engine requires specific port offsets, it also selects
+// ports for the proxies between members.
 func (c *Cluster) ports() (members, between []int, err error) {
 	n := len(c.cfg.Members)
 	if c.cfg.Gauss.Home == "" {
@@ -315,8 +316,8 @@ func (c *Cluster) AppConfigOf(m *Real) (*pgx.ConnConfig, error) {
 	return cfg, err
 }
 
-// LoyalClient returns a client that stays with one member and bypasses the proxies, like a
-// forgotten client of a former primary.
+// LoyalClient returns a client that always connects directly to one member, bypassing the proxies.
+// It imitates an application that keeps using the old primary after a failover.
 func (c *Cluster) LoyalClient(m Member) (Client, error) {
 	switch m := m.(type) {
 	case *Real:
@@ -353,5 +354,5 @@ func (c *Cluster) Close() error {
 	return err
 }
 
-// Records returns the store through the operator's connection.
+// Records returns the store client that is used for administrative operations.
 func (c *Cluster) Records() dcs.Store { return c.store }

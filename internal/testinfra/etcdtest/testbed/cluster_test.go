@@ -135,7 +135,7 @@ func (s *scene) primary() testbed.Member {
 	return s.Member(st.Primary)
 }
 
-// taken waits until a member other than old has acknowledged a row.
+// taken waits until a member other than the given one has acknowledged a write.
 func (s *scene) taken(old testbed.Member) {
 	s.t.Helper()
 	_, err := s.Status.Await(s.ctx, func(st *ha.ClusterStatus) bool {

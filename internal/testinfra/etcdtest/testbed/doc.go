@@ -27,8 +27,8 @@
 //		os.Exit(testbed.ManagerMain(os.Stdin, os.Stdout, os.Stderr))
 //	}
 //
-// and so must TestMain in its tests. The manager's code, which is an engine, a store and ha.Start,
-// is in manager.go.
+// Tests need the same lines in TestMain. The manager (see manager.go) creates an engine and a
+// store, and calls ha.Start.
 //
 // # Promised
 //

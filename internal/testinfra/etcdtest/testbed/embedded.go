@@ -22,8 +22,8 @@ import (
 
 const storeSecret = "only on loopback"
 
-// StoreNode is a member's node of the embedded store. The testbed, not the manager, supervises the
-// node, so that a fault can keep it down.
+// StoreNode is the embedded store node that belongs to one member. The testbed supervises it
+// instead of the manager, so that a node killed by a test is not restarted automatically.
 type StoreNode struct {
 	launcher control.Launcher
 	cfg      control.Config
@@ -54,14 +54,14 @@ func (c *Cluster) startStoreNodes(ctx context.Context) error {
 	return nil
 }
 
-// storeAccess specifies how a party reaches the store through its proxies.
+// storeAccess holds the proxy addresses through which one client reaches the store.
 type storeAccess struct {
 	Endpoint string         `json:"etcd"`       // for an external etcd
 	Nodes    []control.Peer `json:"storeNodes"` // for the embedded store
 }
 
-// connectStore creates the proxies from a party to the store. The nodes reach each other
-// directly, because each has a single address for all its peers.
+// connectStore creates the proxies between one client and the store. Traffic between embedded store
+// nodes is not proxied, because each node advertises the same address to all its peers.
 func (c *Cluster) connectStore(from Party) (storeAccess, error) {
 	if c.nodes == nil {
 		err := c.Net.Add(from, PartyEtcd, c.etcd.Addr())

@@ -13,7 +13,7 @@ type Gaps struct {
 	mu      sync.Mutex
 	last    time.Duration // time of the latest acknowledgement, or of the start of the measurement
 	longest time.Duration // longest gap since the start of the measurement
-	number  int           // acknowledgements since the mark
+	number  int           // number of acknowledgements since the start of the measurement
 	all     Histogram
 }
 
@@ -63,15 +63,15 @@ func (g *Gaps) Mark() {
 	g.longest, g.number = 0, 0
 }
 
-// MarkAt starts a measurement at now.
+// MarkAt starts a measurement at the given time.
 func (g *Gaps) MarkAt(now time.Duration) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.longest, g.number, g.last = 0, 0, now
 }
 
-// Measured returns the longest gap since the mark, including the current one, and the number of
-// acknowledgements.
+// Measured returns the longest gap and the number of acknowledgements since the measurement
+// started. The time since the latest acknowledgement also counts as a gap.
 func (g *Gaps) Measured(now time.Duration) (longest time.Duration, acknowledged int) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

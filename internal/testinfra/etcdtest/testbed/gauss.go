@@ -50,11 +50,11 @@ func FindGauss(ctx context.Context, dir string) (Gauss, error) {
 // port.
 func gaussPorts() []int { return []int{1, 4, 5} }
 
-// addGauss creates two proxies from one member to another, for SQL and for replication. Their ports
-// have the same offset as the server's own ports, because the engine derives one port from the
-// other. An openGauss server checks that a peer is in its list of channels, but ignores the port
-// (postmaster.cpp: IsChannelAdapt), so a proxy on the same address works. The server's own
-// heartbeats have no proxy and are not needed.
+// addGauss creates two proxies from one member to another, for SQL and for replication. The engine
+// derives the replication port from the SQL port, so the proxy ports must be the same distance
+// apart as the server's. Proxying works because openGauss checks only a peer's address against its
+// replication channels, not the port (postmaster.cpp: IsChannelAdapt). The server's heartbeats are
+// not needed and are not proxied.
 func (n *Network) addGauss(port int, from, to ha.MemberID, addr string) error {
 	_, text, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -70,7 +70,7 @@ func (n *Network) addGauss(port int, from, to ha.MemberID, addr string) error {
 	return err
 }
 
-// openGauss creates the engine, with channels that lead through the proxies.
+// openGauss creates an engine whose replication connections go through the proxies.
 func (s spec) openGauss(log *zap.Logger) (*opengauss.Engine, error) {
 	cfg := opengauss.Config{
 		Member: s.Name, DataDir: s.path(""), RunDir: s.path(".run"), Port: s.Port, Home: s.Gauss.Home,

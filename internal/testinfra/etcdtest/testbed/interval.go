@@ -5,7 +5,7 @@ package testbed
 
 import "time"
 
-// Interval is the period from From to To, measured from the start of the run.
+// Interval is a time range whose bounds are measured from the start of the test run.
 type Interval struct{ From, To time.Duration }
 
 // Forever is the end of an interval that is still open.

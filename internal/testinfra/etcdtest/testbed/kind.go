@@ -40,10 +40,10 @@ func (s spec) open(log *zap.Logger) (database, ha.Engine, error) {
 // dialect holds the differences between the two databases.
 type dialect struct {
 	parse func(connString string) (*pgx.ConnConfig, error)
-	// app and own are the passwords of the application and of the testbed's sessions; "" for none.
+	// Passwords for the application's sessions and the testbed's own sessions; empty if not needed.
 	app, own string
-	// probe returns whether a server accepts writes, the identity of its current run and, if it
-	// accepts writes, the end of its WAL.
+	// probe checks whether a server accepts writes, and returns an ID that changes when the server
+	// restarts. For a writable server it also returns the current WAL position.
 	probe func(ctx context.Context, conn *pgx.Conn) (Probe, error)
 	// prepare creates the table and the application's user on a primary.
 	prepare func(ctx context.Context, conn *pgx.Conn, table string) error

@@ -15,7 +15,7 @@ import (
 type Ack struct {
 	N      int64
 	Member ha.MemberID
-	Run    string   // identifies the server's run, from start to exit
+	Run    string   // identifies the server process; changes on restart
 	When   Interval // from sending the row to the response
 }
 
@@ -90,9 +90,10 @@ func (l *Ledger) Missing() []Ack {
 	return out
 }
 
-// BehindBacks returns the rows that a server acknowledged after its successor had certainly
-// acknowledged a row. This is never legitimate within one run of a server, because a demoted server
-// is restarted. Of two such runs, only the one that started acknowledging first is reported.
+// BehindBacks detects split brain. It returns the rows that an old primary acknowledged after its
+// successor had definitely acknowledged a row. A restarted server counts as a new server; since
+// demotion restarts a server, such rows are never legitimate. When two servers overlap, only the
+// rows of the one that began acknowledging first are returned.
 func BehindBacks(acks []Ack) []Ack {
 	type key struct {
 		member ha.MemberID
@@ -100,7 +101,7 @@ func BehindBacks(acks []Ack) []Ack {
 	}
 	type run struct {
 		acks  []Ack
-		first Interval // the first acknowledgement was between From and To
+		first Interval // time range in which the first acknowledgement occurred
 	}
 	runs := map[key]*run{}
 	for _, a := range acks {

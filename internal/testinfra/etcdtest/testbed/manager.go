@@ -27,7 +27,7 @@ import (
 )
 
 // managerVariable is the environment variable that makes the program run as the manager of one
-// member. A separate process can be killed and frozen.
+// member. Each manager is a separate process, so that tests can kill or freeze it.
 const managerVariable = "GAUSSKIT_TESTBED_MANAGER"
 
 // stopWord is written to a manager's standard input to request a graceful shutdown. EOF without
@@ -38,7 +38,8 @@ const stopWord = "stop"
 const StopLimit = 40 * time.Second
 
 // IsManager reports whether this process must act as a manager instead of running its usual main
-// function. In a server's guard process it does not return.
+// function. If the process was started as a server's guard, IsManager runs the guard and never
+// returns.
 func IsManager() bool {
 	guard.Helper()
 	return os.Getenv(managerVariable) != ""
@@ -57,7 +58,8 @@ func ManagerMain(stdin io.Reader, stdout, stderr io.Writer) int {
 	return 0
 }
 
-// manage is a typical manager program: an engine, a store and ha.Start.
+// manage does what a typical manager program does: it creates an engine and a store, and calls
+// ha.Start.
 func manage(in *bufio.Reader, stdout, stderr io.Writer) error {
 	var s spec
 	line, err := in.ReadBytes('\n')
@@ -115,7 +117,7 @@ func manage(in *bufio.Reader, stdout, stderr io.Writer) error {
 // membersToken authenticates the managers to each other.
 const membersToken = "managers-of-one-testbed"
 
-// answer serves the requests of the other managers until end is called.
+// answer serves requests from the other managers until the returned function is called.
 func answer(node *ha.Node, members net.Listener, log *zap.Logger) (end func()) {
 	if members == nil {
 		return func() {}

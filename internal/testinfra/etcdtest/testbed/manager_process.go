@@ -25,8 +25,9 @@ type manager struct {
 	err   error         // exit error; valid after done is closed
 }
 
-// startManager starts a program, by default this one, as the manager of a member, and sends it the
-// specification. ended is called if the manager exits unexpectedly.
+// startManager starts a member's manager process and sends it the configuration s. The program
+// defaults to the current executable. The last argument is a callback that is invoked if the
+// manager exits unexpectedly.
 func startManager(program string, s spec, told func(report), ended func(error)) (_ *manager, err error) {
 	if program == "" {
 		if program, err = os.Executable(); err != nil {
@@ -59,7 +60,7 @@ func startManager(program string, s spec, told func(report), ended func(error)) 
 		return nil, fmt.Errorf("start the manager of %s: %w", s.Name, err)
 	}
 	p := &manager{cmd: cmd, stdin: stdin, meant: make(chan struct{}), done: make(chan struct{})}
-	go p.attend(stdout, told, func(err error) { // exits with the process, which kill and stop wait for
+	go p.attend(stdout, told, func(err error) { // this goroutine ends when the process exits; p.kill and p.stop wait for that
 		ended(fmt.Errorf("the manager of %s has ended by itself (%w): %s", s.Name, err, lastLine(s.path(".log"))))
 	})
 	_, err = stdin.Write(append(orders, '\n'))
