@@ -12,8 +12,8 @@ import (
 // Position is a point in a cluster's history: an LSN for PostgreSQL and openGauss, or a set of
 // GTIDs for MySQL and MariaDB. The zero value means unknown.
 //
-// openGauss keeps its timeline at a promotion, so its positions do not show divergence. They are
-// comparable only between servers that followed the same primary.
+// openGauss does not switch timelines on promotion, so its positions do not show divergence. They
+// are comparable only between servers that followed the same primary.
 type Position struct {
 	LSN      wal.LSN `json:"lsn,omitzero"`
 	Timeline uint32  `json:"timeline,omitempty"`
@@ -63,7 +63,8 @@ func (p Position) Contains(q Position) bool {
 	return order == Equal || order == Ahead
 }
 
-// Compare returns where p is relative to q.
+// Compare reports whether p is behind, equal to, ahead of or diverged from q, if that can be
+// determined.
 func (p Position) Compare(q Position) Order {
 	switch {
 	case p.IsZero(), q.IsZero(), (p.GTIDs == nil) != (q.GTIDs == nil):
@@ -96,7 +97,8 @@ func sharedWAL(p, q Position) (end wal.LSN, known bool) {
 	if p.Timeline > q.Timeline {
 		p, q = q, p
 	}
-	// Two promotions can choose the same timeline number, so equal numbers do not end the search.
+	// Two promotions can choose the same timeline number, so compare the fork positions even if the
+	// numbers are equal.
 	for i := range min(len(p.History), len(q.History)) {
 		a, b := p.History[i], q.History[i]
 		if a.Timeline != b.Timeline {
@@ -123,7 +125,7 @@ func sharedWAL(p, q Position) (end wal.LSN, known bool) {
 	return 0, false
 }
 
-// Distance is an amount of log: bytes of WAL, or a number of transactions.
+// Distance is the gap between two positions, in bytes of WAL or in transactions.
 type Distance struct {
 	Bytes        uint64 `json:"bytes,omitempty"`
 	Transactions uint64 `json:"transactions,omitempty"`

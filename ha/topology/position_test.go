@@ -22,7 +22,8 @@ func TestWALPositionsMatchModel(t *testing.T) {
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		servers := []server{{Position{LSN: 40, Timeline: 1}, make([]int, 40)}}
-		// Two promotions at the same position with the same number cannot be told apart.
+		// Use distinct fork positions, because two promotions with the same position and timeline
+		// number are indistinguishable.
 		for writer, end := range random.Perm(30)[:6] {
 			from := servers[random.IntN(len(servers))]
 			end++

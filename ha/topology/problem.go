@@ -43,7 +43,7 @@ const (
 	NoPrimary                  Code = "no-primary"
 	ReadOnlyPrimary            Code = "read-only-primary"
 	MultiplePrimaries          Code = "multiple-primaries" // reported on each writable primary except the one that most replicas follow
-	StrayPrimary               Code = "stray-primary"      // the server is read-only and follows no member, and another primary exists
+	StrayPrimary               Code = "stray-primary"      // a second primary that is read-only and has no upstream
 	NoReplicaReplicating       Code = "no-replica-replicating"
 	CommitsBlocked             Code = "commits-blocked"
 	SyncFellBack               Code = "sync-fell-back"
@@ -53,7 +53,7 @@ const (
 const (
 	DeadIntermediate        Code = "dead-intermediate" // an intermediate is down, and its running replicas have lost contact with it
 	UnreachableIntermediate Code = "unreachable-intermediate"
-	BrokenCascade           Code = "broken-cascade" // an intermediate is up, and none of its replicas receives from it
+	BrokenCascade           Code = "broken-cascade" // an intermediate is up, but none of its replicas is receiving changes
 	DeadReplica             Code = "dead-replica"
 	ReplicaNotReceiving     Code = "replica-not-receiving"
 	ReplicaNotApplying      Code = "replica-not-applying"

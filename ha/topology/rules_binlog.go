@@ -81,8 +81,8 @@ func mixedGTIDModes(n *node) finding {
 }
 
 // membersWith returns the members whose binary log settings match, excluding members of replication
-// groups. It returns nothing unless n is the primary. A setting is thus reported only once, because
-// it usually applies to all members.
+// groups. It returns results only if n is the primary, so that a setting shared by many members is
+// reported once.
 func (n *node) membersWith(match func(*Binlog) bool) (members []*node, addresses string) {
 	if !n.isMain() || len(n.tree.nodes) == 1 {
 		return nil, ""

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// blockedAfter is how long a commit may wait for a replica that appears to be connected.
+// blockedAfter is how long a commit may wait for an apparently connected replica before it counts
+// as blocked.
 const blockedAfter = 2 * time.Second
 
 func primaryRules() []rule {
@@ -72,7 +73,7 @@ func (n *node) mainDown() bool { return n.isMain() && n.Down() && n.Group == nil
 
 func (n *node) mainUp() bool { return n.isMain() && n.Up() }
 
-// lostByChildren reports whether the replicas that are up confirm that a member is gone. A replica
+// lostByChildren reports whether a member's running replicas confirm that it is down. A replica
 // whose receiver is stopped counts only if the member's host also refuses connections.
 func (n *node) lostByChildren() bool {
 	confirmed := n.witnesses > 0 || (n.up > 0 && n.Failure == Refused)
@@ -165,7 +166,8 @@ func readOnlyPrimary(n *node) finding {
 	return found("The primary is read-only%s.", detail(n.State))
 }
 
-// sharesWrites reports whether two members belong to one group that certifies writes on all members.
+// sharesWrites reports whether two members belong to the same multi-primary group, in which every
+// member may accept writes.
 func sharesWrites(a, b *node) bool {
 	if a.Group == nil || b.Group == nil || (a.Group.Kind != Galera && a.Group.Kind != GroupReplication) {
 		return false

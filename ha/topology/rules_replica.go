@@ -50,7 +50,7 @@ func replicaRules() []rule {
 	}
 }
 
-// linked reports whether a member is a replica that is up and whose link could be read.
+// linked reports whether n is a running replica with a known replication state.
 func (n *node) linked() bool { return n.Up() && n.Upstream != nil && n.Upstream.State != "" }
 
 func (n *node) replicaDown() bool { return !n.primary && n.Down() && n.Group == nil }
@@ -75,7 +75,8 @@ func brokenCascade(n *node) finding {
 	if n.primary || !n.Up() || n.up == 0 {
 		return finding{}
 	}
-	// Another parent would not help a replica that receives but does not apply.
+	// Ignore replicas that receive changes but do not apply them, because a different parent would
+	// not help.
 	if n.receiving > 0 || !n.noneReplicates() {
 		return finding{}
 	}

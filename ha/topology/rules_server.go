@@ -118,7 +118,8 @@ func replicaNotFound(n *node) finding {
 	return found("The server streams to %s that could not be probed: %s.", count(len(replicas), "replica"), list(replicas, ", "))
 }
 
-// missingRights is reported once if the replicas lack the same rights as the primary.
+// missingRights detects missing privileges. If the replicas lack the same privileges as the
+// primary, the problem is reported only once.
 func missingRights(n *node) finding {
 	if !n.Up() || len(n.MissingRights) == 0 {
 		return finding{}

@@ -21,15 +21,15 @@ type node struct {
 	*Member
 	tree     *tree
 	parent   *node
-	top      *node // the root of its chain, which may be the node itself
+	top      *node // the root of this node's replication chain; may be the node itself
 	children []*node
 	primary  bool
 	ring     bool // the member is part of a replication loop, like MySQL co-masters
 
-	// Counts of the children.
+	// The number of children in each state.
 	up, receiving, replicating int
 	witnesses                  int // children that are trying to receive but get nothing
-	unknown                    int // children that are up, but whose link cannot be read
+	unknown                    int // children that are up but whose replication state is unknown
 }
 
 func newTree(s Snapshot, limits Thresholds) *tree {
@@ -141,7 +141,8 @@ func (t *tree) findPrimaries() {
 	})
 }
 
-// generation grows with each promotion, for databases that count them.
+// generation returns a number that increases with each promotion, for databases that have a term or
+// a timeline.
 func (n *node) generation() uint64 { return n.Term + uint64(n.Received.Timeline) }
 
 func compareBool(a, b bool) int {

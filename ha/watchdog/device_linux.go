@@ -13,8 +13,8 @@ import (
 
 const supported = true
 
-// The requests of linux/watchdog.h, encoded as in asm-generic/ioctl.h. The build tag excludes
-// architectures with another encoding.
+// The ioctl request numbers from linux/watchdog.h, encoded as in asm-generic/ioctl.h. The build tag
+// excludes architectures with another encoding.
 const (
 	wdiocKeepAlive  = 0x80045705 // _IOR('W', 5, int)
 	wdiocSetTimeout = 0xC0045706 // _IOWR('W', 6, int)

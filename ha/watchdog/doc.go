@@ -14,9 +14,9 @@
 //
 // # Timeout
 //
-// Devices count in whole seconds, most with a minimum of 1. A node requests about half of the time
-// that a lease renewal grants, which is 2 s with the default TTL of 5 s. A TTL below about 2 s
-// leaves no time for a watchdog, and arming fails.
+// Devices count in whole seconds, most with a minimum of 1. A node sets the timeout to about half
+// of the time that a lease renewal grants. With the default TTL of 5 s, the timeout is 2 s. A TTL
+// below about 2 s leaves no time for a watchdog, and arming fails.
 //
 // # A device that cannot be stopped
 //

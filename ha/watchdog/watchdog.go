@@ -145,8 +145,8 @@ func (d *Device) Feed(ctx context.Context) error {
 	return nil
 }
 
-// withTimeout compares the deadline with the clock, because the context's timer may not have fired
-// yet in a process that was frozen.
+// withTimeout returns an error if ctx is done or its deadline has passed. It checks the clock
+// directly, because the context's timer may not have fired yet if the process was frozen.
 func withTimeout(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -205,7 +205,7 @@ func (d *Device) disarm() error {
 	return err
 }
 
-// keepFeeding feeds the open device until stopFeeding.
+// keepFeeding feeds the open device in the background until stopFeeding is called.
 func (d *Device) keepFeeding() error {
 	seconds, err := d.h.Timeout()
 	if err == nil {
@@ -255,7 +255,7 @@ func (d *Device) Close() error {
 	return err
 }
 
-// Info is what the system reports about a device without opening it.
+// Info holds the device attributes that can be read without opening the device.
 type Info struct {
 	Identity string `json:"identity,omitempty"` // the driver's name, such as "Software Watchdog"
 	Active   bool   `json:"active"`             // the timer is running
@@ -273,7 +273,7 @@ func (d *Device) Info() (Info, error) {
 
 func (d *Device) active() bool { return d.describes("state") == "active" }
 
-// describes reads an attribute, and returns "" if the kernel does not provide it.
+// describes returns the value of a sysfs attribute, or "" if the kernel does not provide it.
 func (d *Device) describes(attribute string) string {
 	text, err := os.ReadFile(filepath.Join(d.sys, attribute))
 	if err != nil {

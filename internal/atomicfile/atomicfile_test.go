@@ -62,7 +62,7 @@ func TestWriteDoesNotFollowLinks(t *testing.T) {
 func TestFailedWriteLeavesNoFile(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "f")
-	if err := os.Mkdir(path, 0o700); err != nil { // cannot be replaced by a file
+	if err := os.Mkdir(path, 0o700); err != nil { // the write will fail, because a file cannot replace a directory
 		t.Fatal(err)
 	}
 	if err := atomicfile.Write(path, []byte("new"), 0o600, atomicfile.Owner{}); err == nil {

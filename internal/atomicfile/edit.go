@@ -15,8 +15,8 @@ var ErrChanged = errors.New("file was modified concurrently")
 // Edit replaces the content of the file at path with the result of the change function, preserving
 // its owner and permissions. It writes nothing if the text is unchanged, or if the function returns
 // an error; Edit returns that error as is. It also writes nothing if the file was modified in the
-// meantime, which detects writers that do not take the caller's lock, such as an editor. A symbolic
-// link at path is replaced, not followed.
+// meantime. This check detects writers that do not take the caller's lock, such as an editor. A
+// symbolic link at path is replaced, not followed.
 func Edit(path string, change func(current string) (string, error)) error {
 	before, err := os.ReadFile(path)
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"syscall"
 )
 
-// OwnerOf returns the Owner for a file that replaces the given one: the existing owner, or the zero
-// Owner if that is the user of this process.
+// OwnerOf returns the Owner that preserves a file's ownership when the file is replaced. It returns
+// the zero Owner if the current user already owns the file.
 func OwnerOf(info fs.FileInfo) Owner {
 	s, ok := info.Sys().(*syscall.Stat_t)
 	if !ok || int(s.Uid) == os.Geteuid() && int(s.Gid) == os.Getegid() {

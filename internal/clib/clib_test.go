@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/cc"
 )
 
-// sample compiles the library of testdata into dir.
+// sample compiles the C library in testdata and writes it to dir.
 func sample(t *testing.T, dir string) string {
 	t.Helper()
 	if !clib.Enabled {

@@ -42,9 +42,9 @@ func Open(name string) (*Library, error) {
 }
 
 // Provide makes the functions of a system library visible to libraries that are opened later. Some
-// of those libraries use libm without linking it, because their usual host program does. The library
-// stays open. Provide returns false if the library does not exist; Open then reports any missing
-// function.
+// of those libraries use libm without linking it, because the program that normally loads them is
+// linked against it. The system library stays open. Provide returns false if the library does not
+// exist; Open then reports any missing function.
 func Provide(name string) bool {
 	return name != "" && !strings.ContainsRune(name, 0) && provide(name)
 }

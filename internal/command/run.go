@@ -73,7 +73,7 @@ func (c Cmd) Run(ctx context.Context) (Output, error) {
 	cmd.WaitDelay = 2 * time.Second
 	err := onThread(cmd.Run)
 	if errors.Is(err, exec.ErrWaitDelay) {
-		err = nil // the program succeeded, but a server that it started holds its pipes
+		err = nil // the program succeeded, but started a server that keeps the output pipes open
 	}
 	out := Output{stdout.Bytes(), stderr.Bytes()}
 	if ctx.Err() != nil && err != nil {
@@ -99,9 +99,9 @@ func onThread(f func() error) error {
 	return <-done
 }
 
-// Detach starts the program in a session of its own and does not wait for it:
-// it outlives this process. Its output is appended to log, which the caller
-// closes. It returns the process id; Reap collects the status later.
+// Detach starts the program in its own session, so that it can outlive this process, and returns
+// the process ID without waiting. Output is appended to log, which the caller must close. Use Reap
+// to collect the exit status later.
 func (c Cmd) Detach(log *os.File) (int, error) {
 	null, err := os.Open(os.DevNull)
 	if err != nil {
@@ -120,8 +120,9 @@ func (c Cmd) Detach(log *os.File) (int, error) {
 	return pid, p.Release()
 }
 
-// Reap collects the status of a child that Detach started, without blocking. ended is true if the
-// process has exited or is not a child of this process. err describes its failure, if known.
+// Reap collects the status of a child that Detach started, without blocking. The ended result is
+// true if the process has exited or is not a child of this process. The error describes how the
+// child failed, if that is known.
 func Reap(name string, pid int) (ended bool, err error) {
 	var status syscall.WaitStatus
 	for {
@@ -154,7 +155,8 @@ func (c Cmd) dir() string {
 	return c.Dir
 }
 
-// env never returns nil, which would make the program inherit this process's environment.
+// env returns a copy of c.Env. The copy is never nil, because a nil environment would make the
+// program inherit the environment of this process.
 func (c Cmd) env() []string { return append([]string{}, c.Env...) }
 
 func (c Cmd) attributes() *syscall.SysProcAttr {

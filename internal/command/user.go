@@ -44,9 +44,9 @@ func AsUser(u *user.User) (*User, error) {
 	return as, nil
 }
 
-// OwnerOf returns the owner of dir, as the user for a program that refuses to run as root. It
-// returns nil, meaning the current user, if this process is not root, if root owns dir, or if dir
-// does not exist; the program then reports any problem itself.
+// OwnerOf returns the owner of dir, so that a program that refuses to run as root can run as that
+// user. It returns nil, meaning the current user, if this process is not root, if root owns dir, or
+// if dir does not exist; the program then reports any problem itself.
 func OwnerOf(dir string) (*User, error) {
 	if os.Getuid() != 0 {
 		return nil, nil

@@ -33,9 +33,9 @@ func memoryStats() (stats runtime.MemStats) {
 	return stats
 }
 
-// BenchmarkThousandClusters runs a monitor of 1,000 clusters of three members on one core. An
-// operation is one poll of all of them. The servers are in memory; BenchmarkProbe has the cost of
-// real ones.
+// BenchmarkThousandClusters monitors 1,000 three-member clusters on one core. Each iteration polls
+// every cluster once. The servers are simulated in memory; BenchmarkProbe measures the cost of
+// polling real servers.
 func BenchmarkThousandClusters(b *testing.B) {
 	const clusters = 1000
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
@@ -76,7 +76,7 @@ func BenchmarkThousandClusters(b *testing.B) {
 	}
 }
 
-// BenchmarkProbe measures what one PostgreSQL server costs the monitor's process.
+// BenchmarkProbe measures the monitor's overhead for probing one PostgreSQL server.
 func BenchmarkProbe(b *testing.B) {
 	const connections = 8
 	c := pgtest.New(b)

@@ -15,9 +15,9 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/recovery"
 )
 
-// Client sends an operator's requests to the active instance. If that instance is another process,
-// the requests go through the store. A cluster is identified by its name, its alias or a member's
-// address. Without an active instance, methods return [ErrNotActive]. A Client is safe for
+// Client sends an operator's requests to the active monitor instance. If that instance is another
+// process, the requests go through the store. A cluster is identified by its name, its alias or a
+// member's address. Without an active instance, methods return [ErrNotActive]. A Client is safe for
 // concurrent use.
 type Client struct {
 	store dcs.Store
@@ -34,7 +34,8 @@ func (m *Monitor) As(actor string) *Client {
 	return &Client{store: m.cfg.Store, actor: actor, local: m}
 }
 
-// Switch is a setting that can override the configuration.
+// Switch turns a feature on or off regardless of the configuration, or restores the configured
+// value.
 type Switch string
 
 // The values of a Switch.
@@ -59,7 +60,7 @@ type Edit struct {
 // Active returns the active instance.
 func (c *Client) Active(ctx context.Context) (Instance, error) { return activeInstance(ctx, c.store) }
 
-// List returns the active instance's clusters, worst first.
+// List returns a summary of each cluster that the active instance monitors, least healthy first.
 func (c *Client) List(ctx context.Context) ([]Summary, error) {
 	r, err := c.call(ctx, command{Kind: "list"})
 	return r.Clusters, err
@@ -82,20 +83,22 @@ func (c *Client) Discover(ctx context.Context, address, name string) (string, er
 	return r.Text, err
 }
 
-// Forget removes a member that has left, or the whole cluster if member is empty.
+// Forget stops monitoring a member that has left the cluster. If the member argument is empty, it
+// stops monitoring the whole cluster.
 func (c *Client) Forget(ctx context.Context, cluster, member string) error {
 	return c.send(ctx, command{Kind: "forget", Cluster: cluster, Member: member})
 }
 
-// Plan polls the cluster and returns what a request would do. A refusal is not an error.
+// Plan polls the cluster and returns the plan for a request without executing it. If the request is
+// refused, the reason is returned in the plan, not as an error.
 func (c *Client) Plan(ctx context.Context, cluster string, request recovery.Request) (recovery.Plan, error) {
 	r, err := c.call(ctx, command{Kind: "plan", Cluster: cluster, Request: request})
 	return r.Plan, err
 }
 
-// Start plans a request again, starts it, and returns the operation's ID. The optional state
-// argument is the State field of an earlier plan. If the new plan has a different State, Start
-// returns [ErrStale].
+// Start creates a fresh plan for a request, starts the operation, and returns the operation's ID.
+// The optional state argument is the State field of an earlier plan. If the new plan has a
+// different State, Start returns [ErrStale].
 func (c *Client) Start(ctx context.Context, cluster string, request recovery.Request, state string) (string, error) {
 	r, err := c.call(ctx, command{Kind: "start", Cluster: cluster, Request: request, State: state})
 	return r.Text, err
@@ -107,7 +110,8 @@ func (c *Client) Cancel(ctx context.Context, cluster string) error {
 	return c.send(ctx, command{Kind: "cancel", Cluster: cluster})
 }
 
-// Edit changes the settings of a cluster or a member. They are stored, and override the configuration.
+// Edit changes the settings of a cluster or a member. The changes are saved in the store and
+// override the configuration.
 func (c *Client) Edit(ctx context.Context, cluster string, e Edit) error {
 	return c.send(ctx, command{Kind: "edit", Cluster: cluster, Member: e.Member, Edit: e})
 }
@@ -123,7 +127,7 @@ func (c *Client) EndDowntime(ctx context.Context, cluster, member string) error 
 	return c.send(ctx, command{Kind: "end-downtime", Cluster: cluster, Member: member})
 }
 
-// Acknowledge ends the cool-downs of a cluster.
+// Acknowledge ends a cluster's cool-down periods early, so that automatic operations can run again.
 func (c *Client) Acknowledge(ctx context.Context, cluster, reason string) error {
 	return c.send(ctx, command{Kind: "acknowledge", Cluster: cluster, Reason: reason})
 }
@@ -183,7 +187,8 @@ func (c *Client) Operation(ctx context.Context, id string) (recovery.Record, err
 	if len(s.Entries) > 0 && json.Unmarshal(s.Entries[0].Value, &rec) == nil && id != "" && rec.Job.ID == id {
 		return rec.Job, nil
 	}
-	// One transaction removes an operation from the cluster's record and adds it to the history.
+	// A finished operation moves atomically from the cluster's record to the history, so reading them
+	// in this order cannot miss it.
 	history, err := readRing(ctx, c.store, clusterKey(keyHistory, name), 0, func(r recovery.Record) time.Time { return r.Started })
 	if i := slices.IndexFunc(history, func(r recovery.Record) bool { return r.ID == id }); i >= 0 {
 		return history[i], nil

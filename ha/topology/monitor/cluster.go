@@ -23,7 +23,8 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/recovery"
 )
 
-// cluster is one monitored cluster. One goroutine polls it, and at most one operates on it.
+// cluster is one monitored cluster. One goroutine polls it, and at most one other goroutine runs an
+// operation on it.
 type cluster struct {
 	m         *Monitor
 	name      string
@@ -35,7 +36,7 @@ type cluster struct {
 	stop      context.CancelFunc // guarded by m.mu
 	woken     chan struct{}
 
-	saving sync.Mutex // orders the writes of the record
+	saving sync.Mutex // serializes writes of rec to the store
 
 	mu         sync.Mutex
 	rec        record
@@ -44,14 +45,14 @@ type cluster struct {
 	queued     []dcs.Op
 	edits      int                        // number of changes to the snapshot that did not come from a poll
 	polls      int                        // the number of polls that have begun
-	barrier    int                        // polls up to this number may contradict rec.State
+	barrier    int                        // polls up to this number may be older than rec.State
 	polled     int                        // the number of the last poll that was accepted
 	traits     map[string]recovery.Traits // cache of the configured and edited traits
 	evidence   recovery.Evidence
 	problems   []topology.Problem
-	reported   []topology.Problem // as last logged
+	reported   []topology.Problem // the problems that were last logged
 	failure    string             // why discovery fails
-	duplicate  string             // why another cluster is responsible
+	duplicate  string             // error message if a member also belongs to another cluster
 	blocked    string
 	failures   map[string]int // consecutive failed attempts, by cool-down key
 	running    *recovery.Record
@@ -123,7 +124,7 @@ func (c *cluster) input(now time.Time) recovery.Cluster {
 	}
 }
 
-// wake requests a poll now.
+// wake requests an immediate poll.
 func (c *cluster) wake() {
 	select {
 	case c.woken <- struct{}{}:
@@ -155,8 +156,9 @@ func (c *cluster) pollUntil(ctx context.Context) {
 	}
 }
 
-// watchReplicas polls only the members that respond. It is used while the primary is unreachable and
-// may soon be declared dead. Each full poll would have to wait for the primary's probe to time out.
+// watchReplicas polls only the members that respond. It is used while the primary is unreachable
+// and may soon be declared dead, because a full poll would have to wait for the primary's probe to
+// time out.
 func (c *cluster) watchReplicas(ctx context.Context) {
 	const pause, window = 50 * time.Millisecond, 600 * time.Millisecond
 	for last, polls := time.Now(), 0; polls < 2 || time.Since(last) < window; polls++ {
@@ -192,7 +194,7 @@ func (c *cluster) poll(ctx context.Context, answeringOnly bool) {
 	var err error
 	switch {
 	case len(before.Members) == 0 && !c.configured():
-		return // the cluster's record is being adopted
+		return // the cluster's stored record is still being loaded
 	case len(before.Members) == 0:
 		now, err = c.collector.Discover(ctx, c.settings.Seeds...)
 	case answeringOnly:
@@ -294,7 +296,7 @@ func (c *cluster) report(t *term) {
 	}
 	before, problems := c.reported, c.problems
 	if c.running != nil && c.running.Plan.Request.Operation != recovery.Verify {
-		// Problems that an operation causes on the members that it is changing are not reported.
+		// Do not report problems that the running operation itself causes on the members it changes.
 		involved := func(p topology.Problem) bool {
 			return slices.ContainsFunc(c.running.Plan.Steps, func(s recovery.Step) bool { return s.Member == p.Member || s.Parent == p.Member })
 		}
@@ -343,7 +345,7 @@ func (c *cluster) detected(t *term, p topology.Problem) {
 	})
 }
 
-// refresh waits for a poll that starts after the call.
+// refresh requests a new poll and waits for its result. A poll already in progress does not count.
 func (c *cluster) refresh(ctx context.Context) error {
 	c.mu.Lock()
 	called := c.polls

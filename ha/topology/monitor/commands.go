@@ -145,7 +145,7 @@ func (m *Monitor) discover(ctx context.Context, t *term, cmd command) (string, e
 	return name, c.save(t)
 }
 
-// include adds the members of s that the cluster lacks, such as a replica that is not connected.
+// include adds any members in snapshot s that are not yet known, such as a disconnected replica.
 func (c *cluster) include(s topology.Snapshot) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -160,7 +160,8 @@ func (c *cluster) include(s topology.Snapshot) {
 	c.wake()
 }
 
-// request plans an operation from a new poll, and starts it if the command says so.
+// request polls the cluster and plans an operation. It also starts the operation, unless the
+// command asks only for the plan.
 func (c *cluster) request(ctx context.Context, t *term, cmd command) (p recovery.Plan, id string, err error) {
 	if err := c.refresh(ctx); err != nil {
 		return p, "", err
@@ -201,7 +202,7 @@ func (c *cluster) request(ctx context.Context, t *term, cmd command) (p recovery
 	return p, id, err
 }
 
-// change executes a command that only changes the record.
+// change executes a command that modifies only the cluster's stored record.
 func (c *cluster) change(t *term, cmd command) error {
 	if cmd.Kind == "edit" && cmd.Edit.Alias != nil {
 		if other, err := c.m.find(*cmd.Edit.Alias); err == nil && other != c {

@@ -33,8 +33,8 @@ type Config struct {
 	// ClusterDrivers overrides Drivers for individual clusters, for example to use a different
 	// login. It is keyed by cluster name.
 	ClusterDrivers map[string][]topology.Driver
-	// Admins holds the clients that control clusters run by gausskit members, keyed by cluster
-	// name. If such a cluster has no entry, the monitor only displays it.
+	// Admins holds an admin client for each cluster that gausskit members manage, keyed by cluster
+	// name. If such a cluster has no entry, the monitor displays it but cannot control it.
 	Admins map[string]*ha.Admin
 	Name   string      // name of this instance; default "monitor"
 	URL    string      // where this instance serves HTTP; optional
@@ -45,7 +45,8 @@ type Config struct {
 type Settings struct {
 	// Clusters are the clusters to monitor.
 	Clusters []ClusterSettings `json:"clusters,omitempty"`
-	// Seeds are addresses (host:port) of further clusters. Each cluster is named after its first primary.
+	// Seeds are server addresses (host:port) from which additional clusters are discovered. Each of
+	// those clusters is named after its primary at the time of discovery.
 	Seeds []string `json:"seeds,omitempty"`
 	// Members assigns zones, promotion rules and tags. Later entries override earlier ones.
 	Members []MemberSettings `json:"members,omitempty"`
@@ -93,7 +94,8 @@ type MemberSettings struct {
 	Promotion recovery.Promotion `json:"promotion,omitempty"`
 	// Tags are name-value pairs for display and search.
 	Tags map[string]string `json:"tags,omitempty"`
-	// StandbyName is the member's name in synchronous_standby_names, if the server does not show it.
+	// StandbyName is the member's name in synchronous_standby_names. Set it if the server does not
+	// report that name.
 	StandbyName string `json:"standbyName,omitempty"`
 	// Ignore puts the members into permanent downtime. Default false.
 	Ignore bool `json:"ignore,omitempty"`
@@ -103,12 +105,12 @@ type MemberSettings struct {
 type Poll struct {
 	// Interval is the time between two polls of a cluster without automatic recovery. Default 1s.
 	Interval time.Duration `json:"interval,omitempty"`
-	// Timeout is the time after which a member that has not answered is unreachable. Default 1s.
+	// Timeout is how long a member has to respond before it is considered unreachable. Default 1s.
 	Timeout time.Duration `json:"timeout,omitempty"`
 	// Parallel is the maximum number of concurrent probes. Default 512.
 	Parallel int `json:"parallel,omitempty"`
-	// Networks are the CIDR blocks that the monitor may connect to when a server reports an
-	// address. Default: the hosts of the seeds, loopback and the private networks.
+	// Networks restricts the addresses discovered from servers: the monitor connects only to those
+	// within these CIDR blocks. Default: the seed hosts, loopback and the private networks.
 	Networks []netip.Prefix `json:"networks,omitempty"`
 	// Ports are the ports to try on a replica's host when the upstream does not know the replica's
 	// port.
@@ -136,8 +138,8 @@ type Recovery struct {
 	AllowUnfenced bool `json:"allowUnfenced,omitempty"`
 	// ManualRejoin leaves a returning old primary fenced, instead of rejoining it. Default false.
 	ManualRejoin bool `json:"manualRejoin,omitempty"`
-	// Rebuild lets a rejoin replace the member's data with a copy, if that loses no acknowledged
-	// commit. Default false.
+	// Rebuild allows the monitor to replace a rejoining member's data with a fresh copy, provided
+	// that no acknowledged commit is lost. Default false.
 	Rebuild bool `json:"rebuild,omitempty"`
 	// CoolDown is the time before an automatic operation may be repeated.
 	CoolDown CoolDown `json:"coolDown,omitzero"`
@@ -148,7 +150,8 @@ type Recovery struct {
 type CoolDown struct {
 	// Failover is the cool-down after a failover, for the whole cluster. Default 5m.
 	Failover time.Duration `json:"failover,omitempty"`
-	// Repair is the cool-down after a repair, for the replicas of one upstream. Default 10s.
+	// Repair is the cool-down after a repair. It applies to replicas that share the same upstream.
+	// Default 10s.
 	Repair time.Duration `json:"repair,omitempty"`
 	// Rejoin is the cool-down after a rejoin, for one member. Default 1m.
 	Rejoin time.Duration `json:"rejoin,omitempty"`
@@ -164,13 +167,13 @@ func (s Settings) withDefaults() Settings {
 	return s
 }
 
-// SettingError is a mistake in the settings.
+// SettingError describes an invalid setting.
 type SettingError struct {
 	Key  string // such as "clusters[0].seeds[1]"
 	Text string
 }
 
-// Error returns the key and the mistake.
+// Error returns the setting's key and the reason why it is invalid.
 func (e *SettingError) Error() string { return e.Key + ": " + e.Text }
 
 // validName matches a cluster's name, which is part of store keys and may be an address.
@@ -184,7 +187,8 @@ func (k *checker) add(wrong bool, key, format string, args ...any) {
 	}
 }
 
-// Validate returns one [*SettingError] per mistake, joined, or nil.
+// Validate checks the settings. The returned error joins one [*SettingError] for each problem
+// found.
 func (s *Settings) Validate() error {
 	var k checker
 	names, seeds := map[string]bool{}, map[string]string{}
@@ -264,7 +268,7 @@ type selector struct {
 	pattern *regexp.Regexp // nil if the selector matches by address
 }
 
-// apply changes traits if the entry selects the member.
+// apply copies the selector's settings into traits if the selector matches member m.
 func (s *selector) apply(m *topology.Member, traits *recovery.Traits) {
 	for _, address := range append([]string{m.Address}, m.Aliases...) {
 		zone := s.Zone

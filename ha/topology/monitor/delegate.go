@@ -14,7 +14,8 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/recovery"
 )
 
-// This file forwards requests to a cluster's own managers if gausskit members run that cluster.
+// This file handles clusters that gausskit members manage. Requests for such a cluster are
+// forwarded to its managers.
 
 // planDelegated returns the managers' plan for a request, both as a recovery.Plan and as an ha.Plan.
 func (c *cluster) planDelegated(ctx context.Context, admin *ha.Admin, r recovery.Request) (recovery.Plan, ha.Plan, error) {

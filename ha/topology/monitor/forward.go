@@ -18,8 +18,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// This file carries commands from other processes to the active instance. A request and its answer
-// are attached to the caller's lease, so neither outlives the call by much.
+// This file forwards commands from other processes to the active instance. A request and its answer
+// are attached to the caller's lease, so both are deleted soon after the call ends.
 
 // commandTimeout is the timeout for a command. An operation that the command starts may run longer.
 const commandTimeout = 20 * time.Second
@@ -33,7 +33,7 @@ type answer struct {
 
 func sentinels() []error { return []error{ErrNotFound, ErrInvalid, ErrRefused, ErrStale, ErrNotActive} }
 
-// remoteError is an error of the active instance.
+// remoteError is an error that the active instance returned for a forwarded command.
 type remoteError struct{ text, sentinel string }
 
 func (e *remoteError) Error() string { return e.text }

@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// The keys in the store. A cluster's name is followed by a slash, so that it is never a prefix of
-// another name.
+// The keys in the store. Cluster names in keys end with a slash, so that a prefix read for one
+// cluster never matches another cluster.
 const (
 	keyActive   = "active"
 	keyClusters = "clusters/"
@@ -29,7 +29,7 @@ const (
 
 // term is a period in which this instance is active.
 type term struct {
-	ctx      context.Context // done before the lease can expire
+	ctx      context.Context // canceled before the lease can expire
 	end      context.CancelCauseFunc
 	store    dcs.Store
 	lease    dcs.LeaseID
@@ -43,7 +43,8 @@ type term struct {
 
 var errDeposed = errors.New("the lease has expired, or the store was emptied")
 
-// spawn runs a task that the term waits for. It reports false if the term is over.
+// spawn runs task in a goroutine that is waited for when the term ends. It returns false if the
+// term has already ended.
 func (t *term) spawn(task func()) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -53,8 +54,8 @@ func (t *term) spawn(task func()) bool {
 	return !t.closed
 }
 
-// commit writes to the store only if this term still holds the lease. The changes are safe to apply
-// more than once.
+// commit writes to the store only if this term still holds the lease. The write may be retried, so
+// ops must be safe to apply more than once.
 func (t *term) commit(ops ...dcs.Op) error {
 	const attempts, timeout = 3, 2 * time.Second
 	txn := dcs.Txn{If: []dcs.Cond{{Key: keyActive, Modified: t.revision}}, Then: ops}
@@ -81,7 +82,8 @@ func (m *Monitor) active() *term {
 	return m.term
 }
 
-// campaign follows the active instance's records until this instance gets the lease or ctx is done.
+// campaign tries to acquire the lease until it succeeds or ctx is done. Meanwhile, it loads the
+// records that the active instance writes.
 func (m *Monitor) campaign(ctx context.Context) *term {
 	following, stop := context.WithCancel(ctx)
 	var follower sync.WaitGroup
@@ -137,8 +139,8 @@ func (m *Monitor) reportStore(leader Instance, err error) {
 	m.notify(func(s *Status) { s.Leader, s.StoreError = leader, text })
 }
 
-// tryLease tries to make this instance active. It returns the new term if it succeeds, and otherwise
-// the instance that is active.
+// tryLease tries to make this instance active. On success, it returns the new term. Otherwise it
+// returns the instance that holds the lease.
 func (m *Monitor) tryLease(life context.Context) (*term, Instance, error) {
 	ctx, cancel := context.WithTimeout(life, m.cfg.Lease)
 	defer cancel()
@@ -208,8 +210,8 @@ func (m *Monitor) lead(t *term) {
 	_ = t.store.Revoke(ctx, t.lease) // if this fails, the lease expires by itself
 }
 
-// load reads the records at the start of a term. Records that are missing from the store are
-// written to it again.
+// load reads the cluster records from the store at the start of a term. Any record that exists only
+// in memory is written back to the store.
 func (m *Monitor) load(t *term) error {
 	s, err := t.store.Load(t.ctx, keyClusters)
 	if err != nil {
@@ -226,7 +228,8 @@ func (m *Monitor) load(t *term) error {
 	return nil
 }
 
-// renew keeps the lease, and ends the term before the lease can expire.
+// renew renews the lease periodically. If renewal fails, it ends the term before the lease can
+// expire.
 func (m *Monitor) renew(t *term) {
 	ttl := m.cfg.Lease
 	valid := ttl - ttl/10

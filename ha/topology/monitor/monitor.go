@@ -29,7 +29,7 @@ type Monitor struct {
 	pollers sync.WaitGroup
 
 	mu       sync.Mutex      // never lock a cluster's mutex while holding this one
-	life     context.Context // the context of Run; nil unless Run is in progress
+	life     context.Context // the context passed to Run; nil unless Run is in progress
 	clusters map[string]*cluster
 	owners   map[string]*cluster // by member address
 	term     *term               // nil unless this instance is active
@@ -111,7 +111,7 @@ func (m *Monitor) startPolling(c *cluster) {
 	}
 }
 
-// ensure returns the named cluster. If there is none, it adds one with the given record.
+// ensure returns the cluster named rec.Name, and creates it from rec if it does not exist.
 func (m *Monitor) ensure(rec record) (c *cluster, added bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -137,8 +137,8 @@ func (m *Monitor) remove(c *cluster) {
 }
 
 // claim registers c as the owner of the members that are up. If another cluster already owns one of
-// them, claim returns that cluster and the member. Two names for the same servers would mean two
-// independent recoveries.
+// them, claim returns that cluster and the member. This prevents two independent recoveries of
+// servers that are monitored under two cluster names.
 func (m *Monitor) claim(c *cluster, s topology.Snapshot) (other *cluster, address string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -168,7 +168,8 @@ func (m *Monitor) release(c *cluster, address string) {
 	}
 }
 
-// discoverSeeds adds the clusters of Settings.Seeds, and retries until each has answered.
+// discoverSeeds discovers the cluster at each address in Settings.Seeds. It retries until every
+// seed has responded.
 func (m *Monitor) discoverSeeds(t *term) {
 	const retry = 5 * time.Second
 	pending := slices.Clone(m.cfg.Seeds)
@@ -183,7 +184,7 @@ func (m *Monitor) discoverSeeds(t *term) {
 	}
 }
 
-// sleep waits, and reports whether ctx is still live.
+// sleep waits for d. It returns false if ctx is done.
 func sleep(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

@@ -25,7 +25,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
-// bench is the cluster "db" with the primary db0:1 and two replicas, in virtual time.
+// bench is a test fixture that runs in virtual time. It has one cluster, "db", with the primary
+// db0:1 and two replicas.
 type bench struct {
 	*servers
 	t        *testing.T

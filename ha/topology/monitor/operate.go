@@ -65,7 +65,8 @@ func (c *cluster) recover(t *term) {
 	c.blocked = blocked
 }
 
-// obstacle returns why no operation may run on the cluster, or "". The caller must hold c.mu.
+// obstacle returns the reason why operations on the cluster are blocked, or "" if they are allowed.
+// The caller must hold c.mu.
 func (c *cluster) obstacle() string {
 	if c.unreadable {
 		return "its record in the store cannot be read"
@@ -89,7 +90,7 @@ func (c *cluster) allows(input *recovery.Cluster, need recovery.Need, now time.T
 	}
 }
 
-// preempts reports whether a request interrupts a running operation.
+// preempts reports whether the urgent request should interrupt the running operation.
 func preempts(urgent, running recovery.Request) bool {
 	if running.Operation.ChangesPrimary() || running.Operation == recovery.Fence || running.Operation == recovery.Verify {
 		return false
@@ -99,7 +100,7 @@ func preempts(urgent, running recovery.Request) bool {
 		return true
 	case recovery.Fence:
 		return urgent.Member != running.Member
-	case recovery.Verify: // a mere suspicion does not justify aborting a copy
+	case recovery.Verify: // an unconfirmed failure does not justify aborting a data copy
 		return running.Operation != recovery.Rebuild
 	}
 	return false
@@ -135,7 +136,7 @@ func (c *cluster) begin(t *term, input recovery.Cluster, r recovery.Record) stri
 	return r.ID
 }
 
-// routine reports whether an operation is too frequent and harmless to be recorded in the history.
+// routine reports whether an operation is a frequent, harmless one that the history omits.
 func routine(r *recovery.Record) bool {
 	return r.Automatic && r.Plan.Request.Operation == recovery.Verify
 }
@@ -218,7 +219,7 @@ func (c *cluster) launch(t *term, j *recovery.Job) bool {
 	return true
 }
 
-// saveJob stores a job with the state that it has produced.
+// saveJob writes a job and the resulting cluster state to the store.
 func (c *cluster) saveJob(t *term, j *recovery.Job) error {
 	stored, err := json.Marshal(j)
 	if err != nil {
@@ -268,8 +269,8 @@ func (c *cluster) conclude(j *recovery.Job) {
 	c.rec.Jobs++
 }
 
-// coolDown returns the time before the automatic operation of a job may run again. The caller must
-// hold c.mu.
+// coolDown returns how long to wait before the job's operation may run automatically again. The
+// caller must hold c.mu.
 func (c *cluster) coolDown(j *recovery.Job, key string) time.Duration {
 	const verifyPause, firstRetry = 3 * time.Second, time.Second
 	settings, operation := &c.m.cfg.Recovery.CoolDown, j.Plan.Request.Operation

@@ -22,8 +22,8 @@ var (
 	slow   = flag.Bool("slow", false, "give TestRandomFaults the timeouts for an overloaded machine, instead of the defaults")
 )
 
-// postgresCluster has PostgreSQL's default timeouts, with which standbys notice a silent primary
-// only after a minute.
+// postgresCluster starts a cluster with PostgreSQL's default timeouts, so its standbys take a
+// minute to notice an unresponsive primary.
 func postgresCluster(t *testing.T) (*pgtest.Cluster, recoverytest.Cluster) {
 	c := pgtest.New(t, "wal_log_hints = on", "wal_keep_size = 256MB", "wal_retrieve_retry_interval = 5s")
 	c.Primary.SQL("CREATE TABLE writes (id bigint PRIMARY KEY)")

@@ -48,7 +48,8 @@ type record struct {
 	Jobs   uint64 `json:"jobs,omitempty"`
 }
 
-// inDowntime reports whether a member, or the cluster if member is empty, has a current downtime.
+// inDowntime reports whether the member is currently in downtime. An empty member name refers to
+// the whole cluster.
 func (r *record) inDowntime(member string, now time.Time) bool {
 	d, ok := r.Downtimes[member]
 	return ok && (d.Until.IsZero() || d.Until.After(now))
@@ -65,8 +66,8 @@ func (c *cluster) audit(actor, kind, member, format string, args ...any) Event {
 	return e
 }
 
-// queue adds an entry to the next save. The entries are stored in a ring of keys. The caller holds
-// c.mu.
+// queue buffers a log entry until the next save. In the store, entries reuse a fixed set of keys as
+// a ring buffer. The caller holds c.mu.
 func (c *cluster) queue(prefix string, slot uint64, entry any) {
 	const most = 64 // transactions have a size limit, and the store may be down for a long time
 	value, err := json.Marshal(entry)
@@ -80,8 +81,8 @@ func (c *cluster) queue(prefix string, slot uint64, entry any) {
 	c.dirty = true
 }
 
-// save writes the record and the queued entries, if there is a change. After an error they stay in
-// memory for the next attempt.
+// save writes the cluster's record and queued log entries to the store if anything has changed. If
+// the write fails, they stay in memory for the next attempt.
 func (c *cluster) save(t *term) error {
 	c.saving.Lock()
 	defer c.saving.Unlock()
@@ -110,7 +111,7 @@ func (c *cluster) save(t *term) error {
 	return err
 }
 
-// adopt takes over a record that is newer than the one in memory.
+// adopt loads a cluster record from a store entry if it is newer than the copy in memory.
 func (m *Monitor) adopt(e dcs.Entry) {
 	var rec record
 	name := strings.Trim(strings.TrimPrefix(e.Key, keyClusters), "/")
@@ -147,7 +148,7 @@ func (c *cluster) adopt(rec record) (newer bool) {
 		return false
 	}
 	known := func(seed string) bool { return rec.Snapshot.Member(seed) != nil }
-	if c.configured() && !slices.ContainsFunc(c.settings.Seeds, known) { // the name now refers to other servers
+	if c.configured() && !slices.ContainsFunc(c.settings.Seeds, known) { // the configuration now uses this cluster name for different servers
 		rec = record{Name: rec.Name, Version: rec.Version, Events: rec.Events, Jobs: rec.Jobs, Snapshot: c.rec.Snapshot}
 	}
 	rec.Configured, rec.Forgotten = c.configured(), false
@@ -181,7 +182,7 @@ func (c *cluster) merge(stored topology.Snapshot) topology.Snapshot {
 		if mine := out.Member(m.Address); mine == nil {
 			m.Failure, m.Error = topology.Unavailable, "not probed yet"
 			out.Members = append(out.Members, m)
-		} else if mine.Seen.IsZero() { // never reached by this instance, so use the member's stored state
+		} else if mine.Seen.IsZero() { // this instance has never reached the member, so use its stored state
 			m.Failure, m.Error, m.FailedSince = mine.Failure, mine.Error, mine.FailedSince
 			*mine = m
 		}

@@ -15,20 +15,21 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 )
 
-// servers is a driver whose servers are in memory. It lets tests of the service choose the moment of
-// a failure; postgres_test.go checks the same code against real servers.
+// servers is a driver that simulates servers in memory. It lets tests control exactly when a
+// failure occurs; postgres_test.go checks the same code against real servers.
 type servers struct {
 	mu    sync.Mutex
 	all   map[string]*server
 	calls []string
-	// before, if set, runs before each operation, without the lock.
+	// before is an optional hook that runs before each operation. The mutex is not held during the
+	// call.
 	before func(ctx context.Context, call string) error
 }
 
 type server struct {
 	parent, cluster          string
 	failure                  topology.Failure
-	detached, fenced, linked bool // linked: the server has not noticed that its parent is silent
+	detached, fenced, linked bool // linked means that the server has not yet noticed its parent's failure
 	required                 int
 	position                 topology.Position
 }

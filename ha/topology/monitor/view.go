@@ -32,19 +32,20 @@ type Cluster struct {
 	Problems  []topology.Problem         `json:"problems,omitempty"`
 	Traits    map[string]recovery.Traits `json:"traits,omitempty"` // by address
 	Downtimes []Downtime                 `json:"downtimes,omitempty"`
-	// Former lists the replaced primaries that are not replicas yet.
+	// Former lists the former primaries that have not yet rejoined as replicas.
 	Former  []string         `json:"former,omitempty"`
 	Running *recovery.Record `json:"running,omitempty"`
 	// CoolDown is the time until which an automatic failover is blocked, or zero.
 	CoolDown time.Time `json:"cool_down,omitzero"`
-	// Acknowledged is the last acknowledgement. It covers the operations that had ended by then.
+	// Acknowledged is the most recent acknowledgement by an operator. It applies to all operations
+	// that ended before it.
 	Acknowledged *Event `json:"acknowledged,omitempty"`
 	// Failover is the plan that an automatic failover would follow if the primary died now.
 	// [Monitor.Clusters] omits it.
 	Failover *recovery.Plan `json:"failover,omitempty"`
 }
 
-// Summary is a cluster's row in a list.
+// Summary is the overview of a cluster that is shown in cluster lists.
 type Summary struct {
 	Name     string            `json:"name"`
 	Alias    string            `json:"alias,omitempty"`
@@ -124,7 +125,8 @@ func (m *Monitor) Changed() <-chan struct{} {
 	return m.changed
 }
 
-// notify wakes the callers of Changed. If edit is not nil, it is first applied to the status.
+// notify wakes the goroutines that are waiting on Changed. If edit is not nil, notify first calls
+// it to update the status.
 func (m *Monitor) notify(edit func(*Status)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -137,7 +139,7 @@ func (m *Monitor) notify(edit func(*Status)) {
 	}
 }
 
-// Clusters returns all clusters, worst first. It does not block.
+// Clusters returns all clusters, least healthy first. It does not block.
 func (m *Monitor) Clusters() []Cluster {
 	var all []Cluster
 	for _, c := range m.all() {

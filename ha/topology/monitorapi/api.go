@@ -23,7 +23,7 @@ type OperationRequest struct {
 
 const (
 	paramWait    = "wait"
-	defaultLimit = 100 // entries of the history or the audit log
+	defaultLimit = 100 // number of history or audit log entries to return
 	maxLimit     = 1000
 )
 
@@ -56,7 +56,7 @@ func (r *request) cluster() string     { return r.PathValue("cluster") }
 func (r *request) member() string      { return r.PathValue("member") }
 func (r *request) body(into any) error { return httpkit.ReadBody(r.w, r.Request, into) }
 
-// noBody rejects a request with a body, which would otherwise be ignored.
+// noBody returns an error if the request has a body, so that the body is not silently ignored.
 func (r *request) noBody() error {
 	if r.ContentLength == 0 {
 		return nil
@@ -82,7 +82,7 @@ func (h *Handler) getCluster(r *request) (any, error) {
 func (h *Handler) change(r *request, do func(ctx context.Context, cluster string) error) (any, error) {
 	name := r.cluster()
 	if c, err := h.monitor.Cluster(name); err == nil {
-		name = c.Name // the change may replace the alias
+		name = c.Name // use the permanent name, because the change may replace the alias
 	}
 	if err := do(r.Context(), name); err != nil {
 		return nil, err
@@ -205,7 +205,7 @@ func startOperation(r *request) (any, error) {
 		return nil, err
 	}
 	record, err := r.await(id, wait)
-	if err != nil { // the caller needs the ID, because the operation continues
+	if err != nil { // the operation continues despite the error, so the caller still needs its ID
 		record = recovery.Record{ID: id, Outcome: recovery.Running, Plan: recovery.Plan{Request: body.Request}}
 	}
 	return withStatus(record), nil

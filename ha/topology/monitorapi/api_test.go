@@ -28,7 +28,7 @@ const (
 	shop          = "/api/v1/clusters/shop"
 )
 
-// bed is a monitor with its handler.
+// bed is a test fixture that holds a monitor and its HTTP handler.
 type bed struct {
 	*testing.T
 	monitor *monitor.Monitor
@@ -73,7 +73,8 @@ func (b *bed) crash(address string) {
 	b.await(address, "a dead replica", func(c monitor.Cluster) bool { return c.Worst == topology.DeadReplica })
 }
 
-// send sends "METHOD path" with pairs of header names and values.
+// send sends a request. The line argument has the form "METHOD path", and headers holds alternating
+// names and values.
 func (b *bed) send(line, body string, headers ...string) *httptest.ResponseRecorder {
 	method, path, _ := strings.Cut(line, " ")
 	r := httptest.NewRequestWithContext(b.Context(), method, "http://127.0.0.1"+path, strings.NewReader(body))
@@ -98,7 +99,7 @@ func call[T any](b *bed, status int, line, body string) (answer T) {
 	return answer
 }
 
-// example fills the wildcards of a pattern.
+// example replaces the wildcards in a route pattern with sample values.
 func example(pattern string) string {
 	return strings.NewReplacer("{cluster}", "shop", "{member}", "shop-2:5432", "{host}", "shop-2", "{port}", "5432", "{toHost}", "shop-3", "{toPort}", "5432", "{", "", "}", "").Replace(pattern)
 }
@@ -107,7 +108,7 @@ func TestEveryRouteIsGuarded(t *testing.T) {
 	withCanned(t, func(b *bed) {
 		before := call[[]monitor.Event](b, http.StatusOK, "GET /api/v1/audit", "")
 		for _, r := range append(append(b.handler.routes(), b.handler.legacyRoutes()...), route{pattern: "GET /metrics"}) {
-			<-time.After(time.Second) // refills the rate limit
+			<-time.After(time.Second) // wait for the rate limiter to refill
 			line := example(r.pattern)
 			expect := func(what string, w *httptest.ResponseRecorder, statuses ...int) {
 				if w.Code != statuses[0] && w.Code != statuses[len(statuses)-1] {

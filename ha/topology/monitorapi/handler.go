@@ -23,12 +23,12 @@ import (
 	"github.com/gausskit/gausskit/internal/httpkit"
 )
 
-// Config selects what a handler serves, and who may use it.
+// Config specifies the monitor that a handler serves and the clients that may access it.
 type Config struct {
 	// Monitor is the instance to serve. Required.
 	Monitor *monitor.Monitor
-	// Clients lists who may use the API. A token is also accepted as the password of basic
-	// authentication.
+	// Clients lists the clients that may use the API. A client may also send its token as the
+	// password in HTTP basic authentication.
 	Clients []httpapi.Client
 	// OpenRead allows reading without authentication. Changes still require an authenticated client.
 	OpenRead bool
@@ -59,7 +59,7 @@ type Handler struct {
 // Time limits of a request.
 const (
 	maxWait        = time.Minute              // longest wait for an operation to finish
-	requestTimeout = maxWait + 30*time.Second // also covers planning and the store
+	requestTimeout = maxWait + 30*time.Second // includes time for planning and store access
 )
 
 // request is an authorized request.
@@ -73,7 +73,7 @@ type request struct {
 type route struct {
 	pattern string
 	serve   func(*request) (any, error)
-	changes bool     // the route rejects read-only clients, and any parameter that is not in params
+	changes bool     // the route modifies state, so it rejects read-only clients and unknown parameters
 	params  []string // query parameters
 }
 

@@ -17,8 +17,8 @@ import (
 	"github.com/gausskit/gausskit/internal/httpkit"
 )
 
-// The legacy API has the paths and the JSON shapes of Orchestrator and Ham4DB. This file has its
-// routes and their arguments.
+// The legacy API uses the same paths and JSON formats as Orchestrator and Ham4DB. This file defines
+// the routes and parses their arguments.
 
 func isLegacy(path string) bool {
 	return strings.HasPrefix(path, "/api/") && !strings.HasPrefix(path, "/api/v1/")
@@ -77,8 +77,8 @@ func (h *Handler) legacyRoutes() []route {
 	change(h.legacyTakeover(recovery.Request{Operation: recovery.Failover, Force: true}),
 		"force-master-failover/{cluster}", "force-master-failover/HOST", "force-master-takeover/{cluster}/TO", "force-master-takeover/HOST/TO")
 
-	// Ham4DB's own paths. A member's address identifies its cluster, so the ID is used only to name a
-	// new cluster.
+	// These paths are specific to Ham4DB. A member's address identifies its cluster, so the ID in the
+	// path is used only to name a new cluster.
 	for _, kind := range []string{"mysql", "opengauss"} {
 		read(h.legacyTopology(false), kind+"/topology/{cluster}", kind+"/topology/{id}/HOST")
 		read(h.legacyAnalysis, kind+"/analysis/{cluster}")
@@ -115,8 +115,8 @@ func (h *Handler) handleLegacyChecks() {
 	}
 }
 
-// reply wraps the result of a change, and every error. The fields Detail and HttpStatus are for
-// Ham4DB clients, and Details is for Orchestrator clients.
+// reply is the response envelope for errors and for the results of changes. The fields Detail and
+// HttpStatus are for Ham4DB clients, and Details is for Orchestrator clients.
 type reply struct {
 	Code       string
 	Message    string
@@ -129,7 +129,8 @@ func succeeded(details any, format string, args ...any) reply {
 	return reply{"OK", fmt.Sprintf(format, args...), details, details, http.StatusOK}
 }
 
-// writeLegacyError uses status 500 for a request that was accepted and has failed, as Orchestrator does.
+// writeLegacyError writes an error response. Like Orchestrator, it uses status 500 for a request
+// that was accepted but then failed.
 func writeLegacyError(w http.ResponseWriter, e *httpkit.Error) {
 	code := e.Code
 	if code == httpkit.CodeRefused || code == httpkit.CodeInvalid {
@@ -138,7 +139,8 @@ func writeLegacyError(w http.ResponseWriter, e *httpkit.Error) {
 	httpkit.WriteError(w, code, reply{Code: "ERROR", Message: e.Message + "; " + e.Do, HTTPStatus: httpkit.StatusOf(code)})
 }
 
-// address returns the address in two wildcards of the path, or "" if the path lacks them.
+// address builds a host:port address from the two named path parameters. It returns "" if they are
+// absent.
 func (r *request) address(host, port string) (string, error) {
 	if r.PathValue(host) == "" {
 		return "", nil
@@ -150,7 +152,7 @@ func (r *request) address(host, port string) (string, error) {
 	return address, nil
 }
 
-// subject is what the path of a legacy request refers to.
+// subject holds the cluster and members that the path of a legacy request identifies.
 type subject struct {
 	*monitor.Cluster
 	member *topology.Member // nil unless the path has a host and a port
@@ -209,7 +211,7 @@ func (h *Handler) scope(r *request) (subject, []monitor.Cluster, error) {
 	return s, []monitor.Cluster{*s.Cluster}, nil
 }
 
-// pageOf returns the entries on the page that the path asks for, counted from 0.
+// pageOf returns the page of entries that the request path selects. Page numbers start at 0.
 func pageOf[T any](r *request, all []T) []T {
 	const size = 20
 	page, err := strconv.Atoi(r.PathValue("page"))

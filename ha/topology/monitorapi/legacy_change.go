@@ -31,7 +31,7 @@ func legacyDiscover(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := cmp.Or(c.Snapshot.Member(address), &topology.Member{Address: address, Failure: topology.Unavailable}) // before the first poll
+	m := cmp.Or(c.Snapshot.Member(address), &topology.Member{Address: address, Failure: topology.Unavailable}) // use a placeholder until the first poll
 	return succeeded(instanceOf(&c, m), "Instance discovered: %s", address), nil
 }
 
@@ -67,7 +67,7 @@ func (h *Handler) legacyBeginDowntime(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	// orchestrator-client ends each text with a newline.
+	// orchestrator-client appends a newline to each text argument.
 	reason := fmt.Sprintf("%s (%s)", strings.TrimSpace(r.PathValue("reason")), strings.TrimSpace(r.PathValue("owner")))
 	err = r.client.BeginDowntime(r.Context(), s.Name, s.member.Address, reason, time.Now().Add(d))
 	return succeeded(keyOf(s.member.Address), "Downtime begun: %s", s.member.Address), err
@@ -94,8 +94,8 @@ func (h *Handler) legacyCandidate(r *request) (any, error) {
 		if name != r.PathValue("rule") {
 			continue
 		}
-		// Cron jobs repeat this request every few minutes, which would push older entries out of the
-		// audit log.
+		// Skip the edit if the rule is unchanged. Cron jobs repeat this request every few minutes, and
+		// logging each one would push older entries out of the audit log.
 		if s.Traits[s.member.Address].Promotion != rule {
 			err = r.client.Edit(r.Context(), s.Name, monitor.Edit{Member: s.member.Address, Promotion: &rule})
 		}
@@ -104,8 +104,8 @@ func (h *Handler) legacyCandidate(r *request) (any, error) {
 	return nil, httpkit.Errorf(httpkit.CodeInvalid, "use prefer, neutral, prefer_not or must_not", "invalid promotion rule %.60q", r.PathValue("rule"))
 }
 
-// legacyTag returns a function that sets or removes a tag. An empty value would remove the tag, so
-// a tag without a value gets "true".
+// legacyTag returns a function that sets or removes a tag. A tag that is set without a value is
+// stored as "true", because an empty value would remove it.
 func (h *Handler) legacyTag(set bool) func(*request) (any, error) {
 	return func(r *request) (any, error) {
 		s, err := h.subject(r)
@@ -139,8 +139,8 @@ func (h *Handler) legacyAcknowledge(r *request) (any, error) {
 	return succeeded(clusterName(s.Cluster), "Acknowledged the recoveries of %s", s.Name), err
 }
 
-// run starts an operation and waits for it. If the wait ends before the operation does, run returns
-// an error, except for a rebuild.
+// run starts an operation and waits for it. A timeout while waiting is an error, unless the
+// operation is a rebuild.
 func (r *request) run(cluster string, request recovery.Request) (recovery.Record, error) {
 	id, err := r.client.Start(r.Context(), cluster, request, "")
 	if err != nil {
@@ -148,7 +148,7 @@ func (r *request) run(cluster string, request recovery.Request) (recovery.Record
 	}
 	record, err := r.await(id, maxWait)
 	if record.Outcome == recovery.Done {
-		// Planning polls the cluster, so the script's next request sees the new tree.
+		// Call Plan only to force a poll, so that the client's next request sees the new topology.
 		_, _ = r.client.Plan(r.Context(), cluster, request) // if this fails, the next poll updates the tree
 	}
 	see := "see /api/audit-recovery-steps/" + id
@@ -163,8 +163,8 @@ func (r *request) run(cluster string, request recovery.Request) (recovery.Record
 	return record, err
 }
 
-// move moves a replica and returns it with its new parent, even if the last poll does not show the
-// change yet.
+// move moves a replica to a new parent. The returned instance shows that parent, even if the change
+// has not been polled yet.
 func (r *request) move(s subject, replica topology.Member) (instance, error) {
 	record, err := r.run(s.Name, recovery.Request{Operation: recovery.Move, Member: replica.Address, To: s.to})
 	replica.Parent = record.Plan.Target
@@ -199,7 +199,7 @@ func (h *Handler) legacyRelocateReplicas(r *request) (any, error) {
 	return succeeded(all, "Relocated %d replicas of %s below %s", len(all), s.member.Address, s.to), nil
 }
 
-// legacyRecover replaces a dead primary, or reattaches the replicas of a dead intermediate.
+// legacyRecover replaces a dead primary, or reattaches the replicas of a dead intermediate replica.
 func (h *Handler) legacyRecover(r *request) (any, error) {
 	s, err := h.subject(r)
 	if err != nil {
@@ -248,7 +248,7 @@ func (h *Handler) legacyTakeover(template recovery.Request) func(*request) (any,
 	}
 }
 
-// nodeAction returns a function for one of Ham4DB's actions on an openGauss node.
+// nodeAction returns the handler for one of Ham4DB's actions on an openGauss node.
 func (h *Handler) nodeAction(operation recovery.Operation) func(*request) (any, error) {
 	return func(r *request) (any, error) {
 		s, err := h.subject(r)
@@ -264,8 +264,8 @@ func (h *Handler) nodeAction(operation recovery.Operation) func(*request) (any, 
 	}
 }
 
-// nodeRequest translates an action. If the action names a role, it must be the one that the member
-// will have.
+// nodeRequest converts a Ham4DB action to a recovery request. If the action specifies a role, that
+// role must match the member's role after the operation.
 func nodeRequest(s subject, operation recovery.Operation, role string) (recovery.Request, error) {
 	m := s.member
 	if operation.ChangesPrimary() {

@@ -52,10 +52,10 @@ func (h *Handler) legacyClusterInfo(r *request) (any, error) {
 	return infoOf(s.Cluster), nil
 }
 
-// candidate is an instance that a request may list.
+// candidate is a member that is being considered for inclusion in a list response.
 type candidate struct {
 	instance
-	member, named *topology.Member // named is the member in the path, or nil
+	member, named *topology.Member // named is the member that the request path specifies, or nil
 	primary       string
 	search        string
 }
@@ -70,7 +70,7 @@ func matchesSearch(c *candidate) bool {
 	return strings.Contains(strings.ToLower(strings.Join([]string{c.member.Address, c.ClusterName, c.SuggestedClusterAlias, c.Version}, "\n")), c.search)
 }
 
-// instances returns a function that lists the matching members of one cluster or of all.
+// instances returns a handler that lists the matching members of one cluster or of all clusters.
 func (h *Handler) instances(match func(*candidate) bool) func(*request) (any, error) {
 	return func(r *request) (any, error) {
 		s, clusters, err := h.scope(r)
@@ -160,7 +160,7 @@ func (h *Handler) legacyTopology(tabulated bool) func(*request) (any, error) {
 	}
 }
 
-// describedColumns is the length of a row without its flags.
+// describedColumns is the number of columns in a row, excluding the flags.
 const describedColumns = 6
 
 // treeRows returns each member's indented address and description, parents first.
@@ -185,13 +185,13 @@ func treeRows(c *monitor.Cluster) (rows [][]string) {
 	for _, m := range c.Snapshot.Children("") {
 		draw(m, 0)
 	}
-	for i := range c.Snapshot.Members { // rings, and members whose parent was forgotten
+	for i := range c.Snapshot.Members { // add members in replication cycles, and those whose parent is no longer monitored
 		draw(&c.Snapshot.Members[i], 0)
 	}
 	return rows
 }
 
-// describe returns the lag, status, version, access and log format of a member, then its flags.
+// describe returns a member's columns: lag, status, version, access mode, log format and any flags.
 func describe(c *monitor.Cluster, m *topology.Member) []string {
 	in := instanceOf(c, m)
 	lag, status, access, format := fmt.Sprintf("%ds", in.SecondsBehindMaster.Int64), "ok", "rw", "WAL"

@@ -70,7 +70,7 @@ type clusterInfo struct {
 	HasAutomatedMasterRecovery, HasAutomatedIntermediateMasterRecovery bool
 }
 
-// clusterName is the primary's address, as in Orchestrator.
+// clusterName returns the primary's address, which Orchestrator uses as the cluster name.
 func clusterName(c *monitor.Cluster) string { return cmp.Or(c.Primary, c.Name) }
 
 func infoOf(c *monitor.Cluster) clusterInfo {
@@ -267,7 +267,8 @@ type analysis struct {
 
 const noProblem = "NoProblem"
 
-// analysisOf returns a member's worst problem that has a legacy name, and the member's warnings.
+// analysisOf returns a member's warnings and its most severe problem. It skips problems that have
+// no name in the legacy API.
 func analysisOf(c *monitor.Cluster, m *topology.Member) analysis {
 	in := instanceOf(c, m)
 	a := analysis{

@@ -18,7 +18,8 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/recovery"
 )
 
-// pick returns the value at a path such as "Details.0.Key" as text. "*" maps over a list.
+// pick returns the value at a path such as "Details.0.Key" as text. A "*" in the path selects every
+// element of a list.
 func pick(v any, path string) string {
 	if path == "" {
 		return fmt.Sprint(v)
@@ -43,7 +44,8 @@ func basicAuth() string {
 	return "Basic " + base64.StdEncoding.EncodeToString([]byte("anyone:"+operatorToken))
 }
 
-// legacy sends a request as orchestrator-client does, and checks pairs of paths and values.
+// legacy sends a request as orchestrator-client would, and checks the response. The want arguments
+// are alternating JSON paths and expected values.
 func (b *bed) legacy(line string, want ...string) {
 	b.Helper()
 	w := b.send(line, "", "Authorization", basicAuth(), "User-Agent", "curl/8.5.0")
@@ -145,7 +147,7 @@ func TestBrowsersCannotChangeByGet(t *testing.T) {
 			b.Error("the challenge makes browsers save a password")
 		}
 		b.legacy("GET /api/downtimed", "", "[]")
-		// PowerShell has a browser's user agent.
+		// PowerShell sends a browser-like User-Agent header, but must still be accepted.
 		if w := b.send("GET"+path, "", "Authorization", "Bearer "+operatorToken, "User-Agent", "Mozilla/5.0"); w.Code != http.StatusOK {
 			b.Errorf("with a bearer token: status %d", w.Code)
 		}

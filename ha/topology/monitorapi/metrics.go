@@ -36,7 +36,7 @@ func metricsHandler(m *monitor.Monitor) (http.Handler, error) {
 
 type family struct{ name, labels, help string }
 
-// families lists all metrics. docs/monitor-http.md has this table.
+// families lists all metrics. docs/monitor-http.md contains the same list.
 func families() []family {
 	const cluster, member = "cluster", "cluster member"
 	return []family{
@@ -103,7 +103,8 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	emit.flag("store_up", s.StoreError == "")
 	emit("polls_total", float64(s.Polls))
 	emit("failed_probes_total", float64(s.FailedProbes))
-	// Every series starts at 0, because increase() cannot see the first sample of a new one.
+	// Export every series from the start with the value 0. Otherwise, PromQL's increase() would miss
+	// the first increment.
 	for _, operation := range []recovery.Operation{
 		recovery.Failover, recovery.Switchover, recovery.Move, recovery.Repair, recovery.Fence, recovery.Rejoin, recovery.Rebuild, recovery.Start, recovery.Stop,
 	} {

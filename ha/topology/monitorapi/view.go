@@ -16,14 +16,14 @@ import (
 // Status is the response of /api/v1/monitor.
 type Status struct {
 	monitor.Status
-	// Problem says why no operation can run now. It is empty if operations can run.
+	// Problem explains why operations are currently blocked. It is empty if they can run.
 	Problem string `json:"problem,omitempty"`
 }
 
 // List is the response of /api/v1/clusters.
 type List struct {
 	Monitor  Status    `json:"monitor"`
-	Clusters []Summary `json:"clusters"` // worst first
+	Clusters []Summary `json:"clusters"` // least healthy first
 }
 
 // Summary is one cluster of a [List].
@@ -46,7 +46,7 @@ type Cluster struct {
 // Replication is a member's replication state, as derived from the whole tree.
 type Replication struct {
 	Replicating bool `json:"replicating"` // the member receives and applies changes
-	Synchronous bool `json:"synchronous"` // its acknowledgements count for commits
+	Synchronous bool `json:"synchronous"` // the member's acknowledgements count toward synchronous commits
 	// Lag is how much of the primary's log the member has not applied. It is nil if that is unknown.
 	Lag *topology.Distance `json:"lag,omitempty"`
 	// LagText, Received and Applied are for display.
@@ -126,7 +126,8 @@ func lagOf(s topology.Snapshot, m *topology.Member) (lag topology.Distance, know
 	return s.Lag(m.Address), top.Up() && !top.Received.IsZero() && !m.Applied.IsZero()
 }
 
-// lagTime returns the age of the oldest change that a replica has not applied, if it is replicating.
+// lagTime returns the age of a replica's oldest unapplied change. The age is known only while
+// replication is running.
 func lagTime(m *topology.Member) (lag time.Duration, known bool) {
 	if !m.Replicating() {
 		return 0, false

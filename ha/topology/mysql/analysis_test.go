@@ -16,7 +16,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/mysqltest"
 )
 
-// twoReplicasAndCascade is a primary, two replicas, and a cascade below the first.
+// twoReplicasAndCascade returns options for a primary, two direct replicas, and a cascading replica
+// that follows the first replica.
 func twoReplicasAndCascade() mysqltest.Options { return mysqltest.Options{Parents: []int{0, 0, 1}} }
 
 // provoke runs a statement on some servers, checks for the expected problems, and then reverts the
@@ -73,7 +74,7 @@ func TestProblemsOfRunningServers(t *testing.T) {
 			}
 		}
 		b.Servers[3].Exec("INSERT INTO app.ledger VALUES (50)")
-		b.insert(0, 2, 5) // on MariaDB, these hide the errant transaction from all positions
+		b.insert(0, 2, 5) // on MariaDB, GTID positions no longer reveal the errant transaction after these inserts
 		b.Sync(b.Servers[0], b.Servers[1:]...)
 		b.expect("errant-transactions@3")
 		must(b.t, b.driver.Follow(b.ctx, b.member(3), b.member(2)))
@@ -130,7 +131,8 @@ func TestProblemsOfOneServer(t *testing.T) {
 			{"ALTER USER gausskit WITH MAX_QUERIES_PER_HOUR 1", "ALTER USER gausskit WITH MAX_QUERIES_PER_HOUR 0", "unavailable-primary@0"},
 		} {
 			for _, step := range [][2]string{{c[0], c[2]}, {c[1], "no-replicas@0"}} {
-				// A restriction applies from the next login. The driver must notice by itself when it is lifted.
+				// An account restriction takes effect at the next login. The driver must detect its removal
+				// without being forced to reconnect.
 				if s.Exec(step[0]); step[0] == c[0] {
 					b.collector = &topology.Collector{Drivers: []topology.Driver{newDriver(b.t, configFor(mysqltest.Operator))}, Timeout: time.Minute}
 				}
@@ -142,7 +144,8 @@ func TestProblemsOfOneServer(t *testing.T) {
 	})
 }
 
-// TestMixedVersions makes a MariaDB replica report another version.
+// TestMixedVersions simulates a mixed-version cluster by making a MariaDB replica report a
+// different version.
 func TestMixedVersions(t *testing.T) {
 	longtest.Skip(t, "starts MariaDB servers")
 	b := newBed(t, mysqltest.MariaDB, mysqltest.Options{Parents: []int{0}})
@@ -159,7 +162,7 @@ func TestPurgedLog(t *testing.T) {
 		primary.Exec("FLUSH BINARY LOGS")
 		b.insert(0, 4, 4)
 		b.Sync(primary, b.Servers[1])
-		mysqltest.Eventually(b.t, "the purge", func() error { // a log that is still in use is skipped
+		mysqltest.Eventually(b.t, "the purge", func() error { // retry, because the purge skips a log that is still in use
 			primary.Exec("PURGE BINARY LOGS TO 'binlog.000002'")
 			if b.refresh(); b.member(0).Purged.GTIDs.Empty() {
 				return errors.New("nothing is purged")
@@ -209,7 +212,8 @@ func TestReplicasThatCannotTakeOver(t *testing.T) {
 	})
 }
 
-// TestNamedChannel also uses a MySQL login that works only while the source has the password in its cache.
+// TestNamedChannel tests a named replication channel. It also covers a MySQL login that works only
+// while the source has the password cached.
 func TestNamedChannel(t *testing.T) {
 	eachLong(t, mysqltest.Options{Parents: []int{0, 0}}, func(b *bed) {
 		former := b.member(0)
@@ -226,7 +230,8 @@ func TestNamedChannel(t *testing.T) {
 	})
 }
 
-// TestMariaDBRestoredFromBackup promotes a server whose binary log does not reach back to the first primary.
+// TestMariaDBRestoredFromBackup promotes a server whose binary log lacks the original primary's
+// transactions.
 func TestMariaDBRestoredFromBackup(t *testing.T) {
 	longtest.Skip(t, "starts MariaDB servers")
 	b := newBed(t, mysqltest.MariaDB, mysqltest.Options{Parents: []int{0, 0}})

@@ -19,7 +19,7 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// bed is a real cluster with a driver and the latest snapshot.
+// bed is a test fixture that holds a real cluster, a driver and the latest snapshot.
 type bed struct {
 	*mysqltest.Cluster
 	t         *testing.T
@@ -108,7 +108,8 @@ func (b *bed) parents(s topology.Snapshot) string {
 	return fmt.Sprint(list)
 }
 
-// insert writes the rows from first to last as the application, each in its own transaction.
+// insert inserts the rows numbered first through last on server i. It uses the application's
+// account and one transaction per row.
 func (b *bed) insert(i, first, last int) {
 	b.t.Helper()
 	app := mysqltest.Open(b.t, b.Servers[i].Direct, mysqltest.Application)
@@ -118,7 +119,8 @@ func (b *bed) insert(i, first, last int) {
 	}
 }
 
-// blockedInserts starts n writes that get no acknowledgement, and returns their results.
+// blockedInserts starts n inserts that block waiting for a replica's acknowledgement. The returned
+// channel receives their results.
 func (b *bed) blockedInserts(i int, user string, first, n int) <-chan error {
 	b.t.Helper()
 	db := mysqltest.Open(b.t, b.Servers[i].Direct, user)
@@ -155,7 +157,7 @@ func wantError(t testing.TB, err error, text string) {
 	}
 }
 
-// host stands in for the database hosts. Its programs are "start" and "copy".
+// host simulates the database hosts. It supports two commands, "start" and "copy".
 type host struct {
 	*mysqltest.Cluster
 	mu sync.Mutex // a monitor and the test both start servers

@@ -13,11 +13,12 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/mysqltest"
 )
 
-// TestRealCluster is the one short test on real servers. Its parts share a cluster.
+// TestRealCluster is the only short test that uses real servers. Its subtests share one cluster.
 func TestRealCluster(t *testing.T) {
 	mysqltest.Each(t, func(t *testing.T, f mysqltest.Flavor) {
 		t.Parallel()
-		// With slow heartbeats, a busy machine cannot make a link look silent.
+		// Use a long heartbeat interval, so that delays on a busy machine are not mistaken for a dead
+		// replication link.
 		b := newBed(t, f, mysqltest.Options{Parents: []int{0, 1}, SlowHeartbeat: true})
 		b.discoversFromEveryMember()
 		b.reusesSessions()
@@ -70,7 +71,7 @@ func (b *bed) namesMissingRights() {
 	}
 	b.Servers[0].Exec(`CREATE USER newcomer IDENTIFIED BY 'it''s a "\\secret'`)
 	var granted []string
-	for range 10 { // one privilege can reveal the need for another
+	for range 10 { // granting one privilege can reveal that another is missing
 		b.Sync(b.Servers[0], b.Servers[1])
 		m, err := newDriver(b.t, config).Probe(b.ctx, b.Servers[1].Address)
 		must(b.t, err)

@@ -60,7 +60,8 @@ type server struct {
 	idle  []*session
 	used  time.Time
 	facts slowFacts
-	// cancelProbe ends the probe that may outlive its caller; nil if there is none.
+	// cancelProbe cancels the current probe, which may keep running after its caller returns. It is
+	// nil if no probe is running.
 	cancelProbe context.CancelFunc
 }
 
@@ -114,8 +115,8 @@ func (d *Driver) withServer(address string, f func(*server)) {
 	f(d.servers[address])
 }
 
-// use calls f with a session. If an idle session turns out to be dead, it calls f again with a new
-// one, so f must be idempotent.
+// use calls f with a session. If an idle session turns out to be dead, f is retried with a new
+// session, so f must be idempotent.
 func (d *Driver) use(ctx context.Context, address string, f func(*session) error) error {
 	for {
 		var s *session
@@ -132,7 +133,8 @@ func (d *Driver) use(ctx context.Context, address string, f func(*session) error
 			}
 		}
 		err := f(s)
-		// A session keeps the global privileges that it started with, so a GRANT needs a new session.
+		// A session keeps the global privileges that it started with, so a GRANT takes effect only in a
+		// new session.
 		broken := s.broken || isDenied(err)
 		s.broken = broken || (s.denied && time.Since(s.opened) > slowFactsTTL)
 		d.release(s)

@@ -59,15 +59,15 @@ func (d *Driver) slowFacts(ctx context.Context, s *session, r *reading) (slowFac
 	return f, nil
 }
 
-// checkProcess fails without the PROCESS privilege. Reading the process list would not fail, but
-// would return an incomplete list.
+// checkProcess returns an error if the account lacks the PROCESS privilege. An explicit check is
+// needed because the server would otherwise silently return an incomplete process list.
 func checkProcess(ctx context.Context, s *session) error {
 	_, err := s.query(ctx, "SHOW ENGINE MyISAM STATUS")
 	return err
 }
 
-// readStartup finds out whether the server starts writable. After SET GLOBAL the server no longer
-// reveals this, so the previous answer is kept.
+// readStartup determines whether the server is configured to start in read-write mode. After SET
+// GLOBAL, the server no longer reports the startup value, so the previous result is kept.
 func (f *slowFacts) readStartup(ctx context.Context, s *session) error {
 	if !s.mariaDB && !s.mysqlSince(80000) {
 		return nil

@@ -57,7 +57,7 @@ func (o *operation) follow(ctx context.Context, source *operation, semiSync bool
 		if err := o.repoint(ctx, source); err != nil {
 			return err
 		}
-		// The channel may be left from an attempt with a wrong password.
+		// An earlier attempt may have created this channel with the wrong password.
 		if c.number("last_io_errno") == codeAccessDenied && c["source_user"] == account.User {
 			if err := o.setLogin(ctx, account, ""); err != nil {
 				return err
@@ -127,7 +127,7 @@ func (o *operation) streamsFrom(source *operation) bool {
 }
 
 // awaitSource waits until the source has received everything that this server has, and checks that
-// the source can send the rest.
+// the source can supply the transactions that this server lacks.
 func (o *operation) awaitSource(ctx context.Context, source *operation) error {
 	has := o.received
 	if has.IsZero() {
@@ -184,9 +184,9 @@ func (o *operation) repoint(ctx context.Context, source *operation) error {
 		}
 		return err
 	}
-	// MySQL keeps the relay log if the applier runs during the change. Otherwise the relay log is
-	// discarded, so the replica applies it first. A delayed replica cannot apply it early, and
-	// fetches the transactions again.
+	// MySQL keeps the relay log if the applier is running while the source is changed. In all other
+	// cases the relay log is discarded, so let the replica apply it first. A delayed replica cannot
+	// apply transactions early, so it fetches them again instead.
 	if o.mariaDB || !connectsByGTID(c) {
 		if c.number("sql_delay") == 0 {
 			if err := o.drain(ctx); err != nil {
@@ -263,7 +263,7 @@ func (o *operation) createChannel(ctx context.Context, source *operation, accoun
 	return o.setLogin(ctx, account, o.sql(", %s, %s, SOURCE_HEARTBEAT_PERIOD = 0.2, SOURCE_CONNECT_RETRY = 1"+retries, endpoint, security)+o.byGTID())
 }
 
-// setLogin changes the channel's account, together with further options.
+// setLogin changes the replication channel's account and applies any additional options.
 func (o *operation) setLogin(ctx context.Context, account topology.Credentials, options string) error {
 	statement := o.sql("CHANGE REPLICATION SOURCE TO SOURCE_USER = %s, SOURCE_PASSWORD = %s%s", quote(account.User), quote(account.Password), options)
 	return o.execSecret(ctx, o.sql("CHANGE REPLICATION SOURCE"), o.forChannel(statement))

@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 )
 
-// describeGroup adds the membership in Group Replication or Galera.
+// describeGroup adds the server's Group Replication or Galera membership to m.
 func (r *reading) describeGroup(m *topology.Member) {
 	switch {
 	case r.variables["group_replication_group_name"] != "":
@@ -81,7 +81,8 @@ func (r *reading) describeGalera(m *topology.Member) {
 	if len(m.Peers) >= m.Group.Size {
 		return
 	}
-	// Members may announce just "AUTO". The configured list has the hosts, with Galera's own port.
+	// A member may advertise "AUTO" instead of an address, so also read the hosts from
+	// wsrep_cluster_address. The ports in that list are Galera's replication ports.
 	nodes, _, _ := strings.Cut(strings.TrimPrefix(r.variables["wsrep_cluster_address"], "gcomm://"), "?")
 	for node := range strings.SplitSeq(nodes, ",") {
 		if host, _, err := net.SplitHostPort(node); err == nil {

@@ -25,8 +25,8 @@ func (d *Driver) Start(ctx context.Context, m topology.Member) error {
 	return describe("start", m, d.start(ctx, m, time.Time{}))
 }
 
-// start waits for a server whose start time differs from the old argument. It runs the start
-// command, if there is one, when the server is not listening.
+// start waits until the server is up and its start time differs from the given one. If the server
+// is not listening, start runs Config.StartCommand, provided that it is set.
 func (d *Driver) start(ctx context.Context, m topology.Member, old time.Time) error {
 	launch := d.Supports(topology.OpStart, m)
 	var last error
@@ -75,7 +75,7 @@ func (d *Driver) Stop(ctx context.Context, m topology.Member) error {
 		if err := o.exec(ctx, "SHUTDOWN"); err != nil && !o.broken {
 			return err
 		}
-		o.broken = false // another attempt would only find the server gone
+		o.broken = false // do not retry, because the server is shutting down
 		return nil
 	})
 	if err != nil && topology.FailureOf(err) != topology.Refused {
@@ -167,8 +167,8 @@ func (d *Driver) Rebuild(ctx context.Context, m, parent topology.Member) error {
 	if err := d.start(ctx, m, started); err != nil {
 		return describe("rebuild", m, err)
 	}
-	// The copy has the donor's channel, if any. Once that channel is removed, Follow sets the
-	// member up like a former primary.
+	// The copy inherits any replication channel from the donor. Once that channel is removed, Follow
+	// sets the member up like a former primary.
 	err = d.operate(ctx, "rebuild", m, func(o *operation) error {
 		status, err := o.row(ctx, "SELECT state, error_message FROM performance_schema.clone_status")
 		if err != nil {
@@ -241,7 +241,8 @@ func (o *operation) clone(ctx context.Context, donor *operation) error {
 		return err
 	}
 	err = o.execSecret(ctx, "CLONE INSTANCE", fmt.Sprintf("CLONE INSTANCE FROM %s@%s:%d IDENTIFIED BY %s", quote(login.user), quote(host), port, quote(login.password)))
-	// The server exits after a successful clone, with or without an answer. clone_status has the result.
+	// After a successful clone the server exits, sometimes without responding to the statement. The
+	// result is recorded in the clone_status table.
 	if err == nil || code(err) == codeNoSupervisor || (o.broken && ctx.Err() == nil) {
 		o.broken = false // the clone must not be repeated on a new session
 		return nil

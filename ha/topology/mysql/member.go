@@ -25,13 +25,13 @@ const (
 	waitNoReplica  = "rpl_semi_sync_source_wait_no_replica"
 )
 
-// semiSyncSettings are passed on from a former primary to the new one.
+// semiSyncSettings lists the variables that are copied from the former primary to the new one.
 var semiSyncSettings = []string{ackTimeout, waitPoint, waitNoReplica}
 
 const (
-	// endlessTimeout is the shortest semi-sync timeout that counts as never expiring.
+	// endlessTimeout is the threshold at or above which a semi-sync timeout is treated as infinite.
 	endlessTimeout = 24 * time.Hour
-	// heartbeatSlack allows for the delay of a heartbeat on a busy host.
+	// heartbeatSlack is the extra time allowed for a heartbeat to arrive on a busy host.
 	heartbeatSlack = 200 * time.Millisecond
 )
 
@@ -64,7 +64,7 @@ func (r *reading) member(account string) (m topology.Member, err error) {
 			m.Peers = append(m.Peers, sourceAddress(c))
 		}
 	case r.channelsDenied && !m.Writable:
-		m.Role, m.Upstream = topology.Replica, &topology.Upstream{} // the likelier role
+		m.Role, m.Upstream = topology.Replica, &topology.Upstream{} // the role is unknown; replica is the more likely one
 	}
 	r.describeGroup(&m)
 	m.Received, m.Applied, m.Purged, err = r.positions()
@@ -98,13 +98,14 @@ func connectsByGTID(c row) bool {
 	return c["auto_position"] == "1" || strings.HasSuffix(c["using_gtid"], "_Pos")
 }
 
-// relayLogApplied reports whether the applier has nothing left to do, going by file positions.
+// relayLogApplied compares file positions to determine whether the whole relay log has been
+// applied.
 func relayLogApplied(c row) bool {
 	samePosition := c["source_log_file"] == c["relay_source_log_file"] && c["read_source_log_pos"] == c["exec_source_log_pos"]
 	return samePosition || strings.Contains(c["replica_sql_running_state"], "has read all relay log")
 }
 
-// threadError returns the last error of the thread "io" or "sql".
+// threadError returns the last error of a replication thread. The thread argument is "io" or "sql".
 func threadError(c row, thread string) string {
 	if c.number("last_"+thread+"_errno") == 0 {
 		return ""
@@ -124,7 +125,8 @@ func (r *reading) upstream() *topology.Upstream {
 		// A change of the variable takes effect only when the receiver restarts.
 		Acknowledges: r.variables.on(replicaEnabled) || r.status.on("rpl_semi_sync_replica_status"),
 		Delay:        c.seconds("sql_delay"), Lag: c.seconds("seconds_behind_source"),
-		// The offset also moves during a long transaction, when there are no heartbeats and no new GTID.
+		// Add the log offset, because it keeps advancing during a long transaction, when no heartbeats
+		// or new GTIDs arrive.
 		Heartbeats: c.number("replica_received_heartbeats") + c.number("read_source_log_pos"),
 	}
 	switch {
@@ -212,8 +214,9 @@ func (r *reading) sync() topology.Sync {
 	return s
 }
 
-// downstreams lists the connected replicas. Without report_host, the list of replicas has only a
-// port and the process list has only a host, so every combination is a candidate.
+// downstreams lists the connected replicas. If a replica does not set report_host, SHOW REPLICAS
+// gives only its port and the process list gives only its host. Every combination of host and port
+// is then a candidate address.
 func (r *reading) downstreams() []topology.Downstream {
 	var hosts []string
 	for _, thread := range r.threads {

@@ -15,7 +15,8 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 )
 
-// captured returns what a real server answered. Each line of a file in testdata is one query.
+// captured loads responses that were recorded from a real server. Each line of the testdata file
+// holds the result of one query.
 func captured(t *testing.T, name, server string) *reading {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("testdata", name+".jsonl"))

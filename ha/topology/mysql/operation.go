@@ -46,14 +46,15 @@ type operation struct {
 	driver *Driver
 }
 
-// state wraps the reading in another level of embedding, so that the session's release field takes
-// precedence over the reading's.
+// state embeds the reading type one level deeper. Both session and reading have a release field,
+// and the extra level makes operation.release resolve to the session's field.
 type state struct {
 	*reading
 	received, applied, purged topology.Position
 }
 
-// operate calls f for a server that uses GTIDs. The verb names the operation in errors.
+// operate checks that the server uses GTIDs, and then calls f. The verb argument names the
+// operation in error messages.
 func (d *Driver) operate(ctx context.Context, verb string, m topology.Member, f func(*operation) error) error {
 	return describe(verb, m, d.inspect(ctx, m, f))
 }
@@ -74,7 +75,8 @@ func (d *Driver) inspect(ctx context.Context, m topology.Member, f func(*operati
 	})
 }
 
-// inspectAny reads a server and calls f, unless the driver must not change that server.
+// inspectAny reads a server's state and calls f. It returns an error instead if the driver is not
+// allowed to change that server.
 func (d *Driver) inspectAny(ctx context.Context, m topology.Member, f func(*operation) error) error {
 	return d.use(ctx, m.Address, func(s *session) error {
 		r, err := readReplication(ctx, s)
@@ -140,7 +142,7 @@ func poll(ctx context.Context, done func() (bool, error)) error {
 	}
 }
 
-// onChannel runs a replication statement, written as for [release.sql], on the server's channel.
+// onChannel formats a replication statement with [release.sql] and runs it on the server's channel.
 func (o *operation) onChannel(ctx context.Context, format string, args ...any) error {
 	return o.exec(ctx, o.forChannel(o.sql(format, args...)))
 }
@@ -150,7 +152,7 @@ func (o *operation) forChannel(statement string) string {
 	switch {
 	case c["channel_name"] != "":
 		statement += " FOR CHANNEL " + quote(c["channel_name"])
-	case c["connection_name"] != "": // the name follows the second word
+	case c["connection_name"] != "": // MariaDB expects the connection name after the second keyword
 		words := strings.SplitN(statement+" ", " ", 3)
 		statement = words[0] + " " + words[1] + " " + quote(c["connection_name"]) + " " + words[2]
 	}

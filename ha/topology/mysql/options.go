@@ -40,7 +40,7 @@ func (d *Driver) login() (login, error) {
 	}
 	for _, path := range files {
 		err := o.read(path, 0)
-		// The system's files often belong to the server and are not readable by others.
+		// Option files under /etc are often readable only by the database server's account.
 		absent := errors.Is(err, fs.ErrNotExist) || (strings.HasPrefix(path, "/etc/") && errors.Is(err, fs.ErrPermission))
 		if err != nil && (mustExist || !absent) {
 			return login{}, err
@@ -184,7 +184,7 @@ func (o options) set(line string) error {
 		o[name] = strings.NewReplacer(`\b`, "\b", `\t`, "\t", `\n`, "\n", `\r`, "\r", `\s`, " ", `\"`, `"`, `\'`, `'`, `\\`, `\`).Replace(value)
 	case name == "skip-ssl" || name == "disable-ssl":
 		o["ssl"] = "0"
-	case strings.HasPrefix(name, "ssl"): // a bare "password" would make the mysql client prompt
+	case strings.HasPrefix(name, "ssl"): // only ssl options count without a value; a bare "password" requests a prompt
 		o[name] = "1"
 	}
 	return nil

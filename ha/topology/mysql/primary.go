@@ -75,8 +75,8 @@ func (o *operation) requireAcknowledgements(ctx context.Context, p topology.Prom
 // readOnly returns the name of the strictest read-only variable that the server supports.
 func (r release) readOnly() string { return r.pick("super_read_only", "read_only") }
 
-// persistReadOnly makes the server start read-only. Otherwise it would come back from a crash
-// writable and asynchronous, possibly while its successor is also accepting writes.
+// persistReadOnly makes the server start read-only. Otherwise it would accept writes after a crash
+// without waiting for replicas, possibly while the new primary is also accepting writes.
 func (o *operation) persistReadOnly(ctx context.Context) error {
 	if !o.mysqlSince(80000) {
 		return nil
@@ -116,10 +116,11 @@ func (d *Driver) Fence(ctx context.Context, m topology.Member) error {
 	return describe("fence", m, d.inspectAny(ctx, m, func(o *operation) error { return o.fence(ctx) }))
 }
 
-// fence works around two behaviours. SET read_only blocks while a commit is waiting for a replica.
-// In addition, releasing such a commit always reports success to its client if the client is still
-// connected. The SET therefore runs on a second session, where its pending lock keeps new writers
-// out. Next the clients are disconnected, and only then are the waiting commits released.
+// fence makes the server read-only without reporting unreplicated commits as successful. SET
+// read_only blocks while a commit is waiting for a replica, but releasing that commit reports
+// success to its client if the client is still connected. So fence first runs SET in a second
+// session, whose pending lock blocks new writers. It then disconnects the clients, and finally
+// releases the waiting commits.
 func (o *operation) fence(ctx context.Context) error {
 	if err := checkProcess(ctx, o.session); err != nil {
 		return fmt.Errorf("cannot list the clients: %w", err)
@@ -171,7 +172,8 @@ func (o *operation) fence(ctx context.Context) error {
 	return o.refresh(ctx)
 }
 
-// clearWay removes whatever blocks the locking session, once that session's lock is pending.
+// clearWay unblocks the session that is setting read_only. Once that session is waiting for its
+// lock, clearWay disconnects the clients and releases their waiting commits.
 func (o *operation) clearWay(ctx context.Context, locker string) error {
 	threads, err := o.clients(ctx)
 	if err != nil {
@@ -183,7 +185,8 @@ func (o *operation) clearWay(ctx context.Context, locker string) error {
 	if !pending {
 		return nil
 	}
-	// The list is not atomic, so it may lack a writer that got in just before the lock.
+	// Read the process list again. It is not an atomic snapshot, so the first read may have missed a
+	// writer that started just before the lock was requested.
 	if threads, err = o.clients(ctx); err != nil {
 		return err
 	}

@@ -29,12 +29,13 @@ type reading struct {
 	missing           []string // privileges
 }
 
-// variableNames lists the server variables that a probe reads in addition to the settings. Names
-// that a release lacks are ignored.
+// variableNames lists the server variables that a probe reads in addition to settingNames.
+// Variables that do not exist in the server's version are ignored.
 const variableNames = "server_id server_uuid hostname port datadir read_only super_read_only offline_mode log_bin " +
 	"log_slave_updates log_replica_updates gtid_mode wsrep_on wsrep_cluster_name wsrep_cluster_address group_replication_group_name"
 
-// The variables that should be equal on all members, besides semiSyncSettings.
+// settingNames lists variables that should have the same value on all members, as should those in
+// semiSyncSettings.
 const settingNames = "binlog_format binlog_row_image sync_binlog innodb_flush_log_at_trx_commit lower_case_table_names " +
 	"character_set_server collation_server sql_mode max_allowed_packet gtid_strict_mode"
 
@@ -68,7 +69,8 @@ func (d *Driver) Probe(ctx context.Context, address string) (topology.Member, er
 	if err == nil {
 		return m, nil
 	}
-	// A server that fell silent in the first half of the probe is unreachable rather than slow.
+	// Classify the server as slow only if it was still responding in the second half of the probe.
+	// Otherwise it is unreachable.
 	if last := answered.Load(); ctx.Err() != nil && last != nil && time.Since(*last) < last.Sub(start) {
 		err = &topology.ProbeError{Failure: topology.Unavailable, Err: errors.New("the server answers too slowly")}
 	}
@@ -121,7 +123,8 @@ func (d *Driver) probe(ctx context.Context, address string) (m topology.Member, 
 	return m, err
 }
 
-// optional notes a missing privilege, and returns all other errors.
+// optional records the privilege as missing and returns nil if err is a permission error. It
+// returns any other error unchanged.
 func (r *reading) optional(privilege string, err error) error {
 	if !isDenied(err) {
 		return err

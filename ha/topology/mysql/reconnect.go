@@ -13,15 +13,17 @@ import (
 )
 
 const (
-	// connectPatience is the time allowed for a source to accept a receiver. It is the smallest
-	// replica_net_timeout.
+	// connectPatience is the time allowed for a source to accept a replica's connection. It equals
+	// the minimum value of replica_net_timeout.
 	connectPatience = time.Second
-	// reconnectTimeout bounds Reconnect, which does not stop halfway when its caller gives up.
+	// reconnectTimeout is the time limit for Reconnect, which runs to completion even if its caller's
+	// context is canceled.
 	reconnectTimeout = 15 * time.Second
 )
 
-// Reconnect restarts a streaming receiver, and returns when it streams again or after about a second.
-// It does nothing if the applier is stopped, because a restart could then discard the relay log.
+// Reconnect restarts a replica's receiver thread if it is streaming, and waits up to about a second
+// for streaming to resume. Reconnect does nothing if the applier is stopped, because a restart
+// could then discard the relay log.
 func (d *Driver) Reconnect(ctx context.Context, m topology.Member) error {
 	return d.operate(ctx, "reconnect", m, func(o *operation) error {
 		if !o.connected() || !applierRuns(o.channel()) {

@@ -63,8 +63,8 @@ func labOf(t *testing.T, c *mysqltest.Cluster) recoverytest.Cluster {
 	return lab
 }
 
-// threeReplicas has the servers' default heartbeats, with which replicas notice a silent primary
-// only after a minute.
+// threeReplicas returns options that keep the default heartbeat settings, so the replicas take a
+// minute to notice an unresponsive primary.
 func threeReplicas() mysqltest.Options {
 	return mysqltest.Options{Parents: []int{0, 0, 0}, SlowHeartbeat: true}
 }
@@ -89,8 +89,8 @@ func TestRandomFaults(t *testing.T) {
 	})
 }
 
-// TestMonitorKeepsPrimaryThatOnlyItCannotReach checks that the primary keeps its role if the
-// replicas succeed in reconnecting when the monitor tells them to.
+// TestMonitorKeepsPrimaryThatOnlyItCannotReach checks that there is no failover if the monitor
+// cannot reach the primary but the replicas can still reconnect to it.
 func TestMonitorKeepsPrimaryThatOnlyItCannotReach(t *testing.T) {
 	longtest.Skip(t, "runs four servers of each flavor")
 	mysqltest.Each(t, func(t *testing.T, f mysqltest.Flavor) {

@@ -51,12 +51,13 @@ func (r release) sql(format string, args ...any) string {
 	return fmt.Sprintf(format, args...)
 }
 
-// canonical returns the name of a column or variable in lower case as MySQL 8.4 spells it.
+// canonical converts a column or variable name to its lowercase MySQL 8.4 spelling.
 func canonical(name string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(strings.ToLower(name), "master", "source"), "slave", "replica")
 }
 
-// quote returns a string literal for a session without NO_BACKSLASH_ESCAPES.
+// quote returns text as an SQL string literal. It assumes that backslash escapes are enabled
+// (NO_BACKSLASH_ESCAPES is not set).
 func quote(text string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, `'`, `''`, "\x00", `\0`).Replace(text) + "'"
 }

@@ -67,9 +67,10 @@ func (o *operation) stopReceiver(ctx context.Context) error {
 	return nil
 }
 
-// hastenStop makes stopping the receiver two seconds faster on MariaDB. While it shuts down, a
-// semi-sync receiver connects to its source once more. If the source does not respond, that attempt
-// blocks until STOP SLAVE repeats its signal. After a KILL, the first signal is enough.
+// hastenStop kills the receiver thread to avoid a two-second delay in STOP SLAVE on MariaDB. A
+// semi-sync receiver connects to its source once more while shutting down. If the source does not
+// respond, that attempt blocks until STOP SLAVE signals the thread a second time. If the thread has
+// already been killed, the first signal is enough.
 func (o *operation) hastenStop(ctx context.Context) error {
 	if !o.mariaDB || !o.variables.on(replicaEnabled) || !o.connected() {
 		return nil
@@ -81,7 +82,7 @@ func (o *operation) hastenStop(ctx context.Context) error {
 	if o.broken {
 		return err
 	}
-	return nil // without the privileges, the stop is only slower
+	return nil // if privileges are missing, stopping the receiver just takes longer
 }
 
 // drain applies the whole relay log. The receiver must be stopped.

@@ -69,7 +69,7 @@ type session struct {
 	thread  string // CONNECTION_ID()
 	started time.Time
 	opened  time.Time
-	denied  bool // a statement lacked a privilege
+	denied  bool // a statement failed because of a missing privilege
 	broken  bool
 }
 
@@ -117,11 +117,11 @@ func open(ctx context.Context, config *client.Config) (conn, error) {
 
 func isTLSFailure(err error) bool {
 	_, certificate := errors.AsType[*tls.CertificateVerificationError](err)
-	// Most handshake errors have no type.
+	// Most TLS handshake errors have no dedicated type, so match the message.
 	return certificate || (err != nil && strings.Contains(err.Error(), "tls: "))
 }
 
-// classify marks the errors that show that a server is alive.
+// classify wraps an error with its failure type if the error proves that the server is alive.
 func classify(err error) error {
 	is := func(targets ...error) bool {
 		return slices.ContainsFunc(targets, func(target error) bool { return errors.Is(err, target) })
@@ -143,8 +143,8 @@ func classify(err error) error {
 }
 
 func (s *session) begin(ctx context.Context) error {
-	// The quote function depends on the SQL mode. The lock timeout ensures that a blocked SET
-	// read_only does not outlive its caller. Such a statement blocks all writers while it waits.
+	// Reset sql_mode because the quote function depends on it. Set a lock timeout because a waiting
+	// SET read_only blocks all writers, and must not keep waiting after its caller has given up.
 	if err := s.exec(ctx, "SET SESSION sql_mode = '', autocommit = 1, lock_wait_timeout = 5"); err != nil {
 		return err
 	}
@@ -176,7 +176,7 @@ func (s *session) close() {
 type row map[string]string
 
 func (r row) number(name string) uint64 {
-	n, _ := strconv.ParseUint(r[name], 10, 64) // 0 for NULL and for columns of other releases
+	n, _ := strconv.ParseUint(r[name], 10, 64) // 0 if the column is NULL or does not exist in this version
 	return n
 }
 
@@ -185,7 +185,8 @@ func (r row) seconds(name string) time.Duration {
 	return time.Duration(seconds * float64(time.Second))
 }
 
-// on reports whether a switch is set. MariaDB 12 has several words for an enabled read_only.
+// on reports whether a boolean variable is enabled. It tests for the disabled values, because
+// read_only has several enabled values in MariaDB 12.
 func (r row) on(name string) bool { return r[name] != "" && r[name] != "OFF" && r[name] != "0" }
 
 // query runs a statement and returns all its rows.
@@ -254,8 +255,8 @@ func pairs(rows []row) row {
 	return all
 }
 
-// spelling is a key prefix. Under these keys, session.pairs stores the server's own names for the
-// semi-sync variables. Those names depend on the loaded plugin, not on the release.
+// spelling is the prefix of the keys under which session.pairs stores the server's own names for
+// the semi-sync variables. Those names depend on the loaded plugin, not on the release.
 const spelling = "name of "
 
 // exec runs statements that contain no secret.

@@ -27,8 +27,9 @@ func (b *bed) detach(i int) topology.Position {
 	return received
 }
 
-// TestWaitingCommitsAreNeverAcknowledged covers two traps: SET read_only hangs behind a waiting commit,
-// and releasing that commit or shutting down reports success to its client.
+// TestWaitingCommitsAreNeverAcknowledged covers two pitfalls with a commit that is waiting for a
+// replica. First, the commit blocks SET read_only. Second, its client sees success if the commit is
+// released or the server shuts down.
 func TestWaitingCommitsAreNeverAcknowledged(t *testing.T) {
 	eachLong(t, mysqltest.Options{Parents: []int{0}}, func(b *bed) {
 		const writers = 12
@@ -172,7 +173,7 @@ func TestFormerPrimaryWithExtraTransaction(t *testing.T) {
 		}
 		must(b.t, b.withHosts().Rebuild(b.ctx, b.member(0), b.member(1)))
 		if b.Flavor == mysqltest.MariaDB {
-			old.Start() // with read_only in its options again
+			old.Start() // restart with read_only back in the server's options
 		}
 		b.insert(1, 7, 7)
 		old.Await("SELECT GROUP_CONCAT(id ORDER BY id) FROM app.ledger", "1,2,3,4,5,6,7")

@@ -34,9 +34,9 @@ import (
 
 const password = "Test@12345"
 
-// lab is a real openGauss cluster, set up by hand. The first letter of a server's name gives its first
-// role: p for the primary, s for a synchronous standby, c for a cascade standby, and d for a member of
-// a DCF group.
+// lab is a real openGauss cluster that the test sets up without a cluster manager. The first letter
+// of a server's name gives its initial role: p for the primary, s for a synchronous standby, c for
+// a cascade standby, and d for a member of a DCF group.
 type lab struct {
 	t         *testing.T
 	dir       string
@@ -61,7 +61,7 @@ func (l *lab) ctx() context.Context {
 	return ctx
 }
 
-// sh runs a script in the lab's directory as the servers' user.
+// sh runs a script in the lab's directory as the operating system user that runs the servers.
 func (l *lab) sh(format string, args ...any) {
 	l.t.Helper()
 	l.must(l.try(format, args...))
@@ -264,7 +264,7 @@ func TestRealDCFGroup(t *testing.T) {
 	l.expect("minority-mode " + l.name(leader.Address))
 }
 
-// TestRealCluster runs all steps on one cluster, because it takes minutes to create.
+// TestRealCluster runs all steps on one cluster, because creating a cluster takes minutes.
 func TestRealCluster(t *testing.T) {
 	l := newLab(t, "p", "s1", "s2", "c1", "c2")
 	l.expect()
@@ -293,7 +293,7 @@ func TestRealCluster(t *testing.T) {
 	l.expect()
 	t.Log("switchover passed")
 
-	// A promotion beside a running primary makes the servers diverge.
+	// Promote a standby while the primary is still running, so that the two servers diverge.
 	l.sh("gs_ctl failover -D s1")
 	_, err := query(l.ctx(), l.address("s1"), "SET synchronous_commit = local; INSERT INTO app.t SELECT generate_series(1, 1000)")
 	l.must(err)

@@ -3,9 +3,9 @@
 
 // Package opengauss is the [topology.Driver] for openGauss.
 //
-// Probes use only SQL and need a user with MONADMIN. Detaching and repointing a standby need SYSADMIN.
-// All other operations run gs_ctl or gs_guc and need [topology.Hosts]. Members of DCF groups and of
-// shared-storage clusters, and main standbys, are probed but never changed.
+// Probes use only SQL and need a user with MONADMIN. Detaching and repointing a standby need
+// SYSADMIN. All other operations run gs_ctl or gs_guc and need [topology.Hosts]. The driver probes
+// but never changes main standbys, DCF group members and members of shared-storage clusters.
 package opengauss
 
 import (
@@ -42,15 +42,15 @@ func New(cfg Config) *Driver {
 }
 
 func configure(cfg *pgconn.Config) error {
-	// If a session sets no application_name, it shows the server's own value, which is the name that
-	// the server uses as a standby.
+	// Leave application_name unset, so that the session inherits the server's configured value. That
+	// value is the name that the server uses as a standby.
 	delete(cfg.RuntimeParams, "application_name")
 	return gausspgx.Configure(cfg, gausspgx.Options{Methods: append(gausspgx.DefaultMethods(), gausspgx.MethodMD5)})
 }
 
 func classify(err error) topology.Failure {
 	if downgrade, ok := errors.AsType[*gausspgx.DowngradeError](err); ok && downgrade.Method == gausspgx.MethodPassword {
-		return topology.Foreign // only PostgreSQL asks for clear text, as it does for LDAP
+		return topology.Foreign // only PostgreSQL requests a cleartext password, for example for LDAP
 	}
 	for _, denied := range []error{gausspgx.ErrNoPassword, gausspgx.ErrDowngrade, gausspgx.ErrChallenge} {
 		if errors.Is(err, denied) {

@@ -13,8 +13,8 @@ import (
 )
 
 // functions defines the shell functions that all scripts share. gs_ctl fails instead of waiting if
-// another gs_ctl of the same user is running. Its output goes to a file, because a server that it
-// starts would keep a pipe open.
+// another gs_ctl of the same user is running. The output of gs_ctl is redirected to a file, because
+// a newly started server would inherit a pipe and keep it open.
 const functions = `
 ctl() {
 	log=$data.gausskit-ctl.log
@@ -35,7 +35,7 @@ stop() {
 stamp() { date -u +%Y%m%dT%H%M%SZ; }
 `
 
-// exitNoRewind is the status of rewindScript when the incremental build fails.
+// exitNoRewind is the exit status of rewindScript when the incremental build fails.
 const exitNoRewind = 9
 
 // These scripts save the old files before they replace them, because those files may hold the only
@@ -88,7 +88,7 @@ func (d *Driver) below(ctx context.Context, m, parent topology.Member) (string, 
 	return modeBelow(source)
 }
 
-// settle waits until a started standby streams from parent, and lifts its fence.
+// settle waits until a newly started standby streams from parent, and then unfences the standby.
 func (d *Driver) settle(ctx context.Context, m, parent topology.Member) error {
 	err := d.await(ctx, m, "it to accept connections", func(now topology.Member) (bool, error) {
 		_, err := isStreaming(now)

@@ -15,8 +15,9 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/internal/pgsql"
 )
 
-// The modes of disable_conn. Locking the standby to the "nowhere" address, which matches no
-// channel, ends a live connection.
+// The modes of the disable_conn function, which restricts the servers that a standby may connect
+// to. The "nowhere" address matches no replication channel, so restricting a standby to it closes
+// the current connection.
 const (
 	lockNone = "polling_connection"
 	lockOne  = "specify_connection"
@@ -24,7 +25,7 @@ const (
 	nowhere  = "0.0.0.0"
 )
 
-// fenceName is a synchronous standby that never connects.
+// fenceName is the name of a nonexistent synchronous standby. Fencing makes commits wait for it.
 const fenceName = "gausskit_fence"
 
 var errNotStandby = errors.New("the server is not a standby")
@@ -36,8 +37,8 @@ type session struct {
 	now   topology.Member
 }
 
-// on calls a function with a new session. It refuses a server of another cluster, or of an
-// unsupported kind.
+// on opens a session to member m and passes it to the callback. It returns an error if the server
+// belongs to another cluster or is of an unsupported kind.
 func (d *Driver) on(ctx context.Context, m topology.Member, do func(*session) error) error {
 	conn, err := d.pool.Connect(ctx, m.Address)
 	if err != nil {
@@ -63,8 +64,8 @@ func (s *session) refresh(ctx context.Context) (err error) {
 	return err
 }
 
-// await probes a member until done returns true or an error. Sessions end at each change of role, so
-// failed probes are repeated.
+// await probes a member until done returns true or an error. Failed probes are retried, because the
+// server closes its sessions whenever its role changes.
 func (d *Driver) await(ctx context.Context, m topology.Member, what string, done func(topology.Member) (bool, error)) error {
 	return pgsql.Poll(ctx, what, func() (bool, error) {
 		now, err := d.Probe(ctx, m.Address)
@@ -120,8 +121,8 @@ func (d *Driver) WaitApplied(ctx context.Context, m topology.Member, p topology.
 	err := d.on(ctx, m, func(s *session) error {
 		return pgsql.Poll(ctx, "replay to reach "+p.String(), func() (bool, error) {
 			err := s.refresh(ctx)
-			// The last record may be incomplete. If connections are prohibited, all other records
-			// have been replayed.
+			// Replay may never reach p, because the last WAL record can be incomplete. However, the
+			// server prohibits replication connections only after it has replayed all complete records.
 			finished := s.state.lock["disconn_mode"] == lockAll && s.now.Received.Contains(p)
 			return finished || s.now.Applied.Contains(p), err
 		})
@@ -167,7 +168,7 @@ func (d *Driver) promote(ctx context.Context, m, now topology.Member, p topology
 	if err := d.await(ctx, m, "the promotion", isPrimary); err != nil {
 		return err
 	}
-	// The lock would keep the server from streaming after a later switchover.
+	// Clear the disable_conn restriction, which would prevent streaming after a later switchover.
 	return d.on(ctx, m, func(s *session) error { return s.lock(ctx, lockNone, "", 0) })
 }
 
@@ -239,7 +240,7 @@ func (d *Driver) follow(ctx context.Context, m, parent topology.Member) error {
 	if err != nil {
 		return err
 	}
-	// Without the lock, the standby finds the next primary by itself, as it did before.
+	// Clear the disable_conn restriction, so that the standby can again find a new primary by itself.
 	return d.on(ctx, m, func(s *session) error { return s.lock(ctx, lockNone, "", 0) })
 }
 
@@ -269,7 +270,8 @@ func (d *Driver) set(ctx context.Context, m topology.Member, name, value string)
 	})
 }
 
-// disconnectClients ends all other client sessions. A commit that waits for a standby gets no answer.
+// disconnectClients ends all other client sessions. Clients whose commits are waiting for a standby
+// are disconnected without a response.
 func (d *Driver) disconnectClients(ctx context.Context, m topology.Member) error {
 	return d.on(ctx, m, func(s *session) error {
 		row, err := s.Row(ctx, "SELECT clock_timestamp() AS now")
@@ -329,7 +331,7 @@ func (d *Driver) unfence(ctx context.Context, m topology.Member) error {
 	return d.on(ctx, m, func(s *session) error {
 		saved, err := d.run(ctx, m, `[ ! -f "$data.gausskit-fence" ] || cat "$data.gausskit-fence"`)
 		if err == nil && s.now.Sync.Setting == fenceName {
-			err = d.disconnectClients(ctx, m) // lifting the fence must not acknowledge the commits that it holds
+			err = d.disconnectClients(ctx, m) // otherwise, unfencing would report the blocked commits as successful
 		}
 		lines := strings.Split(saved, "\n")
 		for _, setting := range fenced {

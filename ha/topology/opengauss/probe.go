@@ -36,7 +36,7 @@ const (
 	(SELECT rolsuper OR rolsystemadmin OR rolmonitoradmin FROM pg_roles WHERE rolname = current_user) AS may_monitor, current_user AS login
 FROM pg_stat_get_stream_replications(), pg_last_xlog_replay_location() r`
 
-	// The view pg_stat_activity omits the senders.
+	// Use the underlying function, because the pg_stat_activity view omits WAL senders.
 	sendersQuery = `SELECT s.*, a.application_name FROM pg_stat_get_wal_senders() s LEFT JOIN pg_stat_get_activity(NULL) a ON a.pid = s.pid
 ORDER BY a.application_name, s.pid`
 )
@@ -53,7 +53,8 @@ var (
 	senderName     = regexp.MustCompile(`^WalSender to [^\[]*\[(.*)\]$`) // read-only
 )
 
-// state is what one probe reads. Rows of functions that do not apply or were denied are empty.
+// state holds the query results of one probe. A result is empty if the query does not apply to the
+// server or permission was denied.
 type state struct {
 	session                                       map[string]string
 	server, settings, receiver, lock, paused, dcf pgsql.Row
@@ -72,8 +73,8 @@ func (d *Driver) Probe(ctx context.Context, address string) (m topology.Member, 
 	return m, err
 }
 
-// optional runs a query that depends on the release or on rights. A server error is treated as an
-// empty result.
+// optional runs a query that may fail because of the server's version or missing privileges. A
+// server error is treated as an empty result.
 func optional(ctx context.Context, conn *pgsql.Conn, query string) (pgsql.Rows, error) {
 	results, err := conn.Query(ctx, query)
 	if pg, ok := errors.AsType[*pgconn.PgError](err); ok && pg.Severity != "FATAL" {
@@ -142,8 +143,8 @@ type channel struct {
 	address string
 }
 
-// channels parses the replconninfo settings. They list only a peer's replication port, so its SQL
-// port is assumed to be at the same offset from that port as on this server.
+// channels parses the replconninfo settings. These list a peer's replication port but not its SQL
+// port. The offset between the two ports is assumed to be the same on the peer as on this server.
 func (s state) channels() []channel {
 	var channels []channel
 	for slot := range replconn.Slots() {
@@ -165,7 +166,8 @@ func (s state) peerAt(host, port string) string {
 	return ""
 }
 
-// remoteEnd returns the peer of "local-->remote" or "local<--remote". IPv6 hosts have no brackets.
+// remoteEnd extracts the remote host and port from "local-->remote" or "local<--remote". The server
+// writes IPv6 hosts without brackets.
 func remoteEnd(channel string) (host, port string) {
 	_, remote, _ := strings.Cut(strings.Replace(channel, "<--", "-->", 1), "-->")
 	colon := strings.LastIndexByte(remote, ':')
@@ -220,8 +222,9 @@ func (s state) member() topology.Member {
 		if from != 0 {
 			entry.Retained = from.Behind(m.Received.LSN)
 		}
-		// The server creates slots by itself. These slots remain after a role change, but retain no WAL.
-		// Logical slots are also copied to the standbys.
+		// Report an inactive slot only if it retains WAL on a primary. The server creates slots
+		// automatically, and they remain after a role change without retaining WAL. It also copies
+		// logical slots to the standbys.
 		if entry.Active || (from != 0 && m.Role == topology.Primary) {
 			m.Slots = append(m.Slots, entry)
 		}
@@ -236,7 +239,7 @@ func (s state) readGroup(m *topology.Member) {
 		if info, err := dcf.ParseStreamInfo(s.dcf["dcf_replication_info"]); err == nil {
 			m.Group.Role, m.Group.Size, m.Group.HasQuorum = info.Role.String(), len(info.Nodes), info.Leader != nil
 			m.Group.Minority, m.Term = info.RunMode != dcf.RunNormal, info.Term
-		} else if s.dcf != nil && s.dcf["dcf_replication_info"] == "" { // MONADMIN gets a row of nulls
+		} else if s.dcf != nil && s.dcf["dcf_replication_info"] == "" { // a user with only MONADMIN gets a row of NULLs
 			m.MissingRights = append(m.MissingRights, "GRANT gs_role_replication TO "+pgsql.Identifier(s.server["login"]))
 		}
 	case s.settings.Bool("ss_enable_dms"):
@@ -321,7 +324,7 @@ func (s state) readDownstreams(m *topology.Member) {
 	m.Sync.Waiting = len(s.waiting)
 	switch {
 	case slices.Equal(m.Sync.Names, []string{"*"}) && len(m.Peers) == 0:
-		m.Sync = topology.Sync{} // the default has no effect on a server without channels
+		m.Sync = topology.Sync{} // the default synchronous_standby_names has no effect without replication channels
 	case s.settings.Bool("most_available_sync"):
 		m.Sync.Gaps = append(m.Sync.Gaps, "most_available_sync is on")
 		m.Sync.FellBack = m.Sync.Connected < m.Sync.Required

@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/internal/pgsql"
 )
 
-// TestKindsOfClusters covers the clusters that TestRealCluster does not build, with rows in the form
-// that servers return.
+// TestKindsOfClusters covers the cluster types that TestRealCluster does not set up. It uses sample
+// rows in the format that real servers return.
 func TestKindsOfClusters(t *testing.T) {
 	const (
 		channel = "localhost=fd00::1 localport=5433 remotehost=fd00::2 remoteport=6001"

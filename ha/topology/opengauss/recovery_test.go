@@ -36,7 +36,7 @@ func monitored(t *testing.T, names ...string) recoverytest.Cluster {
 			conn.(*pgx.Conn).Close(context.Background())
 		}
 	})
-	modes := map[string]string{} // of the killed servers
+	modes := map[string]string{} // server mode of each killed server
 	signal := func(name string) func(string) {
 		return func(address string) { l.sh("kill -%s $(head -n 1 %s/postmaster.pid)", name, l.name(address)) }
 	}

@@ -16,11 +16,11 @@ import (
 	"github.com/gausskit/gausskit/ha/wal"
 )
 
-// functions defines the shell functions that all scripts share. Only the statuses 3 (stopped) and 4
-// (no data) of pg_ctl show that no server runs. The start function reuses the options of the last
-// start, such as the location of the configuration file, but not a relative data directory. A fast
-// shutdown can be blocked by the standbys or by a frozen server, so an immediate shutdown follows
-// it.
+// functions defines the shell functions that all scripts share. A server counts as stopped only if
+// pg_ctl status exits with 3 (not running) or 4 (no data directory). The start function reuses the
+// options of the last start, such as the location of the configuration file. It does not reuse a
+// relative data directory path. A fast shutdown can be blocked by the standbys or by a frozen
+// server, so the stop function falls back to an immediate shutdown.
 const functions = `
 running() {
 	status=0; pg_ctl status -D "$data" >/dev/null || status=$?
@@ -55,15 +55,16 @@ follow() {
 password() { IFS= read -r PGPASSWORD; export PGPASSWORD; }
 `
 
-// exitNoRewind is the status of rewindScript when pg_rewind fails.
+// exitNoRewind is the exit status of rewindScript when pg_rewind fails.
 const exitNoRewind = 9
 
 // rewindScript first saves the WAL, which may hold the only copy of committed transactions. It
 // does not save the WAL again if the server has not run since the latest copy, so retries cannot
 // fill the disk. A backup_label means that an interrupted run has already rewound the directory.
 //
-// The script runs crash recovery itself. pg_rewind would not find a configuration file outside the data
-// directory, and would let the final checkpoint remove WAL that it needs.
+// The script runs crash recovery itself. If that were left to pg_rewind, it would not find a
+// configuration file outside the data directory, and the final checkpoint could remove WAL that the
+// rewind needs.
 const rewindScript = `password; keep
 if [ ! -f "$data/backup_label" ]; then
 	for saved in "$data".gausskit-wal-*; do :; done
@@ -109,7 +110,8 @@ func (d *Driver) Stop(ctx context.Context, m topology.Member) error {
 	return pgsql.Failed(err, "stop", m)
 }
 
-// source is what a member needs in order to copy and follow a parent.
+// source holds the connection details that a member needs to copy a parent's data and replicate
+// from it.
 type source struct {
 	member   topology.Member
 	conninfo string // connection string for the driver's login, without the password
@@ -156,7 +158,8 @@ func (d *Driver) prepare(ctx context.Context, m, parent topology.Member) (src so
 	return src, err
 }
 
-// settle waits until a new standby streams, lifts its fence, and drops the slots that it had as a primary.
+// settle waits until a new standby is streaming. It then unfences the standby and drops any
+// replication slots left from its time as a primary.
 func (d *Driver) settle(ctx context.Context, m, parent topology.Member, src source) error {
 	m.SystemID = src.member.SystemID
 	return d.on(ctx, m, func(s session) error {
@@ -222,9 +225,9 @@ func controlField(control, name string) string {
 	return strings.TrimSpace(value)
 }
 
-// stoppedBeforeFork reports whether the parent has a primary's shutdown checkpoint, as after a
-// switchover. In that case the member can rejoin without pg_rewind, and so does not need checksums
-// or wal_log_hints.
+// stoppedBeforeFork reports whether the parent's WAL includes the former primary's shutdown
+// checkpoint, as it does after a switchover. In that case the former primary can rejoin without
+// pg_rewind, and so does not need checksums or wal_log_hints.
 func stoppedBeforeFork(control string, parent topology.Position) bool {
 	checkpoint, lsnErr := wal.ParseLSN(controlField(control, "Latest checkpoint location"))
 	timeline, err := strconv.ParseUint(controlField(control, "Latest checkpoint's TimeLineID"), 10, 32)

@@ -20,20 +20,21 @@ import (
 // directory that cannot exist. An empty value would also work, but would lose the replication login.
 const detachSuffix = " host='/dev/null/detached-by-gausskit' hostaddr='' port='5432'"
 
-// fenceName is a synchronous standby that never connects. The settings that a fence replaces are
-// saved under savedPrefix.
+// fenceName is the name of a nonexistent synchronous standby that a fenced server's commits wait
+// for. Fencing saves the previous settings under names that start with savedPrefix.
 const (
 	fenceName   = "gausskit:fence"
 	savedPrefix = "gausskit.unfenced_"
 )
 
-// replayIdle is true while recovery has applied all complete records and waits for more. The last
-// record may be incomplete, so the replay position alone cannot show that.
+// replayIdle is an SQL condition that is true when recovery has applied all complete WAL records
+// and is waiting for more. Comparing positions is not enough, because the last received record may
+// be incomplete.
 const replayIdle = `EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'startup'
 	AND wait_event IN ('RecoveryRetrieveRetryInterval', 'RecoveryWalStream', 'RecoveryWalAll'))`
 
-// wakeReplay ends the pause between two attempts to fetch WAL. A standby can begin that pause, which is
-// 5 s by default, even after it has been told to promote.
+// wakeReplay is an SQL expression that wakes a standby that is sleeping between attempts to fetch
+// WAL. The sleep lasts 5 s by default, and can begin even after promotion has been requested.
 const wakeReplay = `(SELECT pg_reload_conf() FROM pg_stat_activity WHERE backend_type = 'startup' AND wait_event = 'RecoveryRetrieveRetryInterval')`
 
 const noReceiver = `NOT EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'walreceiver')`
@@ -82,14 +83,15 @@ func (s session) setting(ctx context.Context, name string) (string, error) {
 	return row["value"], err
 }
 
-// set changes parameters, given as names and values, and waits until the server has loaded them.
+// set changes parameters, given as alternating names and values, and waits until the server has
+// loaded them.
 func (s session) set(ctx context.Context, pairs ...string) error {
 	var names, loaded []string
 	for i := 0; i < len(pairs); i += 2 {
 		name, value := pairs[i], pgsql.Literal(pairs[i+1])
 		statements := []string{"ALTER SYSTEM SET " + name + " = " + value}
 		if strings.HasPrefix(name, savedPrefix) {
-			// ALTER SYSTEM accepts a custom parameter only if the session knows it.
+			// ALTER SYSTEM accepts a custom parameter only if it has already been set in the session.
 			statements = []string{"SET " + name + " = ''", statements[0], "RESET " + name}
 		}
 		if err := s.Exec(ctx, statements...); err != nil {
@@ -115,8 +117,8 @@ func (s session) conninfo(ctx context.Context) (pgsql.Conninfo, error) {
 
 var errNotStandby = errors.New("the server is not a standby")
 
-// lockLink serializes changes of primary_conninfo until the session ends, and returns the setting's
-// value. Without the lock, a slow Reconnect could undo a Detach.
+// lockLink takes a lock that serializes changes to primary_conninfo, and returns the current value.
+// The lock is held until the session ends. Without it, a slow Reconnect could undo a Detach.
 func (s session) lockLink(ctx context.Context) (string, error) {
 	if s.now.Role == topology.Primary {
 		return "", errNotStandby
@@ -189,8 +191,9 @@ func (s session) detach(ctx context.Context) error {
 	if err := s.Exec(ctx, "SELECT pg_wal_replay_resume()"); err != nil {
 		return err
 	}
-	// A standby that has not streamed since its start does not know how much WAL it has until it has
-	// replayed it. The check must pass twice, because a receiver may just be starting with the old value.
+	// If a standby has not streamed since it started, the end of its WAL is known only once replay
+	// gets there. The check must pass twice, because a WAL receiver may just be starting with the old
+	// primary_conninfo.
 	passed := 0
 	return pgsql.Poll(ctx, "the WAL receiver to exit", func() (bool, error) {
 		row, err := s.Row(ctx, "SELECT "+noReceiver+" AND (pg_last_wal_receive_lsn() >= pg_last_wal_replay_lsn() OR "+replayIdle+") AS ok")
@@ -322,7 +325,7 @@ func (s session) awaitStream(ctx context.Context, address string, timeline uint3
 func (d *Driver) dropSlot(ctx context.Context, m topology.Member, name string) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	_ = d.on(ctx, m, func(s session) error { // see above
+	_ = d.on(ctx, m, func(s session) error { // best effort; the analysis reports a leftover slot
 		return s.Exec(ctx, "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE NOT active AND slot_name = "+pgsql.Literal(name))
 	})
 }
@@ -345,7 +348,8 @@ func (d *Driver) replicationLogin(ctx context.Context, parentSession session, m,
 	return pointAt(conninfo, parent.Address), nil
 }
 
-// disconnectClients ends all other sessions. A commit that is waiting for a standby gets no answer.
+// disconnectClients ends all other sessions. Clients whose commits are waiting for a standby are
+// disconnected without a response.
 func (s session) disconnectClients(ctx context.Context) error {
 	row, err := s.Row(ctx, "SELECT clock_timestamp() AS now")
 	if err != nil {
@@ -379,12 +383,13 @@ func (s session) unfence(ctx context.Context) error {
 		return cmp.Or(err, s.set(ctx, pairs...))
 	}
 	pairs = append(pairs, "synchronous_commit", commit)
-	if strings.Contains(s.now.Sync.Setting, fenceName) { // otherwise a promotion has replaced the fence's setting
+	if strings.Contains(s.now.Sync.Setting, fenceName) { // false if a promotion has already overwritten the setting
 		names, err := s.setting(ctx, savedPrefix+"synchronous_standby_names")
 		if err != nil {
 			return err
 		}
-		// Lifting the fence must not acknowledge the commits that it has been blocking.
+		// Disconnect the clients first. Otherwise, unfencing would report their blocked commits as
+		// successful.
 		if err := s.disconnectClients(ctx); err != nil {
 			return err
 		}

@@ -51,7 +51,7 @@ ORDER BY r.application_name, r.pid`
 	segmentsQuery = `SELECT min(substr(name, 9) COLLATE "C") AS oldest, max(name COLLATE "C") AS newest FROM pg_ls_waldir() WHERE name ~ '^[0-9A-F]{24}$'`
 )
 
-// state is what one probe reads.
+// state holds the query results of one probe.
 type state struct {
 	server, settings, receiver, archiver, segments pgsql.Row
 	senders, slots, overrides, managers, files     pgsql.Rows
@@ -187,7 +187,7 @@ func (s state) member(history []topology.Fork) topology.Member {
 	}
 	s.readDownstreams(&m)
 	for _, slot := range s.slots {
-		if slot.Bool("synced") { // a copy on a standby, which is inactive by design
+		if slot.Bool("synced") { // a slot synchronized to a standby is inactive by design
 			continue
 		}
 		entry := topology.Slot{Name: slot["slot_name"], Logical: slot["slot_type"] == "logical", Active: slot.Bool("active"), Lost: slot["wal_status"] == "lost"}
@@ -205,8 +205,8 @@ func (s state) member(history []topology.Fork) topology.Member {
 	return m
 }
 
-// manager identifies the cluster's manager. It recognizes even a stopped manager, by that manager's
-// files.
+// manager detects which HA manager controls the cluster. A stopped manager is still recognized by
+// the files that it leaves behind.
 func (s state) manager() topology.Manager {
 	for _, setting := range s.files {
 		switch file := setting["sourcefile"]; {
@@ -225,7 +225,8 @@ func (s state) readUpstream(m *topology.Member, conninfo pgsql.Conninfo, detache
 		Slot:         s.settings["primary_slot_name"],
 		Acknowledges: true,
 		Delay:        time.Duration(s.settings.Int("recovery_min_apply_delay")) * time.Millisecond,
-		// An idle upstream sends nothing until the standby asks, which it does after half the timeout.
+		// An idle upstream sends nothing until the standby requests a reply, which happens after half
+		// of wal_receiver_timeout.
 		Heartbeat: time.Duration(s.settings.Int("wal_receiver_timeout")) * time.Millisecond / 2,
 	}
 	m.Upstream = u
@@ -233,7 +234,7 @@ func (s state) readUpstream(m *topology.Member, conninfo pgsql.Conninfo, detache
 		u.ApplyError = "replay is paused"
 	}
 	if !s.server.Bool("may_monitor") {
-		m.Name = "" // application_name is hidden
+		m.Name = "" // this user cannot see the standby's application_name
 		return
 	}
 	m.Name = cmp.Or(m.Name, "walreceiver")

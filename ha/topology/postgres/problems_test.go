@@ -128,7 +128,7 @@ func TestArchiveAndUnavailableServers(t *testing.T) {
 	s1.Start()
 	l.expect("archive-failing p", "unavailable-member s1")
 
-	// A smart shutdown rejects new sessions while one is open.
+	// A smart shutdown rejects new connections while it waits for this session to end.
 	session, err := p.Connect(l.ctx())
 	l.must(err)
 	defer session.Close(l.ctx())
@@ -186,7 +186,7 @@ func TestAccessProblems(t *testing.T) {
 	discover(&topology.Collector{}, s1.Address, other.Address)
 	l.expect("foreign-server " + other.Address)
 
-	// One server under two addresses is one member.
+	// A server that is reachable at two addresses must appear as a single member.
 	alias := strings.Replace(p.Address, "127.0.0.1", "LocalHost", 1)
 	discover(&topology.Collector{}, alias, s1.Address)
 	l.expect()

@@ -109,7 +109,7 @@ func (x *execution) actOnHost(ctx context.Context, s Step, m, parent topology.Me
 	return x.then(host.Rebuild(ctx, m, parent), settled)
 }
 
-// then records the effect of an action that has succeeded.
+// then applies effect to the job if err is nil, and returns err.
 func (x *execution) then(err error, effect func(*Job)) error {
 	if err == nil {
 		x.change(effect)
@@ -117,8 +117,9 @@ func (x *execution) then(err error, effect func(*Job)) error {
 	return err
 }
 
-// whileProgressing returns a context that ends when a member has applied nothing for StepTimeout.
-// The steps that do not wait for the applier are limited to StepTimeout in total.
+// whileProgressing returns a context for step s. If the step waits for the member to apply changes,
+// the context is canceled after StepTimeout without progress. For other steps, StepTimeout limits
+// the total duration.
 func (x *execution) whileProgressing(ctx context.Context, s Step, m topology.Member) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	applies := slices.Contains([]Action{ActCatchUp, ActApply, ActDetach, ActPromote, ActFollow, ActSwitchover}, s.Action)
@@ -228,7 +229,8 @@ func (x *execution) detach(ctx context.Context, s Step, m topology.Member) error
 	return x.then(err, func(j *Job) { put(&j.Cursor.Found.Positions, m.Address, position) })
 }
 
-// followsOther reports whether a replica streams from a running primary that the step did not expect.
+// followsOther reports whether a replica is streaming from a running primary other than the one
+// that the step expects.
 func (x *execution) followsOther(m *topology.Member, s Step) bool {
 	upstream := x.job.Before.Snapshot.Member(m.Upstream.Address)
 	if upstream == nil || upstream.Address == s.Parent || upstream.Address == x.job.Plan.Primary {
@@ -242,7 +244,7 @@ func (x *execution) promote(ctx context.Context, s Step, m topology.Member) erro
 	j := x.job
 	old := *j.Before.serving(new(x.member(j.Plan.Primary)))
 	p := topology.Promotion{Sync: old.Sync, Former: old}
-	if old.Seen.IsZero() { // replicas usually have the primary's settings
+	if old.Seen.IsZero() { // the old primary was never probed; assume that its settings match the replica's
 		p.Sync = m.Sync
 	}
 	for _, later := range j.Cursor.Steps {
@@ -255,8 +257,7 @@ func (x *execution) promote(ctx context.Context, s Step, m topology.Member) erro
 	}
 	now := x.Probe(ctx, m)
 	x.change(func(j *Job) {
-		// The promoted server must still have all the changes that it was expected to have when it was
-		// elected.
+		// Verify that the promoted server has every transaction that the election expected it to have.
 		if lacks := now.Received.Lacks(s.Position); now.Up() && lacks.Transactions > 0 {
 			j.Plan.NoLoss = false
 			j.Plan.Risks = with(j.Plan.Risks, fmt.Sprintf("%s lacks %v that it had received before its promotion", m.Address, lacks))
@@ -273,8 +274,8 @@ func (x *execution) follow(ctx context.Context, m, parent topology.Member) error
 		return errors.New("the server has become a primary")
 	}
 	return x.then(x.Operator.Follow(ctx, m, parent), func(j *Job) {
-		// Before its promotion, the candidate may catch up from another replica. It then remains cut
-		// off from the primary.
+		// Before its promotion, the candidate may catch up from another replica. In that case it still
+		// counts as detached from the old primary.
 		if catchesUp := j.Cursor.Stage == stagePromote && !j.Promoted(); !catchesUp {
 			j.State.settle(m.Address)
 		}

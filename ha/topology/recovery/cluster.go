@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 )
 
-// Cluster is everything that planning depends on.
+// Cluster holds all the inputs for planning an operation on a cluster.
 type Cluster struct {
 	Snapshot topology.Snapshot `json:"snapshot"`
 	State    State             `json:"state"`
@@ -23,14 +23,14 @@ type Cluster struct {
 	Operator topology.Operator `json:"-"`
 }
 
-// Promotion is an operator's preference for a member as the next primary.
+// Promotion specifies how strongly a member is preferred when a new primary is chosen.
 type Promotion string
 
 // The promotion rules. The zero value is the same as Neutral.
 const (
 	Prefer  Promotion = "prefer"
 	Neutral Promotion = "neutral"
-	Avoid   Promotion = "avoid" // only if there is no other candidate
+	Avoid   Promotion = "avoid" // promote only if there is no other candidate
 	Never   Promotion = "never"
 )
 
@@ -46,7 +46,8 @@ type Traits struct {
 	Zone      string            `json:"zone,omitempty"`
 	Promotion Promotion         `json:"promotion,omitempty"`
 	Tags      map[string]string `json:"tags,omitempty"`
-	// StandbyName is the member's name in synchronous_standby_names, if the server does not show it.
+	// StandbyName is the member's name in synchronous_standby_names. It is needed if the server does
+	// not report that name.
 	StandbyName string `json:"standby_name,omitempty"`
 	// Downtime excludes the member from promotion and from automatic repairs.
 	Downtime bool `json:"downtime,omitempty"`
@@ -56,40 +57,43 @@ type Traits struct {
 type Policy struct {
 	Automatic     bool     `json:"automatic,omitempty"`      // automatic recovery is on
 	SameZone      bool     `json:"same_zone,omitempty"`      // fail over only within the primary's zone
-	AllowUnfenced bool     `json:"allow_unfenced,omitempty"` // promote although an asynchronous primary is not fenced
+	AllowUnfenced bool     `json:"allow_unfenced,omitempty"` // fail over even if an asynchronous primary cannot be fenced
 	Rebuild       bool     `json:"rebuild,omitempty"`        // a rejoin may fall back to a full copy if no acknowledged commit is lost
-	Hooks         []Moment `json:"hooks,omitempty"`          // the moments that have hooks
+	Hooks         []Moment `json:"hooks,omitempty"`          // the events for which hooks are configured
 }
 
 // State holds the facts about a cluster that cannot be read from its servers. The caller must
 // persist it.
 type State struct {
 	Primary string            `json:"primary,omitempty"`
-	Former  map[string]Former `json:"former,omitempty"` // replaced primaries that are not replicas yet
-	// Strays lists the members that became primaries while Primary was running. They are neither
-	// adopted nor fenced.
+	Former  map[string]Former `json:"former,omitempty"` // former primaries that have not yet rejoined as replicas
+	// Strays lists the members that were promoted while the recorded primary was still running. They
+	// are not accepted as the cluster's primary, and they are not fenced automatically.
 	Strays []string `json:"strays,omitempty"`
 	// Detached are the replicas that an operation has detached and not yet attached.
 	Detached []string `json:"detached,omitempty"`
 	// Promoting is a member whose promotion has an unknown outcome.
 	Promoting string `json:"promoting,omitempty"`
-	// ReadOnly reports that an operation has not yet allowed writes on Primary.
+	// ReadOnly is true if the primary is still read-only because an operation has not yet enabled
+	// writes.
 	ReadOnly bool `json:"read_only,omitempty"`
-	// Names are the members' last known standby names, which a primary may not show.
+	// Names holds each member's last known standby name, because a server may not report that name
+	// while it is a primary.
 	Names map[string]string `json:"names,omitempty"`
 }
 
 // Former describes a replaced primary.
 type Former struct {
-	// Inferred reports that the replacement was deduced from polls, not made by a known operation.
+	// Inferred is true if the change of primary was detected by polling and no recorded operation
+	// caused it.
 	Inferred bool `json:"inferred,omitempty"`
 	// NoLoss reports that the new primary has every commit that this former primary acknowledged.
 	NoLoss bool `json:"no_loss,omitempty"`
 	Fenced bool `json:"fenced,omitempty"`
 	// Rejoining reports that a rejoin has begun, and may have left the server stopped.
 	Rejoining bool `json:"rejoining,omitempty"`
-	// NeedsRebuild reports that a rejoin failed because the member needs a full copy. Each further
-	// attempt would save the member's WAL again, and would eventually fill its disk.
+	// NeedsRebuild reports that a rejoin failed because the member needs a full copy. This prevents
+	// retries, which would each save another copy of the member's WAL and eventually fill its disk.
 	NeedsRebuild bool `json:"needs_rebuild,omitempty"`
 }
 
@@ -118,8 +122,9 @@ func (s *State) settle(address string) {
 	s.Strays, s.Detached = without(s.Strays, address), without(s.Detached, address)
 }
 
-// Track returns the state after a poll. It follows changes that were made by other means, such as a
-// manual failover. It must not be called while an operation is running, or with an older snapshot.
+// Track returns the state updated with the result of a poll. It picks up external changes, such as
+// a manual failover. It must not be called while an operation is running, or with a snapshot that
+// is older than the state.
 func (s State) Track(now topology.Snapshot) State {
 	s = s.Clone()
 	s.dropUnknown(now)
@@ -178,8 +183,8 @@ func (s *State) trackSecondPrimary(now topology.Snapshot, m, primary *topology.M
 	leftBehind := slices.ContainsFunc(primary.Received.History, func(f topology.Fork) bool { return f.Timeline == m.Received.Timeline })
 	switch {
 	case known && m.Writable:
-		// New acknowledged commits on the former primary can be ruled out only if it still requires more
-		// synchronous replicas than are connected.
+		// The former primary may have acknowledged new commits, unless it still has too few synchronous
+		// replicas connected to do so.
 		former.Fenced = false
 		former.NoLoss = former.NoLoss && m.Sync.Strict() && stillConnected(now, m) < m.Sync.Required
 		s.Former[m.Address] = former
@@ -191,8 +196,8 @@ func (s *State) trackSecondPrimary(now topology.Snapshot, m, primary *topology.M
 	}
 }
 
-// stillConnected returns how many replicas may acknowledge the commits of a former primary. MySQL and
-// MariaDB keep counting a replica that has left until they next send to it.
+// stillConnected returns how many replicas may acknowledge the commits of a former primary. MySQL
+// and MariaDB notice that a replica has disconnected only when they next send it data.
 func stillConnected(now topology.Snapshot, m *topology.Member) int {
 	if m.Binlog == nil {
 		return m.Sync.Connected
@@ -232,13 +237,14 @@ func (s *State) successor(now topology.Snapshot) *topology.Member {
 	return best
 }
 
-// mayLead reports whether a member may be adopted as the successor of old, which may be nil.
+// mayLead reports whether m may be accepted as the new primary. The old argument is the previous
+// primary, or nil.
 func (s *State) mayLead(now topology.Snapshot, m, old *topology.Member) bool {
 	if m.Address == "" || m.Role == topology.Replica || m.Role == topology.MainStandby {
 		return false
 	}
 	if old == nil && !m.Up() {
-		return followers(now, m) > 0 // it was already down at the first poll
+		return followers(now, m) > 0 // the primary was already down at the first poll
 	}
 	_, former := s.Former[m.Address]
 	suspect := former || slices.Contains(s.Strays, m.Address)
@@ -248,7 +254,7 @@ func (s *State) mayLead(now topology.Snapshot, m, old *topology.Member) bool {
 	return m.Writable || old == nil || old.Role != topology.Primary
 }
 
-// retired reports whether a recorded primary no longer acts as one.
+// retired reports whether m, the recorded primary, has stopped acting as the primary.
 func retired(now topology.Snapshot, m *topology.Member) bool {
 	if m.Up() && m.Role != topology.Primary {
 		return true
@@ -277,8 +283,8 @@ func top(s topology.Snapshot, m *topology.Member) string {
 func isPrimary(m *topology.Member) bool { return m != nil && m.Up() && m.Role == topology.Primary }
 func isReplica(m *topology.Member) bool { return m != nil && m.Up() && m.Role == topology.Replica }
 
-// isCascadeStandby reports whether a member runs in the openGauss mode that can neither follow a
-// primary nor have replicas.
+// isCascadeStandby reports whether a member is an openGauss cascade standby. Such a standby cannot
+// replicate directly from a primary or have replicas of its own.
 func isCascadeStandby(m *topology.Member) bool {
 	return m.Kind == topology.OpenGauss && isReplica(m) && m.Upstream != nil && !m.Upstream.Acknowledges
 }

@@ -5,10 +5,10 @@
 // failover, switchover, and the repair of replicas and former primaries. Package monitor runs it
 // as a service.
 //
-// Planning is pure. [Cluster.Plan] turns a [Request] into a [Plan] with its steps, risks and
-// verdict on data loss, and [Cluster.Needs] lists the requests that a cluster's state calls for.
-// A [Runner] executes a plan as a [Job], which it saves before each step so that another process
-// can resume it.
+// Planning has no side effects. [Cluster.Plan] turns a [Request] into a [Plan] with its steps,
+// risks and possible data loss, and [Cluster.Needs] lists the requests that a cluster's state calls
+// for. A [Runner] executes a plan as a [Job], which it saves before each step so that another
+// process can resume it.
 //
 // # Guarantees
 //
@@ -23,6 +23,7 @@
 //
 // # Assumptions
 //
-// The primary's synchronous settings did not change after its last successful probe, and no session
-// bypasses them. Only servers that have been seen, or that the settings name, acknowledge commits.
+// These guarantees assume that the primary's synchronous replication settings have not changed
+// since its last successful probe, and that no session bypasses them. They also assume that every
+// server that acknowledges commits has been discovered or is named in those settings.
 package recovery

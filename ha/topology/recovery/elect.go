@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 )
 
-// findings are the results of the steps before an election.
+// findings holds the results of the steps that run before a new primary is elected.
 type findings struct {
 	// Positions has the final position of each replica that is detached.
 	Positions map[string]topology.Position `json:"positions,omitempty"`
@@ -28,7 +28,7 @@ type findings struct {
 	forecast bool // the primary is still writing, so the positions are estimates
 }
 
-// conclude returns the plan with the steps that follow an election.
+// conclude elects the new primary and returns the plan with the remaining steps added.
 func (c *Cluster) conclude(begun Plan, f findings) Plan {
 	p := &planner{Cluster: c, Plan: Plan{Request: begun.Request, Primary: begun.Primary}}
 	if old := p.primary(); old != nil {
@@ -109,7 +109,8 @@ func (p *planner) judge(old *topology.Member, has topology.Position, f findings)
 	}
 }
 
-// judgeUnproven handles a primary that may acknowledge commits without its replicas.
+// judgeUnproven assesses a failover when the old primary may acknowledge commits without waiting
+// for its replicas.
 func (p *planner) judgeUnproven(old *topology.Member, has topology.Position, f findings, why string) {
 	switch {
 	case f.Fenced:
@@ -124,7 +125,8 @@ func (p *planner) judgeUnproven(old *topology.Member, has topology.Position, f f
 	}
 }
 
-// choose sets the target to the best of the replicas that have a position, or refuses the request.
+// choose selects the best replica with a known position as the promotion target. It refuses the
+// request if no replica qualifies.
 func (p *planner) choose(old *topology.Member, positions map[string]topology.Position) *topology.Member {
 	var candidates []*topology.Member
 	var reasons []string
@@ -164,7 +166,7 @@ func (p *planner) choose(old *topology.Member, positions map[string]topology.Pos
 	return candidates[0]
 }
 
-// unable returns why a member cannot be promoted, or "".
+// unable returns the reason why m cannot be promoted, or "" if it can.
 func (p *planner) unable(old, m *topology.Member, positions map[string]topology.Position) string {
 	switch {
 	case !m.Up():
@@ -203,7 +205,7 @@ func (p *planner) unwanted(old, m *topology.Member) string {
 	return p.tainted(m)
 }
 
-// tainted returns why a replica's data must not spread to other members, or "".
+// tainted returns the reason why other members must not replicate m's data, or "" if that is safe.
 func (p *planner) tainted(m *topology.Member) string {
 	_, foreign := p.Evidence.Foreign[m.Address]
 	switch {
@@ -217,7 +219,7 @@ func (p *planner) tainted(m *topology.Member) string {
 	return ""
 }
 
-// rank orders candidates; the lowest is the best.
+// rank returns a sort key for candidate m. The candidate with the lowest key is the best.
 func (p *planner) rank(old, m *topology.Member, positions map[string]topology.Position) []int {
 	const lagging = 10 * time.Second
 	has := positions[m.Address]
@@ -248,13 +250,14 @@ func count(b bool) int {
 	return 0
 }
 
-// release returns the major and minor version of MySQL or MariaDB, whose replicas must not be
-// older than their source. Physical replicas all have the same major version.
+// release returns the major and minor version of a MySQL or MariaDB server. The version matters
+// because a replica must not be older than its source. With physical replication, all members have
+// the same major version.
 func release(m *topology.Member) []int {
 	var numbers []int
 	if parts := strings.Split(m.Version, "."); m.Binlog != nil && len(parts) >= 2 {
 		for _, part := range parts[:2] {
-			n, _ := strconv.Atoi(part) // 0 for both members if the form is unknown
+			n, _ := strconv.Atoi(part) // an unparsable version component counts as 0
 			numbers = append(numbers, n)
 		}
 	}
@@ -289,13 +292,15 @@ func (p *planner) regroup(old, target *topology.Member, replicas []*topology.Mem
 			serving = append(serving, m)
 		}
 	}
-	// The target's cascade standbys look for another standby. If none is left, they must become standbys.
+	// After the promotion, the target's cascade standbys need another standby to follow. If none is
+	// left, they must become ordinary standbys.
 	if len(steps) == 0 && p.Request.Operation == Failover {
 		for _, m := range p.where(func(m *topology.Member) bool { return m.Parent == target.Address && isCascadeStandby(m) }) {
 			steps = append(steps, Step{Action: ActFollow, Member: m.Address, Parent: target.Address, Optional: true})
 		}
 	}
-	// With a strict rule, commits wait for the replicas by themselves.
+	// With strict synchronous replication, writes can be enabled before the replicas are attached,
+	// because commits will wait for them.
 	if writable := (Step{Action: ActWritable, Member: target.Address}); rule.Strict() || rule.Required == 0 {
 		p.addAll(append(steps, writable))
 	} else {
@@ -319,7 +324,8 @@ func (p *planner) regroup(old, target *topology.Member, replicas []*topology.Mem
 	}
 }
 
-// demote adds the step that turns the old primary into a replica, and reports whether it becomes one.
+// demote adds the step that turns the old primary into a replica, and reports whether the old
+// primary will follow the target.
 func (p *planner) demote(old, target *topology.Member) (follows bool) {
 	step := Step{Member: old.Address, Parent: target.Address, Optional: true}
 	switch _, own := p.Operator.(topology.Switcher); {
@@ -333,7 +339,7 @@ func (p *planner) demote(old, target *topology.Member) (follows bool) {
 		p.risk("%s stays fenced: turning it into a replica needs ssh, or must be done by hand", old.Address)
 		return false
 	}
-	step.Together = true // the first commit may need its acknowledgement
+	step.Together = true // the new primary's first commit may need this replica's acknowledgement
 	p.add(step)
 	return true
 }

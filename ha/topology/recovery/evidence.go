@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 )
 
-// maxUnobserved is how long a primary may run after its last successful probe. Beyond that, the
-// settings seen by the probe are no longer trusted.
+// maxUnobserved limits how long the settings from a primary's last successful probe are trusted. If
+// the primary keeps running for longer than this, they may have changed.
 const maxUnobserved = time.Minute
 
 // Evidence is what consecutive polls have shown about a primary and its replicas. It is the basis
@@ -30,7 +30,7 @@ type Evidence struct {
 	Floor topology.Position `json:"floor,omitzero"`
 	// Serving is the primary's state when it was last seen accepting writes.
 	Serving *topology.Member `json:"serving,omitempty"`
-	// Restarted lists the replicas that have restarted since the Seen field was recorded.
+	// Restarted lists the replicas that have restarted since the last poll that reached the primary.
 	Restarted []string `json:"restarted,omitempty"`
 	// Foreign lists the replicas that have changes that the primary lacks. Each entry holds the
 	// GTIDs of those changes, if any.
@@ -92,7 +92,8 @@ func (e *Evidence) look(p *topology.Member, before topology.Snapshot, regrouped 
 	if p.Writable {
 		e.Serving = new(*p)
 	}
-	// The previous poll's positions were read before the primary's, so the primary has all of them.
+	// Use the replica positions from the previous poll. They were read before this probe of the
+	// primary, so the primary's position should include all of them.
 	for i := range before.Members {
 		m := &before.Members[i]
 		if order := m.Received.Compare(p.Received); m.Address == p.Address || (order != topology.Ahead && order != topology.Diverged) {
@@ -102,7 +103,7 @@ func (e *Evidence) look(p *topology.Member, before topology.Snapshot, regrouped 
 		if m.Received.GTIDs != nil {
 			errant = m.Received.GTIDs.Subtract(*p.Received.GTIDs)
 		} else if slices.ContainsFunc(p.Downstreams, func(d topology.Downstream) bool { return d.Member == m.Address && d.Streaming }) {
-			continue // a diverged standby cannot stream
+			continue // a standby that is streaming cannot have diverged
 		}
 		put(&e.Foreign, m.Address, errant)
 	}
@@ -150,8 +151,8 @@ func (c *Cluster) unproven() string {
 }
 
 // acknowledgers returns everything that may acknowledge the old primary's commits: known replicas,
-// unidentified connections and unmatched names. It omits the members for which the excluded
-// function returns true.
+// unidentified connections and configured standby names that match no member. It omits the members
+// for which the excluded function returns true.
 func (c *Cluster) acknowledgers(old *topology.Member, excluded func(*topology.Member) bool) []string {
 	rule := c.Evidence.Sync
 	var found, unidentified []string

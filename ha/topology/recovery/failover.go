@@ -28,8 +28,8 @@ func (p *planner) runningPrimary() *topology.Member {
 	return m
 }
 
-// alone refuses the request if a member other than the recorded primary may accept writes. A forced
-// request is not refused.
+// alone checks that only the recorded primary can accept writes. If another member might, the
+// request is refused unless it is forced.
 func (p *planner) alone() {
 	for _, m := range p.where(func(m *topology.Member) bool { return m.Address != p.Plan.Primary }) {
 		_, former := p.Cluster.State.Former[m.Address]
@@ -41,8 +41,8 @@ func (p *planner) alone() {
 	}
 }
 
-// roots returns the replicas below old that must be detached: those that follow it directly, and
-// those whose own upstream is not available.
+// roots returns the replicas that a failover must detach: the old primary's direct replicas, and
+// any cascading replicas whose upstream is unavailable.
 func (c *Cluster) roots(old *topology.Member) []*topology.Member {
 	return c.where(func(m *topology.Member) bool {
 		below := slices.Contains(c.Snapshot.Ancestors(m.Address), old)
@@ -101,19 +101,20 @@ func (p *planner) failover() {
 	p.detachAndElect(old, expected)
 }
 
-// stopsOnHost reports whether the driver can stop a server that does not answer. MySQL's driver
-// stops a server through SQL.
+// stopsOnHost reports whether the driver can stop an unresponsive server. The MySQL driver cannot,
+// because it stops servers through SQL.
 func (c *Cluster) stopsOnHost(m *topology.Member) bool {
 	return m.Kind != topology.MySQL && m.Kind != topology.MariaDB && c.supports(topology.OpStop, m)
 }
 
-// detachAndElect adds the steps that detach the replicas, and a forecast of the election.
+// detachAndElect adds the steps that detach the replicas, and predicts which replica will be
+// elected.
 func (p *planner) detachAndElect(old *topology.Member, expected findings) {
 	var steps []Step
 	for _, m := range p.roots(old) {
 		p.need(topology.OpDetach, m)
 		steps = append(steps, Step{Action: ActDetach, Member: m.Address, Parent: m.Parent, Optional: true})
-		if old.Up() && m.Receiving() && m.Parent == old.Address { // it is still catching up
+		if old.Up() && m.Receiving() && m.Parent == old.Address { // the replica is still catching up
 			put(&expected.Positions, m.Address, old.Received)
 		} else {
 			put(&expected.Positions, m.Address, m.Received)

@@ -24,7 +24,8 @@ import (
 // DefaultHookTimeout applies to a [Hook] without a timeout.
 const DefaultHookTimeout = 30 * time.Second
 
-// Hook is an external program. It runs without a shell, and gets all facts in environment variables.
+// Hook is an external program. It runs without a shell, and receives the details of the operation
+// in environment variables.
 type Hook struct {
 	// Run is the absolute path of the program, followed by its arguments.
 	Run []string `json:"run"`
@@ -44,9 +45,9 @@ type Hooks struct {
 	// Fence must cut the old primary off from all clients, for example by powering off its host.
 	// Exit status 0 confirms that the old primary is fenced.
 	Fence []Hook `json:"fence,omitempty"`
-	// AfterFailover runs when the new primary of a failover accepts writes.
+	// AfterFailover runs after a failover, once the new primary accepts writes.
 	AfterFailover []Hook `json:"afterFailover,omitempty"`
-	// AfterSwitchover runs when the new primary of a switchover accepts writes.
+	// AfterSwitchover runs after a switchover, once the new primary accepts writes.
 	AfterSwitchover []Hook `json:"afterSwitchover,omitempty"`
 	// AfterRepair runs after replicas were reattached.
 	AfterRepair []Hook `json:"afterRepair,omitempty"`
@@ -56,7 +57,8 @@ type Hooks struct {
 	AfterFailure []Hook `json:"afterFailure,omitempty"`
 }
 
-// Moment names a list of [Hooks] by its configuration key.
+// Moment is a point in an operation at which hooks run. Its value is the configuration key of the
+// corresponding list in [Hooks].
 type Moment string
 
 // The points at which hooks can run.
@@ -128,8 +130,9 @@ func (h Hook) run(ctx context.Context, env []string) error {
 	return fmt.Errorf("%s: %w", h.Run[0], err)
 }
 
-// unsafeInName matches the characters that no host name or cluster name needs. A server chooses the
-// addresses that it reports, and scripts often expand variables without quotes.
+// unsafeInName matches characters that must not appear in the host and cluster names passed to
+// hooks. Addresses reported by servers are untrusted, and scripts often expand variables without
+// quotes.
 var unsafeInName = regexp.MustCompile(`[^\pL\pN_.:,@%/\[\]-]`) // read-only
 
 // environment returns the environment variables for a hook. Variables that Orchestrator also sets

@@ -34,7 +34,7 @@ func TestFailedHookCancelsTheFailover(t *testing.T) {
 		w.cluster.Policy.Hooks = []recovery.Moment{recovery.BeforeFailover, recovery.FenceHost}
 		j := recovery.NewJob(recovery.Record{Plan: w.cluster.Plan(recovery.Request{Operation: recovery.Failover})}, w.cluster)
 		failing := []recovery.Hook{{Run: []string{"/bin/sh", "-c", `echo "not now" >&2; test $GAUSSKIT_HOOK != ` + string(moment)}, Timeout: time.Hour}}
-		// The operator has no working methods, so any step on a server would fail the test.
+		// The sqlOnly stub implements no operations, so any step on a server would fail the test.
 		runner := recovery.Runner{Operator: sqlOnly{}, Hooks: recovery.Hooks{BeforeFailover: failing, Fence: failing}, Save: func(*recovery.Job) error { return nil }}
 		if err := runner.Run(t.Context(), j); err != nil || j.Outcome != recovery.Failed || !strings.HasSuffix(j.Error, "not now") {
 			t.Errorf("%s: %v, %+v", moment, err, j.Record)

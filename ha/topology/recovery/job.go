@@ -19,7 +19,7 @@ const (
 	Running   Outcome = "running"
 	Done      Outcome = "done"
 	Failed    Outcome = "failed"
-	Cancelled Outcome = "cancelled" // it was no longer needed, or a more urgent operation replaced it
+	Cancelled Outcome = "cancelled" // no longer needed, or preempted by a more urgent operation
 )
 
 // Record describes an operation for the history.
@@ -37,7 +37,7 @@ type Record struct {
 	Log       []Entry       `json:"log,omitempty"`
 }
 
-// Entry is a finished step, or another event of an operation.
+// Entry is one line of an operation's log. It records a finished step or another event.
 type Entry struct {
 	At    time.Time `json:"at"`
 	Text  string    `json:"text"`
@@ -48,7 +48,7 @@ type Entry struct {
 type Job struct {
 	Record
 	Alias   string           `json:"alias,omitempty"`  // the cluster's alias, passed to hooks
-	Problem topology.Problem `json:"problem,omitzero"` // for hooks
+	Problem topology.Problem `json:"problem,omitzero"` // the detected problem, passed to hooks
 	Before  Cluster          `json:"before"`           // the cluster's state when the plan was made
 	State   State            `json:"state"`            // the cluster's state, as the job changes it
 	Cursor  Cursor           `json:"cursor"`
@@ -56,7 +56,7 @@ type Job struct {
 
 // Cursor is a job's progress. Only a [Runner] interprets it.
 type Cursor struct {
-	// Stage is the part of the plan that is running; each is a [plan.Plan] of its own.
+	// Stage is the part of the plan that is running. Each stage runs as a separate [plan.Plan].
 	Stage    string        `json:"stage,omitempty"`
 	Steps    []Step        `json:"steps,omitempty"`
 	Progress plan.Progress `json:"progress,omitzero"`
@@ -64,12 +64,13 @@ type Cursor struct {
 }
 
 const (
-	stagePrepare  = "prepare"  // the steps before the election, or all if there is none
+	stagePrepare  = "prepare"  // the steps before the election; all steps if the plan has no election
 	stagePromote  = "promote"  // the steps that the election has determined
 	stageRollback = "rollback" // after a failure
 )
 
-// NewJob returns the job for a plan of the cluster. The caller fills in the other fields of r.
+// NewJob returns a job that executes r.Plan on cluster c. The caller fills in the other fields of
+// r.
 func NewJob(r Record, c Cluster) *Job {
 	r.Outcome = Running
 	return &Job{Record: r, Before: c, State: c.State.Clone()}
@@ -99,7 +100,7 @@ func (p *Plan) preparation() []Step {
 	return p.Steps
 }
 
-// rollback returns the steps that undo what a failed operation can still undo.
+// rollback returns the steps that undo a failed operation, as far as that is still possible.
 func (j *Job) rollback() []Step {
 	p := &planner{Cluster: &j.Before}
 	old := j.Before.Snapshot.Member(j.Plan.Primary)
@@ -111,7 +112,8 @@ func (j *Job) rollback() []Step {
 		}
 		return false
 	}
-	// The old primary resumes only if it was running and no other member can have been promoted.
+	// Put the old primary back in service only if it was running and it is certain that no other
+	// member was promoted.
 	if resumes := isPrimary(old) && j.State.Promoting == "" && !j.Promoted(); resumes {
 		if started(ActStop) {
 			p.add(Step{Action: ActStart, Member: old.Address, Optional: true})

@@ -45,7 +45,7 @@ func (p *planner) attach(m, parent *topology.Member, optional bool) {
 	p.add(Step{Action: ActFollow, Member: m.Address, Parent: parent.Address, Optional: optional})
 }
 
-// unfit returns why m cannot follow parent as it is, or "".
+// unfit returns the reason why m cannot follow parent with its current data, or "" if it can.
 func (p *planner) unfit(m, parent *topology.Member) string {
 	_, foreign := p.Evidence.Foreign[m.Address]
 	switch {
@@ -59,7 +59,8 @@ func (p *planner) unfit(m, parent *topology.Member) string {
 	return ""
 }
 
-// unfitParent returns why parent cannot be the upstream of m, whatever data m has, or "".
+// unfitParent returns the reason why parent cannot be the upstream of m, or "" if it can. It does
+// not consider m's data.
 func (p *planner) unfitParent(m, parent *topology.Member) string {
 	switch {
 	case m == parent || slices.Contains(p.Snapshot.Ancestors(parent.Address), m):
@@ -109,7 +110,7 @@ func (c *Cluster) orphans() []*topology.Member {
 			return true
 		}
 		if m.Binlog != nil && linkState(m) == topology.Connecting && parent != nil && parent.Up() {
-			return true // by default it would wait a minute before its next attempt
+			return true // by default, the replica would wait a minute before trying to reconnect
 		}
 		if parent == nil || parent.Address == c.State.Primary || parent.Role != topology.Replica {
 			return false
@@ -215,8 +216,8 @@ func (p *planner) rejoin() {
 	case m.Role == topology.Replica:
 		p.NoLoss = !foreign && top(p.Snapshot, m) == primary.Address
 	}
-	// openGauss positions do not show divergence, so a primary's position is comparable only on its
-	// own timeline.
+	// openGauss positions do not show divergence, so WAL positions are compared only if the two
+	// servers are on different timelines.
 	comparable := m.Received.GTIDs != nil || m.Received.Timeline != primary.Received.Timeline
 	if m.Up() && !m.Writable && comparable && primary.Received.Contains(m.Received) {
 		p.NoLoss = true
@@ -274,7 +275,8 @@ func (p *planner) stop() {
 	p.keepsCommits(m)
 	p.need(topology.OpStop, m)
 	p.NoLoss = true
-	// An orderly shutdown of MySQL confirms the commits that are waiting for a replica.
+	// Fence first, because a clean MySQL shutdown reports success for commits that are still waiting
+	// for a replica.
 	if isPrimary(m) && m.Binlog != nil && p.supports(topology.OpFence, m) {
 		p.add(Step{Action: ActFence, Member: m.Address})
 	}

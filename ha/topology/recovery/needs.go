@@ -9,8 +9,8 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 )
 
-// quietBeforeVerify is how long the replicas of an unreachable primary must have received nothing
-// before they are made to reconnect.
+// quietBeforeVerify is how long the replicas of an unreachable primary must go without receiving
+// data before they are forced to reconnect.
 const quietBeforeVerify = 500 * time.Millisecond
 
 // Need is an operation that a cluster's state calls for.

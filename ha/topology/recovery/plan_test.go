@@ -18,7 +18,8 @@ import (
 	"github.com/gausskit/gausskit/ha/wal"
 )
 
-// sqlOnly supports everything that needs no access to a host. Planning calls no other method.
+// sqlOnly is a stub operator that reports support for every operation that works without host
+// access. It implements only Supports, which is all that the planner calls.
 type sqlOnly struct{ topology.Operator }
 
 func (sqlOnly) Supports(topology.Operation, topology.Member) bool { return true }
@@ -142,10 +143,10 @@ func (w *world) step(random *rand.Rand) {
 		s.down = true
 	case event == 31 && w.gtids: // a restart drops relay logs
 		s.down, s.starts, s.has = false, s.starts+1, max(1, s.has-random.IntN(4))
-		w.poll() // the primary may die before any later poll, but not before it notices the restart
+		w.poll() // the test assumes that the restart is observed before the primary dies
 	case event == 32:
 		s.down = false
-	case event == 33: // semi-synchronous replication falls back between two polls
+	case event == 33: // replication falls back to asynchronous mode between two polls
 		w.acked = w.servers[0].has
 		w.sync.Unacknowledged++
 		w.poll()
@@ -252,7 +253,8 @@ func TestFailoverPlansAreSafe(t *testing.T) {
 	}
 }
 
-// A resumed job plans its election from a stored cluster.
+// A resumed job elects the new primary from the stored cluster state, so storing that state must
+// not change the plan.
 func TestStoredClusterGivesTheSamePlan(t *testing.T) {
 	for seed := range uint64(200) {
 		w := randomWorld(rand.New(rand.NewPCG(seed, 29)))
@@ -280,7 +282,7 @@ func TestPlans(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		request recovery.Request
-		prepare func(w *world) // on a primary with two synchronous replicas and a cascade below s1
+		prepare func(w *world) // modifies the initial cluster: a primary, two synchronous replicas, and a replica of s1
 		want    string         // text expected in the refusal, or in the steps if there is no refusal
 	}{
 		{"furthest replica", failover, func(w *world) { w.servers[0].has, w.servers[2].has = 4096, 4096; w.servers[1].has = 0x5c8; w.kill(0) }, "promote s2:1"},
@@ -378,8 +380,9 @@ func TestUnlistedReplicaTakesOverAcknowledgements(t *testing.T) {
 	}
 }
 
-// A replica that an operator promoted for a test must not replace the primary when that is briefly
-// unreachable: the real primary would be fenced when it answers again.
+// If an operator promotes a replica for testing, that replica must not be accepted as the new
+// primary during a brief outage of the real one. Otherwise the real primary would be fenced when it
+// returns.
 func TestStrayIsNotAdopted(t *testing.T) {
 	w := newWorld(false, 0, 0)
 	w.servers[1].edit = func(m *topology.Member) { m.Role, m.Parent, m.Upstream, m.Writable = topology.Primary, "", nil, true }

@@ -22,8 +22,8 @@ const (
 	Switchover Operation = "switchover" // replace a running primary; Request.To may name the successor
 	Move       Operation = "move"       // make Request.Member follow Request.To
 	Repair     Operation = "repair"     // reattach the replicas that have lost their upstream
-	Fence      Operation = "fence"      // stop Member, a second primary, from acknowledging commits
-	Rejoin     Operation = "rejoin"     // make Member a replica of Request.To or the primary, without a copy
+	Fence      Operation = "fence"      // stop an extra primary (Request.Member) from acknowledging commits
+	Rejoin     Operation = "rejoin"     // attach Member to Request.To or the primary without a full data copy
 	Rebuild    Operation = "rebuild"    // replace Member's data with a copy of Request.To or the primary
 	Start      Operation = "start"      // start Member's server
 	Stop       Operation = "stop"       // stop Member's server
@@ -38,7 +38,7 @@ type Request struct {
 	Operation Operation `json:"operation"`
 	Member    string    `json:"member,omitempty"`
 	To        string    `json:"to,omitempty"`
-	// Force accepts the risks for which the request would otherwise be refused.
+	// Force runs the operation despite risks that would otherwise cause it to be refused.
 	Force  bool   `json:"force,omitempty"`
 	Reason string `json:"reason,omitempty"`
 }
@@ -152,7 +152,8 @@ func (p *planner) resolve() bool {
 	return !p.impossible
 }
 
-// unmanaged refuses changes to a cluster that another program, or the database itself, controls.
+// unmanaged refuses the request and returns false if it would change servers that another program,
+// or the database itself, controls.
 func (p *planner) unmanaged() bool {
 	if manager := p.Snapshot.Manager; manager != "" {
 		p.refuse("the cluster is managed by %s; use that manager's commands", manager)
@@ -179,7 +180,8 @@ func (p *planner) finish() Plan {
 	return p.Plan
 }
 
-// refuse rejects the request, forced or not. The first such reason is kept.
+// refuse rejects the request even if it is forced. If called more than once, it keeps the first
+// reason.
 func (p *planner) refuse(format string, args ...any) {
 	if !p.impossible {
 		p.Refusal, p.impossible = fmt.Sprintf(format, args...), true

@@ -76,7 +76,7 @@ func (r *Runner) Run(ctx context.Context, j *Job) error {
 	return r.Save(j)
 }
 
-// execution is one call of Run. It is the [plan.Store] of the job's stages.
+// execution holds the state of one call to Run. It implements [plan.Store] for the job's stages.
 type execution struct {
 	*Runner
 	mu      sync.Mutex // guards job while steps run concurrently
@@ -84,7 +84,7 @@ type execution struct {
 	unsaved error
 }
 
-// forward runs the stages that lead to the job's goal.
+// forward runs the job's normal stages, that is, all except rollback.
 func (x *execution) forward(ctx context.Context) error {
 	j := x.job
 	switch j.Cursor.Stage {
@@ -118,7 +118,8 @@ func (x *execution) incomplete() error {
 }
 
 // resume decides where an interrupted job continues. The servers may have restarted or been changed
-// by hand in the meantime, so fences and positions from before the interruption prove nothing.
+// by hand in the meantime, so fences and positions from before the interruption can no longer be
+// trusted.
 func (x *execution) resume(ctx context.Context) error {
 	j := x.job
 	x.log("resuming after an interruption", nil)
@@ -184,7 +185,7 @@ func (x *execution) elect(ctx context.Context) error {
 		return errors.New("cannot choose a new primary: " + result.Refusal)
 	}
 	result.Steps = slices.Concat(j.Cursor.Steps, []Step{j.Plan.Steps[len(j.Cursor.Steps)]}, result.Steps)
-	if j.Plan.Request.Force { // the objections that were overruled at the start
+	if j.Plan.Request.Force { // keep the risks that Force accepted in the original plan
 		for _, risk := range j.Plan.Risks {
 			result.Risks = with(result.Risks, risk)
 		}
@@ -248,7 +249,8 @@ func (x *execution) Save(_ context.Context, p plan.Progress) error {
 	return x.unsaved
 }
 
-// intend records what a step may do to the cluster, in case its outcome stays unknown.
+// intend records a step's possible effects before it runs, in case the job is interrupted before
+// the outcome is known.
 func (j *Job) intend(s Step) {
 	switch s.Action {
 	case ActDetach:
@@ -280,7 +282,7 @@ func (x *execution) step(ctx context.Context, s Step) error {
 	if err == nil {
 		return nil
 	}
-	if !strings.HasPrefix(err.Error(), "cannot ") { // the drivers name the operation themselves
+	if !strings.HasPrefix(err.Error(), "cannot ") { // driver errors already name the operation
 		err = fmt.Errorf("cannot %s: %w", s.Text, err)
 	}
 	if !s.Optional {
@@ -308,7 +310,7 @@ func (x *execution) log(text string, err error) {
 	x.change(func(j *Job) { j.Log = append(j.Log, entry) })
 }
 
-// member returns a member as the plan saw it.
+// member returns a member's state at the time the plan was created.
 func (x *execution) member(address string) topology.Member {
 	if m := x.job.Before.Snapshot.Member(address); m != nil {
 		return *m

@@ -17,7 +17,7 @@ import (
 func Text(w io.Writer, s topology.Snapshot, problems []topology.Problem) error {
 	table := [][]string{{"MEMBER", "NAME", "ROLE", "STATE", "LAG", "SYNC"}}
 	all := rows(s, problems)
-	indents := make([]string, len(all)) // for the children of each row
+	indents := make([]string, len(all)) // the indentation for each row's children
 	for i, r := range all {
 		prefix := ""
 		switch {
@@ -54,7 +54,8 @@ func Text(w io.Writer, s topology.Snapshot, problems []topology.Problem) error {
 	return err
 }
 
-// Mermaid writes the tree as a flowchart. A link that does not replicate is dotted.
+// Mermaid writes the tree as a flowchart. A dotted line marks a link on which replication is not
+// running.
 func Mermaid(w io.Writer, s topology.Snapshot, problems []topology.Problem) error {
 	var b strings.Builder
 	b.WriteString("flowchart LR\n")
@@ -118,7 +119,7 @@ func SVG(w io.Writer, s topology.Snapshot, problems []topology.Problem) error {
 	tops := make([]int, len(all))
 	for i, r := range all {
 		x, y := margin+r.depth*(boxWidth+gap), bottom
-		if r.parent == i-1 && i > 0 { // a first child is level with its parent
+		if r.parent == i-1 && i > 0 { // draw the first child at the same height as its parent
 			y = tops[r.parent]
 		}
 		lines := r.label()

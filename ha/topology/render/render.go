@@ -17,7 +17,8 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 )
 
-// row is one member in depth-first order. Its texts are printable.
+// row describes one member in a depth-first listing of the tree. Its strings are already escaped
+// for printing.
 type row struct {
 	address, name, role, state, lag, sync string
 
@@ -174,7 +175,7 @@ func printable(text string) string {
 	return b.String()
 }
 
-// width returns the number of terminal columns. East Asian characters take two.
+// width returns the number of terminal columns that text occupies. East Asian characters take two.
 func width(text string) int {
 	n := 0
 	for _, r := range text {

@@ -128,7 +128,8 @@ type SSH struct {
 }
 
 // Load reads and validates a YAML or JSON file, or an Orchestrator or Ham4DB configuration file. A
-// validation error has one [*member.Problem] per mistake, and matches [member.ErrConfig].
+// validation error contains one [*member.Problem] for each invalid setting, and matches
+// [member.ErrConfig].
 func Load(path string) (Config, error) {
 	text, err := configfile.ReadFile(path, configfile.MaxSize)
 	if errors.Is(err, configfile.ErrTooLarge) {
@@ -139,7 +140,8 @@ func Load(path string) (Config, error) {
 	return Parse(path, text)
 }
 
-// Parse is like [Load], for text in memory. name appears in errors.
+// Parse is like [Load], but reads the configuration from text. The name argument is used in error
+// messages.
 func Parse(name string, text []byte) (Config, error) {
 	if plain, ok := asOrchestrator(text); ok {
 		return parseOrchestrator(name, plain)
@@ -149,7 +151,7 @@ func Parse(name string, text []byte) (Config, error) {
 
 func parseOwn(name string, text []byte) (Config, error) {
 	format := configfile.Format{
-		MaxNodes:    400_000, // thousands of clusters
+		MaxNodes:    400_000, // enough for thousands of clusters
 		JSON:        []reflect.Type{reflect.TypeFor[member.Secret]()},
 		Durations:   []reflect.Type{reflect.TypeFor[ha.Duration]()},
 		KeepsCase:   func(string) bool { return true },
@@ -207,7 +209,7 @@ func (c *Config) problems() []*configfile.Problem {
 		}
 	}
 	for _, p := range c.locate(c.asMember().Validate()) {
-		if !strings.Contains(p.Text, "a witness") { // a monitor may be alone, or use an external etcd
+		if !strings.Contains(p.Text, "a witness") { // skip witness-only rules: a monitor may run alone or use an external etcd
 			list = append(list, p)
 		}
 	}

@@ -27,7 +27,8 @@ import (
 // orchestratorKey matches a key that occurs only in Orchestrator and Ham4DB files.
 var orchestratorKey = regexp.MustCompile(`(?i)["'](MySQL(Topology|Orchestrator)\w+|ListenAddress|BackendDB|EnableAdaptor|DiscoverySeeds|InstancePollSeconds|Recover\w+Filters|Raft\w+|P\w+Processes)["']\s*:`) // read-only
 
-// legacyFile is a JSON object whose keys match in any letter case.
+// legacyFile is an Orchestrator or Ham4DB configuration file: a JSON object with case-insensitive
+// keys.
 type legacyFile struct {
 	name, text      string
 	keys            []*legacyKey
@@ -104,7 +105,7 @@ func (f *legacyFile) note(name, text string) {
 	f.notes = append(f.notes, f.problemAt(f.key(name).at, name, "%s", text))
 }
 
-// get returns a key's value, or the zero value, and marks the key as having an effect.
+// get returns a key's value, or the zero value if the key is absent. It marks the key as used.
 func get[T string | bool | uint32 | []string](f *legacyFile, name string) (value T) {
 	k := f.key(name)
 	if k.used = true; k.value != nil && json.Unmarshal(k.value, &value) != nil {
@@ -118,10 +119,11 @@ func (f *legacyFile) seconds(name string) time.Duration {
 	return time.Duration(get[uint32](f, name)) * time.Second
 }
 
-// noteUnused lists the keys without an effect. It shows no values, which may be secrets.
+// noteUnused reports the keys that the conversion ignored. It omits their values, which may be
+// secrets.
 func (f *legacyFile) noteUnused() {
 	for i, k := range slices.DeleteFunc(slices.Clone(f.keys), func(k *legacyKey) bool { return k.used }) {
-		if i == 4*configfile.MaxProblems { // more keys than Orchestrator has
+		if i == 4*configfile.MaxProblems { // this limit exceeds the number of keys that Orchestrator defines
 			f.note(k.name, "this key and all further ones have no effect")
 			return
 		}
@@ -129,7 +131,8 @@ func (f *legacyFile) noteUnused() {
 	}
 }
 
-// parseOrchestrator converts a file. The settings under its key Gausskit take precedence.
+// parseOrchestrator converts an Orchestrator configuration file. Settings under the "Gausskit" key
+// override the converted ones.
 func parseOrchestrator(name, text string) (Config, error) {
 	f := &legacyFile{name: name, text: text}
 	if p := f.split(); p != nil {
@@ -138,7 +141,7 @@ func parseOrchestrator(name, text string) (Config, error) {
 	var c Config
 	if own := f.key("Gausskit"); own.value != nil {
 		line, column := plaintext.Position(text, own.at)
-		padding := strings.Repeat("\n", line-1) + strings.Repeat(" ", column-1) // keeps the positions in errors
+		padding := strings.Repeat("\n", line-1) + strings.Repeat(" ", column-1) // so that errors show the original line and column
 		var err error
 		if c, err = parseOwn(name, append([]byte(padding), own.value...)); err != nil {
 			return c, err

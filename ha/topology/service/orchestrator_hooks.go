@@ -17,8 +17,8 @@ import (
 const legacyHookTimeout = 5 * time.Minute
 
 // convertHooks converts Orchestrator's hooks, filling only those lists in h that are still empty.
-// Orchestrator runs a graceful takeover as a failover, and users rely on that to move their virtual
-// IP address.
+// Failover hooks are also used for switchovers, because Orchestrator runs them during a graceful
+// takeover and users rely on that to move their virtual IP address.
 func (f *legacyFile) convertHooks(h *recovery.Hooks) {
 	shell := cmp.Or(get[string](f, "ProcessesShellCommand"), "bash")
 	fill := func(list *[]recovery.Hook, keys ...string) {

@@ -33,7 +33,7 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// Service is a monitor with everything that it needs. The caller runs Monitor, and then calls Close.
+// Service bundles a monitor with its store and drivers. Call Monitor.Run, and then Close.
 type Service struct {
 	Monitor *monitor.Monitor
 	Log     *member.Logger
@@ -43,8 +43,8 @@ type Service struct {
 }
 
 // Open starts this instance's store node and creates the monitor. It succeeds even if the store and
-// the databases are unavailable. launcher comes from embedded.Helper, and may be nil with an
-// external etcd. ctx applies only to the start.
+// the databases are unavailable. The launcher argument comes from embedded.Helper, and may be nil
+// with an external etcd. The context applies only to startup.
 func Open(ctx context.Context, c *Config, launcher control.Launcher) (_ *Service, err error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
@@ -88,8 +88,8 @@ func Open(ctx context.Context, c *Config, launcher control.Launcher) (_ *Service
 	return s, err
 }
 
-// Close closes all connections and stops the store node. A node that the other instances depend on
-// keeps running until they have a majority without it.
+// Close closes all connections and stops the store node. If the other instances need this node for
+// a quorum, it keeps running until they no longer do.
 func (s *Service) Close() error {
 	var errs []error
 	for _, c := range s.closers {
@@ -107,7 +107,8 @@ func (c *Config) problem(key string, err error) error {
 	return (*member.Problem)(c.document.Problem(key, "%v", err))
 }
 
-// StoreConfig returns how to connect to the monitor's store, for [etcd.Open] and [monitor.NewClient].
+// StoreConfig returns the connection settings for the monitor's store, for use with [etcd.Open] and
+// [monitor.NewClient].
 func (c *Config) StoreConfig() (etcd.Config, error) {
 	m := c.asMember()
 	if c.ownsSecret() {
@@ -162,8 +163,8 @@ func createSecret(dir, path string) error {
 	return atomicfile.Write(path, []byte(rand.Text()+"\n"), 0o600, atomicfile.Owner{})
 }
 
-// admin connects to the store of a cluster of gausskit members. Only the file's cluster and store
-// keys matter.
+// admin returns an admin client for a cluster that gausskit members manage. It uses only the
+// cluster and store settings from the member configuration file at path.
 func (s *Service) admin(path, actor string) (*ha.Admin, error) {
 	file, err := member.Load(path)
 	relevant := slices.DeleteFunc(parts(err), func(err error) bool {
@@ -206,7 +207,7 @@ func (s *Service) drivers(c *Config, cluster Cluster, clusterKey string) ([]topo
 	my := mysql.Config{OptionFiles: c.MySQL.OptionFiles, StartCommand: c.MySQL.StartCommand, RebuildCommand: c.MySQL.RebuildCommand}
 	pg.Credentials, pg.Hosts = access("postgresql", c.PostgreSQL)
 	og.Credentials, og.Hosts = access("opengauss", c.OpenGauss)
-	if og.Credentials == (topology.Credentials{}) { // detection tries this driver on PostgreSQL too
+	if og.Credentials == (topology.Credentials{}) { // database detection also tries the openGauss driver on PostgreSQL servers
 		og.Credentials = pg.Credentials
 	}
 	my.Credentials, my.Hosts = access("mysql", c.MySQL.Database)
@@ -231,7 +232,8 @@ func (e hostExecutor) Run(ctx context.Context, host string, c plan.Command) (pla
 	if !e.Local {
 		return plan.SSH{Path: e.Path, Options: e.Options, Extend: []string{"PATH", "LD_LIBRARY_PATH"}}.Run(ctx, e.user+"@"+host, c)
 	}
-	// A remote member's data directory may also exist here, and belong to another server.
+	// Never run a remote member's command locally: the same data directory path on this host could
+	// belong to a different server.
 	if ip, _ := netip.ParseAddr(host); !ip.IsLoopback() && host != "localhost" {
 		return plan.Result{}, &net.AddrError{Err: "ssh.local is set, and this is not a loopback address", Addr: host}
 	}

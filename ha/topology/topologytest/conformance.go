@@ -81,7 +81,8 @@ func (s *suite) childrenOf(parent string) []string {
 
 func (s *suite) member(address string) topology.Member { return *s.snapshot.Member(address) }
 
-// healthy checks that a snapshot has the expected tree, and that all replicas replicate.
+// healthy checks that a snapshot has the expected tree, and that replication is running on all
+// replicas.
 func (s *suite) healthy(snapshot topology.Snapshot) error {
 	parents := map[string]string{}
 	for _, m := range snapshot.Members {
@@ -94,7 +95,8 @@ func (s *suite) healthy(snapshot topology.Snapshot) error {
 		return fmt.Errorf("parents are %v, want %v", parents, s.Parents)
 	}
 	for _, p := range topology.Analyze(snapshot, topology.Thresholds{}) {
-		// A slot remains on a former parent that was unreachable.
+		// Ignore inactive slots, because a slot is left behind if a replica's former parent was
+		// unreachable.
 		if p.Severity != topology.Notice && p.Code != topology.InactiveSlot {
 			return fmt.Errorf("%s has problem %s: %s", p.Member, p.Code, p.Evidence)
 		}
@@ -159,8 +161,9 @@ func TestDiscovery(t *testing.T, c Cluster) {
 	}
 }
 
-// TestOperations detaches and repoints a replica, kills the primary and fails over. If the driver is a
-// [topology.Lifecycle] that supports it, the former primary then rejoins. No row may be lost.
+// TestOperations detaches and repoints a replica, kills the primary and fails over. If the driver
+// implements [topology.Lifecycle] and supports rejoining, the former primary then rejoins. No row
+// may be lost.
 func TestOperations(t *testing.T, c Cluster) {
 	s := newSuite(t, c)
 	operator, ok := c.Driver.(topology.Operator)

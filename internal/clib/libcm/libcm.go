@@ -60,8 +60,8 @@ func Open(name string) (*Library, error) {
 	})
 }
 
-// Init registers the process as an instance of the resource. It returns -1 unless the agent accepts
-// within 5 s.
+// Init registers the process as an instance of the resource. It returns -1 if the agent does not
+// accept the registration within 5 s.
 func (l *Library) Init(id uint32, resource string) int {
 	s := C.CString(resource)
 	defer C.free(unsafe.Pointer(s))

@@ -8,7 +8,7 @@ import "errors"
 // ErrInUse means that the library is already running a node. It can run only one.
 var ErrInUse = errors.New("libdcf: the library is already in use")
 
-// Op is a function of the library.
+// Op identifies a libdcf function to call.
 type Op int
 
 // The functions. Each comment lists the fields of [Call] that the function uses.
@@ -54,9 +54,9 @@ type Call struct {
 	Buf          []byte
 }
 
-// Result is the result of a function. Ret is 0 on success and 1 after a timeout. After a failure,
-// Code and Text hold the library's error, often 0 and "", and Role and Ready describe the node
-// immediately afterwards.
+// Result is the result of a library call. Ret is 0 on success and 1 after a timeout. After a
+// failure, Code and Text hold the library's error, although the library often leaves them unset.
+// Role and Ready then hold the node's state immediately after the failed call.
 type Result struct {
 	Ret     int
 	Code    int
@@ -68,7 +68,8 @@ type Result struct {
 	Data    []byte // result of OpRead
 }
 
-// The event lanes: one for log entries and one for everything else.
+// Events are delivered through two queues, called lanes: one for log entries and one for all other
+// events.
 const (
 	LaneEntries = iota
 	LaneNotices
@@ -80,9 +81,9 @@ type EventKind uint32
 // The kinds of events.
 const (
 	EventWritten   EventKind = iota // this node wrote an entry in its current term as leader; sets Index, Key and Data
-	EventAgreed                     // any other entry, with the same fields
+	EventAgreed                     // an entry that EventWritten does not cover; sets Index, Key and Data
 	EventRole                       // Index is this node's new role
-	EventLeader                     // Index is the new leader's node
+	EventLeader                     // Index is the new leader's node ID
 	EventException                  // Index is the kind of exception
 	EventMessage                    // Index is the node that sent Data
 	EventLog                        // Index is the line number, Key is type<<32 | level, and Data is the file name, a NUL and the text

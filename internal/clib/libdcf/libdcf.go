@@ -108,8 +108,8 @@ func (l *Library) Skip(stream int, index uint64) {
 	C.gk_dcf_skip(l.slot, C.uint32_t(stream), C.uint64_t(index))
 }
 
-// Take waits for events in a lane and yields all of them. It reports whether more can follow, which
-// is false after CloseEvents.
+// Take waits for events in a lane and yields all of them. The boolean result reports whether more
+// events can follow; it is false after CloseEvents.
 func (l *Library) Take(lane int) (iter.Seq[Event], bool) {
 	var memory *C.char
 	n := C.gk_dcf_take(l.slot, C.int(lane), &memory)

@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/internal/clib"
 )
 
-// symbols maps each function to its place in the table. Only the functions that a replicated log
-// needs are required.
+// symbols maps each function to its field in the C function table. Only the functions that a
+// replicated log needs are required.
 //
 // Deliberately not bound: dcf_change_member_role, which dcf_change_member covers;
 // dcf_query_leader_info, which returns a node that was voted for and may not be the leader;

@@ -4,8 +4,8 @@
 // Package libdms binds the few functions of libdms, the shared-memory engine of openGauss, that are
 // useful outside a database: its version and its memory estimate.
 //
-// All other functions act on the state of the calling process, which is empty here, and some of
-// them would crash or hang. They are not looked up.
+// The other functions are not bound. They use DMS state that exists only in a database process, and
+// some would crash or hang without it.
 //
 // The library is opened once and stays loaded, because it contains OpenSSL and keeps thread-local
 // data.

@@ -28,7 +28,8 @@ type Library struct {
 
 // Open opens the library and queries its version.
 func Open(name string) (*Library, error) {
-	// The library calls ceil without linking libm, because the server links it.
+	// libdms calls ceil but is not linked against libm; it relies on the database server to load
+	// libm.
 	clib.Provide("libm.so.6")
 	lib, err := clib.Open(name)
 	if err != nil {
@@ -85,10 +86,10 @@ func (l *Library) Memory(s Sizes) (Answer, error) {
 	return Answer{Failed: true, Code: int(a.code), Text: C.GoString(&a.text[0])}, nil
 }
 
-// places returns the offsets at which the size fields can start in a version's profile
-// (data_buffer_size in dms_profile_t, dms_api.h; on x86_64 and arm64, built for openGauss). There
-// can be several, because callbacks were added before those fields without a change of the version
-// number.
+// places returns the possible offsets of data_buffer_size, the first size field of dms_profile_t
+// (dms_api.h), for a library version. The offsets apply to openGauss builds on x86_64 and arm64.
+// One version can have several offsets, because callbacks were added earlier in the struct without
+// changing the version number.
 func places(version int) []int32 {
 	switch version {
 	case 135: // 6.0.0-RC1

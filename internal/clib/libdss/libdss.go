@@ -30,11 +30,12 @@ const (
 	_ = uint(C.GK_SYMLINK - dsscall.OpSymlink)
 )
 
-// maxVersion is the first version with unknown structure layouts: the next minor version
-// (dss_get_lib_version: major * 1,000,000 + minor * 1,000 + n).
+// maxVersion is the lowest library version whose struct layouts are unknown to this package, which
+// is the next minor version. dss_get_lib_version encodes a version as major * 1,000,000 + minor *
+// 1,000 + n.
 const maxVersion = 1000
 
-// library is libdssapi, opened and claimed.
+// library is an open libdssapi that one client has claimed for its exclusive use.
 type library struct {
 	lib     *clib.Library
 	table   *C.struct_gk_dss // in C memory
@@ -104,7 +105,7 @@ func (l *library) Release() {
 	l.table = nil
 }
 
-// Thread makes the library's calls on the calling thread.
+// Thread returns a handle for calling the library from the current OS thread.
 func (l *library) Thread() dsscall.Thread {
 	return &thread{l: l, table: l.table, c: C.gk_dss_new()}
 }
@@ -156,8 +157,8 @@ func (t *thread) Do(c dsscall.Call) dsscall.Result {
 	return r
 }
 
-// unknownLayout explains why a function that fills a structure is not called: its layout is unknown
-// for this version.
+// unknownLayout returns error text if op fills a struct whose layout is unknown in this library
+// version. It returns "" if op is safe to call.
 func (t *thread) unknownLayout(op dsscall.Op) string {
 	if t.l.knowsLayouts() {
 		return ""

@@ -16,7 +16,8 @@ import (
 	"github.com/gausskit/gausskit/internal/clib"
 )
 
-// symbols maps each function to its place in the table. Only the essential functions are required.
+// symbols maps each function to its field in the C function table. Only the essential functions are
+// required.
 //
 // Deliberately not bound: dss_append, which never works; dss_fread, dss_fwrite and dss_fseek, whose
 // offset is shared by all users of a handle; dss_compare_size_equal, which frees memory that later
