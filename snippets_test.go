@@ -24,7 +24,7 @@ import (
 	"testing"
 )
 
-// known declares the variables that examples on pages use without declaring them.
+// known declares the variables that the documentation's examples use but do not declare.
 const known = `
 	ctx context.Context
 	err error
@@ -40,12 +40,12 @@ const known = `
 	locals []cmagent.Instance
 `
 
-// harmless matches errors that a fragment has but a whole program would not. An undeclared variable
-// has no type, so its uses are not checked.
+// harmless matches the compile errors that occur only because an example is a fragment of a
+// program. An undeclared variable has no type, so its uses are not checked.
 var harmless = regexp.MustCompile(`^(undefined: [a-z]\w*$|declared and not used|missing return|no new variables|".*" imported and not used|.* is not used|.*\(no value\) used as)`) // read-only
 
-// TestExamplesOnPagesCompile type-checks all Go examples on pages, including their parameters,
-// fields and results.
+// TestExamplesOnPagesCompile type-checks all Go examples in the documentation, including their
+// parameters, fields and results.
 func TestExamplesOnPagesCompile(t *testing.T) {
 	packages, err := exportedPackages()
 	if err != nil {
@@ -74,7 +74,7 @@ func TestExamplesOnPagesCompile(t *testing.T) {
 // exports holds the compiled packages of the module and their dependencies.
 type exports struct {
 	files  map[string]string // by import path
-	byName map[string]string // import path by the name that examples use
+	byName map[string]string // maps the package name used in examples to its import path
 }
 
 var exportedPackages = sync.OnceValues(func() (*exports, error) {
@@ -119,7 +119,8 @@ func (e *exports) importer(fset *token.FileSet) types.Importer {
 	})
 }
 
-// check returns the errors in an example, which is a program, declarations or statements.
+// check returns the compile errors in an example. The example can be a whole program, a list of
+// declarations or a list of statements.
 func (e *exports) check(example string) []error {
 	head, whole := "package main\n", strings.HasPrefix(example, "package ")
 	if whole {

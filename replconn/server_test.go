@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// serverBase is the server's interpretation of base.
+// serverBase is the channel that the server parses from the test value named base.
 var serverBase = replconn.ServerChannel{LocalHost: "10.0.0.1", LocalPort: 5433, RemoteHost: "10.0.0.2", RemotePort: 5434}
 
 func serverWith(edit func(*replconn.ServerChannel)) []replconn.ServerChannel {

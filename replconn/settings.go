@@ -18,7 +18,7 @@ type Settings struct {
 	texts [2 * SlotsPerKind]string
 }
 
-// Get returns the text of a setting, "" when it is not set.
+// Get returns the text of a setting, or "" if it is not set.
 func (s Settings) Get(slot Slot) string {
 	if !slot.IsValid() {
 		return ""
@@ -67,8 +67,8 @@ func (s *Settings) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// Free returns the first empty slot of a kind, and false when all eight are
-// taken.
+// Free returns the first empty replconninfo slot, or the first empty cross_cluster_replconninfo
+// slot if crossCluster is true. It returns false if all eight are in use.
 func (s Settings) Free(crossCluster bool) (Slot, bool) {
 	for slot := range Slots() {
 		if slot.IsCrossCluster() == crossCluster && s.Get(slot) == "" {

@@ -10,9 +10,9 @@ import (
 	"strings"
 )
 
-// SlotsPerKind is the number of settings of each of the two kinds. The server sizes its arrays with
-// MAX_REPLNODE_NUM = 9 and never uses index 0. Older releases have fewer settings; query
-// pg_settings to find out how many.
+// SlotsPerKind is the number of replconninfo settings, and also the number of
+// cross_cluster_replconninfo settings. The server sizes its arrays with MAX_REPLNODE_NUM = 9 and
+// never uses index 0. Older releases have fewer settings; query pg_settings to find out how many.
 const SlotsPerKind = 8
 
 // ErrBadSlot indicates that a name is not a channel setting.

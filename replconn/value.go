@@ -22,8 +22,8 @@ func ValueOf(channels ...Channel) Value { return Value{Channels: channels} }
 // IsEmpty reports whether the value has no channel.
 func (v Value) IsEmpty() bool { return len(v.Channels) == 0 }
 
-// Channel returns the first channel, the one the server uses, and whether
-// there is one.
+// Channel returns the first channel, which is the one that the server uses. It returns false if the
+// value has no channel.
 func (v Value) Channel() (Channel, bool) {
 	if len(v.Channels) == 0 {
 		return Channel{}, false
@@ -38,10 +38,10 @@ func (v Value) Equal(o Value) bool { return slices.Equal(v.Channels, o.Channels)
 func (v Value) Clone() Value { return Value{Channels: slices.Clone(v.Channels)} }
 
 // String returns the canonical form, or "" for an empty value. The keys are in the order that the
-// cluster tools use, with one space between pairs, no spaces around '=', and no host at the end.
-// For a valid value:
+// cluster tools use. Pairs are separated by one space, there are no spaces around '=', and the last
+// pair is never a host. For a valid value:
 //   - [Parse] returns the same value.
-//   - The server reads the same fields, as does gs_ctl if there is one channel.
+//   - The server parses the same fields from the text. So does gs_ctl if the value has one channel.
 //     The two fields that CM polls are where CM expects them.
 //   - gs_sdr accepts the text if the channel has all four service and heartbeat
 //     ports, every port has four or five digits, and the hosts are IPv4 or IPv6
@@ -64,8 +64,8 @@ func (v Value) appendTo(b []byte) []byte {
 	return b
 }
 
-// Validate returns the error that [Parse] reports for the value's canonical form, with offsets into
-// that form. It returns nil if the form parses back to the same value.
+// Validate checks that parsing the value's canonical form yields the same value. If [Parse] rejects
+// that form, Validate returns its error, whose offsets refer to the canonical form.
 func (v Value) Validate() error {
 	text := v.String()
 	got, err := Parse(text)

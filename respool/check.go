@@ -17,7 +17,7 @@ import (
 )
 
 // Check reports all problems in the cluster description. If it returns nil, [Lint] finds no errors
-// in the files that c generates, only warnings that follow from the choices in c. Errors match
+// in the files that c generates, although it may still warn about options chosen in c. Errors match
 // [ErrInvalid].
 func (c Cluster) Check() error {
 	k := checker{c: c}

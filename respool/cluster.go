@@ -31,7 +31,8 @@ type Cluster struct {
 	Log    string  `json:"log"`  // the group for WAL; empty means the data group
 	// Storage is STORAGE_MODE. Empty means [StorageDisk].
 	Storage Storage `json:"storage,omitempty"`
-	// LockDir holds the lock files of StorageDisk. All instances use the same directory.
+	// LockDir is the directory for lock files in StorageDisk mode. All instances use the same
+	// directory.
 	LockDir string  `json:"lockDir,omitempty"`
 	Manager Manager `json:"manager"`
 	Install Install `json:"install"`
@@ -51,8 +52,8 @@ type Cluster struct {
 // Member is one instance.
 type Member struct {
 	Name string `json:"name"` // unique name of the database node, in lower case
-	// Host is the machine's name for the plan's executor. Members with the same Host share a
-	// machine. Empty means the executor's own machine.
+	// Host is the name that the plan's executor uses to reach the member's machine. Members with the
+	// same Host share a machine. Empty means the machine that the executor runs on.
 	Host    string     `json:"host,omitempty"`
 	Addr    netip.Addr `json:"addr"`    // the machine's IPv4 address
 	DSSHome string     `json:"dssHome"` // DSS_HOME, and the directory of the socket
@@ -66,7 +67,7 @@ type Member struct {
 // Group is a volume group.
 type Group struct {
 	Name   string `json:"name"`   // without '+'
-	Volume string `json:"volume"` // a device, or a plain file with StorageDisk
+	Volume string `json:"volume"` // path of a device; in StorageDisk mode, it can also be a plain file
 	// Size, if positive, makes the plan create the volume as a sparse file of that many bytes. 0
 	// means that the volume already exists.
 	Size int64 `json:"size,omitempty"`
@@ -87,12 +88,12 @@ const (
 // Manager specifies the cluster manager that provides membership and locks to DSS and DMS.
 type Manager struct {
 	Kind ManagerKind `json:"kind,omitempty"`
-	// Library is DSS_CM_SO_NAME for CM. Empty means libclient.so.
+	// Library is the name of CM's client library (DSS_CM_SO_NAME). Empty means libclient.so.
 	Library string `json:"library,omitempty"`
 	// Socket is the path of the agent's socket, agent.socket under GAUSSHOME/bin. If it is set, the
 	// plan checks that it exists before starting a server.
 	Socket string `json:"socket,omitempty"`
-	// File is the simulated CM's file (CM_CONFIG_PATH) on every host.
+	// File is the path of the file that simulates CM (CM_CONFIG_PATH). It is the same on every host.
 	File string `json:"file,omitempty"`
 }
 
@@ -102,7 +103,7 @@ type ManagerKind string
 // The kinds of manager. The last two require test builds: DSS with DSSTEST and DMS with DMSTest.
 const (
 	ManagerCM         ManagerKind = ""           // CM, or a substitute that serves its agent socket
-	ManagerNodes      ManagerKind = "nodes"      // nodes of package ha, which start the servers themselves
+	ManagerNodes      ManagerKind = "nodes"      // package ha manages the cluster and starts the servers
 	ManagerSimulation ManagerKind = "simulation" // a file simulates CM
 	ManagerNone       ManagerKind = "none"       // instance 0 is always primary
 )

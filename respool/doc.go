@@ -26,7 +26,7 @@
 // A [Dual] has two clusters, one of which follows the other through the storage array ([Dorado]) or
 // over the network ([Stream]). Its plan creates both, builds the second from the first and verifies
 // that they are connected. With [ManagerNodes], the nodes establish the connection, and
-// [Dual.CopyPlan] copies a site again.
+// [Dual.CopyPlan] rebuilds the standby cluster from a new copy.
 //
 // # The linter
 //
@@ -65,6 +65,6 @@
 // it has finished. Switchover and failover of a dual cluster are not part of this package. The plan
 // does not check that the array is replicating; it asks the operator to confirm this. A
 // cross-cluster build uses the options of release 5.0 on servers up to 5.0.3, and the options of
-// 7.0.0-RC2 on 5.1.0 and later; the releases in between are untested. The rules for commands cover
-// only the few options that appear in published guides and that current tools reject.
+// 7.0.0-RC2 on 5.1.0 and later; the releases in between are untested. The lint rules for command
+// lines cover only the few options that appear in published guides and that current tools reject.
 package respool

@@ -46,7 +46,7 @@ type SharedLog struct {
 	StandbyLock string `json:"standbyLock"`
 }
 
-// side is what one cluster of a pair needs to know about the other.
+// side holds the information that one cluster of a [Dual] needs about the other cluster.
 type side struct {
 	dual    *Dual
 	standby bool
@@ -72,7 +72,7 @@ func (s *side) other() []Member {
 	return s.dual.Standby.Members
 }
 
-// remote returns the addresses of the other cluster's machines, each once.
+// remote returns the distinct addresses of the other cluster's machines.
 func (s *side) remote() []netip.Addr {
 	if s == nil {
 		return nil

@@ -16,8 +16,9 @@ import (
 
 // Plan returns the steps that create and connect both clusters. Each cluster is created separately,
 // the primary cluster is started, the first member of the standby cluster is built from the primary
-// cluster, and the standby cluster is started. The error is that of [Dual.Check], or matches
-// [ErrInvalid] for releases before 5.0.1, whose gs_ctl cannot build onto shared storage.
+// cluster, and the standby cluster is started. Plan returns any error from [Dual.Check]. For
+// releases before 5.0.1, it returns an error that matches [ErrInvalid], because their gs_ctl cannot
+// build onto shared storage.
 //
 // The standby cluster is first created as a complete cluster, and the build then replaces its data.
 // Without the build, an independently created cluster reports invalid values when started as a
@@ -73,8 +74,8 @@ func (d Dual) Plan() (plan.Plan, error) {
 
 // CopyPlan returns the steps that overwrite the standby cluster's data with a new copy from the
 // primary cluster. Use it for a site that was replaced in a failover or that has fallen too far
-// behind the WAL. It applies to clusters managed by nodes of package ha; for clusters managed by
-// CM, use `gausskit sdr`.
+// behind to catch up from the WAL. It applies to clusters managed by nodes of package ha; for
+// clusters managed by CM, use `gausskit sdr`.
 func (d Dual) CopyPlan() (plan.Plan, error) {
 	if err := d.Check(); err != nil {
 		return plan.Plan{}, err
@@ -130,8 +131,8 @@ func unique(lines []string) []string {
 // builtMark returns the marker file that is written after a successful build.
 func (m Member) builtMark() string { return path.Join(m.DSSHome, "cfg", "built") }
 
-// build copies the primary cluster's data through the first member, with a single dssserver running
-// in maintenance mode.
+// build adds the steps that copy the primary cluster's data to the standby cluster. The copy runs
+// on the first member, with a single dssserver in maintenance mode.
 func (m *planBuilder) build() {
 	member := m.c.Members[0]
 	for i, o := range m.c.Members {

@@ -17,8 +17,8 @@ import (
 
 var errCut = errors.New("connection lost")
 
-// world is an executor with in-memory machines. It can fail a chosen call before, during or after
-// its effect.
+// world is an executor that simulates machines in memory. It can make a chosen call fail before,
+// while or after the call takes effect.
 type world struct {
 	files  memory
 	calls  int
@@ -81,7 +81,7 @@ func (w *world) function(name string, args []string, env map[string]string, stdi
 	case "replace_file":
 		w.files[args[0]] = stdin
 	case "start":
-		w.program(args[1:], env) // the exit status is not observed
+		w.program(args[1:], env) // the exit status is ignored
 	case "secret_file":
 		const file = "/tmp/secret"
 		w.files[file] = stdin

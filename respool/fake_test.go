@@ -49,8 +49,8 @@ func (m memory) below(path string) []string {
 	return slices.Compact(names)
 }
 
-// disk stores real files. The fake programs then run as processes, and disk errors appear in their
-// results.
+// disk stores the state in real files. It is used when the fake programs run as separate processes.
+// Disk errors show up in the programs' results.
 type disk struct{}
 
 func (disk) read(path string) (string, bool) {
@@ -89,8 +89,8 @@ type process struct {
 	of   release.Release
 }
 
-// says formats a server status like dsscmd getstatus of the release (dsscmd.c at the DSS release
-// tags).
+// says formats a server status as "dsscmd getstatus" prints it in the simulated release (see
+// dsscmd.c at the DSS release tags).
 func (p *process) says(text string) (int, string) {
 	switch words, _, _ := strings.Cut(text, "DSS_MAINTAIN is "); p.of {
 	case release.V311:
@@ -107,7 +107,8 @@ func (p *process) says(text string) (int, string) {
 	return 0, text
 }
 
-// TestMain runs the test binary as a fake program if it is invoked under that program's name.
+// TestMain makes the test binary act as one of the fake programs if it is invoked under that
+// program's name.
 func TestMain(m *testing.M) {
 	if fake, ok := fakes[filepath.Base(os.Args[0])]; ok {
 		p := &process{files: disk{}, of: release.V700RC2, args: os.Args[1:], env: map[string]string{}}
@@ -314,8 +315,8 @@ func (p *process) gsInitdb() (int, string) {
 	return 0, "Success.\n"
 }
 
-// gaussdb starts a database. It requires its dssserver to be running, and a standby also requires
-// instance 0.
+// gaussdb starts a fake database. The database's dssserver must be running. For a standby, instance
+// 0 must be running as well.
 func (p *process) gaussdb() (int, string) {
 	dir := p.option("-D")
 	conf := dir + "/postgresql.conf"

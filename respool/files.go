@@ -27,7 +27,7 @@ func generatedDSS() []string {
 		"DSS_CM_SO_NAME", "_SHM_KEY", "CLUSTER_RUN_MODE", "XLOG_VG_ID", "IFILE"}
 }
 
-// lockName returns the name of the lock directory parameter in the release.
+// lockName returns the name that the cluster's release uses for the lock directory parameter.
 func (c Cluster) lockName() string {
 	const name = "_DISK_LOCK_FILE_PATH"
 	if dss.ParamReleases(name).Has(c.Release) {
@@ -85,8 +85,9 @@ func (c Cluster) EnvFile(member int) string {
 // envPath returns the path of a member's environment file.
 func (m Member) envPath() string { return path.Join(m.DSSHome, "cfg", "instance.env") }
 
-// Simulation returns the simulated CM's file, in which instance 0 is primary and all instances are
-// online. CBB's cm_simulation allows only these two keys.
+// Simulation returns the contents of the file that simulates CM. The file has two keys, which make
+// instance 0 the primary and mark all instances as online. CBB's cm_simulation allows no other
+// keys.
 func (c Cluster) Simulation() string {
 	return fmt.Sprintf("REFORMER_ID = 0\nBITMAP_ONLINE = %d\n", uint64(1)<<len(c.Members)-1)
 }

@@ -128,8 +128,8 @@ func fixDual(n *Node, f *conf.File, r release.Release) {
 	if _, shared := f.Get("xlog_file_path"); !shared {
 		return
 	}
-	// A shared file implies array replication, which is dorado mode. Releases with a WAL volume
-	// group keep their own record in that group and do not need the file.
+	// A shared WAL file implies replication by the storage array, which is dorado mode. Releases that
+	// support a WAL volume group use that group and do not need the file.
 	name, value := dms.ParamDisasterMode, string(Dorado)
 	if !conf.Known(name).Has(r) {
 		name, value = "ss_enable_dorado", "on"

@@ -75,8 +75,8 @@ type initLine struct {
 	stray   []string          // words that belong to no option
 }
 
-// initLong maps gs_initdb's short options to their long names and to whether they take a value
-// (long_options in initdb.cpp).
+// initLong maps each short option of gs_initdb to its long name and records whether the option
+// takes a value (long_options in initdb.cpp).
 var initLong = map[string]struct {
 	name  string
 	value bool

@@ -39,7 +39,7 @@ type Site struct {
 // Node is the actual state of one member.
 type Node struct {
 	Name    string // unique name, used in messages
-	Host    string // its machine; nodes with the same Host share a machine
+	Host    string // machine name; nodes with the same Host share a machine
 	DSSHome string
 	DataDir string
 
@@ -80,7 +80,7 @@ type Facts struct {
 	DMSTest   *bool             // whether libdms.so reads the CM simulation file
 	APIs      []API
 	Writable  *bool         // whether the CM simulation file is writable
-	Clock     time.Time     // the machine's clock, adjusted to the same instant on all machines
+	Clock     time.Time     // what the machine's clock showed when the inspection began
 	Zone      string        // TimeZone
 	Drift     time.Duration // the uncertainty of Clock; 0 means one second
 }
@@ -91,8 +91,8 @@ type Volume struct {
 	Identity string // World Wide Name or similar, equal on all hosts; empty if unknown
 	Size     int64  // in bytes; 0 if unknown
 	Owner    string // empty if unknown
-	Block    bool   // a block device; otherwise a plain file
-	Reserves bool   // a SCSI disk, which is assumed to support SCSI reservations
+	Block    bool   // true for a block device, false for a plain file
+	Reserves bool   // true for a SCSI disk, which is assumed to support SCSI reservations
 	Group    string // the volume group in its header; empty if none or unknown
 }
 

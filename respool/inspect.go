@@ -55,7 +55,7 @@ func Look(ctx context.Context, exec plan.Executor, in Input) (Input, error) {
 type inspector struct {
 	ctx   context.Context
 	exec  plan.Executor
-	began time.Time // the instant to which all clocks are adjusted
+	began time.Time // start of the inspection; all clock readings are adjusted to this instant
 }
 
 func (l inspector) node(n *Node) error {

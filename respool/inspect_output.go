@@ -46,8 +46,8 @@ if [ -n "${LD_LIBRARY_PATH:-}" ]; then
 	} | say libraries
 fi
 `
-	// The location of a disk's identity depends on its driver. The size is always in 512-byte
-	// sectors, regardless of the disk's sector size.
+	// The file that holds a disk's identifier depends on the driver. The size is always reported in
+	// 512-byte sectors, regardless of the disk's sector size.
 	volumesScript = `case $(stat -L -f -c %T -- "$1" 2>/dev/null) in
 nfs*|smb*|cifs|afs|ceph|lustre|gpfs|ocfs2|gfs*|9p|v9fs) word network "$1" ;;
 esac
@@ -159,7 +159,8 @@ func (a answer) machine(f *Facts) error {
 	return errors.Join(errs...)
 }
 
-// readClock parses seconds since 1970, with a fractional part if date supports it.
+// readClock parses a Unix time in seconds. The text has a fractional part if the machine's date
+// command supports one.
 func readClock(text string) (time.Time, error) {
 	whole, part, _ := strings.Cut(text, ".")
 	seconds, err := strconv.ParseInt(whole, 10, 64)
@@ -181,7 +182,7 @@ func (f *Facts) clock(began, sent, answered time.Time) {
 	}
 	half := answered.Sub(sent) / 2
 	f.Clock = f.Clock.Add(-(sent.Sub(began) + half))
-	f.Drift = half + time.Second/2 // half a second of skew is harmless, and date may report only whole seconds
+	f.Drift = half + time.Second/2 // allow 0.5s of harmless skew; date(1) may print only whole seconds
 }
 
 // localAddresses parses /proc/net/fib_trie, in which each local address is followed by the line
@@ -203,8 +204,8 @@ func localAddresses(text string) []netip.Addr {
 	return all
 }
 
-// volumes parses the output of the second script, which prints a line for each volume followed by
-// its properties.
+// volumes parses the output of volumesScript, which prints a line for each volume followed by its
+// properties.
 func (a answer) volumes(f *Facts) error {
 	f.Volumes, f.Network = map[string]Volume{}, nil
 	var errs []error

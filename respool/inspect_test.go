@@ -140,7 +140,7 @@ func volumeHeader(group string) string {
 }
 
 // TestLookAtDisks covers two hosts that see the same disk, one directly and one through multipath.
-// A third host has a different disk, which belongs to another group, and a wrong clock.
+// A third host has a wrong clock and sees a different disk, which belongs to another volume group.
 func TestLookAtDisks(t *testing.T) {
 	in := respool.Input{Release: release.V700RC2, Sites: []respool.Site{{Name: "orders"}}}
 	for _, host := range []string{"h0", "h1", "h2"} {

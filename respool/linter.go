@@ -171,13 +171,13 @@ func (n *nodeView) ini(name string) at {
 	return at{file: n.Inst.Path, key: name}
 }
 
-// value returns a database parameter. set is false if the default applies.
+// value returns the value of a database parameter and whether it is set explicitly.
 func (n *nodeView) value(name string) (value string, set bool) {
 	value, set = n.settings[name]
 	return value, set
 }
 
-// has reports whether any of the database's parameters are known.
+// has reports whether the node's postgresql.conf or gs_initdb command was provided.
 func (n *nodeView) has() bool { return n.conf != nil || n.init.given }
 
 // isOn reports whether a parameter is valid and on.

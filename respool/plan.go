@@ -20,16 +20,18 @@ import (
 // [Install.User].
 const Password = "initial-password"
 
-// Timeouts of a plan. A database waits 10 minutes for its first reform and then stops.
+// Timeouts used by plans. A database shuts down if its first DMS reform (cluster reconfiguration)
+// does not happen within 10 minutes.
 const (
 	waitServer = time.Minute
 	waitReform = 10 * time.Minute
 )
 
 // Plan returns the steps that create and start the cluster on hosts that have only openGauss
-// installed: directories, volumes, configuration, volume groups, dssservers, databases and checks.
-// With [ManagerNodes] it creates everything but leaves it stopped, which requires a release whose
-// dssserver can run without CM. An error either comes from [Cluster.Check] or matches [ErrInvalid].
+// installed. The steps cover directories, volumes, configuration, volume groups, dssservers,
+// databases and checks. With [ManagerNodes] it creates everything but leaves it stopped, which
+// requires a release whose dssserver can run without CM. An error either comes from [Cluster.Check]
+// or matches [ErrInvalid].
 func (c Cluster) Plan() (plan.Plan, error) {
 	if err := c.Check(); err != nil {
 		return plan.Plan{}, err
@@ -53,7 +55,8 @@ func (c Cluster) Plan() (plan.Plan, error) {
 }
 
 // planBuilder builds the steps for one cluster. The text of the steps is part of the plan's
-// fingerprint: step names must not change, and a reworded description needs an entry in reworded.
+// fingerprint: step names must not change, and every change to a description must be listed in the
+// function reworded.
 type planBuilder struct {
 	c         Cluster
 	prefix    string // prepended to each step's name in a dual cluster
@@ -115,7 +118,7 @@ func (m *planBuilder) files() {
 	c := m.c
 	for i, member := range c.Members {
 		dirs := []string{member.DSSHome, path.Join(member.DSSHome, "cfg"), path.Join(member.DSSHome, "log"), path.Dir(member.DataDir), c.Install.Logs}
-		if c.asksCM() { // CM's library opens its log first, and creates only the last directory of the path
+		if c.asksCM() { // CM's library opens its log at startup and does not create missing parent directories
 			dirs = append(dirs, path.Join(c.Install.Logs, "cm"), path.Join(c.Install.Logs, "cm", "cm_client"))
 		}
 		if c.storage() == StorageDisk {
@@ -168,7 +171,7 @@ func (m *planBuilder) files() {
 			m.add(i, plan.Step{
 				Name: "simulated CM for " + c.Members[i].Name, Why: "instance 0 is the primary, and all instances are online",
 				Do:    []plan.Op{plan.File{Path: c.Manager.File, Perm: 0o600, Text: c.Simulation()}},
-				After: []plan.Check{exists("the file exists", c.Manager.File)}, // switchovers rewrite it
+				After: []plan.Check{exists("the file exists", c.Manager.File)}, // the content is not checked because switchovers change it
 				Undo:  []plan.Op{plan.Run{Args: []string{"rm", "-f", c.Manager.File}}},
 			})
 		}
@@ -182,7 +185,8 @@ const headerMark = "valid_flag = 1597463007"
 func (m *planBuilder) groups() {
 	c := m.c
 	for _, g := range c.Groups {
-		// For an empty volume, this command prints the same lines with zeros and no name.
+		// This command prints the header fields even for an empty volume, but the values are then zero
+		// and the group name is blank.
 		header := []string{"dsscmd", "showdisk", "-g", g.Name, "-s", "vg_header"}
 		// "dsscmd cv" writes the volume header first, so a header does not prove that the group is
 		// complete. Only a successful exit does.
@@ -225,8 +229,8 @@ func (m *planBuilder) server(i int, name string, open plan.Prints) {
 	})
 }
 
-// agent returns a check that CM's agent is present. Without it, no dssserver becomes master and a
-// database exits immediately.
+// agent returns a check that the CM agent's socket exists. Without the agent, no dssserver becomes
+// master and a database exits immediately.
 func (m *planBuilder) agent() []plan.Check {
 	if m.c.Manager.Kind != ManagerCM || m.c.Manager.Socket == "" {
 		return nil
@@ -238,8 +242,8 @@ func (m *planBuilder) stopServer(i int) plan.Run {
 	return plan.Run{Args: []string{"dsscmd", "stopdss", "-U", m.c.Members[i].ConnPath()}, Exit: []int{0, 255}} // 255: the server is not running
 }
 
-// shared lists what gs_initdb of instance 0 creates in the data and WAL volume groups
-// (ss_initdb.cpp).
+// shared lists the directories and files that gs_initdb creates in the data and WAL volume groups
+// when it initializes instance 0 (ss_initdb.cpp).
 func (c Cluster) shared() (dirs, files []string) {
 	for _, d := range []string{"global", "base", "pg_tblspc", "pg_clog", "pg_csnlog", "pg_multixact", "pg_twophase", "pg_serial", "pg_replslot", "pg_doublewrite"} {
 		dirs = append(dirs, "+"+c.Data+"/"+d)
@@ -377,7 +381,7 @@ func (m *planBuilder) stopDatabase(i int) plan.Run {
 	return plan.Run{Args: []string{"gs_ctl", "stop", "-D", m.c.Members[i].DataDir, "-m", "fast"}, Exit: []int{0, 1}} // 1: the server is not running
 }
 
-// verify checks the state of the cluster after the reform.
+// verify adds the steps that check the cluster's state after the DMS reform (reconfiguration).
 func (m *planBuilder) verify() {
 	c := m.c
 	s := plan.Step{Name: "check of the cluster", After: []plan.Check{

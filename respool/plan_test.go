@@ -135,16 +135,17 @@ func otherPairs(t *testing.T) (old, stream plan.Plan) {
 	return old, stream
 }
 
-// TestRunsAndResumes runs each plan in memory. It then interrupts runs before, during and after the
-// effect of their calls, resumes them with another runner, and expects the same final state.
+// TestRunsAndResumes runs each plan in memory. It then repeats the run, interrupting an executor
+// call before, while or after the call takes effect. A new runner resumes each interrupted run and
+// must reach the same final state.
 func TestRunsAndResumes(t *testing.T) {
 	longtest.Skip(t, "each plan is cut at each call, and gone on with")
 	t.Parallel()
 	for name, p := range plans(t, "/srv/x") {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			// A resumed run waits for steps that had started. In a synctest bubble that takes no
-			// real time.
+			// A resumed run waits for the steps that started before the interruption. With synctest,
+			// these waits take no real time.
 			synctest.Test(t, func(t *testing.T) { cutEverywhere(t, p) })
 		})
 	}
@@ -156,8 +157,8 @@ func cutEverywhere(t *testing.T, p plan.Plan) {
 		t.Fatalf("%v\n%s", err, whole)
 	}
 	want := whole.String()
-	// Each call is interrupted at one of the three moments. The dual-cluster plan repeats the
-	// single-cluster steps, so only every second call is interrupted there.
+	// Each call is interrupted once: before, while or after it takes effect. The dual-cluster plan
+	// repeats the single-cluster steps, so only every second call is interrupted there.
 	stride := 3
 	if whole.calls > 150 {
 		stride = 6
@@ -186,7 +187,8 @@ func cutEverywhere(t *testing.T, p plan.Plan) {
 	}
 }
 
-// TestCopyAgain copies a site that was copied before.
+// TestCopyAgain verifies that a standby cluster that has already been built can be rebuilt from a
+// new copy.
 func TestCopyAgain(t *testing.T) {
 	d := managedPair("/srv/x")
 	first, err := d.Plan()

@@ -24,9 +24,9 @@ func data(t *testing.T, name string) string {
 	return string(text)
 }
 
-// recipeA is the installation guide of January 2023: one cluster of two instances on one host,
-// without CM. The files are those that the guide shows. The gs_initdb options, the paths and the
-// commands come from its text, including two misspelled program names.
+// recipeA returns the setup from the installation guide of January 2023: one cluster of two
+// instances on one host, without CM. The files are those that the guide shows. The gs_initdb
+// options, the paths and the commands come from its text, including two misspelled program names.
 func recipeA(t *testing.T) respool.Site {
 	t.Helper()
 	options := strings.Split(strings.TrimSpace(data(t, "recipe-a/initdb_options.txt")), "\n")
@@ -55,9 +55,10 @@ func recipeA(t *testing.T) respool.Site {
 	return site
 }
 
-// recipeB is the installation guide of April 2023: two clusters with a simulated CM on one host.
-// The settings are those that the guide shows. The DSS files and the gs_initdb options come from
-// the scripts that it runs, as far as they are known.
+// recipeB returns the setup from the installation guide of April 2023: two clusters with a
+// simulated CM on one host. The settings are those that the guide shows. The DSS files and the
+// gs_initdb options come from the scripts that the guide runs, to the extent that their contents
+// are known.
 func recipeB(t *testing.T) []respool.Site {
 	t.Helper()
 	cluster := func(name, part, home, env string, port, dmsPort, dssPort, key int) respool.Site {
@@ -134,7 +135,7 @@ func TestRecipeA(t *testing.T) {
 	in := respool.Input{Release: release.V700RC2, Sites: []respool.Site{recipeA(t)}}
 	mustFind(t, in, []string{
 		"dss0/cfg/dss_inst.ini:3: DSS_NODES_LIST", "spaces are not allowed", // a space in the list
-		"dss1/cfg/dss_inst.ini:4: DISK_LOCK_FILE_PATH: has a different name", // the missing underscore
+		"dss1/cfg/dss_inst.ini:4: DISK_LOCK_FILE_PATH: has a different name", // the parameter name lacks an underscore
 		"ss_enable_reform: ", "reform is always on", // removed parameter
 		"ss_enable_log_level: ",                                      // removed parameter
 		"is a line of pg_hba.conf: the server does not start",        // a line in the wrong file
@@ -143,7 +144,7 @@ func TestRecipeA(t *testing.T) {
 		"the password has fewer than 8 characters",                   // -w Pasword
 	})
 	golden(t, "recipe-a.golden", print(in))
-	// Without test builds no master can be elected, because no CM library is configured.
+	// The guide configures no CM library, so a master can be elected only with test builds.
 	in, _ = respool.Mend(in)
 	in.Sites[0].Test = isFalse()
 	mustFind(t, in, []string{"several instances need DSS_CM_SO_NAME"})
@@ -175,9 +176,9 @@ func TestRecipeB(t *testing.T) {
 	in := respool.Input{Release: release.V700RC2, Sites: recipeB(t)}
 	mustFind(t, in, []string{
 		"cluster_run_mode: ", "gaussdb -z cluster_standby", // unknown in this release
-		"ss_disaster_mode: is single, but cross_cluster_replconninfo is set",                             // now required
+		"ss_disaster_mode: is single, but cross_cluster_replconninfo is set",                             // this release requires ss_disaster_mode
 		"commands:1: gs_ctl: gs_ctl does not support -g",                                                 // removed option
-		"commands:1: gs_ctl: is refused: the disaster mode of dn0 is single",                             // the same fault, reported for the build
+		"commands:1: gs_ctl: is refused: the disaster mode of dn0 is single",                             // the missing disaster mode also breaks the build command
 		"commands:2: gs_ctl: starts /home/omm/ss_hatest/dn0 a second time and never starts /home/omm/ss", // a mistake in the guide
 		"commands:3: pg_controldata: has no option -I",                                                   // removed option
 		"commands:1: gs_ctl: starts dn0 without -z",                                                      // -z replaces -M

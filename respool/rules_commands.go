@@ -133,7 +133,8 @@ func (c command) gsCtl(verb string, started map[string]int) {
 	}
 }
 
-// wantDual reports a problem if this command, which requires a dual cluster, is used without one.
+// wantDual is called for commands that require a dual cluster. It reports a problem if the cluster
+// is not configured as one.
 func (c command) wantDual(fix string) {
 	for _, n := range c.site.nodes {
 		if mode, _ := c.l.disaster(n); mode == "single" && n.has() {
@@ -143,8 +144,8 @@ func (c command) wantDual(fix string) {
 	}
 }
 
-// dual returns the node with this data directory if it is part of a dual cluster and the release
-// has -z.
+// dual returns the node whose data directory is dir. It returns nil unless the node is part of a
+// dual cluster and the release supports the -z option.
 func (c command) dual(dir string) *nodeView {
 	for _, n := range c.site.nodes {
 		if mode, _ := c.l.disaster(n); n.DataDir == dir && dir != "" && (mode != "single" || n.hasSlots()) && c.l.in.Release.Can(release.RunModeFlag) {
@@ -164,7 +165,8 @@ func (l *linter) wantedPart(n *nodeView) string {
 	return "cluster_primary or cluster_standby"
 }
 
-// start records that a data directory is started, and reports a repeated start.
+// start records that the command starts the server in dir, and reports a problem if an earlier
+// command has already started that server.
 func (c command) start(dir string, started map[string]int) {
 	if first, again := started[dir]; again && dir != "" {
 		reason := "starts " + dir + " a second time"

@@ -194,8 +194,8 @@ func (l *linter) initOptions(n *nodeView, where at) {
 	}
 }
 
-// initPassword checks -w. The password must meet gs_initdb's rules, and is visible to all users of
-// the machine.
+// initPassword checks the password passed to gs_initdb with -w. The password must meet gs_initdb's
+// rules. A password on the command line is also visible to all users of the machine.
 func (l *linter) initPassword(n *nodeView, where at) {
 	password, ok := n.init.option("pwpasswd")
 	if !ok {
@@ -209,8 +209,8 @@ func (l *linter) initPassword(n *nodeView, where at) {
 	l.warn(n, where, "-w: all users of the machine can read the password", "pass it with --pwfile")
 }
 
-// weakPassword returns the reason why gs_initdb would reject a password, without revealing it
-// (CheckInitialPasswd in initdb.cpp).
+// weakPassword returns the reason why gs_initdb would reject a password, without revealing the
+// password (CheckInitialPasswd in initdb.cpp).
 func weakPassword(password, user string) string {
 	kinds := [4]bool{}
 	for _, r := range password {

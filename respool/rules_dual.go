@@ -96,8 +96,8 @@ func (l *linter) modes() {
 	l.sameMode()
 }
 
-// waits warns if commits wait for the other cluster, as they do with the settings that gs_initdb
-// writes.
+// waits warns if commits would wait for the other cluster. This happens with the default settings
+// that gs_initdb writes.
 func (l *linter) waits(n *nodeView) {
 	const name = "synchronous_standby_names"
 	if names := strings.TrimSpace(n.settings.Text(name, l.dms)); names != "" {

@@ -15,7 +15,8 @@ import (
 // groupAt returns the location of a volume group's line.
 func (n *nodeView) groupAt(g dss.VG) at { return at{n.VGs.Path, g.Line, g.Name} }
 
-// seen calls a function for each of the node's groups whose volume was inspected.
+// seen calls the callback for each of the node's volume groups, skipping groups whose volume was
+// not inspected.
 func (l *linter) seen(n *nodeView, each func(dss.VG, Volume)) {
 	if n.vgs == nil {
 		l.needs("dss_vg_conf.ini")

@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// This file checks the state of a dssserver. Each release reports it in different words, or not at
-// all (see release.DSSStatus and the capabilities after it).
+// This file checks the state of a dssserver. The status output differs between releases, and some
+// releases have none (see release.DSSStatus and the related capabilities).
 
 // serverState is the expected state of a dssserver.
 type serverState uint8
@@ -28,7 +28,7 @@ const (
 func (c Cluster) serverCheck(member int, want serverState) plan.Prints {
 	verb := "getstatus"
 	if !c.Release.Can(release.DSSStatus) {
-		verb = "lsvg" // the release has no status command, but serves no request until it is open
+		verb = "lsvg" // this release has no status command, but lsvg succeeds only once the server is open
 	}
 	look := plan.Prints{Args: []string{"dsscmd", verb, "-U", c.Members[member].ConnPath()}}
 	switch {

@@ -10,8 +10,9 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// settingsShell returns a script that prints "$1" without the lines that set these parameters,
-// followed by the new settings. [Cluster.Check] ensures that the values contain no quotes.
+// settingsShell returns a script that prints the file "$1", omitting the lines that set the given
+// parameters, and then prints the new settings. [Cluster.Check] ensures that the values contain no
+// quotes.
 func settingsShell(settings []Setting) string {
 	names := make([]string, len(settings))
 	var b strings.Builder
@@ -23,8 +24,8 @@ func settingsShell(settings []Setting) string {
 	return "grep -Eiv " + plan.Quote("^[[:space:]]*("+strings.Join(names, "|")+")[[:space:]]*=") + " \"$1\" || [ $? -eq 1 ]\nprintf '%s\\n'" + b.String() + "\n"
 }
 
-// rulesShell returns a script that prints the rules missing from "$1", followed by "$1". The new
-// rules come first because the first matching rule wins.
+// rulesShell returns a script that prints the rules that are missing from the file "$1", and then
+// the file itself. The new rules come first because the first matching rule wins.
 func rulesShell(rules []conf.HBARule) string {
 	var b strings.Builder
 	for _, r := range rules {

@@ -106,7 +106,7 @@ func dmsValue(p dms.Problem, checked bool) Rule {
 	return 8
 }
 
-// fromDSS adds what package dss found for the rule.
+// fromDSS reports the problems found by package dss that belong to the current rule.
 func (l *linter) fromDSS() {
 	for _, s := range l.sites {
 		for _, p := range s.dss {
@@ -125,7 +125,7 @@ func (l *linter) fromDSS() {
 	}
 }
 
-// fromDMS adds what package dms found for the rule.
+// fromDMS reports the problems found by package dms that belong to the current rule.
 func (l *linter) fromDMS() {
 	for _, s := range l.sites {
 		for _, p := range s.dms {

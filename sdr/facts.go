@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// This file has the checks that a task runs before it changes anything, and the facts that it shows
-// when it asks for confirmation.
+// This file contains the checks that a task runs before it changes anything. It also builds the
+// information that is shown to the operator in confirmation prompts.
 
 // holds returns a check on the state that a site reports.
 func holds(s Site, what string, why func(State) string) plan.Check {
@@ -51,8 +51,8 @@ func withPreflight(c plan.Check, a Site, pa Part, b Site, pb Part) plan.Check {
 	return c
 }
 
-// canOffer checks that a site accepts writes, that the other site may replicate from it, and that
-// both pass their preflight checks.
+// canOffer checks that the primary site accepts writes, that the standby site is allowed to
+// replicate from it, and that both sites pass their preflight checks.
 func canOffer(primary, standby Site) plan.Check {
 	c := withPreflight(isPrimary(primary), primary, PartOffer, standby, PartJoin)
 	look := c.Look.(plan.Holds)
@@ -97,8 +97,9 @@ func isPrimary(s Site) plan.Check {
 	})
 }
 
-// canSwitch checks that one site accepts writes or has stepped down, and that the other follows it.
-// It also passes if the sites have already switched roles; each step then finds that it is done.
+// canSwitch checks that the old primary site accepts writes or has stepped down, and that the
+// target site replicates from it. The check also passes if the sites have already switched roles,
+// in which case the steps have nothing left to do.
 func canSwitch(from, to Site) plan.Check {
 	what := fmt.Sprintf("%s accepts writes, and %s follows it", from.Name(), to.Name())
 	return plan.Check{What: what, Look: plan.Holds{What: "state of both sites", Ask: func(ctx context.Context) (string, error) {
@@ -118,7 +119,7 @@ func canSwitch(from, to Site) plan.Check {
 			return fmt.Sprintf("%s is %s", to.Name(), b.relation()), nil
 		case b.Unfit != "" && a.Writable: // writes would stop, and no server could take over
 			return fmt.Sprintf("%s cannot take over: %s", to.Name(), b.Unfit), nil
-		case a.Writable && b.rejects(&a) != "": // the old primary site could not follow the new one
+		case a.Writable && b.rejects(&a) != "": // the old primary site would be unable to replicate from the new one
 			return b.rejects(&a), nil
 		case a.Writable:
 			return "", errors.Join(ready(ctx, from, PartYield), ready(ctx, to, PartTake))
@@ -127,7 +128,8 @@ func canSwitch(from, to Site) plan.Check {
 	}}}
 }
 
-// isReachable checks that a site to be fenced is reachable, and advises the operator if it is not.
+// isReachable checks that the site to be fenced is reachable. If the check fails, its message tells
+// the operator how to proceed.
 func isReachable(s Site) plan.Check {
 	return plan.Check{What: s.Name() + " can be fenced", Look: plan.Holds{What: "state of the site " + s.Name(), Ask: func(ctx context.Context) (string, error) {
 		_, err := s.Look(ctx)
@@ -218,8 +220,8 @@ func missing(to, from Site) func(context.Context) (string, error) {
 		s := Status{Sites: [2]Seen{{State: st}, seen(ctx, from)}, At: time.Now().Round(0)}
 		new(Monitor).measure(&s, &s.Sites[1], &s.Sites[0])
 		clock := func(t time.Time) string { return t.Local().Format(time.TimeOnly) }
-		// The old primary site may have written more WAL after its last report. The computed loss
-		// is therefore a lower bound, and data may be lost even if it is zero.
+		// The old primary site may have written more WAL after its last report. The computed loss is
+		// therefore a lower bound, and data may be lost even if the computed amount is zero.
 		amount := "an unknown amount"
 		if s.RPO.Bytes > 0 {
 			amount = fmt.Sprintf("at least %s", s.RPO.Bytes)

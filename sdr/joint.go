@@ -76,7 +76,8 @@ func (j *jointStore) Lock(ctx context.Context) (func() error, error) {
 	return unlock, nil
 }
 
-// Load implements [plan.Store]. A task that has finished or was undone counts as no task.
+// Load implements [plan.Store]. It ignores the saved progress of a task that has finished or was
+// undone.
 func (j *jointStore) Load(ctx context.Context) (plan.Progress, error) {
 	return j.load(ctx, j.open())
 }

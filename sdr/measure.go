@@ -27,7 +27,7 @@ const maxPoints = 512
 
 func (t *track) add(at time.Time, end wal.LSN) {
 	if n := len(*t); n > 0 && (*t)[n-1].end > end {
-		*t = nil // the WAL is from another site or another history
+		*t = nil // start over: this position belongs to another site or to a different WAL history
 	}
 	if n := len(*t); n > 0 && (*t)[n-1].end == end {
 		(*t)[n-1].at = at
@@ -56,8 +56,8 @@ func (t track) safe(at wal.LSN) time.Time {
 	return time.Time{}
 }
 
-// since returns the maximum age of the WAL that follows the given position. This is the time since
-// the WAL was last seen to end at or before that position.
+// since returns an upper bound on the age of the WAL written after the given position. The bound is
+// the time elapsed since the end of the WAL was last observed at or before that position.
 func (t track) since(now time.Time, at wal.LSN) time.Duration {
 	i := slices.IndexFunc(t, func(p point) bool { return p.end > at })
 	if i < 0 {

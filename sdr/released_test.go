@@ -16,8 +16,9 @@ import (
 )
 
 // TestReleasedFingerprints compares each task with the fingerprint that release c33d067b computes
-// for it. If they differ, neither version can resume a task that the other has started. A reworded
-// description needs a [plan.Rewording]; the numbers must not be updated.
+// for it. If the fingerprints differ, neither version can resume a task that the other has started.
+// When you reword a step's description, add a [plan.Rewording] instead of updating the expected
+// values.
 func TestReleasedFingerprints(t *testing.T) {
 	om := func(cm bool, storage gssdr.Storage) func(string) sdr.Site {
 		return func(name string) sdr.Site {
@@ -38,7 +39,7 @@ func TestReleasedFingerprints(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		site func(name string) sdr.Site
-		want string // start, switchover, failover, return and stop for each pair of sites below
+		want string // fingerprints of start, switchover, failover, return and stop for each pair of sites below
 	}{
 		{"managers", managed, "c75a 7e3d 3728 7c09 ce24 2cee 65fc 28e0 2f7e 9839 3d68 6c2a 6185 b51c c41d feba b012 1f42 1752 9839"},
 		{"streaming", om(false, ""), "ea6c a740 0aa9 ec82 0829 1e23 06b1 c659 c717 2537 c83b 25e9 e381 cc8f a5ba 3c3a 5a5c 5232 d1a2 2537"},

@@ -6,8 +6,8 @@ package sdr
 import "github.com/gausskit/gausskit/plan"
 
 // reworded lists the descriptions in this package's plans that have changed since they were
-// released. It keeps their fingerprints, so that stored progress remains valid. Add an entry at
-// the top when you reword a description.
+// released. The list keeps the plans' fingerprints unchanged, so that stored progress remains
+// valid. Add an entry at the top when you reword a description.
 func reworded() []plan.Rewording {
 	return []plan.Rewording{
 		{Text: "Are all servers of %s prevented from accepting writes?", Released: "Is every server of %s kept from accepting writes?"},

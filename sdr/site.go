@@ -62,7 +62,7 @@ const (
 	PartOffer    Part = "offer"    // primary: allow the other site to copy this one and stream from it
 	PartJoin     Part = "join"     // become a copy of the other site, replacing the local data
 	PartYield    Part = "yield"    // primary: durably stop accepting writes, and report where the WAL ends
-	PartTake     Part = "take"     // standby: take over with all WAL of the old primary, unless Refuse was called
+	PartTake     Part = "take"     // standby: take over once all WAL has arrived, unless Refuse was called
 	PartFollow   Part = "follow"   // after PartYield: stream from the new primary site
 	PartFence    Part = "fence"    // stop all reachable servers from accepting writes
 	PartSeize    Part = "seize"    // standby: become the primary without the other site's cooperation
@@ -114,8 +114,8 @@ type State struct {
 	// long it has been behind.
 	Lag     wal.Bytes     `json:"lag,omitempty"`
 	LagTime time.Duration `json:"lagTime,omitempty"`
-	// Refused is the WAL end position of the last switchover that this standby rejected. See
-	// [Site].
+	// Refused identifies the last switchover that this standby rejected. It is the WAL position at
+	// which the other site had stepped down. See the Refuse method of [Site].
 	Refused wal.LSN `json:"refused,omitempty"`
 	// Unfit explains why no server of a standby site could become the primary now. It is empty if a
 	// server could be promoted, or if that is unknown.

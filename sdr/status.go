@@ -57,8 +57,8 @@ type TaskStatus struct {
 type Measure struct {
 	Known bool      `json:"known"`
 	Bytes wal.Bytes `json:"bytes"`
-	// Time is an upper bound on how long the lagging side is behind, measured as the age of the
-	// newest WAL that it has reached. In JSON it is in nanoseconds.
+	// Time is an upper bound on the lag in time. It is the age of the newest WAL that the lagging
+	// side has reached. In JSON it is in nanoseconds.
 	Time time.Duration `json:"time"`
 	// Least is true if the actual lag may be larger than reported. This happens when the primary
 	// site has been unreachable for a while, and on the first observation, which has no history to

@@ -88,14 +88,14 @@ func TestWhatAFailoverLoses(t *testing.T) {
 			n, s := pair()
 			n.Age = time.Second
 			m := &sdr.Monitor{A: n, B: s}
-			acked := []time.Time{time.Now()} // by position, from 1000 on
+			acked := []time.Time{time.Now()} // acked[i] is the time at which WAL position 1000+i was acknowledged
 			end := func() wal.LSN { return 1000 + wal.LSN(len(acked)-1) }
 			var st sdr.Status
 			bounded := 0
 			for range 100 {
 				word := time.Now()
 				n.End = end()
-				for time.Since(word) < n.Age*8/10 { // not reported yet
+				for time.Since(word) < n.Age*8/10 { // clients keep writing after the primary site's last report
 					time.Sleep(time.Duration(chance.IntN(200)) * time.Millisecond)
 					acked = append(acked, time.Now())
 				}
@@ -173,8 +173,8 @@ func TestContradictions(t *testing.T) {
 	}
 }
 
-// TestWatchEnds verifies that Watch stops with its context, and delivers the first status
-// immediately.
+// TestWatchEnds verifies that Watch stops when its context is canceled, and delivers the first
+// status immediately.
 func TestWatchEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, s := pair()

@@ -19,8 +19,9 @@ type Task struct {
 	Store plan.Store
 }
 
-// Runner returns a runner that executes the task on this machine. Callers set Confirm, Report and,
-// if the steps run programs on other machines, Exec.
+// Runner returns a runner that executes the task on this machine. The caller sets the runner's
+// Confirm and Report fields. If the steps run programs on other machines, the caller must also set
+// Exec.
 func (t Task) Runner() *plan.Runner {
 	return &plan.Runner{Plan: t.Plan, Store: t.Store, Exec: plan.Local{}}
 }
@@ -174,7 +175,7 @@ func (b *builder) part(s, other Site, p Part) []plan.Step {
 	begin := len(b.plan.Steps)
 	for _, step := range steps {
 		step.Name = s.Name() + ": " + step.Name
-		step.Reworded = slices.Concat(step.Reworded, reworded()) // for the checks and operations that tasks add
+		step.Reworded = slices.Concat(step.Reworded, reworded()) // also cover the checks and operations that this package adds to the step
 		step.Before, step.Undo = slices.Clone(step.Before), slices.Clone(step.Undo)
 		b.plan.Steps = append(b.plan.Steps, step)
 	}

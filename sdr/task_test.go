@@ -24,8 +24,9 @@ type job struct {
 	begin func(testing.TB) *world
 	make  func(p *process) (sdr.Task, error)
 	end   string // the sites' state after a successful run
-	// undone lists the states, other than the initial state, in which an undo may end. They exist
-	// because replaced data cannot be restored. A finished task is not undone.
+	// undone lists the acceptable states after an undo, in addition to the initial state. An undo
+	// cannot always reach the initial state, because replaced data cannot be restored and a finished
+	// task is not undone.
 	undone string
 }
 
@@ -194,9 +195,9 @@ func TestStandbySiteCannotTakeOver(t *testing.T) {
 	}
 }
 
-// TestASiteIsLostInATask loses one site during a task. The other site continues if that is safe and
-// waits otherwise, and a failover is possible at any point. The roles are consistent when the lost
-// site returns.
+// TestASiteIsLostInATask makes one site unreachable during a task. The other site continues if that
+// is safe and waits otherwise, and a failover is possible at any point. The roles are consistent
+// when the lost site returns.
 func TestASiteIsLostInATask(t *testing.T) {
 	j := jobs()[1]
 	finished := 0
@@ -217,7 +218,7 @@ func TestASiteIsLostInATask(t *testing.T) {
 		back := job{make: func(p *process) (sdr.Task, error) { n, s := p.sites(); return sdr.Return(s, n) }}
 		if w.clusters["south"].open {
 			finished++
-			back = j // what is left to do
+			back = j // south has already taken over, so resume the original task
 		} else {
 			over := job{make: func(p *process) (sdr.Task, error) { _, s := p.sites(); return sdr.Failover(s, sdr.Lost("north")) }}
 			if err := over.runner(t, &process{world: w}).Run(t.Context()); err != nil || !w.clusters["south"].open {
@@ -308,8 +309,8 @@ func (a admitting) Look(ctx context.Context) (sdr.State, error) {
 	return st, err
 }
 
-// TestSiteThatIsNotAdmitted verifies that a task is rejected, before any question or change, if one
-// site does not allow replication connections from the other.
+// TestSiteThatIsNotAdmitted verifies that a task is rejected, before it prompts the operator or
+// changes anything, if one site does not allow replication connections from the other.
 func TestSiteThatIsNotAdmitted(t *testing.T) {
 	for name, tt := range map[string]struct {
 		world        *world

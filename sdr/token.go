@@ -36,7 +36,7 @@ var ErrToken = errors.New("sdr: invalid token")
 // String returns the token as one line.
 func (t Token) String() string {
 	s := &t.State
-	word := func(s string) string { // a space would split the word
+	word := func(s string) string { // fields are separated by spaces, so they must not contain any
 		if s = strings.Join(strings.Fields(s), "_"); s == "" {
 			return "-"
 		}
@@ -74,8 +74,8 @@ func (s State) Addresses() []string {
 	return out
 }
 
-// Unknown returns the addresses of the other site's servers that are missing from this site's
-// records. If this site has no addresses on record for the other site, the result is nil.
+// Unknown returns the addresses of the other site's servers that are not listed in s.Known. It
+// returns nil if s.Known is empty or if the other site is not this site's partner.
 func (s State) Unknown(other State) []string {
 	if len(s.Known) == 0 || s.Partner != other.Cluster {
 		return nil

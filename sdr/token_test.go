@@ -25,7 +25,7 @@ func TestToken(t *testing.T) {
 	if !strings.HasPrefix(text, want) {
 		t.Errorf("%s\nwant\n%s", text, want)
 	}
-	// Wrapped as a mail program would wrap it.
+	// Insert line breaks and spaces, as a mail program might.
 	back, err := sdr.ParseToken("\n  " + strings.ReplaceAll(text, " ", "\r\n ") + "\n")
 	if err != nil || !reflect.DeepEqual(back, full) {
 		t.Errorf("%+v: %v", back, err)
@@ -102,8 +102,8 @@ func TestSeparateProgramPerSite(t *testing.T) {
 		t.Fatalf("%v\n%s", err, w.now())
 	}
 
-	// Switch back, but the other site declines. The step-down can be undone only with a token that
-	// contains the rejection.
+	// Start a switchover in the opposite direction, which the standby site rejects. Undoing the
+	// primary site's step-down requires a token that shows this rejection.
 	back, err := sdr.Switchover(s, token(n))
 	if err != nil {
 		t.Fatal(err)

@@ -70,8 +70,8 @@ func related(t testing.TB) *world {
 	return w
 }
 
-// passes is called at each observable point: clients write, and the standby receives the earlier
-// WAL.
+// passes advances the simulation by one tick: clients write, and the standby receives the WAL that
+// was written earlier. It is called at each point where the state can be observed.
 func (w *world) passes() {
 	writable := map[string]int{}
 	for name, c := range w.clusters {
@@ -176,7 +176,8 @@ func (s site) lostNow() bool {
 	return s.it().lost
 }
 
-// step creates a step that is done when the site has the given role and writability.
+// step returns a step that applies the given changes to the cluster. The step is complete when done
+// returns true.
 func (s site) step(p sdr.Part, done func(*cluster) bool, undo []plan.Op, halves ...func(*cluster)) []plan.Step {
 	return []plan.Step{{
 		Name: string(p), Undo: undo, Do: []plan.Op{s.call(string(p), halves...)},

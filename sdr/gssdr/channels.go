@@ -45,9 +45,9 @@ func (c Cluster) endpoint(t Tool, ip netip.Addr) replconn.Endpoint {
 
 // Connect returns the settings that a server of the local cluster needs for the relation. The
 // argument self is one of the server's addresses, and the argument now holds the server's current
-// settings. Channels inside the cluster are marked as such and otherwise preserved, including
-// fields unknown to this package. The channels to the other cluster are listed next, and replace
-// the channels of any earlier relation.
+// settings. Channels within the cluster are flagged as not cross-region but are otherwise
+// preserved, including fields unknown to this package. The channels to the other cluster are listed
+// next, and replace the channels of any earlier relation.
 func (r Relation) Connect(t Tool, self netip.Addr, now replconn.Settings) (replconn.Settings, error) {
 	if err := r.Check(); err != nil {
 		return now, err
@@ -102,9 +102,9 @@ func (r Relation) Connect(t Tool, self netip.Addr, now replconn.Settings) (replc
 }
 
 // Disconnect returns the settings that a server needs when the relation ends: the channels to the
-// other cluster are removed, and the channels within the cluster lose the mark that
-// [Relation.Connect] added. This neither closes an existing connection nor prevents the other
-// cluster from reconnecting; see [Relation.Bar].
+// other cluster are removed, and the flags that [Relation.Connect] added to the channels within the
+// cluster are cleared. This neither closes an existing connection nor prevents the other cluster
+// from reconnecting; see [Relation.Bar].
 func Disconnect(t Tool, now replconn.Settings) (replconn.Settings, error) {
 	inside, _, err := channels(t, now)
 	if err != nil {
@@ -172,7 +172,7 @@ func channels(t Tool, now replconn.Settings) (inside, across []entry, err error)
 	return inside, across, errors.Join(errs...)
 }
 
-// cleared returns the given settings without those that the tool writes.
+// cleared returns a copy of the settings in which all slots that the tool writes are empty.
 func cleared(t Tool, now replconn.Settings) replconn.Settings {
 	for slot := range replconn.Slots() {
 		if slot.IsCrossCluster() == (t == DDR) {

@@ -50,7 +50,8 @@ func (d device) has(name string) bool { return d.get(name).text != "" }
 //	<PARAM name="remotedataPortBase" value="26000"/>
 //
 // Each pair describes a node: the address used by its own cluster's tools, and the address used for
-// replication between the clusters. name is used in messages. The error is an [*InputError].
+// replication between the clusters. The name argument is used in messages. The error is an
+// [*InputError].
 func ParseXML(name string, text []byte) (Relation, error) {
 	in := reading{file: name}
 	_, devices, ok := in.xml(text)
@@ -135,8 +136,8 @@ func (r *reading) xmlCluster(d device, mapName, portName string) rawCluster {
 	return c
 }
 
-// readDevices returns the PARAMs outside any DEVICE element, followed by each DEVICE element. at is
-// the offset of the error, if any.
+// readDevices returns the PARAMs outside any DEVICE element, followed by each DEVICE element. On
+// failure, it also returns the offset of the error in the text.
 func readDevices(text string) (all []device, at int, err error) {
 	d := xml.NewDecoder(strings.NewReader(text))
 	// The text is already decoded, so ignore the declared encoding.

@@ -15,10 +15,10 @@
 //
 // # Promised
 //
-// The tools can read what this package writes, and vice versa. Users' files are accepted as editors
-// save them: UTF-8 or UTF-16, with any line endings, letter case and whitespace. An error lists
-// every problem in a file, each with its position and a remedy. Passwords never appear in errors or
-// printed values.
+// The tools can read what this package writes, and vice versa. Files written by users may be in
+// UTF-8 or UTF-16, with any line endings, letter case and whitespace. An error lists every problem
+// in a file, each with its position and a remedy. Passwords never appear in errors or printed
+// values.
 //
 // # Not promised
 //

@@ -160,8 +160,8 @@ func TestLock(t *testing.T) {
 	}
 }
 
-// TestFirstValueWins verifies that a second start task does not record the values set by the first
-// one as the original values.
+// TestFirstValueWins verifies that the saved original settings survive a second start task. They
+// must not be overwritten with the values that the first start task set.
 func TestFirstValueWins(t *testing.T) {
 	const run = "cd7eef1a2c1f11ee92b208002716c96f"
 	id, _ := gssdr.ParseTraceID(run)

@@ -22,9 +22,10 @@ const (
 	methodReject   = "reject"
 )
 
-// Decides returns the rule that governs all connections between clusters, and whether it rejects
-// clients without a password. If there is no such rule, every client is admitted. Check again after
-// changes, because gs_guc sorts the file when it adds a rule.
+// Decides returns the pg_hba.conf rule that openGauss applies to all connections between clusters,
+// and reports whether that rule rejects clients that have no password. If there is no such rule,
+// every client is admitted. Call Decides again after the file changes, because gs_guc sorts the
+// file when it adds a rule.
 func Decides(h *conf.HBA) (rule conf.HBARule, guarded bool) {
 	for _, r := range h.Rules() {
 		if forReplication(r) {
@@ -38,14 +39,15 @@ func forReplication(r conf.HBARule) bool {
 	return r.Type != "local" && slices.Contains(r.Databases, conf.HBAToken{Text: "replication"})
 }
 
-// Admit lets the other cluster connect with the password of user. It adds one rule for each server
-// of that cluster, and places these rules before all other replication rules. It is idempotent.
+// Admit lets the other cluster connect as the given user with password authentication. It adds one
+// rule for each server of that cluster, and places these rules before all other replication rules.
+// It is idempotent.
 func (r Relation) Admit(h *conf.HBA, user string) error { return r.lead(h, user, methodPassword) }
 
 // Bar locks the other cluster out when the relation ends. It turns the rules of [Relation.Admit]
 // into reject rules, and removes the rules that gs_sdr wrote for the other cluster's servers. The
-// reject rules also apply to every other cluster until a cluster is admitted again. osUser is the
-// system user that runs the local servers. Existing connections stay open.
+// reject rules also block connections from any other cluster until Admit is called again. osUser is
+// the system user that runs the local servers. Existing connections stay open.
 func (r Relation) Bar(h *conf.HBA, user, osUser string) error {
 	for _, rule := range r.toolRules(osUser) {
 		h.Remove(rule)
@@ -104,9 +106,9 @@ func single(ip netip.Addr) conf.HBAToken {
 	return conf.HBAToken{Text: netip.PrefixFrom(ip, ip.BitLen()).String()}
 }
 
-// toolRules returns the rules that gs_sdr writes for the other cluster's servers. gs_sdr also
-// admits each server's whole network. That rule is kept if the local cluster is in the network,
-// although gs_sdr would remove it.
+// toolRules returns the rules that gs_sdr writes for the other cluster's servers, so that they can
+// be removed. They include a rule for each server's whole network, unless the local cluster is in
+// that network too. (gs_sdr itself removes the network rule even in that case.)
 func (r Relation) toolRules(osUser string) []conf.HBARule {
 	line := func(database, user string, address conf.HBAToken, method string) conf.HBARule {
 		return conf.HBARule{Type: "host", Databases: conf.Words(database), Users: conf.Words(user), Address: address, Method: method}

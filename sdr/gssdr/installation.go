@@ -31,14 +31,14 @@ type Server struct {
 	Host   string     // the machine's name, which is valid only within the cluster
 	IP     netip.Addr // backIp1
 	DataIP netip.Addr // address that the other cluster uses, from localStreamIpmap1; defaults to IP
-	Dir    string     // its data directory
+	Dir    string     // data directory
 
 	SSHIP   netip.Addr // address for SSH: sshIp1, or else IP
 	SSHPort uint16     // sshPort; 0 if the file has none
-	Cascade bool       // cascadeRole; in a primary cluster, the server follows a standby
+	Cascade bool       // cascadeRole: the server replicates from a standby while its cluster is the primary
 }
 
-// Defaults of OM.
+// Default values used by OM, the openGauss installation and management tools.
 const (
 	defaultTools = "/opt/huawei/wisequery"
 	defaultLog   = "/var/log/gaussdb"

@@ -155,7 +155,8 @@ func (k Keys) Open(text string) (Login, error) {
 	return l, nil
 }
 
-// padding terminates a plaintext. Zeros fill the rest of the block (ISO/IEC 7816-4).
+// padding is the byte that marks the end of the plaintext. Zeros fill the rest of the block
+// (ISO/IEC 7816-4).
 const padding = 0x80
 
 func blockMode(password, salt []byte) (cipher.Block, error) {

@@ -59,8 +59,9 @@ func TestKnownLogin(t *testing.T) {
 	}
 }
 
-// TestRealLogin uses rows from a real server, without its key files. They have the length and form
-// that Seal produces, and are recognized as encrypted with other keys.
+// TestRealLogin uses encrypted logins from a real server whose key files are not available. The
+// values must have the same length and format as the output of Seal, and Open must report that they
+// were encrypted with different keys.
 func TestRealLogin(t *testing.T) {
 	k := knownKeys(t)
 	for _, text := range []string{

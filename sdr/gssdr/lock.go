@@ -11,8 +11,9 @@ import (
 	"time"
 )
 
-// TraceID identifies one run of a tool, in the name of its lock and in its console output. It is a
-// version 1 UUID (RFC 9562) without dashes, so it encodes when and where the run started.
+// TraceID identifies one run of a tool. The ID appears in the name of the run's lock file and in
+// the console output. It is a version 1 UUID (RFC 9562) without dashes, so it encodes when and
+// where the run started.
 type TraceID [16]byte
 
 // uuidEpoch is the UUID epoch, in units of 100 ns before 1970.
@@ -47,7 +48,8 @@ func ParseTraceID(text string) (id TraceID, err error) {
 // String returns the 32 hexadecimal digits.
 func (id TraceID) String() string { return hex.EncodeToString(id[:]) }
 
-// Time returns the start of the run, by its machine's clock, or false if the ID has no time.
+// Time returns the time at which the run started, according to the clock of the machine that it ran
+// on. It returns false if the ID contains no timestamp.
 func (id TraceID) Time() (time.Time, bool) {
 	t := uint64(binary.BigEndian.Uint16(id[6:])&0x0fff)<<48 | uint64(binary.BigEndian.Uint16(id[4:]))<<32 | uint64(binary.BigEndian.Uint32(id[0:]))
 	if id[6]>>4 != 1 || id[8]>>6 != 2 {
@@ -59,7 +61,7 @@ func (id TraceID) Time() (time.Time, bool) {
 }
 
 // Node returns the hardware address of the run's machine, such as "08:00:27:16:c9:6f". It is empty
-// if the ID has no address or a synthetic one.
+// if the ID contains no address or if the address is synthetic.
 func (id TraceID) Node() string {
 	if _, ok := id.Time(); !ok || id[10]&1 == 1 {
 		return ""

@@ -22,8 +22,8 @@ type Login struct {
 // maxLogin is the maximum length of the name and of the password, in bytes.
 const maxLogin = 256
 
-// NewLogin returns a login that the tools also accept. The error matches [ErrInvalid], lists every
-// problem, and never contains the password.
+// NewLogin returns a Login after checking that gs_sdr and gs_ddr would accept the name and
+// password. The error matches [ErrInvalid], lists every problem, and never contains the password.
 func NewLogin(name, password string) (Login, error) {
 	const (
 		forbidden = "|;&$<>`\\'\"{}()[]~*? !\n\t\r"

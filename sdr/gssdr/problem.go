@@ -21,7 +21,7 @@ const MaxInput = 1 << 20
 // Problem is one mistake in a description of two clusters.
 type Problem struct {
 	File         string // the name passed by the caller; may be empty
-	Line, Column int    // 1-based, with the column in characters; 0: no position
+	Line, Column int    // 1-based, or 0 if there is no position; Column counts characters
 	Field        string // the affected field, such as "remoteClusterConf.port" or "localStreamIpmap1"
 	Got          string // the value found
 	What         string // what is wrong
@@ -66,7 +66,7 @@ type reading struct {
 	found      []Problem
 }
 
-// value is a part of a description, with its position.
+// value is one value from a cluster description, together with its position in the input.
 type value struct {
 	field, text string
 	at          int // offset in the text; negative if the value is not from the text

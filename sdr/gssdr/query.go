@@ -38,7 +38,8 @@ type Answer struct {
 	Failover   Percent // progress; set while the status is "promote"
 	Switchover Percent // progress; set while the status is "switchover"
 	RPO, RTO   Seconds
-	// Storage applies to gs_ddr, which prints it outside the answer line. Empty means [Dorado].
+	// Storage is used only by gs_ddr, which prints it on a different line than the other fields.
+	// Empty means [Dorado].
 	Storage Storage
 }
 

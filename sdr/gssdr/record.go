@@ -60,13 +60,13 @@ func eightGroups(a netip.Addr) string {
 	return strings.Join(groups, ":")
 }
 
-// ParseRecord parses a cluster_conf_record file. name is used in messages. The error is an
-// [*InputError].
+// ParseRecord parses a cluster_conf_record file. The name argument is used in messages. The error
+// is an [*InputError].
 func ParseRecord(name string, text []byte) (Relation, error) { return ParseJSON(name, text) }
 
 // ParseJSON parses a file for the tools' --json option, which has the format of
-// cluster_conf_record. Like the tools, it ignores keys other than those of the two clusters. name
-// is used in messages. The error is an [*InputError].
+// cluster_conf_record. Like the tools, it ignores keys other than those of the two clusters. The
+// name argument is used in messages. The error is an [*InputError].
 func ParseJSON(name string, text []byte) (Relation, error) {
 	in := reading{file: name}
 	in.open(text)

@@ -28,7 +28,7 @@ type Cluster struct {
 type Node struct {
 	IP     netip.Addr // address that tools use within the node's own cluster
 	DataIP netip.Addr // address used by the other cluster for replication; often equal to IP
-	// Shard is the tools' "shardNum", or empty if they omit it.
+	// Shard is the value of "shardNum" in the tools' JSON files, or empty if that key is missing.
 	Shard string
 }
 
@@ -117,7 +117,7 @@ func (r *reading) cluster(raw rawCluster) Cluster {
 
 func (r *reading) port(v value) uint16 {
 	text := tidy(v.text)
-	if whole, ok := strings.CutSuffix(text, ".0"); ok { // as spreadsheets write it
+	if whole, ok := strings.CutSuffix(text, ".0"); ok { // spreadsheets may append ".0" to an integer
 		text = whole
 	}
 	n, err := strconv.ParseUint(text, 10, 16)

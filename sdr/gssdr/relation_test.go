@@ -61,8 +61,8 @@ func TestXML(t *testing.T) {
 	}
 }
 
-// TestFilesSavedByEditors verifies that files give the same result regardless of how they were
-// saved or pasted.
+// TestFilesSavedByEditors verifies that parsing is not affected by the changes that editors or copy
+// and paste make to a file.
 func TestFilesSavedByEditors(t *testing.T) {
 	utf16File := func(s string) string {
 		b := []byte("\xff\xfe")

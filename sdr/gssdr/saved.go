@@ -57,8 +57,8 @@ func (s Saved) With(x Setting) Saved {
 	return append(slices.Clip(s), x)
 }
 
-// String returns the file's text with only the first line of each parameter, because gs_sdr picks
-// an arbitrary line if a parameter has several.
+// String returns the file's text. If a parameter has several entries, only the first is written,
+// because gs_sdr would otherwise pick one arbitrarily.
 func (s Saved) String() string {
 	var b strings.Builder
 	seen := map[string]bool{}

@@ -14,9 +14,9 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// TestConnectMakesTheMesh verifies that a cluster installed by the tools gets the settings of the
-// two-cluster mesh, for each server and each tool. It also verifies that those settings can be
-// removed again.
+// TestConnectMakesTheMesh verifies, for each server and each tool, that Connect turns the settings
+// of a newly installed cluster into the settings that Mesh describes. It also verifies that
+// Disconnect removes the added settings.
 func TestConnectMakesTheMesh(t *testing.T) {
 	for _, tool := range []gssdr.Tool{gssdr.SDR, gssdr.DDR} {
 		for local := 1; local <= 4; local++ {
@@ -109,7 +109,7 @@ func TestConnectRefuses(t *testing.T) {
 	}
 }
 
-// TestHBA runs through the lifecycle of a relation.
+// TestHBA checks the pg_hba.conf rules at each stage from setting up a relation to ending it.
 func TestHBA(t *testing.T) {
 	const (
 		first   = "local   all             all                                     trust\n"
@@ -146,7 +146,7 @@ func TestHBA(t *testing.T) {
 	}
 	reject := strings.ReplaceAll(a+b, "sha256", "reject")
 	for range 2 {
-		// The local cluster is in 192.168.0.0/16 itself.
+		// The rule for 192.168.0.0/16 must be kept, because the local cluster is in that network too.
 		if err := r.Bar(h, "dr_user", "omm"); err != nil || h.String() != first+reject+trust+another+"host replication all 192.168.0.0/16 sha256\n" {
 			t.Fatalf("%v\n%s", err, h)
 		}

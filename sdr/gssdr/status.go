@@ -72,8 +72,8 @@ type Percent string
 // PercentOf returns n as a [Percent], clamped to the range 0 to 100.
 func PercentOf(n int) Percent { return Percent(strconv.Itoa(min(max(n, 0), 100)) + "%") }
 
-// ParsePercent reads the content of the progress files that [Names].Failover and [Names].Switchover
-// name. Empty text yields an empty Percent. The error matches [ErrInvalid].
+// ParsePercent reads the content of the progress file [Names].Failover or [Names].Switchover. Empty
+// text yields an empty Percent. The error matches [ErrInvalid].
 func ParsePercent(text string) (Percent, error) {
 	p := Percent(strings.TrimSpace(text))
 	if _, ok := p.Number(); !ok && p != "" {

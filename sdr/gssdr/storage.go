@@ -13,8 +13,8 @@ const (
 	Stream Storage = "stream" // the WAL is sent over a replication connection
 )
 
-// Done returns the last line that gs_ddr prints for a successful task, without a newline. task is
-// the argument of its -t option.
+// Done returns the last line that gs_ddr prints for a successful task, without a newline. The task
+// argument is the value of gs_ddr's -t option.
 func (s Storage) Done(task string) string {
 	return "Successfully do [" + string(s) + "] disaster recovery [" + task + "]."
 }

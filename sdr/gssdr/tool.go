@@ -34,7 +34,7 @@ type Names struct {
 	Switchover   string // file that holds the switchover progress as a [Percent]; exists on all nodes
 	Saved        string // file that holds the [Saved] values; exists on all nodes
 	Keep         string // file that holds the [Keep] values; empty for gs_ddr
-	Term         string // file that holds the term of a promotion in decimal digits; empty for gs_ddr
+	Term         string // file that holds the term number used for a promotion; empty for gs_ddr
 	ClusterState string // what "gs_om -t status --all" printed
 	Config       string // the cluster's XML file, on all nodes
 }

@@ -70,7 +70,7 @@ func (s *Site) build(ctx context.Context, n *Node, report func(plan.Advance), ar
 	case state == "":
 		return fmt.Errorf("%s: %s: %w", n.Name, path.Base(args[0]), errJobKilled)
 	case state != "0":
-		code, _ := strconv.Atoi(state) // 0 if the state is not a number; the output line then determines the result
+		code, _ := strconv.Atoi(state) // 0 if the state is not a number; the error still includes the last output line
 		return fmt.Errorf("%s: %w", n.Name, &plan.ExitError{Program: path.Base(args[0]), Exit: code, Line: last})
 	}
 	return nil

@@ -40,8 +40,8 @@ func (s *Site) isManaged(ctx context.Context) (bool, error) {
 	return false, fmt.Errorf("%s: cm_ctl query: %s", s.c.Name, cmp.Or(lastLine(text), "no output"))
 }
 
-// stopFile is the file that "cm_ctl stop" creates in $GAUSSHOME/bin. CM starts nothing on a node
-// that has it.
+// stopFile is the file that "cm_ctl stop" creates in $GAUSSHOME/bin. While this file exists on a
+// node, CM starts no servers there.
 const stopFile = "cluster_manual_start"
 
 // hasStopFiles reports whether every responding node has stopFile.

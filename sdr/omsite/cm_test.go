@@ -15,7 +15,7 @@ import (
 )
 
 // onManaged runs a test on each kind of CM-managed cluster pair. Each pair has disaster recovery
-// set up, and has clients.
+// set up and receives writes from simulated clients.
 func onManaged(t *testing.T, test func(*testing.T, *fake)) {
 	for name, build := range map[string]func(*testing.T) *fake{
 		"streaming": func(t *testing.T) *fake {
@@ -35,8 +35,9 @@ func onManaged(t *testing.T, test func(*testing.T, *fake)) {
 	}
 }
 
-// TestFailingCMQuery verifies that a failed "cm_ctl query" never makes CM count as stopped. The
-// task either reports cm_ctl's error or retries, and the failure must not change its final result.
+// TestFailingCMQuery verifies that a failed "cm_ctl query" is never taken to mean that CM is
+// stopped. The task either reports cm_ctl's error or retries, and the failure must not change the
+// task's final result.
 func TestFailingCMQuery(t *testing.T) {
 	t.Parallel()
 	onManaged(t, func(t *testing.T, begin *fake) {
@@ -111,7 +112,7 @@ func TestFailoverOfCMWithADeadMachine(t *testing.T) {
 func TestKilledBetweenTwoFiles(t *testing.T) {
 	t.Parallel()
 	for _, x := range []struct {
-		name, after string // the end of a command
+		name, after string // the process is killed at the command whose text ends with "after"
 		tasks       []task
 	}{
 		{"the tool's files on one node only", "/.ddr_cluster_stat ", []task{start}},

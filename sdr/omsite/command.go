@@ -40,7 +40,7 @@ func (s *Site) run(ctx context.Context, n *Node, stdin []byte, args ...string) (
 	return r, nil
 }
 
-// acquire waits until Exec may run one more program.
+// acquire waits until another program can be started without exceeding Config.Parallel.
 func (s *Site) acquire(ctx context.Context) (leave func(), err error) {
 	select {
 	case s.slots <- struct{}{}:
@@ -68,7 +68,8 @@ func (s *Site) must(ctx context.Context, n *Node, stdin []byte, args ...string) 
 	return string(r.Stdout), err
 }
 
-// runAny runs a program on the first node that can be reached. Each node has the whole timeout.
+// runAny runs a program on the first node that can be reached. The timeout applies to each node
+// separately.
 func (s *Site) runAny(ctx context.Context, timeout time.Duration, args ...string) (*Node, plan.Result, error) {
 	var errs []error
 	for _, n := range s.probeAll(ctx) {
@@ -117,7 +118,8 @@ func (s *Site) sqlArgs(n *Node) []string {
 }
 
 // sql runs statements on a server and returns the rows whose first column is the constant mark,
-// with that column removed. gsql also prints other lines, and continues after an error.
+// with that column removed. The marker distinguishes result rows from gsql's other output. Note
+// that gsql continues after a failed statement.
 func (s *Site) sql(ctx context.Context, n *Node, statements string) (rows [][]string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
@@ -184,7 +186,8 @@ func (s *Site) isDown(ctx context.Context, n *Node) (bool, error) {
 	return false, fmt.Errorf("%s: gs_ctl status: %s", n.Name, lastLine(text))
 }
 
-// until polls a condition until it holds. The condition's result describes what is still missing.
+// until polls a condition until it is met. While the condition is not met, the callback returns the
+// reason.
 func (s *Site) until(ctx context.Context, holds func(context.Context) (why string, err error)) error {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout())
 	defer cancel()

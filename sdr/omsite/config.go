@@ -48,10 +48,10 @@ type Config struct {
 	// Partner is the name of the other site in a relation created by gs_sdr, which stores no names.
 	// If Partner is empty, such relations are not detected.
 	Partner string
-	// Patience is the timeout for servers to reach a requested state; 0 is [DefaultPatience].
+	// Patience is the timeout for servers to reach a requested state; 0 means [DefaultPatience].
 	// Copying data has no timeout.
 	Patience time.Duration
-	// Poll is the interval between checks of the servers; 0 is one second.
+	// Poll is the interval between checks of the servers; 0 means one second.
 	Poll time.Duration
 }
 
@@ -62,12 +62,12 @@ const DefaultPatience = 20 * time.Minute
 // Node is a database server.
 type Node struct {
 	Name    string   // pgxc_node_name: "dn_6001"
-	Host    string   // the machine name for Exec; empty: the executor's own machine
+	Host    string   // machine name passed to Exec; empty means the machine that the executor runs on
 	Address string   // IP address used by the other cluster's servers
 	IP      string   // address used within the node's own cluster; defaults to Address
-	Dir     string   // its data directory
+	Dir     string   // data directory
 	Env     []string // overrides Config.Env on this node
-	Cascade bool     // in a primary cluster, follows a standby instead of the primary
+	Cascade bool     // replicate from a standby rather than the primary while this is the primary cluster
 }
 
 // Site is an openGauss cluster. It is safe for concurrent use.

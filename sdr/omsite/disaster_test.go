@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// siteKind is one way to run two clusters.
+// siteKind describes one way to deploy a pair of clusters, for example with or without CM.
 type siteKind struct {
 	storage gssdr.Storage
 	hasCM   bool
@@ -49,7 +49,8 @@ func (w *fake) addThirdNodes(cascade bool) {
 	w.replicate()
 }
 
-// onKinds runs a test on two partner sites of three machines each, with clients.
+// onKinds runs a test once for each kind of deployment. Each run has two partner sites of three
+// machines each, and simulated clients that keep writing.
 func onKinds(t *testing.T, kinds []siteKind, test func(*testing.T, *fake)) {
 	t.Parallel()
 	for _, k := range kinds {
@@ -71,7 +72,7 @@ func onKinds(t *testing.T, kinds []siteKind, test func(*testing.T, *fake)) {
 func (w *fake) powerOff(names ...string) {
 	w.silent = map[string]bool{}
 	for _, h := range w.hosts {
-		h.dss.mute = false // only the start of the relation needs it
+		h.dss.mute = false // rejected logins are simulated only while the relation is being set up
 	}
 	for _, name := range names {
 		h := w.hosts[name]
@@ -96,7 +97,7 @@ func (w *fake) wantPrimaryIn(site, situation string) {
 	}
 }
 
-// wantRefusal runs a task that must fail with north's primary still running.
+// wantRefusal runs a task and checks that it fails and leaves the primary of site north running.
 func (w *fake) wantRefusal(do task, want string) {
 	w.t.Helper()
 	if err := w.runner(do).Run(w.t.Context()); err == nil || !strings.Contains(err.Error(), want) {
@@ -179,8 +180,9 @@ func TestFailoverToCMWithoutAMajority(t *testing.T) {
 	})
 }
 
-// TestMachineLostAfterTheQuestion loses a machine after the operator has confirmed a failover. The
-// operator has not accepted the risk that the server on that machine keeps running.
+// TestMachineLostAfterTheQuestion covers a machine that becomes unreachable after the operator has
+// confirmed a failover. The confirmation did not cover the risk that the server on that machine
+// keeps running.
 func TestMachineLostAfterTheQuestion(t *testing.T) {
 	onKinds(t, siteKinds, func(t *testing.T, w *fake) {
 		r := w.runner(failover)

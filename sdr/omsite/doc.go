@@ -25,8 +25,8 @@
 // The password for the other cluster does not appear in arguments or the environment. This package
 // encrypts it and passes it to the database on a program's standard input. Building a main standby
 // needs no password, because the primary treats every address in its channels as part of its own
-// cluster. There is one exception. If the other site is operated by a separate program and this
-// program cannot reach it, the keys must be fetched by gs_ctl, which takes the password as an
+// cluster. There is one exception. If the other site is operated by a separate program and is
+// unreachable from this program, the keys must be fetched by gs_ctl, which takes the password as an
 // argument and erases it immediately. The description of that step mentions the exception.
 //
 // # Clusters managed by CM
@@ -40,10 +40,10 @@
 // # Clusters on shared storage
 //
 // With [Config.Storage], the servers of each cluster share one storage, as with gs_ddr. They are
-// started by CM or directly. A switchover shuts the old primary cluster down cleanly, and promotes
-// the other only after it has replayed the checkpoint at the end of the WAL. For actions that
-// require the storage array's console, a step asks the operator. [gssdr.Stream] was tested on real
-// servers with a stand-in for CM. No storage array was tested.
+// started by CM or directly. A switchover shuts the old primary cluster down cleanly. The standby
+// cluster is promoted only after it has replayed the checkpoint at the end of the WAL. For actions
+// that require the storage array's console, a step asks the operator. [gssdr.Stream] was tested on
+// real servers with a stand-in for CM. No storage array was tested.
 //
 // # Relations created by openGauss's tools
 //
@@ -63,7 +63,7 @@
 //
 // Without CM, only the configured roles prevent a system service from starting a server as a
 // primary on a site that has stepped down. A machine that is unreachable during a failover is not
-// fenced, and CM restarts its server when it returns; see [Site.FenceAdvice]. Start servers on the
-// old site only through [sdr.Return]. Settings that openGauss does not protect, such as the first
-// replication rule in pg_hba.conf, are set and verified but not monitored afterwards.
+// fenced, and CM restarts its server when the machine comes back; see [Site.FenceAdvice]. Start
+// servers on the old site only through [sdr.Return]. Settings that openGauss does not protect, such
+// as the first replication rule in pg_hba.conf, are set and verified but not monitored afterwards.
 package omsite

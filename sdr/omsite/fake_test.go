@@ -36,10 +36,10 @@ type fake struct {
 	// fail makes one command fail on its machine.
 	fail func(args []string) bool
 
-	array   *fakeArray         // for clusters on shared storage; otherwise nil
+	array   *fakeArray         // simulated storage array; nil unless the clusters use shared storage
 	cm      map[string]*fakeCM // by site; nil without CM
 	gone    string             // a machine that does not answer
-	clients bool               // a client writes wherever it can before each command
+	clients bool               // if true, a simulated client tries to write to every server before each command
 	acked   []string           // the writes that were acknowledged to the client
 	single  bool               // at most one server may accept writes
 
@@ -48,7 +48,7 @@ type fake struct {
 	silent map[string]bool // machines that drop packets: ssh gives up after TCP's timeout
 	waited time.Duration   // total time spent waiting for silent machines
 
-	mu sync.Mutex // the lock of a long task is renewed concurrently with its commands
+	mu sync.Mutex // needed because a long task renews its lock while its commands are running
 }
 
 // fakeHost is a machine with one server.
@@ -57,8 +57,8 @@ type fakeHost struct {
 	node  *Node
 	files map[string]string
 	ages  map[string]int // age of each lock file
-	gucs  int            // counts the calls of gs_guc, some of which coincide with a reload
-	dss   fakeDSS        // on shared storage
+	gucs  int            // number of gs_guc calls; used to make some calls coincide with a reload
+	dss   fakeDSS        // DSS state; used only for clusters on shared storage
 	fakeServer
 }
 
@@ -133,7 +133,7 @@ func (w *fake) dropPackets(ctx context.Context, host string) error {
 	return context.Cause(ctx)
 }
 
-// isUp reports whether the other machines of its site reach this one.
+// isUp reports whether h is reachable from the other machines of its site.
 func (w *fake) isUp(h *fakeHost) bool { return h.node.Host != w.gone && !w.silent[h.node.Host] }
 
 func (w *fake) kill() error {

@@ -22,7 +22,7 @@ type fakeCM struct {
 
 func newCM() *fakeCM { return &fakeCM{runs: true, store: "0", server: "0", agent: "0"} }
 
-// turn starts or stops CM's programs, through a file on each node.
+// turn starts or stops CM by removing or creating the stop file on each node.
 func (m *fakeCM) turn(w *fake, site string, on bool) {
 	m.runs, m.headless = on, m.headless && on
 	for _, h := range w.at(site) {

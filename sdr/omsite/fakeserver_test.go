@@ -14,20 +14,20 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// fakeServer is a database server: its WAL is a list of texts.
+// fakeServer simulates a database server. Its WAL is modeled as a list of strings.
 type fakeServer struct {
 	runs       bool
 	role       string
 	system     string
 	term       uint64
 	wal        []string
-	maintained bool // started with the file that makes it read-only
+	maintained bool // the maintenance file existed at startup, so the server is read-only
 	barred     bool
 	upstream   *fakeHost
 	detail     string
 	slots      []string
 	job        plan.Result
-	copies     int // full builds, where an incremental one was not enough
+	copies     int // number of full builds, as opposed to incremental ones
 }
 
 const (
@@ -77,7 +77,7 @@ func (w *fake) replicate() {
 	}
 }
 
-// feeds reports whether h is a standby's upstream.
+// feeds reports whether the given standby replicates from h.
 func (h *fakeHost) feeds(to *fakeHost) bool {
 	if to.role != roleMain {
 		cascades := to.role == roleCascade && (h.role == roleMain || (h.role == roleStandby && to.node.Cascade))
@@ -93,7 +93,7 @@ func (h *fakeHost) admits() bool {
 	return rule.Method != "reject"
 }
 
-// write is a client that writes to any server that accepts it.
+// write simulates a client that writes to any server that accepts writes.
 func (w *fake) write() {
 	var all []string
 	for _, h := range w.hosts {
@@ -170,7 +170,7 @@ func (h *fakeHost) build(w *fake, mode string, quiet bool) plan.Result {
 	return plan.Result{Exit: 1, Stdout: []byte("could not connect to server.\n")}
 }
 
-// gsql imitates the statements of this package.
+// gsql simulates the results of the SQL statements that this package runs.
 func (h *fakeHost) gsql(w *fake, text string) (r plan.Result) {
 	row := func(values ...any) {
 		r.Stdout = append(r.Stdout, strings.ReplaceAll(fmt.Sprintln(append([]any{mark}, values...)...), " ", "|")...)

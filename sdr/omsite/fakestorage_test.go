@@ -26,7 +26,7 @@ type fakeArray struct {
 	storage gssdr.Storage
 	copies  bool   // the array replicates the WAL
 	from    string // the site whose WAL volume is writable
-	hasty   int    // how many times CM stops a primary too late, after another server has started to take over
+	hasty   int    // number of upcoming CM stops that end uncleanly because another server starts to take over
 }
 
 // fakeDSS is the state of a machine apart from its database.
@@ -253,8 +253,8 @@ func (h *fakeHost) dsscmd(w *fake, args []string) plan.Result {
 	return plan.Result{}
 }
 
-// quit stops a database. After a clean shutdown its last record is a checkpoint, which main
-// standbys receive.
+// quit stops a database. A clean shutdown ends the WAL with a checkpoint record, which is
+// replicated to the main standby.
 func (h *fakeHost) quit(w *fake, inOrder bool) {
 	if h.runs && inOrder && h.role == rolePrimary {
 		h.wal, h.dss.control = append(h.wal, "checkpoint"), "shut down"
@@ -295,7 +295,7 @@ func (h *fakeHost) dualCtl(w *fake, args []string) plan.Result {
 				for _, other := range w.at(h.site) {
 					other.dss.mute = true
 				}
-				h.gsGuc([]string{"-c", "ha_module_debug"}) // the build also copies the other site's file
+				h.gsGuc([]string{"-c", "ha_module_debug"}) // the build also copies the other site's postgresql.conf
 				return plan.Result{}
 			}
 		}
@@ -454,8 +454,8 @@ func TestDualClustersSwapRoles(t *testing.T) {
 	}
 }
 
-// TestDualWithoutTheEndOfTheWAL verifies that a site that has not applied the last record is not
-// promoted, and that the old primary is restored.
+// TestDualWithoutTheEndOfTheWAL verifies that the standby site is promoted only if it has replayed
+// the last WAL record. Otherwise, the old primary must be restored.
 func TestDualWithoutTheEndOfTheWAL(t *testing.T) {
 	t.Parallel()
 	w := newDual(t, gssdr.Stream, false)
@@ -472,7 +472,7 @@ func TestDualWithoutTheEndOfTheWAL(t *testing.T) {
 	for i, step := range r.Plan.Steps {
 		if step.Name == "south: take" {
 			for j := range step.Before {
-				r.Plan.Steps[i].Before[j].Within = 0 // the condition never holds
+				r.Plan.Steps[i].Before[j].Within = 0 // do not wait, because the check can never pass
 			}
 		}
 	}
@@ -533,8 +533,8 @@ func TestDualFailoverWithADeadMachine(t *testing.T) {
 	}
 }
 
-// TestCheckpointIn parses the output of pg_controldata, for the current release and for one with a
-// section per instance.
+// TestCheckpointIn parses two formats of pg_controldata output: the current format, and the format
+// that has a separate section for each instance.
 func TestCheckpointIn(t *testing.T) {
 	const part = "pg_control data\n\nDatabase cluster state:               %s\nLatest checkpoint location:           %s\nPrior checkpoint location:            0/1\n"
 	for text, want := range map[string]string{

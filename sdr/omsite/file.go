@@ -17,7 +17,8 @@ import (
 // statuses are listed below.
 const (
 	readFile = `[ -e "$1" ] || exit 9; exec cat -- "$1"`
-	// $1 is the file; $2 is empty or a file that must exist. Only the user can read the new file.
+	// $1 is the file to write. If $2 is not empty, the script fails unless the file $2 exists. The
+	// new file is readable only by its owner.
 	writeFile = `[ -z "$2" ] || [ -e "$2" ] || exit 9; umask 077; d=${1%/*}; [ -d "$d" ] || mkdir -p -- "$d"
 dd of="$1.new" conv=fsync status=none; mv -f -- "$1.new" "$1"; exec sync "$d"`
 	// $1 is the file; $2 is the checksum of its expected content. Mode and owner are preserved.

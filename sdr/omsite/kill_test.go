@@ -41,7 +41,7 @@ func newFake(t *testing.T) *fake {
 	return w
 }
 
-// copy returns a copy of the world for another run.
+// copy returns a copy of the simulated clusters for another run.
 func (w *fake) copy(t *testing.T) *fake {
 	c := &fake{t: t, hosts: map[string]*fakeHost{}, now: w.now, poll: w.poll, clients: w.clients, single: w.single, acked: slices.Clone(w.acked)}
 	for name, h := range w.hosts {
@@ -64,7 +64,7 @@ func (w *fake) copy(t *testing.T) *fake {
 	return c
 }
 
-// sites returns both clusters as another process sees them.
+// sites returns new Site values for both clusters, as a newly started process would create them.
 func (w *fake) sites() (north, south *Site) {
 	make := func(name string) *Site {
 		c := Config{Name: name, Partner: map[string]string{"north": "south", "south": "north"}[name], HasCM: w.cm != nil, Port: 26000, Exec: w, Patience: 20 * time.Second, Poll: w.poll, Env: []string{"GAUSSHOME=/app", "PGHOST=/run"},
@@ -94,7 +94,7 @@ func switchover(n, s *Site) (sdr.Task, error) { return sdr.Switchover(n, s) }
 func failover(n, s *Site) (sdr.Task, error)   { return sdr.Failover(s, n) }
 func stop(n, s *Site) (sdr.Task, error)       { return sdr.Stop(n, s) }
 
-// runner returns a runner for the task that confirms every question.
+// runner returns a runner for the task. The runner answers yes to every confirmation prompt.
 func (w *fake) runner(do task) *plan.Runner {
 	w.t.Helper()
 	task, err := do(w.sites())
@@ -114,9 +114,9 @@ func (w *fake) run(do task) {
 	}
 }
 
-// ends describes the final state of a world: the servers' roles and their files. It omits what may
-// legitimately differ: the save count, which server led, the WAL position, the rejected position,
-// and the encrypted form of a new login.
+// ends describes the final state of the simulated clusters: the servers' roles and their files. It
+// omits details that may differ between runs: the save count, which server was the leader, the WAL
+// position, the position of a rejected switchover, and the encrypted form of a new login.
 func (w *fake) ends() string {
 	w.replicate()
 	var b strings.Builder
@@ -128,7 +128,7 @@ func (w *fake) ends() string {
 			if strings.Contains(file, recordDir) || strings.HasPrefix(file, "/app/bin/hadr.key") { // the key files are left in place
 				continue
 			}
-			if file == dualInst { // equivalent to a missing line
+			if file == dualInst { // drop the default run mode, which is the same as having no setting
 				text = strings.ReplaceAll(strings.ReplaceAll(text, " ", ""), clusterMode+"="+string(runPrimary)+"\n", "")
 			}
 			fmt.Fprintf(&b, "  %s: %s\n", file, strings.ReplaceAll(text, "\n", "\n    "))
@@ -328,7 +328,7 @@ func TestTakenBack(t *testing.T) {
 				whole.run(x.do)
 				back, on, through := 0, 0, 0
 				if testing.Short() {
-					x.every = x.every*2 + 1 // commands come in pairs, one for each node
+					x.every = x.every*2 + 1 // commands come in pairs, so an odd stride covers both nodes
 				}
 				if *everyCommand {
 					x.every = 1

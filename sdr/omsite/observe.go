@@ -19,8 +19,8 @@ import (
 // Roles as openGauss reports them.
 const (
 	rolePrimary = "Primary"
-	roleNormal  = "Normal"  // a primary without channels
-	roleUnknown = "Unknown" // a primary without channels, in a shared-storage cluster that is set up for a second site
+	roleNormal  = "Normal"  // a primary that has no replication channels
+	roleUnknown = "Unknown" // reported instead of Normal in a shared-storage cluster that is set up for a second site
 	roleStandby = "Standby"
 	roleMain    = "Main Standby"
 	roleCascade = "Cascade Standby"
@@ -44,10 +44,10 @@ type server struct {
 	state  string // db_state
 	detail string
 	term   uint64
-	flush  wal.LSN // where its WAL ends
+	flush  wal.LSN // end position of the server's WAL
 	replay wal.LSN
 	upper  wal.LSN // the last flush position that its upstream reported
-	peer   string  // role of its upstream; empty without one
+	peer   string  // role of the upstream server; empty if there is none
 	system string  // system identifier of its database
 }
 
@@ -96,7 +96,7 @@ func (v *server) addRow(row []string) {
 	lsn := func(text string) wal.LSN {
 		l, err := wal.ParseLSN(text)
 		if err != nil {
-			return 0 // empty: no such position
+			return 0 // the column is empty if the server has no such position
 		}
 		return l
 	}
@@ -104,7 +104,7 @@ func (v *server) addRow(row []string) {
 	case row[0] == "role" && len(row) == 4:
 		v.role, v.state, v.detail = row[1], row[2], row[3]
 	case row[0] == "replay" && len(row) == 3:
-		v.term, _ = strconv.ParseUint(row[1], 10, 64) // 0 for none
+		v.term, _ = strconv.ParseUint(row[1], 10, 64) // 0 if the server reports no term
 		v.replay = lsn(row[2])
 		v.flush = max(v.flush, v.replay)
 	case row[0] == "receiver" && len(row) == 5:
@@ -114,7 +114,7 @@ func (v *server) addRow(row []string) {
 		v.system = row[1]
 	case row[0] == "current" && len(row) == 2:
 		v.flush = max(v.flush, lsn(row[1]))
-		if v.role == roleUnknown { // a starting server also reports Unknown, but has no row
+		if v.role == roleUnknown { // a starting server also reports Unknown, but returns no "current" row
 			v.role = roleNormal
 		}
 	}

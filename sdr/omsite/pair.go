@@ -46,7 +46,7 @@ func (s *Site) cluster() gssdr.Cluster {
 	return c
 }
 
-// pair returns the two clusters as the saved relation record describes them.
+// pair returns the description of both clusters from the saved relation record.
 func (s *Site) pair(ctx context.Context) (gssdr.Relation, record, error) {
 	r, err := s.load(ctx)
 	if err == nil && len(r.Peers) == 0 {

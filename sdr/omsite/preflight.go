@@ -13,8 +13,8 @@ import (
 
 var _ sdr.Preflight = (*Site)(nil)
 
-// Ready implements [sdr.Preflight]. A failover needs half of the site's machines, and every other
-// task needs all of them.
+// Ready implements [sdr.Preflight]. For a failover, at least half of the site's machines must be
+// reachable. For every other task, all of them must be.
 func (s *Site) Ready(ctx context.Context, p sdr.Part) error {
 	var err error
 	switch p {
@@ -94,7 +94,7 @@ func (s *Site) readyToSeize(ctx context.Context) error {
 		return err
 	}
 	if left := len(s.present(ctx)); s.c.HasCM && 2*left <= len(s.c.Nodes) {
-		up, err := s.isManaged(ctx) // a two-node CM cluster may have a tie-breaker
+		up, err := s.isManaged(ctx) // with a tie-breaker, a two-node CM cluster can survive the loss of one node
 		if err == nil && !up {
 			err = fmt.Errorf("CM would be unable to restart the cluster, because %d of %d machines are not a majority", left, len(s.c.Nodes))
 		}

@@ -21,16 +21,16 @@ import (
 )
 
 // Progress implements [sdr.Site]. The progress is stored on the nodes, and gs_sdr and gs_ddr
-// respect its lock. If a process is killed, other processes on the same machine recognize its lock
-// as stale immediately. On other machines, the lock becomes stale after half a minute without
-// renewal.
+// respect the lock that protects it. If a process is killed, other processes on the same machine
+// recognize its lock as stale immediately. On other machines, the lock becomes stale after half a
+// minute without renewal.
 func (s *Site) Progress() plan.Store { return &progress{s: s} }
 
 // Lock timing.
 const (
 	renewEvery     = 5 * time.Second
 	staleAfter     = 30 // seconds, for this package's locks
-	toolStaleAfter = 60 // seconds, for the tool's locks; the owner of a newer lock may not be visible yet
+	toolStaleAfter = 60 // seconds, for gs_sdr and gs_ddr locks, whose process may be slow to appear in the process list
 )
 
 // lockPrefix returns the prefix of the lock file names that openGauss's tool uses. The tool refuses
@@ -68,7 +68,7 @@ func startTime(pid int) string {
 	if err != nil {
 		return ""
 	}
-	const fromState = 19 // index of starttime(22), counted from state(3), which follows the name
+	const fromState = 19 // offset of starttime (field 22) from state (field 3) in /proc/PID/stat
 	_, rest, _ := strings.Cut(string(text[strings.LastIndexByte(string(text), ')')+1:]), " ")
 	if fields := strings.Fields(rest); len(fields) > fromState && fields[0] != "Z" {
 		return fields[fromState]
@@ -179,8 +179,8 @@ func (p *progress) Lock(ctx context.Context) (func() error, error) {
 	}, nil
 }
 
-// leave remembers an abandoned lock that could not be removed, so that this program need not wait
-// for it to become stale.
+// leave records a lock file that this process failed to remove, so that the next Lock call does not
+// have to wait for the file to become stale.
 func (p *progress) leave(name string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -16,13 +16,13 @@ import (
 
 // Connections to a dead machine behind a router hang instead of failing, and a task runs hundreds
 // of programs on each machine. Each machine is therefore probed with a short timeout before its
-// first program and after each failure. A failed probe is cached for a multiple of the probe's
-// duration. A program that hangs, such as gsql on an overloaded server, does not make its machine
-// unreachable.
+// first program and after each failure. A failure is cached for shortReuse or longReuse times as
+// long as the probe took. A program that hangs, such as gsql on an overloaded server, does not make
+// its machine unreachable.
 const (
 	probeTimeout = 10 * time.Second
-	shortReuse   = 3  // 30 s for a silent machine
-	longReuse    = 60 // 10 min; used during a task for work that does not need the machine
+	shortReuse   = 3  // amounts to 30 s if the probe timed out
+	longReuse    = 60 // amounts to 10 min; used during a task when the machine is not required
 )
 
 // errUnreachable means that a program could not run because its machine failed the probe.
@@ -36,8 +36,8 @@ type machines struct {
 
 type machine struct {
 	probing chan struct{} // holds one element while a probe is running
-	// announced is set if the machine was still reachable when the operator was shown the list of
-	// machines that cannot be fenced.
+	// announced is set if the machine was reachable when the operator was asked to confirm the
+	// failover. The operator therefore expects it to be fenced.
 	announced atomic.Bool
 
 	mu   sync.Mutex
@@ -84,7 +84,7 @@ func (m *machine) invalidate() {
 // view specifies how the steps in one part of a task treat unreachable machines.
 type view struct {
 	partial bool // skip unreachable machines; a failover works with the remaining ones
-	eager   bool // probe unreachable machines again soon, to use or stop them if they return
+	eager   bool // retry failed probes sooner, so that a machine that comes back is used or stopped
 }
 
 // with returns a copy of the site that treats unreachable machines as the given view specifies.

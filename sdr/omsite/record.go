@@ -34,8 +34,8 @@ type record struct {
 	// End and Term are the site's final WAL position and its term when it stepped down.
 	End     wal.LSN `json:"end,omitempty"`
 	Term    uint64  `json:"term,omitempty"`
-	Barred  bool    `json:"barred,omitempty"` // a barrier may be in the WAL of the running primary
-	Copied  bool    `json:"copied,omitempty"` // the data may be from the other site
+	Barred  bool    `json:"barred,omitempty"` // a switchover barrier may have been written to the running primary's WAL
+	Copied  bool    `json:"copied,omitempty"` // the site's data may have been overwritten with a copy from the other site
 	Whole   bool    `json:"whole,omitempty"`  // on shared storage: the data is a complete copy of the other site's
 	Refused wal.LSN `json:"refused,omitempty"`
 	Seized  bool    `json:"seized,omitempty"`
@@ -110,7 +110,7 @@ func (s *Site) updateRecord(ctx context.Context, change func(*record) error) err
 	if err := change(&r); err != nil {
 		return err
 	}
-	if err := s.writeToolFiles(ctx, old, r); err != nil { // write these files first, because a change is not repeated once it is recorded
+	if err := s.writeToolFiles(ctx, old, r); err != nil { // write these first: once the record is saved, the step is not retried
 		return err
 	}
 	r.Saved++

@@ -19,7 +19,7 @@ const (
 	modePending = "pending"
 )
 
-// roles are the start modes of a cluster's leading server and of the others.
+// roles holds two gs_ctl start modes: one for the cluster's leader and one for all other servers.
 type roles struct{ one, others string }
 
 // roleOf returns the role that a server reports after it is started in the given mode.
@@ -73,7 +73,7 @@ func (s *Site) areAll(ctx context.Context, as roles) (string, error) {
 		case v.err != nil && s.skips(ctx, v.node):
 		case v.err != nil:
 			return "", v.err
-		case v.is(roleCascade) && (v.node.Cascade || s.c.HasCM): // CM can move the role to another node
+		case v.is(roleCascade) && (v.node.Cascade || s.c.HasCM): // CM may assign the cascade role to any node
 		case v.role == roleCascade && v.node.Cascade && s.skipsAnyNode(ctx): // its upstream standby may be the skipped node
 		case v.is(roleOf(as.one)), as.one == modePrimary && v.role == roleNormal:
 			ones++
@@ -98,7 +98,8 @@ func (s *Site) allDown(ctx context.Context) (string, error) {
 	})
 }
 
-// runMode is a cluster's role in the pair, spelled as in the command that starts its databases.
+// runMode says whether a cluster is the primary or the standby of the pair. Its values are those
+// used on the command line that starts the databases.
 type runMode string
 
 const (

@@ -82,7 +82,8 @@ func (s *Site) set(ctx context.Context, n *Node, where func(*record) *map[string
 	return s.reload(ctx, n)
 }
 
-// guc runs gs_guc, which refuses to write while a server is reading its configuration.
+// guc runs gs_guc and retries if needed, because gs_guc refuses to write while the server is
+// reading its configuration.
 func (s *Site) guc(ctx context.Context, n *Node, args ...string) error {
 	var failed error
 	err := s.until(ctx, func(ctx context.Context) (string, error) {
@@ -101,7 +102,7 @@ func (s *Site) guc(ctx context.Context, n *Node, args ...string) error {
 	return cmp.Or(failed, err)
 }
 
-// Selectors for the two sets of original values.
+// These functions select where the relation record saves the original values of settings.
 func beforeRelation(r *record) *map[string]map[string]*string { return &r.Settings }
 
 // restoreSettings restores the recorded values of the parameters, and then removes those values

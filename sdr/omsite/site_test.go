@@ -16,7 +16,7 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// server runs a statement on a server.
+// server is a function that runs a SQL statement on one database server.
 type server func(statement string) regions.Output
 
 // writer writes rows sequentially to whichever server accepts them, and records the acknowledged
@@ -69,7 +69,8 @@ func write(servers []server) *writer {
 	return x
 }
 
-// end stops writing and returns the number of acknowledged rows that a server lacks.
+// end stops the writer. It returns the number of acknowledged rows, and how many of them are
+// missing on the given server.
 func (x *writer) end(ask server) (acked, missing int) {
 	x.stop()
 	<-x.done

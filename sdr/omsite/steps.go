@@ -45,7 +45,7 @@ func viewFor(p sdr.Part) view {
 // tasks end with the same steps, so the steps read the stored relation at run time to tell the
 // cases apart.
 func (s *Site) orPartial(steps []plan.Step, other sdr.Site) []plan.Step {
-	partial, _ := s.with(viewFor(sdr.PartSeize)).part(sdr.PartSettle, other) // it cannot fail
+	partial, _ := s.with(viewFor(sdr.PartSeize)).part(sdr.PartSettle, other) // cannot fail for PartSettle
 	isFailover := func(ctx context.Context) bool {
 		r, err := s.load(ctx)
 		return err == nil && r.Seized
@@ -75,7 +75,8 @@ func (s *Site) orPartial(steps []plan.Step, other sdr.Site) []plan.Step {
 // replication reconnects. The grace period is 1/100 of the timeout.
 const graceDivisor = 100
 
-// do returns an operation of a step. The what argument is the equivalent manual command.
+// do wraps f as a plan operation. The description (what) is the command that an operator would run
+// to do the same by hand.
 func do(what string, f func(context.Context) error) plan.Op {
 	return plan.Call{What: what, Do: func(ctx context.Context, _ func(plan.Advance)) error { return f(ctx) }}
 }
@@ -112,7 +113,7 @@ func (s *Site) on(ctx context.Context, n *Node, f func(context.Context, *Node) e
 	return nil
 }
 
-// sequentially runs f on the nodes sequentially, and stops at the first failure.
+// sequentially runs f on one node at a time, and stops at the first failure.
 func (s *Site) sequentially(ctx context.Context, f func(context.Context, *Node) error) error {
 	for _, n := range s.probeAll(ctx) {
 		if err := s.on(ctx, n, f); err != nil {

@@ -89,7 +89,8 @@ func (s sharedStorage) maintainStorage(ctx context.Context, n *Node) error {
 	})
 }
 
-// endMaintenance stops a dssserver that is in maintenance mode, in which it cannot serve a cluster.
+// endMaintenance stops a node's dssserver if it is in maintenance mode, because it cannot serve a
+// cluster in that mode.
 func (s sharedStorage) endMaintenance(ctx context.Context, n *Node) error {
 	up, err := s.storageStatus(ctx, n)
 	if err != nil || up == nil || !up.Maintenance {
@@ -115,10 +116,11 @@ func (s sharedStorage) stopStorage(ctx context.Context, n *Node) error {
 	})
 }
 
-// findStorage prints the process of the dssserver whose home is $1. The process lingers briefly
-// after it stops responding, and no other dssserver can start in that time.
+// findStorage is a script that finds the dssserver process whose DSS_HOME is $1. The process
+// lingers briefly after it stops responding, and no other dssserver can start in that time.
 const findStorage = `pid=$(tr -cd 0-9 <"$1/process/dss.process" 2>/dev/null) || true
 [ -z "$pid" ] || ps -p "$pid" -o pid=,comm= | grep dssserver || true`
 
-// errUncleanShutdown means that the end of the WAL is unknown.
+// errUncleanShutdown means that the databases did not shut down cleanly, so the end of the WAL is
+// unknown.
 var errUncleanShutdown = errors.New("the databases were not shut down cleanly")

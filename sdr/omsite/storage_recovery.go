@@ -15,7 +15,8 @@ import (
 // rejects logins until the stream breaks. After a restart, the partly filled segment tells the
 // standby where the WAL ends.
 
-// maxSilentPolls is the number of polls for which a main standby may stream without responding.
+// maxSilentPolls limits how many times to poll a main standby that is streaming WAL but does not
+// answer queries.
 const maxSilentPolls = 60
 
 // awaitLogins waits until a server responds. It restarts all servers if a main standby is streaming
@@ -56,8 +57,8 @@ func (s sharedStorage) awaitLogins(ctx context.Context, m runMode) error {
 	})
 }
 
-// streamsByFile reports whether a server's state file says that it is connected. The server reports
-// itself as a standby until its cluster has agreed on a leader.
+// streamsByFile reports whether a server's state file shows that the server is connected to its
+// upstream. The server reports itself as a standby until its cluster has agreed on a leader.
 func (s sharedStorage) streamsByFile(ctx context.Context, n *Node) (bool, error) {
 	const (
 		roleAt, stateAt, least       = 0, 8, 12

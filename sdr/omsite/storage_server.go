@@ -64,8 +64,8 @@ func (s sharedStorage) restartCommands(m runMode) string {
 	return s.stopCommands() + "; " + s.modeCommands(m) + "; " + s.startCommands(m)
 }
 
-// stop stops all databases, the primary last. Otherwise another server would start to take over,
-// and the WAL would not end with a checkpoint.
+// stop stops all databases. The primary is stopped last, because otherwise another server would
+// start to take over and the WAL would not end with a checkpoint.
 func (s sharedStorage) stop(ctx context.Context, how string) error {
 	if err := s.recordLeader(ctx); err != nil {
 		return err
@@ -96,8 +96,8 @@ func (s sharedStorage) stop(ctx context.Context, how string) error {
 	return s.stopServer(ctx, last, how)
 }
 
-// lastReform is the query for the time of the last successful reform, in which the servers agreed
-// on their membership.
+// lastReform queries the end time of the last successful reform. A reform is the process in which
+// the servers agree on the cluster's membership.
 const lastReform = "select 'gk', max(reform_end_time) from query_node_reform_info() where is_reform_success;"
 
 // awaitReform waits until a server knows that it is the only remaining member, because a server
@@ -145,7 +145,7 @@ func (s sharedStorage) stopServer(ctx context.Context, n *Node, how string) erro
 	if err != nil || r.Exit == 0 {
 		return err
 	}
-	if down, err := s.isDown(ctx, n); err != nil || down { // it exited uncleanly
+	if down, err := s.isDown(ctx, n); err != nil || down { // gs_ctl failed, but the server may have exited uncleanly
 		return err
 	}
 	return exitError(n, "gs_ctl", r)

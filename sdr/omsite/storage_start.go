@@ -83,7 +83,8 @@ func (s sharedStorage) missingSettings(ctx context.Context, n *Node, role sdr.Ro
 		return nil, err
 	}
 	for name, want := range s.settingsFor(n, role) {
-		// After a switchover, a site keeps its servers' names.
+		// Keep an application_name that already has a main standby prefix. These names do not change in
+		// a switchover.
 		if was := settingIn(text, name); !same(was, want) && (name != "application_name" || was == nil || !isMainSlot(*was)) {
 			missing[name] = want
 		}
@@ -125,9 +126,9 @@ func (s sharedStorage) settings(name string, other sdr.Site, role sdr.Role) plan
 	}
 }
 
-// admitMain admits a main standby of the other site. A server trusts the peers in its own channels,
-// but drops every connection from an address that pg_hba.conf does not mention. For clients other
-// than main standbys, the rule requires a password.
+// admitMain returns the step that adds pg_hba.conf rules for the other site's main standby. A
+// server trusts the peers in its own channels, but drops every connection from an address that
+// pg_hba.conf does not mention. For clients other than main standbys, the rules require a password.
 func (s sharedStorage) admitMain(other sdr.Site) plan.Step {
 	return plan.Step{Name: "admission", Why: "a server closes connections from addresses that " + hbaFile + " does not list",
 		Do: s.forEach(func(n *Node) string {
@@ -234,9 +235,9 @@ func linesFor(text string, peers []netip.Addr, database, method string) (n int) 
 	return n
 }
 
-// askAboutArray asks the operator for an action in the storage array's console. With streamed WAL
-// there is nothing to ask. Once the replication pair has been changed, the task can no longer be
-// undone; pairChanged enforces that.
+// askAboutArray returns the steps that ask the operator to perform an action in the storage array's
+// console. It returns no steps if the WAL is streamed. Once the replication pair has been changed,
+// the task can no longer be undone; pairChanged enforces that.
 func (s sharedStorage) askAboutArray(question string, changed bool) []plan.Step {
 	if s.c.Storage != gssdr.Dorado {
 		return nil
@@ -266,7 +267,8 @@ func (s sharedStorage) pairChanged(ctx context.Context) (bool, error) {
 	return !p.Ended && p.Steps[s.c.Name+": "+arrayStep].State != "", err
 }
 
-// offer prepares this cluster to be copied and followed by another.
+// offer returns the steps that let the other cluster copy this cluster's data and replicate from
+// it.
 func (s sharedStorage) offer(other sdr.Site) []plan.Step {
 	return []plan.Step{
 		s.recordRelation(other, sdr.RolePrimary),
@@ -388,7 +390,8 @@ func (s sharedStorage) allDownOrMain(ctx context.Context) (string, error) {
 	return "", nil
 }
 
-// copyAll replaces the data on the shared storage, through one server.
+// copyAll replaces the data on the shared storage with a full copy from the other site. The build
+// runs on a single node.
 func (s sharedStorage) copyAll(ctx context.Context, report func(plan.Advance)) error {
 	n, err := s.first(ctx)
 	if err != nil {

@@ -21,12 +21,12 @@ import (
 // the servers down cleanly, which writes a checkpoint as the last WAL record, and promotes only a
 // server that has replayed that checkpoint.
 
-// storageSendersQuery finds the other site's main standby, which is the only receiver of a primary
-// on shared storage.
+// storageSendersQuery finds the other site's main standby. On shared storage, the primary sends WAL
+// to no other server.
 const storageSendersQuery = "select 'gk', peer_role, peer_state, sender_flush_location, receiver_flush_location, pid from pg_stat_get_wal_senders();"
 
-// maxLag is the maximum lag of a main standby when the primary is stopped. The main standby catches
-// up while the clients are disconnected.
+// maxLag is how far the main standby may lag behind when a switchover stops the primary. Clients
+// are disconnected while the main standby catches up.
 const maxLag = wal.Bytes(16 << 20)
 
 // isFollowed checks that a main standby has nearly all of this site's WAL, and returns the reason
@@ -111,7 +111,8 @@ func (s sharedStorage) yield(other sdr.Site) []plan.Step {
 	}
 }
 
-// take makes this site the primary, with all WAL of the site that stepped down.
+// take returns the steps that promote this site once it has all WAL from the site that stepped
+// down.
 func (s sharedStorage) take(other sdr.Site) []plan.Step {
 	accept := s.recordStep("take", "from this point, the other site cannot undo the switchover", func(r record) bool { return r.Role == sdr.RolePrimary && !r.Seized }, nil,
 		func(r *record) error { r.Role = sdr.RoleStandby; return nil })
@@ -181,7 +182,7 @@ func (s sharedStorage) promote(other sdr.Site) []plan.Step {
 		},
 		{Name: "standbys", Do: []plan.Op{do(s.startCommands(runPrimary), func(ctx context.Context) error { return s.start(ctx, runPrimary) })},
 			After: []plan.Check{check("the others are its standbys", func(ctx context.Context) (string, error) { return s.areAll(ctx, storagePrimary) })}},
-		s.admitMain(other), // the start task also does this, except in some earlier releases
+		s.admitMain(other), // repeated here because the start task of some earlier releases omitted it
 	}
 }
 
@@ -210,7 +211,7 @@ func (s sharedStorage) promoteMain(ctx context.Context) error {
 	})
 }
 
-// follow makes the site that stepped down the standby of the other.
+// follow returns the steps that turn the old primary site into a standby of the new one.
 func (s sharedStorage) follow(other sdr.Site) []plan.Step {
 	return []plan.Step{
 		s.recordStep("follow", "", func(r record) bool { return r.Role == sdr.RoleStandby }, func(r *record) error { r.Role = sdr.RoleStandby; return nil },
@@ -259,10 +260,10 @@ func (s sharedStorage) seize(other sdr.Site) []plan.Step {
 	return append(append(steps, step), s.promote(other)...)
 }
 
-// dissolve revokes the other site's access and removes that site from the relation record. A server
-// trusts only the main standbys in its own channels. The run mode and ss_disaster_mode are left
-// unchanged, because changing them requires a restart of all servers and they have no effect
-// without channels.
+// dissolve revokes the other site's access and removes that site from the relation record. Removing
+// the channels revokes access, because a server trusts only the main standbys listed in them. The
+// run mode and ss_disaster_mode are left unchanged, because changing them requires a restart of all
+// servers and they have no effect without channels.
 func (s sharedStorage) dissolve() []plan.Step {
 	return []plan.Step{
 		{Name: "channels", Why: "a server trusts every peer that its channels name",

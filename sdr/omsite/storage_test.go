@@ -150,8 +150,8 @@ func (s *storageSite) make(exec plan.Executor) {
 	}
 }
 
-// configure gives a member its host's address and its own installation, which holds the socket of
-// CM's agent.
+// configure sets a member up with its host's address and a separate installation directory. That
+// directory holds the socket of the member's CM agent.
 func (s *storageSite) configure(i int) {
 	s.t.Helper()
 	m, n := s.pool.Members[i], &s.nodes[i]
@@ -222,7 +222,7 @@ func (s *storageSite) ask(i int, text string) regions.Output {
 	return regions.Output{Text: strings.TrimSpace(string(r.Stdout) + string(r.Stderr)), Exit: r.Exit}
 }
 
-// servers returns the servers of both sites, for a writer.
+// servers returns the site's servers in the form that a writer needs.
 func (s *storageSite) servers() (all []server) {
 	for i := range s.nodes {
 		all = append(all, func(text string) regions.Output { return s.ask(i, text) })
@@ -247,8 +247,8 @@ func (s *storageSite) begins() {
 	}
 }
 
-// TestStorage runs through the lifecycle of two CM-managed clusters on shared storage, one of which
-// streams from the other, while a client writes.
+// TestStorage runs the disaster recovery tasks on two CM-managed clusters while a client writes.
+// Each cluster uses shared storage, and the standby cluster receives the WAL by streaming.
 func TestStorage(t *testing.T) { testStorage(t, true) }
 
 // TestStorageWithoutCM is the same test with servers that CM does not manage.

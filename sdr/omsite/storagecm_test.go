@@ -24,9 +24,10 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// realCM runs a site's real servers as CM does. Its agents start stopped servers with the run mode
-// that they have read. cm_ctl stops all nodes concurrently regardless of the requested mode: the
-// database with gs_ctl, and then dssserver with SIGKILL.
+// realCM simulates CM for a site that has real servers. Its agents restart stopped servers in the
+// run mode that the agents last read. Its "cm_ctl stop" ignores the requested shutdown mode and
+// stops all nodes concurrently. On each node, it stops the database with gs_ctl and then kills
+// dssserver with SIGKILL.
 type realCM struct {
 	there
 	// If listsOnly is true, this simulated CM provides the instance list but does not run the
@@ -39,7 +40,7 @@ type realCM struct {
 	dms   *cmagent.Group
 
 	mu      sync.Mutex        // one command at a time
-	written map[string]string // ss_double_cluster_mode in the files of --agent and --server
+	written map[string]string // ss_double_cluster_mode as written, keyed by "--agent" or "--server"
 	mode    string            // the run mode that the agents have read
 	agents  []*cmagent.Agent
 	end     []func() // functions that stop the agents; nil while CM is not running
@@ -72,7 +73,7 @@ func newRealCM(s *storageSite) *realCM {
 	return cm
 }
 
-// logs prints the end of the logs of a node's servers.
+// logs prints the tail of each server log on a node.
 func (cm *realCM) logs(n storageNode) {
 	files, _ := filepath.Glob(filepath.Join(n.run, "*.log"))
 	for _, name := range files {
@@ -218,7 +219,7 @@ func (cm *realCM) look(ctx context.Context, i int) {
 		cm.must(cm.dms.Expel(ctx, member, cm.gone(i, "gaussdb")))
 	}
 	if owner, code, _ := cm.dss.Owner(ctx, cmagent.LockDSS); !storage && code == cmagent.CodeDone && owner == uint32(i) {
-		_ = cm.dss.Expel(ctx, owner, cm.gone(i, "dssserver")) // a database needs dssserver first, and dssserver may have only just started
+		_ = cm.dss.Expel(ctx, owner, cm.gone(i, "dssserver")) // can fail if dssserver has just started, which it does before the database
 		cm.admitStorage(ctx, i)
 	}
 	if cm.listsOnly.Load() && !(storage && database) {
@@ -240,7 +241,7 @@ func (cm *realCM) look(ctx context.Context, i int) {
 		return
 	}
 	for _, c := range cm.agents[i].Clients() {
-		if c.Resource == cmagent.ResourceDMS { // no reform begins before this point
+		if c.Resource == cmagent.ResourceDMS { // a reform must not begin until the database has connected to the agent
 			cm.must(cm.dms.Admit(ctx, cmagent.Instance{Node: uint32(i) + 1, CMInstance: 6001 + uint32(i), ID: member, Status: cmagent.StatusOnline}))
 		}
 	}
@@ -280,7 +281,7 @@ func (cm *realCM) stop(ctx context.Context) {
 	var all sync.WaitGroup
 	for i, n := range cm.nodes {
 		all.Go(func() {
-			const limit = 2 * time.Minute // time_out of the resource
+			const limit = 2 * time.Minute // the time_out setting of the CM resource
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), limit)
 			defer cancel()
 			began := time.Now()

@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// channels returns the step that adds channels to the other site's servers and marks the existing
-// channels between this site's servers.
+// channels returns the step that adds channels to the other site's servers and flags the existing
+// channels within this site as not cross-region.
 func (s streaming) channels(other sdr.Site) plan.Step {
 	return plan.Step{Name: "channels", Why: "a main standby needs channels to the other site, and the other servers need channels to their own cluster",
 		Do: s.forEach(func(n *Node) string {
@@ -69,7 +69,8 @@ func withdraw(p gssdr.Relation, h *conf.HBA, user, osUser string) error {
 
 func reject(p gssdr.Relation, h *conf.HBA, user, osUser string) error { return p.Bar(h, user, osUser) }
 
-// admitStep returns the step that admits the other site's servers with a password.
+// admitStep returns the step that lets the other site's servers connect with password
+// authentication.
 func (s streaming) admitStep(other sdr.Site) plan.Step {
 	return plan.Step{Name: "rules", Why: "the first replication rule applies to all connections from the other site",
 		Do: s.forEach(func(n *Node) string {

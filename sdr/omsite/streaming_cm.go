@@ -59,14 +59,14 @@ func (s streaming) halt(ctx context.Context, next roles) error {
 		return err
 	}
 	err := s.setFileMode(ctx, next)
-	if err != nil && s.skipsAnyNode(ctx) { // gs_guc writes the files that it reaches, and then fails
+	if err != nil && s.skipsAnyNode(ctx) { // if a node is unreachable, gs_guc updates the other nodes and then reports failure
 		return s.checkAgents(ctx, next, err)
 	}
 	return err
 }
 
-// checkAgents returns the error from gs_guc if CM lists an agent whose agent_backup_open has the
-// wrong value.
+// checkAgents is called after gs_guc has failed. It returns that failure if CM lists an agent whose
+// agent_backup_open has the wrong value.
 func (s streaming) checkAgents(ctx context.Context, next roles, failure error) error {
 	text, err := s.cm(ctx, "list", "--param", "--agent")
 	if slices.ContainsFunc(listed(text, "agent_backup_open"), func(v string) bool { return v != backupMode(next) }) {
@@ -109,8 +109,8 @@ func (s streaming) setFileMode(ctx context.Context, next roles) error {
 	return s.updateRecord(ctx, func(r *record) error { r.Mode = backupMode(next); return nil })
 }
 
-// startsAs returns checks that CM, if present, will next start the servers in the given roles.
-// Stopped servers alone do not prove that.
+// startsAs returns checks that CM, if present, will next start the servers in the given roles. It
+// is not enough to check that the servers are stopped.
 func (s streaming) startsAs(as roles) []plan.Check {
 	if !s.c.HasCM {
 		return nil
@@ -119,7 +119,7 @@ func (s streaming) startsAs(as roles) []plan.Check {
 }
 
 // startsAsOnReachable is the postcondition for stopping a site that is being fenced. If a node is
-// unreachable, it can only verify that CM is stopped on the others.
+// unreachable, the check verifies only that CM is stopped on the other nodes.
 func (s streaming) startsAsOnReachable(as roles) []plan.Check {
 	if !s.c.HasCM {
 		return nil

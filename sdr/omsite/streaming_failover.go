@@ -11,8 +11,9 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// fence stops the reachable machines of the old primary site from accepting writes. It does not
-// depend on a login, because a server that rejects gsql still commits for its existing clients.
+// fence stops the reachable machines of the old primary site from accepting writes. It works
+// without a SQL connection, because a server that rejects new logins still commits transactions for
+// its existing clients.
 func (s streaming) fence() []plan.Step {
 	return []plan.Step{
 		s.recordStep("fence", "prevents this site from being mistaken for the primary when it returns", func(r record) bool { return r.Role == sdr.RoleOld },

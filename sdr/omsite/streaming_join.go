@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// receiveTimeout is how many seconds a source may stay silent. gs_sdr passes the same value to
-// gs_ctl.
+// receiveTimeout is how many seconds a build waits for data from the source server. gs_sdr passes
+// the same value to gs_ctl.
 const receiveTimeout = "7200"
 
 // buildCascade tries an incremental build and falls back to a full one.
@@ -114,11 +114,12 @@ func (s streaming) startWithOwnData(ctx context.Context) error {
 
 func (s streaming) savedRules(n *Node) string { return path.Join(s.files(n), hbaFile) }
 
-// replace is like build, but is used when the server's existing data is to be replaced.
+// replace runs a build that overwrites the server's data, and preserves the server's own
+// pg_hba.conf.
 func (s streaming) replace(ctx context.Context, n *Node, report func(plan.Advance), args ...string) error {
 	if _, ok, err := s.read(ctx, n, s.savedRules(n)); err != nil {
 		return err
-	} else if !ok { // if a saved file exists, a build was interrupted and may have replaced the current file
+	} else if !ok { // keep an existing backup: an interrupted build may have overwritten pg_hba.conf
 		text, _, err := s.read(ctx, n, path.Join(n.Dir, hbaFile))
 		if err != nil {
 			return err

@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// secureDir is where a server offers files to a main standby of another cluster.
+// secureDir is the directory from which another cluster's main standby can fetch files.
 const secureDir = "gs_secure_files"
 
 const bothKeys = gssdr.KeyCipherName + " and " + gssdr.KeyRandName
@@ -115,7 +115,7 @@ func (s streaming) fetchKeys(other sdr.Site) plan.Step {
 	step.Why += "; gs_ctl receives the password as an argument and erases it immediately"
 	step.Do = []plan.Op{do(first.Name+": gs_ctl build -b copy_secure_files -M standby -D "+plan.Quote(first.Dir)+
 		" -U <user> -P <password> -C 'localhost=... remotehost=<a server of "+other.Name()+"> ...', and write the keys to $GAUSSHOME/bin on all nodes", s.copySecureFiles)}
-	return step // existing keys may not match the other site's, so there is no postcondition
+	return step // no postcondition: the presence of keys does not prove that they match the other site's
 }
 
 // passPassword reads a password from standard input and runs a program with the password as the

@@ -32,7 +32,7 @@ func (s streaming) mayTakeOver(ctx context.Context) error {
 // mayRefuse returns nil, because only a promotion makes a switchover irreversible.
 func (streaming) mayRefuse(context.Context) error { return nil }
 
-// validate returns an error if a part needs something that the configuration lacks.
+// validate returns an error if the configuration lacks a setting that this part of the task needs.
 func (s streaming) validate(p sdr.Part) error {
 	if (p == sdr.PartOffer || p == sdr.PartJoin) && s.c.Login == nil {
 		return fmt.Errorf("%w: Login: required to start disaster recovery", ErrConfig)
@@ -48,8 +48,8 @@ func (s streaming) recordRelation(other sdr.Site, role sdr.Role) plan.Step {
 	return step
 }
 
-// keptSegments is the number of WAL segments that a primary retains while it is copied. gs_sdr uses
-// the same value.
+// keptSegments is the number of WAL segments that a primary retains while the other site copies its
+// data. gs_sdr uses the same value.
 const keptSegments = "16384"
 
 // offer lets the other site copy this one and stream from it.

@@ -16,7 +16,7 @@ import (
 // This file starts and stops servers. It does not rely on the results that gs_ctl reports.
 
 // stopNow stops a server immediately, even with unsent WAL. A clean shutdown would write a
-// checkpoint, and would hang after a barrier.
+// checkpoint, and would hang once the switchover barrier has been written.
 func (s streaming) stopNow(ctx context.Context, n *Node) error {
 	down, err := s.isDown(ctx, n)
 	if err != nil || down {
@@ -26,7 +26,7 @@ func (s streaming) stopNow(ctx context.Context, n *Node) error {
 	return err
 }
 
-// start starts a server in a role, unless one is running.
+// start starts the node's server in the given mode, unless it is already running.
 func (s streaming) start(ctx context.Context, n *Node, mode string) error {
 	down, err := s.isDown(ctx, n)
 	if err != nil || !down {
@@ -87,8 +87,8 @@ func (s streaming) restartAs(ctx context.Context, as roles) error {
 	return s.startAs(ctx, as)
 }
 
-// followerMode is the mode of a server that does not lead. A cascade standby keeps its role as
-// long as there is a standby for it to follow.
+// followerMode returns the start mode for a server other than the cluster's leader. A cascade
+// standby keeps its role as long as there is a standby for it to follow.
 func (s streaming) followerMode(ctx context.Context, as roles, n, first *Node) string {
 	isStandby := func(other *Node) bool { return other != first && !other.Cascade }
 	if n.Cascade && slices.ContainsFunc(s.present(ctx), isStandby) {

@@ -68,7 +68,7 @@ func (s streaming) endStream(ctx context.Context) error {
 			return "", err
 		}
 		for _, name := range left {
-			if strings.HasSuffix(name, "_hadr") { // a slot that is in use is retried in the next round
+			if strings.HasSuffix(name, "_hadr") { // if the slot is still in use, the next poll tries to drop it again
 				if _, err := s.sql(ctx, n, "select pg_drop_replication_slot('"+name+"');"); err != nil {
 					return "", err
 				}

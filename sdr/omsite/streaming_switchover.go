@@ -90,7 +90,7 @@ func (s streaming) isFollowed(ctx context.Context) (string, error) {
 const sendersQuery = "select 'gk', application_name, receiver_flush_location, receiver_replay_location, pid from pg_stat_replication;"
 
 // isReadOnly checks that clients cannot write by default, and returns the reason if the check
-// fails. It tests with a statement that changes nothing.
+// fails. The statement used for the check modifies no data.
 func (s streaming) isReadOnly(ctx context.Context) (string, error) {
 	n, err := s.primary(ctx)
 	if err != nil {
@@ -103,9 +103,9 @@ func (s streaming) isReadOnly(ctx context.Context) (string, error) {
 	return n.Name + " accepts writes", err
 }
 
-// putBarrier writes the barrier to the WAL and records its end. The SQL function hangs if it is
-// called twice in one server process, so a server on which it may have been called is restarted
-// first.
+// putBarrier writes the switchover barrier to the WAL and records the barrier's end position. The
+// SQL function that writes the barrier hangs if it is called twice in one server process. If an
+// earlier attempt may have called it, the server is restarted first.
 func (s streaming) putBarrier(ctx context.Context) error {
 	r, err := s.load(ctx)
 	if err != nil {
@@ -178,8 +178,9 @@ func (s streaming) barrierReplicated(ctx context.Context) (string, error) {
 	return why, nil
 }
 
-// endsAtBarrier names the stopped servers that have WAL after the barrier, which can happen because
-// clients may write again after a restart. gs_ctl reports the start of the last record.
+// endsAtBarrier checks that the WAL of each stopped server ends at the barrier, and names the
+// servers that have later records. Such records can exist because clients may write again after a
+// restart. The position that gs_ctl reports is the start of the last record.
 func (s streaming) endsAtBarrier(ctx context.Context) (string, error) {
 	r, err := s.load(ctx)
 	if err != nil {
@@ -203,7 +204,8 @@ func (s streaming) endsAtBarrier(ctx context.Context) (string, error) {
 	})
 }
 
-// take makes this site the primary, with all WAL of the site that stepped down.
+// take returns the steps that promote this site once it has all WAL from the site that stepped
+// down.
 func (s streaming) take(other sdr.Site) []plan.Step {
 	accept := s.recordStep("take", "from this point, the other site cannot undo the switchover", func(r record) bool { return r.Role == sdr.RolePrimary && !r.Seized }, nil,
 		func(r *record) error { r.Role = sdr.RoleStandby; return nil })
@@ -244,7 +246,7 @@ func (s streaming) hasAllWAL(ctx context.Context, other sdr.Site) (main, why str
 const termStep = 100
 
 // promote makes the leading server the primary. A main standby rejects gs_ctl failover, so it is
-// restarted without a role and then assigned one.
+// restarted in pending mode and then notified to become the primary.
 func (s streaming) promote() []plan.Step {
 	back := do("gs_ctl stop -m immediate on all, then "+asStandby.String(), func(ctx context.Context) error {
 		for _, v := range s.servers(ctx) {

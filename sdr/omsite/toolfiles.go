@@ -35,8 +35,8 @@ func toolStatus(r record) gssdr.Status {
 	return gssdr.StatusNormal
 }
 
-// writeToolFiles writes the tool's files if their content has changed, or if they were written for a
-// change that was never recorded.
+// writeToolFiles updates the files of gs_sdr or gs_ddr if the new relation record changes their
+// content. It also rewrites them if an earlier run updated the files but did not save the record.
 func (s *Site) writeToolFiles(ctx context.Context, old, new record) error {
 	same := old.Partner == new.Partner && old.Role == new.Role && old.PeerPort == new.PeerPort && slices.Equal(old.Peers, new.Peers)
 	if !s.c.HasCM || same && s.toolFilesMatch(ctx, new) {

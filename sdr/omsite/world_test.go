@@ -57,7 +57,7 @@ func pause() time.Duration {
 	return 20 * time.Millisecond
 }
 
-// site describes a cluster.
+// site returns an omsite.Site for a test cluster.
 func site(t *testing.T, c *regions.Cluster, exec plan.Executor) *omsite.Site {
 	t.Helper()
 	cfg := omsite.Config{Name: c.Name, Port: c.Port, Parallel: len(c.Members), Exec: exec, Patience: 4 * time.Minute, Poll: pause(),
@@ -84,7 +84,8 @@ func newWorld(t *testing.T) *world {
 	t.Helper()
 	hosts := []regions.Host{{Address: "127.0.0.11"}, {Address: "127.0.0.12"}, {Address: "127.0.0.13"}, {Address: "127.0.0.14"}}
 	if isReal {
-		// The servers see all local connections as coming from 127.0.0.1, and trust them.
+		// Use separate hosts. Otherwise, the servers would see all connections as coming from 127.0.0.1
+		// and trust them.
 		lan := hostlab.New(t, len(hosts))
 		if lan == nil {
 			return nil
@@ -118,7 +119,7 @@ func (e there) Run(ctx context.Context, host string, c plan.Command) (plan.Resul
 	return plan.Local{AnyHost: true}.Run(ctx, host, c)
 }
 
-// run runs a task and confirms every question.
+// run runs a task and answers yes to every confirmation prompt.
 func (w *world) run(task sdr.Task, err error) {
 	w.t.Helper()
 	w.ask(func(string) {}, task, err)
@@ -148,7 +149,7 @@ func (w *world) apart() {
 	}
 }
 
-// ask is like run, with an action before each confirmation.
+// ask is like run, but calls the given function before it answers each confirmation prompt.
 func (w *world) ask(first func(question string), task sdr.Task, err error) {
 	w.t.Helper()
 	if err := w.runner(first, task, err).Run(w.t.Context()); err != nil {
