@@ -1,8 +1,9 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Code that is older than the readability rules in layout_test.go. These lists may only shrink:
-// lower a number when you fix a finding, and never add an entry or raise a number.
+// This file lists exceptions for code that predates the readability rules in layout_test.go. These
+// lists may only shrink: lower a number when you fix a finding, and never add an entry or raise a
+// number.
 
 package gausskit_test
 

@@ -46,8 +46,8 @@ func TestTestingPage(t *testing.T) {
 	}
 }
 
-// TestArbitersOnPages checks that docs/architecture.md names each arbiter of package ha, and no
-// other.
+// TestArbitersOnPages checks that the arbiters listed in docs/architecture.md are exactly those
+// defined in package ha.
 func TestArbitersOnPages(t *testing.T) {
 	page, err := os.ReadFile("docs/architecture.md")
 	if err != nil {
@@ -60,7 +60,7 @@ func TestArbitersOnPages(t *testing.T) {
 			continue
 		}
 		for _, m := range regexp.MustCompile(`(?m)^type (\w+Arbiter) struct`).FindAllSubmatch(f.Src, -1) {
-			if name := string(m[1]); name != "databaseArbiter" { // code that two arbiters share
+			if name := string(m[1]); name != "databaseArbiter" { // this type only holds code shared by two arbiters
 				there = append(there, name)
 			}
 		}
@@ -85,7 +85,7 @@ func TestFilesOnPages(t *testing.T) {
 	}
 	_, table, _ := strings.Cut(string(page), "\n### Files of package ha\n")
 	table, _, _ = strings.Cut(table, "\n#")
-	subjects := map[string]int{} // how many files there are, by pattern
+	subjects := map[string]int{} // number of files that match each pattern
 	for _, row := range regexp.MustCompile(`(?m)^\| (.*?) \|`).FindAllStringSubmatch(table, -1) {
 		for _, m := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(row[1], -1) {
 			subjects[m[1]] = 0

@@ -107,7 +107,7 @@ func (m machine) program(ctx context.Context, r Run) error {
 	if errors.As(err, &exit) {
 		exit.Program = path.Base(r.Args[0])
 		if r.Secret != "" && strings.Contains(exit.Line, strings.TrimSuffix(string(c.Stdin), "\n")) {
-			exit.Line = "" // the program printed the secret
+			exit.Line = "" // omit the output line because it contains the secret
 		}
 	}
 	return err

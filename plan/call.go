@@ -15,16 +15,17 @@ import (
 // only a Go program can run ([Call], [Consent], [Holds]).
 var ErrNoScript = errors.New("plan: the step cannot be written as a shell script")
 
-// Call is an operation that runs inside the program that executes the plan. Use it for work that
-// has no command, such as sending a request to a cluster through its store.
+// Call is an operation implemented by a Go function, which runs in the process that executes the
+// plan. Use it for work that no external command can do, such as sending a request to a cluster
+// through its store.
 type Call struct {
-	// What describes the operation in one line. Plans are compared by this text, because functions
-	// cannot be compared, so it must mention everything that Do depends on.
+	// What is a one-line description of the operation. It must mention every input of the Do
+	// function, because plans are compared by their text and functions cannot be compared.
 	What string
-	// Do performs the operation. To report progress, it may call the say function from the
-	// goroutine in which Do runs.
+	// Do performs the operation. It may report progress through its callback argument, which must
+	// not be called from another goroutine.
 	Do      func(ctx context.Context, say func(Advance)) error
-	Timeout time.Duration // 0: only the context's deadline applies
+	Timeout time.Duration // if 0, only the context's deadline applies
 }
 
 // Advance reports the progress of a long operation.
@@ -34,7 +35,7 @@ type Advance struct {
 	Left time.Duration // remaining time; 0 if unknown
 }
 
-// Holds is a check that runs inside the program that executes the plan.
+// Holds is a check implemented by a Go function, which runs in the process that executes the plan.
 type Holds struct {
 	What string // one-line description of what is inspected
 	// Ask returns the reason why the check fails, or "" if it passes. It must not change anything.
@@ -61,7 +62,7 @@ func (h Holds) check() error {
 	return nil
 }
 
-func (c Call) shell(*script)      {} // [Plan.Shell] rejects the plan earlier
+func (c Call) shell(*script)      {} // never called, because [Plan.Shell] rejects such plans
 func (h Holds) shellTest() string { return "false" }
 
 func (m machine) call(ctx context.Context, c Call) error {
@@ -77,7 +78,8 @@ func (m machine) call(ctx context.Context, c Call) error {
 	})
 }
 
-// scriptable returns an error naming a step that cannot be written as a shell script.
+// scriptable checks that every step can be written as a shell script. The error names the offending
+// step.
 func (p Plan) scriptable() error {
 	for _, s := range p.Steps {
 		for _, op := range slices.Concat(s.Do, s.Undo) {

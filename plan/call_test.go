@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// TestCallsRunInTheProgram runs, repeats and undoes a step that is a function, and checks that its
-// progress is reported.
+// TestCallsRunInTheProgram runs, repeats and undoes a step implemented by a Go function, and checks
+// that the step's progress is reported.
 func TestCallsRunInTheProgram(t *testing.T) {
 	var on bool
 	var calls int
@@ -43,7 +43,7 @@ func TestCallsRunInTheProgram(t *testing.T) {
 			heard = append(heard, e)
 		}
 	}}
-	for range 2 { // the second run finds the step done
+	for range 2 { // the second run skips the completed step
 		if err := r.Run(t.Context()); err != nil || !on || calls != 1 {
 			t.Fatalf("run: %v, on: %v, calls: %d", err, on, calls)
 		}

@@ -8,12 +8,12 @@ import (
 	"errors"
 )
 
-// Consent asks the operator for confirmation, like [Ask], and adds facts gathered at that moment,
-// such as how much data would be lost.
+// Consent is like [Ask], but adds up-to-date information to the confirmation prompt, such as how
+// much data would be lost.
 type Consent struct {
 	Question string // one line; must be the same each time the plan is built
-	// Facts returns the facts in one line, or "" if there are none. It must not change anything. If
-	// it returns [ErrNeedless], the step continues without asking.
+	// Facts returns one line of information to show with the question, or "" if there is none. It
+	// must have no side effects. If it returns [ErrNeedless], the step continues without asking.
 	Facts func(ctx context.Context) (string, error)
 }
 
@@ -29,7 +29,7 @@ type question interface {
 func (Ask) asks()     {}
 func (Consent) asks() {}
 
-// String returns the question without the facts.
+// String returns the question, without the text from [Consent.Facts].
 func (c Consent) String() string { return "ask: " + c.Question }
 
 func (c Consent) check() error {
@@ -39,7 +39,7 @@ func (c Consent) check() error {
 	return nil
 }
 
-func (c Consent) shell(*script) {} // [Plan.Shell] rejects the plan earlier
+func (c Consent) shell(*script) {} // never called, because [Plan.Shell] rejects such plans
 
 func (m machine) consent(ctx context.Context, c Consent) error {
 	facts, err := c.Facts(ctx)

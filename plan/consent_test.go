@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// TestConsentShowsTheFacts verifies that the question includes the current facts without changing
-// the plan. It also verifies that the completion of a plan is recorded.
+// TestConsentShowsTheFacts verifies that the result of Consent.Facts appears in the prompt but does
+// not change the plan. It also verifies that the completion of a plan is recorded.
 func TestConsentShowsTheFacts(t *testing.T) {
 	lost := "1 MB would be lost"
 	p := plan.Plan{Name: "give up", Steps: []plan.Step{

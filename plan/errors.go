@@ -95,8 +95,8 @@ func lastLine(outputs ...[]byte) string {
 }
 
 // reason returns the output line that explains why a program failed. It prefers a fatal server
-// error, as programs that initialize a database print it, and otherwise takes the last line that is
-// not about cleanup.
+// error, such as one printed during database initialization. Otherwise it returns the last line
+// that is not a cleanup message.
 func reason(outputs ...[]byte) string {
 	reported := make([][]byte, 0, len(outputs))
 	for _, out := range outputs {

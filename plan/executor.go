@@ -7,8 +7,8 @@ import "context"
 
 // Command is a program to run on a machine.
 type Command struct {
-	Args  []string // the program and its arguments; never a secret
-	Env   []string // NAME=value; the whole environment, apart from what the machine itself sets
+	Args  []string // the program and its arguments; must not contain secrets
+	Env   []string // NAME=value pairs; the program gets only these and any that the host sets itself
 	Stdin []byte   // may hold a secret
 }
 

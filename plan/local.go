@@ -21,8 +21,8 @@ import (
 const defaultPath = "/usr/local/bin:/usr/bin:/bin"
 
 // Local runs programs on this machine. Naming a host is an error unless AnyHost is set. When the
-// context is done, the program's whole process group is killed. Programs get the environment of
-// their step and inherit nothing from this process.
+// context is done, the program's whole process group is killed. Programs get the environment
+// variables specified by their step and inherit none from this process.
 type Local struct {
 	AnyHost bool // ignore host names, for clusters that run entirely on this machine
 }
@@ -76,22 +76,22 @@ func lookPath(name string, env []string) (string, error) {
 }
 
 // SSH runs programs on other machines with the ssh command, using its configuration and agent. If
-// no host is named, the program runs on this machine. The environment and arguments are part of the
-// remote command line; only Command.Stdin stays out of argument lists. The remote user's shell must
-// be a POSIX shell. Unless Options override it, an unresponsive machine times out after 10 to 15 s.
-// When the context is done, ssh is killed, but the remote program may keep running.
+// no host is named, the program runs on this machine. The environment and arguments are visible on
+// the remote command line, but Command.Stdin is not. The remote user's shell must be a POSIX shell.
+// A connection to an unresponsive machine times out after 10 to 15 s, unless Options sets other
+// timeouts. When the context is done, ssh is killed, but the remote program may keep running.
 type SSH struct {
-	Path    string   // absolute path of ssh; empty: /usr/bin/ssh
+	Path    string   // absolute path of ssh; defaults to /usr/bin/ssh
 	Options []string // for example "-p", "2222"
-	// Extend names environment variables that hold lists of directories, such as PATH. For each of
-	// them, the value from the remote user's shell is appended to the command's value. Other
-	// variables of the command replace the remote values.
+	// Extend names environment variables that hold lists of directories, such as PATH. For these
+	// variables, the value set in the remote user's shell is appended to the value in Command.Env.
+	// All other variables in Command.Env override the remote values.
 	Extend []string
 }
 
-// sshTimeouts time out an unresponsive machine after 10 s when connecting, and after 15 s once
-// connected. They come after [SSH.Options] on the command line, because ssh uses the first value of
-// an option.
+// sshTimeouts holds the options that make ssh give up on an unresponsive machine after 10 s when
+// connecting, or after 15 s once connected. Because ssh uses the first value given for an option,
+// they are placed after [SSH.Options] so that the user can override them.
 const sshTimeouts = "-o ConnectTimeout=10 -o ServerAliveInterval=5 -o ServerAliveCountMax=3"
 
 // remote returns the command line for the remote shell.
@@ -108,8 +108,9 @@ func (s SSH) remote(c Command) string {
 }
 
 // Run implements [Executor]. A failure of ssh itself (exit status 255) is an error, because the
-// remote program may or may not have run. The remote program can also exit with 255, so it runs in
-// a wrapper shell that reports this case with a marker.
+// remote program may or may not have run. To distinguish that from a remote program that exits with
+// 255, the program runs in a wrapper shell, which prints a marker if the program returned that
+// status.
 func (s SSH) Run(ctx context.Context, host string, c Command) (Result, error) {
 	if host == "" {
 		return Local{}.Run(ctx, "", c)

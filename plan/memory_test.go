@@ -17,8 +17,8 @@ import (
 var errCut = errors.New("connection lost")
 
 // memory is an executor that simulates one machine in memory. It stores files by path and
-// implements the programs that the sample plan runs. It can fail before, during or after the effect
-// of a call.
+// implements the programs that the sample plan runs. A test can make a call fail before it starts,
+// partway through, or after it has taken effect.
 type memory struct {
 	files  map[string]string // directories end in a slash
 	calls  int

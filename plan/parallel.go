@@ -24,7 +24,8 @@ func (l *ledger) record(s Step) Record {
 	return l.Steps[s.Name]
 }
 
-// groups yields the steps that may run at the same time, in the order of the plan.
+// groups splits the plan into groups of steps that may run concurrently, and yields the groups in
+// order.
 func (r *Runner) groups() iter.Seq[[]Step] {
 	return func(yield func([]Step) bool) {
 		steps := r.Plan.Steps

@@ -45,8 +45,8 @@ func (h *hall) Run(ctx context.Context, host string, c plan.Command) (plan.Resul
 	return plan.Result{}, nil
 }
 
-// builds returns a plan with one step, then n concurrent steps, and then one that depends on all of
-// them.
+// builds returns a plan with an initial step, n concurrent steps, and a final step that depends on
+// all of them.
 func builds(n int) plan.Plan {
 	do := []plan.Op{plan.Run{Args: []string{"build"}}}
 	p := plan.Plan{Name: "build", Steps: []plan.Step{{Name: "stop", Host: "all", Do: do}}}
@@ -80,8 +80,8 @@ func TestStepsRunTogether(t *testing.T) {
 	}
 }
 
-// TestFailureAmongConcurrentSteps verifies that running steps finish, no new step starts, every
-// failure is reported, and the next run does the rest.
+// TestFailureAmongConcurrentSteps verifies that when a step fails, the running steps finish, no new
+// step starts, and every failure is reported. The next run must complete the remaining steps.
 func TestFailureAmongConcurrentSteps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, store := &hall{bad: "n"}, new(plan.MemoryStore)

@@ -14,8 +14,8 @@ import (
 // operations, including file contents.
 func (p Plan) String() string { return p.print(false) }
 
-// print returns the plan's text, with the descriptions either as they were released or as they are
-// worded now; see [Rewording].
+// print returns the plan's text. If the argument is true, descriptions appear in their originally
+// released wording instead of the current one; see [Rewording].
 func (p Plan) print(released bool) string {
 	choose := func(reworded []Rewording) wording {
 		if released {
@@ -55,8 +55,8 @@ func (p Plan) print(released bool) string {
 	return b.String()
 }
 
-// printEnv prints an environment at its first use and refers back to that step afterwards, because
-// most steps of a host share one environment.
+// printEnv prints a step's environment. Most steps on a host share one environment, so it is
+// printed in full only once, and later steps refer to the step where it first appeared.
 func printEnv(b *strings.Builder, env []string, step int, shown map[string]int) {
 	key := strings.Join(env, "\x00")
 	if first, ok := shown[key]; ok && len(env) > 1 {
@@ -97,9 +97,10 @@ func indent(b *strings.Builder, text string) {
 	}
 }
 
-// Fingerprint identifies a plan: two plans with the same fingerprint do the same work. It is saved
-// with the progress so that a different plan cannot resume it. It covers the whole printed
-// plan, so a description that is reworded after a release needs a [Rewording].
+// Fingerprint identifies a plan: two plans with the same fingerprint do the same work. The
+// fingerprint is saved with a run's progress, so that the run cannot be resumed with a different
+// plan. It is computed from the whole printed plan, so changing a description after a release
+// requires a [Rewording].
 func (p Plan) Fingerprint() string {
 	sum := sha256.Sum256([]byte(p.print(true)))
 	return hex.EncodeToString(sum[:8])

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// Rewording records that a description was reworded after a release. People see Text, but
-// [Plan.Fingerprint] uses Released, so programs with either wording can resume each other's
-// progress.
+// Rewording records that a description was reworded after a release. The Text field holds the new
+// wording, which users see. The Released field holds the original wording, which [Plan.Fingerprint]
+// uses, so that a run started by one version of a program can be resumed by another.
 //
 // Both fields hold a phrase that may occur anywhere in a description. In a phrase, %s stands for
 // text that both wordings share, such as the name of a cluster, and both phrases must have the same
@@ -31,7 +31,7 @@ func (r Rewording) check() error {
 	return nil
 }
 
-// revert returns a description in its released wording.
+// revert converts a description from its current wording back to the originally released wording.
 func (r Rewording) revert(description string) string {
 	if r.check() != nil {
 		return description
@@ -44,7 +44,7 @@ func (r Rewording) revert(description string) string {
 		if !found {
 			return description
 		}
-		if part == "" && i > 0 { // a placeholder at the end takes all that remains
+		if part == "" && i > 0 { // a trailing placeholder matches the rest of the description
 			shared, after = rest, ""
 		}
 		b.WriteString(shared + released[i])
@@ -53,8 +53,8 @@ func (r Rewording) revert(description string) string {
 	return b.String() + rest
 }
 
-// wording selects how descriptions are printed. An empty value selects the current wording, and any
-// other value selects the released wording.
+// wording lists the rewordings to revert when descriptions are printed. If it is empty,
+// descriptions are printed in their current wording.
 type wording []Rewording
 
 func (w wording) of(description string) string {

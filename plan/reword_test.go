@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// described returns a plan that uses text in every kind of description.
+// described returns a plan in which every kind of description contains the given text.
 func described(text string, reworded ...plan.Rewording) plan.Plan {
 	do := func(context.Context, func(plan.Advance)) error { return nil }
 	holds := func(context.Context) (string, error) { return "", nil }

@@ -25,18 +25,20 @@ type Runner struct {
 	Store Store
 	// Secret returns the value of a secret, without a newline. If nil, no secrets are available.
 	Secret func(ctx context.Context, name string) (string, error)
-	// Confirm asks the operator and returns true for yes. If nil, the answer is no.
+	// Confirm asks the operator a question and reports whether the answer is yes. If Confirm is
+	// nil, every question is treated as declined.
 	Confirm func(ctx context.Context, question string) (bool, error)
 	// Report receives events as they happen. May be nil.
 	Report func(Event)
 	// Now returns the wall-clock time for records. If nil, time.Now is used.
 	Now     func() time.Time
 	Timeout time.Duration // timeout for each program; 0 means DefaultTimeout
-	Poll    time.Duration // interval between evaluations of a check; 0 is DefaultPoll
-	// Parallel limits how many steps run concurrently; only steps with [Step].Together set can do so.
-	// With 0 or 1, steps run sequentially. With more, Exec must support concurrent calls, as [Local]
-	// and [SSH] do; the callbacks above are still called one at a time. When a step fails, the steps
-	// running alongside it finish, and the error includes every failure.
+	Poll    time.Duration // interval between evaluations of a check; 0 means DefaultPoll
+	// Parallel is the maximum number of steps that run concurrently. Only steps with
+	// [Step].Together set are eligible. If it is 0 or 1, steps run sequentially. Otherwise Exec
+	// must be safe for concurrent use, as [Local] and [SSH] are; the callbacks above are still
+	// called one at a time. When a step fails, the other running steps finish, and the error
+	// includes every failure.
 	Parallel int
 }
 
@@ -45,8 +47,8 @@ type Event struct {
 	Step string
 	Host string
 	Kind EventKind
-	Text string // the operation or check, or its progress; never a secret
-	// Part is set only for EventProgress; see [Advance].
+	Text string // describes the operation, check or progress; never contains secrets
+	// Part is the fraction of the work completed. It is set only for EventProgress; see [Advance].
 	Part float64
 	Left time.Duration
 }
@@ -193,8 +195,8 @@ func (r *Runner) step(ctx context.Context, s Step, p *ledger) error {
 		}
 	}
 	if state != StateUndoing {
-		// A step that was started may still be taking effect, for example a server that is
-		// starting.
+		// A step begun by an earlier run may still be taking effect. For example, a server may
+		// still be starting up.
 		done, err := r.isDone(ctx, s, state == StateBegun && !s.Awaits)
 		if err != nil {
 			return fail(PhaseLook, "", err)
@@ -309,7 +311,7 @@ func (r *Runner) undoStep(ctx context.Context, s Step, p *ledger) error {
 
 // Undo undoes the steps that were completed or started, in reverse order, and stops at the first
 // failure. It skips steps that have no Undo, and steps that never ran because their goal was
-// already met. Afterwards no progress is recorded, so the plan is no longer in progress.
+// already met. On success, it clears the saved progress.
 func (r *Runner) Undo(ctx context.Context) (err error) {
 	p, unlock, err := r.open(ctx)
 	if err != nil {
@@ -363,7 +365,7 @@ func (r *Runner) Settle(ctx context.Context, step string, done bool) (err error)
 type Prospect struct {
 	Step    string
 	Host    string
-	State   State    // the recorded state; empty: not started
+	State   State    // the recorded state; empty if the step has not started
 	Found   bool     // the step is not recorded as done, but its postconditions already pass
 	Missing []string // preconditions that fail now
 	Would   []string // operations that would run
@@ -387,8 +389,8 @@ func (p Prospect) String() string {
 }
 
 // DryRun inspects the machines and reports what a run would find and do for each step. It changes
-// neither the machines nor the store. Preconditions are evaluated against the current state,
-// although an earlier step might satisfy them.
+// neither the machines nor the store. Preconditions are evaluated against the current state, so one
+// may be reported as failing even though an earlier step would satisfy it in a real run.
 func (r *Runner) DryRun(ctx context.Context) (all []Prospect, err error) {
 	p, unlock, err := r.open(ctx)
 	if err != nil {

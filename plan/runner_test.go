@@ -34,7 +34,8 @@ func TestRunExecutesThePlan(t *testing.T) {
 // TestInterruptedAtEveryCall interrupts a run before, during and after each call of the executor,
 // resumes it with another runner that shares only the store, and expects the same result.
 func TestInterruptedAtEveryCall(t *testing.T) {
-	// A resumed run waits for started work, which takes no time in a synctest bubble.
+	// A resumed run waits for the interrupted step to take effect. Use synctest so that these waits
+	// take no real time.
 	synctest.Test(t, func(t *testing.T) {
 		p := sampleAt("/srv/x")
 		whole := &memory{files: map[string]string{}}
@@ -324,7 +325,7 @@ func FuzzParseProgress(f *testing.F) {
 		}
 		out, err := json.Marshal(p)
 		if err != nil {
-			return // a time that JSON cannot encode
+			return // the progress contains a timestamp that cannot be encoded as JSON
 		}
 		again, err := plan.ParseProgress(out)
 		if err != nil || again.Fingerprint != p.Fingerprint || len(again.Steps) != len(p.Steps) {

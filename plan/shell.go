@@ -12,9 +12,9 @@ import (
 	"strings"
 )
 
-// functions implements the operations in POSIX shell. The runner and the generated script use the
-// same text. Files are written under a temporary name and renamed, so a reader sees either the old
-// or the new content.
+// functions defines the POSIX shell functions that implement the operations. Both the runner and
+// the generated script use these definitions. Files are written under a temporary name and renamed,
+// so a reader sees either the old or the new content.
 const functions = `fail() { printf '%s\n' "$*" >&2; exit 1; }
 missing() {
 	if [ -d "$1" ]; then [ -z "$(ls -A "$1")" ]; else [ ! -e "$1" ] && [ ! -L "$1" ]; fi
@@ -74,7 +74,7 @@ type script struct{ strings.Builder }
 
 func (s *script) line(format string, args ...any) { fmt.Fprintf(s, format+"\n", args...) }
 
-// document writes a command with a text on its standard input.
+// document appends a command to the script and passes text to it as a here-document.
 func (s *script) document(command, text string) {
 	end := delimiter("TEXT", text)
 	s.line("%s <<'%s'", command, end)
@@ -82,7 +82,7 @@ func (s *script) document(command, text string) {
 	s.line("%s", end)
 }
 
-// delimiter returns a here-document delimiter that does not occur as a line of text.
+// delimiter returns a here-document delimiter that does not match any line of the given text.
 func delimiter(word, text string) string {
 	for slices.Contains(strings.Split(text, "\n"), word) {
 		word += "_"
@@ -123,7 +123,7 @@ func (r Run) shell(s *script) {
 	s.line("%s || fail %s\": exit status $s\"", exitTest(r.Exit), Quote(r.Args[0]))
 }
 
-// exitTest returns a shell test of the exit status in the variable s.
+// exitTest returns a shell condition that checks whether $s is an accepted exit status.
 func exitTest(exits []int) string {
 	if len(exits) == 0 {
 		return "[ $s -eq 0 ]"
@@ -210,9 +210,10 @@ run_step() { # number, name, host, again, file of the secret; uses look, before,
 `
 
 // Shell returns a POSIX shell script that does what a [Runner] would do. The script records its
-// progress in its own file and resumes when it is started again. It needs flock, ssh for steps with
-// a host, and setsid, mktemp and sha256sum on each machine. Secrets are read from files. For a plan
-// with a [Call] or a [Holds], Shell returns ErrNoScript.
+// progress in its own file and resumes when it is started again. The machine that runs the script
+// needs flock, and also ssh if any step names a host. Every machine needs setsid, mktemp and
+// sha256sum. Secrets are read from files. Shell returns [ErrNoScript] if the plan uses [Call],
+// [Consent] or [Holds].
 func (p Plan) Shell() (string, error) {
 	if err := errors.Join(p.Check(), p.scriptable()); err != nil {
 		return "", err
@@ -300,7 +301,7 @@ func (b *script) step(n int, s Step) {
 	b.line("run_step %d %s %s %s \"%s\"", n, Quote(s.Name), Quote(s.Host), s.Again, secret)
 }
 
-// check writes a check that aborts the step if it does not pass in time.
+// check appends shell code that aborts the step if c does not pass in time.
 func (b *script) check(c Check) {
 	b.line("test_it() { %s; }", c.Look.shellTest())
 	tries := int(c.Within.Seconds()) + 1

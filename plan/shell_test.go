@@ -79,8 +79,8 @@ func shells(t *testing.T) []string {
 	return found
 }
 
-// TestScriptMatchesTheRunner compares the result of a plan's script with that of a runner. A second
-// run finds every step done.
+// TestScriptMatchesTheRunner verifies that a plan's shell script produces the same result as a
+// Runner, and that a second run skips all steps.
 func TestScriptMatchesTheRunner(t *testing.T) {
 	t.Parallel()
 	whole := want(t)
@@ -103,7 +103,8 @@ func TestScriptMatchesTheRunner(t *testing.T) {
 	}
 }
 
-// TestScriptResumes makes one program of each step fail once.
+// TestScriptResumes makes a program in each step fail once, and verifies that the script can be
+// resumed.
 func TestScriptResumes(t *testing.T) {
 	t.Parallel()
 	whole := want(t)

@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// TestSSHTimeoutsAndEnvironment uses a script instead of ssh. The script prints its arguments, and
-// runs the command with the PATH of a user's profile.
+// TestSSHTimeoutsAndEnvironment replaces ssh with a script. The script prints its arguments, sets
+// PATH as a login profile would, and runs the command.
 func TestSSHTimeoutsAndEnvironment(t *testing.T) {
 	ssh := filepath.Join(t.TempDir(), "ssh")
 	const script = "#!/bin/sh\necho \"$@\" >&2\nfor last; do :; done\nPATH='/my tools:/usr/bin:/bin' exec sh -c \"$last\"\n"

@@ -34,14 +34,15 @@ type Step struct {
 	Before []Check  // preconditions; if one fails, the step does nothing
 	Do     []Op     // operations, in order; an Ask or Consent must be first, and only one Run may use a secret
 	After  []Check  // postconditions; if there are none, the step is done when Do succeeds
-	Undo   []Op     // operations that undo the step; empty: nothing to undo
+	Undo   []Op     // operations that undo the step; empty if there is nothing to undo
 	Again  Again    // how to resume a step that was started but whose postconditions fail
 	// Together means that the step does not depend on the previous one, so both may run
 	// concurrently. A sequence of such steps forms one concurrent group. See [Runner].Parallel.
 	Together bool
-	// Awaits means that the operations in Do wait for any work left running by an interrupted run.
-	// When such a step is resumed, the runner does not wait for the postconditions. It evaluates them
-	// once and, if they fail, repeats the operations.
+	// Awaits declares that the step's own operations wait for any work left running by an
+	// interrupted run. When such a step is resumed, the runner therefore evaluates the
+	// postconditions only once instead of waiting for them, and repeats the operations if they
+	// fail.
 	Awaits bool
 	// Reworded lists the phrases in the step's descriptions whose wording has changed. Listing them
 	// keeps the plan's fingerprint unchanged.
@@ -105,7 +106,7 @@ type Run struct {
 	// to a file, and the option with that file's name becomes the last argument. If SecretOption is
 	// empty, the secret is passed on standard input.
 	SecretOption string
-	Timeout      time.Duration // 0: the runner's timeout
+	Timeout      time.Duration // if 0, the runner's timeout applies
 }
 
 // Start starts a program in its own session and does not wait for it, so the program outlives the
@@ -165,8 +166,8 @@ type Exists struct{ Path string }
 // Missing checks that a path does not exist or is an empty directory.
 type Missing struct{ Path string }
 
-// Prints runs a program, which must not change anything, and checks its combined standard output
-// and standard error.
+// Prints is a check that runs a program and examines its combined standard output and standard
+// error. The program must have no side effects.
 type Prints struct {
 	Args  []string
 	Exit  []int    // accepted exit statuses, or AnyExit; if empty, only 0 is accepted

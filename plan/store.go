@@ -31,16 +31,17 @@ const (
 type Record struct {
 	State State     `json:"state"`
 	At    time.Time `json:"at"`              // when the state was recorded, by the runner's clock
-	Found bool      `json:"found,omitempty"` // the step was already done before any run started it
+	Found bool      `json:"found,omitempty"` // the step never ran because its postconditions already held
 }
 
 // Progress is the saved state of a plan.
 type Progress struct {
 	Plan        string            `json:"plan"` // the plan's name
 	Fingerprint string            `json:"fingerprint"`
-	Steps       map[string]Record `json:"steps"` // by name
-	// Saved counts the saves, so the copy with the higher count is the newer one. It is 0 in
-	// records written by earlier versions of this package, which did not write Ended either.
+	Steps       map[string]Record `json:"steps"` // keyed by step name
+	// Saved is incremented on every save, so it shows which of two copies is newer. Earlier
+	// versions of this package wrote neither this field nor the Ended field, so it is 0 in their
+	// records.
 	Saved uint64 `json:"saved,omitempty"`
 	Ended bool   `json:"ended,omitempty"` // all steps of the plan are done
 }

@@ -42,7 +42,7 @@ echo once >>"$1"
 `,
 }
 
-// sample returns a plan below dir with every kind of operation and check.
+// sample returns a plan that works inside dir and uses every kind of operation and check.
 func sample(t testing.TB, dir string) plan.Plan {
 	t.Helper()
 	bin := filepath.Join(dir, "bin")

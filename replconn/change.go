@@ -18,9 +18,9 @@ const (
 	Unchanged Change = iota
 	// ChangedAddress means that the values differ in a way that no other Change constant describes.
 	ChangedAddress
-	// AddedOldLocal means that the setting was empty and its new local endpoint equals that of
-	// replconninfo1, so no listener is opened. Adding replconninfo1 itself is always AddedOldLocal,
-	// because the server compares the setting with itself.
+	// AddedOldLocal means that a previously empty setting now has the same local endpoint as
+	// replconninfo1, so the server opens no new listener. Adding replconninfo1 itself always gives
+	// this result, because the server compares the setting with itself.
 	AddedOldLocal
 	// AddedNewLocal means that the setting was empty and now has a local endpoint that differs from
 	// that of replconninfo1.
@@ -51,8 +51,9 @@ func (c Change) String() string { return changes.code("Change", uint8(c)) }
 func (c Change) MarshalText() ([]byte, error) { return []byte(c.String()), nil }
 
 // classify mirrors IsReplConnInfoChanged (guc_storage.cpp) and the comparison in
-// assign_cross_cluster_replconninfo. channel is what the server parses from the new text, and first
-// is the current channel of replconninfo1. Either is nil if there is no such channel.
+// assign_cross_cluster_replconninfo. The "channel" argument is the result of parsing the new text,
+// and the "first" argument is the current channel of replconninfo1. Either is nil if there is no
+// such channel.
 func classify(slot Slot, old, text string, channel, first *ServerChannel) Change {
 	switch {
 	case slot.IsCrossCluster():
@@ -90,7 +91,7 @@ func classifyAdded(text string, channel, first *ServerChannel) Change {
 	return AddedOldLocal
 }
 
-// hasPrefixFold is strncasecmp over the length of prefix, for ASCII.
+// hasPrefixFold reports whether s starts with prefix, ignoring ASCII case as strncasecmp does.
 func hasPrefixFold(s, prefix string) bool {
 	if len(s) < len(prefix) {
 		return false

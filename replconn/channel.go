@@ -107,9 +107,10 @@ func (c Channel) Mirror() Channel {
 // String returns the channel in canonical form; see [Value.String].
 func (c Channel) String() string { return string(c.appendTo(nil)) }
 
-// appendTo writes the canonical form, with the keys in the order that the cluster tools use. CM's
-// poll needs localhost and localport first, gs_sdr needs the eight fields up to remoteservice in
-// this order, and a host must not be the last token.
+// appendTo writes the canonical form, with the keys in the order that the cluster tools use. The
+// order matters: the openGauss Cluster Manager (CM) expects localhost and localport first, and
+// gs_sdr expects the first eight fields (through remoteservice) in exactly this order. In addition,
+// a host must not be the last token.
 func (c Channel) appendTo(b []byte) []byte {
 	b = c.Local.appendTo(b, KeyLocalHost, KeyLocalPort, KeyLocalHeartbeatPort, KeyLocalService)
 	b = c.Remote.appendTo(b, KeyRemoteHost, KeyRemotePort, KeyRemoteHeartbeatPort, KeyRemoteService)
@@ -153,8 +154,8 @@ func appendText(b []byte, key, text string) []byte {
 // MarshalText implements [encoding.TextMarshaler] like [Value.MarshalText].
 func (c Channel) MarshalText() ([]byte, error) { return ValueOf(c).MarshalText() }
 
-// UnmarshalText implements [encoding.TextUnmarshaler] with [Parse]. Text with
-// no channel, or several, is an error that matches [ErrInvalid].
+// UnmarshalText implements [encoding.TextUnmarshaler] using [Parse]. The text must contain exactly
+// one channel; otherwise the error matches [ErrInvalid].
 func (c *Channel) UnmarshalText(text []byte) error {
 	v, err := Parse(string(text))
 	if err != nil {

@@ -5,9 +5,9 @@ package replconn
 
 import "slices"
 
-// clusters divides the members into two clusters. An internal link joins members of the same
-// cluster, and a crossing link joins members of different clusters. Cluster 0 holds the first
-// member and any member that is not reachable from it.
+// clusters assigns each member to one of two clusters. An internal link puts two members in the
+// same cluster, and a cross-cluster link puts them in different clusters. In each group of linked
+// members, the first member is assigned to cluster 0.
 func (r *rebuilding) clusters() {
 	side := make([]int, len(r.mesh.Members)) // 1 or 2; 0 if not yet assigned
 	for start := range side {
@@ -90,8 +90,8 @@ func (r *rebuilding) needed(i, j int) bool {
 	return r.mesh.Recovery != RecoveryNone
 }
 
-// explained reports whether a member lacks channels only because none of its settings parse. The
-// parse errors are already reported, so no further conflict is needed for each peer.
+// explained reports whether member i has no channels because all of its settings failed to parse.
+// The parse errors have already been reported, so the missing channels need not be reported too.
 func (r *rebuilding) explained(i int) bool {
 	broken, missing := r.unread(i), 0
 	for j := range r.mesh.Members {
@@ -125,8 +125,8 @@ func (r *rebuilding) flags(l link, to int) {
 	}
 }
 
-// firstTo reports whether this member is the first, in member order, that has a replconninfo
-// channel to the peer. Cross-cluster channels are ignored.
+// firstTo reports whether the owner of link l is the first member in the list that has a
+// replconninfo channel to the given peer. Cross-cluster channels are ignored.
 func (r *rebuilding) firstTo(l link, to int) bool {
 	for i := range l.from {
 		if first, ok := r.links[[2]int{i, to}]; ok && !first.slot.IsCrossCluster() {
@@ -161,8 +161,8 @@ func (r *rebuilding) uwal(l link, to int) {
 	}
 }
 
-// checkMesh adds the conflicts among the members themselves. A member without channels has no
-// endpoint, but that is already reported as missing links.
+// checkMesh records name, port and disaster recovery conflicts in the rebuilt mesh. A member
+// without channels also lacks an endpoint, but that is already reported as missing links.
 func (r *rebuilding) checkMesh() {
 	for _, c := range r.mesh.Check() {
 		if c.Kind == ConflictName || c.Kind == ConflictPort {

@@ -21,8 +21,8 @@ const (
 	ConflictName        ConflictKind = iota + 1 // a member's name is empty or not unique
 	ConflictEndpoint                            // a member's host or port is missing or invalid
 	ConflictCluster                             // the members form neither a single cluster nor a disaster recovery pair
-	ConflictRecovery                            // both kinds of disaster recovery are configured, or two clusters have none configured
-	ConflictTooMany                             // a member needs more than eight settings of a kind
+	ConflictRecovery                            // both kinds of disaster recovery are enabled, or there are two clusters but neither kind is enabled
+	ConflictTooMany                             // a member needs more than eight replconninfo or eight cross-cluster settings
 	ConflictPort                                // two listeners on the same address and port
 	ConflictInvalid                             // a value does not parse; Err holds the cause
 	ConflictSeveral                             // a value has several channels; the server uses the first

@@ -26,10 +26,10 @@
 //
 // For every text, Parse returns either a value or at least one problem, and no function panics. For
 // every value v that [Value.Validate] accepts, Parse(v.String()) returns v, and the server, gs_ctl
-// and CM's poll read the same fields from that text. If Lint finds nothing, the parsers agree on
-// every field. Values, slots, hosts, channels, members and findings are plain data that is safe to
-// copy, and are comparable with == where documented. Codes such as "one-sided" and "port-range" are
-// stable.
+// and the cluster manager read the same fields from that text. If Lint finds nothing, the parsers
+// agree on every field. Values, slots, hosts, channels, members and findings are plain data that is
+// safe to copy, and are comparable with == where documented. Codes such as "one-sided" and
+// "port-range" are stable.
 //
 // # Assumed
 //

@@ -9,7 +9,8 @@ import (
 )
 
 // Document is a value together with the text it was parsed from. It reproduces that text byte for
-// byte, and [Document.With] edits only the pairs that change. The zero Document is the empty text.
+// byte, and [Document.With] edits only the key=value pairs that change. The zero Document
+// represents an empty string.
 type Document struct {
 	text  string
 	value Value
@@ -51,7 +52,7 @@ func (d *Document) UnmarshalText(text []byte) error {
 // spacing. Changed pairs are updated in place, and new pairs are appended to their channel. If the
 // number of channels changes, the text is replaced by the canonical form.
 //
-// Any error comes from [Value.Validate]. With never modifies d.
+// The method returns an error if v fails [Value.Validate]. It never modifies d.
 func (d Document) With(v Value) (Document, error) {
 	if err := v.Validate(); err != nil {
 		return Document{}, err
@@ -72,7 +73,8 @@ func (d Document) With(v Value) (Document, error) {
 	}
 	got, err := ParseDocument(text)
 	if err != nil || !got.value.Equal(v) {
-		// The original spelling cannot be kept, for example because the extras were reordered.
+		// The original formatting cannot be preserved, for example because the pairs in Extra were
+		// reordered.
 		return ParseDocument(v.String())
 	}
 	return got, nil
@@ -90,11 +92,11 @@ func (d Document) rewrite(i, start, end int, c Channel) string {
 		now, keep := want.get(s.key)
 		was, had := old.get(s.key)
 		switch {
-		case keep && was == now, !keep && !had: // unchanged, or equivalent to unset
+		case keep && was == now, !keep && !had: // the pair is unchanged, or its value is equivalent to omitting it
 			b.WriteString(d.text[at:s.valueTo])
 		case keep:
 			b.WriteString(d.text[at:s.valueAt] + now)
-		default: // removed, along with the preceding spaces
+		default: // remove the pair and the spaces before it
 			b.WriteString(strings.TrimRight(d.text[at:s.start], " "))
 		}
 		at = s.valueTo

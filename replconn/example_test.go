@@ -42,8 +42,8 @@ func ExampleParse_problems() {
 	// 62 iscascade bad-flag
 }
 
-// Lint reports where the server misreads a value, and where other readers of the same value are
-// stricter than the server.
+// Lint reports where the server misreads a value, and where other openGauss tools parse the value
+// more strictly than the server does.
 func ExampleLint() {
 	text := "localhost=10.0.0.1 localport=5433 remoteport=5433 iscascade=True remotehost=db2"
 	for _, f := range replconn.Lint(replconn.CrossCluster(1), text) {
@@ -64,7 +64,7 @@ func ExampleParseServer() {
 	// refused
 }
 
-// With preserves the formatting and order of everything that it does not change.
+// Document.With preserves the formatting and order of the key=value pairs that it does not change.
 func ExampleDocument_With() {
 	doc, err := replconn.ParseDocument("remoteport=5433  remotehost = 10.0.0.2 uuid=f1  localport=5433 localhost=10.0.0.1 note=x")
 	if err != nil {

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// Extras holds the pairs of a channel whose keys are unknown to this package, such as keys of other
-// releases (disable_repl, uuid, ...). Their order is preserved, and the server ignores them. Extras
-// is comparable and immutable. The zero Extras is empty.
+// Extras holds a channel's key=value pairs that this package does not recognize, such as those used
+// by other openGauss releases (disable_repl, uuid, ...). Their order is preserved, and the server
+// ignores them. Extras is comparable and immutable. The zero Extras is empty.
 type Extras struct {
 	text string // "key=value key=value", separated by single spaces
 }
@@ -36,8 +36,8 @@ func (e Extras) All() iter.Seq2[string, string] {
 	}
 }
 
-// With returns the extras with key set to value. An existing key keeps its position, and a new key
-// is appended. An empty value removes the key. With does not check its arguments; use
+// With returns a copy of e with key set to value. An existing key keeps its position, and a new key
+// is appended. An empty value removes the key. The arguments are not validated; use
 // [Value.Validate] for that.
 func (e Extras) With(key, value string) Extras {
 	var b []byte

@@ -33,7 +33,7 @@ const lastRequired = knownRemotePort
 
 var required = [...]string{knownLocalHost: KeyLocalHost, knownLocalPort: KeyLocalPort, knownRemoteHost: KeyRemoteHost, knownRemotePort: KeyRemotePort}
 
-// lookUp returns the number of a key.
+// lookUp returns the enumeration constant for a key name.
 func lookUp(key string) known {
 	switch key {
 	case KeyLocalHost:
@@ -68,7 +68,7 @@ func lookUp(key string) known {
 	return unknown
 }
 
-// set stores the value of key number k.
+// set parses the value of key k and stores it in the channel.
 func (p *parser) set(c *Channel, k known, key, value string, at int) {
 	switch k {
 	case knownLocalHost:

@@ -22,8 +22,8 @@ const (
 	// CodeRaises means that the [Reader] fails with an error while it copies the value of a host
 	// field.
 	CodeRaises
-	// CodeOverrun means that a host is not followed by a space, so the [Reader] overruns its
-	// buffer.
+	// CodeOverrun means that the [Reader] overruns its buffer because a host is not followed by a
+	// space.
 	CodeOverrun
 	// CodeReadsOther means that the [Reader] and [Parse] get different values for the key.
 	CodeReadsOther
@@ -34,8 +34,8 @@ const (
 	CodeOnlyLast
 	// CodeIgnored means that the [Reader] does not know the key.
 	CodeIgnored
-	// CodeSpelling means that an address is not spelled as the server prints it, so text
-	// comparisons fail.
+	// CodeSpelling means that an IP address is written differently from the way the server prints
+	// it. Code that compares addresses as strings will not match it.
 	CodeSpelling
 	// CodeHostName means that a host name is used where the reader supports only IP addresses.
 	CodeHostName
@@ -79,7 +79,7 @@ type Finding struct {
 	Code   Code
 	Reason Reason // set for CodeProblem
 	Key    string // empty if the finding concerns the whole value
-	Want   string // what Parse reads, if relevant
+	Want   string // the value according to Parse, if relevant
 	Got    string // the text that Reader parses, discards or rejects
 	Offset int    // position in the text; -1 if there is none
 }

@@ -59,7 +59,7 @@ func realMembers(t testing.TB) (all []replconn.MemberSettings) {
 	return all
 }
 
-// dualMembers returns the four members of a real dual cluster.
+// dualMembers returns the settings of the four members of a real dual-cluster deployment.
 func dualMembers(t testing.TB) (all []replconn.MemberSettings) {
 	for _, name := range []string{"dual_primary_node0", "dual_primary_node1", "dual_standby_node0", "dual_standby_node1"} {
 		all = append(all, replconn.MemberSettings{Member: name, Settings: confSettings(t, name+".conf")})
@@ -67,7 +67,7 @@ func dualMembers(t testing.TB) (all []replconn.MemberSettings) {
 	return all
 }
 
-// realTexts returns every value in testdata with its setting.
+// realTexts returns every setting value in testdata, mapped to the slot in which it appears.
 func realTexts(t testing.TB) map[string]replconn.Slot {
 	t.Helper()
 	texts := make(map[string]replconn.Slot)

@@ -6,7 +6,7 @@ package replconn
 import "fmt"
 
 // Flag is the value of iscascade or iscrossregion: unset, false or true. The server treats unset as
-// false. The two are kept distinct because gs_sdr searches for the literal text
+// false. This type distinguishes unset from false because gs_sdr searches for the literal text
 // "iscrossregion=false" when it removes a disaster recovery relationship.
 type Flag uint8
 
@@ -17,7 +17,7 @@ const (
 	True
 )
 
-// FlagOf returns True or False.
+// FlagOf converts a bool to a Flag.
 func FlagOf(b bool) Flag {
 	if b {
 		return True
@@ -43,7 +43,8 @@ func (f Flag) String() string {
 // SSLMode means unset.
 type SSLMode uint8
 
-// The modes that ParseReplConnInfo accepts. It treats any other text as "prefer".
+// These are the SSL modes that the server's ParseReplConnInfo function accepts. The server treats
+// any other value as "prefer".
 const (
 	SSLUnset SSLMode = iota
 	SSLDisable

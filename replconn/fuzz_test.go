@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// readingsHold checks the package's guarantees that apply to every text.
+// readingsHold checks the guarantees that the parsers give for any input, valid or not.
 func readingsHold(t testing.TB, text string) {
 	t.Helper()
 	v, err := replconn.Parse(text)
@@ -76,7 +76,7 @@ func canonicalHolds(t testing.TB, v replconn.Value) {
 	agreesWithOracle(t, text)
 }
 
-// agrees checks that a scanner's reading matches the value.
+// agrees checks that r, the result of the server's or gs_ctl's parser, matches the value v.
 func agrees(t testing.TB, text string, v replconn.Value, r replconn.Reading, ctl bool) {
 	t.Helper()
 	if len(v.Channels) == 0 {
@@ -92,7 +92,7 @@ func agrees(t testing.TB, text string, v replconn.Value, r replconn.Reading, ctl
 	used := v.Channels[0]
 	if ctl {
 		if len(v.Channels) > 1 {
-			return // gs_ctl mixes the flags of all channels with the hosts of the last
+			return // gs_ctl combines the flags of all channels with the hosts of the last channel
 		}
 		used.Local.HeartbeatPort, used.Remote.HeartbeatPort = 0, 0
 	}
@@ -121,7 +121,8 @@ func seeds(f *testing.F) {
 	}
 }
 
-// FuzzParse parses, formats and parses again, and compares all readings with each other.
+// FuzzParse checks that values survive a round trip through formatting and parsing, and compares
+// the results of all parsers.
 func FuzzParse(f *testing.F) {
 	seeds(f)
 	f.Fuzz(func(t *testing.T, text string) { readingsHold(t, text) })
@@ -154,8 +155,7 @@ func FuzzDocument(f *testing.F) {
 	})
 }
 
-// FuzzReload looks for texts for which the predicted result of a reload fails or contradicts
-// itself.
+// FuzzReload checks that Reload returns a consistent prediction for arbitrary setting values.
 func FuzzReload(f *testing.F) {
 	f.Add(base, base+" iscascade=true iscrossregion=true", "", uint8(1))
 	f.Add(base+" iscascade=true", base, base, uint8(0))

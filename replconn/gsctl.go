@@ -9,7 +9,7 @@ const gsCtlMaxLen = 1023
 
 // ParseGsCtl parses a value as gs_ctl does when it searches for a server to build from or receives
 // a connection string with -C (ParseReplConnInfo and BuildCheckReplChannel in
-// bin/pg_ctl/pg_build.cpp, same commit). gs_ctl differs from the server as follows:
+// bin/pg_ctl/pg_build.cpp, commit 7e1fc94a). gs_ctl differs from the server as follows:
 //   - It skips invalid channels, and fails only if all are invalid.
 //   - It keeps the last of several channels, but the flags, node ID and UWAL
 //     port of earlier channels remain set.
@@ -51,7 +51,8 @@ func ParseGsCtl(text string) Reading {
 	return Reading{Outcome: OutcomeChannels, Channels: []ServerChannel{last}}
 }
 
-// gsCtlChannel runs one iteration of gs_ctl's loop. done is false if the channel is skipped.
+// gsCtlChannel parses one channel, like one iteration of the parsing loop in gs_ctl. The second
+// result is false if gs_ctl would skip the channel.
 func (s *scanner) gsCtlChannel(c *ServerChannel) (o Outcome, done bool) {
 	c.RemoteUwalHost = ""
 	if o, done = s.gsCtlSide(&c.LocalHost, &c.LocalPort, KeyLocalHost, KeyLocalPort); !done {

@@ -17,8 +17,7 @@ const (
 	MaxRemoteHostLen = 63
 )
 
-// ErrBadHost indicates that a text is neither an IP address nor a host name that is valid in a
-// channel.
+// ErrBadHost indicates that a string is not a valid IP address or host name for a channel.
 var ErrBadHost = errors.New("replconn: bad host")
 
 // Host is one end of a channel: an IP address, with an IPv6 zone if needed, or a host name. It is
@@ -60,8 +59,9 @@ func parseHost(s string) (Host, bool) {
 	return Host{name: s}, validName(s)
 }
 
-// validZone restricts zones to the characters of interface names, because some readers treat a
-// space, comma or quote as the end of the host.
+// validZone reports whether an IPv6 zone contains only characters used in interface names. Other
+// characters are rejected because some openGauss parsers treat a space, comma or quote as the end
+// of the host.
 func validZone(zone string) bool {
 	for i := 0; i < len(zone); i++ {
 		if !isNameByte(zone[i]) {
@@ -95,20 +95,19 @@ func isNameByte(c byte) bool {
 	return isLetter(c) || isDigit(c) || c == '.' || c == '-' || c == '_'
 }
 
-// Addr returns the IP address, and false for a name or the zero Host.
+// Addr returns the host's IP address. The second result is false if h is a host name or is unset.
 func (h Host) Addr() (netip.Addr, bool) { return h.addr, h.addr.IsValid() }
 
 // IsZero reports whether the host is unset.
 func (h Host) IsZero() bool { return h == Host{} }
 
-// SameMachine reports whether two hosts are equal, ignoring zones. A zone names an interface of the
-// machine whose setting contains it, so two members may write the same address with different
-// zones.
+// SameMachine reports whether two hosts are equal, ignoring IPv6 zones. A zone names a local
+// network interface, so two members may refer to the same address with different zones.
 func (h Host) SameMachine(o Host) bool { return h.unzoned() == o.unzoned() }
 
 func (h Host) unzoned() Host { return Host{addr: h.addr.WithZone(""), name: h.name} }
 
-// String returns the host as spelled in a value, or "" for the zero Host.
+// String returns the host as it is written in a setting, or "" for the zero Host.
 func (h Host) String() string {
 	if h.addr.IsValid() {
 		return h.addr.String()

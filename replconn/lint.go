@@ -14,8 +14,8 @@ import (
 // synchronization fails on longer lines.
 const maxLine = 1023
 
-// Lint reports where [Parse] and the server read a value differently, and what stricter readers
-// would reject or misread. The result depends on the slot: the cluster manager polls only
+// Lint reports where [Parse] and the server read a value differently, and what other openGauss
+// tools would reject or misread. The result depends on the slot: the cluster manager polls only
 // replconninfo1, and gs_sdr rewrites only replconninfo settings. A text in canonical form with all
 // eight fields, IPv4 addresses and ports of four or five digits has no findings.
 //
@@ -122,8 +122,8 @@ func isHeartbeat(key string) bool {
 	return key == KeyLocalHeartbeatPort || key == KeyRemoteHeartbeatPort
 }
 
-// compared lists the fields that the scanners store, formatted so that they can be compared as
-// text.
+// compared lists the fields that Lint compares between Parse and the openGauss parsers. Each field
+// is formatted as a string for the comparison.
 var compared = [...]struct {
 	key  string
 	want func(Channel) string
@@ -144,8 +144,8 @@ var compared = [...]struct {
 
 func digits[T int32 | uint16](n T) string { return strconv.FormatInt(int64(n), 10) }
 
-// respell normalizes an address to the spelling of [Host.String]. CodeSpelling reports the
-// difference where it matters.
+// respell normalizes an address to the format of [Host.String]. Formatting differences that matter
+// are reported separately, as CodeSpelling.
 func respell(s string) string {
 	if h, ok := parseHost(s); ok {
 		return h.String()
@@ -214,7 +214,8 @@ func (l *linter) sdr() {
 	if l.slot.IsCrossCluster() {
 		return
 	}
-	// gs_sdr creates the cross-region entries itself, and resets them instead of matching them.
+	// Skip cross-region entries. gs_sdr creates and resets them itself, and never matches them
+	// against its pattern.
 	if strings.Contains(strings.ToLower(l.text), KeyIsCrossRegion+"=true") {
 		return
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// full has the eight fields that every reader requires.
+// full is a channel with all eight standard fields, so that every openGauss tool accepts it.
 const full = "localhost=10.0.0.1 localport=5433 localheartbeatport=5437 localservice=5436 " +
 	"remotehost=10.0.0.2 remoteport=5433 remoteheartbeatport=5437 remoteservice=5436"
 

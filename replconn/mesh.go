@@ -59,11 +59,12 @@ type Member struct {
 	// Cascade marks the member as a cascade standby. This flag is left out of the channel settings in
 	// streaming disaster recovery, where iscascade has a different meaning.
 	Cascade bool
-	// Uwal is written into the channels that point to the member.
+	// Uwal describes the member's UWAL service. It is included in the channels that point to this
+	// member.
 	Uwal Uwal
 }
 
-// cross returns the member's endpoint for the other cluster.
+// cross returns the endpoint at which the other cluster reaches this member.
 func (m Member) cross() Endpoint {
 	e := m.Endpoint
 	e.Host = cmp.Or(m.CrossHost, e.Host)
@@ -233,7 +234,8 @@ func (m Mesh) inside(a, b Member) Channel {
 	return c
 }
 
-// across returns the slot and channel number n from a to b, where b is in the other cluster.
+// across returns the channel from member a to member b in the other cluster, and the slot that
+// holds it. The slot number is n.
 func (m Mesh) across(n int, a, b Member) (Slot, Channel) {
 	if m.Recovery == RecoveryShared {
 		bare := func(e Endpoint) Endpoint { return Endpoint{Host: e.Host, Port: e.Port} }

@@ -25,7 +25,7 @@ func endpoint(t testing.TB, address string, port uint16) replconn.Endpoint {
 	return e
 }
 
-// three returns a cluster with a cascade standby.
+// three returns a three-member cluster that includes a cascade standby.
 func three(t testing.TB) replconn.Mesh {
 	return replconn.Mesh{Members: []replconn.Member{
 		{Name: "dn1", Endpoint: endpoint(t, "10.0.0.1", 5432)},
@@ -234,9 +234,9 @@ func TestRebuildListsContradictions(t *testing.T) { // long: a table
 	}
 }
 
-// TestUnreadableMemberIsPlacedByTheOthers makes all settings of some members unreadable. Their
-// addresses must be derived from the other members' settings, and only the unreadable settings may
-// be reported.
+// TestUnreadableMemberIsPlacedByTheOthers gives some members settings that cannot be parsed.
+// Rebuild must infer their addresses from the other members' settings, and must report nothing
+// except the parse errors.
 func TestUnreadableMemberIsPlacedByTheOthers(t *testing.T) {
 	whole := settingsOf(t, three(t))
 	shift := func(text, old, new string) string {
@@ -285,7 +285,8 @@ func TestUnreadableMemberIsPlacedByTheOthers(t *testing.T) {
 }
 
 // randomMesh returns a mesh that Rebuild can reproduce exactly. Its first member is in cluster 0,
-// and it uses only fields that can be stored in the settings for its kind of recovery.
+// and it sets only fields that the settings can represent under the chosen kind of disaster
+// recovery.
 func randomMesh(rng *rand.Rand) (m replconn.Mesh) {
 	m.Recovery = replconn.Recovery(rng.IntN(3))
 	n := 2 + rng.IntN(8)
@@ -310,7 +311,7 @@ func randomMesh(rng *rand.Rand) (m replconn.Mesh) {
 	for i := range m.Members {
 		a := &m.Members[i]
 		alone := size[a.Cluster] == 1 || m.SharedStorage
-		if m.Recovery == replconn.RecoveryShared && alone { // four fields only
+		if m.Recovery == replconn.RecoveryShared && alone { // cross-cluster channels store only hosts and HA ports
 			a.Endpoint = replconn.Endpoint{Host: a.Endpoint.Host, Port: a.Endpoint.Port}
 			continue
 		}
@@ -365,8 +366,8 @@ func TestRandomMeshRoundTrips(t *testing.T) {
 	}
 }
 
-// TestAnyUnreadableMemberIsPlaced verifies that a member with unreadable settings is located
-// through the settings of the others, in any mesh of one or two clusters.
+// TestAnyUnreadableMemberIsPlaced verifies that when a member's settings cannot be parsed, Rebuild
+// infers its address from the other members' settings. It covers meshes with one and two clusters.
 func TestAnyUnreadableMemberIsPlaced(t *testing.T) {
 	rng := rand.New(rand.NewPCG(9, 10))
 	for range 500 {

@@ -18,9 +18,9 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// An oracle is a reference program that wraps the original scanners. If the environment variable
-// GAUSSKIT_REPLCONN_ORACLE names one, the tests and fuzz targets of this package compare their
-// results with it. Otherwise they run only their other checks.
+// An oracle is a reference program that wraps openGauss's own parsing code. If the environment
+// variable GAUSSKIT_REPLCONN_ORACLE names one, the tests and fuzz targets of this package compare
+// their results with it. Otherwise they run only their other checks.
 //
 // The program reads one request per line and responds to each with one line:
 //
@@ -74,7 +74,7 @@ func ask(t testing.TB, request string) (string, bool) {
 	return strings.TrimSuffix(answer, "\n"), true
 }
 
-// inOracleForm formats a reading in the oracle's format.
+// inOracleForm formats a parse result the way the reference program prints it.
 func inOracleForm(r replconn.Reading) string {
 	var b strings.Builder
 	b.WriteString(r.Outcome.String())
@@ -86,7 +86,8 @@ func inOracleForm(r replconn.Reading) string {
 	return b.String()
 }
 
-// agreesWithOracle compares both scanners with the oracle's.
+// agreesWithOracle checks that ParseServer and ParseGsCtl return the same results as the reference
+// program.
 func agreesWithOracle(t testing.TB, text string) {
 	t.Helper()
 	if strings.IndexByte(text, 0) >= 0 {
@@ -109,8 +110,8 @@ func agreesWithOracle(t testing.TB, text string) {
 	}
 }
 
-// scraps are the fragments of random values. They include every token that one of the scanners
-// reacts to.
+// scraps lists the fragments from which random values are built. It includes every token that has a
+// special meaning to any of the parsers.
 var scraps = []string{
 	" ", " ", " ", " ", "=", "=", "=", ",", "\t", "localhost", "localport", "localheartbeatport", "localservice",
 	"remotehost", "remoteport", "remoteheartbeatport", "remotenodeid", "remoteuwalhost", "remoteuwalport", "remoteuwal",
@@ -120,8 +121,8 @@ var scraps = []string{
 	"localhost=10.0.0.1 ", "localport=1 ", "remotehost=10.0.0.2 ", "remoteport=2 ",
 }
 
-// randomText returns either random fragments or channels with shuffled pairs. The scanners accept
-// the latter more often.
+// randomText returns either a random sequence of fragments or, to produce valid input more often,
+// channels whose key=value pairs are shuffled.
 func randomText(rng *rand.Rand) string {
 	var b strings.Builder
 	if rng.IntN(2) == 0 {

@@ -29,7 +29,7 @@ func Parse(text string) (Value, error) {
 type parser struct {
 	text     string
 	number   int    // index of the current channel
-	seen     uint16 // known keys of the channel, one bit each
+	seen     uint16 // bit set of the recognized keys seen in the current channel
 	problems []Problem
 	spans    *[]span // positions of the pairs; nil unless parsing for a Document
 }
@@ -223,8 +223,8 @@ func (p *parser) assign(c *Channel, k, v word) int {
 	return v.end
 }
 
-// badBytes reports whole characters, because a no-break space is hard to recognize from its two
-// bytes.
+// badBytes reports the invalid characters in a range of the text. It reports whole UTF-8 characters
+// rather than bytes, so that a character such as a no-break space is easy to identify.
 func (p *parser) badBytes(key string, from, to int) {
 	for i := from; i < to; {
 		_, n := utf8.DecodeRuneInString(p.text[i:to])
@@ -235,7 +235,7 @@ func (p *parser) badBytes(key string, from, to int) {
 	}
 }
 
-// extraAllowed checks a pair whose key is not known.
+// extraAllowed reports whether a pair with an unrecognized key can be kept in [Channel.Extra].
 func (p *parser) extraAllowed(c *Channel, key, value string, keyAt, valueAt int) bool {
 	if lower := strings.ToLower(key); lookUp(lower) != unknown {
 		p.add(ReasonKeyCase, lower, key, keyAt)
@@ -266,7 +266,7 @@ var scanned = [...]string{
 
 // keyInside returns the first string in the scanned list that occurs in s, or "" if none does.
 func keyInside(s string) string {
-	for i := 0; i+len(KeySSLMode) <= len(s); i++ { // the shortest key
+	for i := 0; i+len(KeySSLMode) <= len(s); i++ { // sslmode is the shortest key
 		switch s[i] {
 		case 'l', 'r', 'i', 's': // the first letters of the keys
 			for _, key := range scanned {
@@ -279,7 +279,7 @@ func keyInside(s string) string {
 	return ""
 }
 
-// see marks a key as present and returns its number.
+// see marks a key as present in the current channel and returns its enumeration constant.
 func (p *parser) see(key string, at int) known {
 	k := lookUp(key)
 	if k == unknown {

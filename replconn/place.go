@@ -5,9 +5,9 @@ package replconn
 
 import "slices"
 
-// place infers the endpoints of members that have no valid settings. A candidate is an endpoint
-// that other members point to but that no member claims. Assigning an endpoint to one member
-// removes a candidate, which may make another member's endpoint unambiguous.
+// place infers the endpoints of members that have no valid settings. The candidates are the remote
+// endpoints in other members' channels that match no known member. Assigning an endpoint to one
+// member removes a candidate, which may make another member's endpoint unambiguous.
 func (r *rebuilding) place() {
 	for {
 		var silent []int
@@ -31,7 +31,7 @@ func (r *rebuilding) place() {
 			}
 			if known || crossKnown {
 				found = true
-				break // its endpoint may have been a candidate for other members
+				break // start over, because this assignment removes a candidate for the other members
 			}
 		}
 		if !found {
@@ -41,9 +41,9 @@ func (r *rebuilding) place() {
 }
 
 // sought infers the endpoint of member i. It looks for endpoints that other members point to but
-// that have no known owner, and succeeds if exactly one could belong to member i. If crossing is
-// true, it considers links from the other cluster instead of links within the cluster. The alone
-// argument indicates that all other members have an endpoint.
+// that have no known owner, and succeeds if exactly one could belong to member i. The "crossing"
+// argument selects links from the other cluster instead of links within the cluster. The "alone"
+// argument is true if i is the only member without an endpoint.
 func (r *rebuilding) sought(i int, crossing, alone bool) (at Endpoint, ok bool) {
 	for _, l := range r.all {
 		there := l.channel.Remote
@@ -58,8 +58,9 @@ func (r *rebuilding) sought(i int, crossing, alone bool) (at Endpoint, ok bool) 
 	return at, ok
 }
 
-// canBe reports whether the readable parts of a member's invalid settings are consistent with the
-// endpoint. If nothing is readable, the endpoint matches only if no other member could own it.
+// canBe reports whether the endpoint could belong to member i, judging by the parts of the member's
+// invalid settings that could be parsed. If nothing could be parsed, i must be the only member
+// without an endpoint.
 func (r *rebuilding) canBe(i int, at Endpoint, alone bool) bool {
 	hint := false
 	for _, l := range r.broken {

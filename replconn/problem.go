@@ -21,8 +21,8 @@ type Reason uint8
 // The reasons for which [Parse] rejects a value.
 const (
 	ReasonMissingKey   Reason = iota + 1 // a required key is missing
-	ReasonDuplicateKey                   // a key appears twice; readers use the first
-	ReasonKeyCase                        // a known key is not in lower case; readers are case-sensitive
+	ReasonDuplicateKey                   // a key appears twice; openGauss uses the first occurrence
+	ReasonKeyCase                        // a known key is not in lower case; openGauss keys are case-sensitive
 	ReasonNoEquals                       // a word without '='
 	ReasonNoKey                          // '=' without a key before it
 	ReasonEmptyValue                     // a key without a value
@@ -34,7 +34,7 @@ const (
 	ReasonNodeIDRange                    // a node id outside 0..2147483647
 	ReasonBadFlag                        // neither "true" nor "false"
 	ReasonBadSSLMode                     // not an sslmode value that the lite build supports
-	ReasonKeyInside                      // a host or unknown pair contains a key name that readers would match
+	ReasonKeyInside                      // a host or unrecognized pair contains text that openGauss would mistake for a key
 	ReasonBadCharacter                   // a tab, line break, quote, '\', '#' or non-ASCII character
 	ReasonUwalPair                       // only one of remoteuwalhost and remoteuwalport is set
 )

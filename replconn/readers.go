@@ -25,14 +25,14 @@ const (
 	// ReaderCM is the server's function read_disable_conn_file, which the
 	// cluster manager calls every second; see [PollCM].
 	ReaderCM
-	// ReaderSDR is gs_sdr, which rewrites the values inside a cluster when
-	// disaster recovery starts and ends; see [MatchSDR].
+	// ReaderSDR is gs_sdr, which rewrites the intra-cluster channels when disaster recovery is set
+	// up or removed; see [MatchSDR].
 	ReaderSDR
 	// ReaderHeartbeat is the heartbeat thread.
 	ReaderHeartbeat
-	// ReaderPeers covers the places where the server compares the host, as text, with the address
-	// of a connection: pg_hba's check for internal connections, the heartbeat's list of peers, and
-	// the WAL sender's channel.
+	// ReaderPeers stands for the server code that compares a channel's host with a connection's
+	// address as strings. This happens in the pg_hba check for internal connections, in the
+	// heartbeat's peer check, and when a WAL sender identifies its channel.
 	ReaderPeers
 	// ReaderFile covers the code that handles the line in postgresql.conf: gs_guc, and
 	// configuration synchronization from the primary.
@@ -102,7 +102,8 @@ func clip(text string) string {
 	return text[:n]
 }
 
-// pollWords returns an equivalent of strtok with a space as the only separator.
+// pollWords returns a function that yields the next space-separated word of text on each call, like
+// strtok.
 func pollWords(text string) func() string {
 	return func() (w string) {
 		w, text, _ = strings.Cut(strings.TrimLeft(text, " "), " ")
@@ -132,8 +133,8 @@ func isPinnable(h Host) bool {
 	return ok
 }
 
-// sdrPattern is gs_sdr's regular expression for a value within the cluster (streaming_base.py,
-// __set_original_repl_info), without the leading setting name.
+// sdrPattern is the regular expression that gs_sdr uses to match an intra-cluster channel
+// (streaming_base.py, __set_original_repl_info), without the leading setting name.
 var sdrPattern = sync.OnceValue(func() *regexp.Regexp {
 	const host = `((?:[0-9]{1,3}\.){3}[0-9]{1,3}|(?:[a-f0-9]{1,4}:){7}[a-f0-9]{1,4})`
 	return regexp.MustCompile(`^localhost=` + host + ` localport=(\d{4,5}) localheartbeatport=(\d{4,5}) localservice=(\d{4,5})` +
@@ -167,6 +168,6 @@ func MatchSDR(text string) (SDRMatch, bool) {
 	}, true
 }
 
-// peerText returns the address of a connection as the server spells it for comparison with a host.
-// The server strips the zones from both.
+// peerText formats a connection's address as the server does before comparing it with a channel's
+// host. The server strips the IPv6 zone from both addresses.
 func peerText(addr netip.Addr) string { return addr.WithZone("").String() }

@@ -12,11 +12,11 @@ import (
 // there are no conflicts, calling [Mesh.Settings] on the result yields settings equivalent to the
 // input, although slots and spelling may differ and unknown keys are dropped.
 //
-// Some facts cannot be recovered from the settings: which of two clusters is which (the first
-// member's cluster is 0), the SQL client port, cascade standbys under streaming disaster recovery,
-// and the details of a member that is alone in its mesh. If there are conflicts, the result is a best
-// effort: a member whose own settings do not parse gets the endpoint that the other members point
-// to.
+// Some facts cannot be recovered from the settings: the numbering of two clusters (the first
+// member's cluster becomes 0), the SQL client port, which members are cascade standbys under
+// streaming disaster recovery, and the details of the member in a single-member mesh. If there are
+// conflicts, the result is a best effort: a member whose own settings do not parse gets the
+// endpoint that the other members point to.
 func Rebuild(all []MemberSettings) (Mesh, []Conflict) {
 	r := &rebuilding{mesh: Mesh{Members: make([]Member, len(all))}, links: make(map[[2]int]link)}
 	for i, s := range all {
@@ -57,7 +57,7 @@ func (l link) crosses() bool { return l.slot.IsCrossCluster() || l.channel.IsCro
 type rebuilding struct {
 	mesh   Mesh
 	all    []link          // in the order found
-	links  map[[2]int]link // by member and peer
+	links  map[[2]int]link // keyed by the indexes of the member and its peer
 	broken []link          // the readable parts of invalid settings
 	inside int             // number of links within a cluster
 	found  []Conflict
@@ -154,8 +154,8 @@ func (r *rebuilding) localSide(i int) {
 	}
 }
 
-// differ adds a conflict for each field in which two endpoints differ. If bare is true, the first
-// endpoint has only a host and a port.
+// differ adds a conflict for each field in which two endpoints differ. The "bare" argument
+// indicates that the first endpoint has only a host and a port.
 func (r *rebuilding) differ(l link, kind ConflictKind, peer int, got, want Endpoint, bare bool) {
 	host, keys := KeyLocalHost, [...]string{KeyLocalPort, KeyLocalHeartbeatPort, KeyLocalService}
 	if kind == ConflictRemote {

@@ -34,7 +34,8 @@ type Running struct {
 	// Receiver is the setting whose channel the WAL receiver uses; zero when
 	// there is no receiver.
 	Receiver Slot
-	// Connections is static_connections as the server reports it. 0 means the number of channels.
+	// Connections is the static_connections value that the server reports. If it is 0, the number
+	// of configured channels is used.
 	Connections int
 	// DMS is enable_dms. If it is set, a server in normal mode stays in normal mode.
 	DMS bool
@@ -69,9 +70,9 @@ type Effect struct {
 	// Deferred indicates that the server stays in normal mode, in which it leaves all connections
 	// and listeners unchanged.
 	Deferred bool
-	// SendersEnded lists the channels whose WAL senders are terminated. Their standbys reconnect. A
-	// change of cross_cluster_replconninfo<n> terminates the senders of replconninfo<n> instead of
-	// the senders of the changed setting, because the server compares only the numbers.
+	// SendersEnded lists the channels whose WAL senders are terminated. Their standbys reconnect.
+	// The server identifies a sender's channel only by its number, so changing
+	// cross_cluster_replconninfo<n> terminates the senders of replconninfo<n> instead.
 	SendersEnded []Slot
 	// Kept lists the settings whose WAL senders keep running. Only settings that defined a channel
 	// before the reload are listed, including those whose channel the reload removes.
@@ -79,7 +80,7 @@ type Effect struct {
 	// ReceiverRestarted indicates that the WAL receiver is restarted.
 	ReceiverRestarted bool
 	// ListenersRebuilt indicates that the HA listen sockets are updated to match the new channels,
-	// as listed in Opened and Closed. The server's own port+1 is never closed.
+	// as listed in Opened and Closed. The listener on the server's SQL port + 1 is never closed.
 	ListenersRebuilt bool
 	Opened, Closed   []Listener
 	// Unopened lists the addresses of new channels for which this reload opens no listener.
@@ -89,12 +90,13 @@ type Effect struct {
 	HeartbeatRestarted bool
 	// CrossRegion indicates whether the server is in cross-region mode after the reload.
 	CrossRegion bool
-	// Connections is static_connections after the reload. Stale indicates that it differs from the
-	// number of channels.
+	// Connections is the value of static_connections after the reload. The Stale field is true if
+	// that value differs from the number of channels.
 	Connections int
 	Stale       bool
-	// Mode is the mode after the reload. A normal server becomes primary if replconninfo1 is
-	// (re)assigned while a channel exists. A primary becomes normal if its connection count is 0.
+	// Mode is the server's mode after the reload. A server in normal mode becomes primary if the
+	// reload assigns replconninfo1 and at least one channel is configured. A primary switches to
+	// normal mode if its connection count is 0.
 	Mode Mode
 }
 
@@ -192,8 +194,8 @@ func (r *reload) becomePrimary() {
 	}
 }
 
-// crossRegion mirrors UpdateCrossRegionMode, which recounts the connections only when the mode
-// changes.
+// crossRegion mirrors the server's UpdateCrossRegionMode, which recounts the connections only when
+// the server enters or leaves cross-region mode.
 func (r *reload) crossRegion() {
 	crosses := func(set channelSet) bool {
 		return slices.ContainsFunc(set[:Own(SlotsPerKind)+1], func(c *ServerChannel) bool { return c != nil && c.IsCrossRegion })

@@ -71,7 +71,7 @@ func TestReloadPredictsTheServersBehavior(t *testing.T) { // long: a table
 			replconn.Effect{Kept: []replconn.Slot{own(1), own(2)}, HeartbeatRestarted: true, Connections: 1, Mode: replconn.ModePrimary}},
 		{"the beginning of the old text, in any case, is no change", settings{own(1): strings.Replace(base, "10.0.0.1", "DB1", 1) + " iscascade=true"},
 			settings{own(1): strings.Replace(base, "10.0.0.1", "db1", 1)}, primary,
-			[]replconn.Change{replconn.Unchanged}, // the server still uses db1 from now on
+			[]replconn.Change{replconn.Unchanged}, // the server detects no change, but switches to db1 anyway
 			replconn.Effect{Kept: []replconn.Slot{own(1)}, Unopened: []replconn.Listener{{Host: "db1", Port: 5433}}, Connections: 1, Mode: replconn.ModePrimary}},
 		{"cascade alone", settings{own(1): base}, settings{own(1): base + " iscascade=true"}, primary,
 			[]replconn.Change{replconn.ChangedAddress},

@@ -18,9 +18,9 @@ const (
 	OutcomeNone Outcome = iota
 	// OutcomeChannels means that the value is accepted, and the Reading holds its channels.
 	OutcomeChannels
-	// OutcomeRefused means that the server's check hook rejects the value. The server does not
-	// start with it, a reload logs a message and keeps the old value, and ALTER SYSTEM fails.
-	// gs_ctl finds no channel.
+	// OutcomeRefused means that the server's check hook rejects the value. Such a value makes
+	// server startup and ALTER SYSTEM fail. On a reload, the server logs a message and keeps the
+	// old value. For gs_ctl, this outcome means that it found no valid channel.
 	OutcomeRefused
 	// OutcomeRaised means that the value passes the check hook, but copying an over-long host
 	// raises an error inside the assign hook. gs_ctl exits with status 1.
@@ -65,19 +65,19 @@ type ServerChannel struct {
 // Reading is the result of parsing a value with an openGauss scanner.
 type Reading struct {
 	Outcome Outcome
-	// Channels are all channels the scanner stores. It is empty unless Outcome
-	// is OutcomeChannels.
+	// Channels holds every channel that the parser stores. It is empty unless Outcome is
+	// OutcomeChannels.
 	Channels []ServerChannel
 	// Key is the key at which the scanner rejected the value, raised an error or overran its
 	// buffer.
 	Key string
-	// Offset is a position in the parsed text. It points to the channel if the outcome is
-	// OutcomeRefused, and to the host otherwise.
+	// Offset is the position of the problem in the text: the start of the rejected channel for
+	// OutcomeRefused, and the start of the offending host otherwise.
 	Offset int
 }
 
-// Effective returns the channel that is actually used. For the server, this is element 0 of its
-// channel array, which all server code reads. For gs_ctl, it is the channel that gs_ctl keeps.
+// Effective returns the channel that is actually used if a value contains several. The server uses
+// only the first channel, whereas gs_ctl uses the last valid one.
 func (r Reading) Effective() (ServerChannel, bool) {
 	if len(r.Channels) == 0 {
 		return ServerChannel{}, false
@@ -225,12 +225,13 @@ const (
 	liteSize      = structSize + sslModeBuffer
 )
 
-// uwalStop is the string that ends remoteuwalhost in the server, which compares only the first
-// len("remoteport") characters of "remoteuwalhost".
+// uwalStop is the string at which the server stops reading the value of remoteuwalhost. The server
+// searches for "remoteuwalhost" but compares only the first len("remoteport") characters.
 const uwalStop = "remoteuwal"
 
-// hostText scans a host from i up to a space or stop. It returns the text that a bounded copy takes
-// (up to the NUL, if the scan passed one) and the length that the scan counted. ok is false if the
+// hostText scans a host from offset i until it finds a space or the stop string. It returns the
+// text that the server copies and the length that the server counts. The text is shorter than that
+// length if the scan passed a NUL, because the copy stops there. The last result is false if the
 // scan overruns the buffer.
 func (s *scanner) hostText(key string, i int, stop string) (text []byte, length int, ok bool) {
 	s.failedKey, s.failedAt = key, i
@@ -250,7 +251,7 @@ func (s *scanner) hostText(key string, i int, stop string) (text []byte, length 
 	return text, j - i, true
 }
 
-// atoi mirrors C's atoi: the digits saturate to a long, which is then truncated to an int.
+// atoi mirrors C's atoi: the number is clamped to the range of a long and then truncated to an int.
 func (s *scanner) atoi(i int) int32 {
 	var n int64
 	for ; isDigit(s.buf[i]); i++ {
@@ -288,9 +289,9 @@ func (s *scanner) serverChannel(c *ServerChannel, number, total int, lite bool) 
 	if len(text) > MaxLocalHostLen {
 		return OutcomeRaised
 	}
-	// The server writes the terminating NUL at the counted length, which can be past the copied
-	// text. This is harmless within fields that are still zero, but corrupts memory past the end of
-	// the array.
+	// The server writes the terminating NUL at the length that it counted, which can exceed the
+	// length of the copied text. The write is harmless if it lands in a field that is still zero,
+	// but corrupts memory if it lands past the end of the channel array.
 	size := structSize
 	if lite {
 		size = liteSize

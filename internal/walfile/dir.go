@@ -19,8 +19,8 @@ import (
 	"github.com/gausskit/gausskit/ha/wal"
 )
 
-// Both databases use the same page header (XLogPageHeaderData and XLogLongPageHeaderData),
-// in the byte order of the machine.
+// PostgreSQL and openGauss use the same page header (XLogPageHeaderData and
+// XLogLongPageHeaderData), stored in native byte order.
 const (
 	shortHeader = 24
 	longHeader  = 40
@@ -36,9 +36,10 @@ type Segment struct {
 	Timeline uint32
 	Size     int64
 	Modified time.Time
-	// Start is the position of the segment's first byte, 0 when the segment size is unknown.
+	// Start is the WAL position of the segment's first byte, or 0 if the segment size is unknown.
 	Start wal.LSN
-	// Valid reports whether the file holds WAL for that position. Recycled files do not.
+	// Valid reports whether the file's contents match the WAL position in its name. It is false for
+	// a recycled segment that has not been overwritten yet.
 	Valid bool
 }
 
@@ -82,7 +83,7 @@ func Open(path string, format Format) (*Dir, error) {
 	for i := 0; i < len(d.Segments) && d.SegmentSize != 0; i++ {
 		s := &d.Segments[i]
 		s.Start = startOf(s.Name, d.SegmentSize)
-		// The second page identifies a segment whose first page is damaged.
+		// Check the second page too, in case the first page is damaged.
 		s.Valid = isPageAt(d.header(*s, 0), s.Start) || isPageAt(d.header(*s, d.pageSize), s.Start+wal.LSN(d.pageSize))
 	}
 	return d, nil
@@ -102,14 +103,15 @@ func segmentOf(entry fs.DirEntry) (Segment, bool) {
 	return Segment{Name: name, Timeline: uint32(timeline), Size: info.Size(), Modified: info.ModTime()}, true
 }
 
-// startOf returns the position of a segment whose name segmentOf has accepted.
+// startOf returns the WAL position at which the named segment starts. The name must already have
+// been validated by segmentOf.
 func startOf(name string, size uint64) wal.LSN {
 	n, _ := strconv.ParseUint(name[8:], 16, 64)
 	return wal.LSN(n&^0xFFFFFFFF + n&0xFFFFFFFF*size)
 }
 
-// OpenFile opens a file of the directory. It follows no link, because a manager that runs as
-// root reads a directory that belongs to the server's user.
+// OpenFile opens a file in the WAL directory. It does not follow symbolic links, because the
+// manager may be running as root while the directory is owned by the database user.
 func (d *Dir) OpenFile(name string) (*os.File, error) {
 	return os.OpenFile(filepath.Join(d.Path, name), os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
 }
@@ -145,8 +147,8 @@ func isPowerOfTwo(n, least, most uint64) bool {
 
 func flagsOf(page []byte) uint16 { return binary.NativeEndian.Uint16(page[2:]) }
 
-// isPageAt reports whether a page was written for a position. The magic number changes with
-// every PostgreSQL release, so only its constant part is compared.
+// isPageAt reports whether a page has a valid header for the given WAL position. The magic number
+// changes with every PostgreSQL release, so only the bits common to all releases are compared.
 func isPageAt(page []byte, at wal.LSN) bool {
 	return binary.NativeEndian.Uint16(page)>>12 == 0xD && binary.NativeEndian.Uint64(page[8:]) == uint64(at)
 }
@@ -165,12 +167,13 @@ func (d *Dir) Timeline() uint32 {
 // Log is the WAL of one timeline, including what it inherits from its ancestors.
 type Log struct {
 	dir *Dir
-	// Segments has one file for each position, in order, up to the last valid one.
+	// Segments lists one file per segment position in WAL order, ending with the last valid
+	// segment.
 	Segments []Segment
 }
 
-// Log selects the segments of a timeline with the given history. Where a timeline begins inside a
-// segment, its file also holds the earlier part of that segment.
+// Log selects the segments of a timeline with the given history. If a timeline switch occurs in the
+// middle of a segment, the new timeline's file also contains the WAL from before the switch.
 func (d *Dir) Log(timeline uint32, history []Branch) *Log {
 	l := &Log{dir: d}
 	used := 0
@@ -193,7 +196,7 @@ func (d *Dir) Log(timeline uint32, history []Branch) *Log {
 	return l
 }
 
-// From returns the segments that hold a position and everything after it.
+// From returns the segment that contains the given position and all later segments.
 func (l *Log) From(at wal.LSN) []Segment {
 	i, _ := slices.BinarySearchFunc(l.Segments, at-at%wal.LSN(max(l.dir.SegmentSize, 1)), func(s Segment, start wal.LSN) int {
 		return cmp.Compare(s.Start, start)

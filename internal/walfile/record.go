@@ -16,8 +16,8 @@ type Format uint8
 
 // The formats.
 const (
-	PostgreSQL Format = iota // 24 bytes: length, xid, previous, info, manager, checksum
-	OpenGauss                // 32 bytes: length, term, xid, previous, info, manager, bucket, checksum
+	PostgreSQL Format = iota // 24 bytes: length, xid, previous LSN, info, resource manager, checksum
+	OpenGauss                // 32 bytes: length, term, xid, previous LSN, info, resource manager, bucket, checksum
 )
 
 const (
@@ -34,8 +34,8 @@ const (
 	infoCommitCompact  = 0x60 // openGauss only
 )
 
-// headerSize is the size of a record header. In both formats its last eight bytes are info,
-// resource manager, two other bytes and the checksum.
+// headerSize returns the size of a record header. In both formats, the last eight bytes of the
+// header hold the info flags, the resource manager ID, two other bytes and the checksum.
 func (f Format) headerSize() int {
 	if f == OpenGauss {
 		return maxHeader
@@ -54,8 +54,8 @@ type status uint8
 const (
 	complete   status = iota
 	invalid           // damaged, or never written
-	unfinished        // the record is intact up to the limit, but extends beyond it
-	abandoned         // cut off by a crash; the WAL legitimately continues at record.end
+	unfinished        // the record is valid so far, but extends past the read limit
+	abandoned         // the record was truncated by a crash; valid WAL resumes at record.end
 )
 
 type record struct {
@@ -63,15 +63,15 @@ type record struct {
 	commit bool
 }
 
-// reader reads the pages of a log through one open file.
+// reader reads WAL pages, keeping one segment file open at a time.
 type reader struct {
 	log   *Log
 	table *crc32.Table
 
 	file    *os.File
-	segment wal.LSN // start of file
+	segment wal.LSN // WAL position at which the open file starts
 	buf     []byte
-	loaded  wal.LSN // position of buf; 0 for none
+	loaded  wal.LSN // WAL position of the page in buf; 0 if no page is loaded
 }
 
 func (l *Log) reader() *reader {
@@ -123,7 +123,7 @@ func (r *reader) page(at wal.LSN) []byte {
 	return r.buf
 }
 
-// remaining returns how many bytes of an earlier record are left at the start of a page.
+// remaining returns the remaining length of a record that continues from the previous page.
 func remaining(page []byte) uint32 {
 	if flagsOf(page)&flagContinues == 0 {
 		return 0
@@ -133,8 +133,8 @@ func remaining(page []byte) uint32 {
 
 func alignUp(at, to wal.LSN) wal.LSN { return (at + to - 1) / to * to }
 
-// read reads the record that begins at a position. Bytes at or after the limit count as not
-// written.
+// read reads the record that begins at the given position. It treats all bytes at or after limit as
+// unwritten.
 func (r *reader) read(at, limit wal.LSN) (record, status) {
 	size := r.log.dir.format.headerSize()
 	at = max(alignUp(at, alignment), r.payloadOf(r.pageOf(alignUp(at, alignment))))
@@ -174,7 +174,8 @@ func (r *reader) read(at, limit wal.LSN) (record, status) {
 	}
 }
 
-// verify completes the checksum of a record, which covers its body first and its header last.
+// verify finishes computing a record's checksum and checks it. The checksum is computed over the
+// body first and then the header.
 func (r *reader) verify(header []byte, sum uint32, end wal.LSN) (record, status) {
 	n := len(header)
 	if crc32.Update(sum, r.table, header[:n-4]) != binary.NativeEndian.Uint32(header[n-4:]) {

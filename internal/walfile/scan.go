@@ -10,18 +10,19 @@ import (
 	"github.com/gausskit/gausskit/ha/wal"
 )
 
-// Summary describes the valid records that end after a position.
+// Summary is the result of [Log.Scan]. It describes the valid records that end after the scan's
+// start position.
 type Summary struct {
 	End         wal.LSN // end of the last record; 0 when there is none
 	Commits     int     // commit records, including those of prepared transactions
 	FirstCommit wal.LSN // end of the first commit record
-	// Gap is the first position at which the WAL is missing or damaged although valid records
-	// follow, and 0 when there is none. If there is a gap, Commits is a lower bound.
+	// Gap is the position of the first missing or damaged WAL that is followed by valid records, or
+	// 0 if there is no such gap. If there is a gap, the Commits count is a lower bound.
 	Gap wal.LSN
 }
 
-// Scan reads all WAL after a position, which need not be the start of a record. After damage it
-// resumes at the next intact page. It fails only when ctx ends.
+// Scan reads all WAL after the given position, which need not be the start of a record. If it finds
+// damaged WAL, it resumes at the next intact page. It returns an error only if ctx is done.
 func (l *Log) Scan(ctx context.Context, from wal.LSN) (Summary, error) {
 	var s Summary
 	if len(l.From(from)) == 0 {
@@ -70,7 +71,7 @@ func (s *Summary) add(rec record, gap wal.LSN) {
 // if there is none.
 func (r *reader) firstRecord(ctx context.Context, page wal.LSN) wal.LSN {
 	if page == 0 {
-		return 0 // no WAL begins there; the position has wrapped around
+		return 0 // the position has wrapped around, so no record can begin there
 	}
 	for _, s := range r.log.From(page) {
 		for at := max(page, s.Start); at-s.Start < min(r.segmentSize(), wal.LSN(s.Size)) && ctx.Err() == nil; at += r.pageSize() {
@@ -86,10 +87,10 @@ func (r *reader) firstRecord(ctx context.Context, page wal.LSN) wal.LSN {
 	return 0
 }
 
-// Reach reads records in sequence, as recovery does, from the end of a record up to a target
-// position. It returns the end of the last complete record, and whether the WAL is intact. Intact
-// means that at most one incomplete record lies between that end and the target. Reach fails only
-// when ctx ends.
+// Reach reads records sequentially, as recovery does, up to a target position. The start position
+// must be the end of a record. Reach returns the end of the last complete record, and reports the
+// WAL as intact if at most one incomplete record remains before the target. It returns an error
+// only if ctx is done.
 func (l *Log) Reach(ctx context.Context, from, to wal.LSN) (end wal.LSN, intact bool, err error) {
 	if from >= to || len(l.Segments) == 0 {
 		return from, from >= to, nil

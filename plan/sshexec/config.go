@@ -139,7 +139,7 @@ func (l login) connect(ctx context.Context, host string) (*ssh.Client, error) {
 	defer stop()
 	signers, done := l.signers(ctx)
 	defer done()
-	address = strings.ToLower(address) // as in known_hosts and in certificates
+	address = strings.ToLower(address) // host names are lower case in known_hosts and in certificates
 	c, channels, requests, err := ssh.NewClientConn(conn, address, &ssh.ClientConfig{
 		User: user, Auth: []ssh.AuthMethod{ssh.PublicKeysCallback(signers)},
 		HostKeyCallback: l.known.check, HostKeyAlgorithms: l.known.algorithms(address),
@@ -154,7 +154,8 @@ func (l login) connect(ctx context.Context, host string) (*ssh.Client, error) {
 	return ssh.NewClient(c, channels, requests), nil
 }
 
-// signers returns the keys from the files, and also the agent's keys once a server asks for them.
+// signers returns a callback that supplies the keys from the key files and the SSH agent. The agent
+// is not contacted until a server requests authentication.
 func (l login) signers(ctx context.Context) (get func() ([]ssh.Signer, error), done func()) {
 	var conn net.Conn
 	get = func() ([]ssh.Signer, error) {
@@ -174,12 +175,13 @@ func (l login) signers(ctx context.Context) (get func() ([]ssh.Signer, error), d
 	}
 	return get, func() {
 		if conn != nil {
-			_ = conn.Close() // nothing was written that could be lost
+			_ = conn.Close() // there is no pending data to lose
 		}
 	}
 }
 
-// withoutAgent ignores an agent error if there are key files, which may be sufficient.
+// withoutAgent ignores an SSH agent error if key files are configured, because those keys may be
+// sufficient to log in.
 func (l login) withoutAgent(err error) error {
 	if len(l.keys) > 0 {
 		return nil

@@ -195,15 +195,16 @@ func (m *machine) session(ctx context.Context) (*ssh.Session, error) {
 	return client.NewSession()
 }
 
-// isRejection reports whether the server declined a session. Its other sessions are unaffected.
+// isRejection reports whether the server refused to open a session. Other sessions on the
+// connection are unaffected by such an error.
 func isRejection(err error) bool {
 	var refused *ssh.OpenChannelError
 	return errors.As(err, &refused)
 }
 
-// awaitSession opens a session. The server may decline, as sshd does when MaxSessions is reached.
-// awaitSession then retries as long as other programs are running. After the last of them has
-// exited, it keeps retrying until the login timeout expires.
+// awaitSession opens a session and retries if the server refuses, as sshd does when MaxSessions is
+// reached. It retries for as long as other programs are running on the connection, and after that
+// until the login timeout expires.
 func (m *machine) awaitSession(ctx context.Context, client *ssh.Client) (*ssh.Session, error) {
 	const pause = 50 * time.Millisecond
 	tick := time.NewTicker(pause)
@@ -238,7 +239,7 @@ func (m *machine) drop(client *ssh.Client) {
 		client = m.client
 	}
 	if client != nil {
-		_ = client.Close() // it may be broken
+		_ = client.Close() // the connection may already be broken
 	}
 	if m.client == client {
 		m.client = nil

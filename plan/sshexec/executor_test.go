@@ -73,8 +73,8 @@ func TestPlan(t *testing.T) {
 	dir := t.TempDir()
 	p := plan.Plan{Name: "meet"}
 	for i, host := range []string{s1.address, "omm@" + s2.address} {
-		// Each step waits for the other's file. It also checks for its own, because a step whose
-		// checks already pass is skipped.
+		// Each step waits for the file that the other step creates. Each also checks for its own
+		// file, because otherwise its checks could pass before it runs and it would be skipped.
 		mine, other := filepath.Join(dir, string(rune('a'+i))), filepath.Join(dir, string(rune('b'-i)))
 		p.Steps = append(p.Steps, plan.Step{Name: host, Host: host, Together: i > 0,
 			Do: []plan.Op{plan.File{Path: mine, Perm: 0o600}},
@@ -164,7 +164,8 @@ func TestCancelStopsTheProgram(t *testing.T) {
 	}
 }
 
-// TestWrongMachine verifies that an unknown host receives nothing, whatever keys it presents.
+// TestWrongMachine verifies that no command is sent to an unknown host, regardless of the host keys
+// that it presents.
 func TestWrongMachine(t *testing.T) {
 	s, c := start(t)
 	other, _ := start(t)

@@ -15,13 +15,13 @@ import (
 	"golang.org/x/crypto/ssh/knownhosts"
 )
 
-// knownHosts reads known_hosts files as ssh does. Package knownhosts rejects a whole file for one
-// malformed line, compares names case-sensitively, and does not say which keys are authorities. It
-// takes only file names, so a file that needs changes is passed to it as a temporary copy with the
-// same line numbers.
+// knownHosts wraps package knownhosts so that known_hosts files are read the way ssh reads them. On
+// its own, that package rejects a whole file if one line is malformed, compares names
+// case-sensitively, and does not identify certificate authority keys. It accepts only file names,
+// so any corrections are made in a temporary copy that preserves the line numbers.
 type knownHosts struct {
 	check       ssh.HostKeyCallback
-	original    map[string]string // maps the file name passed to check to the user's file
+	original    map[string]string // maps each file name given to package knownhosts to the user's original file
 	authorities map[hostsLine]bool
 }
 
@@ -121,15 +121,16 @@ func (noKey) Type() string                        { return "none" }
 func (noKey) Marshal() []byte                     { return nil }
 func (noKey) Verify([]byte, *ssh.Signature) error { return errors.New("no key") }
 
-// algorithms returns the algorithms of the keys known for a machine, followed by the certificate
-// algorithms if a known certificate authority covers the machine. Without this list the machine
-// would present its preferred key, which may not be a known one.
+// algorithms returns the host key algorithms to request from a machine: those of its keys in
+// known_hosts, followed by the certificate algorithms if a known certificate authority covers the
+// machine. Without this list, the machine would present its preferred key, which may not be in
+// known_hosts.
 func (k knownHosts) algorithms(address string) []string {
 	var unlike *knownhosts.KeyError
 	if !errors.As(k.check(address, new(net.TCPAddr), noKey{}), &unlike) {
 		return nil
 	}
-	if len(unlike.Want) == 0 { // the login will fail, and a plain key gives the clearer error
+	if len(unlike.Want) == 0 { // unknown host: a plain key produces a clearer login error than a certificate
 		return []string{ssh.KeyAlgoED25519, ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521, ssh.KeyAlgoRSASHA512}
 	}
 	var plain, certificates []string

@@ -18,8 +18,8 @@ import (
 	"github.com/gausskit/gausskit/plan/sshexec"
 )
 
-// TestKnownHostsAsSSHReadsThem logs in to "Node1". The dialer connects that name to the test's
-// server.
+// TestKnownHostsAsSSHReadsThem verifies that known_hosts files are interpreted the way ssh
+// interprets them. It logs in to the host "Node1", which the dialer maps to the test server.
 func TestKnownHostsAsSSHReadsThem(t *testing.T) {
 	s, c := start(t)
 	c.Dial = func(ctx context.Context, network, _ string) (net.Conn, error) {

@@ -32,8 +32,8 @@ type server struct {
 	deaf    atomic.Bool // ignores keepalive requests
 
 	authority   ssh.PublicKey // the authority that signed the server's certificate
-	maxSessions atomic.Int32  // 0: any number
-	refusals    chan struct{} // signaled, without blocking, for each session over maxSessions
+	maxSessions atomic.Int32  // 0 means no limit
+	refusals    chan struct{} // gets a non-blocking send whenever a session is refused because of maxSessions
 
 	mu       sync.Mutex
 	conns    []net.Conn
@@ -138,7 +138,7 @@ func (s *server) serve(c net.Conn, config *ssh.ServerConfig) {
 	all.Go(func() {
 		for r := range requests {
 			if r.WantReply && !s.deaf.Load() {
-				_ = r.Reply(false, nil) // as with sshd, any reply counts
+				_ = r.Reply(false, nil) // reject the request as sshd does; any reply shows that the server is alive
 			}
 		}
 	})

@@ -41,8 +41,9 @@ func contestants() []contestant {
 	}
 }
 
-// BenchmarkFailover reports the time from a fault to the first acknowledged write on another server,
-// and the acknowledged rows that this server lacks. Run it with -benchtime 3x or more.
+// BenchmarkFailover measures the time from a fault until a new primary acknowledges its first
+// write. It also counts the acknowledged rows that are missing on the new primary. Run it with
+// -benchtime 3x or more.
 func BenchmarkFailover(b *testing.B) {
 	c := mysqltest.NewCluster(b, mysqltest.MySQL, mysqltest.Options{Parents: []int{0, 0}, SlowHeartbeat: true, Arguments: []string{"--report-host=127.0.0.1"}})
 	for _, who := range contestants() {
@@ -74,7 +75,7 @@ func BenchmarkFailover(b *testing.B) {
 }
 
 func loadAverage() float64 {
-	text, _ := os.ReadFile("/proc/loadavg") // 0 on other systems
+	text, _ := os.ReadFile("/proc/loadavg") // the load is reported as 0 on systems without /proc
 	first, _, _ := strings.Cut(string(text), " ")
 	load, _ := strconv.ParseFloat(first, 64)
 	return load
@@ -97,7 +98,8 @@ func trial(b *testing.B, c *mysqltest.Cluster, who contestant, inject func(*mysq
 		successor    *mysqltest.Server
 		resumed      time.Time
 	)
-	// Two clients write to the primary, and one waits for each replica to accept writes.
+	// Two clients write to the primary. Each replica also has a client that waits until the replica
+	// accepts writes.
 	for _, s := range append([]*mysqltest.Server{c.Servers[0]}, c.Servers...) {
 		db := mysqltest.Open(b, s.Address, mysqltest.Application)
 		clients.Go(func() {

@@ -61,8 +61,8 @@ func startMonitor(b *testing.B, c *mysqltest.Cluster) (stop func()) {
 // its first 15 s.
 const orchestratorWarmUp = 16 * time.Second
 
-// startOrchestrator configures only what Orchestrator needs to run on loopback with recovery
-// enabled, and then applies tuning.
+// startOrchestrator returns a function that starts Orchestrator on the loopback interface with
+// recovery enabled. It uses a minimal configuration plus the settings in the tuning map.
 func startOrchestrator(tuning map[string]any) func(*testing.B, *mysqltest.Cluster) func() {
 	return func(b *testing.B, c *mysqltest.Cluster) (stop func()) {
 		ports, err := freeport.Take(1)
@@ -97,7 +97,7 @@ func startOrchestrator(tuning map[string]any) func(*testing.B, *mysqltest.Cluste
 		<-time.After(orchestratorWarmUp)
 		return func() {
 			must(b, cmd.Process.Kill())
-			_ = cmd.Wait() // it was killed
+			_ = cmd.Wait() // an error is expected because the process was killed
 		}
 	}
 }

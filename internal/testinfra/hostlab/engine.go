@@ -16,7 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Server is the engine that a program on a host serves.
+// Server is a database engine that [Serve] can make available to a test on another host.
 type Server interface {
 	ha.Engine
 	ha.Initialiser
@@ -25,7 +25,8 @@ type Server interface {
 	Close() error
 }
 
-// request is a line sent to the host, and answer is the line that it returns.
+// request is a call to the remote engine, sent as one line of JSON. The reply is one line that
+// holds an answer value.
 type request struct {
 	Method string          `json:"method"`
 	Args   json.RawMessage `json:"args,omitempty"`
@@ -107,7 +108,7 @@ func call(ctx context.Context, e Server, query func(context.Context, string) (st
 	return nil, fmt.Errorf("no method %q", r.Method)
 }
 
-// with calls f with the arguments of a request.
+// with decodes the arguments of a request and passes them to f.
 func with[T any](ctx context.Context, r request, f func(context.Context, T) error) (any, error) {
 	var args T
 	if err := json.Unmarshal(r.Args, &args); err != nil {
@@ -145,7 +146,7 @@ func Connect(cmd *exec.Cmd) (*Engine, error) {
 // Close stops the program. The server keeps running.
 func (e *Engine) Close() error { return errors.Join(e.in.Close(), e.cmd.Wait()) }
 
-// ask makes one call, to which Serve applies the timeout.
+// ask calls a method of the remote engine. The timeout is enforced on the remote side by [Serve].
 func (e *Engine) ask(method string, args, result any) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()

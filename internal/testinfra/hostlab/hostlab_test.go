@@ -29,7 +29,7 @@ import (
 )
 
 const (
-	engineVariable = "GAUSSKIT_TEST_ENGINE" // if set to a member as JSON, the test binary serves that member's engine
+	engineVariable = "GAUSSKIT_TEST_ENGINE" // holds a JSON-encoded member whose engine the test binary should run
 	password       = "Gauss_123"
 	port           = 5432             // the same on all hosts
 	patience       = 60 * time.Second // timeout for asynchronous changes
@@ -201,7 +201,7 @@ func (l *lab) write(i int, row string) {
 	l.must("write "+row+" on m"+fmt.Sprint(i+1), err)
 }
 
-// shows waits until a member has exactly these rows.
+// shows waits until member i contains exactly the given rows.
 func (l *lab) shows(i int, rows ...string) {
 	l.t.Helper()
 	questions := map[string]string{"SELECT count(*) FROM rows": fmt.Sprint(len(rows))}

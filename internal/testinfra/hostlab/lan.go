@@ -32,7 +32,7 @@ type LAN struct {
 // Host is a simulated machine with its own network namespace.
 type Host struct {
 	Addr string // its IP address
-	link string // the bridge's end of its veth pair
+	link string // the bridge-side interface of the host's veth pair
 	pid  int    // a process in the host's network namespace
 }
 
@@ -56,7 +56,7 @@ func New(t *testing.T, n int) *LAN {
 	return lan
 }
 
-// again reruns the calling test in its own network.
+// again reruns the calling test in a private network namespace.
 func again(t *testing.T) {
 	t.Helper()
 	for _, program := range []string{"ip", "nsenter"} {
@@ -119,7 +119,7 @@ func newHost(t *testing.T, i int) *Host {
 	return h
 }
 
-// configure runs ip in the test's own network.
+// configure runs ip(8) commands in the test's network namespace.
 func configure(t *testing.T, commands ...string) {
 	t.Helper()
 	for _, args := range commands {
@@ -135,11 +135,11 @@ func (h *Host) Command(ctx context.Context, name string, args ...string) *exec.C
 	return exec.CommandContext(ctx, enter[0], append(enter[1:], args...)...)
 }
 
-// Enter returns the start of a command line that runs on the host. Further nsenter options may
-// follow, and then the program.
+// Enter returns the nsenter prefix for running a command on the host. The caller appends any
+// further nsenter options, followed by the program to run.
 func (h *Host) Enter() string { return "nsenter -n -t " + strconv.Itoa(h.pid) }
 
-// Unplug disconnects the host from all others, until Plug.
+// Unplug disconnects the host from the network until Plug is called.
 func (h *Host) Unplug(t *testing.T) { configure(t, "link set "+h.link+" down") }
 
 // Plug connects the host again.
@@ -172,7 +172,7 @@ func (h *Host) CutPower(t *testing.T) {
 			if at, err := os.Readlink(networkOf(pid)); err == nil && at == network {
 				found = process.Kill() == nil || found
 			}
-			_ = process.Release() // it is not a child of this process
+			_ = process.Release() // the process is not our child, so there is no need to wait for it
 		}
 	}
 }

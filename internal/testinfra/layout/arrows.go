@@ -15,12 +15,12 @@ import (
 // Arrow lists what a package may import besides the standard library.
 type Arrow struct {
 	Package string   // directory, relative to the root
-	May     []string // directories of this module, or import paths of others; a path that ends in "/..." includes all below it
+	May     []string // allowed imports: directories in this module or external import paths; "/..." includes subpackages
 }
 
-// Arrows finds imports in non-test files that no arrow allows. The argument "free" lists
-// directories whose packages may import anything. Any other package without an arrow is also a
-// finding, so that the list stays complete.
+// Arrows finds imports in non-test files that are not allowed by the package's [Arrow]. Packages in
+// the directories listed in the "free" argument may import anything. Any other package that has no
+// Arrow is also reported, so that the list stays complete.
 func Arrows(module string, arrows []Arrow, free []string, files []*File) []Finding {
 	byDir := make(map[string]Arrow, len(arrows))
 	for _, a := range arrows {
@@ -107,8 +107,8 @@ func Modules(ctx context.Context, root, dir string) ([]string, error) {
 	return slices.Compact(modules), nil
 }
 
-// Foreign returns a finding for each dependency of the package in dir that is outside the allowed
-// directories of module. Users of a value package would have to compile such dependencies.
+// Foreign reports the dependencies of the package in dir that are outside allowedDirs. It keeps
+// packages that define only value types from forcing extra dependencies on their users.
 func Foreign(module, dir string, allowedDirs, deps []string) []Finding {
 	var found []Finding
 	for _, d := range deps {

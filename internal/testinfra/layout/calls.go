@@ -119,8 +119,8 @@ func (p *program) add(f *function) {
 	}
 }
 
-// link finds the functions that a function uses. Any reference counts as a use, because the
-// function may be passed on and called elsewhere.
+// link adds call graph edges from f to each function that f refers to. Any reference counts as a
+// call, because a function value may be passed on and called elsewhere.
 func (p *program) link(f *function) {
 	ast.Inspect(f.decl.Body, func(n ast.Node) bool {
 		switch n := n.(type) {
@@ -163,8 +163,8 @@ func (p *program) isPackage(e ast.Expr) bool {
 	return ok
 }
 
-// reached returns the functions reachable from the named roots in a directory, each with its call
-// path.
+// reached returns the functions that are reachable from the named root functions in dir, and the
+// call path that leads to each one.
 func (p *program) reached(dir string, roots []string) ([]*function, map[*function]string) {
 	var all []*function
 	way := map[*function]string{}

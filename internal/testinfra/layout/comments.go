@@ -102,8 +102,8 @@ func declared(f *File) map[string]bool {
 	return names
 }
 
-// firstWords returns the first word of a comment, or "" if it is not a name, and whether a verb
-// follows it, as in "close ends the session".
+// firstWords returns the first word of a comment, or "" if that word is not a name. It also reports
+// whether the second word is a verb, as in "close ends the session".
 func firstWords(doc *ast.CommentGroup) (word string, verb bool) {
 	words := strings.Fields(doc.Text())
 	odd := func(r rune) bool { return !unicode.IsLetter(r) }
@@ -113,8 +113,8 @@ func firstWords(doc *ast.CommentGroup) (word string, verb bool) {
 	return words[0], strings.HasSuffix(words[1], "s") && !strings.ContainsFunc(words[1], odd)
 }
 
-// isCode reports whether a word is an identifier, which is assumed if a capital follows a
-// lower-case letter.
+// isCode reports whether a word looks like an identifier, that is, whether it has a lower-case
+// letter followed by an upper-case letter.
 func isCode(word string) bool {
 	small := false
 	for _, r := range word {

@@ -27,8 +27,7 @@ func Licence(f *File) []Finding {
 		"begin the file with the two licence lines of doc.go and an empty line"}}
 }
 
-// ScriptLicence finds scripts (files that begin with "#!") without the licence
-// lines right below.
+// ScriptLicence finds scripts that do not have the licence header directly after their "#!" line.
 func ScriptLicence(t Text) []Finding {
 	if !bytes.HasPrefix(t.Src, []byte("#!")) {
 		return nil
@@ -93,8 +92,8 @@ func PackageComments(files []*File) []Finding {
 
 // Documented finds exported names without a comment: functions, methods of exported types, types,
 // interface methods, constants and variables. A comment on a group of constants or variables covers
-// the group. A comment on an interface covers its only method and any methods that it names. A
-// comment on a struct covers its fields.
+// the group. A comment on an interface covers the methods that it mentions; the method of a
+// single-method interface is always covered. A comment on a struct covers its fields.
 func Documented(f *File) []Finding {
 	if f.IsTest() || f.IsMain() {
 		return nil
@@ -179,11 +178,11 @@ func mentions(text, name string) bool {
 	return slices.Contains(strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }), name)
 }
 
-// machineMarks lists parts of paths that exist only on a developer's machine. Each is split in two,
-// so that this file does not match.
+// machineMarks lists fragments of paths that exist only on a developer's machine. Each literal is
+// split in two so that the check does not report this file.
 var machineMarks = []string{"/wo" + "rk/main", "/wo" + "rk/shared", "/wo" + "rk/.", "/tm" + "p/h/", "/tm" + "p/bash_jobs"}
 
-// MachinePaths finds paths of a developer's machine in a file of any kind.
+// MachinePaths searches a file of any type for paths that are specific to a developer's machine.
 func MachinePaths(path string, src []byte) []Finding {
 	var found []Finding
 	for i, line := range bytes.Split(src, []byte("\n")) {

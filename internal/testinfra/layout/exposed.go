@@ -16,7 +16,7 @@ func Exposed(f *File) []Finding {
 	if f.IsTest() || f.IsMain() || strings.Contains("/"+f.Path, "/internal/") {
 		return nil
 	}
-	internal := map[string]bool{} // by import name in this file
+	internal := map[string]bool{} // keyed by the name under which this file imports the package
 	for p := range f.imports() {
 		if strings.Contains("/"+p+"/", "/internal/") {
 			internal[f.localName(p)] = true

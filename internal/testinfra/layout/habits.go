@@ -12,12 +12,13 @@ import (
 
 // Size limits, in lines.
 const (
-	MaxFile     = 600 // a file, with comments
-	MaxFunction = 100 // a function, from func to the closing brace
+	MaxFile     = 600 // per file, including comments
+	MaxFunction = 100 // per function, from the func keyword to the closing brace
 )
 
-// Sizes finds files and functions that are too long. A table may exceed the limit if it has a line
-// "// long: reason" above the file's first declaration, or in the function's comment or body.
+// Sizes finds files and functions that are too long. A long table can be exempted with the comment
+// "// long: reason". For a file, put the comment above the first declaration. For a function, put
+// it in the doc comment or the body.
 func Sizes(f *File) []Finding {
 	var found []Finding
 	lines := f.Fset.File(f.AST.FileStart).LineCount()
@@ -90,9 +91,9 @@ func NoPanic(f *File) []Finding {
 	return found
 }
 
-// NoExit finds calls that terminate the program, outside main packages and tests. The main function
-// of a dedicated process is exempt if it has a line "exits: reason". That line belongs in the body,
-// because users read the doc comment.
+// NoExit finds calls that terminate the program, outside main packages and tests. A function that
+// serves as the entry point of a dedicated process is exempt if it has the comment "exits: reason".
+// Put that comment in the function body, so that it does not appear in the user documentation.
 func NoExit(f *File) []Finding {
 	if f.IsTest() || f.IsMain() {
 		return nil

@@ -66,7 +66,7 @@ func Numbers(files []*File) []Finding {
 	return found
 }
 
-// units maps the units in comments and constants to seconds and bytes.
+// units maps the unit names used in comments and constants to their values in seconds or bytes.
 var units = map[string]float64{
 	"us": 1e-6, "ms": 1e-3, "s": 1, "min": 60, "h": 3600, "B": 1, "KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30,
 	"Microsecond": 1e-6, "Millisecond": 1e-3, "Second": 1, "Minute": 60, "Hour": 3600,

@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// impureImports maps import paths to the reason why they are impure. A path includes the paths
-// below it unless it ends in "$".
+// impureImports lists the packages that pure code must not import, with the reason for each. An
+// entry also covers subpackages unless it ends in "$".
 var impureImports = map[string]string{
 	"C":             "C code",
 	"bufio":         "I/O",
@@ -54,7 +54,7 @@ const pureAdvice = "hand the fact in as a value and give the deed back as a valu
 
 // Pure finds constructs that a pure file must not contain: clocks, goroutines, channels, select
 // statements, printing, and imports for I/O, randomness or logging. Imports from outside the
-// standard library are allowed only for the value packages listed in values. From package sync,
+// standard library are allowed only if they are listed in the values argument. From package sync,
 // only OnceValue and its variants are allowed, for lazily built tables.
 func Pure(f *File, values ...string) []Finding {
 	var found []Finding
@@ -104,8 +104,8 @@ func PureFrom(module, dir string, files []*File, roots ...string) []Finding {
 	return found
 }
 
-// impurities returns the constructs in a function's own body that depend on more than its arguments
-// or have side effects.
+// impurities returns the constructs in the body of f that read external state or have side effects.
+// It does not follow calls.
 func (p *program) impurities(f *function) []Finding {
 	var found []Finding
 	add := func(n ast.Node, what string) {

@@ -12,8 +12,8 @@ import (
 
 // Questions finds predicates with side effects: methods that return a bool and modify what their
 // receiver or an argument points to, directly or through calls. Such a method makes the order of
-// operands in a condition significant. It checks the methods of the package in dir, except those in
-// free, which are named as Type.method.
+// operands in a condition significant. Questions checks the package in dir. The "free" argument
+// lists exempt methods in the form Type.method.
 func Questions(module, dir string, files []*File, free ...string) []Finding {
 	p := analyse(module, files, dir)
 	why := map[*function]string{} // each function's side effect
@@ -61,7 +61,7 @@ func isQuestion(d *ast.FuncDecl) bool {
 	return false
 }
 
-// writes describes a function's modification of non-local state, or returns "".
+// writes describes how f modifies non-local state. It returns "" if f modifies none.
 func (p *program) writes(f *function) string {
 	own := p.own(f.decl)
 	what := ""
@@ -131,7 +131,7 @@ func (p *program) outlives(e ast.Expr, own map[types.Object]bool) bool {
 			return p.shared(e.X, own)
 		}
 		if s := p.info.Selections[e]; s != nil && s.Indirect() {
-			return true // through an embedded pointer
+			return true // the field is reached through an embedded pointer
 		}
 		return p.outlives(e.X, own)
 	case *ast.IndexExpr:
@@ -143,7 +143,8 @@ func (p *program) outlives(e ast.Expr, own map[types.Object]bool) bool {
 	return false
 }
 
-// shared reports whether a pointer, slice or map was not created by the function.
+// shared reports whether e is a pointer, slice or map that was created outside the function being
+// checked.
 func (p *program) shared(e ast.Expr, own map[types.Object]bool) bool {
 	if id, ok := e.(*ast.Ident); ok {
 		return !own[p.info.Uses[id]]

@@ -12,10 +12,10 @@ import (
 	"unicode"
 )
 
-// References finds broken references. In pages, it checks the names of tests, examples and Go
-// files, and links to files and headings. In comments, it checks references to pages and headings,
-// such as "docs/safety.md#assumptions". The changelog is skipped, because it also describes removed
-// features.
+// References finds broken references. In Markdown pages, it checks that the tests, examples and Go
+// files mentioned exist, and that links point to existing files and headings. In comments, it
+// checks references to pages and headings, such as "docs/safety.md#assumptions". The changelog is
+// skipped, because it also describes removed features.
 func References(files []*File, texts []Text) []Finding {
 	exists, functions := map[string]bool{}, map[string]bool{}
 	add := func(name string) {
@@ -96,7 +96,8 @@ var (
 	fenced   = regexp.MustCompile("(?ms)^ *```.*?^ *```")                                // read-only
 )
 
-// hasFile reports whether a name refers to a file, as a path suffix or relative to dir.
+// hasFile reports whether name matches one of the files, either as a path suffix or as a path
+// relative to dir.
 func hasFile(files []*File, dir, name string) bool {
 	from := path.Join(dir, name)
 	for _, f := range files {

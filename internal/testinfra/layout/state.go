@@ -78,7 +78,8 @@ func allBlank(names []*ast.Ident) bool {
 	return true
 }
 
-// isMarked reports whether a comment above, after or at the start of the variable says read-only.
+// isMarked reports whether a variable has a "read-only" comment above, after or at the start of its
+// declaration.
 func isMarked(f *File, gen *ast.GenDecl, spec *ast.ValueSpec) bool {
 	if hasMark("read-only", true, spec.Doc, spec.Comment) || (len(gen.Specs) == 1 && hasMark("read-only", true, gen.Doc)) {
 		return true
@@ -92,8 +93,8 @@ func isMarked(f *File, gen *ast.GenDecl, spec *ast.ValueSpec) bool {
 	return false
 }
 
-// isLiteral reports whether all values of spec are array, slice or map literals or calls to
-// sync.OnceValue, none of which can hide a lock or a counter.
+// isLiteral reports whether every value in spec is an array, slice or map literal, or a call to
+// sync.OnceValue. Such values cannot contain hidden mutable state, such as a lock or a counter.
 func isLiteral(f *File, spec *ast.ValueSpec) bool {
 	if len(spec.Values) != len(spec.Names) {
 		return false
@@ -198,7 +199,7 @@ func resolve(files []*File) *types.Info {
 	return info
 }
 
-// noImports is an importer without packages.
+// noImports is an importer that fails for every package.
 type noImports struct{}
 
 // Import always fails.
@@ -206,8 +207,8 @@ func (noImports) Import(path string) (*types.Package, error) {
 	return nil, fmt.Errorf("layout: %s is not loaded", path)
 }
 
-// rootTable returns the table at the root of e, which is a chain of indexes, fields and
-// dereferences.
+// rootTable strips index, field and dereference operations from e, and returns the name of the
+// package-level table that e accesses, if any.
 func rootTable(info *types.Info, e ast.Expr, tables map[string]bool) (string, bool) {
 	for {
 		switch x := e.(type) {

@@ -24,7 +24,7 @@ type File struct {
 	Fset *token.FileSet
 }
 
-// Text is a file of the tree that is not Go: a script, a page, a fixture.
+// Text is a non-Go file in the source tree, such as a script, a documentation page or a fixture.
 type Text struct {
 	Path string
 	Src  []byte
@@ -132,8 +132,8 @@ func (f *File) imports() map[string]*ast.ImportSpec {
 	return specs
 }
 
-// localName returns the name under which f uses the import path, or "" when it
-// does not import it.
+// localName returns the name by which f refers to an imported package, or "" if f does not import
+// the package.
 func (f *File) localName(importPath string) string {
 	spec := f.imports()[importPath]
 	switch {
@@ -146,8 +146,8 @@ func (f *File) localName(importPath string) string {
 	}
 }
 
-// isSelector reports whether e is pkg.Name for one of names; an empty list
-// means any name.
+// isSelector reports whether e has the form pkg.Name, where Name is one of the given names. If no
+// names are given, any name matches.
 func isSelector(e ast.Expr, pkg string, names ...string) (string, bool) {
 	sel, ok := e.(*ast.SelectorExpr)
 	if !ok || pkg == "" {
@@ -168,8 +168,8 @@ func isSelector(e ast.Expr, pkg string, names ...string) (string, bool) {
 	return "", false
 }
 
-// hasMark reports whether a comment group has a line that starts with mark and continues with text.
-// If alone is true, a line that consists only of mark also counts.
+// hasMark reports whether any of the comment groups has a line with the given prefix followed by
+// more text. If the "alone" argument is true, the prefix by itself also matches.
 func hasMark(mark string, alone bool, groups ...*ast.CommentGroup) bool {
 	for _, g := range groups {
 		if g == nil {

@@ -63,7 +63,8 @@ func (p *program) structOf(dir, typeName string) *types.Struct {
 	return s
 }
 
-// assigned returns the expressions that n assigns, or allows to be assigned through a pointer.
+// assigned returns the expressions that n assigns to, or exposes to assignment by taking their
+// address.
 func (p *program) assigned(n ast.Node) []ast.Expr {
 	switch n := n.(type) {
 	case *ast.AssignStmt:

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package longtest separates the long tests. "make test" runs with -short and skips them; "make
+// Package longtest marks long-running tests. "make test" runs with -short and skips them; "make
 // check" runs all tests.
 package longtest
 
@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// Skip skips a test under -short, and reports why the test is slow. The tests named in the last
-// argument, in the form Test or Test/part, still run, as representatives of their group.
+// Skip skips a slow test under -short and logs the given reason. The last argument lists
+// exceptions, in the form Test or Test/subtest, so that a few representative cases still run.
 func Skip(t testing.TB, why string, unless ...string) {
 	t.Helper()
 	if !testing.Short() {

@@ -29,7 +29,8 @@ func Start(t testing.TB, cfg monitor.Config) *monitor.Monitor {
 		t.Cleanup(func() { _ = store.Close() }) // cannot fail
 		cfg.Store = store
 	}
-	// A slow machine must not turn into a failure of the monitor or of a server.
+	// Use long timeouts so that a slow test machine is not mistaken for a monitor or server
+	// failure.
 	cfg.Lease, cfg.Poll.Timeout = cmp.Or(cfg.Lease, time.Hour), cmp.Or(cfg.Poll.Timeout, time.Minute)
 	m, err := monitor.New(cfg)
 	if err != nil {
@@ -99,8 +100,8 @@ func (c *Canned) Add(name string, kind topology.Kind) monitor.ClusterSettings {
 	return monitor.ClusterSettings{Name: name, Seeds: []string{address(1)}}
 }
 
-// Edit changes the answer of a server. If edit sets the member's Failure field, probes of that
-// server fail.
+// Edit changes the probe result for a server. If the callback sets the member's Failure field,
+// probes of that server fail.
 func (c *Canned) Edit(address string, edit func(*topology.Member)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

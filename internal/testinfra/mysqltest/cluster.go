@@ -19,7 +19,7 @@ type Options struct {
 	Async bool
 	// SlowHeartbeat keeps the server's defaults for heartbeats and for the pause between reconnections.
 	SlowHeartbeat bool
-	// Proxied puts a proxy in front of each server, for [Server.Cut].
+	// Proxied puts a proxy in front of each server. It is required for [Server.Cut].
 	Proxied bool
 	// Arguments are additional options for every server.
 	Arguments []string

@@ -3,8 +3,9 @@
 
 // Package mysqltest runs real MySQL and MariaDB servers on the loopback interface for tests.
 //
-// MariaDB is mariadbd in $PATH or /usr/sbin. MySQL is bin/mysqld under $GAUSSKIT_MYSQL_HOME, or
-// under the directory where .ci/run installs it. A test is skipped if its server is missing.
+// For MariaDB, the package looks for mariadbd in $PATH and /usr/sbin. For MySQL, it looks for
+// bin/mysqld under $GAUSSKIT_MYSQL_HOME, or under the directory where .ci/run installs it. A test
+// is skipped if its server is missing.
 package mysqltest
 
 import (
@@ -35,7 +36,7 @@ func Each(t *testing.T, test func(*testing.T, Flavor)) {
 	}
 }
 
-// The accounts on every server. All have the same Password.
+// These accounts exist on every server, and all use the same password.
 const (
 	Root        = "dba"      // all privileges
 	Operator    = "gausskit" // the documented privileges for recovery
@@ -83,7 +84,7 @@ func (f Flavor) program(t testing.TB) string {
 	return ""
 }
 
-// storage returns the options that keep a server small.
+// storage returns the server options that minimize resource usage.
 func (f Flavor) storage() []string {
 	options := []string{"--innodb-buffer-pool-size=16M", "--innodb-use-native-aio=OFF", "--innodb-read-io-threads=2", "--innodb-write-io-threads=2"}
 	if os.Geteuid() == 0 {

@@ -11,13 +11,13 @@ import (
 	"sync/atomic"
 )
 
-// Traffic is a set of connections to a server.
+// Traffic selects a category of connections to a server.
 type Traffic int32
 
 // The kinds of traffic.
 const (
 	Nothing    Traffic = 0
-	Replicas   Traffic = 1 // connections of the account Replication, without TLS
+	Replicas   Traffic = 1 // non-TLS connections that log in with the replication account
 	Clients    Traffic = 2 // all other connections
 	Everything         = Replicas | Clients
 )
@@ -42,7 +42,7 @@ func (p *proxy) cut(traffic Traffic) {
 	p.stalled, p.changed = traffic, make(chan struct{})
 }
 
-// pass waits until traffic of the kind may flow.
+// pass blocks while the given kind of traffic is stalled.
 func (p *proxy) pass(ctx context.Context, kind Traffic) {
 	for ctx.Err() == nil {
 		p.mu.Lock()
@@ -98,7 +98,7 @@ func (p *proxy) serve(ctx context.Context, client net.Conn) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var kind atomic.Int32
-	kind.Store(int32(Everything)) // unknown until the client names its account
+	kind.Store(int32(Everything)) // the kind is unknown until the client sends its user name
 	forward := func(to, from net.Conn) {
 		defer cancel()
 		buffer := make([]byte, 32<<10)

@@ -30,8 +30,8 @@ const patience = 2 * time.Minute
 type Server struct {
 	Flavor Flavor
 	ID     int // server_id
-	// Address is where replicas and monitors connect. Direct bypasses [Server.Cut], like a
-	// client on the server's side of a partition.
+	// Address is the address that replicas and monitors connect to. Direct is an address that is
+	// not affected by [Server.Cut], for simulating a client on the server's side of a partition.
 	Address, Direct string
 	Port            int // the port in Address
 	DB              *sql.DB
@@ -55,7 +55,7 @@ func newServer(t testing.TB, f Flavor, id int, o Options) *Server {
 		s.proxy = &proxy{target: s.Direct}
 	}
 	s.Address = fmt.Sprint("127.0.0.1:", s.Port)
-	// With --no-defaults, MySQL would also ignore what SET PERSIST has written.
+	// Use an option file, because --no-defaults would make MySQL ignore SET PERSIST settings too.
 	file := filepath.Join(s.dir, "my.cnf")
 	must(t, os.WriteFile(file, []byte("[mysqld]\n"), 0o600))
 	s.options = slices.Concat([]string{
@@ -120,7 +120,7 @@ func (s *Server) launch(options []string) {
 	exited := make(chan struct{})
 	s.process, s.exited = cmd.Process, exited
 	go func() {
-		_ = cmd.Wait() // tests kill it
+		_ = cmd.Wait() // an error is expected when a test kills the server
 		close(exited)
 	}()
 }
@@ -138,7 +138,7 @@ func (s *Server) awaitStart() {
 	}
 }
 
-// Running reports whether the process exists. It may be frozen.
+// Running reports whether the server process exists, even if it is frozen.
 func (s *Server) Running() bool {
 	select {
 	case <-s.exited:
@@ -148,7 +148,7 @@ func (s *Server) Running() bool {
 	}
 }
 
-// Kill ends the process as a crash does.
+// Kill simulates a crash by sending SIGKILL to the server.
 func (s *Server) Kill() { s.end(syscall.SIGKILL) }
 
 // Stop shuts the server down cleanly.
@@ -164,7 +164,7 @@ func (s *Server) end(signal syscall.Signal) {
 	}
 }
 
-// Freeze suspends the process. Its connections stay open and silent.
+// Freeze suspends the server process. Its connections stay open, but it does not respond.
 func (s *Server) Freeze() { testkit.Freeze(s.t, s.process.Pid) }
 
 // Thaw resumes a frozen process.
@@ -192,7 +192,7 @@ func (s *Server) Exec(statements ...string) {
 	}
 }
 
-// Value returns the single value of a query; NULL is "".
+// Value runs a query and returns its single result value. NULL is returned as "".
 func (s *Server) Value(query string) string {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)

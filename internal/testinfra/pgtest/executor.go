@@ -13,7 +13,8 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// As is a [plan.Executor] that runs the programs of every host on this machine, as another user.
+// As is a [plan.Executor] that ignores the host name and runs every command locally as the given
+// user.
 type As struct{ User *command.User }
 
 // Run implements [plan.Executor].

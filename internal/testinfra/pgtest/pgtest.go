@@ -58,8 +58,9 @@ type Server struct {
 	c *Cluster
 }
 
-// New starts a primary with extra lines of postgresql.conf, which its standbys inherit. It uses the
-// programs in $GAUSSKIT_POSTGRESQL_BIN, on PATH or in Debian's directory, or skips the test.
+// New starts a primary. The settings are appended to postgresql.conf and are inherited by standbys.
+// New looks for PostgreSQL in $GAUSSKIT_POSTGRESQL_BIN, on PATH and in Debian's installation
+// directory, and skips the test if it is not found.
 func New(t testing.TB, settings ...string) *Cluster {
 	t.Helper()
 	c := &Cluster{t: t, BinDir: binDir(t)}
@@ -134,7 +135,8 @@ func (c *Cluster) remove() {
 	}
 }
 
-// Standby copies parent, and starts the copy as a standby that streams from it through a slot.
+// Standby clones the parent server and starts the clone as a standby, which streams from the parent
+// through a replication slot.
 func (c *Cluster) Standby(name string, parent *Server, settings ...string) *Server {
 	c.t.Helper()
 	s := c.add(name)
@@ -170,7 +172,8 @@ func (c *Cluster) Credentials() topology.Credentials {
 	return topology.Credentials{User: User, Password: Password}
 }
 
-// Hosts runs programs on this machine as the servers' operating system user.
+// Hosts returns a [topology.Hosts] that runs commands locally as the operating system user that
+// owns the servers.
 func (c *Cluster) Hosts() topology.Hosts {
 	return topology.Hosts{Executor: As{User: c.user}, BinDir: c.BinDir}
 }
@@ -239,7 +242,7 @@ func (s *Server) signal(signal syscall.Signal) []int {
 	if postmaster == 0 {
 		return nil
 	}
-	testkit.Freeze(s.c.t, postmaster)              // so that it starts no more children
+	testkit.Freeze(s.c.t, postmaster)              // keep the postmaster from starting more children
 	stats, _ := filepath.Glob("/proc/[0-9]*/stat") // the pattern is valid
 	var pids []int
 	for _, path := range stats {
@@ -272,7 +275,7 @@ func (s *Server) Kill() {
 	}
 }
 
-// Freeze suspends all processes of the server, which then resembles a silent host.
+// Freeze suspends all processes of the server to simulate an unresponsive host.
 func (s *Server) Freeze() { s.signal(syscall.SIGSTOP) }
 
 // Thaw resumes a frozen server.

@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
-// fault injects one fault into a healthy cluster, removes it after the recovery, and returns the time
-// until the first acknowledged write.
+// fault is a failure scenario. Its function injects a fault into a healthy cluster, removes the
+// fault after recovery, and returns the time until the first acknowledged write.
 type fault struct {
 	name   string
 	inject func(*rand.Rand) time.Duration
@@ -35,7 +35,7 @@ func (l *Lab) faults() []fault {
 	}
 }
 
-// Accept injects each kind of fault once.
+// Accept runs the acceptance test, which injects each kind of fault once.
 func Accept(t testing.TB, c Cluster) {
 	l, random := New(t, c), rand.New(rand.NewPCG(1, 1))
 	for _, f := range l.faults() {
@@ -65,8 +65,8 @@ func RandomFaults(t testing.TB, c Cluster, duration time.Duration) {
 	t.Logf("=== %d acknowledged writes, none lost", len(l.acked))
 }
 
-// LosePrimary disables the primary, waits for a failover that reports no loss, and lets the old
-// primary return. It returns the time until the first write on the new primary.
+// LosePrimary disables the primary, waits for a failover that reports no data loss, and then
+// restores the old primary. It returns the time until the first write on the new primary.
 func (l *Lab) LosePrimary(disable, restore func(address string)) time.Duration {
 	l.t.Helper()
 	old, start := l.view().Primary, time.Now()
@@ -118,7 +118,7 @@ func (l *Lab) losePrimaryAndMonitor(random *rand.Rand) time.Duration {
 	})
 }
 
-// direct returns the primary's own replicas in random order.
+// direct returns the replicas that replicate directly from the primary, in random order.
 func (l *Lab) direct(random *rand.Rand) []*topology.Member {
 	v := l.view()
 	replicas := v.Snapshot.Children(v.Primary)
@@ -126,7 +126,8 @@ func (l *Lab) direct(random *rand.Rand) []*topology.Member {
 	return replicas
 }
 
-// cascade returns a replica that follows another replica, after moving one there if necessary.
+// cascade returns a cascading replica and its source. If there is none, it first reconfigures one
+// replica to follow another.
 func (l *Lab) cascade(random *rand.Rand) (child, parent string) {
 	v := l.view()
 	for _, m := range v.Snapshot.Members {

@@ -24,11 +24,12 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
-// Cluster is a running cluster of four servers: a primary whose commits always wait for one replica,
-// and three replicas that may all acknowledge. The primary has an empty table for Write.
+// Cluster is a running cluster with a primary and three replicas. Every commit waits for an
+// acknowledgement from any one of the replicas. The primary has an empty table into which the Write
+// function inserts rows.
 type Cluster struct {
 	Addresses []string
-	Driver    topology.Driver // it must be able to rejoin or rebuild a former primary
+	Driver    topology.Driver // must support rejoining or rebuilding a former primary
 	// Start restarts a killed server with its existing configuration, as systemd would.
 	Kill, Start, Freeze, Thaw func(address string)
 	// Write commits a row on one server as an ordinary user. It returns nil only if the server
@@ -40,7 +41,8 @@ type Cluster struct {
 	Tune func(*monitor.Settings)
 }
 
-// Overloaded, as [Cluster].Tune, keeps a busy machine from making healthy servers look silent.
+// Overloaded adjusts the monitor settings so that healthy servers do not appear unresponsive on a
+// busy test machine. Use it as the Tune field of a [Cluster].
 func Overloaded(s *monitor.Settings) {
 	s.Poll.Timeout, s.Recovery.Interval, s.Lease = 5*time.Second, time.Second, 15*time.Second
 	s.Recovery.ReconnectTimeout, s.Recovery.StepTimeout = 3*time.Second, time.Minute
@@ -50,7 +52,7 @@ func Overloaded(s *monitor.Settings) {
 const Name = "lab"
 
 // Lab is a cluster with two monitors, and with one client for each server. Each client keeps trying
-// to write to its own server, so a second primary that acknowledges a commit does not go unnoticed.
+// to write to its own server, so the test detects any commit that a second primary acknowledges.
 type Lab struct {
 	Cluster
 	t        testing.TB
@@ -95,7 +97,7 @@ func New(t testing.TB, c Cluster) *Lab {
 	return l
 }
 
-// startMonitor starts an instance with the default timing, and without cool-downs.
+// startMonitor starts a monitor with the default timing and no cool-down periods.
 func (l *Lab) startMonitor() *instance {
 	const brief = 10 * time.Millisecond
 	settings := monitor.Settings{
@@ -140,7 +142,8 @@ func (l *Lab) writeUntil(ctx context.Context, address string) {
 	}
 }
 
-// firstWrite waits for a write that was sent after since, and acknowledged by a server other than except.
+// firstWrite waits until a write that was sent after the given time is acknowledged. It ignores
+// writes to the server named by the "except" argument.
 func (l *Lab) firstWrite(since time.Time, except string) (first write) {
 	l.t.Helper()
 	testkit.Eventually(l.t, func() error {
@@ -171,8 +174,9 @@ func (l *Lab) view() monitor.Cluster {
 	return v
 }
 
-// Settle waits until all servers form one healthy tree that could fail over without loss, and that
-// accepts writes. It then checks that the primary has every acknowledged write, and returns the tree.
+// Settle waits until all servers form one healthy replication tree that accepts writes and could
+// fail over without data loss. It then checks that the primary has every acknowledged write, and
+// returns the monitor's view of the cluster.
 func (l *Lab) Settle() (v monitor.Cluster) {
 	l.t.Helper()
 	since := l.firstWrite(time.Now(), "").acked

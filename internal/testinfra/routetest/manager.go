@@ -13,14 +13,15 @@ import (
 	"github.com/gausskit/gausskit/ha/route"
 )
 
-// Manager serves the last report that was set, without waiting for changes.
+// Manager is a fake manager. It answers every request immediately with the report that the test set
+// most recently.
 type Manager struct {
 	*httptest.Server
 	name   string
 	report atomic.Pointer[route.Report]
 }
 
-// New starts a manager that knows no term.
+// New starts a fake manager that initially reports no term.
 func New(t testing.TB, name string) *Manager {
 	m := &Manager{name: name}
 	m.Set(0, "")

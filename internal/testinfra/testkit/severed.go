@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Severed is a store from which a host can be disconnected.
+// Severed wraps a store so that a test can simulate losing the connection to it.
 type Severed struct {
 	dcs.Store
 	Off atomic.Bool

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package waltest writes WAL segments of timeline 1 for tests, in the format of either database.
+// Package waltest generates PostgreSQL or openGauss WAL segments on timeline 1 for tests.
 package waltest
 
 import (
@@ -26,7 +26,7 @@ const (
 type Builder struct {
 	format walfile.Format
 	bytes  []byte
-	flags  uint16 // for the next page
+	flags  uint16 // header flags for the next page
 }
 
 // New returns a builder without records.
@@ -34,10 +34,10 @@ func New(format walfile.Format) *Builder {
 	return &Builder{format: format, bytes: make([]byte, SegmentSize)}
 }
 
-// Commit appends a commit record with a body of the given size, and returns its end.
+// Commit appends a commit record with a body of the given size, and returns its end position.
 func (b *Builder) Commit(size int) wal.LSN { return b.record(1, 0x00, size) }
 
-// Change appends a record that commits nothing, and returns its end.
+// Change appends a non-commit record and returns its end position.
 func (b *Builder) Change(size int) wal.LSN { return b.record(10, 0x00, size) }
 
 // Switch ends the current segment, and returns the start of the next.
@@ -53,7 +53,7 @@ func (b *Builder) Abandon() {
 	b.bytes, b.flags = b.bytes[:cut], 0x8
 }
 
-// Flip changes a bit of the record at a position.
+// Flip corrupts the record at the given position by flipping one bit.
 func (b *Builder) Flip(at wal.LSN) { b.bytes[max(at, at-at%PageSize+40)] ^= 1 }
 
 func (b *Builder) pad(to int) wal.LSN {

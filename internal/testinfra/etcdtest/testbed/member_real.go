@@ -17,7 +17,7 @@ import (
 )
 
 // Real is a member whose server is a PostgreSQL, openGauss or simulated gaussdb process. Its
-// manager is another process of this program.
+// manager runs in a child process that is started from the current executable.
 type Real struct {
 	// Server controls the server's processes.
 	Server *ServerProcess
@@ -28,9 +28,9 @@ type Real struct {
 	engine database  // the testbed's own engine, for connections and cleanup
 	conn   *pgx.Conn // the watcher's connection
 
-	program string   // program for the next manager; empty for this program
+	program string   // executable used to start the manager; empty means the current executable
 	manager *manager // nil while no manager is running
-	back    func()   // reports that the manager is back
+	back    func()   // called to report that the manager has restarted
 	local   Latest[ha.LocalStatus]
 }
 
@@ -47,8 +47,8 @@ func newReal(s spec, table string, hooks Hooks) (*Real, error) {
 // Name is the member's name.
 func (m *Real) Name() ha.MemberID { return m.spec.Name }
 
-// RunBy selects the program for managers that are started from now on, such as a build of another
-// release that can act as a manager. Empty means this program.
+// RunBy sets the executable that is used for later starts of the manager, for example a build of
+// another release. An empty string selects the current executable.
 func (m *Real) RunBy(program string) { m.program = program }
 
 // Start starts the manager and sends it the specification.
@@ -61,7 +61,7 @@ func (m *Real) Start(context.Context) error {
 	return err
 }
 
-// told forwards the manager's reports.
+// told handles a report from the manager process by forwarding it to the testbed.
 func (m *Real) told(r report) {
 	if r.Changed != nil {
 		m.hooks.StateChanged(*r.Changed)
@@ -71,7 +71,8 @@ func (m *Real) told(r report) {
 	}
 }
 
-// Local returns the manager's own status, without LSN and LeaseFor, which change continuously.
+// Local returns the status that the manager reports for itself. The LSN and LeaseFor fields are
+// omitted because they change continuously.
 func (m *Real) Local() *Latest[ha.LocalStatus] { return &m.local }
 
 // Stop shuts the manager and the server down gracefully.
@@ -124,8 +125,8 @@ func (m *Real) FreezeManager() (thaw func() error, err error) {
 	}, nil
 }
 
-// Freeze suspends the manager and the server. The returned function resumes both, the server first,
-// which is the more dangerous order.
+// Freeze suspends the manager and the server. The returned function resumes the server before the
+// manager, because that is the more dangerous order.
 func (m *Real) Freeze() (thaw func() error, err error) {
 	thawManager, err := m.FreezeManager()
 	if err != nil {

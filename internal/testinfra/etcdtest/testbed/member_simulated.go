@@ -22,10 +22,10 @@ import (
 type Simulated struct {
 	server *hatest.Server
 	gate   *gated    // the server, as the manager sees it
-	config ha.Config // everything except the store
+	config ha.Config // the node's configuration, without the store
 	hooks  Hooks
 	net    *Network
-	kills  atomic.Int64 // distinguishes the runs of the server
+	kills  atomic.Int64 // number of kills, used to detect server restarts
 
 	node  *ha.Node
 	store *Store
@@ -71,7 +71,7 @@ func (m *Simulated) Start(ctx context.Context) error {
 // Local returns the manager's own status.
 func (m *Simulated) Local() *Latest[ha.LocalStatus] { return &m.local }
 
-// drop forgets the node after it has stopped.
+// drop releases the node after it has stopped.
 func (m *Simulated) drop() {
 	m.unwatch()
 	m.watching.Wait()
@@ -153,7 +153,7 @@ func (m *Simulated) Destroy() error {
 
 // Probe returns the server's state.
 func (m *Simulated) Probe(ctx context.Context) (Probe, error) {
-	kills := m.kills.Load() // read first, so that a run from before a kill is not mistaken for a new one
+	kills := m.kills.Load() // read first, so that a killed server is not mistaken for a restarted one
 	o, err := m.server.Observe(ctx)
 	if err != nil {
 		return Probe{}, err
@@ -174,7 +174,7 @@ func (m *Simulated) Rows(context.Context) ([]int64, error) {
 		}
 		out = append(out, n)
 	}
-	slices.Sort(out) // several clients may write
+	slices.Sort(out) // concurrent clients may insert rows out of order
 	return out, nil
 }
 
@@ -197,7 +197,7 @@ func (c *simulatedClient) Insert(ctx context.Context, n int64) (Ack, error) {
 			continue
 		}
 		c.first = at
-		p, err := m.Probe(ctx) // identifies the run
+		p, err := m.Probe(ctx) // identifies the server instance that receives the write
 		if err != nil {
 			continue
 		}

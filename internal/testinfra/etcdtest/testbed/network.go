@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest"
 )
 
-// Party is an endpoint of connections: a member, or one of the following.
+// Party identifies one end of a connection. It is a member name or one of the constants below.
 type Party string
 
 // The parties that are not members.
@@ -35,8 +35,8 @@ type Network struct{ links []*Link }
 // address.
 func (n *Network) Add(from, to Party, addr string) error { return n.AddAt(0, from, to, addr) }
 
-// AddAt creates a proxy on the given port of 127.0.0.1. All proxies between the same two parties
-// fail together, and Way returns the first.
+// AddAt creates a proxy on the given port of 127.0.0.1. If two parties have several proxies, a
+// fault affects all of them, and [Network.Way] returns the address of the first proxy.
 func (n *Network) AddAt(port int, from, to Party, addr string) error {
 	p, err := etcdtest.NewProxyAt(port, addr)
 	if err == nil {
@@ -148,7 +148,7 @@ func (n *Network) each(a, b Party, f func(*Link)) {
 	}
 }
 
-// Others returns each party that the given party has connections with.
+// Others returns the parties that have a link to or from p.
 func (n *Network) Others(p Party) []Party {
 	var out []Party
 	seen := map[Party]bool{p: true}

@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest"
 )
 
-// Isolate silences a member's network, so that it vanishes without closing its connections.
+// Isolate blocks all network traffic to and from a member without closing its connections.
 func (c *Cluster) Isolate(m ha.MemberID) (heal func()) {
 	hears := c.cfg.Hooks.Deaf(m)
 	connect := c.Net.Isolate(Party(m))
@@ -22,7 +22,7 @@ func (c *Cluster) Isolate(m ha.MemberID) (heal func()) {
 	}
 }
 
-// Isolate silences all connections of a party.
+// Isolate blocks all traffic to and from a party without closing its connections.
 func (n *Network) Isolate(p Party) (heal func()) {
 	for _, o := range n.Others(p) {
 		n.Impair(p, o, TroubleSilent)

@@ -83,7 +83,7 @@ func TestMembersEndWithoutStore(t *testing.T) {
 			s := newScene(t, needPostgres(t), func(set *ha.Settings) { set.Durability.Quorum = quorum })
 			s.still()
 			s.StopEtcd()
-			const most = 15 * time.Second // with a lease of 2 s, on a busy machine
+			const most = 15 * time.Second // allows for the 2 s lease and a busy machine
 			ctx, cancel := context.WithTimeout(s.ctx, most)
 			defer cancel()
 			var ends sync.WaitGroup

@@ -11,8 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// peer is another member, with its advertised address and the proxy that leads to it from this
-// member.
+// peer holds another member's advertised address and the address of the proxy used to reach it.
 type peer struct {
 	Address string `json:"address"`
 	Via     string `json:"via"` // a proxy for this pair of members only
@@ -29,7 +28,7 @@ func (w ways) out(up ha.Upstream) ha.Upstream {
 	return up
 }
 
-// back restores an upstream's advertised address.
+// back replaces the proxy address in an observation with the upstream's advertised address.
 func (w ways) back(o ha.Observation) ha.Observation {
 	if p, ok := w[o.Upstream]; ok && p.Via == o.Address {
 		o.Address = p.Address
@@ -72,7 +71,8 @@ func (r *routed) Rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	return r.Engine.Rejoin(ctx, spec)
 }
 
-// routedGauss is like routed for openGauss. Its replication channels point to the proxies.
+// routedGauss is the openGauss counterpart of the routed type. Its replication channels point to
+// the proxies.
 type routedGauss struct {
 	*opengauss.Engine
 	peers ways

@@ -21,7 +21,7 @@ type ServerProcess struct {
 	dir string
 
 	mu       sync.Mutex
-	segments map[segment]bool // segments of all killed runs
+	segments map[segment]bool // shared memory segments left behind by killed servers
 }
 
 // segment is a System V shared memory segment.
@@ -41,7 +41,7 @@ func (s *ServerProcess) pidLines() ([]string, error) {
 	return strings.Split(string(text), "\n"), nil
 }
 
-// postmaster returns the server's main process, which may have exited.
+// postmaster returns the PID of the server's main process. The process may already have exited.
 func (s *ServerProcess) postmaster() (int, error) {
 	lines, err := s.pidLines()
 	if err != nil {
@@ -98,7 +98,8 @@ func (s *ServerProcess) processes() ([]int, error) {
 	return pids, nil
 }
 
-// signalAll signals all processes, the postmaster first, and repeats until a scan finds no new one.
+// signalAll sends sig to the postmaster and then to the other server processes. It repeats until it
+// finds no new processes.
 func (s *ServerProcess) signalAll(sig syscall.Signal) (n int, err error) {
 	sent := map[int]bool{}
 	for {
@@ -129,7 +130,7 @@ func (s *ServerProcess) Kill() error {
 	s.Note()
 	n, err := s.signalAll(syscall.SIGKILL)
 	if n == 0 && runtime.GOOS != "linux" {
-		return s.KillPostmaster() // without /proc the others cannot be found
+		return s.KillPostmaster() // the child processes cannot be found without /proc
 	}
 	return err
 }
@@ -140,7 +141,7 @@ func (s *ServerProcess) KillPostmaster() error {
 	s.Note()
 	pid, err := s.postmaster()
 	if err != nil {
-		return nil // it is not running
+		return nil // the postmaster is not running
 	}
 	if err := syscall.Kill(pid, syscall.SIGKILL); !errors.Is(err, syscall.ESRCH) {
 		return err
@@ -186,8 +187,8 @@ func (s *ServerProcess) FreezeReceiver() (thaw func() error, err error) {
 // ipcRemove is IPC_RMID of shmctl(2).
 const ipcRemove = 0
 
-// Clear removes the shared memory segments of killed servers, as their next start would. It removes
-// a segment only if both its key and its ID match.
+// Clear removes the shared memory segments of killed servers, as a server restart would. A segment
+// is removed only if both its key and its ID match the recorded values.
 func (s *ServerProcess) Clear() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -16,7 +16,7 @@ import (
 
 // spec describes a member. The manager reads it from the first line of standard input.
 type spec struct {
-	storeAccess // through this member's proxies
+	storeAccess // access to the store through this member's proxies
 
 	Cluster    string               `json:"cluster"`
 	Name       ha.MemberID          `json:"name"`
@@ -29,14 +29,14 @@ type spec struct {
 	Settings   ha.Settings          `json:"settings"`
 	Parameters map[string]string    `json:"parameters"`
 	Unguarded  bool                 `json:"unguarded"`
-	Asks       bool                 `json:"asks"` // query the other managers, and answer them
+	Asks       bool                 `json:"asks"` // whether the manager sends and answers peer queries
 }
 
 func (s spec) path(suffix string) string { return filepath.Join(s.Base, string(s.Name)+suffix) }
 
 func (s spec) address() string { return fmt.Sprintf("127.0.0.1:%d", s.Port) }
 
-// server returns the location of the member's database.
+// server returns the PostgreSQL configuration for the member's server.
 func (s spec) server(log *zap.Logger) postgres.Config {
 	parameters := map[string]string{
 		"shared_buffers": "16MB", "max_connections": "100",

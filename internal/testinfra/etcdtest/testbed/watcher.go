@@ -12,24 +12,24 @@ import (
 )
 
 const (
-	probePause = 5 * time.Millisecond  // between two probes of a server
-	deafPause  = 20 * time.Millisecond // after a probe without a response
+	probePause = 5 * time.Millisecond  // delay between two probes of a server
+	deafPause  = 20 * time.Millisecond // delay after a probe that got no response
 )
 
 // Probe is the state that a server reports.
 type Probe struct {
 	Writable bool
-	Run      string // differs for each start of the server
+	Run      string // an identifier that changes each time the server starts
 	LSN      ha.LSN
 }
 
 // Watcher continuously checks which servers accept writes, bypassing the proxies.
 type Watcher struct {
 	Now func() time.Duration
-	// Changed is called when a member starts or stops accepting writes, and when a new run of its
-	// server accepts writes.
+	// Changed is called when a member starts or stops accepting writes, and when its server accepts
+	// writes after a restart.
 	Changed func(m ha.MemberID, writable bool)
-	// Answered is called for every response.
+	// Answered is called each time a server responds to a probe.
 	Answered func(p Probe)
 
 	state Latest[sightings]
@@ -70,7 +70,7 @@ func (w *Watcher) Watch(ctx context.Context, m Member) {
 	}
 }
 
-// Add records a response with the times of its request and reply.
+// Add records the result of a probe, with the times at which it was sent and answered.
 func (w *Watcher) Add(m ha.MemberID, p Probe, when Interval) {
 	changed := false
 	w.state.Update(func(s *sightings) { changed = s.add(m, p, when) })
@@ -101,7 +101,7 @@ func (s *sightings) add(m ha.MemberID, p Probe, when Interval) (changed bool) {
 	return true
 }
 
-// Asked returns the number of probes, with or without a response.
+// Asked returns the number of probes sent, including those that got no response.
 func (w *Watcher) Asked() int { return w.state.Get().asked }
 
 // Overlap is a period in which two members accepted writes.
@@ -126,7 +126,7 @@ func (w *Watcher) Overlaps() []Overlap {
 	return out
 }
 
-// Runs returns the server runs that have accepted writes so far.
+// Runs returns the [Probe.Run] identifiers of the servers that have accepted writes so far.
 func (w *Watcher) Runs() map[string]bool {
 	out := map[string]bool{}
 	w.state.View(func(s *sightings) {
@@ -139,8 +139,8 @@ func (w *Watcher) Runs() map[string]bool {
 
 func (s *Span) name() string { return string(s.Member) + "/" + s.Run }
 
-// AwaitNew waits until a new server run accepts writes. The before argument lists the runs that are
-// already known.
+// AwaitNew waits until a server with a new [Probe.Run] identifier accepts writes. The map argument
+// holds the identifiers that are already known.
 func (w *Watcher) AwaitNew(ctx context.Context, before map[string]bool) error {
 	_, err := w.state.Await(ctx, func(s *sightings) bool {
 		for _, sp := range s.open {

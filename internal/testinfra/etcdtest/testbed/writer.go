@@ -36,7 +36,7 @@ type Writer struct {
 	Rest   time.Duration // pause after a failure
 	Limit  time.Duration // timeout for one write, including the connection
 
-	// Failed is called for the first of each series of failures.
+	// Failed is called when a write fails. For consecutive failures, it is called only once.
 	Failed func(n int64, err error)
 	// Acknowledged is called for every acknowledgement, with the time since the previous one.
 	Acknowledged func(a Ack, gap time.Duration)
@@ -46,7 +46,7 @@ type Writer struct {
 	begun atomic.Int64  // number of the newest row that was sent
 }
 
-// Write writes until ctx is done.
+// Write inserts rows until ctx is done.
 func (w *Writer) Write(ctx context.Context) {
 	failing := false
 	for ctx.Err() == nil {

@@ -45,7 +45,7 @@ type pause struct {
 	begin func(*stage) (end func() error, err error)
 }
 
-// pauses returns all possible pauses, those of the primary first.
+// pauses returns all possible pauses, starting with those that affect the primary.
 func (s *stage) pauses(members int) []pause {
 	var all []pause
 	for n := range members {
@@ -74,7 +74,7 @@ func (s *stage) pauses(members int) []pause {
 	}})
 }
 
-// nth returns the primary for 0, and otherwise another member.
+// nth returns the primary if n is 0, and one of the other members otherwise.
 func (s *stage) nth(n int) *testbed.Real {
 	primary := s.cluster.Status.Get().Primary
 	all := s.cluster.Servers()

@@ -52,13 +52,14 @@
 // # The hole of lease mode
 //
 // Lease mode assumes that a manager runs as long as its server is writable (see the package comment
-// of ha), or that a guard stops the server (package ha/guard). All members have guards here, so two
-// servers may be writable for at most 0.2 s; this section applies to the test without guards.
-// Killing or freezing only a manager breaks the assumption. So does freezing a whole machine for
-// longer than its lease, because its server resumes before its manager can stop it. The effects are
-// counted separately. To avoid hiding other bugs, an effect is tolerated only if it involves that
-// manager's own server, occurs after the earliest possible expiry of the lease, and occurs while
-// the manager is absent or has just returned.
+// of ha), or that a guard stops the server (package ha/guard). In a normal run all members have
+// guards, so two servers may be writable at once for at most 0.2 s. The rest of this section
+// applies only to the test without guards. Killing or freezing only a manager breaks the
+// assumption. So does freezing a whole machine for longer than its lease, because its server
+// resumes before its manager can stop it. The effects are counted separately. To avoid hiding other
+// bugs, an effect is tolerated only if it involves that manager's own server, occurs after the
+// earliest possible expiry of the lease, and occurs while the manager is absent or has just
+// returned.
 //
 // In this window two servers are writable, and even synchronous replication does not protect what
 // the former primary acknowledges. A standby that has reported its position for the election keeps

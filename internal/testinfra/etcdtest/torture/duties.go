@@ -12,14 +12,14 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// duties records when managers could not do their work. Lease mode assumes that a manager runs as
-// long as its server is writable. Otherwise rule R1 does not hold, and the effects are counted
-// separately.
+// duties records the periods in which managers could not do their work. Lease mode assumes that a
+// manager is running whenever its server is writable. Without that assumption, two servers may
+// accept writes at once (a violation of rule R1), so such cases are counted separately.
 type duties struct {
 	now func() time.Duration
 	mu  sync.Mutex
-	// absent holds the periods in which a manager was killed or frozen, and deaf those in which it
-	// could not reach etcd.
+	// The absent map holds the periods in which a manager was dead or frozen. The deaf map holds
+	// the periods in which a manager could not reach etcd.
 	absent, deaf map[ha.MemberID][]*testbed.Interval
 }
 
@@ -27,10 +27,12 @@ func newDuties(now func() time.Duration) *duties {
 	return &duties{now: now, absent: map[ha.MemberID][]*testbed.Interval{}, deaf: map[ha.MemberID][]*testbed.Interval{}}
 }
 
-// isAbsent records the start of an absence. The returned function records its end.
+// isAbsent records that a member's manager has been killed or frozen. Call the returned function
+// when the manager is running again.
 func (d *duties) isAbsent(m ha.MemberID) (end func()) { return d.begin(d.absent, m) }
 
-// isDeaf records the start of a period without etcd. The returned function records its end.
+// isDeaf records that a member has lost access to etcd. Call the returned function when access is
+// restored.
 func (d *duties) isDeaf(m ha.MemberID) (end func()) { return d.begin(d.deaf, m) }
 
 func (d *duties) begin(in map[ha.MemberID][]*testbed.Interval, m ha.MemberID) func() {
@@ -69,10 +71,10 @@ func (d *duties) holes(m ha.MemberID, opts *options) []testbed.Interval {
 // guardLate is how long a guard may need to stop the server after the lease expires.
 const guardLate = 200 * time.Millisecond
 
-// holes computes the periods in which a server may have been writable without a lease. A lease that
-// was renewed until the fault began cannot expire until the duration in the variable "lead" has
-// passed, so the server may accept writes until then. A manager that returns before its deadline
-// stops the server in time. A manager that returns later needs a moment to detect the expiry and
+// holes computes the periods in which a server may have been writable without a lease. If the lease
+// was renewed until the fault began, it remains valid for a minimum time (the "lead" variable),
+// during which the server is allowed to accept writes. A manager that resumes before its deadline
+// stops the server in time. A manager that resumes later needs a moment to detect the expiry and
 // stop the server.
 func holes(absent, deaf []testbed.Interval, set ha.Settings) []testbed.Interval {
 	set = set.WithDefaults()

@@ -20,7 +20,7 @@ func (s *stage) kinds() []kind {
 	return slices.DeleteFunc(slices.Clone(s.opts.kinds), func(k kind) bool { return k >= killStore })
 }
 
-// storeParts returns the store nodes that a fault needs exclusively.
+// storeParts returns the store nodes that must be reserved before the fault is injected.
 func (s *stage) storeParts(k kind, victim ha.MemberID) []string {
 	var parts []string
 	for _, name := range memberNames() {
@@ -30,7 +30,7 @@ func (s *stage) storeParts(k kind, victim ha.MemberID) []string {
 		}
 	}
 	if k == wipeStore {
-		parts = append(parts, "wipe") // losing a second directory would lose the majority
+		parts = append(parts, "wipe") // only one wipe at a time, or the store would lose its majority
 	}
 	return parts
 }

@@ -61,8 +61,8 @@ func (e engine) title(bin postgres.Binaries) string {
 	return "openGauss"
 }
 
-// parameters returns the server settings. Only processes are killed here, so data that has reached
-// the kernel is safe.
+// parameters returns the server settings. The test kills processes but never the operating system,
+// so written data survives even if it has not been flushed to disk.
 func (e engine) parameters() map[string]string {
 	p := map[string]string{"fsync": "off", "autovacuum": "off"}
 	if e == onPostgres {

@@ -81,7 +81,7 @@ type fault struct {
 	after   time.Duration   // delay from the start of the round
 	hold    time.Duration   // time until the fault is undone
 	primary bool            // targets the primary, if there is one
-	member  int             // the target if it is not the primary; counted from the primary, if there is one
+	member  int             // selects the target member when the primary is not targeted
 	other   int             // the other party of a link, as an index into others()
 	trouble testbed.Trouble // the kind of link fault
 	gentle  bool            // kill only the postmaster, not its children
@@ -138,8 +138,8 @@ func round(d time.Duration) time.Duration { return d.Round(time.Millisecond) }
 // memberNames returns the names of the members.
 func memberNames() []ha.MemberID { return []ha.MemberID{"m1", "m2", "m3"} }
 
-// others returns all parties that a member has connections with, in an order that the seeds rely
-// on.
+// others returns all parties that a member has connections with. The order must not change, or
+// existing seeds would select different faults.
 func others(m ha.MemberID) []testbed.Party {
 	all := []testbed.Party{testbed.PartyEtcd, testbed.PartyApp}
 	for _, o := range memberNames() {

@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// claim reserves all of the given components for one fault, or none, so that two faults never
-// affect the same process or connection.
+// claim reserves the given components for one fault, so that two faults never affect the same
+// process or connection. If any component is already reserved, it reserves nothing.
 func (s *stage) claim(parts ...string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -164,7 +164,7 @@ func (s *stage) breakLink(f fault, m *testbed.Real, self, other testbed.Party) (
 	}
 }
 
-// switchOver requests a switchover to the best candidate. It may be rejected.
+// switchOver requests a switchover to the best candidate. The cluster may reject the request.
 func (s *stage) switchOver(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
 	defer cancel()

@@ -48,15 +48,15 @@ type options struct {
 	engine   engine
 	settings ha.Settings
 	logs     string             // directory for the event log and the logs of a failed run; empty for none
-	calm     *calm              // pauses and lost packets instead of random faults
+	calm     *calm              // if set, inject pauses and packet loss instead of random faults
 	script   func(*stage) error // if set, runs instead of random faults
 	embedded control.Launcher   // nil for an external etcd
 	bare     bool               // run the servers without guards
 }
 
 // settingsOf returns the cluster's settings. They differ from the defaults in three ways: one
-// standby must have each acknowledged commit, frequent failovers do not stop the automation, and
-// standbys query the primary before they suspect it.
+// standby must have each acknowledged commit, frequent failovers do not pause automatic failover,
+// and standbys query the primary directly before they suspect that it has failed.
 func settingsOf(quorum bool) ha.Settings {
 	return ha.Settings{Durability: ha.Durability{K: 1, Quorum: quorum}, FailoverLimit: -1, AskPrimary: quorum}
 }

@@ -18,9 +18,9 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// registerSpan is the number of completed operations per register before the clients move to the
-// next. The cost of a check grows faster than the history, and registers can be checked separately
-// because linearizability is local (Herlihy and Wing, 1990).
+// registerSpan is the number of operations that the clients complete on one register before they
+// move to the next. Short histories are much cheaper to check than long ones. Each register can be
+// checked separately because linearizability is a local property (Herlihy and Wing, 1990).
 const registerSpan = 1000
 
 // checkLimit is the timeout for checking one register, which normally takes milliseconds.
@@ -44,7 +44,7 @@ type access struct {
 	isWrite  bool
 	value    int64 // the value written or read
 	when     testbed.Interval
-	known    bool // there was a response
+	known    bool // true if the operation got a response
 	void     bool // the operation did not happen
 }
 
@@ -89,7 +89,7 @@ func (r *registers) drop(at int) {
 	r.history[at].void = true
 }
 
-// use reads and writes until ctx is done.
+// use runs one client, which reads and writes registers until ctx is done.
 func (r *registers) use(ctx context.Context, client int, rng *rand.Rand, to accessor, pace time.Duration) {
 	defer to.close()
 	for ctx.Err() == nil {
@@ -170,7 +170,7 @@ func judgeRegisters(history []access) registerVerdict {
 // dropped, because it does not affect the order of the others. A write whose value was read took
 // effect by the end of that read. Reads without a response are dropped.
 func operations(own []access) []porcupine.Operation {
-	seen := map[int64]time.Duration{} // the earliest end of a read of each value
+	seen := map[int64]time.Duration{} // for each value, when the first read that returned it finished
 	clients := 0
 	for _, a := range own {
 		clients = max(clients, a.client+1)
@@ -223,7 +223,7 @@ func registerModel() porcupine.Model {
 	}
 }
 
-// visualise writes a page that shows the history of a bad register.
+// visualise writes an HTML page that shows the history of a register that failed the check.
 func (b badRegister) visualise(path string) error {
 	return porcupine.VisualizePath(registerModel(), b.info, path)
 }

@@ -21,8 +21,9 @@ const (
 	registerApps = 2                     // clients that connect to whichever server accepts writes
 )
 
-// Both statements commit, and a commit waits for the synchronous standbys. A read is therefore
-// confirmed like a write, so a former primary cannot return a stale value.
+// registerSQL holds the statements that write and read a register. Both statements commit, so a
+// read waits for the synchronous standbys just as a write does. This prevents a former primary from
+// returning a stale value.
 type registerSQL struct{ write, read string }
 
 var registerStatements = [numEngines]registerSQL{ // read-only
@@ -41,7 +42,7 @@ type registerClient struct {
 	sql     registerSQL
 	config  *pgx.ConnConfig
 	ports   map[string]ha.MemberID
-	loyal   bool // stays with one server, even while it is a standby
+	loyal   bool // always uses the same server, even if that server is a standby
 	session *testbed.Session
 }
 
@@ -79,8 +80,8 @@ func (c *registerClient) close() {
 	}
 }
 
-// startRegisters starts the register clients: some that connect to whichever server accepts writes,
-// and one that stays with each member.
+// startRegisters starts the register clients. Some connect to whichever server accepts writes. In
+// addition, each member has one client that connects only to that member.
 func (s *stage) startRegisters(ctx context.Context) error {
 	if err := s.makeRegisters(ctx); err != nil {
 		return fmt.Errorf("make registers: %w", err)

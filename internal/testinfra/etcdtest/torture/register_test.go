@@ -21,7 +21,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// wrote and read return completed operations; sent returns a write that got no response.
+// The wrote and read helpers return completed operations. The sent helper returns a write that got
+// no response.
 func wrote(value int64, from, to time.Duration) access {
 	return access{isWrite: true, value: value, when: testbed.Interval{From: from, To: to}, known: true}
 }
@@ -98,8 +99,8 @@ type copies struct {
 	former map[int64]int64 // the former primary's data at the time of the failover
 }
 
-// copyClient is a client of the fake database, type copies. It loses some responses and, if stale
-// is set, occasionally queries the former primary.
+// copyClient is a client of the in-memory register store. It drops some responses. If the stale
+// field is set, it occasionally reads from the former primary.
 type copyClient struct {
 	*copies
 	rng   *rand.Rand

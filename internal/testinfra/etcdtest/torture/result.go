@@ -39,8 +39,8 @@ type result struct {
 	gaps         testbed.Histogram
 }
 
-// tally counts violations. Those that are excused because a manager was absent are counted
-// separately.
+// tally counts violations. InHole counts those that are tolerated because a manager was dead or
+// frozen, and Bad counts the rest.
 type tally struct{ Bad, InHole int }
 
 func (t *tally) add(inHole bool) {
@@ -90,9 +90,9 @@ func (s *stage) result() *result {
 	return r
 }
 
-// covered reports whether two servers were allowed to be writable at the same time. That is the
-// case in quorum mode, where only one can acknowledge writes, or if the manager of one server was
-// absent for the whole period.
+// covered reports whether a period with two writable servers is acceptable. It always is in quorum
+// mode, where only one server can acknowledge writes. In lease mode, the manager of one of the
+// servers must have been dead or frozen for the whole period.
 func (s *stage) covered(o testbed.Overlap) bool {
 	if s.quorum() {
 		return true

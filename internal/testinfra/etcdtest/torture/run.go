@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// settleLimit is how long the cluster may take to recover after the last fault. It exceeds the
-// worst case of Bound plus a rejoin with a full copy.
+// settleLimit is how long the cluster may take to recover after the last fault. It allows for the
+// worst-case failover time (see Bound) followed by a rejoin that copies the whole database.
 const settleLimit = 90 * time.Second
 
 // serveLimit is how long the application may wait for an acknowledgement after the last fault. It
@@ -81,9 +81,9 @@ func (s *stage) rounds() error {
 	return nil
 }
 
-// round injects the faults of one round, waits until writes are acknowledged again, and checks all
-// rows. Unless this round is told to wait for a full recovery, the next round starts on a cluster
-// that is still recovering.
+// round injects the faults of one round and waits until writes are acknowledged again. If the calm
+// argument is true, it also waits for a full recovery and checks all rows. Otherwise the next round
+// starts while the cluster is still recovering.
 func (s *stage) round(faults []fault, calm bool) error {
 	var group sync.WaitGroup
 	errs := make([]error, len(faults))
@@ -121,7 +121,7 @@ func (s *stage) check(ctx context.Context) error {
 		before := s.cluster.Status.Get()
 		acks := s.ledger.Snapshot()
 		m := s.cluster.Member(before.Primary)
-		if m == nil { // a role is changing, as a late effect of a fault
+		if m == nil { // an earlier fault is still causing a role change
 			failed = errors.New("check: no primary")
 			testbed.Wait(ctx, 100*time.Millisecond)
 			continue
@@ -137,7 +137,7 @@ func (s *stage) check(ctx context.Context) error {
 			return fmt.Errorf("check: %w", err)
 		}
 		if after.Term != before.Term || after.Primary != before.Primary {
-			continue // the rows may not be the primary's
+			continue // the member that was read may no longer be the primary
 		}
 		s.tellLost(s.ledger.Compare(acks, rows))
 		s.story.say("check", "%s in term %d: %d acknowledged, %d rows", m.Name(), after.Term, len(acks), len(rows))
@@ -146,7 +146,7 @@ func (s *stage) check(ctx context.Context) error {
 	return errors.Join(context.Cause(ctx), failed)
 }
 
-// tellLost reports the first few lost rows, and every row whose loss is not excused.
+// tellLost logs the first few lost rows, and every row whose loss violates a guarantee.
 func (s *stage) tellLost(lost []testbed.Ack) {
 	const enough = 5
 	for i, a := range lost {
@@ -160,7 +160,8 @@ func (s *stage) tellLost(lost []testbed.Ack) {
 	}
 }
 
-// excuse notes that a row was acknowledged while its member's manager could not do its work.
+// excuse returns a note for the log if the row was acknowledged while the server's manager was dead
+// or frozen.
 func (s *stage) excuse(a testbed.Ack) string {
 	if s.inHole(a) {
 		return ", while its manager was away"
@@ -168,7 +169,8 @@ func (s *stage) excuse(a testbed.Ack) string {
 	return ""
 }
 
-// inHole reports whether lease mode gives no guarantee for a row. Quorum mode always gives one.
+// inHole reports whether a row was acknowledged during a period in which lease mode does not
+// guarantee durability. It is always false in quorum mode.
 func (s *stage) inHole(a testbed.Ack) bool {
 	if s.quorum() {
 		return false

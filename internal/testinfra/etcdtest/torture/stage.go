@@ -20,7 +20,7 @@ import (
 )
 
 // stage holds everything that a run needs: the cluster, the writers, the watcher and the records.
-// close removes it.
+// The close method releases these resources.
 type stage struct {
 	opts    options
 	story   *story
@@ -29,7 +29,7 @@ type stage struct {
 	ledger  *testbed.Ledger
 	watcher *testbed.Watcher
 	app     *testbed.Writer   // connects through the proxies to whichever server accepts writes
-	loyal   []*testbed.Writer // writers that each stay with one member
+	loyal   []*testbed.Writer // one writer per member, connected only to that member
 	// registers is used only in quorum mode.
 	registers *registers
 
@@ -119,7 +119,7 @@ func (s *stage) open(bin postgres.Binaries) error {
 	return s.startWriters()
 }
 
-// startWriters starts the application and the three clients that each stay with one member.
+// startWriters starts the application and a dedicated writer for each of the three members.
 func (s *stage) startWriters() (err error) {
 	writing, stop := context.WithCancel(s.ctx)
 	s.stopWriting = stop

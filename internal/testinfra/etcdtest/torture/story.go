@@ -26,7 +26,8 @@ func newStory(live io.Writer) *story { return &story{began: time.Now(), live: li
 // now is the time since the start.
 func (s *story) now() time.Duration { return time.Since(s.began) }
 
-// say adds a line. The argument who is a member name, "app", "etcd", "check" or similar.
+// say adds a line to the event log. The first argument names the source of the event, such as a
+// member, "app", "etcd" or "check".
 func (s *story) say(who, format string, args ...any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

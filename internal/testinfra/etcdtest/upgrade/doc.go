@@ -1,6 +1,6 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package upgrade tests a rolling upgrade: managers of a released version and of the current one
-// run one cluster together, on real servers, while an application writes.
+// Package upgrade tests a rolling upgrade. A cluster of real servers runs with a mix of released
+// and current manager versions while an application writes to it.
 package upgrade

@@ -36,7 +36,8 @@ func (a *acks) add(by ha.MemberID, sent time.Duration) {
 	a.all = append(a.all, ack{by, sent})
 }
 
-// between returns the acknowledgements of the rows sent in an interval, in the order sent.
+// between returns the acknowledgements for the rows that were sent in the given interval, ordered
+// by send time.
 func (a *acks) between(from, to time.Duration) (found []ack) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -90,7 +91,7 @@ func TestFailSafeWithReleasedManagers(t *testing.T) {
 		m3.RunBy(program)
 		s.must("replace the manager of m3", m3.Start(s.ctx))
 	}
-	// until retries while etcd or the cluster is not ready.
+	// This helper retries an operation while etcd or the cluster is not ready.
 	until := func(what string, done func() (bool, error)) {
 		t.Helper()
 		is, err := done()

@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// buildReleased builds a manager of a released commit from the history of this clone.
+// buildReleased builds the manager from a released commit in the local Git history.
 func buildReleased(t *testing.T, released string) string {
 	t.Helper()
 	const root = "../../../.."
