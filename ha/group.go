@@ -20,9 +20,9 @@ const (
 	// has a copy.
 	ArbitrationDCF
 	// ArbitrationStorage means that all members share one database on shared storage, as openGauss
-	// does with DSS and DMS. The database makes the owner of its lock ([LockReformer]) the primary,
-	// and the others run as standbys. Managers maintain the storage's member list, fence lost members
-	// there, and then move the lock. See [StorageMember].
+	// does with DSS and DMS. The server that owns the database's lock ([LockReformer]) becomes the
+	// primary, and the others run as standbys. Managers maintain the storage's member list, fence
+	// lost members off from the storage, and then move the lock. See [StorageMember].
 	ArbitrationStorage
 )
 
@@ -91,8 +91,8 @@ func (r *GroupRole) UnmarshalText(text []byte) error {
 //
 //   - Observe fills in Observation.Group. It sets Writable only for a leader whose first
 //     entry has been committed, so a Writable server can commit.
-//   - While there is no data, Observation.Group holds the member's configuration: its
-//     Node, Role and Nodes, from which Alone is derived.
+//   - If the member has no data yet, Observation.Group reports the configured Node, Role and Nodes.
+//     The Alone field is derived from these values.
 //   - Start starts the server as this member's node in the group, regardless of StartSpec.Mode.
 //   - Promote asks the group to elect this member, and returns when it is the leader.
 //   - Rejoin with Copy copies the data of the upstream, which is the leader.
@@ -166,8 +166,9 @@ type GroupStatus struct {
 	Alone    int       `json:"alone,omitempty"`
 	// Held is the ID of the [Minority] or [Regroup] record that keeps the member's server stopped.
 	// It can also hold a poll: a request to the other members to confirm that this member's data
-	// may be replaced by a copy. Exact is true if LSN is the end of the member's log. Saw is the
-	// latest poll that the member had seen before the observation in this status.
+	// may be replaced by a copy. Exact is true if LSN is the end of the member's log. The Saw field
+	// identifies the latest poll that this status answers: the member observed its server after
+	// seeing that poll.
 	Held  string `json:"held,omitempty"`
 	Saw   string `json:"saw,omitempty"`
 	Exact bool   `json:"exact,omitempty"`
@@ -233,17 +234,17 @@ type Minority struct {
 	// is being copied.
 	Rebuilt []MemberID `json:"rebuilt,omitempty"`
 	Turn    MemberID   `json:"turn,omitempty"`
-	// Mark is the end of the survivor's WAL once the survivor is seen to be back in normal mode. A
-	// majority must reach this position before the step becomes MinorityDone.
+	// Mark is the survivor's last WAL position, read after its return to normal mode. A majority
+	// must reach this position before the step becomes MinorityDone.
 	Mark LSN `json:"mark,omitempty"`
-	// Founding is true if the survivor created the cluster's first database. In that case, the only
-	// other members that can have this database are those in the Had field, which lists the members
-	// that have had their turn to copy it.
+	// Founding is true if the survivor created the cluster's first database. The Had field then
+	// lists the members that have been selected to copy that database. No other member can have a
+	// copy.
 	Founding bool       `json:"founding,omitempty"`
 	Had      []MemberID `json:"had,omitempty"`
-	// Before is the record that this one replaced. Either the earlier record was replaced by force
-	// while its survivor ran alone, or it still had members waiting to be copied. The earlier
-	// record is restored if this record is cancelled.
+	// Before is the previous Minority record, which is restored if this one is cancelled. It is set
+	// if the previous recovery was overridden by force while its survivor ran alone, or still had
+	// members to rebuild.
 	Before *Minority `json:"before,omitempty"`
 	// Force allows the survivor to have less WAL than another member.
 	Force bool   `json:"force,omitempty"`
@@ -269,8 +270,8 @@ type GroupMemory struct {
 	Normal   string `json:"normal,omitempty"`
 	ToNormal string `json:"toNormal,omitempty"`
 
-	Since   Instant  `json:"since,omitempty"`   // when the current record was first seen
-	Seen    string   `json:"seen,omitempty"`    // ID of the current record
+	Since   Instant  `json:"since,omitempty"`   // when the current Minority record was first seen
+	Seen    string   `json:"seen,omitempty"`    // ID of the current Minority record
 	AskedID string   `json:"askedId,omitempty"` // ID of the switchover that was first seen at AskedAt
 	AskedAt Instant  `json:"askedAt,omitempty"`
 	Asked   bool     `json:"asked,omitempty"`  // the group was asked to elect this member as the switchover target
@@ -306,10 +307,10 @@ type GroupMemory struct {
 	ChangeUnwritten string  `json:"changeUnwritten,omitempty"` // why the requested checkpoint failed
 	ChangeIndex     uint64  `json:"changeIndex,omitempty"`
 	ChangeMine      bool    `json:"changeMine,omitempty"`
-	ChangeSure      bool    `json:"changeSure,omitempty"` // this manager has verified since its last attempt that a majority remains
+	ChangeSure      bool    `json:"changeSure,omitempty"` // a check since the last attempt showed that the change keeps a majority
 	ChangeDoubt     bool    `json:"changeDoubt,omitempty"`
 	ChangeNo        string  `json:"changeNo,omitempty"`
-	StayAt          Instant `json:"stayAt,omitempty"` // when a member that was about to leave may run again
+	StayAt          Instant `json:"stayAt,omitempty"` // when a member that was stopped for removal may restart its server
 }
 
 // ChangeKind is the kind of a [GroupChange].
@@ -338,7 +339,7 @@ func (k *ChangeKind) UnmarshalText(text []byte) error {
 // GroupChange is one change of one node of a DCF group.
 type GroupChange struct {
 	Kind   ChangeKind `json:"kind"`
-	Member MemberID   `json:"member,omitempty"` // the node's member; may be empty if it has none
+	Member MemberID   `json:"member,omitempty"` // the cluster member that runs the node, if any
 	// Node is the node's number in the group, 1 to 255. If Node is 0, the number reported by the
 	// member is used. A joining node that has not reported yet needs an explicit number.
 	Node int `json:"node,omitempty"`
@@ -373,8 +374,8 @@ type Regroup struct {
 	// to the group. From then on, the change may have taken effect.
 	Agreed bool `json:"agreed,omitempty"`
 	Asked  bool `json:"asked,omitempty"`
-	// Again is true if the last poll is too old, so all members are polled again before the next
-	// attempt.
+	// Again is true if the members' answers are too old to show that a majority will remain. All
+	// members are then polled again before the next attempt to change the group.
 	Again bool   `json:"again,omitempty"`
 	By    string `json:"by,omitempty"`
 	Why   string `json:"why,omitempty"`
@@ -403,10 +404,11 @@ func (r *Regroup) question() string {
 // ChangeGroup adds a node to a DCF group, removes one, or changes whether it votes. It returns when
 // a majority has the change.
 //
-// A node joins as passive or as a logger. Its server may run from then on: start its manager, which
-// copies the data, and make it a follower when it has caught up. A leaving member first stops its
-// server and keeps it stopped. Changes that would lose the majority are rejected, as are those that
-// the database does not support: a follower can become a logger only by leaving and joining again.
+// A node joins as passive or as a logger. Once it has joined, start its manager, which copies the
+// data and starts the server. When the node has caught up, change its role to follower. A leaving
+// member first stops its server and keeps it stopped. Changes that would lose the majority are
+// rejected, as are those that the database does not support: a follower can become a logger only by
+// leaving and joining again.
 //
 // A rejection is a [*RefusedError] that lists all Obstacles. An error for which [Uncertain] is true
 // means that the request was sent to the group and the result is unknown; the status shows the

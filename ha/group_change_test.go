@@ -58,7 +58,7 @@ func TestGroupChangePlans(t *testing.T) {
 	for name, test := range map[string]struct {
 		c    *ha.Cluster
 		ch   ha.GroupChange
-		want string // kind of the obstacle, and words of its reason; "" for none
+		want string // expected obstacle kind and part of its reason; "" if the change is allowed
 	}{
 		"joins":                        {headed(3), join, ""},
 		"joins as logger":              {headed(3), with(join, func(c *ha.GroupChange) { c.Role = ha.GroupLogger }), ""},

@@ -12,12 +12,13 @@ import (
 )
 
 // This file replaces a member's complete database with a copy while the group is in normal mode
-// (docs/dcf-safety.md#copying-a-follower-that-has-data-g8). The member may have confirmed writes
-// that only one other member has, for a leader that is not recorded yet. The member therefore polls
-// the others twice, and each answers with an observation that began after the poll. During the first
-// poll its server is still running, and a majority must exist without this member. The server is
-// then stopped, and a majority must follow the recorded leader in one term. From then on that
-// majority has every acknowledged write, so the copy loses nothing.
+// (docs/dcf-safety.md#copying-a-follower-that-has-data-g8). Discarding the data is risky: the
+// member may hold one of only two copies of a write, from a leader whose election is not yet
+// recorded in the store. The member therefore polls the others twice, and each answers with an
+// observation that began after the poll. During the first poll its server is still running, and a
+// majority must exist without this member. The server is then stopped, and a majority must follow
+// the recorded leader in one term. From then on that majority has every acknowledged write, so the
+// copy loses nothing.
 
 // Prefixes of the polls that a member publishes in Group.Held.
 const (
@@ -47,8 +48,8 @@ func question(c *Cluster) string {
 	return first
 }
 
-// notePoll requests a new observation when there is a new poll. The status then publishes the
-// result.
+// notePoll requests a fresh observation of the server when a member starts a new poll. This member
+// answers the poll by publishing that observation in its status.
 func (d groupArbiter) notePoll() {
 	m := &d.m.Group
 	if q := question(d.c); q != m.Saw {
@@ -95,7 +96,7 @@ func (d groupArbiter) receivesNoWAL() bool {
 	return d.reached(d.m.DrySince.Add(d.set.RejoinAfter)) && d.c.Regroup.question() == "" && !d.mustNotStartServer() && d.primaryIsSteady()
 }
 
-// counted reports whether this member's WAL is about to be part of the first majority after
+// counted reports whether the group relies on this member's WAL to regain a majority and leave
 // minority mode. A request to replace this member's data, even a forced one, waits until that
 // majority has formed.
 func (d groupArbiter) counted() bool {
@@ -109,8 +110,8 @@ func (d groupArbiter) needsCopy() bool {
 	return ((d.reinitDue() && !d.counted()) || d.receivesNoWAL()) && d.reached(d.m.Group.CopyAt)
 }
 
-// replaceDue reports whether the copy may proceed because the first poll has succeeded or is not
-// needed.
+// replaceDue reports whether this member may proceed to replace its data with a copy. It may if the
+// first poll showed that the other members form a majority, or if no poll is needed.
 func (d groupArbiter) replaceDue() bool {
 	asked, unasked := d.m.Group.Ask, d.m.State == StateRebuilding || d.forcedReinit()
 	if unasked {
@@ -137,8 +138,9 @@ func (d groupArbiter) askForCopy() {
 	}
 }
 
-// giveWay withdraws the poll for a while if there is no majority without this member and others are
-// also waiting. Giving one of those members a new copy of the data may restore that majority.
+// giveWay lets other members that need a new copy of the data go first, by withdrawing this
+// member's poll for a while. It does so if the group has no majority without this member, because
+// rebuilding another member may restore that majority.
 func (d groupArbiter) giveWay() {
 	m, waiting := &d.m.Group, time.Duration(0)
 	for i := range d.c.Members {
@@ -211,9 +213,9 @@ func (d groupArbiter) giveUpAside() {
 // termMark is the prefix, in Group.Held, of the poll that confirms a restored group's leader.
 const termMark = "leads in an earlier term: "
 
-// earlier returns the poll that confirms a restored group's leader, or "" if this member does not
-// lead in an earlier term than the recorded one. The poll names the record, so any answer is newer
-// than the record.
+// earlier returns the poll that asks the other members to confirm this member as the leader of a
+// restored group. It returns "" unless this member leads in a term older than the one in the store.
+// The poll identifies the stored record, so every answer is newer than that record.
 func (d groupArbiter) earlier() string {
 	r := &d.c.Reign
 	if d.m.State != StateStandby || !d.leads() {
@@ -243,7 +245,8 @@ func leaderPoll(c *Cluster) string {
 	return best.Status.Group.Held
 }
 
-// restored reports whether a majority confirms that it follows this member in its term.
+// restored reports whether a majority has confirmed this member as the leader in its current term,
+// after the group was restored from a backup.
 func (d groupArbiter) restored() bool {
 	m, g, ask := &d.m.Group, d.in.View.Obs.Group, d.earlier()
 	if ask == "" || m.Saw != ask || d.in.View.ObsBegan < m.SawAt {

@@ -68,7 +68,7 @@ func (d groupArbiter) trigger() Trigger {
 	return TriggerSteady
 }
 
-// hasCompleteData reports whether there is data to keep, as far as is known.
+// hasCompleteData reports whether this member has a complete database, as far as the manager knows.
 func (d groupArbiter) hasCompleteData() bool {
 	o := &d.in.View.Obs
 	return !d.unusedDatabase() && !(d.fresh() && (o.Data == DataNone || o.Data == DataBroken))
@@ -91,8 +91,8 @@ func (d groupArbiter) learn() {
 	}
 }
 
-// copied applies to a member whose data is to be replaced by a copy. It reports whether the member
-// has a complete database and is not currently due for that replacement.
+// copied reports whether this member has a complete database and is not currently due for a
+// rebuild. It is called for members that were selected for a rebuild.
 func (d groupArbiter) copied() bool {
 	return d.fresh() && d.in.View.Obs.Data == DataPresent && !d.unusedDatabase() && !d.myTurn()
 }
@@ -124,7 +124,7 @@ func (d groupArbiter) inGroupStarting() Trigger {
 
 func (d groupArbiter) inLeading() Trigger {
 	switch {
-	case d.held() && d.c.Minority.Step != MinorityHold: // the majority takes precedence over a request that has not reconfigured any server
+	case d.held() && d.c.Minority.Step != MinorityHold: // an elected leader overrides a request for minority mode that has not taken effect
 		return TriggerHeld
 	case d.deciding():
 		return TriggerAlone
@@ -189,7 +189,8 @@ func (d groupArbiter) duty() {
 	}
 }
 
-// dutyGroupStarting records the cluster's database, or creates it.
+// dutyGroupStarting saves the identity of the cluster's database in the store, or creates the
+// database if there is none.
 func (d groupArbiter) dutyGroupStarting() {
 	if !d.m.Loaded || !d.fresh() {
 		return
@@ -241,8 +242,8 @@ func (d groupArbiter) dutyNode() {
 	}
 }
 
-// groupProblem sets the member's problem, unless a failed action has already reported a more
-// specific problem.
+// groupProblem reports a problem in the member's status, unless a failed action has already
+// reported a more specific problem.
 func (d groupArbiter) groupProblem(why string) {
 	o := &d.in.View.Obs
 	if d.m.Fails > 0 {
@@ -254,8 +255,8 @@ func (d groupArbiter) groupProblem(why string) {
 	d.setProblem(why)
 }
 
-// startNode starts the server as its node of the group, unless a record, a pause or a downtime
-// forbids it. It backs off if the server keeps exiting.
+// startNode starts the server as a node of the DCF group, unless a record in the store, a pause or
+// a downtime requires it to stay stopped. It backs off if the server keeps exiting.
 func (d groupArbiter) startNode() {
 	g := &d.m.Group
 	if d.mustNotStartServer() || d.held() || !d.leaseSure() || !d.engineReady() {
@@ -301,7 +302,7 @@ func (d groupArbiter) recordElected() {
 	d.commit(ActReign, txn)
 }
 
-// nextElected returns the reign that begins with an election of the group.
+// nextElected returns the Reign record to store after the DCF group has elected this member.
 func (d groupArbiter) nextElected(g *Group) Reign {
 	o, r, q := &d.in.View.Obs, d.c.Reign, &d.c.Request
 	next := d.nextReign(causeElected)
@@ -387,7 +388,7 @@ func (d groupArbiter) dutyLeading() {
 	d.considerGroupScheduled()
 }
 
-// dutyGroupRebuilding copies the data of the member that leads.
+// dutyGroupRebuilding rebuilds this member from a copy of the leader's data.
 func (d groupArbiter) dutyGroupRebuilding() {
 	d.considerJob()
 	d.giveUpAside()

@@ -5,8 +5,8 @@ package ha
 
 import "fmt"
 
-// A switchover in a group: the target's manager asks the group to elect the target. The leader's
-// manager answers requests that make no progress.
+// This file implements switchovers in a DCF group. The target's manager asks the group to elect the
+// target. If the switchover stalls, the leader's manager answers the request.
 
 func (d databaseArbiter) enter(s State, _ Trigger) {
 	switch s {
@@ -73,7 +73,8 @@ func (d databaseArbiter) askToLead() {
 	d.order(Action{Kind: ActPromote, Term: d.c.Reign.Term + 1, Limit: d.set.SwitchoverLimit})
 }
 
-// leadReason evaluates this member as the next leader, from its own observation.
+// leadReason returns why this member cannot become the next leader, or ReasonEligible. It uses the
+// manager's own observation of the server.
 func (d databaseArbiter) leadReason() Reason {
 	o := &d.in.View.Obs
 	m := d.myself()
@@ -177,7 +178,7 @@ func (d databaseArbiter) considerGroupScheduled() {
 		c.Scheduled.To = to
 		d.c = &c
 	}
-	d.m.ReignRev = d.c.ReignRev // the record shows that this node leads
+	d.m.ReignRev = d.c.ReignRev // the stored reign names this member as the leader
 	d.m.Term = d.c.Grant.Term
 	d.considerScheduled()
 }

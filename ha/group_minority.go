@@ -54,14 +54,14 @@ func (d groupArbiter) myTurn() bool {
 	return named && d.m.Group.Rebuilt != r.ID && !d.out()
 }
 
-// deciding reports whether this member runs alone, or is about to.
+// deciding reports whether this member is running in minority mode, or is about to enter it.
 func (d groupArbiter) deciding() bool {
 	r := &d.c.Minority
 	return d.c.MinorityRev != 0 && r.Survivor == d.in.Self.Name && r.alone()
 }
 
-// commitMinority writes the Minority record and an optional answer. The write fails if the stored
-// record has changed.
+// commitMinority writes the Minority record and, optionally, the answer to the operator's request.
+// The write fails if the stored record has changed.
 func (d groupArbiter) commitMinority(r *Minority, a *Answer, more ...dcs.Cond) {
 	k := d.keys()
 	txn := dcs.Txn{If: append([]dcs.Cond{{Key: k.minority(), Modified: d.c.MinorityRev}, d.sessionCond()}, more...)}
@@ -76,7 +76,7 @@ func (d groupArbiter) commitMinority(r *Minority, a *Answer, more ...dcs.Cond) {
 	d.commit(ActMinority, txn)
 }
 
-// cancelMinority cancels a request for which the survivor's server has not been reconfigured yet.
+// cancelMinority cancels a request for minority mode before the survivor's server is reconfigured.
 func (d groupArbiter) cancelMinority(why string) {
 	r := &d.c.Minority
 	if r.Step == MinorityHold && d.storeReady() {
@@ -238,10 +238,11 @@ func furtherThan(c *Cluster, name MemberID, timeline uint32, index uint64) Membe
 	return ""
 }
 
-// groupLoss assesses what the survivor lacks. A write was acknowledged once enough votes had it.
-// With equal weights, that is a [JudgeLoss] rule in which any majority of the voters confirms; with
-// unequal weights, K is the smallest number of voters that suffices. If an earlier survivor is
-// replaced by force, it may hold acknowledged writes that no other member has.
+// groupLoss assesses whether the survivor may lack acknowledged writes. The group acknowledges a
+// write once nodes with a majority of the votes have it. groupLoss expresses this as a synchronous
+// rule for [JudgeLoss]. With equal weights, the rule requires any majority of the voters. With
+// unequal weights, K is the smallest number of voters that can form a majority. If an earlier
+// survivor is replaced by force, it may hold acknowledged writes that no other member has.
 func groupLoss(c *Cluster, survivor MemberID, end MemberEnd, g *Group, before *Minority) Loss {
 	var weights []int
 	var voters []MemberID

@@ -101,7 +101,7 @@ func (d groupArbiter) leadRegroup() {
 	}
 }
 
-// ownRegroup performs a role change on the member that it concerns.
+// ownRegroup performs a requested change of this member's own role in the group.
 func (d groupArbiter) ownRegroup() {
 	r, g := &d.c.Regroup, d.in.View.Obs.Group
 	changesOwnRole := r.ID != "" && r.Change.Kind == NodeRole && r.Change.Member == d.in.Self.Name
@@ -126,8 +126,8 @@ func (d groupArbiter) change() {
 	case d.now >= late:
 		d.tooLate()
 	case r.Agreed && !m.ChangeSure && !r.Again && d.now >= m.ChangeAt:
-		// The agreement dates from an earlier run or from before a failed attempt. Other members
-		// may be gone by now.
+		// The members were polled before a manager restart or a failed attempt. Poll them again,
+		// because some may have failed since then.
 		r.Again = true
 		d.markChange()
 		d.commitRegroup(&r, nil)
@@ -166,8 +166,8 @@ func (d groupArbiter) executeRegroup(r Regroup) {
 	}
 }
 
-// agree proceeds once the members' answers to the poll show that a majority remains after the
-// change.
+// agree approves a membership change once the members' answers to the poll show that the group will
+// still have a majority afterwards.
 func (d groupArbiter) agree(r Regroup) {
 	m := &d.m.Group
 	d.noteFrom(&r.Change)
@@ -254,8 +254,8 @@ func (d groupArbiter) noteReady() {
 	}
 }
 
-// lacksProof reports whether the checkpoint requested by noteReady has failed, and no client has
-// written either.
+// lacksProof reports whether there is no new WAL with which to verify that the voters are
+// replicating. This happens if the checkpoint requested by noteReady failed and clients are idle.
 func (d groupArbiter) lacksProof() bool {
 	m := &d.m.Group
 	return m.ChangeUnwritten != "" && m.ChangeFrom == 0 && d.fresh() && d.in.View.Obs.Group.Index <= m.ChangeIdle
@@ -263,9 +263,9 @@ func (d groupArbiter) lacksProof() bool {
 
 const noProof = "the cluster is idle and the leader's checkpoint failed, so it is unknown which members receive WAL; repeat the request, preferably while clients are writing: "
 
-// answersLater reports whether the leader delays its answer to the poll for a role change until
-// noteReady has recorded a WAL position. The affected member reads from that answer which WAL
-// position the other members must reach.
+// answersLater reports whether the leader must delay its answer to the poll for a role change. The
+// answer tells the affected member which WAL position the others must reach, so the leader waits
+// until noteReady has recorded that position.
 func (d groupArbiter) answersLater() bool {
 	m, r := &d.m.Group, &d.c.Regroup
 	pollsForRole := r.ID != "" && r.Change.Kind == NodeRole && !r.Asked && m.Saw == r.question()
@@ -365,7 +365,7 @@ func (g *Group) has(index uint64, change *GroupChange) bool {
 		n := &g.Nodes[i]
 		total += n.Weight
 		if change != nil && change.Kind == NodeLeaves && change.Node == n.Node {
-			continue // the server is stopped first
+			continue // the leaving server is stopped before the change, so it cannot vote
 		}
 		if (n.Node == g.Node && g.Index >= index) || (n.Node != g.Node && n.Index >= index) {
 			sum += n.Weight
@@ -396,7 +396,7 @@ func (d groupArbiter) noteOutside() {
 	}
 }
 
-// endRegroup answers the current request.
+// endRegroup ends the current membership change and reports the result to the requester.
 func (d groupArbiter) endRegroup(code AnswerCode, why string) {
 	r := &d.c.Regroup
 	next := Regroup{Outside: r.Outside}

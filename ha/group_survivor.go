@@ -48,11 +48,11 @@ func (d groupArbiter) dutyMinority() {
 	case MinorityRebuild:
 		switch under := d.withTurn(r); {
 		case d.underMajority(&under):
-			d.returnToMajority(under) // a copied member already leads
+			d.returnToMajority(under) // a rebuilt member is already the leader
 		case majority && d.majorityHas(&r, 0):
 			d.returnToMajority(r)
 		case g.Mode == RunNormal, g.Role != GroupLeader:
-			d.setMode(RunMinority, r.Votes) // its server was restarted, or lost the leadership
+			d.setMode(RunMinority, r.Votes) // the survivor's server was restarted or lost the leadership
 		case d.leads() && d.isRecordedLeader():
 			d.rebuildNext(r)
 		}
@@ -113,8 +113,8 @@ func (d groupArbiter) underMajority(r *Minority) bool {
 	return sum >= g.Quorum()
 }
 
-// withTurn treats the member that is being copied as finished once it reports that the copy is
-// complete. Otherwise it would be kept stopped, and its vote would be missing.
+// withTurn adds the member that is being copied to the rebuilt members, once it reports that its
+// copy is complete. Otherwise its server would be kept stopped and could not vote.
 func (d groupArbiter) withTurn(r Minority) Minority {
 	if t := d.c.Member(r.Turn); t != nil && t.Status.Group.Rebuilt == r.ID && !slices.Contains(r.Rebuilt, t.Name) {
 		r.Rebuilt = append(slices.Clone(r.Rebuilt), t.Name)
@@ -202,7 +202,7 @@ func (d groupArbiter) hasWALUpTo(m *Member, mark LSN) bool {
 	return d.fits(m) && m.Status.LSN >= mark
 }
 
-// fits reports whether a member that was rebuilt follows the leader, or leads.
+// fits reports whether a rebuilt member is either the leader or one of the leader's followers.
 func (d groupArbiter) fits(m *Member) bool {
 	if d.followsLeader(m) {
 		return true
@@ -210,8 +210,8 @@ func (d groupArbiter) fits(m *Member) bool {
 	return m.Alive() && m.Status.Running && m.Status.Writable && m.Status.Group.Node == d.in.View.Obs.Group.Leader
 }
 
-// rebuildNext starts the copy of one member at a time, until the copied members and this one form a
-// majority.
+// rebuildNext rebuilds the other members one at a time, until the rebuilt members and this one form
+// a majority.
 func (d groupArbiter) rebuildNext(r Minority) {
 	if !d.storeReady() || d.c.Paused() {
 		return
@@ -332,8 +332,8 @@ func (d groupArbiter) finishReturn(r Minority, majority bool) {
 			d.at(d.m.Since.Add(d.set.RestartLimit + 1))
 		}
 	case d.m.Group.Normal != r.ID:
-		// A switch to minority mode with an unknown result may still take effect. A newer switch
-		// supersedes it.
+		// An earlier request for minority mode may still take effect if its result is unknown.
+		// Setting the mode again overrides that request.
 		if d.majorityHas(&r, 0) || d.underMajority(&r) {
 			d.setMode(RunNormal, 0)
 		}
@@ -378,11 +378,12 @@ func (d groupArbiter) dutyHeld() {
 
 // The following functions create a new group. The group's first member has a database but no
 // majority, so no leader could be elected, and the other members need a copy of its data before
-// they run. This is the same as recovering from a lost majority, with less to prove, because no
-// other member can have the database. The same record therefore controls the creation
-// (group_minority.go), from the moment that the database's identity is recorded.
+// they run. This resembles recovery from a lost majority, but needs fewer checks, because no other
+// member can have the database yet. The Minority record (group_minority.go) therefore also controls
+// the creation, from the moment that the database's identity is recorded.
 
-// canFound reports whether this member could create the first database and lead.
+// canFound reports whether this member could create the group's first database and become its
+// leader.
 func (d groupArbiter) canFound() bool {
 	o, s := &d.in.View.Obs, d.in.Self
 	mayVote := o.Group != nil && o.Group.Role == GroupFollower

@@ -33,7 +33,7 @@ func lostMajority(change ...func(*ha.Cluster)) *ha.Cluster {
 	return c
 }
 
-// alive gives a member a running manager, and a server that sees no leader.
+// alive marks a member's manager and server as running. The server knows of no leader.
 func alive(name ha.MemberID) func(*ha.Cluster) {
 	return func(c *ha.Cluster) {
 		m := c.Member(name)
@@ -112,7 +112,8 @@ func gone1() *ha.Cluster {
 	})
 }
 
-// TestRunModeNormal checks that a request can be cancelled until it has been started.
+// TestRunModeNormal checks that a request for minority mode can be cancelled only before it takes
+// effect.
 func TestRunModeNormal(t *testing.T) {
 	order := ha.RunModeSpec{Mode: ha.RunNormal}.Order()
 	keys := ha.KeysOf("c1")

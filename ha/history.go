@@ -78,7 +78,8 @@ func (k Keys) loadTerms(ctx context.Context, store dcs.Store) ([]TermEntry, erro
 		newest = max(newest, h.Term)
 		out = append(out, h)
 	}
-	// A slot whose latest term had no promotion still holds an older term.
+	// History keys are reused in rotation. A term without a promotion does not overwrite its key,
+	// so drop the outdated entries that remain.
 	out = slices.DeleteFunc(out, func(h TermEntry) bool { return h.Term+KeptTerms <= newest })
 	slices.SortFunc(out, func(a, b TermEntry) int { return cmp.Compare(a.Term, b.Term) })
 	return out, nil

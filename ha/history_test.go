@@ -23,8 +23,8 @@ func (l *lab) history() []ha.TermEntry {
 	return h
 }
 
-// TestHistoryOfAFailover checks that the entry has the members, the cause, the position, the other
-// candidates' verdicts, and the duration of each phase.
+// TestHistoryOfAFailover checks that a failover's history entry records the members, the cause, the
+// position, the other candidates' verdicts, and the duration of each phase.
 func TestHistoryOfAFailover(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		t.Run(fmt.Sprintf("quorum %v", quorum), func(t *testing.T) {
@@ -60,7 +60,8 @@ func TestHistoryOfAFailover(t *testing.T) {
 	}
 }
 
-// TestHistoryOfARequest checks that the entry has the actor and the reason.
+// TestHistoryOfARequest checks that the history entry records the requester and the reason for a
+// change of primary.
 func TestHistoryOfARequest(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)
@@ -111,7 +112,8 @@ func TestHistoryIsBounded(t *testing.T) {
 	}
 }
 
-// TestHistoryThatCannotBeRead checks that the error names the record.
+// TestHistoryThatCannotBeRead checks that the error for an unreadable history record names that
+// record.
 func TestHistoryThatCannotBeRead(t *testing.T) {
 	store := stored(t, led(1))
 	keys := ha.KeysOf("c1")

@@ -208,7 +208,7 @@ func TestEventsDescribeTransitions(t *testing.T) {
 		l.pass(20 * time.Second)
 		for name, n := range l.nodes {
 			if name == old {
-				continue // its machine is lost, so nothing can end cleanly
+				continue // this member's host has failed, so it cannot shut down cleanly
 			}
 			if err := n.Close(l.Context()); err != nil {
 				l.Error(err)

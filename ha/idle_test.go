@@ -95,8 +95,8 @@ func BenchmarkIdleClusters(b *testing.B) {
 	b.ReportMetric(float64(footprint()-bytes)/nodes, "B/node")
 }
 
-// TestNodeIsSmall checks the memory of an idle node, with its server and its part of the store. On
-// a busy machine nodes stay active for a while and use more.
+// TestNodeIsSmall checks the memory use of an idle node, including its server and its records in
+// the store. On a busy machine, nodes take longer to become idle and use more memory.
 func TestNodeIsSmall(t *testing.T) {
 	if raceEnabled {
 		t.Skip("the race detector's own memory would be measured")

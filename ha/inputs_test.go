@@ -9,9 +9,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// The inputs of typical decisions of a three-member cluster.
+// These functions build the inputs for typical decisions in a three-member cluster.
 
-// quiet returns a machine with a valid session and nothing due.
+// quiet returns the input for a member that has a valid session and no pending work.
 func quiet(name ha.MemberID, s ha.State, c *ha.Cluster) *ha.Input {
 	now := ha.Instant(time.Minute)
 	instance := "run" + string(name[1:])

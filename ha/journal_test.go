@@ -17,7 +17,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 )
 
-// logged gives each node a log that can be read.
+// logged gives each node a logger whose output the test can inspect.
 func logged(level zapcore.Level) (map[ha.MemberID]*observer.ObservedLogs, func(*ha.Config)) {
 	logs := map[ha.MemberID]*observer.ObservedLogs{}
 	return logs, func(c *ha.Config) {

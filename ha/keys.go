@@ -61,9 +61,9 @@ func (k Keys) term(t Term) string { return fmt.Sprintf("%s%03d", k.History(), ui
 // decoded, the error names its key.
 func (k Keys) Decode(s dcs.Snapshot) (*Cluster, error) { return k.DecodeAfter(nil, s) }
 
-// DecodeAfter is Decode for a caller that has decoded an earlier snapshot of the same store.
-// Unchanged records are shared with prev instead of being decoded again, so neither result may be
-// modified.
+// DecodeAfter is like Decode, but reuses prev, the result of decoding an earlier snapshot of the
+// same store. Unchanged records are shared with prev instead of being decoded again, so neither
+// result may be modified.
 func (k Keys) DecodeAfter(prev *Cluster, s dcs.Snapshot) (*Cluster, error) {
 	if prev == nil {
 		prev = &Cluster{}
@@ -153,7 +153,7 @@ func (c *Cluster) decode(name string, e dcs.Entry, prev *Cluster) error {
 		m := c.at(MemberID(id))
 		return read(e, &m.Downtime, &m.DowntimeRev, &old.Downtime, old.DowntimeRev)
 	}
-	return nil // a record of a newer release
+	return nil // ignore unknown records, which a newer release may have written
 }
 
 // read decodes one record, or reuses the old value if the revision is unchanged.

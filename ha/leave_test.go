@@ -64,7 +64,7 @@ func TestLeave(t *testing.T) {
 				if err := l.nodes[primary].Leave(l.Context()); !errors.Is(err, ha.ErrClosed) {
 					l.Errorf("once more: %v", err)
 				}
-				l.pass(20 * time.Second) // and no manager returns
+				l.pass(20 * time.Second) // the manager is not restarted
 				if bites, writable := dogs[primary].bites(), l.servers.Server(primary).Writable(); quorum != (bites == 0) || quorum != writable {
 					l.Errorf("%d bites, %s is writable: %v", bites, primary, writable)
 				}
@@ -74,7 +74,8 @@ func TestLeave(t *testing.T) {
 }
 
 // TestLeaveOfAnUnguardedPrimary checks that Leave is refused on a primary without a guard, and that
-// the node keeps running. A context that asks Run to leave results in a handover instead.
+// the node keeps running. If the request to leave comes through Run's context, the node hands over
+// the primary role instead.
 func TestLeaveOfAnUnguardedPrimary(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
@@ -128,8 +129,8 @@ func TestRunLeaves(t *testing.T) {
 	}
 }
 
-// TestWaitEndsANodeThatIsInUse covers a program that keeps the node for a health check and should
-// not have to guess how long the shutdown takes.
+// TestWaitEndsANodeThatIsInUse checks that Wait shuts down a node that the program still uses for
+// health checks. The program should not have to guess how long the shutdown takes.
 func TestWaitEndsANodeThatIsInUse(t *testing.T) {
 	inLab(t, func(l *lab) {
 		node, err := ha.Start(l.Context(), l.config("m1"))

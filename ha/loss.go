@@ -105,7 +105,7 @@ type LossInput struct {
 	Branches []Branch
 }
 
-// endless is beyond every position. It stands for the end of a member that was not seen.
+// endless is greater than every WAL position. It is used when the end of a member's WAL is unknown.
 var endless = position{math.MaxUint32, math.MaxUint64} // read-only
 
 // JudgeLoss determines whether promoting the chosen member loses acknowledged writes.
@@ -174,8 +174,8 @@ func (in *LossInput) acknowledged() position {
 	return earlier(bound, last)
 }
 
-// primaryEnd returns the end of a primary's WAL, or endless if it is unknown. An exact end without
-// a timeline is meaningless, unless nothing was ever written.
+// primaryEnd returns the end of a primary's WAL, or endless if it is unknown. A position without a
+// timeline counts as unknown even if it is marked exact, unless nothing was ever written.
 func (in *LossInput) primaryEnd(m MemberID) position {
 	p := in.end(m)
 	neverWritten := m == "" && in.Old.LSN == 0

@@ -84,8 +84,8 @@ type streamed struct {
 
 func newStreamed(n, k int) *streamed { return &streamed{k: k, logs: make([][]string, n)} }
 
-// write writes a value on a primary whose WAL reaches some members, and reports whether the write
-// is acknowledged.
+// write writes a value on a primary, replicates it to the given members, and reports whether the
+// write is acknowledged.
 func (s *streamed) write(primary int, value string, reached set) bool {
 	s.logs[primary] = append(s.logs[primary], value)
 	acks := 0

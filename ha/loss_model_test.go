@@ -36,9 +36,10 @@ type lossModel struct {
 }
 
 // copies calls yield with every set of members that may have had a write when the rule acknowledged
-// it: the rule's primary, at least K of its members, and the last primary, which has everything
-// that earlier ones acknowledged. Other members may have the write too, which only helps. It
-// reports whether yield returned true for any set.
+// it. Each set contains the rule's primary and at least K of the rule's members. It also contains
+// the last primary, which has every write that earlier primaries acknowledged. Other members may
+// have the write too, but extra copies cannot cause a loss. The result reports whether yield
+// returned true for any set.
 func (r modelRule) copies(yield func(set) bool) bool {
 	for acks := r.members; ; acks = (acks - 1) & r.members { // all subsets
 		if acks.size() >= r.k && yield(acks|1<<r.primary|1) {
@@ -102,7 +103,7 @@ var modelSets = func() (sets [512][]ha.MemberID) {
 	return sets
 }()
 
-// input converts the model for JudgeLoss, into a reused buffer.
+// input converts the model to the input of JudgeLoss, reusing the given buffer.
 func (m *lossModel) input(in *ha.LossInput, chosen int) {
 	in.Rules, in.Seen = in.Rules[:0], in.Seen[:0]
 	for _, r := range m.rules {

@@ -81,11 +81,12 @@ func TestLossOneRule(t *testing.T) {
 	t.Logf("%d configurations, %d of them safe", c.configs, c.safe)
 }
 
-// orbit is a pair of rules and a set of reporting members, ignoring the names of the standbys. A
-// verdict on the most advanced member does not depend on names; TestLossSymmetry checks that for
-// small sizes. Each standby is then described by three booleans: whether it is in the first set,
-// whether it is in the second set, and whether it reported. The orbits of n-1 standbys are
-// therefore the ways to distribute them over eight kinds.
+// orbit is a class of test cases that differ only in the names of the standbys. Each case consists
+// of two synchronous rules and a set of reporting members. A verdict on the most advanced member
+// does not depend on names; TestLossSymmetry checks that for small sizes. Each standby is then
+// described by three booleans: whether it is in the first set, whether it is in the second set, and
+// whether it reported. The orbits of n-1 standbys are therefore the ways to distribute them over
+// eight kinds.
 type orbit struct {
 	n      int
 	k1, k2 int
@@ -134,7 +135,7 @@ func (o *orbit) model() *lossModel {
 func orbits(n int, former bool, yield func(*orbit)) {
 	kinds, standbys := []int{-1}, n-1
 	if former {
-		kinds, standbys = []int{0, 2, 4, 6}, n-2 // never in the first set
+		kinds, standbys = []int{0, 2, 4, 6}, n-2 // the former primary is never in its own synchronous set
 	}
 	for _, f := range kinds {
 		o := &orbit{n: n, former: f}
@@ -159,7 +160,7 @@ func orbits(n int, former bool, yield func(*orbit)) {
 	}
 }
 
-// share calls yield for every way to distribute n over the kinds, starting at first.
+// share calls yield for every way to distribute n standbys among the elements of kinds[first:].
 func share(kinds *[8]int, first, n int, yield func()) {
 	if first == len(kinds)-1 {
 		kinds[first] = n
@@ -184,9 +185,9 @@ func TestLossTwoRules(t *testing.T) {
 	}
 }
 
-// TestLossSymmetry enumerates all pairs of rules for up to five members, and checks that each has
-// the verdict of its orbit. That shows that the orbits are complete, and that verdicts do not
-// depend on names.
+// TestLossSymmetry enumerates all pairs of rules for up to five members, and checks that each pair
+// gets the same verdict as its orbit (the cases that differ from it only in member names). That
+// shows that the orbits are complete, and that verdicts do not depend on names.
 func TestLossSymmetry(t *testing.T) {
 	for n := 2; n <= 5; n++ {
 		verdicts, used := map[orbit]ha.Loss{}, map[orbit]bool{}

@@ -15,7 +15,7 @@ import (
 )
 
 // TestMistypedClusterIsRefused checks that a request for an unknown cluster writes nothing, and
-// that its status does not look like an outage.
+// that the status does not report the unknown cluster as an outage.
 func TestMistypedClusterIsRefused(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.healthy(1)
@@ -39,7 +39,8 @@ func TestMistypedClusterIsRefused(t *testing.T) {
 	})
 }
 
-// TestSizeWithoutUnitIsExplained covers users of Patroni, whose lag limit is a bare number.
+// TestSizeWithoutUnitIsExplained checks the error for a size without a unit. Patroni users are
+// likely to write one, because Patroni's lag limit is a bare number.
 func TestSizeWithoutUnitIsExplained(t *testing.T) {
 	var s ha.Settings
 	if err := json.Unmarshal([]byte(`{"maxLag": 1048576}`), &s); err == nil || !strings.Contains(err.Error(), `like "16 MiB"`) {
@@ -62,8 +63,9 @@ func played(t *testing.T, o hatest.Options, commands ...string) *hatest.Cluster 
 	return c
 }
 
-// TestApprovalShowsTheRiskOfAFailover also covers a record that still has the rule from before K
-// was lowered to 0.
+// TestApprovalShowsTheRiskOfAFailover checks that the plan for an approval shows the risk of the
+// failover. This must hold even if an old synchronous rule is still stored after K was lowered to
+// 0.
 func TestApprovalShowsTheRiskOfAFailover(t *testing.T) {
 	c := played(t, hatest.Options{Members: 2, Settings: ha.Settings{Approve: true, Durability: ha.Durability{K: 1}}},
 		"sync 0", "run 1s", "slow-log standby 5m", "run 1s", "crash primary", "run 20s")

@@ -35,7 +35,7 @@ type Node struct {
 	done    chan struct{} // closed when the loop has exited and cleanup is complete
 	leaves  chan *leaver  // calls of Leave
 	pledges chan *pledgeCall
-	warned  chan struct{} // Warn has changed mu.warnings
+	warned  chan struct{} // signaled when Warn changes mu.warnings
 	once    sync.Once
 	forced  sync.Once
 
@@ -198,7 +198,7 @@ func (n *Node) run() {
 	if keeper, ok := n.cfg.Engine.(SlotKeeper); ok {
 		background.Go(func() { n.keepSlots(ctx, keeper) })
 	}
-	var spaceWatch sync.WaitGroup // not in n.workers, which each run waits for
+	var spaceWatch sync.WaitGroup // separate from n.workers, because this goroutine outlives each run of the loop
 	spaceWatch.Go(func() { n.watchSpace(ctx) })
 	how := endForNewRun
 	for how == endForNewRun {
@@ -248,7 +248,7 @@ func mayBeWritable(m *Machine, v *View) bool {
 	case StateHeld:
 		return !m.Stopped
 	case StateLeading, StateMinority:
-		return false // the group and its record protect these writes
+		return false // the DCF majority and the Minority record keep these writes safe
 	case StateStarting:
 		if c := v.Cluster; c != nil && c.TakeOverRev != 0 && c.Reign.Term == 0 && m.Taking == 0 {
 			return false // the other HA tool owns the server until this node takes the first term

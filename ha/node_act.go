@@ -189,7 +189,7 @@ func judge(o *Outcome, err error) {
 		o.Result, o.Fault = ResultRefused, FaultVeto
 	case errors.Is(err, errNote):
 		o.Fault = FaultNote
-		return // the transaction was not sent, even if the note was written
+		return // the transaction was not sent, although the marker file may have been written
 	case errors.Is(err, ErrShortPromotion):
 		o.Result, o.Fault = ResultRefused, FaultShortPromotion
 	case errors.Is(err, ErrDataAtRisk):

@@ -38,7 +38,7 @@ type Latency struct {
 // ActionCount is the number and total duration of the finished actions of one kind.
 type ActionCount struct {
 	Done   uint64        `json:"done"`
-	Failed uint64        `json:"failed"` // including those without a response
+	Failed uint64        `json:"failed"` // failed actions, including those that got no response
 	Took   time.Duration `json:"took"`
 }
 

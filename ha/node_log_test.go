@@ -24,7 +24,7 @@ func TestLogDescribesIncidents(t *testing.T) {
 		name     string
 		quorum   bool
 		incident func(l *lab, primary ha.MemberID)
-		old, new []string // patterns, in order
+		old, new []string // expected log patterns of the old and the new primary, in order
 		why      string
 		calm     bool // no member logs a warning
 	}{{

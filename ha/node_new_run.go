@@ -14,8 +14,8 @@ import (
 
 // A store restored from a backup has lost all later changes: the primary, the term and the leases.
 // The revisions that a node remembers are then meaningless. The node therefore behaves as if its
-// process had restarted: it leaves the server running and starts a new run with no memory. That is
-// always safe, because a manager may be killed at any time.
+// process had restarted: it leaves the server running and starts a new run with its in-memory state
+// cleared. That is always safe, because a manager may be killed at any time.
 
 // oneRun runs one Machine from its initial state until the loop exits.
 func (n *Node) oneRun(ctx context.Context, poke <-chan struct{}) loopEnd {
@@ -40,7 +40,7 @@ func (n *Node) mayStartNewRun() bool {
 	return !n.view.Closing && (m.State == StatePrimary || idle)
 }
 
-// startNewRun resets the node's memory. All workers must have exited.
+// startNewRun resets the node's in-memory state. All workers must have exited.
 func (n *Node) startNewRun() {
 	n.log.Warn("the store was emptied, restored or refilled; reading it again as if the manager had restarted", zap.String("problem", n.view.StoreProblem))
 	for len(n.inbox) > 0 {

@@ -43,9 +43,9 @@ type ProbeUse uint8
 const (
 	// ProbeVetoes prevents this member's promotion, except by a forced failover.
 	ProbeVetoes ProbeUse = 1 << iota
-	// ProbeTriggers makes a primary release the grant once the probe has been dead for Patience, if
-	// an eligible member is running. It implies ProbeVetoes, so that the grant does not return to
-	// this member.
+	// ProbeTriggers makes a primary step down once the probe has reported ProbeDead for the
+	// duration of Probe.Patience, provided that another member can take over. It implies
+	// ProbeVetoes, so that this member is not elected again.
 	ProbeTriggers
 	// ProbeObjects prevents the promotion of any other member, except by a forced failover.
 	ProbeObjects
@@ -201,7 +201,8 @@ func newProber(probes []Probe) *prober {
 	return b
 }
 
-// start runs the probes until ctx is done. After that, wait returns even if a check hangs.
+// start runs the probes until ctx is done. After that, the wait method returns even if a check
+// hangs.
 func (b *prober) start(ctx context.Context) {
 	for i := range b.probes {
 		b.group.Go(func() { b.repeat(ctx, i) })
@@ -258,7 +259,8 @@ func (b *prober) once(ctx context.Context, i int) {
 	}
 }
 
-// check turns a panic into an unknown verdict, because a bug in a probe must not cause a failover.
+// check runs a probe's Check function. It turns a panic into an unknown verdict, because a bug in a
+// probe must not cause a failover.
 func check(ctx context.Context, p *Probe) (v ProbeVerdict, detail string) {
 	defer func() {
 		if r := recover(); r != nil {

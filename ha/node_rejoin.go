@@ -21,8 +21,8 @@ const keptSaves = 16
 // reviewTimeout bounds the store requests of one review. A rejoin itself may take days.
 const reviewTimeout = 30 * time.Second
 
-// savedWAL is the prefix of the records of saved WAL, one for each member. They are not below
-// History, where earlier releases expect only terms.
+// savedWAL is the prefix of the records of saved WAL, one for each member. They are stored outside
+// the History prefix, because earlier releases expect only term records there.
 func (k Keys) savedWAL() string { return k.cluster + "/saved-wal/" }
 
 // reviewer is the [WALReviewer] of one rejoin.
@@ -106,7 +106,8 @@ func (r *reviewer) record(ctx context.Context, saved SavedWAL) error {
 	return err
 }
 
-// holdError is the error with which a review refuses a rejoin. Its text becomes the member's alarm.
+// holdError is returned when a rejoin is refused because it might discard acknowledged commits. Its
+// text becomes the member's alarm.
 type holdError struct {
 	saved SavedWAL
 	why   string
@@ -120,8 +121,9 @@ func (e *holdError) Error() string {
 
 func (e *holdError) Unwrap() error { return ErrDataAtRisk }
 
-// withSavedWAL attaches the WAL that members have saved to the terms that replaced that WAL. A term
-// that is not in the history, such as one of a standby cluster, gets an entry without a holder.
+// withSavedWAL adds the members' saved WAL to the history. Each piece of saved WAL is listed under
+// the term that superseded it. A term that is not in the history, such as one of a standby cluster,
+// gets an entry without a holder.
 func (k Keys) withSavedWAL(ctx context.Context, store dcs.Store, terms []TermEntry) ([]TermEntry, error) {
 	snapshot, err := store.Load(ctx, k.savedWAL())
 	if err != nil {

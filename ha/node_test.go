@@ -548,8 +548,8 @@ func TestManagerRestart(t *testing.T) {
 
 // TestManagerRestartTooLate covers a manager that returns after another member has become primary.
 // Its writable server is stopped and rejoined. Without synchronous replication, that server would
-// keep acknowledging writes while its manager is away, and the lab would report two writable
-// servers. So the test kills the server too.
+// keep acknowledging writes while its manager is down, and the test harness would report two
+// writable servers. So the test kills the server too.
 func TestManagerRestartTooLate(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)

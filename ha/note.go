@@ -21,9 +21,9 @@ import (
 type Note struct {
 	TakenOver bool `json:"takenOver,omitempty"` // the node is configured for shadow mode, but has taken over the cluster
 	ByLease   bool `json:"byLease,omitempty"`   // the node is configured for quorum mode, but the cluster is in lease mode
-	// Asked is saved instead of TakenOver while a manager is requesting the first term. It only tests
-	// that notes can be saved; if they cannot, the take-over is rejected. The manager ignores it after
-	// a restart.
+	// The Asked flag is saved instead of TakenOver while a take-over is still pending. Saving it
+	// only verifies that notes can be written; if they cannot, the take-over is rejected. A
+	// restarted manager ignores the flag.
 	Asked bool `json:"asked,omitempty"`
 }
 
@@ -48,8 +48,8 @@ func (d *decider) noteBefore(k ActionKind) *Note {
 	case !s.Shadow && !s.Defaults.Durability.Quorum && s.Note == (Note{}):
 	case k == ActAcquire && d.adopting() && (s.Shadow || d.m.armed()):
 		// The take-over request may still be withdrawn, and the server then belongs to the other HA tool
-		// again (S1). Until the reign is recorded, R1 holds either because of the watchdog, or because
-		// the reign allows no other member to succeed this one.
+		// again (S1). Until the reign is recorded, a second writable server is prevented (R1)
+		// either by the watchdog or by a reign that allows no other member to become primary.
 		return &Note{Asked: true}
 	case k == ActAcquire, k == ActReign:
 		return &Note{TakenOver: s.Shadow, ByLease: s.Defaults.Durability.Quorum && !d.nextSettings().Durability.Quorum}

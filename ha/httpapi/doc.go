@@ -14,9 +14,9 @@
 // A [Handler] is an [net/http.Handler], so it can be mounted in an existing server.
 // [Handler.Serve] adds timeouts and connection limits.
 //
-// A request never blocks the node's loop, and never waits for it. /primary passes on at most
-// one member of a cluster at a time, like [ha.LocalStatus].TakesWrites. Every operation
-// requires a token or a client certificate that is listed in [Config].
+// A request never blocks the node's loop, and never waits for it. The /primary health check
+// succeeds on at most one member of a cluster at a time, like [ha.LocalStatus].TakesWrites. Every
+// operation requires a token or a client certificate that is listed in [Config].
 //
 // A load balancer may still act on an outdated health check. Writes that it sends to a former
 // primary are rejected or block there.

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	heartbeat = 10 * time.Second // longest silence on a stream
+	heartbeat = 10 * time.Second // maximum interval between messages on an event stream
 	pace      = 100 * time.Millisecond
 )
 

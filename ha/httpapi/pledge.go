@@ -27,7 +27,8 @@ func (c *Client) signingKey() Secret {
 	return cmp.Or(c.PledgeKey, c.Token)
 }
 
-// serveChallenge starts a signed pledge. Like a health check, it requires no authentication.
+// serveChallenge returns the challenge that a client needs to sign a pledge request. Like a health
+// check, it requires no authentication.
 func (h *Handler) serveChallenge(w http.ResponseWriter, _ *http.Request) {
 	if h.cfg.Node == nil || !slices.ContainsFunc(h.cfg.Clients, func(c Client) bool { return c.signingKey() != "" }) {
 		writeError(w, problem(CodeNotFound, "send the request to a member", "this handler accepts no signed pledge requests"))
@@ -94,8 +95,8 @@ func (h *Handler) serveSignedPledge(w http.ResponseWriter, r *http.Request) erro
 	return nil
 }
 
-// postPledge answers a manager that is known by its certificate, or that runs an older
-// release and sends its token.
+// postPledge handles an unsigned pledge request. The calling manager authenticates with its
+// certificate or, if it runs an older release, with its token.
 func (h *Handler) postPledge(w http.ResponseWriter, r *http.Request, c caller) (any, error) {
 	if !c.Member {
 		return nil, problem(CodeForbidden, "only the managers of other members may use this path", "client %s is not a member", c.Name)

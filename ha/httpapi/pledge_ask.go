@@ -33,8 +33,9 @@ type Members struct {
 	secure     *tls.Config
 }
 
-// AskMembers returns a Members that authenticates with token, which may be empty. secure configures
-// TLS; nil means the system's CAs and no client certificate.
+// AskMembers returns a Members that authenticates with token, which may be empty. The secure
+// argument configures TLS. If it is nil, the system's CAs are used and no client certificate is
+// sent.
 func AskMembers(token Secret, secure *tls.Config) *Members {
 	return &Members{token: token, key: token, secure: secure}
 }
@@ -80,7 +81,7 @@ func (m *Members) verifies(address string) bool {
 	return strings.HasPrefix(address, "https://") && !unverified
 }
 
-// pledgeCall is the connection of one AskPledge. It follows no redirects.
+// pledgeCall is the HTTP connection for one call of AskPledge. It does not follow redirects.
 type pledgeCall struct {
 	transport http.RoundTripper
 	address   string
@@ -121,7 +122,8 @@ func (c pledgeCall) askUnsigned(ctx context.Context, token Secret, q ha.PledgeRe
 	return a, err
 }
 
-// send returns the header and body of an answer with status 200.
+// send sends a request and returns the response's header and body. Any status other than 200 is an
+// error.
 func (c pledgeCall) send(ctx context.Context, method, authorization string, body []byte) (http.Header, []byte, error) {
 	r, err := http.NewRequestWithContext(ctx, method, c.address+pledgePath, bytes.NewReader(body))
 	if err != nil {

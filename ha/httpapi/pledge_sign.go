@@ -32,7 +32,7 @@ const (
 	challengeTTL    = 10 * time.Second
 )
 
-// pledgeChallenge is the answer to the first request.
+// pledgeChallenge is the response to the GET request that precedes a signed pledge request.
 type pledgeChallenge struct {
 	Challenge string `json:"challenge"`
 }
@@ -83,7 +83,8 @@ func (c *challenges) issue() string {
 	return at + "." + unique + "." + mac(c.key, at, unique)
 }
 
-// redeem reports whether a challenge was issued here, has not expired, and is new.
+// redeem reports whether a challenge was issued by this handler, has not expired, and has not been
+// used before.
 func (c *challenges) redeem(challenge string) bool {
 	at, rest, _ := strings.Cut(challenge, ".")
 	unique, signature, _ := strings.Cut(rest, ".")

@@ -39,7 +39,8 @@ func (h *Handler) serveRoute(w http.ResponseWriter, r *http.Request) {
 		s := member{LocalStatus: h.cfg.Node.Status()}
 		s.ago, s.hangs = h.cfg.Node.Pulse()
 		if s.hangs {
-			// The server may still be running, so the other managers' reports must decide.
+			// The server may still be running, so return an error and let the client rely on the
+			// other managers' reports.
 			http.Error(w, "the manager has stopped or is unresponsive", http.StatusServiceUnavailable)
 			return
 		}

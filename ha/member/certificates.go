@@ -137,8 +137,8 @@ func fileExpiry(path string, authorities bool) (time.Time, bool) {
 	return expiry(certs, authorities)
 }
 
-// expiry returns when certificates stop working. A chain expires with its earliest certificate. A
-// CA list expires with its latest, because such a list often keeps retired CAs.
+// expiry returns when certificates stop working. For a chain, this is the earliest expiry time. For
+// a CA list it is the latest, because such a list often keeps retired CAs.
 func expiry(certs []*x509.Certificate, authorities bool) (time.Time, bool) {
 	byExpiry := func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }
 	switch {

@@ -109,8 +109,8 @@ func (u *unused) mode() {
 }
 
 // warnAboutSetup logs that the setup keys have no effect if the database already exists on this
-// member or elsewhere in the cluster. The node itself logs the settings, tags and standbyOf that
-// the cluster overrides.
+// member or elsewhere in the cluster. If the cluster's stored values override the settings, tags or
+// standbyOf keys, the node logs that separately.
 func (m *Member) warnAboutSetup(hasData bool) {
 	ctx, cancel := context.WithCancel(m.life)
 	defer cancel()

@@ -49,7 +49,7 @@ func (c *Config) EmbeddedConfig() (control.Config, error) {
 	return cfg, err
 }
 
-// embeddedPeers returns the part of a store's description that a client needs.
+// embeddedPeers returns the settings that a client needs to connect to an embedded store.
 func (c *Config) embeddedPeers(s *Store, key string) (control.Config, error) {
 	e := cmp.Or(s.Embedded, &Embedded{})
 	cfg := control.Config{Certificates: control.Certificates(s.TLS)}
@@ -61,7 +61,7 @@ func (c *Config) embeddedPeers(s *Store, key string) (control.Config, error) {
 		cfg.Peers = append(cfg.Peers, p)
 	}
 	if s.Embedded == nil && c.Replication.Password.IsZero() {
-		return cfg, c.origin.problem("store.endpoints", missing) // not the file of a member
+		return cfg, c.origin.problem("store.endpoints", missing) // the file does not configure a member
 	}
 	if len(cfg.Peers) == 0 {
 		cfg.Peers = []control.Peer{{Name: string(c.Name), Host: "127.0.0.1", Port: control.DefaultPort}}
@@ -78,7 +78,7 @@ func (c *Config) embeddedPeers(s *Store, key string) (control.Config, error) {
 	return cfg, nil
 }
 
-// storeSecret returns the secret of an embedded store, and the key that holds it.
+// storeSecret returns the secret of an embedded store, and the configuration key that specifies it.
 func (c *Config) storeSecret(s *Store, key string) (Secret, string) {
 	if s.Embedded != nil && !s.Embedded.Secret.IsZero() {
 		return s.Embedded.Secret, key + ".embedded.secret"
@@ -118,7 +118,7 @@ func (c *Config) embeddedClient(s *Store, key string) (etcd.Config, error) {
 	return out, nil
 }
 
-// embedded checks the description of an embedded store.
+// embedded validates the configuration of an embedded store.
 func (k *checker) embedded(s *Store, key string) {
 	e := s.Embedded
 	if e == nil {

@@ -71,7 +71,7 @@ func (launcher) Launch(context.Context, control.Config, *zap.Logger) (control.Pr
 // start its own store if the store section is missing from its file.
 func TestMissingStoreSectionCreatesNoCluster(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.Chmod(filepath.Dir(dir), 0o755); err != nil { // for the server user
+	if err := os.Chmod(filepath.Dir(dir), 0o755); err != nil { // the server's OS user needs access
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(filepath.Join(dir, "PG_VERSION"), []byte("15\n"), 0o600); err != nil {

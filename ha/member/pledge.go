@@ -31,7 +31,8 @@ type memberKeys struct {
 	token   httpapi.Secret // for older releases, which authenticate by sending a token
 }
 
-// memberKeys returns the keys that were stored at startup. If none were stored, it derives them.
+// memberKeys returns the keys with which managers authenticate to each other. It derives them
+// unless they were already cached at startup.
 func (c *Config) memberKeys() (memberKeys, error) {
 	if c.keys != nil {
 		return *c.keys, nil

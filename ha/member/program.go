@@ -137,7 +137,7 @@ func (t *notifier) work(idle chan struct{}) {
 		t.notified = role
 		t.mu.Unlock()
 		c := t.current()
-		if role == before || len(c.Hooks.Changed.Run) == 0 { // a hook that is added later still gets the former role
+		if role == before || len(c.Hooks.Changed.Run) == 0 { // the role is tracked even without a hook, in case a reload adds one
 			continue
 		}
 		err := c.Hooks.Changed.run(context.Background(), DefaultChangedLimit, nil, c.about("GAUSSKIT_ROLE="+role, "GAUSSKIT_FORMER_ROLE="+before, fmt.Sprintf("GAUSSKIT_TERM=%d", next.Term))...)

@@ -41,7 +41,8 @@ type site struct {
 	node     *ha.Node
 	log      *zap.Logger
 	listener *listener
-	// partner has the status of both sites. It is nil without a partner.
+	// partner holds the status of this cluster and of its partner cluster at the other site. It is
+	// nil if no partner is configured.
 	partner *sites
 
 	mu      sync.Mutex
@@ -169,7 +170,7 @@ type listener struct {
 	first   net.Listener // keeps the port open; nil if there is none
 }
 
-// open returns a separate listener for the next server.
+// open returns a listener that an HTTP server can close without releasing the port.
 func (d *listener) open(ctx context.Context, address string) (net.Listener, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

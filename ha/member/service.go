@@ -70,7 +70,7 @@ func RunFileWith(ctx context.Context, path string, helpers Helpers) error {
 	over := make(chan struct{})
 	var listener sync.WaitGroup
 	reloads := make(chan struct{}, 1)
-	listener.Go(func() { // separate from the other signals, which a slow reload must not delay
+	listener.Go(func() { // reload in a separate goroutine, so that a slow reload cannot delay other signals
 		for range reloads {
 			m.reloadFile(ctx, path)
 		}

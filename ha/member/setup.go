@@ -110,8 +110,8 @@ func (c *Config) gaussScripts(context.Context) ([]opengauss.Script, error) {
 	return scripts, nil
 }
 
-// head returns the CREATE ROLE statement without the password. superuser is the server's keyword
-// for that attribute.
+// head returns the CREATE ROLE statement without the password. The superuser argument is the
+// keyword that grants superuser rights on this kind of server.
 func (r *Role) head(superuser string) string {
 	options := []string{"LOGIN"}
 	if len(r.Options) > 0 {

@@ -100,9 +100,9 @@ func (*sharedEngine) SetAccess(_ context.Context, rules []string) error {
 	return nil
 }
 
-// serveAgent answers dssserver and gaussdb in place of CM's agent. Both need the agent for their
-// whole lifetime, so the agent must run before the node starts them. serveAgent fails while CM or
-// another manager serves the socket.
+// serveAgent starts a replacement for the agent of CM, the openGauss cluster manager. Both
+// dssserver and gaussdb need the agent for their whole lifetime, so the agent must run before the
+// node starts them. serveAgent fails while CM or another manager serves the socket.
 func (m *Member) serveAgent(store dcs.Store) error {
 	e, ok := m.engine.(*sharedEngine)
 	if !ok {

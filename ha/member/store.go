@@ -33,7 +33,7 @@ func (c *Config) StoreConfig() (etcd.Config, error) { return c.storeConfig() }
 
 func (c *Config) storeConfig() (etcd.Config, error) { return c.etcdConfig(&c.Store, "store") }
 
-// etcdConfig returns the connection settings for the store under a configuration key.
+// etcdConfig returns the connection settings for the store that is configured under the given key.
 func (c *Config) etcdConfig(s *Store, key string) (etcd.Config, error) {
 	if s.Embedded != nil || (s == &c.Store && c.hasNoStore()) {
 		return c.embeddedClient(s, key)

@@ -31,8 +31,9 @@ func (e *Engine) IsUnmanaged() bool {
 	return err == nil && !claimed && socketDir != e.cfg.RunDir
 }
 
-// AdoptionConflict describes a setting of an unmanaged server that the engine's defaults would
-// replace in a way that harms the server's clients. It returns "" if there is none.
+// AdoptionConflict checks whether adopting an unmanaged server would harm its clients by replacing
+// one of its settings with the engine's default. It returns a description of that setting, or "" if
+// there is none.
 func (e *Engine) AdoptionConflict() string {
 	c, err := conf.Load(e.path(confFile))
 	if err != nil {
@@ -95,8 +96,8 @@ func (e *Engine) loginProblem(srv server, err error) string {
 	return "the server does not respond: " + err.Error()
 }
 
-// ensureUser creates the engines' user on an adopted primary that lacks it. A failure is only
-// logged, because members replicate without that user.
+// ensureUser creates the database user that the engines log in as, if an adopted primary lacks that
+// user. A failure is only logged, because members replicate without that user.
 func (e *Engine) ensureUser(ctx context.Context) {
 	name := e.user()
 	if name == e.userName {

@@ -33,8 +33,9 @@ func TestAdoptedStandbyKeepsTimeForHeartbeats(t *testing.T) {
 	m.wantConf(t, "wal_receiver_timeout", "1000ms")
 }
 
-// TestNodeNameSurvivesConfigurationSync verifies that a start restores the name under which the
-// tablespaces are stored, unless their directories were renamed as well.
+// TestNodeNameSurvivesConfigurationSync verifies that starting the server restores its node name,
+// which is part of the tablespace directory names. The name is not restored if those directories
+// were renamed too.
 func TestNodeNameSurvivesConfigurationSync(t *testing.T) {
 	ctx, m := t.Context(), newMembers(t, 2)[0]
 	dir := filepath.Join(m.cfg.DataDir, "pg_tblspc", "20000", "PG_9.2_201611171_")

@@ -16,9 +16,9 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// watchedHome creates an installation of wrappers around the programs of another one. Each wrapper
-// logs what other processes can see, /proc/PID/cmdline and environ, and then executes the real
-// program.
+// watchedHome creates an openGauss installation whose programs are wrappers around the real ones.
+// Each wrapper logs its arguments and environment as other processes see them in /proc, and then
+// executes the real program.
 func watchedHome(t *testing.T, real string) (home, log string) {
 	t.Helper()
 	base := testDir(t)

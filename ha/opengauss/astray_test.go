@@ -12,8 +12,8 @@ import (
 )
 
 // TestServerOfAMovedDirectoryIsStopped covers a server whose data directory was moved while the
-// server keeps running and accepting writes. The server must be reported as running, also to the
-// next manager, until it is stopped. The same applies if the directory cannot be read, as on a
+// server keeps running and accepting writes. The server must be reported as running until it is
+// stopped, even after a manager restart. The same applies if the directory cannot be read, as on a
 // failed disk.
 func TestServerOfAMovedDirectoryIsStopped(t *testing.T) {
 	t.Run("nothing is there", func(t *testing.T) { stopsMovedServer(t, false) })

@@ -18,8 +18,9 @@ import (
 // The kind is fixed when the server starts. The engine therefore queries the upstream's role, and
 // restarts a server that is of the wrong kind.
 
-// roleBehind returns the role that a standby needs to follow an upstream. If the upstream cannot be
-// queried, it returns the previous role, or standby if there is none.
+// roleBehind returns the role (standby or cascade standby) in which this server must run to
+// replicate from the given upstream. If the upstream cannot be queried, it returns the previous
+// role, or standby if there is none.
 func (e *Engine) roleBehind(ctx context.Context, up ha.Upstream) ha.Role {
 	return e.askRoleBehind(ctx, up, e.lastRoleBehind(up))
 }
@@ -50,7 +51,8 @@ func (e *Engine) lastRoleBehind(up ha.Upstream) ha.Role {
 	return ha.RoleStandby
 }
 
-// cascadeMarker exists in the run directory of a cascade standby.
+// cascadeMarker is the name of a file in the run directory that marks the server as a cascade
+// standby.
 const cascadeMarker = "cascade"
 
 // rememberRole saves a standby's role, in case the upstream is unreachable at the next start.
@@ -63,9 +65,10 @@ func (e *Engine) rememberRole(role ha.Role) error {
 
 // askWhether reports whether another member is a streaming standby. A standby that is not streaming
 // may be about to be promoted, so its followers treat it as the future primary. There are two
-// exceptions. A main standby is only waiting for the other cluster's next primary. A standby of
-// another cluster is followed for the WAL that it has, without waiting for a promotion. The query
-// needs a password, as all remote logins do.
+// exceptions. A main standby, which replicates from another cluster, is only waiting for that
+// cluster's next primary. A standby that belongs to another cluster is used as a source of WAL
+// immediately, without waiting for its promotion. The query needs a password, as all remote logins
+// do.
 func (e *Engine) askWhether(ctx context.Context, up ha.Upstream) (bool, error) {
 	if e.cfg.Password == "" {
 		return false, errNoPassword
@@ -94,8 +97,8 @@ func (e *Engine) askWhether(ctx context.Context, up ha.Upstream) (bool, error) {
 	return err == nil && e.isMain(lock.ConnLock), nil // a server without channels does not report its lock
 }
 
-// isMain reports whether l is the lock of a main standby, which admits a server of the other
-// cluster.
+// isMain reports whether the connection lock l points to a server of the other cluster, which
+// identifies a main standby.
 func (e *Engine) isMain(l ConnLock) bool {
 	_, address := e.upstreamOf(l)
 	return slices.ContainsFunc(e.otherCluster(), func(p Peer) bool { return p.address() == address })
@@ -111,10 +114,10 @@ type kindCheck struct {
 	wrong   bool
 }
 
-// isWrongKind reports whether a standby is the wrong kind for its upstream's current role. The
-// upstream then rejects the standby, which reports this as "Disconnected" like any other rejection.
-// The upstream is queried in the background, at most once per second. Until the upstream has
-// responded, the result is false.
+// isWrongKind reports whether the server runs as a standby when its upstream requires a cascade
+// standby, or vice versa. The upstream then rejects the standby, which reports this as
+// "Disconnected" like any other rejection. The upstream is queried in the background, at most once
+// per second. Until the upstream has responded, the result is false.
 func (e *Engine) isWrongKind(up ha.Upstream, role ha.Role) bool {
 	const pause = time.Second
 	k := &e.kind

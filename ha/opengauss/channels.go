@@ -24,7 +24,7 @@ import (
 //     therefore keep their positions while the server runs, and cross-cluster channels take
 //     positions from the end.
 
-// channelSet holds the values of the eight settings with one prefix.
+// channelSet holds the values of the eight replconninfoN or cross_cluster_replconninfoN settings.
 type channelSet [replconn.SlotsPerKind]string
 
 func channelName(prefix string, i int) string { return prefix + strconv.Itoa(i+1) }
@@ -37,7 +37,8 @@ func channelsInFile(f *conf.File, prefix string) (set channelSet) {
 	return set
 }
 
-// channelsInMap returns false if the values map does not manage the settings with this prefix.
+// channelsInMap returns the channel settings in values that have the given prefix. The second
+// result is false if the map does not manage those settings.
 func channelsInMap(values map[string]string, prefix string) (set channelSet, managed bool) {
 	for i := range set {
 		set[i], managed = values[channelName(prefix, i)]
@@ -51,9 +52,10 @@ func (set *channelSet) store(values map[string]string, prefix string) {
 	}
 }
 
-// hasHeartbeat reports whether a channel has heartbeat ports, as those of an adopted server do until
-// it restarts. Heartbeats come once per second, and a receiver exits when the last one is older than
-// half of wal_receiver_timeout (walreceiver.cpp: WalRecCheckTimeOut), so that timeout cannot be short.
+// hasHeartbeat reports whether a channel has heartbeat ports. An adopted server keeps such ports
+// until it restarts. Heartbeats come once per second, and a receiver exits when the last one is
+// older than half of wal_receiver_timeout (walreceiver.cpp: WalRecCheckTimeOut), so that timeout
+// cannot be short.
 func (set *channelSet) hasHeartbeat() bool {
 	return slices.ContainsFunc(set[:], func(value string) bool {
 		c, ok := replconn.ParseServer(value).Effective()
@@ -61,7 +63,8 @@ func (set *channelSet) hasHeartbeat() bool {
 	})
 }
 
-// placeChannels assigns positions to the channels in want, given those in the file.
+// placeChannels assigns positions to the desired replication channels, taking into account the
+// channels already in the configuration file.
 func placeChannels(f *conf.File, want map[string]string, d duty) {
 	if d.only {
 		return // gs_ctl reads the only channel from the first position
@@ -95,8 +98,8 @@ func placeOwn(old, want channelSet) channelSet {
 	return set
 }
 
-// placeCross is like placeOwn, but for cross-cluster channels. A cross-cluster channel that has the
-// same position as a channel in the own set is kept until the next start.
+// placeCross is like placeOwn, but for cross-cluster channels. If one of them has the same position
+// as a channel within this cluster, it is kept until the server next starts.
 func placeCross(old, want, own channelSet) channelSet {
 	set, added := keepChannels(old, want)
 	for i := len(set) - 1; i >= 0; i-- {

@@ -76,8 +76,8 @@ func (c *Client) giveUp() {
 // lookLimit is how long an abandoned query may keep running.
 const lookLimit = 10 * time.Second
 
-// look is like rows, for read-only statements. The statements keep running after ctx is done; see
-// [engine.Outlast].
+// look runs read-only statements and returns their rows. The statements keep running after ctx is
+// done; see [engine.Outlast].
 func (c *Client) look(ctx context.Context, sql string) ([][]Row, error) {
 	if err := c.take(ctx); err != nil {
 		return nil, err
@@ -113,7 +113,7 @@ func (c *Client) take(ctx context.Context) error {
 	}
 }
 
-// talk is like rows, for a caller that already holds the connection.
+// talk runs statements and returns their rows. The caller must already hold c.sem.
 func (c *Client) talk(ctx context.Context, sql string) ([][]Row, error) {
 	fresh := c.conn == nil || c.conn.IsClosed()
 	for {
@@ -187,7 +187,7 @@ func (r Row) Field(name string) string {
 
 const stateQuery = "SELECT * FROM pg_stat_get_stream_replications()"
 
-// State queries role and state.
+// State queries the server's role and state.
 func (c *Client) State(ctx context.Context) (HAState, error) {
 	row, err := c.one(ctx, stateQuery)
 	if err != nil {

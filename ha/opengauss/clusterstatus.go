@@ -68,7 +68,7 @@ type Datanode struct {
 	Role   ClusterRole
 	State  DBState
 	Detail string // the text in brackets after the state: a percentage, or the reason for "Need repair"
-	Group  int    // line of the table; servers on one line are one replication group
+	Group  int    // number of the table row; servers in the same row form a replication group
 }
 
 // StaticRole is the role a server was installed with. It never changes.
@@ -265,7 +265,7 @@ func (p *clusterParser) field(name, value string) error {
 	return nil
 }
 
-// words is a line of a table, read from the left.
+// words holds the fields of a table row, which the parser consumes from left to right.
 type words []string
 
 func (w *words) next() string {

@@ -156,8 +156,8 @@ func readConnLock(row Row) (ConnLockState, error) {
 	return s, nil
 }
 
-// nobody is a lock that restricts the standby to a dummy upstream for which no channel is
-// configured. A standby with this lock disconnects from every real upstream.
+// nobody is a special ConnLock value that restricts the standby to a dummy upstream for which no
+// channel is configured. A standby with this lock disconnects from every real upstream.
 var nobody = ConnLock{Mode: ConnOnly, Host: netip.IPv4Unspecified(), Port: 1} // read-only
 
 // isDeaf reports whether a lock prevents a standby from streaming at all.

@@ -26,8 +26,8 @@ import (
 const (
 	// brokenMarker exists while the data directory is being created, rewound or copied.
 	brokenMarker = "incomplete"
-	// builtMarker exists from the end of a build until the first start. In that time the control
-	// file is still the primary's.
+	// builtMarker exists from the end of a build until the first start. During that time, the
+	// control file is still a copy of the primary's.
 	builtMarker  = "built"
 	upstreamFile = "upstream.json"
 )
@@ -68,7 +68,7 @@ func (e *Engine) volume() engine.Volume {
 	return engine.Volume{DataDir: e.cfg.DataDir, Note: e.runPath("volume"), Owner: e.owner}
 }
 
-// usable checks that the data directory can be started.
+// usable checks that a server can be started on the data directory.
 func (e *Engine) usable() error {
 	state, err := e.dataState()
 	if err != nil {

@@ -19,8 +19,8 @@ import (
 )
 
 // TestGroupChanges changes the membership of a group of real processes while a client writes. A
-// fourth node joins, is copied, gains a vote, loses it and leaves. Then a follower stops accepting
-// log entries and is copied again automatically.
+// fourth node joins and receives a copy of the data. It becomes a voter, becomes a non-voter again,
+// and leaves. Then a follower stops accepting log entries and is rebuilt automatically.
 func TestGroupChanges(t *testing.T) {
 	c := newMembers(t, 4)
 	c.list(3)

@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestGroupIsFounded verifies that three members without data, each with a node, form one group
-// with one database without manual steps. A client starts writing as soon as the table exists.
+// TestGroupIsFounded verifies that the managers of three empty members create a single DCF group
+// and a single database, without manual steps. A client starts writing as soon as the table exists.
 func TestGroupIsFounded(t *testing.T) {
 	c := configureGroup(t, 3)
 	for _, m := range c {

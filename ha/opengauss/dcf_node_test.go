@@ -20,7 +20,7 @@ import (
 // on a busy machine, some waits cover several starts, and one covers the creation of a database.
 const groupLimit = 30 * time.Minute
 
-// managed is a DCF group whose members have nodes.
+// managed is a DCF group in which each member has a manager (an ha.Node).
 type managed struct {
 	cluster
 	t     *testing.T
@@ -115,7 +115,8 @@ type writer struct {
 	acked []string
 }
 
-// run takes a snapshot of the members, because the test's own list may change.
+// run writes rows until ctx is done. The caller passes a copy of the member list, because the test
+// may change the original.
 func (w *writer) run(ctx context.Context, admin *ha.Admin, members []*member) {
 	for n := 0; ctx.Err() == nil; n++ {
 		s, err := admin.Status(ctx)
@@ -151,9 +152,10 @@ func (w *writer) more(t *testing.T, what string) {
 	awaitGroup(t, what, func() bool { return w.count() > before+2 })
 }
 
-// TestGroupUnderNodes runs a DCF group of real processes, each with a node, through everything that
-// package ha handles: a killed leader, a switchover, loss of the majority, minority mode and normal
-// mode. A client writes throughout, and every acknowledged row must exist at the end.
+// TestGroupUnderNodes runs a DCF group of real processes, each managed by an ha.Node, through
+// everything that package ha handles: a killed leader, a switchover, loss of the majority, minority
+// mode and normal mode. A client writes throughout, and every acknowledged row must exist at the
+// end.
 func TestGroupUnderNodes(t *testing.T) {
 	g := manage(t, newGroup(t, 3))
 	ctx := t.Context()
@@ -214,8 +216,8 @@ func (g *managed) switchover() {
 	})
 }
 
-// loseMajority kills two members and their nodes, runs the third in minority mode, and returns to
-// normal mode.
+// loseMajority kills the servers and managers of two members, runs the third in minority mode, and
+// returns to normal mode.
 func (g *managed) loseMajority(w *writer) {
 	t := g.t
 	t.Helper()

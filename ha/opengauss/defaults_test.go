@@ -56,8 +56,9 @@ func TestNewDatabases(t *testing.T) {
 	}
 }
 
-// TestMainStandbyNameFitsTemporarySchemas verifies that the first seven characters of the name need
-// no quoting, because the server uses them unquoted.
+// TestMainStandbyNameFitsTemporarySchemas verifies that the first seven characters of a main
+// standby's application name need no quoting. The server uses them unquoted in the names of
+// temporary schemas.
 func TestMainStandbyNameFitsTemporarySchemas(t *testing.T) {
 	for _, as := range []string{"north/m2", "a-b/m2", "frankfurt/m-2"} {
 		if name := opengauss.KnownAs("m2", ha.Upstream{Address: "127.0.0.1:5432", As: as}); strings.ContainsAny(name[:min(7, len(name))], ".-") {
@@ -66,8 +67,8 @@ func TestMainStandbyNameFitsTemporarySchemas(t *testing.T) {
 	}
 }
 
-// TestMainStandbyKeepsItsEarlierName verifies that the name does not change, because it is also the
-// name of the standby's slot on the source.
+// TestMainStandbyKeepsItsEarlierName verifies that an existing main standby keeps its application
+// name, because it is also the name of the standby's slot on the source.
 func TestMainStandbyKeepsItsEarlierName(t *testing.T) {
 	m := newMembers(t, 1)[0]
 	for before, want := range map[string]string{"m-1": "standby.south.m-1", "south.m-1": "south.m-1"} {
@@ -111,8 +112,8 @@ func TestSuccessorRemovesParameters(t *testing.T) {
 	}
 }
 
-// TestFailedBuildSaysWhy covers a gs_ctl that fails in the dynamic loader, which reports on
-// standard error.
+// TestFailedBuildSaysWhy verifies that the error gives the reason when the dynamic loader cannot
+// start gs_ctl. The loader prints that reason on standard error.
 func TestFailedBuildSaysWhy(t *testing.T) {
 	c, ctx := newMembers(t, 2), t.Context()
 	if err := errors.Join(c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}), c[1].Wipe()); err != nil {

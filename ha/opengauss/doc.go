@@ -70,14 +70,14 @@
 // started as the wrong kind of standby, the engine reports no upstream address, so that the manager
 // calls Follow again.
 //
-// The servers themselves detect whether a former primary's data matches its upstream, by the
-// checksum of the last record. On a mismatch the standby reports "Need repair" with a reason.
-// Rejoin waits for that verdict, then rewinds with "gs_ctl build -b incremental", and falls back to
-// a copy with "-b full". The verdict "System id not matched" prevents the data of another database
-// from being replaced, even by a requested copy. The exception is a database that Init created and
-// that was never written to, as a marker in RunDir records. If no server can start on the data,
-// there is no verdict. A copy must then be requested, and the copy is made only if an earlier check
-// showed that the data is the same database as an upstream's.
+// The servers compare the checksum of the last WAL record to detect whether a former primary has
+// diverged from its upstream. On a mismatch the standby reports "Need repair" with a reason. Rejoin
+// waits for that verdict, then rewinds with "gs_ctl build -b incremental", and falls back to a copy
+// with "-b full". The verdict "System id not matched" prevents the data of another database from
+// being replaced, even by a requested copy. The exception is a database that Init created and that
+// was never written to, as a marker in RunDir records. If no server can start on the data, there is
+// no verdict. A copy must then be requested, and the copy is made only if an earlier check showed
+// that the data is the same database as an upstream's.
 //
 // In postgresql.conf the engine writes port, listen_addresses, unix_socket_directory,
 // application_name, synchronous_standby_names, most_available_sync, synchronous_commit,
@@ -86,8 +86,8 @@
 // gs_guc's lock. A primary that the engine did not start can still overwrite its standbys' files
 // (configuration sync). Member-specific lines survive that, because the engine spells their names
 // as the server expects, and the engine rewrites the other settings that it gave the standby.
-// RunDir, next to the data directory, holds the claim, the note, the startup log, the Unix socket
-// and markers for work in progress.
+// RunDir, next to the data directory, holds the manager's lock file and its saved ha.Note, the
+// startup log, the Unix socket and markers for work in progress.
 //
 // A build omits postgresql.conf, so a member created by a copy inherits its upstream's settings,
 // except the member-specific ones (conf.IsMemberOwn, which include TLS). That requires a password;
@@ -132,11 +132,11 @@
 //
 // The members of both clusters need Config.OtherCluster, and the same User and Password. The engine
 // writes a channel to each server of the other cluster (cross_cluster_replconninfo1 to 8) and a
-// rule for that cluster's engines. It removes the channels, the rules and that cluster's slots,
-// when a server is no longer listed or its access is revoked (ha.Admin.RevokeAccess). Channels that
-// the engine did not write are kept. A former source is rewound with "-b cross_cluster_incremental"
-// or copied with "-b cross_cluster_full", which preserve its pg_hba.conf. A member without data
-// gets the source's file.
+// rule for that cluster's engines. It removes the channels, the rules and that cluster's slots when
+// a server is no longer listed or its access is revoked (ha.Admin.RevokeAccess). Channels that the
+// engine did not write are kept. A former source is rewound with "-b cross_cluster_incremental" or
+// copied with "-b cross_cluster_full", which preserve its pg_hba.conf. A member without data gets
+// the source's file.
 //
 // # Shared storage
 //

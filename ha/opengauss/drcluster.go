@@ -99,9 +99,10 @@ func (e *Engine) takeIn(ctx context.Context, up ha.Upstream, s HAState) error {
 	return e.launch(ctx, duty{upstream: up, sync: guardNames, as: role}, ha.StartStandby)
 }
 
-// isExpected checks that a server of the other cluster admits this member by an address in its
-// channels (hba.cpp: is_node_internal_connection). A gs_sdr main standby is admitted differently,
-// so adoption could disconnect it from its upstream.
+// isExpected checks that a server of the other cluster will accept this member's connection, which
+// requires the member's address to be in that server's replication channels (hba.cpp:
+// is_node_internal_connection). A gs_sdr main standby is admitted differently, so adoption could
+// disconnect it from its upstream.
 func (e *Engine) isExpected(ctx context.Context, up ha.Upstream) error {
 	cfg, err := e.peerConfig(up)
 	if err != nil {

@@ -146,11 +146,11 @@ func (e *Engine) ChangeGroup(ctx context.Context, change ha.GroupChange) error {
 	return e.failed("change group", err)
 }
 
-// single describes a group of one node. The library makes that node the leader without an election,
-// but openGauss promotes a server only after an election.
+// single is the error text for a DCF group with only one node. The library makes that node the
+// leader without an election, but openGauss promotes a server only after an election.
 const single = "its DCF group has only one node, which openGauss never makes primary: add a second node to " + dcf.ParamConfig
 
-// observeLeader adds the group state of a member that the database has made primary.
+// observeLeader adds the DCF group's state to the observation of a primary.
 func (e *Engine) observeLeader(ctx context.Context, o *ha.Observation) error {
 	p, err := e.watch.Paxos(ctx)
 	switch {
@@ -213,8 +213,8 @@ func (e *Engine) group(info *dcf.StreamInfo) *ha.Group {
 	return g
 }
 
-// configuredGroup returns the planned group of a member without data. After the first start, the
-// membership that DCF has stored is used instead.
+// configuredGroup returns the DCF group as configured, for a member that has no data yet. After the
+// first start, the membership that DCF has stored is used instead.
 func (e *Engine) configuredGroup() (*ha.Group, error) {
 	listed, err := dcf.Parse(e.parameters()[dcf.ParamConfig])
 	if err != nil {
@@ -246,7 +246,7 @@ func (e *Engine) configuredGroup() (*ha.Group, error) {
 	return g, nil
 }
 
-// observeFollower adds the group state of a member that is not the leader.
+// observeFollower adds the DCF group's state to the observation of a member that is not the leader.
 func (e *Engine) observeFollower(ctx context.Context, o *ha.Observation) error {
 	p, err := e.watch.Paxos(ctx)
 	if err != nil {

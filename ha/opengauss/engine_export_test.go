@@ -73,10 +73,11 @@ func (e *Engine) SetPatience(d time.Duration) { e.patience = d }
 // ApplicationName returns the name that the engine would configure for an upstream.
 func (e *Engine) ApplicationName(up ha.Upstream) string { return e.applicationName(up) }
 
-// RememberNodeName does what the check of the tablespaces does on a real server.
+// RememberNodeName saves the node name in a marker file, as the tablespace check does on a real
+// server.
 func (e *Engine) RememberNodeName(name string) error { return e.mark(nodeMarker, name) }
 
-// ConfigureStart writes postgresql.conf as a start does.
+// ConfigureStart writes postgresql.conf as the engine does before it starts the server.
 func (e *Engine) ConfigureStart(ctx context.Context) error {
 	_, err := e.configure(ctx, duty{sync: guardNames, starts: true})
 	return err

@@ -25,7 +25,8 @@ import (
 
 const (
 	initMark = "initialisation"
-	// initQuiet is how long gs_initdb may write nothing before it counts as hung.
+	// initQuiet is how long gs_initdb may go without writing to the data directory before it is
+	// considered hung.
 	initQuiet = 10 * time.Minute
 	// passName is the file with the initial user's password, if Config has none.
 	passName = "pass"
@@ -114,10 +115,10 @@ func (e *Engine) fill(ctx context.Context) error {
 	return err
 }
 
-// createUser creates the engines' user in a database that has never been started. Like gs_initdb, it
-// uses "gaussdb --single". In that mode the server reads statements from its input, opens no port
-// and needs no DCF majority. That command succeeds even if a statement fails, so createUser checks
-// that the user exists.
+// createUser creates Config.User in a database that has never been started. Like gs_initdb, it uses
+// "gaussdb --single". In that mode the server reads statements from its input, opens no port and
+// needs no DCF majority. That command succeeds even if a statement fails, so createUser checks that
+// the user exists.
 func (e *Engine) createUser(ctx context.Context) error {
 	name, quote := e.user(), strings.NewReplacer("'", "''")
 	cmd := e.in.cmd(Program{Name: serverProgram, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "enable_dcf=off", "postgres"}})

@@ -31,10 +31,11 @@ func (e *Engine) observeExtremeRTO(ctx context.Context, o *ha.Observation) error
 	return err
 }
 
-// forbidExtremeRTO is the variant of forbid for extreme RTO. In that mode a standby without an
-// upstream keeps starting receivers and does not finish redo by itself. A rejected request for the
-// lock makes the standby finish redo, and a request for any other lock cancels that effect
-// (postmaster.cpp: disable_conn; extreme_rto/page_redo.cpp: XLogReadManagerMain).
+// forbidExtremeRTO stops a standby that uses extreme RTO replay from streaming; see
+// [Client.forbid]. In that mode a standby without an upstream keeps starting receivers and does not
+// finish redo by itself. Requesting the ConnForbidden lock makes the standby finish redo, even
+// though the request fails at first. Requesting any other lock cancels that effect (postmaster.cpp:
+// disable_conn; extreme_rto/page_redo.cpp: XLogReadManagerMain).
 func (c *Client) forbidExtremeRTO(ctx context.Context) error {
 	const interval = 20 * time.Millisecond
 	for {

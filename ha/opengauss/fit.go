@@ -64,11 +64,12 @@ func (e *Engine) fits(ctx context.Context, up ha.Upstream, patience time.Duratio
 	return s, found, err
 }
 
-// outranks explains why a standby does not follow a live primary when the server records no reason:
-// the term in its WAL or its memory is higher than the primary's (libpqwalreceiver.cpp:
-// IdentifyRemoteVersion). Such a standby was promoted earlier and wrote WAL that the primary lacks,
-// but it looks like a standby with an unreachable upstream. outranks returns "" if that is not the
-// case, or if the primary cannot be queried.
+// outranks detects a standby that cannot follow a running primary because the standby has a higher
+// term, either in its WAL or in memory. The server itself reports no reason in this case
+// (libpqwalreceiver.cpp: IdentifyRemoteVersion). Such a standby was promoted earlier and wrote WAL
+// that the primary lacks, but it looks like a standby with an unreachable upstream. outranks
+// returns an explanation, or "" if the standby's term is not higher or if the primary cannot be
+// queried.
 func (e *Engine) outranks(ctx context.Context, up ha.Upstream) Detail {
 	if e.cfg.Password == "" {
 		return ""

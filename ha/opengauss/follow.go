@@ -62,7 +62,8 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 	}
 	e.log.Info("following", zap.String("upstream", string(up.Member)), zap.String("address", up.Address))
 	// A server that has just been promoted may reject logins for a second. Point the standby at that
-	// server immediately, and check in the meantime whether the standby is of the right kind.
+	// server immediately, and check in the meantime whether it must run as an ordinary or a cascade
+	// standby.
 	last, why := e.lastRoleBehind(up), e.mustForget(ctx, s, lock, up)
 	if why == "" {
 		if err := e.turnTo(ctx, up, lock); err != nil {

@@ -56,8 +56,8 @@ func (r GucResult) Err() error {
 	return Result{Command: CommandGuc, ExitCode: r.ExitCode, Outcome: r.Outcome, Line: r.Line}.Err()
 }
 
-// IsUncertain reports whether a file may have been changed although gs_guc is
-// not known to have finished.
+// IsUncertain reports whether it is unknown if gs_guc finished. In that case, a file may have been
+// changed.
 func (r GucResult) IsUncertain() bool { return r.Outcome == Unclear }
 
 const (
@@ -66,8 +66,8 @@ const (
 	gucSignaled = "server signaled"
 )
 
-// ReadGuc parses the standard output of gs_guc. exit is its exit code, or -1 if a signal terminated
-// it. Source: pg_guc.cpp, cluster_guc.cpp.
+// ReadGuc parses the standard output of gs_guc. The exit argument is the tool's exit code, or -1 if
+// the tool was terminated by a signal. Source: pg_guc.cpp, cluster_guc.cpp.
 func ReadGuc(exit int, output string) GucResult {
 	r := GucResult{ExitCode: exit}
 	var success, failure, signaled bool

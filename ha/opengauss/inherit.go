@@ -155,8 +155,8 @@ func (e *Engine) adopt(f *conf.File, theirs []Guc) error {
 // needs its source's value; see nodeName.
 var ownPlaces = [...]string{"data_directory", "config_file", "hba_file", "ident_file", "external_pid_file"} // read-only
 
-// belongsToMember reports whether a setting must not be copied to another member. A log directory
-// inside the data directory is already per member.
+// belongsToMember reports whether a setting must not be copied to another member. A relative
+// log_directory may be copied, because it is resolved against each member's own data directory.
 func belongsToMember(s Guc) bool {
 	if s.Name == "log_directory" && !filepath.IsAbs(s.Value) {
 		return false
