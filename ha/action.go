@@ -14,15 +14,15 @@ const (
 	ActRenew                  // renew the session's lease
 	ActRevoke                 // revoke the session's lease
 	ActLoad                   // read the cluster's records, linearizably
-	ActConfirm                // reread the records as the last check of the grant before a promotion (R3)
+	ActConfirm                // reread the records just before a promotion, to check that this member still holds the leader lock (R3)
 	ActOpenSession            // bind this member's name to the lease
 	ActIdentify               // claim the right to create the cluster's database, or record its identity
 	ActAcquire                // acquire the leader lock for the next term; the lock must be free, or still be this member's from before a restart
-	ActRelease                // release the grant
+	ActRelease                // release the leader lock
 	ActReign                  // record that the promotion is done, and where the WAL forked
 	ActSyncRules              // record which synchronous sets an election must honour
 	ActPublish                // publish this member's status
-	ActAnswer                 // answer a request that will not be executed
+	ActAnswer                 // record the result of a request that will not be executed
 	ActObserve                // query the engine for the server's state
 	ActInit                   // create a database
 	ActStart                  // start the server
@@ -32,7 +32,7 @@ const (
 	ActDetach                 // disconnect the standby from its upstream
 	ActRejoin                 // rewind or copy the data so that the server can follow the primary
 	ActSetSync                // change the active synchronous set
-	ActCheckpoint             // write a checkpoint, to shorten the next shutdown or to give an idle DCF group WAL to confirm
+	ActCheckpoint             // write a checkpoint, either to shorten the next shutdown or to generate WAL that the followers of an idle DCF group can confirm
 	ActHook                   // call the user's hook
 	ActPause                  // pause the cluster automatically
 	ActExpire                 // end a pause or a downtime whose time has passed
@@ -44,11 +44,11 @@ const (
 	ActAsk                    // ping the primary's server
 	ActShadow                 // record what this manager would do
 	ActMinority               // record the progress of the recovery from a lost majority
-	ActRunMode                // set the run mode of this member's node in its group
+	ActRunMode                // switch this member's DCF node to normal or minority mode
 	ActResources              // record the members of the shared storage and the owner of the primary lock
 	ActKick                   // revoke another host's write access to the storage
-	ActNodes                  // record a change of the group's nodes
-	ActRegroup                // ask the group to change its nodes
+	ActNodes                  // record a membership change of the DCF group
+	ActRegroup                // ask the DCF group to change its membership
 	ActSeek                   // query the servers of the cluster that this one follows
 	ActPledge                 // ask the other members not to become primary for a while
 	ActCheck                  // check whether the server would start again
@@ -75,10 +75,10 @@ func (k *ActionKind) UnmarshalText(text []byte) error { return unmarshalName(k, 
 // Lane is one of a manager's workers. Each executes one action at a time.
 type Lane uint8
 
-// The lanes. Renewals have their own lane so that no other request can delay them. Stopping the
-// server must not wait for a busy engine, and the watchdog must be reset even if another action
-// hangs. Requests to the primary's server and to other managers are separate because they may hang
-// themselves.
+// The lanes. Lease renewals have their own lane so that no other request can delay them. Stopping
+// the server and resetting the watchdog also have their own lanes, because they must work while the
+// engine is busy or another action hangs. Requests to the primary's server and to other managers
+// can hang, so they run separately too.
 const (
 	LaneRenew Lane = iota
 	LaneStore

@@ -53,7 +53,7 @@ type RefusedError struct {
 	Order    OrderKind
 	Why      string
 	Failed   bool      // the request was started, but did not succeed
-	Doubt    bool      // the request may have taken effect, or still may
+	Doubt    bool      // the request may have taken effect, or may take effect later
 	Verdicts []Verdict // one verdict for each member that was considered
 	// Obstacles lists everything that blocks a take-over.
 	Obstacles []Obstacle
@@ -73,7 +73,8 @@ func (e *RefusedError) Error() string {
 	return fmt.Sprintf("ha: %s refused: %s", e.Order, e.Why)
 }
 
-// Uncertain reports whether the request may have taken effect, or still may. See [Uncertain].
+// Uncertain reports whether the request may have taken effect, or may take effect later. See
+// [Uncertain].
 func (e *RefusedError) Uncertain() bool { return e.Doubt }
 
 // Unwrap returns ErrRefused or ErrFailed.
@@ -91,9 +92,9 @@ func (e *RefusedError) Is(target error) bool { return e.OtherWrites && target ==
 type ClusterStatus struct {
 	Cluster  string       `json:"cluster"`
 	Revision dcs.Revision `json:"revision"`
-	Primary  MemberID     `json:"primary,omitempty"` // holder of the grant
+	Primary  MemberID     `json:"primary,omitempty"` // the member that holds the leader lock
 	Term     Term         `json:"term"`              // latest term
-	Writable bool         `json:"writable"`          // the holder reports that its server accepts writes
+	Writable bool         `json:"writable"`          // the primary reports that its server accepts writes
 	Reign    Reign        `json:"reign"`
 	Rules    []SyncRule   `json:"rules,omitempty"` // synchronous sets that an election must honour
 	// Degraded is set while fewer standbys confirm the primary's writes than the settings require.
@@ -124,19 +125,19 @@ type ClusterStatus struct {
 	// the main standby.
 	Source *SourceReport `json:"source,omitempty"`
 	// ByPledges is true if the primary's lease has expired and it keeps running because all other
-	// members have pledged not to become primary; see Settings.FailSafe. Only managers know this
-	// ([Node.Cluster]); it is not in the store.
+	// members have pledged not to become primary; see Settings.FailSafe. The value is not saved in
+	// the store, so it is set only in the status that [Node.Cluster] returns.
 	ByPledges bool `json:"byPledges,omitempty"`
-	// NotFailSafe explains why the primary could not keep running on pledges, although the settings
-	// enable fail-safe mode.
+	// NotFailSafe is set if fail-safe mode is enabled but would not keep the primary running during
+	// a store outage. It holds the reason.
 	NotFailSafe string `json:"notFailSafe,omitempty"`
-	// Partner is the cluster that could replace this one. It is nil if none is recorded, and in a
-	// standby cluster.
+	// Partner is the cluster that could replace this one. It is nil if no partner is recorded or if
+	// this is a standby cluster.
 	Partner *PartnerReport `json:"partner,omitempty"`
 	// Revoked lists the servers of a former partner; see [Admin.RevokeAccess].
 	Revoked []string `json:"revoked,omitempty"`
-	// Warnings are raised by the program that reads the records, not by a member. An example is the
-	// warning that the store is full. They are listed among the alarms.
+	// Warnings holds problems that the program reading the status has detected itself, such as a
+	// full store. They do not come from a member, but are listed among the alarms.
 	Warnings Warnings `json:"warnings,omitzero"`
 }
 
@@ -166,8 +167,8 @@ type MemberReport struct {
 	// standby whose upstream is another standby is reported as a cascade standby. The server itself
 	// cannot make that distinction.
 	Role Role `json:"role"`
-	// Against is the reason why the member could not replace the primary now. It is 0 if there is
-	// none, and in modes where the database elects its primary.
+	// Against is the reason why the member could not replace the primary now. It is 0 if the member
+	// is eligible. It is always 0 in modes where the database elects its own primary.
 	Against Reason       `json:"against,omitempty"`
 	Order   *MemberOrder `json:"order,omitempty"` // the request in progress for this member, if any
 	// Downtime is set while the member is under maintenance.
@@ -175,9 +176,9 @@ type MemberReport struct {
 	// Former marks a member that was primary in an earlier term and is not a standby yet.
 	// It cannot commit, and its Role is unknown.
 	Former bool `json:"former,omitempty"`
-	// Stale says that Status is known to be out of date although the manager's lease has
-	// not expired: the member was replaced as primary, its standbys have lost contact with
-	// it, or it has stopped renewing its lease.
+	// Stale is true if Status is known to be out of date even though the manager's lease has not
+	// expired. This happens when the member was replaced as primary, lost contact with its
+	// standbys, or stopped renewing its lease.
 	Stale bool `json:"stale,omitempty"`
 	// SilentSince is set if the manager is late in renewing its lease. It is the time of the last
 	// renewal, by the reader's clock. Admin.Status and Admin.Watch set it if the store is a
@@ -408,8 +409,9 @@ func (a *Admin) await(ctx context.Context, p Plan, id string) (Answer, error) {
 	}
 }
 
-// checkGoal turns the answer to a switchover or failover into a failure if the old primary leads
-// again. For a request that names no target, managers report any new term as done.
+// checkGoal marks a switchover or failover as failed if the old primary has become primary again.
+// The check is needed for requests without a target, which managers report as done whichever member
+// is elected.
 func (p *Plan) checkGoal(c *Cluster, ans Answer) Answer {
 	moves := p.Order.Kind == OrderSwitchover || p.Order.Kind == OrderFailover
 	if !moves || ans.Code != AnswerDone || ans.Primary != p.Primary || p.Target == p.Primary {
@@ -425,7 +427,8 @@ func (p *Plan) checkGoal(c *Cluster, ans Answer) Answer {
 	return ans
 }
 
-// waitFor returns the first records that satisfy done, or nil if ctx is done first.
+// waitFor watches the cluster's records until the done function accepts them, and returns those
+// records. It returns nil if ctx ends first.
 func (a *Admin) waitFor(ctx context.Context, done func(*Cluster) bool) (*Cluster, error) {
 	for s := range a.snapshots(ctx) {
 		c, err := a.keys.Decode(s)
@@ -465,8 +468,8 @@ func (a *Admin) Switchover(ctx context.Context, to MemberID) (Answer, error) {
 }
 
 // Failover makes another member the primary without the old primary's cooperation. If to is empty,
-// the best candidate is chosen. With asynchronous replication, acknowledged writes may be lost; the
-// plan for the same request gives a lower bound.
+// the best candidate is chosen. With asynchronous replication, acknowledged writes may be lost;
+// [Admin.Plan] reports the minimum loss in advance.
 func (a *Admin) Failover(ctx context.Context, to MemberID) (Answer, error) {
 	return a.do(ctx, Order{Kind: OrderFailover, To: to})
 }

@@ -10,8 +10,8 @@ import (
 )
 
 // PauseUntil suspends all automatic role changes until Resume is called or the given time is
-// reached. Any manager ends the pause when its own wall clock reaches that time, so a wrong clock
-// can end the pause early or late.
+// reached. The pause ends as soon as the wall clock of any manager reaches that time, so a wrong
+// clock can end the pause early or late.
 func (a *Admin) PauseUntil(ctx context.Context, reason string, until time.Time) error {
 	_, err := a.do(ctx, Order{Kind: OrderPause, Reason: reason, Until: until})
 	return err
@@ -94,11 +94,11 @@ type RunModeSpec struct {
 // [ArbitrationDCF].
 //
 // With RunMinority, one survivor is recorded as the only member that may run alone. All other
-// managers stop their servers and confirm it, and the survivor is then switched to minority mode.
-// SetRunMode returns when the survivor accepts writes. The managers continue automatically: they
-// copy the other members from the survivor one at a time, and switch the survivor to normal mode
-// once a majority has all WAL. A pause suspends this process. Each step is stored, so restarted
-// managers resume it.
+// managers stop their servers and report them as stopped, and the survivor is then switched to
+// minority mode. SetRunMode returns when the survivor accepts writes. The managers continue
+// automatically: they copy the other members from the survivor one at a time, and switch the
+// survivor to normal mode once a majority has all WAL. A pause suspends this process. Each step is
+// stored, so restarted managers resume it.
 //
 // RunNormal cancels a RunMinority request if the survivor's server has not been reconfigured yet.
 // Otherwise it waits until the group is in normal mode again.
@@ -115,7 +115,7 @@ func (s RunModeSpec) Order() Order {
 	return Order{Kind: OrderRunMode, Mode: s.Mode, To: s.Survivor, Stopped: s.Stopped, Force: s.Force, Reason: s.Reason}
 }
 
-// awaitNormal waits until the minority operation with the given ID has finished.
+// awaitNormal waits until a recovery from a lost majority has finished. id identifies the recovery.
 func (a *Admin) awaitNormal(ctx context.Context, id string) (Answer, error) {
 	c, err := a.waitFor(ctx, func(c *Cluster) bool {
 		return c.MinorityRev == 0 || c.Minority.ID != id || c.Minority.Step == MinorityDone
@@ -135,8 +135,9 @@ type GroupReport struct {
 	Term     Term     `json:"term"`             // latest election term of the group that any member knows
 	Majority bool     `json:"majority"`         // a running member is in contact with a leader that has enough votes
 	Mode     RunMode  `json:"mode"`             // the leader's run mode
-	// Minority is the recovery from a lost majority, or nil if none is in progress. Once the recovery
-	// has reached MinorityDone, it only keeps members stopped if they still need a copy of the data.
+	// Minority is the recovery from a lost majority, or nil if none is in progress. After the
+	// recovery reaches MinorityDone, this record remains only to keep members stopped until they
+	// have received a copy of the data.
 	Minority *Minority `json:"minority,omitempty"`
 	// Change describes the membership change in progress. It also lists the servers that are kept
 	// stopped because their nodes are not in the group. It is nil if there is nothing to report.

@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// restoredStore reports to its first watch that the store was restored, and then sends nothing
-// more.
+// restoredStore simulates a store that was restored from a backup. The first watch on it reports
+// the restore and then delivers no more updates.
 type restoredStore struct {
 	dcs.Store
 	told atomic.Bool
@@ -32,8 +32,8 @@ func (s *restoredStore) Watch(ctx context.Context, prefix string) <-chan dcs.Upd
 	return out
 }
 
-// TestAdminWatchesARestoredStore covers web pages and control planes, which keep one watch for as
-// long as they run.
+// TestAdminWatchesARestoredStore checks that Admin.Watch keeps working after the store is restored
+// from a backup. Web pages and control planes rely on this, because they never reopen the watch.
 func TestAdminWatchesARestoredStore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

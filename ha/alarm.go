@@ -41,7 +41,7 @@ type Alarm struct {
 	Since    time.Time `json:"since,omitzero"`   // when the condition began; zero if unknown
 }
 
-// compare orders codes worst first.
+// compare sorts alarm codes so that the most severe comes first.
 func (c AlarmCode) compare(other AlarmCode) int {
 	a, i := c.kind()
 	b, j := other.kind()
@@ -205,7 +205,7 @@ func (s *ClusterStatus) candidateAlarm(l *alarmList) {
 		return // standbys can be assessed only while there is a working primary to stream from
 	}
 	var why []string
-	waiting := true // true if the members are merely waiting for a copy, which has its own alarm
+	waiting := true // whether the members are only waiting for a data copy; a separate alarm reports that
 	for i := range s.Members {
 		m := &s.Members[i]
 		switch {
@@ -220,7 +220,7 @@ func (s *ClusterStatus) candidateAlarm(l *alarmList) {
 		}
 		waiting = waiting && slices.ContainsFunc(*l, func(a Alarm) bool { return a.Code == AlarmRejoining && a.Member == m.Name })
 	}
-	if len(why) > 0 && (!waiting || s.Term > 1) { // a new cluster has not lost anything yet
+	if len(why) > 0 && (!waiting || s.Term > 1) { // waiting for the first data copy is normal in a new cluster
 		l.add(AlarmNoCandidate, "no member could take over from %s: %s", s.Primary, strings.Join(why, "; "))
 	}
 }

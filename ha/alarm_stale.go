@@ -26,7 +26,7 @@ func (r MemberReport) qualified(c *Cluster, session Session) MemberReport {
 	case !r.Alive || c.Reign.Term == 0 || s.State == StateShadow || s.State == StateFenced:
 	case r.Name == c.Reign.Holder:
 		r.Stale = s.State == StatePrimary && s.Writable && suspected(c)
-	case s.State == StatePrimary, s.State == StateLeading: // written before the current term began
+	case s.State == StatePrimary, s.State == StateLeading: // the report was written before the current term began
 		r.Former, r.Stale, r.Role = true, true, RoleUnknown
 		s.Role, s.Writable, s.Warnings = RoleUnknown, false, Warnings{}
 	case s.Role == RolePrimary && (!s.Writable || s.State == StateDemoting):
@@ -43,7 +43,8 @@ const (
 	silenceInterval = 2 * time.Second
 )
 
-// detectsSilence reports whether a silent manager can be noticed before its lease expires.
+// detectsSilence reports whether the Admin can detect that a manager has stopped renewing its lease
+// before that lease expires.
 func (a *Admin) detectsSilence(set Settings) bool {
 	_, ok := a.store.(dcs.LeaseAger)
 	return ok && set.Heartbeat+renewalSlack+time.Second < set.TTL
@@ -70,7 +71,7 @@ func (a *Admin) silentMembers(ctx context.Context, c *Cluster) map[MemberID]time
 	return silent
 }
 
-// withSilent returns the status with the reports of silent managers marked as stale.
+// withSilent returns the status with Stale set for each member whose lease renewal is overdue.
 func (s ClusterStatus) withSilent(silent map[MemberID]time.Time) ClusterStatus {
 	if len(silent) == 0 {
 		return s
@@ -85,8 +86,9 @@ func (s ClusterStatus) withSilent(silent map[MemberID]time.Time) ClusterStatus {
 	return s
 }
 
-// watchSilence marks silent managers in each status. It resends the last status when a manager
-// falls silent or responds again, because the store sends no update for these events.
+// watchSilence forwards each status, marking the members whose lease renewal is overdue. It resends
+// the last status when a manager stops or resumes renewing, because the store sends no update for
+// these events.
 func (a *Admin) watchSilence(ctx context.Context, statuses <-chan ClusterStatus) <-chan ClusterStatus {
 	out := make(chan ClusterStatus, 1)
 	go func() {

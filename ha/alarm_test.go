@@ -121,7 +121,8 @@ func TestBusyPrimaryIsNotBlocked(t *testing.T) {
 	})
 }
 
-// TestAlarmEndsWithItsCause covers an engine that reports a waiting commit one observation late.
+// TestAlarmEndsWithItsCause checks that the alarm clears once commits are unblocked, even if the
+// engine reports a waiting commit for one more observation.
 func TestAlarmEndsWithItsCause(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var current atomic.Pointer[func(*ha.Observation)]
@@ -261,7 +262,8 @@ func TestFormerPrimaryRaisesNoSplitBrainAlarm(t *testing.T) {
 	})
 }
 
-// TestQuorumPrimaryWithoutManagerIsNotBlocked covers a primary whose server keeps committing.
+// TestQuorumPrimaryWithoutManagerIsNotBlocked checks that writes are not reported as blocked in
+// quorum mode when the primary's manager is down but its server keeps committing.
 func TestQuorumPrimaryWithoutManagerIsNotBlocked(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3, withSettings(ha.Settings{}, ha.Durability{K: 1, Quorum: true}))
@@ -309,8 +311,8 @@ func TestNoPrimaryHasStartTimeAndCause(t *testing.T) {
 	})
 }
 
-// TestNodeWithoutStoreDoesNotShowOldRecordsAsFact covers a primary that has stepped down without
-// its lease and cannot record that in the store.
+// TestNodeWithoutStoreDoesNotShowOldRecordsAsFact covers a primary that has lost its lease and
+// stepped down, but cannot reach the store to record the change.
 func TestNodeWithoutStoreDoesNotShowOldRecordsAsFact(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.healthy(1)
@@ -373,8 +375,8 @@ func TestFirstStartRaisesOnlyInformation(t *testing.T) {
 		l.eventually(time.Minute, "a healthy cluster", func() bool {
 			s := l.status()
 			for _, a := range s.ActiveAlarms() {
-				// A standby really is not streaming between the end of its copy and the arrival of its
-				// first WAL.
+				// AlarmNotStreaming is allowed, because it is accurate for a standby that has
+				// finished copying the data but has not received any WAL yet.
 				if a.Code != ha.AlarmNoCluster && a.Code != ha.AlarmNotStreaming && a.Severity != ha.SeverityInfo && !seen[a.Code] {
 					t.Errorf("%+v", a)
 				}
@@ -409,8 +411,8 @@ func (e incompleteEngine) Rejoin(ctx context.Context, spec ha.RejoinSpec) error 
 	return e.engine.Rejoin(ctx, spec)
 }
 
-// TestBlockedAlarmHasNoGapAfterPowerFailure covers a returning primary whose manager did not see
-// the outage begin.
+// TestBlockedAlarmHasNoGapAfterPowerFailure checks that the blocked-writes alarm stays active when
+// the primary restarts, although its new manager does not know when the outage began.
 func TestBlockedAlarmHasNoGapAfterPowerFailure(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(2, withSettings(ha.Settings{}, ha.Durability{K: 1, Quorum: true}))

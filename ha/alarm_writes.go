@@ -15,8 +15,8 @@ import (
 // decision about roles: the result is only a warning.
 
 const (
-	// blockedAfter is how long commits must be blocked before the alarm is raised. A
-	// switchover or a standby's reconnect takes less.
+	// blockedAfter is how long commits must be blocked before the alarm is raised. A switchover or
+	// a standby's reconnect normally finishes sooner.
 	blockedAfter = 3 * time.Second
 	// maxObserveInterval is the longest interval between two observations of a primary,
 	// so that a long heartbeat does not delay the alarm.
@@ -45,7 +45,7 @@ type CommitMemory struct {
 	Replicated bool `json:"replicated,omitempty"`
 }
 
-// since returns the start of the oldest condition that holds, or 0.
+// since returns the earliest start time among the active conditions, or 0 if none is active.
 func (m *CommitMemory) since() Instant {
 	oldest := Instant(0)
 	for _, t := range [...]Instant{m.FailingSince, m.UnconfirmedSince, m.WaitingSince} {
@@ -84,8 +84,8 @@ func (d *decider) checkWrites() {
 }
 
 // primaryLostAt estimates when the primary was lost, given that the loss was detected just now. If
-// the lease has expired, its renewal was due long ago. The time carries over to the next primary, so
-// that the alarm has no gap if that primary cannot commit either.
+// the lease has expired, the loss happened well before now. The next primary inherits this time, so
+// the alarm stays active if that primary cannot commit either.
 func (d *decider) primaryLostAt() Instant {
 	if r := &d.c.Reign; d.c.GrantRev == 0 && r.Promoted && !r.Released && !r.Quorum {
 		return max(d.now.Add(d.set.Heartbeat-d.set.TTL), 1)
@@ -131,7 +131,7 @@ func (d *decider) checkCommits() string {
 	}
 	track(&m.WaitingSince, waits && !otherCause && m.Waiting != "", v.ObsBegan)
 
-	// Only an observation proves that a condition has lasted.
+	// Measure up to the last observation, not up to now: the condition may have ended since.
 	lasted := m.since() != 0 && v.ObsBegan.Sub(m.since()) >= blockedAfter
 	// A manager that has just started, for example after a power failure, cannot know how long the
 	// standbys have been missing. It therefore gives them no grace period to reconnect.
@@ -317,8 +317,8 @@ func (s *ClusterStatus) primaryAlarms(l *alarmList, m *MemberReport) {
 	}
 }
 
-// starting reports whether a new cluster is on its way to its first primary, and no member
-// reports anything that would stop it.
+// starting reports whether a new cluster is still setting up its first primary, and no member has
+// reported a problem that prevents this.
 func (s *ClusterStatus) starting() bool {
 	pastFirstPromotion := s.Term > 1 || s.Reign.Promoted || s.Reign.Released || s.Writable
 	if pastFirstPromotion || s.Pause != nil {

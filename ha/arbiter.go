@@ -3,22 +3,23 @@
 
 package ha
 
-// arbiter is the part of a decision that depends on how the writable member is chosen. The rest is
-// the frame, which all modes share: the session, the observation, the watchdog, the status and
-// operator requests. The decider type implements the frame, and each arbiter embeds it.
+// arbiter is the decision logic that differs between modes, because it depends on how the primary
+// is chosen. Each arbiter embeds a decider, which implements the logic that all modes share (the
+// "frame"): the store session, observing the server, the watchdog, the status and operator
+// requests.
 type arbiter interface {
-	// learn updates the memory that only this arbiter needs.
+	// learn updates the state that this arbiter keeps between decisions.
 	learn()
 	// trigger returns the highest-priority condition that holds in the current state.
 	trigger() Trigger
-	// enter initializes a state and clears the memory of the previous one. It runs after the code that
-	// is common to all arbiters, while Machine.State is still the old state.
+	// enter initializes a state and clears the data kept for the previous state. It runs after the
+	// code that is common to all arbiters, while Machine.State is still the old state.
 	enter(s State, why Trigger)
 	// duty starts the next outstanding step of the current state.
 	duty()
 	// absorb records the outcome of an engine action.
 	absorb(o *Outcome)
-	// status adds what this mode publishes to the member's status.
+	// status fills in the mode-specific fields of the member's status.
 	status(st *MemberStatus)
 }
 
@@ -53,7 +54,7 @@ func (d *decider) storage() storageArbiter { return storageArbiter{databaseArbit
 func (d *decider) shadow() shadowArbiter   { return shadowArbiter{grantArbiter{d}} }
 
 // The following methods dispatch to the cluster's arbiter. They call it directly, because a call
-// through the interface would move each decision to the heap.
+// through the interface would cause a heap allocation for each decision.
 
 func (d *decider) learnOwn() {
 	switch {
@@ -129,7 +130,9 @@ func (d *decider) statusOwn(st *MemberStatus) {
 		d.storage().status(st)
 	case d.m.State == StateShadow:
 		d.shadow().status(st)
-	case d.follows(), d.m.State == StateMainStandby: // when the cluster is promoted, the record is deleted before the state changes
+	// Check the state too: when a standby cluster is promoted, its source record is deleted before
+	// the member leaves StateMainStandby.
+	case d.follows(), d.m.State == StateMainStandby:
 		d.source().status(st)
 	default:
 		grantArbiter{d}.status(st)

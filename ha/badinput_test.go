@@ -64,8 +64,8 @@ func TestSecondManagerUnderTheSameName(t *testing.T) {
 	})
 }
 
-// TestWritableServerUnderATakenName covers a second manager that finds its own server writable
-// without the grant.
+// TestWritableServerUnderATakenName starts a second manager under a member name that is in use.
+// That manager's server accepts writes, although the manager does not hold the leader lock.
 func TestWritableServerUnderATakenName(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
@@ -80,7 +80,7 @@ func TestWritableServerUnderATakenName(t *testing.T) {
 		twin.Name = primary
 		begin := time.Now()
 		l.start(twin)
-		for stray.Writable() { // do not call pass here, because it would see two writable servers
+		for stray.Writable() { // avoid lab.pass, which would fail on the two writable servers
 			<-time.After(time.Millisecond)
 			if time.Since(begin) > 2*time.Second {
 				l.Fatal("still writable")
@@ -129,8 +129,8 @@ func TestWritableServerAndNoStore(t *testing.T) {
 	})
 }
 
-// TestCloseBeforeFirstObservation checks that a server that was found writable is stopped, because
-// nothing would supervise it.
+// TestCloseBeforeFirstObservation closes a node that has never reached the store. If its server is
+// writable, Close must stop it, because it would otherwise run unsupervised.
 func TestCloseBeforeFirstObservation(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
@@ -218,7 +218,7 @@ func TestGarbageInTheStore(t *testing.T) {
 	})
 }
 
-// TestForeignData checks that the server of another database is never touched.
+// TestForeignData checks that a manager never touches a server that holds another cluster's data.
 func TestForeignData(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.healthy(3)
@@ -386,7 +386,8 @@ func TestPartitionedPrimary(t *testing.T) {
 	})
 }
 
-// TestGrantDeletedByHand checks that the holder stops before another member is promoted.
+// TestGrantDeletedByHand checks that if the leader key is deleted manually, the primary stops
+// before another member is promoted.
 func TestGrantDeletedByHand(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.healthy(3)

@@ -17,7 +17,7 @@ func steadyInputs() map[string]*ha.Input {
 	sync.Machine.Published.SyncK = 1
 	rule("m1", 1, "m2", "m3")(sync.View.Cluster)
 	sync.View.Obs.Sync = ha.SyncSet{K: 1, Members: []ha.MemberID{"m2", "m3"}}
-	waits := idlePrimary() // with every kind of timed setting pending
+	waits := idlePrimary() // a primary with a pending deadline for every time-based setting
 	later := waits.View.Wall + int64(time.Hour)
 	scheduled("m2", later)(waits.View.Cluster)
 	inDowntime("m3", later)(waits.View.Cluster)
@@ -55,8 +55,8 @@ func BenchmarkDecideElection(b *testing.B) {
 	}
 }
 
-// TestSteadyDecisionsAllocateNothing covers the most common case: a node decides several times per
-// heartbeat, usually to do nothing.
+// TestSteadyDecisionsAllocateNothing covers the most common case: a node calls Decide several times
+// per heartbeat, and usually no action is needed.
 func TestSteadyDecisionsAllocateNothing(t *testing.T) {
 	for name, in := range steadyInputs() {
 		var d ha.Decision

@@ -12,8 +12,9 @@ import (
 )
 
 // TestCandidatesBesideCM compares elections with those of openGauss's cluster manager
-// (cms_arbitrate_datanode_pms.cpp). On openGauss the timeline is the term, and a final position is
-// the position of a standby that CM has locked.
+// (cms_arbitrate_datanode_pms.cpp). In these cases, the timeline stands for the openGauss term. A
+// standby with a final WAL position corresponds to one that CM has locked (disconnected from the
+// primary).
 func TestCandidatesBesideCM(t *testing.T) {
 	newer := func(s *ha.MemberStatus) { s.Timeline, s.LSN = 5, 0x4000 }
 	deaf := func(s *ha.MemberStatus) { s.Final = 0 }

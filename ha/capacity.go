@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Capacity holds the limits that a server fixes at startup, and that must be at least as high on a
+// Capacity holds the limits that a server reads only at startup. Each must be at least as high on a
 // standby as on its primary. With lower limits a standby can neither apply the primary's WAL nor
 // become primary. Restart the standbys first when raising a limit, and the primary first when
 // lowering one; see [ClusterStatus.RestartOrder]. The zero value means unknown.
@@ -67,8 +67,8 @@ func (r memberCapacity) raises(primary memberCapacity) bool { return r.now.lacks
 // uses. Restarting the standby now would not apply the lower limits.
 func (r memberCapacity) lowers(primary memberCapacity) bool { return r.next.lacks(primary.now) != "" }
 
-// restartOrder orders the pending restarts, keeping the standbys in their given order. A standby
-// with one rising and one falling limit is restarted twice.
+// restartOrder orders the pending restarts, keeping the standbys in their given order. A standby is
+// restarted twice if one of its limits is being raised and another lowered.
 func restartOrder(primary memberCapacity, standbys []memberCapacity) []MemberID {
 	var order, last []MemberID
 	for _, s := range standbys {
@@ -86,8 +86,8 @@ func restartOrder(primary memberCapacity, standbys []memberCapacity) []MemberID 
 	return append(order, last...)
 }
 
-// beforeRestart describes what must be done first so that restarting a member takes effect and does
-// no harm. It returns "" if the member can be restarted now.
+// beforeRestart describes what must happen before the member can be restarted safely and with the
+// intended effect. It returns "" if the member can be restarted now.
 func beforeRestart(r, primary memberCapacity, standbys []memberCapacity) string {
 	const rising, falling = "higher values go to the standbys first", "lower values go to the primary first"
 	if r.member != primary.member {
@@ -145,9 +145,9 @@ func (s *ClusterStatus) RestartOrder() []MemberID {
 	return restartOrder(primary, standbys)
 }
 
-// awaitsLowerSettings reports whether this standby has yet to replay the WAL that lowers its
-// primary's limits. Until then, a restart would not change the standby's limits. Right after the
-// primary's restart, the standby is not streaming yet.
+// awaitsLowerSettings reports whether this standby still has to replay the WAL record of the
+// primary's lowered limits. Until it does, a restart would not change the standby's limits. This
+// includes the time just after the primary's restart, when the standby has not reconnected yet.
 func (d *decider) awaitsLowerSettings() bool {
 	o, lead := &d.in.View.Obs, d.leader()
 	if d.m.State != StateStandby || !o.Configured.known() {

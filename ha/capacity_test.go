@@ -33,8 +33,8 @@ func TestRestartOrder(t *testing.T) {
 		return ha.Capacity{Connections: connections, Workers: 8, Senders: 10, Locks: locks}
 	}
 	is := func(c ha.Capacity) ha.MemberStatus { return ha.MemberStatus{Capacity: c} }
-	// The helper "to" builds a member whose limits a restart would change. The helper "kept" builds
-	// one whose WAL prevents that change.
+	// to(c, next) builds a member whose limits change from c to next at its next restart. kept(...)
+	// builds a member that must keep its current limits because its WAL still requires them.
 	to := func(c, next ha.Capacity) ha.MemberStatus {
 		return ha.MemberStatus{Capacity: c, Configured: next, PendingRestart: true}
 	}
@@ -103,7 +103,7 @@ func TestRestartsInOrderTerminate(t *testing.T) {
 	for n := range 3 * 3 * 3 * 3 {
 		was, will := ha.Capacity{Connections: values[n%3], Locks: values[n/3%3]}, ha.Capacity{Connections: values[n/9%3], Locks: values[n/27%3]}
 		now := []ha.Capacity{was, was, was}
-		look := func() *ha.Cluster { // what engines report; see postgres.Engine
+		look := func() *ha.Cluster { // builds the state as postgres.Engine would report it
 			var list []ha.MemberStatus
 			for i, has := range now {
 				s := ha.MemberStatus{Capacity: has}

@@ -15,8 +15,8 @@ import (
 // allowed. Rules C1 to C6 in docs/safeguards.md apply. This file determines which members are
 // cascade standbys and chooses their parents; cascade_parent.go applies the choice.
 
-// countsOn reports whether a member's data may be needed: it was the last primary, or a recorded
-// rule names it as its primary or as a confirming member.
+// countsOn reports whether the cluster may still need the member's data. This is true for the last
+// primary, and for any member that a stored synchronous rule lists as its primary or as a standby.
 func (c *Cluster) countsOn(name MemberID) bool {
 	if c.Reign.Holder == name {
 		return true
@@ -29,8 +29,8 @@ func (c *Cluster) countsOn(name MemberID) bool {
 	return false
 }
 
-// cascades reports whether a member is a cascade standby now. A member on which the cluster still
-// relies remains an ordinary voter until that changes.
+// cascades reports whether the member currently acts as a cascade standby. Even with the cascade
+// tag, a member remains an ordinary voting standby as long as the cluster may need its data.
 func (m *Member) cascades(c *Cluster) bool { return m.Status.Tags.Cascade && !c.countsOn(m.Name) }
 
 // staysOut reports whether a member stays out of elections: it reports no final position, is not
@@ -64,7 +64,7 @@ func (m *Member) stands(c *Cluster) bool {
 	return m.couldLead(c) && !m.cascades(c) && m.Status.Running
 }
 
-// onlyByForce reports whether a member with these tags is promoted by force only.
+// onlyByForce reports whether a member with these tags can be promoted only by a forced failover.
 func (t *Tags) onlyByForce() bool { return t.Cascade && !t.Promotable }
 
 // ParentReason is the reason for a cascade standby's choice of parent.
@@ -76,9 +76,9 @@ const (
 	ParentKept                          // the current parent is acceptable
 	ParentPreferred                     // the cascade standby's tag names this parent
 	ParentBest                          // the best eligible standby
-	ParentPrimary                       // the primary was chosen because no standby is fit
+	ParentPrimary                       // the primary was chosen because no standby is eligible
 	ParentHeir                          // the cascade standby is the target of a switchover, so it streams from the primary
-	ParentNobody                        // no standby is fit, and Settings.CascadeWaits is set
+	ParentNobody                        // no standby is eligible, and Settings.CascadeWaits forbids using the primary
 )
 
 var parentReasons = [...]string{ // read-only
@@ -103,18 +103,18 @@ type ParentFault uint8
 const (
 	ParentFit         ParentFault = iota // no fault
 	ParentGone                           // there is no such member
-	ParentItself                         // a member is not its own parent
-	ParentDead                           // its manager is not running
-	ParentIsPrimary                      // it is the primary, which is used only while no standby is fit
-	ParentIsCascade                      // it is a cascade standby itself; chains are not supported
-	ParentDowntime                       // it is under maintenance
-	ParentLeaving                        // its manager is shutting down, or its data is being or will be replaced
-	ParentFollows                        // streams from the cascade standby itself, which used to be primary
+	ParentItself                         // the member is the cascade standby itself
+	ParentDead                           // the member's manager is not running
+	ParentIsPrimary                      // the member is the primary, which is used only if no standby is eligible
+	ParentIsCascade                      // the member is another cascade standby; chains are not supported
+	ParentDowntime                       // the member is under maintenance
+	ParentLeaving                        // the member's manager is shutting down, or a rebuild of its data is pending or running
+	ParentFollows                        // the member still streams from this cascade standby, which used to be primary
 	ParentUnreachable                    // the cascade standby received no WAL from this member
-	ParentElecting                       // takes part in an election
-	ParentDry                            // does not stream from the primary
-	ParentTimeline                       // is not on the primary's timeline yet
-	ParentLags                           // further behind than Settings.MaxLag
+	ParentElecting                       // the member is taking part in an election
+	ParentDry                            // the member is not streaming from the primary
+	ParentTimeline                       // the member is not on the primary's timeline yet
+	ParentLags                           // the member lags by more than Settings.MaxLag
 )
 
 var parentFaults = [...]string{ // read-only
@@ -138,7 +138,7 @@ func (f *ParentFault) UnmarshalText(text []byte) error {
 // so they do not cause an immediate change of parent.
 func (f ParentFault) passes() bool { return f == ParentIsPrimary || f >= ParentUnreachable }
 
-// forms reports whether following the member could create a replication cycle.
+// forms reports whether streaming from a parent with this fault could create a replication cycle.
 func (f ParentFault) forms() bool {
 	return f == ParentItself || f == ParentIsCascade || f == ParentFollows
 }
@@ -151,7 +151,7 @@ type ParentInput struct {
 	Tags     Tags
 	Current  MemberID // the current parent, if any
 	Streams  bool     // the member is receiving WAL from its current parent
-	// Shunned is a member that appears fit but has sent no WAL.
+	// Shunned is a parent to avoid, because it sent no WAL although it appeared healthy.
 	Shunned MemberID
 	// If Patient is true, the current parent is kept while it has a fault that may clear. If Settled
 	// is true, a better parent replaces the current one even if the current one has no fault.
@@ -166,9 +166,9 @@ type ParentChoice struct {
 	Fault  ParentFault     `json:"fault"`            // why the previous parent can no longer be used
 	Others []ParentVerdict `json:"others,omitempty"` // a verdict on each member; set when the parent changes
 
-	// Better is a preferred parent, which the cascade standby switches to once that member has been
-	// fit for long enough. It is the member named in the tag, or a standby if the current parent is
-	// the primary.
+	// Better is a member that would be a better parent than the current one. The cascade standby
+	// switches once that member has been eligible for long enough. Better is either the member in
+	// the parent tag or, if the current parent is the primary, a standby.
 	Better MemberID `json:"better,omitempty"`
 }
 
@@ -207,10 +207,10 @@ func ChooseParent(in *ParentInput) ParentChoice {
 	c, lead := in.Cluster, in.Cluster.lead()
 	out := ParentChoice{Parent: in.Current, Reason: ParentKept, Former: in.Current, Fault: in.fault(c.Member(in.Current), in.Current)}
 	if out.Fault.forms() {
-		out.Parent, out.Reason = "", ParentNone // regardless of the checks below
+		out.Parent, out.Reason = "", ParentNone // drop a parent that could create a replication cycle
 	}
 	if lead == nil || !c.Reign.Promoted {
-		return out // no member is fit, and the parent has all the WAL there is
+		return out // without a primary, no member is eligible and there is no new WAL
 	}
 	if in.isSwitchoverTarget() {
 		out.Parent, out.Reason = lead.Name, ParentHeir
@@ -261,7 +261,8 @@ func (in *ParentInput) isSwitchoverTarget() bool {
 	return in.Cluster.RequestRev != 0 && q.To == in.Member && q.Kind == RequestSwitchover && in.Tags.Promotable
 }
 
-// best returns the standby to stream from, ignoring the current parent, or nil.
+// best returns the best standby to stream from, or nil if none is eligible. It gives no preference
+// to the current parent.
 func (in *ParentInput) best() (*Member, ParentReason) {
 	c := in.Cluster
 	if name := in.Tags.Parent; name != "" {
@@ -283,7 +284,8 @@ func (in *ParentInput) best() (*Member, ParentReason) {
 	return best, ParentBest
 }
 
-// soon reports whether a standby is about to become fit, as after a failover.
+// soon reports whether a standby is about to become eligible as a parent, for example just after a
+// failover.
 func (in *ParentInput) soon() bool {
 	for i := range in.Cluster.Members {
 		switch m := &in.Cluster.Members[i]; in.fault(m, m.Name) {
@@ -302,7 +304,7 @@ func (in *ParentInput) before(a, b *Member, loadA, loadB int) bool {
 	return cmp.Or(-cmpBool(zone(a), zone(b)), cmp.Compare(loadA, loadB), strings.Compare(string(a.Name), string(b.Name))) < 0
 }
 
-// load counts the other cascade standbys that have chosen a member.
+// load counts the other cascade standbys that have chosen the named member as their parent.
 func (in *ParentInput) load(name MemberID) (n int) {
 	for i := range in.Cluster.Members {
 		if m := &in.Cluster.Members[i]; m.Name != in.Member && m.Alive() && m.Status.Tags.Cascade && m.Status.Parent == name {
@@ -349,8 +351,8 @@ func (in *ParentInput) fault(m *Member, name MemberID) ParentFault {
 	return ParentFit
 }
 
-// feeds reports whether m's server receives its WAL, directly or indirectly, from this member, a
-// former primary.
+// feeds reports whether m's server receives its WAL, directly or indirectly, from the cascade
+// standby itself. This can happen if the cascade standby used to be the primary.
 func (in *ParentInput) feeds(m *Member) bool {
 	for range in.Cluster.Members {
 		if m == nil || m == in.Cluster.lead() {

@@ -13,7 +13,7 @@ type CascadeMemory struct {
 
 	FaultSince  Instant  `json:"faultSince,omitempty"`  // when the parent's fault began
 	Better      MemberID `json:"better,omitempty"`      // a better parent
-	BetterSince Instant  `json:"betterSince,omitempty"` // since when the member in the Better field has been preferable
+	BetterSince Instant  `json:"betterSince,omitempty"` // when that member first became the better choice
 	Unfed       Instant  `json:"unfed,omitempty"`       // start of the period in which a primary exists but no WAL arrives
 	Shunned     MemberID `json:"shunned,omitempty"`     // a parent that sent no WAL
 	ShunUntil   Instant  `json:"shunUntil,omitempty"`
@@ -42,9 +42,9 @@ func (d grantArbiter) parent() Upstream {
 		Current: m.Parent, Shunned: m.Shunned, Patient: true,
 	}
 	if in.Current == "" && o.Role != RolePrimary {
-		// A former primary's configuration holds a stale parent from before its term. Only a
-		// standby that streams from the new primary is sure to know that this server is no longer
-		// primary.
+		// Use the server's configured upstream, except on a former primary. There the setting dates
+		// from before its promotion, and the old parent may still consider this server the primary.
+		// Only a standby that streams from the new primary is sure to have seen the change.
 		in.Current = o.Upstream
 	}
 	in.Streams = o.Streaming && o.Upstream == in.Current
@@ -110,8 +110,8 @@ func (d grantArbiter) toPrimary(in *ParentInput) bool {
 	return ChooseParent(&now).Reason == ParentPrimary
 }
 
-// noteNotReceiving tracks how long this member could have received WAL but did not. A receiver that is
-// rejected on every connection counts as receiving none.
+// noteNotReceiving tracks how long this member has gone without WAL while WAL was available. This
+// includes time in which the upstream rejects each of the WAL receiver's connections.
 func (d grantArbiter) noteNotReceiving() {
 	m, o, lead := &d.m.Cascade, &d.in.View.Obs, d.c.lead()
 	receives := o.Streaming && !d.streamsNothing()
@@ -125,15 +125,15 @@ func (d grantArbiter) noteNotReceiving() {
 	}
 }
 
-// notReceivingTooLong reports whether no parent has been able to supply this member with WAL, so its data
-// must be checked.
+// notReceivingTooLong reports whether this member has gone too long without WAL from any parent. In
+// that case its own data may be at fault, and must be checked.
 func (d grantArbiter) notReceivingTooLong() bool {
 	m := &d.m.Cascade
 	return m.Unfed != 0 && d.reached(m.Unfed.Add(d.set.RejoinAfter))
 }
 
-// noteParent remembers the choice. A change of parent is added to the decision, with the verdict on
-// each member.
+// noteParent saves the chosen parent. If the parent has changed, it adds the change to the
+// decision, together with the reason why each member was or was not eligible.
 func (d grantArbiter) noteParent(in *ParentInput, choice *ParentChoice) {
 	m := &d.m.Cascade
 	if choice.Parent == m.Parent && (choice.Reason == ParentKept || choice.Reason == m.Why) {

@@ -12,7 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// cascade makes a member of a cluster a cascade standby that streams from another.
+// cascade returns a function that turns the named member into a cascade standby with the given
+// upstream and tags.
 func cascade(name, from ha.MemberID, t ha.Tags) func(*ha.Cluster) {
 	t.Cascade = true
 	return of(name, func(s *ha.MemberStatus) { s.Tags, s.Upstream, s.Parent = t, from, from })
@@ -81,7 +82,7 @@ func TestChooseParent(t *testing.T) {
 			if in.Settings == (ha.Settings{}) {
 				in.Settings = in.Settings.WithDefaults()
 			}
-			// m5's own record has the tags that it reports.
+			// Keep the tags in the member's store record consistent with those in the input.
 			c.Members[n-1].Status.Tags = in.Tags
 			if got := ha.ChooseParent(&in).String(); got != test.want {
 				t.Errorf("%s, want %s\n%+v", got, test.want, in.Verdicts())

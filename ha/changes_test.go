@@ -62,7 +62,7 @@ func TestChangesAndRollBack(t *testing.T) {
 	}
 }
 
-// TestRollBackIsChecked covers settings that were valid once but are not any more.
+// TestRollBackIsChecked checks that a rollback is refused if the old settings are no longer valid.
 func TestRollBackIsChecked(t *testing.T) {
 	c := led(1)
 	c.Changes, c.ChangesRev = []ha.SettingsChange{{ID: 7, By: "ann", Before: ha.Settings{TTL: time.Millisecond}}}, 5
@@ -75,8 +75,9 @@ func TestRollBackIsChecked(t *testing.T) {
 	}
 }
 
-// TestSettingsThatShrink checks that the grant holder honours its current lease after the settings
-// change. Its deadline must not move, and its stops and renewals must still fit within that lease.
+// TestSettingsThatShrink checks that a change of settings does not affect the primary's current
+// lease. The deadline must not move, and the manager must still renew the lease or stop the server
+// before it expires.
 func TestSettingsThatShrink(t *testing.T) {
 	for name, set := range map[string]ha.Settings{
 		"as it was": {}, "TTL": {TTL: 500 * time.Millisecond}, "a longer TTL": {TTL: time.Hour}, "Margin": {Margin: 100 * time.Millisecond, StopLimit: time.Millisecond},

@@ -111,7 +111,7 @@ func (l *lab) settled(n int) (primary ha.MemberID) {
 		s := l.status()
 		streams, leads := 0, false
 		for _, m := range s.Members {
-			leads = leads || m.Name == s.Primary && m.Status.State == ha.StatePrimary // wait until the manager knows it, too
+			leads = leads || m.Name == s.Primary && m.Status.State == ha.StatePrimary // the manager must also have reached StatePrimary
 			if m.Alive && m.Status.Streaming && m.Status.State == ha.StateStandby && m.Status.Upstream == s.Primary {
 				streams++
 			}
@@ -206,8 +206,8 @@ func (l *lab) has(name ha.MemberID, rows ...string) {
 	}
 }
 
-// crash stops a member's node and server as if its machine were lost. What remains of the node in
-// this process is isolated.
+// crash stops a member's node and server as if its machine were lost. Any of the node's goroutines
+// that are still running can no longer affect the cluster.
 func (l *lab) crash(name ha.MemberID) {
 	l.Helper()
 	l.lines[name].cut(true)
@@ -334,7 +334,7 @@ func (s *line) Revoke(ctx context.Context, id dcs.LeaseID) error {
 	return s.Store.Revoke(ctx, id)
 }
 
-// Watch holds updates back while the line is down.
+// Watch delays updates while the connection to the store is down.
 func (s *line) Watch(ctx context.Context, prefix string) <-chan dcs.Update {
 	out := make(chan dcs.Update)
 	go func() {
@@ -452,8 +452,8 @@ func (e *engine) Checkpoint(ctx context.Context) error {
 	return e.Server.Checkpoint(ctx)
 }
 
-// Release does nothing on a machine that is gone: another run may have claimed
-// the data since.
+// Release does nothing after a simulated crash, because a restarted manager may have claimed the
+// data directory since then.
 func (e *engine) Release() error {
 	if err := e.ask(context.Background(), "release"); err != nil {
 		return nil
@@ -461,7 +461,7 @@ func (e *engine) Release() error {
 	return e.Server.Release()
 }
 
-// refuse kills the server and makes a call fail until further notice.
+// refuse kills the server and makes the named engine call fail from now on.
 func (e *engine) refuse(call string, server *hatest.Server) {
 	e.set(func(_ context.Context, c string) error {
 		if c == call {

@@ -43,7 +43,7 @@ func TestCoolDowns(t *testing.T) {
 			for _, change := range c.change {
 				change(in.View.Cluster)
 			}
-			in.Machine.FreeSince = in.Now.Add(-10 * time.Millisecond) // only the best candidate's turn has come
+			in.Machine.FreeSince = in.Now.Add(-10 * time.Millisecond) // so early in the election, only the best candidate may take the lock
 			d := ha.Decide(in)
 			if d.Election == nil || d.Election.Chosen != c.chosen {
 				t.Fatalf("%+v", d.Election)

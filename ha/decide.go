@@ -98,8 +98,8 @@ type decider struct {
 	parentChoice *ParentChoice
 }
 
-// at requests another decision at t. Times up to now are ignored, because they have already been
-// handled and would cause a busy loop.
+// at schedules another call of Decide at time t. It ignores times that are not in the future,
+// because they have already been handled and would cause a busy loop.
 func (d *decider) at(t Instant) {
 	if d.now < t && t < d.wake {
 		d.wake = t
@@ -149,7 +149,7 @@ func (d *decider) order(a Action) {
 	d.m.Touched = d.m.Touched || a.Kind == ActPromote || a.Kind == ActStart
 	d.m.Flights[a.Kind.Lane()] = Flight{ID: a.ID, Kind: a.Kind, Begun: d.now, Limit: a.Limit}
 	if d.actions == nil {
-		d.actions = make([]Action, 0, 2) // usually renew and observe
+		d.actions = make([]Action, 0, 2) // a typical decision has ActRenew and ActObserve
 	}
 	d.actions = append(d.actions, a)
 }
@@ -160,14 +160,14 @@ func (d *decider) holding() bool {
 	return d.m.GrantRev != 0 && (d.c.Revision < d.m.GrantRev || d.c.GrantRev == d.m.GrantRev || d.lapsed())
 }
 
-// grantMine reports whether the records show this run of the node as the holder. Records that
-// were written before this node released the grant do not count.
+// grantMine reports whether the store's records show that this manager process holds the grant (the
+// leader lock). It ignores records written before this manager released the grant.
 func (d *decider) grantMine() bool {
 	return d.c.GrantRev > d.m.GaveRev && d.c.Grant.Holder == d.in.Self.Name && d.c.Grant.Instance == d.in.Self.Instance
 }
 
-// leader returns the holder of the grant, if that is another member. The holder remains the leader
-// after its lease has expired if it runs in quorum mode or has this member's pledge.
+// leader returns the member that holds the grant, unless that is this member. A holder whose lease
+// has expired still counts in quorum mode, or while this member has pledged not to replace it.
 func (d *decider) leader() *Member {
 	if r := &d.c.Reign; d.c.GrantRev == 0 && d.holderOutlastsLease() && r.Holder != d.in.Self.Name {
 		return d.c.Member(r.Holder)
@@ -178,7 +178,8 @@ func (d *decider) leader() *Member {
 	return d.c.Member(d.c.Grant.Holder)
 }
 
-// holderOutlastsLease reports whether the last holder may still be primary without its lease.
+// holderOutlastsLease reports whether the member that last held the grant may still be primary
+// after its lease has expired.
 func (d *decider) holderOutlastsLease() bool {
 	return needsPromises(d.c) || (d.now < d.m.Pledge.Until && d.pledged())
 }
@@ -203,8 +204,8 @@ func (d *decider) enter(s State, why Trigger) {
 		m.Shadow = nil
 	}
 	switch s {
-	case StateDemoting: // received pledges stay valid until the server is stopped
-	case StatePrimary: // no member relies on its earlier pledges
+	case StateDemoting: // keep the other members' pledges until the server is stopped
+	case StatePrimary: // the pledges that this member gave earlier are no longer needed
 		m.Pledge = PledgeMemory{}
 	default:
 		m.Pledge = PledgeMemory{Until: m.Pledge.Until}
@@ -222,7 +223,7 @@ func (d *decider) enter(s State, why Trigger) {
 			m.GrantRev, m.Term = d.c.GrantRev, d.c.Grant.Term
 		}
 		if me := d.c.Member(d.in.Self.Name); m.Doubt == 0 && me != nil && (me.Status.Suspect == d.c.Reign.Term || me.Status.Final == d.c.Reign.Term+1) {
-			m.Doubt = d.c.Reign.Term // an earlier run of this node had detached
+			m.Doubt = d.c.Reign.Term // this manager detached the standby before it was restarted
 		}
 		m.NeedsRejoin, m.Quorum, m.Cascade.Unfed = false, false, 0
 		d.restartUpstreamTimers()
@@ -250,12 +251,12 @@ func (d *decider) session() {
 			// Neither the deadline nor the watchdog may use a new lease until the server is stopped
 			// (R1, W1).
 		case m.Lease == 0 && d.in.View.Closing && (m.State == StateStandby || m.State == StateStopping):
-			// A new lease would be useless.
+			// The manager is shutting down and does not need a new lease.
 		case m.Lease == 0 && d.now >= m.RenewAt, d.leaseOutdated():
 			m.AskedTTL, m.AskedMargin = d.set.TTL, d.set.Margin
 			if m.State == StatePrimary && m.Pledge.Unleased {
-				// Keep the old values, because the pledges, the deadline and the watchdog depend on them
-				// (E1, W1).
+				// Keep the previous lease's TTL and margin, because the pledges, the deadline and
+				// the watchdog depend on them (E1, W1).
 				m.AskedTTL, m.AskedMargin = m.LeaseTTL, m.LeaseMargin
 			}
 			d.order(Action{Kind: ActLease, TTL: m.AskedTTL, Limit: d.set.StoreLimit})
@@ -275,7 +276,7 @@ func (d *decider) session() {
 }
 
 // leaseOutdated reports whether the lease should be replaced now because the TTL setting has
-// changed. A holder keeps its lease, because the grant is bound to it.
+// changed. The member that holds the grant keeps its lease, because the grant is bound to it.
 func (d *decider) leaseOutdated() bool {
 	m := &d.m
 	if m.State != StateStandby || m.Lease == 0 || m.LeaseTTL == d.set.TTL {

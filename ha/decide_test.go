@@ -23,7 +23,7 @@ import (
 )
 
 // randomInput returns an arbitrary input, including combinations that no node ever sees. Decide
-// must still keep its rules.
+// must still obey its safety rules.
 func randomInput(r *rand.Rand) *ha.Input {
 	some := func(n int) bool { return r.IntN(n) == 0 }
 	instant := func() ha.Instant { return ha.Instant(r.IntN(60)) * ha.Instant(time.Second) }
@@ -99,7 +99,7 @@ func randomInput(r *rand.Rand) *ha.Input {
 		var kinds []ha.ActionKind
 		for k := ha.ActLease; k <= ha.ActAsk; k++ {
 			if k == ha.ActPause || k == ha.ActExpire || k == ha.ActDue {
-				continue // they end like an answer
+				continue // their outcomes are handled like that of ActAnswer
 			}
 			if int(k.Lane()) == l {
 				kinds = append(kinds, k)
@@ -247,14 +247,15 @@ func checkDecision(in *ha.Input, d *ha.Decision) error {
 	return hatest.CheckDecision(in, d)
 }
 
-// mayWrite checks R1 and R3 for actions after which a server may be writable.
+// mayWrite checks each action that can make a server writable against safety rules R1 (the manager
+// holds the grant) and R3 (it has just reread the grant).
 func mayWrite(in *ha.Input, d *ha.Decision, a *ha.Action) error {
 	primary := a.Kind == ha.ActPromote || a.Kind == ha.ActStart && a.Mode == ha.StartPrimary
 	if !primary {
 		return nil
 	}
 	if c := in.View.Cluster; c != nil && c.Settings.Arbitration != ha.ArbitrationGrant && a.Kind == ha.ActPromote {
-		return nil // the database is asked to promote: rules G0 and M0
+		return nil // the database itself decides on this promotion (rules G0 and M0)
 	}
 	if d.To != ha.StatePromoting && d.To != ha.StatePrimary {
 		return fmt.Errorf("%v as primary while %v", a.Kind, d.To)

@@ -84,7 +84,7 @@ func TestDegradeStepByStep(t *testing.T) {
 		name string
 		in   *ha.Input
 		want string
-		k    int // confirmations afterwards; -1 for as many as the settings ask for
+		k    int // expected number of confirming standbys; -1 means the configured number
 	}{
 		{"too early", lacking(1999 * time.Millisecond), "", -1},
 		{"not wanted", lacking(time.Hour, records(func(c *ha.Cluster) { c.Settings.Durability.Degrade = 0 })), "", -1},
@@ -165,7 +165,7 @@ func TestDegradeAndBack(t *testing.T) {
 					c.Events.DurabilityChanged = func(c ha.DurabilityChange) { steps <- c }
 				})
 				l.write(p, "a")
-				l.pass(5 * time.Second) // until it has seen them
+				l.pass(5 * time.Second) // let the primary's manager observe both standbys
 				others := []ha.MemberID{l.other(p), l.other(p, l.other(p))}
 				for _, m := range others {
 					l.crash(m)

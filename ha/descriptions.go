@@ -5,8 +5,8 @@ package ha
 
 import "cmp"
 
-// The String texts of these types are also their stored form, so they never change. Messages for
-// people use the texts in this file, and fall back to String.
+// The results of these types' String methods are saved in the store, so they must never change.
+// User-facing messages use the descriptions in this file, or String if a value has no description.
 
 // Description returns the reason in human-readable form. Unlike String, which is also the stored
 // form, its wording may change between releases.

@@ -30,7 +30,7 @@ const (
 	HoldNone        Hold = iota
 	HoldOldPrimary       // the former primary's manager is running and has not yet reported that its server is stopped
 	HoldSettle           // running members have not reported their final position
-	HoldSeen             // too few members of the synchronous set have reported to cover all acknowledged writes
+	HoldSeen             // too few synchronous standbys have reported to guarantee that one has all acknowledged writes
 	HoldNoCandidate      // no member may be promoted
 	HoldTurn             // another member is better and gets its chance first
 	HoldApproval         // an operator has to approve the failover
@@ -62,7 +62,7 @@ func (h Hold) problem() string {
 	return ""
 }
 
-// elector evaluates the records of a cluster whose grant is free.
+// elector runs an election on the records of a cluster in which no member holds the grant.
 type elector struct {
 	c        *Cluster
 	set      Settings
@@ -93,8 +93,8 @@ func (e elector) elect(me MemberID) *Election {
 		out.Verdicts = append(out.Verdicts, v)
 	}
 	if len(able) == 0 && !e.again && e.free >= e.reserveFor() {
-		// An operator may have forced the promotion of a never-promote member, and the others may
-		// lack what it wrote. That member's return as primary does not count as a promotion.
+		// Allow the last primary to resume even if it is tagged never to be promoted. An operator
+		// may have promoted it by force, and the other members may lack its writes.
 		e.again = true
 		return e.elect(me)
 	}
@@ -107,7 +107,7 @@ func (e elector) elect(me MemberID) *Election {
 			out.Loss.Kind = LossUnknown // the member's WAL may have diverged, even if it is long enough
 		}
 		if s := &e.c.Member(out.Chosen).Status; s.Short != 0 && confirming(e.c.Rules) {
-			out.Loss = Loss{Bytes: max(out.Loss.Bytes, s.Applied.Behind(s.Short))} // only a forced failover chooses such a member
+			out.Loss = Loss{Bytes: max(out.Loss.Bytes, s.Applied.Behind(s.Short))} // only a forced failover chooses a member that lost WAL in a restart
 		}
 		if e.c.lossUnproven(e.c.Member(out.Chosen)) {
 			out.Loss.Kind = LossUnknown
@@ -142,8 +142,8 @@ func (e elector) lossInput(chosen MemberID) LossInput {
 	case r.Term == 0:
 		in.OldExact = true
 	case !r.Promoted && !e.lastHasAll():
-		// The last writes came from an earlier holder, or from this holder before it could record
-		// its promotion. No member's end position bounds those writes.
+		// The last writes came either from an earlier primary, or from the last grant holder before
+		// it recorded its promotion. No member has reported where those writes end.
 		in.Old = MemberEnd{Timeline: r.Timeline, LSN: r.Last}
 	case r.Released && r.Exact:
 		in.Old, in.OldExact = MemberEnd{Member: r.Holder, Timeline: r.Timeline, LSN: r.End}, true
@@ -172,9 +172,9 @@ func (p position) compare(o position) int {
 
 func (m *Member) position() position { return position{m.Status.Timeline, m.Status.LSN} }
 
-// top returns the furthest final position of all members. Cascade standbys are ignored: acknowledged
-// writes are on the members that the rules name, and a cascade standby may have received additional
-// WAL from a parent that has died.
+// top returns the furthest final position of all members. Cascade standbys are ignored:
+// acknowledged writes are on the members that the synchronous rules list, and a cascade standby may
+// have received additional WAL from a parent that has died.
 func (e elector) top() position {
 	var top position
 	for i := range e.c.Members {
@@ -185,8 +185,8 @@ func (e elector) top() position {
 	return top
 }
 
-// judge returns the Reason for one member, or ReasonEligible if nothing excludes it. It adds the
-// election's own checks to the member's fitness.
+// judge returns the Reason for one member, or ReasonEligible if nothing excludes it. It combines
+// the general eligibility checks (fitness.judge) with those specific to elections.
 func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 	s, r := &m.Status, &e.c.Reign
 	ask := fitness{force: e.force, named: e.to == m.Name, last: e.again && e.c.ledLast(m.Name)}
@@ -211,30 +211,33 @@ func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 	case asynchronous(e.c.Rules) && (behind > e.set.MaxLag || (e.set.MaxLagTime > 0 && s.LagTime > e.set.MaxLagTime)):
 		return ReasonLag
 	case r.To == m.Name && r.Exact && s.LSN < r.End && e.free < e.reserveFor():
-		return ReasonLag // a handover must be lossless; the rest of the WAL is still to come
+		return ReasonLag // a switchover must lose no data, so wait for the remaining WAL
 	}
 	return ReasonEligible
 }
 
-// onForeignTimeline reports whether a member is on a different timeline than an adopted primary and has not
-// followed it yet. The member's WAL may come from a split brain under the previous HA tool,
-// regardless of its timeline and length. If a later holder wrote WAL without recording its
-// promotion, that WAL is on a higher timeline than any that the previous tool created.
+// onForeignTimeline reports whether a member's timeline may not belong to this cluster's history.
+// Two cases need explanation.
 //
-// A member is also on a foreign timeline if it followed the partner cluster's promotion while its
-// manager was not running. It is then on a timeline that this cluster cannot have created.
+// First, the primary was adopted from another HA tool, and the member is on a different timeline
+// and has not followed that primary yet. Its WAL may then come from a split brain under that tool,
+// whatever its timeline and length. WAL from a later, unrecorded promotion can be told apart,
+// because its timeline is higher than any that the tool created.
+//
+// Second, the partner cluster was promoted, and the member's server followed it while the manager
+// was down. The member is then on a timeline that this cluster cannot have created.
 func onForeignTimeline(c *Cluster, m *Member) bool {
 	r, at := &c.Reign, m.Status.Timeline
 	if r.Void != 0 && at == r.Void {
-		return true // it has followed a short promotion
+		return true // the member followed a primary that was promoted without applying all its WAL
 	}
 	offAdoptedTimeline := r.Adopted && at != c.adopted() && (r.Promoted || at <= c.Identity.Timeline)
 	return offAdoptedTimeline || c.partners(at) || c.forked(m)
 }
 
-// partners reports whether a timeline belongs to the partner cluster, after that cluster was
-// promoted. If there is no partner, a member whose timeline is higher than all recorded ones was
-// promoted by hand and still belongs to this cluster.
+// partners reports whether a timeline was created by the partner cluster since its promotion. It
+// returns false if there is no partner: an unrecorded higher timeline then means that a member of
+// this cluster was promoted by hand.
 func (c *Cluster) partners(at uint32) bool {
 	own := c.Reign.Promoted || c.Reign.Timeline > c.Identity.Timeline // a member was promoted after this cluster stopped being a standby cluster
 	return c.PartnerRev != 0 && own && at > c.ownTimelines()
@@ -250,8 +253,8 @@ func (c *Cluster) adopted() uint32 {
 	return r.Timeline
 }
 
-// shared returns the end of the WAL that the member has in common with the latest reign. WAL on an
-// older timeline beyond the branch point does not count.
+// shared returns the position up to which the member's WAL matches that of the latest term's
+// primary. If the member is on an older timeline, its WAL past the branch point does not count.
 func shared(r *Reign, m *Member) LSN {
 	if r.leftBehind(m) {
 		return min(m.Status.LSN, r.Start)
@@ -272,10 +275,10 @@ func (e elector) reserveFor() time.Duration { return 4 * e.set.StoreLimit }
 // hold decides whether the best candidate may proceed, and whose turn it is.
 func (e elector) hold(out *Election, able []Candidate, me MemberID) {
 	r := &e.c.Reign
-	// targetEligible is true if the designated successor is eligible. If the end of the old primary's
-	// WAL is known exactly and the successor has reached it, no member can be better, and there is no
-	// need to wait for the others. If the holder was never promoted and the primary before it may have
-	// written more, the holder's end position is not exact.
+	// targetEligible is true if the designated successor is eligible. If the end of the old
+	// primary's WAL is known exactly and the successor has reached it, no member can be better, and
+	// there is no need to wait for the others. The end of the WAL is not known exactly if the last
+	// grant holder was never promoted, because the primary before it may have written more.
 	targetEligible := e.to == "" && slices.ContainsFunc(able, func(c Candidate) bool { return c.Member == r.To })
 	hadAllWAL := r.Promoted || r.Main || r.Loss.Kind == LossSafe
 	exact := r.Released && r.Exact && hadAllWAL
@@ -336,7 +339,7 @@ func oldPrimaryStopped(c *Cluster) bool {
 	if old == nil || !old.Alive() || old.Status.Final == r.Term+1 {
 		return true
 	}
-	// The manager has restarted. Trust the new run's status once it has published one.
+	// If the manager has restarted, trust only a status that the new process has published.
 	restarted := old.Session.Instance != r.Instance && old.Status.Instance == old.Session.Instance
 	return restarted && !old.Status.Writable && old.Status.State != StateStarting && old.Status.State != StateDemoting
 }
@@ -359,14 +362,14 @@ func (e elector) unsettled() bool {
 	return false
 }
 
-// lastHasAll reports whether the last holder has reported its position and is known to have all
-// acknowledged writes. A holder has the writes of its own term, and its election showed that it has
-// all earlier ones. Writes that a forced failover to this member gave up do not count.
+// lastHasAll reports whether the last grant holder has reported its position and is known to have
+// all acknowledged writes. It has the writes of its own term, and its election showed that it has
+// all earlier ones. If it was promoted by force, the writes lost in that failover are ignored.
 //
-// If the holder's promotion is not recorded, the holder may have been primary briefly or not at
-// all. In that case its election must have been judged lossless, and no reporting member may be
-// ahead of it. Another member can be ahead after an earlier forced promotion that was not recorded
-// either. That member would be on a newer timeline that lacks the writes that were given up.
+// If its promotion is not recorded, the holder may have been primary briefly or not at all. Two
+// more conditions then apply: its election was judged lossless, and no member reports a position
+// ahead of it. A member can be ahead because of an earlier forced promotion that was also not
+// recorded. Its newer timeline would lack the writes lost in that promotion.
 func (e elector) lastHasAll() bool {
 	r := &e.c.Reign
 	last := e.c.Member(r.Holder)
@@ -394,7 +397,7 @@ func lastKnown(c *Cluster) LSN {
 	case r.Promoted && m.Status.Timeline >= r.Timeline:
 		last = max(last, m.Status.LSN)
 	case !r.Promoted && r.leftBehind(m):
-		return last // this member's position lies in WAL that the last primary never had, so no member lags behind it
+		return last // ignore this member's position: the last primary never had that WAL
 	}
 	return max(last, r.End)
 }

@@ -5,10 +5,10 @@ package ha
 
 import "slices"
 
-// This file is the only place that decides whether a member could be primary now. The caller states
-// the purpose, because an election, a switchover and a standby cluster have different requirements,
-// which neededFor lists. Each caller adds the checks that only it can make, such as a final
-// position, a lock or a vote.
+// This file is the only place that decides whether a member could be primary now. The requirements
+// differ for an election, a switchover and a standby cluster, so the caller passes a purpose. The
+// neededFor table lists the requirements for each purpose. Each caller adds the checks that only it
+// can make, such as a final position, a lock or a vote.
 
 // purpose is the role for which a member is evaluated.
 type purpose uint8
@@ -18,7 +18,7 @@ const (
 	toLead                       // to be elected by the database (ArbitrationDCF)
 	toShare                      // to take the lock of a shared storage (ArbitrationStorage)
 	toDecide                     // to run alone in a group that has lost its majority
-	toBeMain                     // to take the free grant of a standby cluster, and stream from the cluster that it follows
+	toBeMain                     // to become the main standby of a standby cluster that has none
 	toRelieveMain                // to take over from a main standby
 	numPurposes
 )
@@ -26,18 +26,18 @@ const (
 // needs lists what a purpose requires of a member. Every purpose also requires a running manager
 // that is neither shutting down nor rebuilding the member's data.
 type needs struct {
-	tags   bool // its tags allow promotion
-	data   bool // it has a complete database of its own
+	tags   bool // the member's tags must allow promotion
+	data   bool // the member must have its own complete copy of the database
 	probes bool // no health probe may veto the promotion
-	server bool // its server reports that it could become primary
+	server bool // the server must report that it could become primary
 	states uint // bit set of allowed states; 0 adds no restriction
 }
 
 var neededFor = [numPurposes]needs{ // read-only
 	toBePrimary: {tags: true, data: true, probes: true, server: true},
 	toLead:      {tags: true, data: true, probes: true, server: true},
-	toShare:     {tags: true, probes: true, server: true}, // the data is shared
-	toDecide:    {tags: true, data: true},                 // the last resort; the plan says what it may lose
+	toShare:     {tags: true, probes: true, server: true}, // members need no data of their own
+	toDecide:    {tags: true, data: true},                 // a last resort; the plan shows the possible data loss
 	// A main standby accepts no writes, and may copy any data that it lacks.
 	toBeMain:      {states: 1<<StateStandby | 1<<StateElecting | 1<<StateRebuilding | 1<<StateMainStandby | 1<<StateDemoting},
 	toRelieveMain: {data: true, states: 1 << StateStandby},
@@ -92,7 +92,8 @@ func (f fitness) judge(c *Cluster, m *Member) Reason {
 // cannotLead is the message prefix for a server that reports why it could not become primary.
 const cannotLead = "could not become primary: "
 
-// against returns why a member could not replace the primary according to the records, or 0.
+// against returns the reason why the member cannot replace the primary, based on the store's
+// records. It returns 0 if the member is eligible.
 func (m *Member) against(c *Cluster, view *Observation) Reason {
 	if m.Name == c.Grant.Holder || c.GrantRev == 0 || c.Settings.Arbitration != ArbitrationGrant || c.FollowingRev != 0 {
 		return 0
@@ -117,7 +118,8 @@ func (m *Member) abstains(c *Cluster) bool {
 	return confirming(c.Rules) && !c.countsOn(m.Name) && !c.forcedOn(m.Name) && !m.couldLead(c)
 }
 
-// forcedOn reports whether a forced failover allows a member to be the next primary, fit or not.
+// forcedOn reports whether a forced failover allows a member to be the next primary, even if the
+// member would otherwise be ineligible.
 func (c *Cluster) forcedOn(name MemberID) bool {
 	q := &c.Request
 	return c.requested(RequestFailover) && q.Force && (q.To == "" || q.To == name)
@@ -135,7 +137,7 @@ func (d *decider) myself() *Member {
 	return &m
 }
 
-// why returns the member's own details for a reason, or "" if there are none.
+// why returns the details that the member has reported about reason r, or "" if there are none.
 func (m *Member) why(r Reason) string {
 	switch r {
 	case ReasonUnfit:
@@ -150,10 +152,11 @@ func (m *Member) why(r Reason) string {
 	return ""
 }
 
-// Probes (View.Health) and the server's own report (Observation.Unfit).
+// Two rules govern how probes (View.Health) and the server's own report (Observation.Unfit) affect
+// the choice of primary.
 //
-// P1: a member does not take the grant if its own probe or server vetoes, or another member's probe
-// objects, except in a forced failover, which states the risk.
+// P1: a member does not take the grant if its promotion is vetoed by its own probe, its server, or
+// another member's probe. A forced failover overrides this, and its plan states the risk.
 //
 // P2: a primary releases the grant because of a probe only while another member could take over. A
 // fault common to all members, or a faulty probe, therefore does not stop writes. The member does
@@ -164,9 +167,9 @@ func (d grantArbiter) unfit() bool {
 	return d.unguarded() || (d.in.View.Health.Lost != "" && !d.c.Paused() && d.hasSuccessor())
 }
 
-// hasSuccessor reports whether another member could take over immediately. That member must be fit
-// and have the WAL. In addition, the other members must be able to account for all acknowledged
-// writes without this server, which may not come back.
+// hasSuccessor reports whether another member could take over immediately. That member must be
+// eligible and have the WAL. Because this server may not come back, the other members must also be
+// able to prove without it that no acknowledged write is lost.
 func (d grantArbiter) hasSuccessor() bool {
 	view := &d.in.View.Obs
 	if d.in.View.Health.Objects != "" || !rulesHold(d.c.Rules, d.c.Members, func(m *Member) bool { return m.Name != d.in.Self.Name && d.couldFixPosition(m) }) {
@@ -214,7 +217,7 @@ type Reason uint8
 // The possible reasons. An election assigns one to each member.
 const (
 	ReasonChosen       Reason = iota + 1 // the best candidate
-	ReasonEligible                       // could be promoted; another is better
+	ReasonEligible                       // the member could be promoted, but another is better
 	ReasonDead                           // its manager is not running
 	ReasonNotFinal                       // it has not reported its final position yet
 	ReasonNoData                         // it has no complete database
@@ -224,22 +227,22 @@ const (
 	ReasonBehindSeen                     // it lacks acknowledged WAL that another member has
 	ReasonReserved                       // the grant is reserved for another member
 	ReasonIsPrimary                      // the member already holds the leader lock
-	ReasonNotStreaming                   // does not receive the primary's WAL
-	ReasonFailedBefore                   // its last promotion failed; the others come first
+	ReasonNotStreaming                   // the member is not receiving the primary's WAL
+	ReasonFailedBefore                   // the member's last promotion failed, so other members are preferred
 	ReasonNotThere                       // no such member
 	ReasonLeaving                        // its manager is shutting down or rebuilding its data
 	ReasonDowntime                       // it is under maintenance
-	ReasonCoolDown                       // it recently failed as primary or in a promotion; the others come first
+	ReasonCoolDown                       // the member recently failed as primary or during promotion, so others are preferred
 	ReasonUnfit                          // one of the member's own probes vetoes its promotion
 	ReasonObjected                       // another member's probe vetoes the promotion
 	ReasonCascade                        // cascade standby that may not be promoted
 	ReasonCascadeLast                    // cascade standby that is promoted only when no other member can be
-	ReasonStrayed                        // not known to have followed the primary that was taken over from another HA tool
-	ReasonNoVote                         // its group cannot elect it because it is a logger, is passive, or has no vote
+	ReasonStrayed                        // the primary was adopted from another HA tool, and the member is not known to have replicated from it
+	ReasonNoVote                         // the member's DCF node is a logger, is passive, or has no vote, so it cannot be elected
 	ReasonMinority                       // a member of its DCF group runs in minority mode
 	ReasonNotRunning                     // its server is not running
 	ReasonServerUnfit                    // its server reports that it could not become primary
-	ReasonNotJoined                      // its server is still waiting for its first reform; see ArbitrationStorage
+	ReasonNotJoined                      // the server has not yet joined the shared-storage cluster (in a reform); see ArbitrationStorage
 	ReasonUnlisted                       // the member joined after the last primary listed its successors; see Settings.FailSafe
 )
 
@@ -281,8 +284,8 @@ type Verdict struct {
 	Why string `json:"why,omitempty"`
 }
 
-// recorded converts verdicts for the store. Managers of earlier releases also read them, and do not
-// know the newer reasons.
+// recorded prepares verdicts for saving in the store. It replaces newer Reason values with ones
+// that managers of earlier releases can read.
 func recorded(verdicts []Verdict) []Verdict {
 	newer := func(v Verdict) bool { return v.Reason == ReasonServerUnfit || v.Reason == ReasonUnlisted }
 	if !slices.ContainsFunc(verdicts, newer) {

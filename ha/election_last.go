@@ -5,10 +5,10 @@ package ha
 
 import "slices"
 
-// ledUnrecorded reports whether a member was the most recent primary even though no term says so.
-// This happens if its manager died before it recorded the promotion, and the holders after it were
-// never promoted. The member may then be the only member with the newest WAL, so nobody else can be
-// elected.
+// ledUnrecorded reports whether a member was the most recent primary even though no term record
+// shows this. That happens if its manager died before recording the promotion, and no later grant
+// holder was promoted. The member may then have the only copy of the newest WAL, so no other member
+// can be elected.
 //
 // A promotion stores its synchronous rule first. A timeline that is recorded in no term was
 // therefore created by a member that some rule names as primary. If all other such members are on

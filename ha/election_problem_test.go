@@ -9,8 +9,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestElectionProblemEndsWithTheElection covers a standby that keeps streaming because the
-// former primary was elected again.
+// TestElectionProblemEndsWithTheElection checks that a standby stops reporting an election problem
+// when the former primary is re-elected, even though the standby never stopped streaming.
 func TestElectionProblemEndsWithTheElection(t *testing.T) {
 	for before, want := range map[string]string{
 		"no election: " + ha.HoldOutdated.String(): "",

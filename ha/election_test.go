@@ -42,7 +42,7 @@ func records(n int, changes ...func(*ha.Cluster)) *ha.Cluster {
 	return c
 }
 
-// of changes one member's status.
+// of returns a function that applies a change to the named member's status.
 func of(name ha.MemberID, change func(*ha.MemberStatus)) func(*ha.Cluster) {
 	return func(c *ha.Cluster) { change(&c.Member(name).Status) }
 }
@@ -89,7 +89,8 @@ func tagged(s *ha.MemberStatus) { s.Tags.NeverPromote = true }
 
 func dead(m *ha.Member) { m.SessionRev, m.Session = 0, ha.Session{} }
 
-// wordOf describes an election: each member's verdict, then the hold, then the winner.
+// wordOf formats an election as text: each member's verdict, the reason for waiting, and the
+// winner.
 func wordOf(e *ha.Election) string {
 	var b strings.Builder
 	for _, v := range e.Verdicts {
@@ -265,7 +266,8 @@ func TestReasons(t *testing.T) {
 	}
 }
 
-// TestLossIsReported checks that the record of an election states what the promotion loses.
+// TestLossIsReported checks that the record of an election states how much data the promotion
+// loses.
 func TestLossIsReported(t *testing.T) {
 	c := records(3, of("m2", at(0x4000)), of("m3", at(0x4000)))
 	if e := ha.Elect(c, ha.Settings{}, nil, time.Minute, ha.Request{}, "m2"); e.Chosen != "m2" || e.Behind != 0x1000 {
@@ -314,7 +316,7 @@ func randomRecords(r *rand.Rand) *ha.Cluster {
 		s := &m.Status
 		s.LSN, s.Timeline = ha.LSN(0x4000+0x100*r.IntN(5)), uint32(3+r.IntN(2))
 		s.Tags.Priority, s.Tags.NeverPromote = r.IntN(3), r.IntN(8) == 0
-		s.Final = ha.Term(7 + r.IntN(4)/3) // usually not final for this election
+		s.Final = ha.Term(7 + r.IntN(4)/3) // most members have not reported a final position for term 8
 		if r.IntN(3) > 0 {
 			s.Final = 8
 		}
@@ -397,7 +399,7 @@ func TestElectionProperties(t *testing.T) {
 }
 
 // TestElectionsAgree checks that members with the same records at the same time choose the same
-// winner, until the second candidate's turn.
+// winner. This holds until the best candidate's time runs out and the second may take the grant.
 func TestElectionsAgree(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	for i := range 5_000 {
@@ -419,8 +421,8 @@ func TestElectionsAgree(t *testing.T) {
 	}
 }
 
-// TestHoldsEnd checks that a hold with an end time is evaluated again at that time, and not
-// endlessly at the same instant.
+// TestHoldsEnd checks that an election that waits for a deadline is evaluated again at that
+// deadline, without a busy loop.
 func TestHoldsEnd(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
 	from := ha.Instant(time.Hour)

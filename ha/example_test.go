@@ -47,7 +47,7 @@ func Example() {
 		if err != nil {
 			log.Fatal(err) // the error lists all problems in the configuration
 		}
-		defer node.Close(ctx) // hands over first if it is the primary
+		defer node.Close(ctx) // on the primary, Close first performs a switchover
 	}
 
 	admin := ha.NewAdmin(store, "orders", "example")

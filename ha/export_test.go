@@ -9,8 +9,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Elect runs one member's election. The free argument is the time at which the grant became free. A
-// nil policy means the default. The request q is used only if it is a failover request.
+// Elect runs one member's election. The free argument is how long the grant has been free. A nil
+// policy means the default. The request q is used only if it is a failover request.
 func Elect(c *Cluster, set Settings, policy Policy, free time.Duration, q Request, me MemberID) *Election {
 	e := elector{c: c, set: set.WithDefaults(), policy: policy, free: free, freeFrom: Instant(time.Hour)}
 	if policy == nil {
@@ -81,7 +81,7 @@ func ShadowStore(s dcs.Store, cluster string, name MemberID) dcs.Store {
 	return shadowStore{s, KeysOf(cluster), name}
 }
 
-// Renumbered is the identity with which a term begins.
+// Renumbered exposes Cluster.renumbered, which returns the Identity record for a new term.
 func (c *Cluster) Renumbered(term Term, own uint32) Identity { return c.renumbered(term, own) }
 
 // SlotSpecOf works out which slots a member's server needs.

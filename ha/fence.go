@@ -19,8 +19,9 @@ const (
 	// FenceNone means that there is no evidence that the former primary is fenced. No promotion
 	// happens at this level.
 	FenceNone FenceLevel = iota
-	// FenceLease means that the former primary's lease has expired, and its manager stops the server
-	// before expiry. This protection fails if the manager is frozen while the server keeps running.
+	// FenceLease means that the former primary's lease has expired, and its manager is expected to
+	// have stopped the server before expiry. This protection fails if the manager is frozen while
+	// the server keeps running.
 	FenceLease
 	// FenceLockedOut means that so many standbys have permanently detached from the former primary
 	// that it cannot acknowledge writes (quorum mode).
@@ -106,8 +107,8 @@ func (n *Node) kick(ctx context.Context, a Action, e Engine) error {
 // manager. Members that are not fenced yet are recorded in Reign.ToFence. The next term inherits the
 // list if a promotion is abandoned, so a failed attempt never counts as fencing.
 
-// fenceOf returns the level at which the records show the latest holder to be fenced. It assumes
-// that the given member is now allowed to take the grant.
+// fenceOf returns the fencing level that the store's records prove for the last grant holder. It
+// assumes that the given member is now allowed to take the grant.
 func fenceOf(c *Cluster, me MemberID) FenceLevel {
 	r := &c.Reign
 	if r.Term == 0 || r.Released || r.Holder == me {
@@ -216,7 +217,7 @@ func (d grantArbiter) fenceLevel() FenceLevel {
 	return r.Fenced
 }
 
-// noteFence stores the fencing result in the reign.
+// noteFence stores the fencing result in the term record r.
 func (d grantArbiter) noteFence(r *Reign) {
 	r.Fenced = d.fenceLevel()
 	if d.m.Fences >= len(r.ToFence) {

@@ -130,8 +130,8 @@ func TestFencerThatFails(t *testing.T) {
 	}
 }
 
-// TestFencingNotRequired checks that a failing device does not block the failover, and that the
-// record states the level that was reached instead.
+// TestFencingNotRequired checks that a failing Fencer does not block the failover if the settings
+// do not require it. The term record must show the lower fencing level that was reached.
 func TestFencingNotRequired(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var off switchOff

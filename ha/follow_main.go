@@ -60,14 +60,15 @@ func (d sourceArbiter) dutyMain() {
 	}
 }
 
-// mainLost reports whether another member must take over because this one's server does not restart
-// or respond. A member that has just taken over waits for a while before it gives up the role,
-// because the other server may be no better and the role would keep alternating.
+// mainLost reports whether this member must give up the main standby role because its server does
+// not restart or respond. A member that has only just taken the role waits first. Otherwise, if the
+// other servers are also unhealthy, the role would keep moving between members.
 func (d sourceArbiter) mainLost() bool {
 	if !d.fresh() || d.mustNotStartServer() || !d.lasts(d.m.Since, d.set.RejoinAfter) {
 		return false
 	}
-	// openGauss restarts to follow another cluster, and a successor would have to do the same.
+	// openGauss must restart to follow another cluster, so allow time for that. Moving the role
+	// would not help, because the next server would have to restart too.
 	if at := d.m.Source.FollowedAt; at != 0 && !d.reached(at.Add(d.set.PromoteLimit)) {
 		return false
 	}
@@ -119,8 +120,8 @@ func (d sourceArbiter) feedMain() {
 		s.FollowedAt = d.now
 		d.order(Action{Kind: ActFollow, Upstream: up, Limit: d.set.StoreLimit * 5})
 	case up.Address == "" && o.Upstream != "", d.c.Following.held() && o.Address != "":
-		// The upstream is a member of this cluster that will follow this one, or a server that the
-		// cluster no longer follows.
+		// Disconnect from an obsolete upstream. It is either a local member, which will now stream
+		// from this server, or a remote server that the cluster no longer follows.
 		d.order(Action{Kind: ActDetach, Limit: d.set.StoreLimit * 5})
 	default:
 		d.clearLateSuccess()
@@ -227,7 +228,7 @@ func (d sourceArbiter) considerPromote(q *Request, progress requestProgress, nex
 			d.answer(AnswerRefused, cmp.Or(d.in.Self.problem(o), "no member with complete data may be promoted"))
 			return
 		}
-		d.giveMain(next, false) // that member executes the request
+		d.giveMain(next, false) // the next main standby will execute the request
 		return
 	case q.Force:
 	case s.Best.Writable:
@@ -276,8 +277,8 @@ func (d sourceArbiter) lacks(q *Request) string {
 // logPage is how far a standby's WAL may appear to extend beyond its upstream's end.
 const logPage = 8 * KiB
 
-// holders returns the members that can count in an election and, according to this server, have the
-// WAL up to lsn.
+// holders returns the members that take part in elections and have the WAL up to lsn, as reported
+// by this member's server.
 func (d sourceArbiter) holders(lsn LSN) []MemberID {
 	var names []MemberID
 	for i := range d.c.Members {
@@ -318,9 +319,9 @@ func clusterGap(cluster string) uint32 {
 const causeClusterPromoted = "cluster promoted"
 
 // promoteCluster stops following the other cluster and begins the term in which this member is
-// promoted. Both happen in one transaction, so there is no moment when the record is gone and the
-// grant is free. This member's WAL was written by the other cluster, so no synchronous rule covers
-// it. The new rule therefore lists the members that have the same WAL.
+// promoted. Both happen in one transaction, so there is no moment when the record of the source
+// cluster is gone and the grant is free. This member's WAL was written by the other cluster, so no
+// synchronous rule covers it. The new rule therefore lists the members that have the same WAL.
 func (d sourceArbiter) promoteCluster(q *Request) {
 	if !d.storeReady() || !d.idle(LaneEngine) || d.m.SessionRev == 0 || d.now >= d.m.Deadline() {
 		return
@@ -339,7 +340,7 @@ func (d sourceArbiter) promoteCluster(q *Request) {
 	id.Timeline = max(id.Timeline, o.Timeline, d.m.Source.Told.Timeline, d.c.Following.Rival.Timeline) + clusterGap(s.Cluster)
 	rule := SyncRule{Primary: s.Name, Members: d.holders(o.LSN)}
 	if len(rule.Members) == 0 && need != 0 {
-		rule.Members = []MemberID{s.Name} // no other member has all WAL, so an election requires this one
+		rule.Members = []MemberID{s.Name} // only this member has all the WAL, so elections must wait for it
 	}
 	rule.K = len(rule.Members)
 	txn := d.takeTxn(next, dcs.Cond{Key: k.identity(), Modified: d.c.IdentityRev}, dcs.Cond{Key: k.request(), Modified: d.c.RequestRev})
@@ -467,7 +468,9 @@ func (d grantArbiter) becomeStandbyCluster(r Reign) {
 			SystemID: d.m.Source.Told.SystemID, By: d.in.Self.Name, Timeline: d.m.Source.Told.Timeline, GivenUp: id.SystemID,
 		})})
 	}
-	if d.c.RulesRev != 0 { // no more writes are acknowledged here, and all earlier ones precede End
+	// The synchronous rules are no longer needed: this cluster acknowledges no more writes, and all
+	// earlier writes lie before the recorded end of the WAL.
+	if d.c.RulesRev != 0 {
 		txn.Then = append(txn.Then, dcs.Op{Key: k.rules(), Delete: true})
 	}
 	d.commit(ActRelease, txn)

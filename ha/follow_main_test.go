@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// TestNoMainStandbyAnswers checks that members whose servers are all unresponsive do not pass the
-// grant around as fast as the store allows.
+// TestNoMainStandbyAnswers checks that the main standby role does not move between members in a
+// tight loop when all servers are unresponsive.
 func TestNoMainStandbyAnswers(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.secondSite()

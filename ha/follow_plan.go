@@ -176,7 +176,9 @@ func (p *Plan) sourceTxn(k Keys, c *Cluster, by Issue, txn *dcs.Txn) {
 	}
 	if p.atOnce(c) {
 		next := c.Following
-		if c.FollowingRev == 0 { // this makes any acquisition in progress fail, and stops a quorum-mode primary with an expired lease from retaking the grant
+		// The write below makes any concurrent attempt to acquire the grant fail. It also prevents
+		// a quorum-mode primary whose lease has expired from taking the grant again.
+		if c.FollowingRev == 0 {
 			next.End, next.Timeline = lastKnown(c), c.Reign.Timeline
 			r := c.Reign
 			r.Released = true
@@ -197,8 +199,9 @@ func (p *Plan) sourceTxn(k Keys, c *Cluster, by Issue, txn *dcs.Txn) {
 	})
 }
 
-// atOnce reports whether writing the record completes the request. That is the case if the request
-// only changes a standby cluster's source, or if there is no primary that must stop first.
+// atOnce reports whether the request is complete as soon as the new source is saved in the store.
+// That is the case if the request only changes a standby cluster's source, or if there is no
+// primary that must stop first.
 func (p *Plan) atOnce(c *Cluster) bool {
 	return p.Order.Kind == OrderFollowCluster && (c.FollowingRev != 0 || c.GrantRev == 0)
 }

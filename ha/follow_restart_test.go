@@ -11,11 +11,11 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestMainStandbyMayRestartToFollow verifies that the role does not rotate among members whose
-// servers start slowly, and that it still leaves a server that has failed.
+// TestMainStandbyMayRestartToFollow verifies that a member keeps the main standby role while its
+// server restarts slowly, but gives up the role if the server has failed.
 func TestMainStandbyMayRestartToFollow(t *testing.T) {
 	for name, tt := range map[string]struct {
-		answered bool // after it was told to follow
+		answered bool // whether the server has responded since the Follow call
 		silent   time.Duration
 		release  bool
 	}{

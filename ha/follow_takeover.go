@@ -7,10 +7,11 @@ package ha
 // standby cluster. An engine neither promotes such a server nor changes its upstream until it is
 // allowed to take the server over.
 //
-// F9: taking a server over is allowed only while the cluster's records control its members. That is
-// the case if the cluster follows another cluster (so that no member is promoted), or if it was
-// promoted to replace its partner. A server is therefore always bound by either the other tool or
-// the records, even if only some members have a manager or a manager exits half-way.
+// F9: a server may be taken over only while the records in the store determine the members' roles.
+// That is the case if the cluster follows another cluster (so that no member is promoted), or if it
+// was promoted to replace its partner. Each server is therefore always controlled by either the
+// other tool or gausskit, even if only some members have a manager or a manager exits during the
+// take-over.
 //
 // An engine that is not a [ServerTaker] never gets this permission. If it still reports such a
 // server, as a wrapper that forwards only Observe does, the server is left unchanged.
@@ -43,8 +44,8 @@ func (d *decider) startTakeOver(up Upstream) {
 	d.order(Action{Kind: ActFollow, Upstream: up, Limit: d.set.PromoteLimit})
 }
 
-// takeOverMain takes over a main standby's server once the source has been seen, or if there is no
-// source to follow.
+// takeOverMain takes over a main standby's server once the source cluster has been observed, or
+// immediately if there is no source to follow.
 func (d sourceArbiter) takeOverMain(up Upstream) {
 	if up.TakeOver && (up.Address != "" || d.c.Following.held()) {
 		d.startTakeOver(up)

@@ -26,7 +26,7 @@ type released struct {
 	told    atomic.Int32 // number of calls that used a field unknown to the first release
 	waits   atomic.Int32 // number of times a standby was started without an upstream
 	orders  atomic.Int32
-	untaken atomic.Bool // what Observe reports
+	untaken atomic.Bool // the Untaken value that Observe returns
 }
 
 var errTheirs = errors.New("the server is another tool's")
@@ -95,7 +95,7 @@ func (e *released) AskPeer(ctx context.Context, up ha.Upstream) error {
 	return e.PeerAsker.AskPeer(ctx, up)
 }
 
-// noPeers queries no server.
+// noPeers is a stub that never contacts another server.
 type noPeers struct{}
 
 func (noPeers) AskPeer(context.Context, ha.Upstream) error { return nil }
@@ -134,8 +134,8 @@ func (l *lab) secondSite() (main ha.MemberID, engines map[ha.MemberID]*released)
 }
 
 // TestEngineOfTheFirstRelease checks that an engine that is not a ServerTaker never receives
-// Upstream.TakeOver, so that it still recognizes an empty upstream in a standby cluster without a
-// source.
+// Upstream.TakeOver. Such an engine relies on a completely empty Upstream when a standby cluster
+// has no source.
 func TestEngineOfTheFirstRelease(t *testing.T) {
 	inLab(t, func(l *lab) {
 		main, engines := l.secondSite()

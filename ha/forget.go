@@ -220,8 +220,9 @@ func (a *Admin) forget(ctx context.Context, p Plan) (Answer, error) {
 	return Answer{Code: AnswerDone}, nil
 }
 
-// sweep deletes a cluster's remaining records. This includes records that were written after the
-// cluster was read but before it was deleted, unless they belong to a running manager.
+// sweep deletes a cluster's remaining records. This includes records written between revision
+// "read", at which the cluster was read, and revision "gone", at which it was deleted. Records of a
+// running manager are kept.
 func (a *Admin) sweep(ctx context.Context, read, gone dcs.Revision) error {
 	for {
 		rest, err := a.leftovers(ctx)

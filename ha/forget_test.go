@@ -183,7 +183,7 @@ func TestForgetRefusesRunningMembers(t *testing.T) {
 	}
 }
 
-// meddler runs a function right before the nth transaction.
+// meddler is a store that calls a function just before its nth transaction.
 type meddler struct {
 	dcs.Store
 	before func(n int)
@@ -247,8 +247,8 @@ func TestForgetRacesWithAStartingNode(t *testing.T) {
 	}
 }
 
-// TestDataOutlivesItsRecords checks that a forgotten cluster continues with the data of the member
-// that is started first, and that the others join it.
+// TestDataOutlivesItsRecords checks that a cluster can restart after Admin.Forget has deleted its
+// records. It uses the data of the first member to start, and the other members join that one.
 func TestDataOutlivesItsRecords(t *testing.T) {
 	inLab(t, func(l *lab) {
 		last := l.healthy(3)

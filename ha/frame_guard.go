@@ -5,10 +5,12 @@ package ha
 
 import "time"
 
-// This file enforces the two watchdog rules. W1: while the holder's lease protects the cluster, an
-// armed device fires before that lease can expire, unless the holder has renewed the lease or its
-// server is stopped. W2: where a watchdog is required, a server is writable only while the device is
-// armed.
+// This file enforces the two watchdog rules.
+//
+// W1: when safety depends on the primary's lease, an armed watchdog fires before that lease can
+// expire. Only renewing the lease or stopping the server prevents this.
+//
+// W2: if a watchdog is required, the server is writable only while the watchdog is armed.
 
 // FireBy is the instant by which a watchdog must have reset the machine. The node must begin to stop
 // its server one margin before the lease expires (rule R1). It gets three quarters of that margin to
@@ -19,18 +21,19 @@ func (m *Machine) FireBy() Instant { return m.rightEnds().Add(-m.LeaseMargin / 4
 // its state is unknown.
 func (m *Machine) armed() bool { return m.Guard == GuardArmed && !m.GuardDoubt }
 
-// MayDisarm reports whether a node that has exited should disarm its watchdog. It should if this run
-// of the node has used the device or stopped the server. Otherwise an earlier run may have armed the
-// device. The device must then stay armed, because this run has not checked the server and nothing
-// else would stop it (W1).
+// MayDisarm reports whether the watchdog should be disarmed after the node exits. It returns true
+// if the node has used the device or stopped the server since it started. Otherwise, a previous
+// manager process may have armed the device to protect a server that this node has not checked. The
+// device must then stay armed, because nothing else would stop that server (W1).
 func (m *Machine) MayDisarm() bool {
 	usedDevice := m.Guard != GuardUnknown || m.GuardDoubt || m.ArmAt != 0 || m.Flights[LaneGuard].ID != 0
 	return usedDevice || m.Stopped
 }
 
-// guardSpan returns the device's timeout: about half of the time gained by a lease renewal, so that
-// the device can be fed until shortly before it must fire. Devices count in seconds, so a shorter
-// value is raised to one second if a renewal still leaves time to feed.
+// guardSpan returns the watchdog's timeout. It is about half of the time that a renewal adds to the
+// lease, so the node can keep feeding the watchdog until shortly before it must fire. Devices count
+// in whole seconds, so a shorter timeout is rounded up to one second, provided that this still
+// leaves time to feed the device after a renewal.
 func (d *decider) guardSpan() time.Duration {
 	whole := d.m.LeaseTTL - d.m.LeaseMargin/4
 	return max(whole/2, min(time.Second, whole-2*d.set.StoreLimit))
@@ -40,8 +43,8 @@ func (d *decider) guardSpan() time.Duration {
 // quorum mode, where the watchdog is armed only if the configuration requires it.
 func (d *decider) boundByLease() bool { return !d.m.Quorum || d.m.State != StatePrimary }
 
-// watched reports whether this node's server may be, or is about to become, writable, so that the
-// device must be armed.
+// watched reports whether the watchdog must be armed because this node's server may be writable or
+// is about to become writable.
 func (d *decider) watched() bool {
 	switch d.m.State {
 	case StatePromoting:
@@ -56,7 +59,8 @@ func (d *decider) watched() bool {
 	return false
 }
 
-// guarded reports whether the watchdog allows a writable server: it is armed, or need not be.
+// guarded reports whether the watchdog is either armed or not needed. Only then may the server
+// accept writes.
 func (d grantArbiter) guarded() bool {
 	switch {
 	case !d.in.Self.HasWatchdog, d.m.armed():
@@ -81,8 +85,8 @@ func (d *decider) needsNoWatchdog() bool {
 	return m.State == StatePromoting || (justPromoted && (!d.fresh() || d.recorded()))
 }
 
-// termNotSeen reports whether the cached records predate this node's term, so they do not show yet
-// whether it is a quorum term.
+// termNotSeen reports whether the cached records predate this node's term, in which case they do
+// not show yet whether the term uses quorum mode.
 func (d *decider) termNotSeen() bool { return d.m.State == StatePromoting && d.c.Reign.Term < d.m.Term }
 
 // unguarded reports whether the watchdog is required but is not armed.
@@ -135,8 +139,8 @@ func (d *decider) knownReadOnly() bool {
 	return false
 }
 
-// armable reports whether the device may be armed now: the last renewal is recent enough that the
-// device would fire in time without a feed.
+// armable reports whether the watchdog may be armed now. The last lease renewal must be recent
+// enough that the watchdog, if never fed, would fire before the lease expires.
 func (d *decider) armable() bool {
 	if d.m.State == StateDemoting || d.m.PromoFail || d.m.LeaseTTL == 0 {
 		return false
@@ -163,8 +167,9 @@ func (d *decider) arm() {
 	d.order(Action{Kind: ActArm, TTL: span, Limit: min(spare, d.set.StoreLimit)})
 }
 
-// feed feeds the device three times per timeout, and once more at the last moment that the lease
-// allows, so that the node keeps its full margin for stopping the server itself.
+// feed resets the watchdog's timer three times per timeout period. It does so once more at the last
+// moment that the lease allows, which gives the node its full margin to stop the server before the
+// watchdog fires.
 func (d *decider) feed(byLease bool) {
 	m := &d.m
 	due := max(m.FedAt.Add(m.GuardSpan/3), m.FeedAt)

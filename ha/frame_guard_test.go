@@ -10,7 +10,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// inGuard gives the node of a random input a watchdog.
+// inGuard adds a watchdog to a randomly generated Input.
 func inGuard(r *rand.Rand, in *ha.Input) {
 	some := func(n int) bool { return r.IntN(n) == 0 }
 	self := *in.Self
@@ -61,7 +61,7 @@ func inGuard(r *rand.Rand, in *ha.Input) {
 	for i := range in.Outcomes {
 		in.Outcomes[i].Span = 2 * time.Second
 	}
-	if some(3) { // a quiet primary
+	if some(3) { // a primary in steady state
 		in.Outcomes, m.Flights, m.LeaseSent = nil, ha.Machine{}.Flights, in.Now.Add(-time.Duration(r.IntN(3000))*time.Millisecond)
 	}
 }

@@ -17,7 +17,7 @@ import (
 func (d *decider) absorb(o *Outcome) {
 	f := &d.m.Flights[o.Kind.Lane()]
 	if f.ID != o.ID {
-		return // abandoned earlier; the next observation shows its effect
+		return // the action was abandoned; the next observation will show any effect
 	}
 	*f = Flight{}
 	if o.Fault == FaultLeaseGone {
@@ -29,7 +29,7 @@ func (d *decider) absorb(o *Outcome) {
 	case LaneStore:
 		d.absorbStore(o)
 	case LaneEngine:
-		if o.Kind != ActKick || d.m.State == StateJoining { // a kick affects another host, not this server
+		if o.Kind != ActKick || d.m.State == StateJoining { // ActKick fences another host and does not change this server
 			d.discardObservation()
 		}
 		d.absorbEngine(o)
@@ -62,7 +62,7 @@ func (d *decider) absorbRenew(o *Outcome) {
 		d.m.RenewAt = o.Began.Add(d.heartbeat())
 		d.m.SessionRev, d.m.Loaded = 0, false
 	case o.Kind == ActRenew && o.Result == ResultDone:
-		d.m.LeaseSent = max(d.m.LeaseSent, o.Began) // R1: measured from the time at which the renewal was sent
+		d.m.LeaseSent = max(d.m.LeaseSent, o.Began) // R1: count the lease's lifetime from when the renewal was sent
 		d.m.RenewAt = o.Began.Add(d.heartbeat())
 	case o.Kind == ActRevoke && o.Result == ResultDone:
 		d.loseSession()
@@ -180,7 +180,8 @@ func (d *decider) absorbEngine(o *Outcome) {
 		d.m.Job.absorbRejoin(o)
 		d.absorbHold(o)
 	case ActSetSync:
-		// The change may still take effect and let this server acknowledge writes alone.
+		// The change may still take effect and let this server commit without waiting for a
+		// standby.
 		d.m.Loose = d.m.Loose || (d.m.AskedAsync && o.Result == ResultUncertain)
 	case ActCheckpoint:
 		d.absorbCheckpoint(o)
@@ -276,8 +277,8 @@ func (d *decider) learnSession() {
 	}
 	me := d.c.Member(d.in.Self.Name)
 	if me != nil && me.StatusRev > d.m.PublishedRev && d.m.PublishedRev != 0 && !d.inProgress(ActPublish) {
-		// An older, unanswered status write reached the store after a newer one. Other members act
-		// on what is stored.
+		// A delayed status write has overwritten a newer one. Treat the stored status as the
+		// published one, because that is what the other members see.
 		d.m.Published, d.m.PublishedRev = me.Status, me.StatusRev
 		if me.Status.Final == 0 && me.Status.Instance == d.in.Self.Instance {
 			d.m.Promised = 0
@@ -292,7 +293,7 @@ func (d *decider) learnSession() {
 	}
 	bound := me != nil && me.Alive() && me.Lease == d.m.Lease && me.Session.Instance == d.in.Self.Instance
 	switch {
-	case bound && me.SessionRev > d.m.SessionRev: // also covers a second binding whose response was lost
+	case bound && me.SessionRev > d.m.SessionRev: // also applies if the session record was rewritten and the response was lost
 		d.m.SessionRev = me.SessionRev
 	case d.m.SessionRev != 0 && d.c.Revision >= d.m.SessionRev && !bound:
 		d.m.SessionRev, d.m.Loaded = 0, false
@@ -360,7 +361,7 @@ func (d *decider) noteTaking() {
 	d.m.Took = t
 }
 
-// termEntry returns the history entry for a reign.
+// termEntry returns the history entry for the term that r describes.
 func (d *decider) termEntry(r Reign) TermEntry {
 	t := &d.m.Took
 	r.name(nil)

@@ -31,7 +31,7 @@ type Job struct {
 	// is done, and when to request the checkpoint again.
 	Smooth   bool    `json:"smooth,omitempty"`
 	SmoothAt Instant `json:"smoothAt,omitempty"`
-	Term     Term    `json:"term,omitempty"` // reinit: term in which other members were found to have the data
+	Term     Term    `json:"term,omitempty"` // for a reinit, the term in which other members were verified to have the data
 	// For a restart, Checked records whether the restart check has run, and the Why field explains why
 	// that check or the start failed. For a reinit, the Why field explains why the data cannot be
 	// replaced.
@@ -125,8 +125,9 @@ func (d *decider) jobRestart(me *Member) {
 	}
 }
 
-// jobReinit removes the member from the synchronous set. The member requests the removal through its
-// status once the step is JobBegun. See reinitDue for the remaining steps.
+// jobReinit starts a reinit by getting the member out of the synchronous set. Once the job reaches
+// JobBegun, the member's published status asks for that removal. See reinitDue for the remaining
+// steps.
 func (d *decider) jobReinit(me *Member) {
 	m, o := &d.m, &d.in.View.Obs
 	switch {
@@ -156,8 +157,8 @@ func (d *decider) reinitTermEnded(me *Member) bool {
 	return termEnded && !me.Order.Force && d.set.Arbitration == ArbitrationGrant && d.in.View.Obs.Data == DataPresent
 }
 
-// discardsData reports whether this member's data is about to be discarded, so that no rule may rely
-// on it.
+// discardsData reports whether this member's data is about to be discarded. If so, no synchronous
+// rule may rely on this member.
 func (d *decider) discardsData() bool {
 	me := d.c.Member(d.in.Self.Name)
 	return d.jobBegun(me) && me.Order.Kind == OrderReinit && !d.reinitTermEnded(me)
@@ -172,8 +173,8 @@ func (d *decider) jobBegun(me *Member) bool {
 // reinitDue reports whether the data may be discarded now. Unless the request is forced, two
 // conditions must hold. First, the member's withdrawal must be in the store, so that no new
 // synchronous rule includes the member (see commitRules). Second, no existing rule may rely on this
-// member, or on another member whose data is being replaced. Any promise of this member is
-// withdrawn before the copy; see mayAttach.
+// member, or on another member whose data is being replaced. If this member has voted in an
+// election (a promise), the vote is withdrawn before the data is copied; see mayAttach.
 func (d *decider) reinitDue() bool {
 	if !d.discardsData() || !d.primaryIsSteady() {
 		return false
@@ -246,7 +247,7 @@ func (d *decider) absorbCheck(o *Outcome) {
 	}
 }
 
-// needsCheckpoint reports whether the preparatory checkpoint is still due.
+// needsCheckpoint reports whether the primary still has to write a checkpoint before its restart.
 func (d *decider) needsCheckpoint(q *MemberOrder) bool {
 	j := &d.m.Job
 	return d.m.State == StatePrimary && d.in.Self.CanCheckpoint && !j.Smooth && d.now < j.Since.Add(q.limit()/2)

@@ -58,12 +58,13 @@ func (d *decider) observationInterval() time.Duration {
 		every = min(every, w)
 	}
 	if g := d.set.Durability.Degrade; g != 0 && m.State == StatePrimary {
-		every = min(every, max(g/10, usual)) // detect in time that too few standbys keep up
+		every = min(every, max(g/10, usual)) // poll often enough to notice promptly when too few standbys keep up
 	}
 	if d.needsReplies() {
 		every = min(every, d.replyInterval())
 	}
-	// Writes are blocked while the rest of the WAL is on its way to the target of a handover.
+	// Observe a switchover target more often, because writes are blocked until it has received the
+	// remaining WAL.
 	isTarget := m.State == StateElecting && m.FreeSince != 0 && r.Released && r.To == d.in.Self.Name
 	awaitsWAL := isTarget && d.in.View.Obs.LSN < r.End && d.now < m.FreeSince.Add(d.set.ElectionWait)
 	switch {

@@ -52,8 +52,8 @@ func TestObservationsOfAKilledServer(t *testing.T) {
 	}
 }
 
-// TestIdlePrimaryIsRarelyObserved uses a primary whose synchronous set is recorded and whose
-// standbys have all its WAL.
+// TestIdlePrimaryIsRarelyObserved checks that the manager polls a primary infrequently once the
+// synchronous set is recorded and the standbys have all the WAL.
 func TestIdlePrimaryIsRarelyObserved(t *testing.T) {
 	in := idlePrimary()
 	c, o := in.View.Cluster, &in.View.Obs
@@ -61,15 +61,15 @@ func TestIdlePrimaryIsRarelyObserved(t *testing.T) {
 	o.Sync = ha.SyncSet{K: 1, Members: []ha.MemberID{"m2", "m3"}}
 	o.Receivers = []ha.Receiver{{Member: "m2", Streaming: true, Flushed: o.LSN}, {Member: "m3", Streaming: true, Flushed: o.LSN}}
 	c.Rules = []ha.SyncRule{{Primary: "m1", K: 1, Members: o.Sync.Members}}
-	in.Machine.SyncLSN = o.LSN // when the set was changed
+	in.Machine.SyncLSN = o.LSN // the WAL position at which the synchronous set last changed
 	if got, want := nextLook(t, in), c.Settings.WithDefaults().Heartbeat; got < want {
 		t.Errorf("the next look comes after %v, want %v", got, want)
 	}
 }
 
-// TestWatchedStreamIsRarelyObserved covers a standby whose engine signals the end of the stream. The
-// standby polls only once, when the silence would reach its limit. It does not poll at all if the
-// engine also signals that silence.
+// TestWatchedStreamIsRarelyObserved covers a standby whose engine notifies the manager when WAL
+// streaming ends. The manager polls only once, at the time when a silent primary would become
+// suspect. If the engine also reports a silent primary, that poll is skipped too.
 func TestWatchedStreamIsRarelyObserved(t *testing.T) {
 	for _, x := range []struct {
 		watched, asks                  bool
@@ -78,10 +78,10 @@ func TestWatchedStreamIsRarelyObserved(t *testing.T) {
 		{false, false, 0, 0, 150 * time.Millisecond, 250 * time.Millisecond},
 		{true, false, 0, 0, time.Second, 1010 * time.Millisecond},
 		{true, false, 0, 700 * time.Millisecond, 300 * time.Millisecond, 310 * time.Millisecond},
-		{true, true, 0, 0, 150 * time.Millisecond, 250 * time.Millisecond}, // it would ping the primary's server needlessly
+		{true, true, 0, 0, 150 * time.Millisecond, 250 * time.Millisecond}, // slower polling would cause needless pings of the primary
 		{true, true, time.Second, 0, 150 * time.Millisecond, 250 * time.Millisecond},
-		{true, false, time.Second, 700 * time.Millisecond, 1600 * time.Millisecond, 1700 * time.Millisecond},           // the heartbeat
-		{true, false, 1100 * time.Millisecond, 700 * time.Millisecond, 300 * time.Millisecond, 310 * time.Millisecond}, // signalled too late
+		{true, false, time.Second, 700 * time.Millisecond, 1600 * time.Millisecond, 1700 * time.Millisecond},           // only the regular poll at each heartbeat
+		{true, false, 1100 * time.Millisecond, 700 * time.Millisecond, 300 * time.Millisecond, 310 * time.Millisecond}, // the engine would report the silence too late
 		{false, false, time.Second, 0, 150 * time.Millisecond, 250 * time.Millisecond},
 	} {
 		in := idleStandby()
@@ -95,9 +95,10 @@ func TestWatchedStreamIsRarelyObserved(t *testing.T) {
 	}
 }
 
-// TestEndOfAWatchedStream checks that the end of a watched stream counts as a recent sign of life,
-// unless the receiver timed out. This holds even if the last observation is almost a second old. If
-// the engine knows why the stream ended, its report takes precedence.
+// TestEndOfAWatchedStream covers an engine that notifies the manager when WAL streaming ends. The
+// primary counts as alive until about that time, even if the last observation is almost a second
+// old. This does not apply if the WAL receiver timed out. If the engine knows why streaming ended,
+// its report takes precedence.
 func TestEndOfAWatchedStream(t *testing.T) {
 	for _, x := range []struct{ silence, says, want time.Duration }{
 		{900 * time.Millisecond, 0, 200 * time.Millisecond},

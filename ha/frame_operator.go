@@ -13,8 +13,8 @@ import (
 // the limit on automatic failovers, and approvals. They use the wall clock. A wrong clock only
 // makes them happen early or late.
 
-// passed reports whether a wall-clock time, plus the delay in the second argument, has passed. If
-// not, it schedules a decision for that moment.
+// passed reports whether the wall clock has reached wall + late. If not, it schedules a decision
+// for that time.
 func (d *decider) passed(wall int64, late time.Duration) bool {
 	left := time.Duration(wall-d.in.View.Wall) + late
 	return left <= 0 || (left <= MaxLimit && d.reached(d.now.Add(left)))
@@ -83,7 +83,7 @@ func (d *decider) failureOf(why Trigger) Failure {
 	return FailureNone
 }
 
-// failure returns the failure that ended the latest reign according to the records, or FailureNone
+// failure returns the failure that ended the latest term according to the records, or FailureNone
 // after a planned release.
 func (d *decider) failure() Failure {
 	r := &d.c.Reign
@@ -95,7 +95,7 @@ func (d *decider) failure() Failure {
 	case r.Released:
 		return r.Failure
 	case needsPromises(d.c) && old != nil && old.Alive():
-		return FailureHang // its manager is running, but its standbys receive nothing
+		return FailureHang // the primary's manager is running, but the standbys receive nothing
 	}
 	return FailureNode
 }
@@ -120,7 +120,8 @@ func (d *decider) mayFailOver() bool {
 	return !d.set.Approve && (d.set.FailoverLimit < 0 || n < d.set.FailoverLimit || d.c.Paused())
 }
 
-// holdBack reports that the best candidate is waiting for approval, or pauses the cluster.
+// holdBack handles a failover that may not proceed. It reports that approval is needed or, if the
+// failover limit has been reached, pauses the cluster.
 func (d *decider) holdBack() {
 	if !d.set.Approve {
 		_, oldest := recentFailovers(d.c.Failovers, d.in.View.Wall, d.set.FailoverWindow)
@@ -133,8 +134,8 @@ func (d *decider) holdBack() {
 	}
 }
 
-// pauseItself pauses the cluster until the oldest failover has left the window. The transaction
-// fails if any record that it depends on has changed.
+// pauseItself pauses the cluster until the oldest failover no longer counts toward the failover
+// limit. The transaction fails if any record that it depends on has changed.
 func (d *decider) pauseItself(oldest int64) {
 	if !d.storeReady() {
 		return

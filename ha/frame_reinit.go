@@ -44,7 +44,7 @@ func (d *decider) replacesForeign() bool {
 	return d.discardsData() && d.forcesReinit(&d.c.Member(d.in.Self.Name).Order)
 }
 
-// absorbRejoin records what a finished rejoin means for a reinit.
+// absorbRejoin updates a reinit job with the outcome of a rejoin.
 func (j *Job) absorbRejoin(o *Outcome) {
 	switch {
 	case !j.Copying:
@@ -71,7 +71,7 @@ func foreignRefusal(c *Cluster, m *Member, o *Order) string {
 	return ""
 }
 
-// setAside moves the data away before a rejoin that asks for it.
+// setAside moves the existing data out of the data directory, if the rejoin action requests that.
 func setAside(ctx context.Context, a Action, e Engine) error {
 	if !a.SetAside {
 		return nil

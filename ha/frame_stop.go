@@ -11,7 +11,8 @@ func (m *Machine) noteStopped() { m.Stopped = true }
 // forgetStop records that the server may be running again, so an earlier stop no longer counts.
 func (m *Machine) forgetStop() { m.Stopped = false }
 
-// resetStop prepares a new stop, which begins immediately and with the gentlest mode.
+// resetStop resets the shutdown state, so that the next stop starts without delay and uses the
+// least forceful mode.
 func (m *Machine) resetStop() {
 	m.forgetStop()
 	m.StopMode, m.StopAt = StopFast, 0
@@ -24,7 +25,7 @@ func (d *decider) absorbStop(o *Outcome) {
 		d.m.noteStopped()
 		return
 	}
-	if d.m.StopMode == StopKill || d.stoppingForRestart() { // all modes have been tried, or only one is allowed
+	if d.m.StopMode == StopKill || d.stoppingForRestart() { // there is no more forceful mode, or a requested restart must stop cleanly
 		d.m.StopAt = d.now.Add(d.set.Heartbeat / 10)
 	}
 	d.m.StopMode = min(d.m.StopMode+1, StopKill)

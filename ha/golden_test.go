@@ -14,14 +14,14 @@ import (
 
 var update = flag.Bool("update", false, "rewrite golden files")
 
-// golden compares got with a file of testdata, or writes the file.
+// golden compares got with a file in testdata. With -update, it rewrites the file instead.
 func golden(t *testing.T, path, got string) {
 	t.Helper()
 	testkit.Golden(t, *update, path, got)
 }
 
-// goldenBlock compares got with the text between two marker lines of a file,
-// or writes it there.
+// goldenBlock compares got with the text between two marker lines of a file. With -update, it
+// replaces that text instead.
 func goldenBlock(t *testing.T, path, marker, got string) {
 	t.Helper()
 	text, err := os.ReadFile(path)

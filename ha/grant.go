@@ -5,8 +5,9 @@ package ha
 
 import "time"
 
-// trigger checks each state's conditions in this order: dangers to the cluster, requests of the
-// program, and the event that the state is waiting for.
+// trigger returns the most urgent condition that holds in the current state. It first checks for
+// threats to the cluster's safety, then for requests from the embedding program, and last for the
+// event that the state is waiting for.
 func (d grantArbiter) trigger() Trigger {
 	switch d.m.State {
 	case StateStarting:
@@ -41,7 +42,7 @@ func (d grantArbiter) enter(s State, why Trigger) {
 	case StatePromoting:
 		m.Confirmed, m.Hooked, m.Promoted, m.PromoFail, m.ReignRev = false, HookNone, false, false, 0
 		m.Start, m.Cascade = d.in.View.Obs.LSN, CascadeMemory{}
-		m.Touched, m.Tries = m.State == StateStarting, 0 // the previous run may have started a promotion
+		m.Touched, m.Tries = m.State == StateStarting, 0 // the previous manager process may have started a promotion
 		m.Applied, m.AppliedAt = 0, 0
 		m.Quorum, m.Loose, m.Failure, m.ArmAt = false, false, FailureNone, 0
 		d.clearProblem()
@@ -91,7 +92,7 @@ func (d grantArbiter) duty() {
 	}
 }
 
-func (d grantArbiter) absorb(*Outcome) {} // the frame records all outcomes that this arbiter needs
+func (d grantArbiter) absorb(*Outcome) {} // the shared decider code already handles all relevant outcomes
 
 // foreign reports whether the data certainly does not belong to this cluster, so this node must not
 // touch it.
@@ -151,8 +152,8 @@ func (d grantArbiter) pausedOut() bool {
 	return d.c.Paused() && !d.ordered() && d.c.Reign.Holder != d.in.Self.Name
 }
 
-// ordered reports whether an operator's request for another primary is pending, or was pending when
-// the grant was released.
+// ordered reports whether an operator's request to change the primary is pending, or was pending
+// when the grant was released.
 func (d *decider) ordered() bool {
 	r := &d.c.Reign
 	return d.c.RequestRev != 0 || (r.Released && r.To != "")
@@ -209,9 +210,9 @@ func (d grantArbiter) diverged() bool {
 	case d.m.NeedsRejoin:
 		return true
 	case !o.Running && o.Role == RolePrimary:
-		return !d.endedBeforeFork() // it may have WAL that no other member has; the rejoin checks (R4)
+		return !d.endedBeforeFork() // the member may have WAL that no other has; the rejoin checks for that (R4)
 	case o.Timeline != 0 && o.Timeline < r.Timeline && o.LSN > max(r.Start, r.Received):
-		return true // wrote or received WAL that the new timeline does not have
+		return true // the member has WAL that is not part of the new timeline
 	case d.c.partners(o.Timeline):
 		return true // it continued on the partner cluster's timeline
 	case d.cascades():
@@ -256,13 +257,14 @@ func (d grantArbiter) inElecting() Trigger {
 }
 
 // overdue reports whether the lease may have expired (R1): the session is gone or its deadline has
-// passed. It is false while this node relies on its standbys.
+// passed. It returns false in quorum mode, while the primary depends on its standbys instead of its
+// lease.
 func (d *decider) overdue() bool {
 	return !d.reliesOnStandbys() && (d.reached(d.m.Deadline()) || (d.m.Lease == 0 && !d.m.Pledge.Unleased))
 }
 
 func (d grantArbiter) inPromoting() Trigger {
-	limit := max(d.m.Since, d.m.AppliedAt).Add(d.set.PromoteLimit) // from the start, or from the last replay progress
+	limit := max(d.m.Since, d.m.AppliedAt).Add(d.set.PromoteLimit) // the timeout restarts whenever WAL replay makes progress
 	d.at(limit)
 	switch {
 	case d.overdue():
@@ -327,8 +329,8 @@ func (d grantArbiter) serverLost() bool {
 	return d.lasts(d.m.DownSince, d.restartLimit()) && !(d.recovering() && !d.hasSuccessor())
 }
 
-// lasts reports whether an observed condition has lasted for limit. It also requires a later
-// observation, because elapsed time alone proves nothing if the node itself was frozen.
+// lasts reports whether a condition has held for the given duration. A later observation must
+// confirm this. Elapsed time alone is not enough, because the manager itself may have been frozen.
 func (d *decider) lasts(since Instant, limit time.Duration) bool {
 	return since != 0 && d.reached(since.Add(limit)) && d.in.View.ObsBegan >= since.Add(limit/2)
 }

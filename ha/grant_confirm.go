@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// Assumption A7 of docs/safety.md says that a primary acknowledges only what its
-// synchronous set has flushed. This file keeps other replication clients out of the set,
-// and keeps the records true when the engine reports that the assumption does not hold.
+// Assumption A7 of docs/safety.md says that a primary acknowledges only what its synchronous set
+// has flushed. This file keeps other replication clients out of the set. If the engine reports that
+// the assumption was violated, it records that in the store.
 
 // qualify returns the set after marking each member that connects to this primary under its
-// qualified name. Both sides decide from the same two status records, so managers of different
-// releases agree during a rolling upgrade.
+// qualified name. The primary and the standby both derive this from the same two status records, so
+// managers of different releases agree during a rolling upgrade.
 func (c *Cluster) qualify(primary MemberID, set SyncSet) SyncSet {
 	set.Qualified = nil
 	for _, name := range set.Members {

@@ -35,13 +35,14 @@ type FailSafe struct {
 // Successor is a member that may acquire the leader lock.
 type Successor struct {
 	Member MemberID `json:"member"`
-	// Claim identifies the member's data directory. The member's pledges do not bind another manager
-	// that has the same name.
+	// Claim identifies the member's data directory. It distinguishes the manager that gave a pledge
+	// from any other manager that uses the same member name.
 	Claim string `json:"claim"`
 }
 
-// barrier makes a reign record that lists successors unreadable to managers that do not support
-// pledges. They would otherwise elect a new primary while the old one runs on pledges.
+// barrier is a deliberately invalid value that is written into a term record in fail-safe mode.
+// Managers too old to support that mode then fail to parse the record. Otherwise, they would elect
+// a new primary while the old one is still running without its lease.
 const barrier = "none: this record is for releases that know the setting failSafe"
 
 // PledgeRequest asks a member not to become primary for a while.
@@ -159,15 +160,15 @@ func (f *FailSafe) equal(o *FailSafe) bool {
 	return f.For == o.For && slices.Equal(f.Successors, o.Successors)
 }
 
-// putList adds the list of successors to a reign that is about to be written. Until a newer record
-// is seen, this list may be the effective one.
+// putList adds the list of successors to a term record that is about to be written. The primary
+// must assume that this list may be in effect until it reads a newer record.
 func (d *decider) putList(r *Reign) {
 	if !d.listChanges() {
 		return
 	}
 	m := &d.m.Pledge
 	r.name(d.successors())
-	m.Ends = 0 // this value was computed for the old list; the lease is valid and lasts longer
+	m.Ends = 0 // Ends applied to the old list; the lease, which lasts longer, still protects the primary
 	if m.AskedOn != d.c.ReignRev {
 		m.Asked, m.AskedNone, m.AskedOn = nil, false, d.c.ReignRev
 	}
@@ -178,7 +179,8 @@ func (d *decider) putList(r *Reign) {
 	m.Asked = append(slices.Clip(m.Asked), *r.FailSafe)
 }
 
-// name sets the members that may take the grant after this reign; nil allows all.
+// name sets the list of members that may take the grant after this term. If f is nil, any member
+// may.
 func (r *Reign) name(f *FailSafe) {
 	if r.FailSafe, r.Barrier = f, ""; f != nil {
 		r.Barrier = barrier
@@ -228,7 +230,7 @@ func (d *decider) needed(each func(Successor) bool) {
 
 // pledgeSpan returns how long a pledge is valid. The result never exceeds the lease's TTL, because
 // the safety margin is sized for that TTL. It also never exceeds the time that a restarted manager
-// waits.
+// waits for its earlier pledges to expire.
 func (d *decider) pledgeSpan() time.Duration {
 	m := &d.m.Pledge
 	span := min(time.Duration(d.c.Reign.FailSafe.For), d.m.LeaseTTL)
@@ -324,8 +326,8 @@ func (d *decider) askPledges() {
 	}
 }
 
-// reliesOnPledges reports whether the primary is still running after its lease has expired, as seen
-// by the primary itself or by another member.
+// reliesOnPledges reports whether the primary is still running after its lease has expired. It can
+// be called on the primary or on any other member.
 func reliesOnPledges(now Instant, m *Machine, v *View) bool {
 	if m.State == StatePrimary {
 		return m.Pledge.Unleased || (now >= m.leaseEnds().Add(-m.LeaseMargin) && now < m.Pledge.Ends)

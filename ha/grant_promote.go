@@ -5,8 +5,8 @@ package ha
 
 import "cmp"
 
-// This file takes a member from a vacant grant to the primary role. It covers the member's part in
-// the election, and the steps before its server accepts writes.
+// This file implements how a member becomes primary when no member holds the grant (the leader
+// lock). It covers the election and the steps before the server accepts writes.
 
 // dutyElecting finalizes this member's position, and takes the grant if it is the best candidate.
 func (d grantArbiter) dutyElecting() {
@@ -74,7 +74,8 @@ func (d grantArbiter) mustDetachForElection() bool {
 	return !d.isDetached() || asks
 }
 
-// wonElection reports whether the election has chosen this member, and its own promise is stored.
+// wonElection reports whether the election has chosen this member, and its final WAL position (its
+// promise) is in the store.
 func (d grantArbiter) wonElection() bool {
 	return d.election.Hold == HoldNone && d.election.Chosen == d.in.Self.Name && d.m.Published.Final == d.m.FreeTerm
 }
@@ -108,8 +109,8 @@ func (d grantArbiter) elector() elector {
 
 // cause briefly describes why the next term begins. A handover implies that the new holder has all
 // acknowledged writes. If the election cannot prove this, the change is recorded as a failover,
-// even if a handover was requested. The end position of a holder that was never promoted proves
-// nothing, because the primary before it may have written more.
+// even if a handover was requested. If the last grant holder was never promoted, reaching the end
+// of its WAL is not proof, because the primary before it may have written more.
 func (d grantArbiter) cause() string {
 	r := &d.c.Reign
 	switch {
@@ -149,7 +150,7 @@ func (d grantArbiter) dutyPromoting() {
 		return
 	}
 	if d.pledged() {
-		return // E2: a grant that arrived late waits until the pledge has expired
+		return // E2: even with the grant, wait until this member's pledge has expired
 	}
 	if d.in.Self.HasHook && m.Hooked != HookPromote {
 		if d.idle(LaneEngine) && !m.PromoFail {
@@ -166,10 +167,12 @@ func (d grantArbiter) dutyPromoting() {
 	}
 	k, loose := d.set.Durability.K, MemberID("")
 	if d.c.Reign.Quorum {
-		k = max(k, 1) // an outvoted primary must not acknowledge alone, even if the settings have changed
+		// Require a synchronous standby even if the settings have changed. Otherwise this server
+		// could keep committing after the standbys have elected another primary.
+		k = max(k, 1)
 	}
 	if len(d.c.Rules) == 0 {
-		loose = d.former() // earlier writes were acknowledged by the former primary alone
+		loose = d.former() // the former primary acknowledged writes without waiting for a standby
 	}
 	sync := wantedSync(d.c, d.in.Self.Name, k)
 	if wide := widened(d.c.Rules, d.in.Self.Name, sync, loose); wide != nil {
@@ -202,20 +205,22 @@ func (d grantArbiter) dutyPromoting() {
 	}
 }
 
-// begun reports whether a promotion has already created this term's timeline. A second promotion
-// would create the timeline of a later term, or one that appears newer than a partner's.
+// begun reports whether a promotion has already created this term's timeline. The server must not
+// be promoted twice: the second timeline would have a number reserved for a later term, or appear
+// newer than the partner cluster's.
 func (d grantArbiter) begun() bool {
 	return d.m.Tries > 0 && d.timeline() != 0 && d.in.View.Obs.Timeline >= d.timeline()
 }
 
-// promotionTries limits how many times a server may exit during its promotion. The first exit may
-// be caused by something missing that the engine supplies at the next start. After that, another
-// member should become primary.
+// promotionTries limits how many times a server may exit during its promotion. A retry is
+// worthwhile because the engine may fix the cause when it restarts the server. If the server exits
+// again, another member should become primary.
 const promotionTries = 2
 
-// former returns the member that may have acknowledged writes alone before this node's term. That is
-// normally the previous holder. If it is uncertain whether that holder was ever promoted, an
-// earlier holder may have been the last writer, and the election's verdict is unknown.
+// former returns the member that may have acknowledged writes before this node's term without
+// waiting for a standby. That is normally the previous holder. If it is uncertain whether that
+// holder was ever promoted, an earlier holder may have been the last writer, and the election's
+// verdict is unknown.
 func (d grantArbiter) former() MemberID {
 	r := &d.c.Reign
 	holder, known := r.Former, r.Loss.Kind != LossUnknown

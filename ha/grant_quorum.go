@@ -8,11 +8,12 @@ import "time"
 // In quorum mode, the synchronous standbys, rather than the primary's lease, determine which member
 // is primary (docs/safety.md#promise-election).
 //
-// A standby that receives nothing from the holder's server publishes its suspicion (Suspect). Once
-// enough standbys do so to outvote every synchronous set that may be in effect, they detach from
-// the old holder, finalize the end of their WAL, and promise that position (Final). With promises
-// from all but K-1 members of each set, the old holder can acknowledge no more writes, and every
-// write that it has acknowledged is on the standby that promised the furthest position.
+// A standby that receives nothing from the primary reports that it suspects a failure (Suspect). An
+// election starts once the suspecting standbys could block commits under every synchronous set that
+// may be in effect. Each of them then detaches from the primary and publishes its final WAL
+// position (Final); this is its promise. When all but K-1 members of each set have promised, the
+// old primary can no longer acknowledge writes. The standby with the furthest position has every
+// write that was acknowledged.
 
 // needsPromises reports whether ending the current term requires the standbys' votes.
 func needsPromises(c *Cluster) bool { return c.Reign.Quorum && !c.Reign.Released }
@@ -23,26 +24,27 @@ func (m *Member) suspects(c *Cluster) bool {
 	return m.Alive() && c.Reign.Term != 0 && m.Status.Suspect == c.Reign.Term
 }
 
-// holderGivesUp reports whether the holder of a quorum reign is running and reports that it is no
-// longer primary. The holder then sends no more WAL, so a member whose server is down need not wait
-// for a period of silence before it suspects the holder. This matters for a former primary that
-// awaits a rejoin, because a synchronous rule may still rely on its data.
+// holderGivesUp reports whether, in quorum mode, the grant holder's manager is running and has
+// announced that it is no longer primary. No more WAL will come from it, so a member whose own
+// server is down can suspect it without waiting for a timeout. This matters for a former primary
+// that is waiting to rejoin, because a synchronous rule may still rely on its data.
 func holderGivesUp(c *Cluster) bool {
 	old := c.Member(c.Reign.Holder)
 	return old != nil && old.suspects(c)
 }
 
-// canOutvote reports whether an election against the holder of a quorum reign can succeed; only then
-// is it useful to detach from the holder. Enough members must suspect the holder, and an operator
-// must have approved if the settings require that. No approval is needed if the holder has already
-// given up.
+// canOutvote reports whether an election to replace a quorum-mode primary can succeed. Standbys
+// should detach from the primary only in that case. Enough members must suspect the primary. If the
+// settings require approval, an operator must also have given it, unless the primary has already
+// stepped down.
 func canOutvote(c *Cluster) bool {
 	approved := !c.Settings.Approve || c.Approved() || c.RequestRev != 0
 	return suspected(c) && (approved || holderGivesUp(c))
 }
 
-// suspected reports whether enough members suspect the holder of a quorum reign to satisfy every
-// synchronous rule. If two or more members can assess the holder, at least two must suspect it.
+// suspected reports whether enough members suspect that a quorum-mode primary has failed. The
+// number must be sufficient under every synchronous rule. If two or more members are able to
+// monitor the primary, at least two must suspect it.
 func suspected(c *Cluster) bool {
 	if !needsPromises(c) {
 		return false
@@ -100,7 +102,7 @@ func (d *decider) vacant() bool {
 	return d.c.GrantRev == 0 && (d.c.Reign.Holder == d.in.Self.Name || oldPrimaryStopped(d.c)) && !d.pledged()
 }
 
-// suspect reports whether this member suspects the holder of the latest reign.
+// suspect reports whether this member suspects that the primary of the latest term has failed.
 func (d *decider) suspect() bool {
 	r, o := &d.c.Reign, &d.in.View.Obs
 	if !needsPromises(d.c) {
@@ -151,8 +153,8 @@ func (d *decider) serverGone() bool {
 	return refused && !d.in.View.Obs.Streaming && d.holderServes()
 }
 
-// alarmed reports whether the engine signals both the end of the stream and a silence long enough
-// to suspect the upstream. If so, no polling is needed.
+// alarmed reports whether the engine notifies the manager both when WAL streaming ends and when the
+// upstream has been silent for too long. If so, no polling is needed.
 func (d *decider) alarmed() bool {
 	a := d.in.View.Obs.Alarm
 	return d.m.Watched && a > 0 && a <= d.set.SuspectAfter && !d.set.AskPrimary
@@ -169,7 +171,8 @@ func (d *decider) watchful() (time.Duration, bool) {
 		return 0, false
 	}
 	if d.m.Watched && !d.set.AskPrimary {
-		// Only silence needs polling, and the silence cannot reach its limit before this time.
+		// The engine reports a closed stream, so poll only to detect a silent upstream. The next
+		// poll is due when SuspectAfter would expire.
 		return max(d.m.Heard.Add(d.set.SuspectAfter).Sub(d.in.View.ObsBegan), 20*time.Millisecond), true
 	}
 	if d.now.Sub(d.lastSeen()) > d.set.SuspectAfter/2 {
@@ -178,9 +181,9 @@ func (d *decider) watchful() (time.Duration, bool) {
 	return d.set.SuspectAfter / 5, true
 }
 
-// electionFailed reports whether an election against the holder of a quorum reign has timed out.
-// The holder may be healthy and need its standbys back. If the holder has given up, the election
-// continues until it succeeds.
+// electionFailed reports whether an election to replace a quorum-mode primary has timed out. The
+// timeout exists because the primary may be healthy and need its standbys to reconnect. If the
+// primary has stepped down, the election continues until it succeeds.
 func (d grantArbiter) electionFailed() bool {
 	if !needsPromises(d.c) || d.m.FreeSince == 0 || holderGivesUp(d.c) {
 		return false
@@ -192,36 +195,37 @@ func (d grantArbiter) electionFailed() bool {
 // while the member's stored status may contain a promise to stay detached. It is also forbidden
 // while the cached records predate the withdrawal of that promise.
 //
-// This applies to all reigns, because any reign may become a quorum reign again while other members
-// still count the promise.
+// This also applies outside quorum mode, because the cluster may return to that mode while other
+// members still count the promise.
 func (d *decider) mayAttach() bool {
 	return d.m.PublishedRev != 0 && d.c.Revision >= d.m.PublishedRev && d.m.Promised <= d.c.Reign.Term && d.keepsUpstream()
 }
 
 // reliesOnStandbys reports whether this node's server may accept writes even if its lease has
-// expired. It can acknowledge only what its standbys confirm, and the records state that the reign
-// can end only through the standbys' promises.
+// expired. This is safe in quorum mode: the server acknowledges only writes that its standbys
+// confirm, and the term record shows that replacing it requires their votes.
 func (d *decider) reliesOnStandbys() bool {
 	return d.m.Quorum && (d.m.State == StatePrimary || d.m.State == StateDemoting)
 }
 
-// lapsed reports whether the grant has expired with its lease and no other member has begun a reign.
-// It applies to a holder that relies on its standbys or on pledges.
+// lapsed reports whether the grant has expired with its lease and no other member has started a new
+// term. It applies to a holder that relies on its standbys or on pledges.
 func (d *decider) lapsed() bool {
 	needsNoLease := (d.reliesOnStandbys() && d.c.Reign.Quorum) || d.m.Pledge.Unleased
 	return needsNoLease && d.c.GrantRev == 0 && d.myReign()
 }
 
-// resume takes a lapsed grant again, with the next term. The server is not affected.
+// resume reacquires a grant that expired with its lease, and starts a new term. The server is not
+// affected.
 func (d grantArbiter) resume() {
 	if d.m.Loaded {
 		d.acquire("resumed", 0)
 	}
 }
 
-// quorumNext reports whether this node's next reign may be a quorum reign from the start. If the
-// server is a primary, or last ran as one, its active synchronous set could be anything. The set is
-// known only if the previous reign was already a quorum reign.
+// quorumNext reports whether this node's next term can begin in quorum mode. That requires knowing
+// the server's active synchronous set. If the server is a primary, or last ran as one, the set is
+// known only if the previous term was also in quorum mode.
 func (d grantArbiter) quorumNext() bool {
 	r := &d.c.Reign
 	if d.m.Quorum && d.lapsed() {
@@ -244,19 +248,19 @@ func (d *decider) recorded() bool {
 // byQuorum reports whether the settings select quorum mode and standbys confirm writes.
 func (d grantArbiter) byQuorum() bool { return d.set.Durability.Quorum && d.copies() > 0 }
 
-// reignKept reports whether keepReign has recorded enough of the reign for the primary's other
-// duties to proceed.
+// reignKept reports whether the term record, which keepReign maintains, is complete enough for the
+// primary to proceed with its other work.
 func (d grantArbiter) reignKept() bool {
 	return !d.lapsed() && (d.m.ReignRev != 0 || (d.m.Quorum && !d.byQuorum()))
 }
 
-// keepReign keeps the reign's record consistent with the settings. The quorum flag is stored before
+// keepReign keeps the term record consistent with the settings. The quorum flag is stored before
 // this node relies on it, and this node stops relying on it before the flag is cleared.
 func (d grantArbiter) keepReign() {
 	m, want := &d.m, d.byQuorum()
 	if m.Quorum && !d.recorded() {
 		m.Quorum = false // the synchronous set was changed externally
-		d.again()        // the deadline applies again
+		d.again()        // the lease deadline applies again
 	}
 	if m.Quorum && !want && !d.lapsed() {
 		if d.now >= m.Deadline() || !d.firesInTime() {
@@ -283,20 +287,23 @@ func (d grantArbiter) keepReign() {
 // connection. A standby that receives nothing therefore pings the server over a client session
 // before suspecting it.
 //
-// Unless the host refuses the connection (see serverGone), the ping can only prevent suspicion (V1).
-// It does so for at most HangLimit after the stream fell silent (V2), because a server that responds
-// but sends no WAL acknowledges nothing. So neither a missing nor a false response can cause a
-// failover. A false sign of life from a dead server only delays the failover.
+// Unless the host refuses the connection (see serverGone), the ping can only prevent suspicion
+// (V1). It does so for at most HangLimit after the stream fell silent (V2), because a server that
+// responds but sends no WAL acknowledges nothing. So neither a missing nor a false response can
+// cause a failover. A false sign of life from a dead server only delays the failover.
 //
 // Without Settings.AskPrimary, the server is checked only after the stream has ended, and only a
 // rejected login counts as a sign of life. A server that rejects its standbys because the role has
 // expired, or the access rules or password were changed, is otherwise healthy. A rejection does not
-// show whether the server can write, so it counts only while the holder's manager reports it
-// writable and no probe disagrees. A rejection delays suspicion by at most HangLimit (V2), because
-// nothing is acknowledged meanwhile, and the next primary has its own access rules. A member whose
-// own server would also reject the others cannot help, and waits for an operator.
+// show whether the server can write. It therefore counts only while the primary's manager reports
+// the server as writable and no probe disagrees.
+//
+// A rejection delays suspicion by at most HangLimit (V2). Commits are blocked during that time, and
+// a failover may help, because the next primary has its own access rules. If this member's server
+// would reject the standbys too, promoting it would not help, so it waits for an operator.
 
-// lastSeen returns the last sign of life of the holder's server, from the stream or a ping.
+// lastSeen returns when the primary's server last showed that it was alive, either through the WAL
+// stream or by answering a ping.
 func (d *decider) lastSeen() Instant {
 	switch {
 	case d.m.SeenTerm != d.c.Reign.Term, !d.set.AskPrimary && !d.holderServes():

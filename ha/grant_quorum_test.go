@@ -70,7 +70,7 @@ func inQuorum(r *rand.Rand, in *ha.Input) {
 				c.Reign.Quorum, c.Reign.Released, m.Flights, in.Outcomes = true, false, ha.Machine{}.Flights, nil
 			}
 		}
-		c.Reign.Quorum = c.Reign.Quorum || m.Quorum // a node relies only on what is recorded
+		c.Reign.Quorum = c.Reign.Quorum || m.Quorum // a node uses quorum mode only if the term record says so
 	}
 }
 

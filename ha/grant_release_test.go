@@ -29,8 +29,8 @@ func TestFormerPrimaryStaysDownForTheElection(t *testing.T) {
 	}
 }
 
-// TestRestartedStandbyDoesNotSuspect covers a standby that could receive nothing while its own
-// server was down or reading its WAL.
+// TestRestartedStandbyDoesNotSuspect checks that a standby does not suspect the primary merely
+// because it received nothing while its own server was down or replaying local WAL.
 func TestRestartedStandbyDoesNotSuspect(t *testing.T) {
 	for name, c := range map[string]struct {
 		started, recovering, suspects bool

@@ -22,8 +22,8 @@ func (d *decider) mayStopStandby() bool {
 	return d.fresh() && o.Running && o.Role == RoleStandby && !d.mustNotStartServer()
 }
 
-// stopStandby orders the stop. A server that admits no session also ignores every signal except the
-// most forceful one.
+// stopStandby requests that the server be stopped. A server that is too hung to accept connections
+// responds only to the most forceful signal.
 func (d *decider) stopStandby() {
 	if d.m.Stopped {
 		d.m.resetStop()

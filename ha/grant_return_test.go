@@ -63,9 +63,9 @@ func TestStandbyWaitsForThePrimary(t *testing.T) {
 	}
 }
 
-// TestSuspicionOutlastsAnotherObservation covers a receiver that times out and makes its manager
-// observe again. The manager must not withdraw its suspicion meanwhile, or the others would abort
-// the election.
+// TestSuspicionOutlastsAnotherObservation covers a WAL receiver timeout, which triggers a new
+// observation. The manager must keep suspecting the primary until that observation completes.
+// Otherwise the other members would abort the election.
 func TestSuspicionOutlastsAnotherObservation(t *testing.T) {
 	in := idleStandby()
 	c := in.View.Cluster
@@ -88,8 +88,8 @@ func TestSuspicionOutlastsAnotherObservation(t *testing.T) {
 	}
 }
 
-// TestPrimaryReportsServerRestart checks that the restart is reported from the server's exit until
-// enough standbys stream to confirm writes.
+// TestPrimaryReportsServerRestart checks that the primary reports a restart as soon as its server
+// exits, and keeps reporting it until enough standbys have reconnected to confirm writes.
 func TestPrimaryReportsServerRestart(t *testing.T) {
 	in := idlePrimary()
 	c, o := in.View.Cluster, &in.View.Obs

@@ -14,7 +14,7 @@ func (d grantArbiter) inStarting() Trigger {
 	case d.adopting():
 		return d.inAdopting()
 	case d.m.Adopted != 0 && d.grantMine() && d.holding():
-		return TriggerGrantMine // even at shutdown, which then hands the grant over
+		return TriggerGrantMine // also during shutdown, so that the grant is handed over
 	case d.foreign():
 		return TriggerForeign
 	case d.mayWrite() && d.mayNotWrite(), d.unobservedTooLong():
@@ -37,7 +37,7 @@ func (d grantArbiter) inStarting() Trigger {
 	return TriggerSteady
 }
 
-// learn records when this run first found that its server was, or might be, writable.
+// learn records when this manager process first found that its server was, or might be, writable.
 func (d grantArbiter) learn() {
 	d.noteUnobserved()
 	switch {
@@ -67,9 +67,9 @@ func (d grantArbiter) noteUnobserved() {
 func (d grantArbiter) unobservedTooLong() bool { return d.lasts(d.m.BlindSince, d.set.Margin) }
 
 // mayWriteUnseen reports whether the server cannot be observed and may be accepting writes
-// unsafely. It returns false if the server is known to be a standby or in quorum mode. The old
-// lease will expire, and this run does not take over the grant for a server that it has not
-// observed (R1).
+// unsafely. It returns false if the server is known to be a standby or in quorum mode. Otherwise
+// the server is unsafe because the previous manager's lease will expire, and this manager does not
+// take over the grant until it has observed the server (R1).
 func (d grantArbiter) mayWriteUnseen() bool {
 	switch v, r := &d.in.View, &d.c.Reign; {
 	case v.ObsKnown || v.ObsBegan == 0:
@@ -105,8 +105,8 @@ func (d grantArbiter) mayNotWrite() bool {
 
 // standbysDecide reports whether a server that this node found writable may keep running while the
 // store is unreachable. Everything that the node knows must indicate quorum mode, and commits must
-// wait for standbys. Such a server also kept running without its previous manager, and can
-// acknowledge nothing once the standbys have detached.
+// wait for standbys. Such a server is safe even without a manager, because it cannot acknowledge
+// writes once the standbys have detached.
 func (d grantArbiter) standbysDecide() bool {
 	o := &d.in.View.Obs
 	quorumMode := d.in.Self.expectsQuorum(d.in.View.Cluster) && d.in.Self.Defaults.Arbitration == ArbitrationGrant
@@ -124,11 +124,12 @@ func (d grantArbiter) ownFormerGrant() bool {
 	return heldByEarlierRun && sameData && !d.dataNewerThanRecords()
 }
 
-// dataNewerThanRecords reports whether the databases show a later primary than the records do:
-// either a member has a higher timeline, or this member's data is a standby's. In that case, the
-// records that name this member as the primary were restored from a backup. The member does not
-// resume on its own; an election finds the last primary. Another member's higher timeline is not a
-// reason to stop a writable server, because a manual promotion may have created that timeline.
+// dataNewerThanRecords reports whether the databases show a change of primary that is missing from
+// the store. The evidence is that a member has a higher timeline, or that this member's data
+// directory is that of a standby. In that case, the records that name this member as the primary
+// were restored from a backup. The member does not resume on its own; an election finds the last
+// primary. Another member's higher timeline is not a reason to stop a writable server, because a
+// manual promotion may have created that timeline.
 func (d grantArbiter) dataNewerThanRecords() bool {
 	o := &d.in.View.Obs
 	if d.c.recovering() && !d.mayResume() {

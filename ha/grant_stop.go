@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// How a node stops its server when it gives up a reign or shuts down.
+// This file implements how a node stops its server when it gives up the primary role or shuts down.
 
 // enterDemoting chooses the stop mode and the successor.
 func (d grantArbiter) enterDemoting(why Trigger) {
@@ -33,10 +33,12 @@ func (d grantArbiter) enterDemoting(why Trigger) {
 	case why == TriggerPromotionFailed:
 		m.TakeAt = d.now.Add(d.set.Heartbeat) // an immediate retry would fail the same way
 	case why == TriggerDeadline:
-		// Renewals may be reaching the store although no response arrives. Stop them, or no other
-		// member could ever take the grant.
+		// Lease renewals may be reaching the store although no response arrives. Stop renewing;
+		// otherwise the lease would never expire and no other member could take the grant.
 		d.loseSession()
-	case why == TriggerClosing && !d.c.Paused(): // a pause changes no roles: this member resumes as primary when its manager returns
+	// Choose a successor only if the cluster is not paused. During a pause, this member resumes as
+	// primary when its manager restarts.
+	case why == TriggerClosing && !d.c.Paused():
 		m.handTo(d.shutdownTarget())
 	}
 }
@@ -93,8 +95,8 @@ func (d grantArbiter) untouched() bool {
 
 // mustDetach reports whether a member whose promotion was vetoed must still detach from its
 // upstream before it releases the grant. Other members already follow this member, and one of them
-// may be this member's upstream. Having no upstream now is not enough: an unanswered follow action,
-// even from an earlier run, may still take effect.
+// may be this member's upstream. The member must detach even if it has no upstream now, because a
+// pending ActFollow, possibly from before a manager restart, may still take effect.
 func (d grantArbiter) mustDetach() bool {
 	m, o := &d.m, &d.in.View.Obs
 	vetoed := m.Veto != "" && !m.Touched && m.Fails < 3
@@ -144,7 +146,7 @@ func (d *decider) stop(orderly bool) {
 	case f.ID == 0:
 	case f.Begun < m.Since && f.Limit > limit: // the running stop belongs to a restart, and has a longer timeout
 	case m.State == StateDemoting && f.Limit > d.stopLimit() && (d.overdue() || !d.holding()):
-		m.StopMode = StopImmediate // R1 takes precedence over a clean shutdown
+		m.StopMode = StopImmediate // stopping before the lease expires (R1) matters more than a clean shutdown
 		limit = d.stopLimit()
 	case d.now >= f.Begun.Add(2*f.Limit):
 		m.StopMode = min(m.StopMode+1, StopKill) // the previous stop never returned
@@ -216,9 +218,9 @@ func enoughStream(o *Observation) bool {
 }
 
 // worthWaiting returns how long beyond SuspectAfter the standbys should wait for this primary's
-// server. The result is the duration of an election plus that of this primary's own promotion, but
-// at least the time needed to detect another silent primary. It is 0 if there is nothing to wait
-// for.
+// server. The result estimates the duration of a failover: one election, plus the time that this
+// primary's own promotion took. It is at least the time needed to detect a silent primary, or 0 if
+// there is no restart to wait for.
 func (d *decider) worthWaiting() time.Duration {
 	if d.m.FellAt == 0 || d.set.Arbitration != ArbitrationGrant {
 		return 0
@@ -227,9 +229,9 @@ func (d *decider) worthWaiting() time.Duration {
 	return min(max(change, d.set.SuspectAfter), d.restartLimit())
 }
 
-// patience returns how long the holder of a quorum reign may be silent before a standby suspects
-// it. It exceeds SuspectAfter only if the holder's manager is running, is primary, and reports that
-// it is restarting the server.
+// patience returns how long a quorum-mode primary may be silent before a standby suspects it. The
+// result exceeds SuspectAfter only if the primary's manager is running, still has the primary role,
+// and reports that it is restarting the server.
 func patience(old *Member, r *Reign, set *Settings) time.Duration {
 	if old == nil || !old.Alive() || old.Status.Instance != r.Instance || old.Status.State != StatePrimary {
 		return set.SuspectAfter
@@ -266,8 +268,8 @@ func (d *decider) noteApplied() {
 }
 
 // switchoverGrace returns how much longer the holder may be silent while it stops its server for a
-// switchover. The stream ends before the process exits, and only then can the holder release the
-// grant.
+// switchover. WAL streaming ends some time before the server process exits, and the holder cannot
+// release the grant until the process has exited.
 func (d *decider) switchoverGrace(old *Member) time.Duration {
 	requested := d.c.RequestRev != 0 && d.c.Request.Kind == RequestSwitchover
 	stopping := old != nil && old.Alive() && old.Status.State == StateDemoting

@@ -12,7 +12,8 @@ import (
 // This file manages a primary's synchronous set and the rules that record the set in the store. A
 // set is always recorded before it takes effect (Q7). quorum.go chooses the set.
 
-// syncActive returns a set that may be in effect now: the latest one recorded for this primary.
+// syncActive returns the synchronous set most recently recorded for this primary. That set may
+// already be in effect on the server.
 func (d grantArbiter) syncActive() SyncSet {
 	for i := len(d.c.Rules) - 1; i >= 0; i-- {
 		if r := &d.c.Rules[i]; r.Primary == d.in.Self.Name && (r.K > 0 || !d.c.Reign.Quorum) {
@@ -41,7 +42,7 @@ func (d grantArbiter) keepSync() {
 	m.SyncLSN = 0
 	want, loose := wantedSync(d.c, d.in.Self.Name, k), MemberID("")
 	if o.Sync.K == 0 || d.bypassed() {
-		loose = d.in.Self.Name // the new set does not yet cover part of this WAL
+		loose = d.in.Self.Name // some of this primary's WAL has not reached the new synchronous set
 	}
 	wide := widened(d.c.Rules, d.in.Self.Name, want, loose)
 	switch {
@@ -84,8 +85,9 @@ func (d grantArbiter) dropRules() {
 	}
 }
 
-// endRules reduces the rules to one when the settings require no confirmations. That rule holds the
-// position that a member must reach to have all previously confirmed writes.
+// endRules replaces all synchronous rules with a single rule once the settings turn synchronous
+// replication off. That rule holds the WAL position that a member must reach to have all previously
+// confirmed writes.
 func (d grantArbiter) endRules() {
 	o, rules := &d.in.View.Obs, d.c.Rules
 	lone, end := SyncRule{Primary: d.in.Self.Name}, confirmedEnd(rules)
@@ -129,9 +131,10 @@ func (d grantArbiter) rulesServeBetter() bool {
 }
 
 // commitRules stores synchronous rules, on condition that the grant is still held and no newly
-// included member has changed its status. This protects a member that has withdrawn for a reinit:
-// once it sees that no rule includes it, no later rule can add it. No data is discarded before the
-// promotion is recorded, so the condition is not needed until then.
+// included member has changed its status. The second condition protects a member that has withdrawn
+// for a reinit. That member discards its data once no rule includes it, so a delayed write must not
+// add it back. The condition is skipped until the promotion is recorded, because no data is
+// discarded before then.
 func (d grantArbiter) commitRules(rules []SyncRule) {
 	if !d.storeReady() || !d.holding() || d.lapsed() {
 		return

@@ -12,7 +12,7 @@ import (
 // This file writes the records at the start and end of a term: taking and releasing the grant, and
 // recording the promotion.
 
-// nextReign returns the reign that begins if this member takes the grant now.
+// nextReign returns the record of the term that would begin if this member takes the grant now.
 func (d *decider) nextReign(cause string) Reign {
 	r, s := &d.c.Reign, d.in.Self
 	next := Reign{Term: r.Term + 1, Holder: s.Name, Instance: s.Instance, Former: r.Holder, Cause: cause, Wall: d.in.View.Wall}
@@ -32,7 +32,7 @@ func (d *decider) grantOps(next Reign) []dcs.Op {
 	}
 }
 
-// grantConds returns conditions that fail if the grant or the reign has changed.
+// grantConds returns conditions that fail if the grant or the term record has changed.
 func (d *decider) grantConds() []dcs.Cond {
 	k := d.keys()
 	return []dcs.Cond{{Key: k.grant(), Modified: d.c.GrantRev}, {Key: k.reign(), Modified: d.c.ReignRev}}
@@ -49,7 +49,7 @@ func (d *decider) grantTxn(next Reign, on ...dcs.Cond) dcs.Txn {
 func (d grantArbiter) take(next Reign, txn dcs.Txn, resumed bool) {
 	m := &d.m
 	m.Taking, m.Behind, m.Resumed = next.Term, next.Behind, resumed
-	m.Fences, m.FenceWhy = 0, "" // discard the results of an earlier term
+	m.Fences, m.FenceWhy = 0, "" // discard the fencing results of the previous term
 	m.HushFor = d.holdOffFor(&next)
 	d.noteTaking()
 	d.commit(ActAcquire, txn)
@@ -109,7 +109,7 @@ func (d grantArbiter) acquire(cause string, behind Bytes) {
 			next.Why = fmt.Sprintf("%s: %s", r.Holder, failure)
 		}
 	}
-	next.Hush = d.holdOffFor(&next) // stored so that the hold-off survives a restart of this manager
+	next.Hush = d.holdOffFor(&next) // stored so that a restarted manager still waits before it reports the server as taking writes
 	txn := d.grantTxn(next, dcs.Cond{Key: k.pause(), Modified: d.c.PauseRev}, dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev})
 	if d.c.RequestRev != 0 { // a requested change needs no approval while the request exists
 		txn.If = append(txn.If, dcs.Cond{Key: k.request(), Modified: d.c.RequestRev})
@@ -169,7 +169,7 @@ func (d grantArbiter) release() {
 		d.noteFence(&r)
 	}
 	if r.Promoted {
-		r.name(nil) // the list is obsolete, because the last primary is stopped
+		r.name(nil) // clear the list of successors, now that the last primary has stopped
 	}
 	if d.becomesStandbyCluster() && r.Exact {
 		d.becomeStandbyCluster(r)
@@ -177,7 +177,7 @@ func (d grantArbiter) release() {
 	}
 	if d.supersededHere() {
 		if q := &d.c.Request; d.c.requested(RequestFollow) && q.Force && q.Source != nil && r.Exact {
-			d.becomeStandbyCluster(r) // as requested
+			d.becomeStandbyCluster(r) // an operator asked this cluster to follow another
 			return
 		}
 		d.standDown(r)
@@ -209,8 +209,8 @@ func (d grantArbiter) returnGrant() {
 }
 
 // recordReign records the promotion and the start of the new timeline, and answers the request that
-// caused the promotion. If rely is true, then once the record is stored, this primary relies on its
-// standbys instead of its lease.
+// caused the promotion. If the rely argument is true, the primary enters quorum mode once the
+// record is stored, and no longer depends on its lease.
 func (d grantArbiter) recordReign(rely bool) {
 	if !d.storeReady() || !d.holding() || d.c.Grant.Term != d.m.Term {
 		return
@@ -227,7 +227,7 @@ func (d grantArbiter) recordReign(rely bool) {
 	if r.Timeline != o.Timeline {
 		r.Parent, r.Timeline, r.Start, r.Adopted = r.Timeline, o.Timeline, d.m.Start, false
 		d.recordTimelineStart(&r)
-		r.Last = min(r.Last, r.Start) // later WAL is no longer part of the history, so no member lags behind it
+		r.Last = min(r.Last, r.Start) // WAL past the branch point was abandoned, so it must not count as lag
 	}
 	txn := dcs.Txn{
 		If: []dcs.Cond{{Key: k.grant(), Modified: d.m.GrantRev}, {Key: k.reign(), Modified: d.c.ReignRev}},

@@ -19,7 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// lab is a cluster of simulated servers in this process, with the program's environment.
+// lab holds an in-process cluster of simulated servers, and the environment that commands run in.
 type lab struct {
 	t       *testing.T
 	store   *memory.Store
@@ -49,14 +49,14 @@ func newLab(t *testing.T, members ...ha.MemberID) *lab {
 		l.nodes[name] = node
 		t.Cleanup(func() {
 			ctx, cancel := context.WithCancel(context.Background())
-			cancel() // immediately, because no switchover is needed
+			cancel() // stop the nodes immediately; no switchover is needed
 			_ = node.Close(ctx)
 		})
 	}
 	if len(members) > 0 {
 		l.eventually(func(s *ha.ClusterStatus) bool {
 			if _, blocked := s.WritesBlocked(); len(members) == 1 {
-				return s.Writable && blocked // it has no standby to confirm a commit
+				return s.Writable && blocked // the primary has no standby to confirm a commit
 			}
 			return s.Writable && len(s.Alarms()) == 0
 		})
@@ -88,7 +88,7 @@ type answer struct {
 
 func (a answer) String() string { return fmt.Sprintf("code %d\n%s%s", a.code, a.out, a.errOut) }
 
-// run starts the program with a command line, as a script does.
+// run executes a command line non-interactively, as a script would.
 func (l *lab) run(args ...string) answer {
 	l.t.Helper()
 	return l.start(l.t.Context(), screen{}, "", args...)

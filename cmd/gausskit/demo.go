@@ -58,7 +58,7 @@ func (p *program) demoCommand() *cobra.Command {
 type demo struct {
 	program, dir    string
 	engine          member.EngineKind
-	programs        string // the database's installation
+	programs        string // where the database software is installed
 	password, token string // the demo role's password, and the status page's token
 	// The ports of each member:
 	database, store, http []int
@@ -78,7 +78,7 @@ func newDemo(ctx context.Context, gaussHome string) (_ *demo, err error) {
 	}
 	var errs [4]error
 	d.program, errs[0] = os.Executable()
-	d.database, errs[1] = freeport.Take(demoMembers, 1, 4, 5) // openGauss also uses these offsets
+	d.database, errs[1] = freeport.Take(demoMembers, 1, 4, 5) // openGauss also uses port+1, port+4 and port+5
 	d.store, errs[2] = freeport.Take(demoMembers, 1, 2)
 	d.http, errs[3] = freeport.Take(demoMembers)
 	if err := errors.Join(errs[:]...); err != nil {
@@ -229,7 +229,8 @@ func (d *demo) supervise(ctx context.Context, i int) error {
 	for ctx.Err() == nil {
 		cmd := exec.CommandContext(ctx, d.program, "member", "-c", d.path(i, ".yaml"))
 		cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, &syscall.SysProcAttr{Setpgid: true}
-		// The second signal skips the hand-over, because no member would be left to take over.
+		// Send two signals so that the manager stops without a switchover. All members are
+		// stopping, so none could take over.
 		cmd.Cancel = func() error {
 			return errors.Join(cmd.Process.Signal(syscall.SIGTERM), cmd.Process.Signal(os.Interrupt))
 		}
@@ -262,7 +263,8 @@ func (d *demo) remove() error {
 		text, _ := os.ReadFile(d.path(i, "/postmaster.pid")) // a stopped server has no PID file
 		first, _, _ := strings.Cut(string(text), "\n")
 		pid, err := strconv.Atoi(first)
-		// The file may be stale. A server's working directory is its data directory.
+		// The PID file may be stale, so check that the process is this server: its working
+		// directory must be the data directory.
 		cwd, cwdErr := os.Stat("/proc/" + first + "/cwd")
 		data, dataErr := os.Stat(d.path(i, ""))
 		if errors.Join(err, cwdErr, dataErr) == nil && os.SameFile(cwd, data) {

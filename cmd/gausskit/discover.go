@@ -207,7 +207,7 @@ func (f discoverFlags) collector() (*topology.Collector, error) {
 	return c, nil
 }
 
-// readPasswordFile returns the only line of a file. Spaces are part of the password.
+// readPasswordFile reads a password from a one-line file. It does not trim spaces.
 func readPasswordFile(path string) (string, error) {
 	file, err := os.Open(path)
 	if err != nil {

@@ -116,7 +116,8 @@ func (p *program) storeAdvice(err error) string {
 	return fmt.Sprintf("Check that etcd is running at %s, and that --etcd or store.endpoints has the right addresses.", plain(strings.Join(p.etcd.Endpoints, ", ")))
 }
 
-// explainRefusal prints the verdict on each member, unless a single reason explains the refusal.
+// explainRefusal prints why each member is or is not eligible, unless a single reason explains why
+// the operation was refused.
 func (p *program) explainRefusal(e *ha.RefusedError) {
 	if strings.HasPrefix(e.Why, "there is no member") {
 		fmt.Fprintln(p.errOut, "Run gausskit list to see the members. To select a cluster, use --cluster.")

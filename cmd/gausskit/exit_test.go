@@ -13,7 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// TestExitCodes verifies that a script can distinguish a certain failure from an uncertain outcome.
+// TestExitCodes verifies that a script can distinguish a definite failure from an uncertain
+// outcome.
 func TestExitCodes(t *testing.T) {
 	for _, test := range []struct {
 		err  error

@@ -53,7 +53,7 @@ func TestLintReportsProblems(t *testing.T) {
 	}
 }
 
-// images unpacks the volumes of a small group.
+// images unpacks the disk images of a small DSS volume group and returns their paths.
 func images(t *testing.T) []string {
 	t.Helper()
 	var paths []string

@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestFailedSwitchoverKeepsTheOldPrimary covers the case in which the only standby's manager has
-// just died, so the old primary hands over and then takes over again.
+// TestFailedSwitchoverKeepsTheOldPrimary requests a switchover just after the manager of the only
+// standby has died. The old primary must step down and then become primary again.
 func TestFailedSwitchoverKeepsTheOldPrimary(t *testing.T) {
 	longtest.Skip(t, "the primary waits for the target")
 	l := newLab(t, "m1", "m2")

@@ -125,8 +125,8 @@ type linter struct {
 	unread    []error
 }
 
-// uncheckedNames returns the parameters that were not checked. Parameters that are parsed when
-// members are compared count as checked.
+// uncheckedNames returns the parameters that were not checked. It omits those that the cross-member
+// checks parse, because parsing validates them.
 func (l *linter) uncheckedNames() []string {
 	names := slices.DeleteFunc(slices.Clone(l.unchecked), func(name string) bool { return strings.Contains(name, "replconninfo") || name == "dcf_config" })
 	slices.Sort(names)
@@ -211,7 +211,7 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// file checks one file. Its name determines its kind.
+// file checks one file. The file name determines which checks apply.
 func (l *linter) file(path, member string) {
 	name := strings.ToLower(filepath.Base(path))
 	var err error

@@ -55,10 +55,10 @@ type program struct {
 	open    func(context.Context, etcd.Config) (store, error)
 	exec    plan.Executor // runs programs on the hosts of openGauss clusters; nil means ssh
 	options options
-	etcd    etcd.Config   // see find
+	etcd    etcd.Config   // connection settings for the store, set by program.find
 	lines   *bufio.Reader // the user's input, buffered from the program's standard input
 
-	embedded *member.Config // the member file, if it describes an embedded store; see find
+	embedded *member.Config // set by program.find if the member file configures an embedded store
 }
 
 // run executes a command line and returns the exit code.

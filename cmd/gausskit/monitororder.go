@@ -88,7 +88,7 @@ func (p *program) operateMonitored(ctx context.Context, client *monitor.Client, 
 	}
 	begin := time.Now()
 	r, err := client.Await(ctx, id, func(e recovery.Entry) {
-		if e.At.Before(begin) { // the monitor's clock may differ
+		if e.At.Before(begin) { // the monitor's clock may be behind the local clock
 			begin = e.At
 		}
 		fmt.Fprintln(p.errOut, p.logEntry(begin, e))

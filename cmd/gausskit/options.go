@@ -89,14 +89,14 @@ func (p *program) find(cmd *cobra.Command) error {
 	}
 	p.etcd.Prefix = cmp.Or(o.prefix, p.etcd.Prefix, member.DefaultPrefix)
 	if o.cluster != "" {
-		p.etcd.Scope = o.cluster + "/" // the etcd user may have access to this cluster only
+		p.etcd.Scope = o.cluster + "/" // the etcd user's permissions may be limited to this cluster
 	}
 	return nil
 }
 
-// readMember reads a member file, and reports only problems with its cluster and store keys. A
-// mistake elsewhere must not block an operator during an incident, and a file with just those two
-// keys is enough on other hosts.
+// readMember reads a member file, but reports errors only in the "cluster" and "store" keys. A
+// mistake elsewhere must not block an operator during an incident. Also, hosts that run no member
+// need only those two keys.
 func readMember(path string) (member.Config, error) {
 	cfg, err := member.Load(path)
 	if err == nil || !errors.Is(err, member.ErrConfig) {
@@ -112,7 +112,7 @@ func readMember(path string) (member.Config, error) {
 	return cfg, errors.Join(ours...)
 }
 
-// parts splits an error from errors.Join.
+// parts returns the individual errors that errors.Join combined into err.
 func parts(err error) []error {
 	if all, ok := err.(interface{ Unwrap() []error }); ok {
 		return all.Unwrap()
@@ -120,7 +120,7 @@ func parts(err error) []error {
 	return []error{err}
 }
 
-// connect opens the store that find selected.
+// connect opens the store with the settings that program.find determined.
 func (p *program) connect(ctx context.Context) (store, error) {
 	store, err := p.open(ctx, p.etcd)
 	if errors.Is(err, dcs.ErrInvalid) {

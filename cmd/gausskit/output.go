@@ -105,10 +105,12 @@ type table struct {
 
 func (t *table) add(cells ...cell) { t.rows = append(t.rows, cells) }
 
-// lastColumn is the minimum width of the last column. If less room is left, spare columns are omitted.
+// lastColumn is the minimum width of the last column. If less room is left, the columns in
+// table.spare are omitted.
 const lastColumn = 12
 
-// widths returns the column widths. A width of 0 omits a column that is empty or does not fit.
+// widths returns the column widths. A column that is empty or does not fit gets width 0, and is not
+// printed.
 func (t *table) widths(room int) []int {
 	out := make([]int, len(t.head))
 	for _, row := range t.rows {
@@ -208,8 +210,8 @@ func (p *program) wrapped(w io.Writer, label, text string, s style) {
 	}
 }
 
-// wrap breaks a text at spaces into lines of at most room characters, where possible. A room of 0
-// means no limit.
+// wrap splits text into lines at spaces. The room parameter is the maximum line width, or 0 for no
+// limit. A single long word may exceed it.
 func wrap(text string, room int) []string {
 	if room <= 0 || utf8.RuneCountInString(text) <= room {
 		return []string{text}

@@ -33,8 +33,8 @@ type place struct {
 	line int
 }
 
-// pool checks the members for which all files were given, and excludes them from the partial
-// checks.
+// pool runs the full shared-storage checks on each member for which all files were given. Those
+// members are then excluded from the checks for incomplete sets of files.
 func (l *linter) pool() {
 	r, err := dms.ParseRelease(l.release.Like().String())
 	if err != nil {
@@ -63,7 +63,7 @@ func (l *linter) pool() {
 	}
 	for _, f := range respool.Lint(respool.Input{Release: l.release, Sites: []respool.Site{site}}).Findings {
 		if f.Line > 0 && slices.Contains(l.places, place{f.File, f.Line}) {
-			continue // already reported for the file itself
+			continue // the single-file checks already reported this problem
 		}
 		text := f.Reason + "; " + f.Mend
 		if f.Key != "" {
@@ -81,9 +81,9 @@ func (l *linter) pool() {
 	}
 }
 
-// homeOf returns the index of a database's DSS_HOME among the given ones, or -1. A copied DSS_HOME
-// is matched by the end of its path, or else by its instance number. If several match, the one
-// nearest to the data directory wins.
+// homeOf finds the DSS_HOME directory of db among those given to the linter, and returns its index
+// or -1. The directory may have been copied from another host, so it is matched by path suffix, or
+// else by instance number. If several match, the one nearest to the data directory is chosen.
 func (l *linter) homeOf(db database) int {
 	socket := socketDir(db.settings)
 	best, most := -1, 0
@@ -91,7 +91,7 @@ func (l *linter) homeOf(db database) int {
 		if m.Home.Dir == "" || m.Home.Inst == nil {
 			continue
 		}
-		const byPath, byID = 1 << 20, 1 << 19 // longer than any valid path
+		const byPath, byID = 1 << 20, 1 << 19 // match scores, larger than any path length
 		score := 0
 		if socket != "" && strings.HasSuffix(filepath.Clean(m.Home.Dir), socket) {
 			score += byPath

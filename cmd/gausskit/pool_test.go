@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/respool"
 )
 
-// pool writes the files of two databases on one storage, and returns their directories.
+// pool writes the files of two databases that share storage, and returns their directories.
 func pool(t *testing.T) (root string, dirs []string) {
 	t.Helper()
 	root = t.TempDir()

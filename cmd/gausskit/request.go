@@ -99,8 +99,8 @@ func (p *program) execute(ctx context.Context, admin *ha.Admin, planned planner,
 	}
 }
 
-// samePlanText reports whether two plans read the same, so that a user who confirmed one need not
-// be asked again.
+// samePlanText reports whether two plans have the same text, so that a user who confirmed one need
+// not be asked again.
 func samePlanText(a, b *ha.Plan) bool {
 	return a.Order.Kind == b.Order.Kind && a.Primary == b.Primary && a.Target == b.Target && a.Risk == b.Risk && reflect.DeepEqual(a.Steps, b.Steps)
 }
@@ -110,7 +110,7 @@ func (p *program) showPlan(plan ha.Plan) error {
 	err := error(nil)
 	if p.options.output == outputJSON {
 		err = p.writeJSON(plan)
-	} else if plan.Refused == "" || len(plan.Steps) > 0 { // a refusal's error already has the reason
+	} else if plan.Refused == "" || len(plan.Steps) > 0 { // for a refused plan, the returned error gives the reason
 		writePlan(p, p.out, &plan)
 	}
 	if err == nil && plan.Refused != "" {
@@ -173,7 +173,7 @@ func (p *program) apply(ctx context.Context, admin *ha.Admin, plan ha.Plan, limi
 	return answer, err
 }
 
-// printProgress prints the members' changes until the channel is closed.
+// printProgress prints each change in a member's status until the channel is closed.
 func (p *program) printProgress(statuses <-chan ha.ClusterStatus) {
 	begin, last := time.Now(), (*ha.ClusterStatus)(nil)
 	for s := range statuses {

@@ -149,7 +149,7 @@ func TestSettingsAreEdited(t *testing.T) {
 	l.run("edit-config", "--set", "ttl=-8s", "-y").wants(t, exitUsage, "TTL")
 	l.run("edit-config").wants(t, exitUsage, "use --set or --file")
 
-	// An editor that replaces one line, and one that makes a mistake.
+	// Test two editors: the first makes a valid change, and the second an invalid one.
 	l.env["EDITOR"] = "sed -i 's/k: 1/k: 1\\n    spread: true/'"
 	l.run("edit-config", "-y").wants(t, exitDone, "Durability.Spread: false -> true")
 	l.env["EDITOR"] = "sed -i 's/spread/sprad/'"

@@ -74,7 +74,7 @@ func (l *twoSites) found(cluster, address string, source *ha.Source) (nodes []*h
 	return nodes
 }
 
-// sdr runs "gausskit sdr" at one cluster, with typed input.
+// sdr runs "gausskit sdr" against one cluster. The typed argument is the command's standard input.
 func (l *twoSites) sdr(typed, args string) answer {
 	l.t.Helper()
 	var out, errOut strings.Builder
@@ -224,8 +224,8 @@ func (h *heard) String() string {
 	return h.text.String()
 }
 
-// TestSDRWithAProgramForEachSite covers a setup in which each site has its own program. Neither
-// program can reach the other site's store, so operators pass tokens between the programs.
+// TestSDRWithAProgramForEachSite runs a separate "gausskit sdr" command at each site. Neither
+// command can reach the other site's store, so operators pass tokens between them.
 func TestSDRWithAProgramForEachSite(t *testing.T) {
 	l := newSites(t)
 	l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)

@@ -32,7 +32,7 @@ func (p *program) withMembers(ctx context.Context, cmd *cobra.Command, f *siteFl
 		return err
 	}
 	if p.options.cluster == "" {
-		_, err := p.admin(nil) // its error explains how to select a cluster
+		_, err := p.admin(nil) // called only for its error, which explains how to select a cluster
 		return err
 	}
 	there := p.etcd

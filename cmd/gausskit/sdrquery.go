@@ -63,15 +63,15 @@ func (p *program) querySDR(ctx context.Context, local, other sdr.Site, storage g
 	return err
 }
 
-// newTraceID generates a run ID as gs_sdr does. The node address is random, which is marked by the
-// lowest bit of its first byte.
+// newTraceID generates a run ID as gs_sdr does. The ID's node address is random. To indicate this,
+// the lowest bit of the address's first byte is set.
 func newTraceID() gssdr.TraceID {
 	var chance [8]byte
 	_, _ = rand.Read(chance[:]) // never fails
 	return gssdr.NewTraceID(time.Now(), [6]byte(chance[:6]), binary.BigEndian.Uint16(chance[6:])).MadeUp()
 }
 
-// answerOf describes the local site, which is the first one, in the terms that gs_sdr uses.
+// answerOf converts the status of the local site (the first site in s) to the format of gs_sdr.
 func answerOf(s *sdr.Status, tool gssdr.Tool) gssdr.Answer {
 	local, other := &s.Sites[0], &s.Sites[1]
 	seen := gssdr.Seen{Healthy: local.Unseen == "", Primary: local.Writable, Main: local.Role == sdr.RoleStandby, Link: gssdr.LinkDown}

@@ -32,7 +32,7 @@ func (f *siteFlags) add(flags *pflag.FlagSet) {
 	flags.BoolVar(&f.lost, "lost", false, "proceed without the other site, which is unreachable")
 }
 
-// promptSites is a query or task on two sites.
+// promptSites is a callback that runs a query or a task on the two sites.
 type promptSites func(ctx context.Context, local, other sdr.Site) error
 
 // withSites opens both sites for the duration of a query or task.

@@ -134,7 +134,7 @@ func eventText(e plan.Event) string {
 	return text
 }
 
-// interrupted adds an exit code to a task's error, and advice on how to continue.
+// interrupted wraps a task's error with an exit code and with advice on how to continue.
 func (p *program) interrupted(err error, begun bool) error {
 	switch {
 	case errors.Is(err, plan.ErrOtherPlan):

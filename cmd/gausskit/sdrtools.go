@@ -29,7 +29,7 @@ import (
 type toolSites struct {
 	xml, theirXML      string
 	user, passwordFile string
-	password           string // always rejected
+	password           string // set by --password, a flag that is always rejected
 	disasterType       string
 	// storage is the kind of shared storage. It is empty for streaming clusters.
 	storage gssdr.Storage
@@ -104,12 +104,13 @@ const silentMachine = 10 * time.Second
 // sitesTimeout is the timeout for a query of both sites.
 func sitesTimeout(local sdr.Site) time.Duration {
 	if _, overSSH := local.(*omsite.Site); overSSH {
-		return 2*readTimeout + silentMachine // a hung server takes 15 s
+		return 2*readTimeout + silentMachine // querying a hung server takes 15 s
 	}
 	return readTimeout
 }
 
-// sshPorts runs programs over ssh, at the port that a cluster's file gives for the host.
+// sshPorts is an executor that runs programs over ssh. It maps each host to the SSH port given in
+// the cluster's XML file.
 type sshPorts map[string]uint16
 
 // Run implements [plan.Executor].
@@ -121,7 +122,8 @@ func (ports sshPorts) Run(ctx context.Context, host string, c plan.Command) (pla
 	return ssh.Run(ctx, host, c)
 }
 
-// systemUser is the user that runs this command, and so the one that ssh logs in as.
+// systemUser returns the operating system user that runs this command. ssh logs in as the same
+// user.
 func (p *program) systemUser() string {
 	if me, err := user.Current(); err == nil {
 		return me.Username
@@ -130,7 +132,7 @@ func (p *program) systemUser() string {
 }
 
 // findStorage determines how a shared-storage cluster's WAL reaches the other site. As with gs_ddr,
-// only the start task uses the flag; other tasks ask the cluster.
+// only the start task takes this from the command line; other tasks query the cluster.
 func (p *program) findStorage(ctx context.Context, f *siteFlags, x gssdr.Installation) error {
 	given := gssdr.Storage(f.disasterType)
 	switch {

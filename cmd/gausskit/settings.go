@@ -62,13 +62,14 @@ func tree(s ha.Settings) (map[string]any, error) {
 		return nil, err
 	}
 	out := map[string]any{}
-	return out, yaml.Unmarshal(text, &out) // JSON is YAML, and whole numbers stay whole
+	return out, yaml.Unmarshal(text, &out) // the YAML decoder accepts JSON and keeps integers as integers
 }
 
 // parseSettings parses the format of settingsText. Keys are case-insensitive, because plans and
 // errors write "TTL" and "Durability.K".
 func parseSettings(text []byte) (ha.Settings, error) {
-	// Tabs and non-breaking spaces look like spaces, and no value contains them.
+	// Replace tabs and non-breaking spaces, which users cannot tell from ordinary spaces. This is
+	// safe because no valid value contains them.
 	plain := strings.NewReplacer("\t", "    ", "\u00a0", " ").Replace(string(text))
 	given := map[string]any{}
 	if err := yaml.Unmarshal([]byte(plain), &given); err != nil {
@@ -95,7 +96,7 @@ func settingsOf(given map[string]any) (ha.Settings, error) {
 	return out, err
 }
 
-// named corrects the letter case of a tree's keys to match the JSON names of a type's fields.
+// named changes the letter case of the map's keys to match the JSON field names of the struct type.
 func named(given map[string]any, of reflect.Type) map[string]any {
 	out := make(map[string]any, len(given))
 	for name, value := range given {
@@ -124,8 +125,8 @@ func keyOf(f reflect.StructField) string {
 	return strings.ToLower(f.Name[:1]) + f.Name[1:]
 }
 
-// change is one --set: the path of a setting and its new value. A nil value resets the setting to
-// its default.
+// change holds the argument of one --set flag: the path of a setting and its new value. A nil value
+// resets the setting to its default.
 type change struct {
 	path  []string
 	value any

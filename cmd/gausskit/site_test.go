@@ -77,7 +77,7 @@ func TestSitesSwapRoles(t *testing.T) {
 	south.run("status").wants(t, exitDone, "south: primary s")
 	south.run("history").wants(t, exitDone, "cluster promoted (anna)")
 
-	// South is lost, and comes back as a second cluster that accepts writes.
+	// The south site fails. When it comes back, both clusters accept writes.
 	for name := range south.nodes {
 		south.servers.Server(name).Freeze()
 	}

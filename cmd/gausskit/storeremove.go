@@ -16,8 +16,8 @@ import (
 )
 
 // alsoRemovesVote makes "gausskit remove" also remove the member's vote in the embedded store. The
-// vote is removed last, so a refused removal changes nothing, and the command can be repeated if
-// only the vote is left.
+// vote is removed last, so nothing changes if the member's removal is refused. If only the removal
+// of the vote fails, the command can be run again.
 func (p *program) alsoRemovesVote(cmd *cobra.Command) *cobra.Command {
 	removeRecords := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

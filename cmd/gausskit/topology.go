@@ -20,7 +20,7 @@ import (
 // together checks replication, DCF and shared storage, for one member or across all of them.
 func (l *linter) together() {
 	for _, f := range dss.LintCluster(l.homes, dss.Target{Release: l.release}) {
-		if f.Reason != dss.ReasonNoSettings { // the other file was not given
+		if f.Reason != dss.ReasonNoSettings { // skip findings caused only by a DSS file that was not given
 			l.add(!f.Reason.IsWarning(), f.Error())
 		}
 	}
@@ -59,7 +59,7 @@ func (l *linter) channels() {
 		all = append(all, replconn.MemberSettings{Member: m.Name, Settings: s})
 		for _, f := range s.Lint() {
 			if f.Reader == replconn.ReaderSDR && !replicatesAcross(s) {
-				continue // that tool reads them only when two clusters are connected
+				continue // this tool reads the values only in cross-cluster replication
 			}
 			// It is an error if the server rejects or misreads the value, and a warning if only a
 			// tool does.

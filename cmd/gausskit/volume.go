@@ -66,8 +66,8 @@ func (f *volumeFlags) groups() ([]dss.VG, error) {
 	return groups, nil
 }
 
-// open opens the group that a name such as "+data/base" starts with, and returns the rest of the
-// name. The group may be omitted if there is only one.
+// open takes a path such as "+data/base", opens its volume group ("data"), and returns the rest of
+// the path ("base"). The path may omit the group if there is only one.
 func (f *volumeFlags) open(name string) (*volume.Group, string, error) {
 	group, rest := "", name
 	if after, ok := strings.CutPrefix(name, "+"); ok {
@@ -168,7 +168,7 @@ func list(ctx context.Context, g *volume.Group, fsys *volume.FS, name string, al
 		}
 		if err != nil {
 			errs = append(errs, err)
-			return nil // the entries that could be read follow
+			return nil // continue with the entries that could be read
 		}
 		if at == name && d.IsDir() {
 			return nil

@@ -105,7 +105,7 @@ func (p *program) watch(ctx context.Context, store dcs.Store) error {
 			if err := p.learn(&l, keys, u); err != nil {
 				return err
 			}
-			if errors.Is(u.Err, dcs.ErrWentBack) { // that watch delivers nothing more
+			if errors.Is(u.Err, dcs.ErrWentBack) { // the store's revision went backwards, which ends this watch
 				updates = store.Watch(ctx, keys.State())
 			}
 		}

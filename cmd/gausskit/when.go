@@ -11,8 +11,8 @@ import (
 // whenHelp lists the accepted time formats.
 const whenHelp = "2h (from now), 03:00 (next occurrence), \"2026-12-24 03:00\" or 2026-12-24T03:00:00+01:00"
 
-// parseWhen parses the formats in whenHelp. A time without a zone is in now's zone. A time without
-// a date is its next occurrence.
+// parseWhen parses the formats in whenHelp. A time without a zone uses now.Location(). A time
+// without a date means the next occurrence of that time of day.
 func parseWhen(text string, now time.Time) (time.Time, error) {
 	if d, err := time.ParseDuration(text); err == nil && d > 0 {
 		return now.Add(d).Round(time.Second), nil

@@ -31,7 +31,7 @@ type lab struct {
 	*testing.T
 	primary, standby *pgtest.Server
 	managers         [2]*routetest.Manager
-	commits          chan fate // the fates of the next commits
+	commits          chan fate // what the network does to each upcoming COMMIT
 	runs             atomic.Int32
 }
 
@@ -179,7 +179,7 @@ func TestCanceledWaitIsNoAcknowledgement(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := l.insert(ctx, l.open(client.Options{}), 1)
 	l.primary.Await("SELECT count(*)"+blocked, "1")
-	cancel() // has no effect on a commit
+	cancel() // canceling the context does not interrupt a commit in progress
 	xid := l.primary.SQL("SELECT backend_xid::text, pg_cancel_backend(pid)" + blocked)
 	l.primary.Await("SELECT count(*)"+blocked+" AND backend_xid::text <> '"+xid+"'", "1")
 	if len(done) != 0 {

@@ -127,7 +127,8 @@ func (o *Options) members(cfg *pgconn.Config) (members []route.Member, err error
 	return members, err
 }
 
-// hosts returns all connection attempts of a configuration. With sslmode=prefer each host has two.
+// hosts returns one entry for each connection attempt that pgx would make with cfg. With
+// sslmode=prefer, each host has two entries: one with TLS and one without.
 func hosts(cfg *pgconn.Config) []*pgconn.FallbackConfig {
 	return append([]*pgconn.FallbackConfig{{Host: cfg.Host, Port: cfg.Port, TLSConfig: cfg.TLSConfig}}, cfg.Fallbacks...)
 }

@@ -22,7 +22,7 @@ import (
 // session is the state of one pooled connection.
 type session struct {
 	target     *route.Target
-	committing atomic.Bool // a commit has been sent and has no response
+	committing atomic.Bool // COMMIT has been sent, and the response has not arrived yet
 	warned     atomic.Bool // the server has sent a warning since the last commit began
 }
 

@@ -18,8 +18,9 @@ import (
 )
 
 const (
-	// resolvableFor is how long a token can be resolved. Rows are kept much longer, so that a wrong
-	// clock does not make a deleted token look like a rollback.
+	// resolvableFor is how long Cluster.Resolve accepts a token. Token rows are kept much longer,
+	// to allow for clock errors: if a row were deleted too early, its transaction would appear to
+	// have been rolled back.
 	resolvableFor = 7 * 24 * time.Hour
 	retention     = "30 days"
 
@@ -27,7 +28,7 @@ const (
 	tokenRandom   = 26 // characters
 	sweepInterval = time.Second
 	expiryPeriod  = time.Hour
-	maxDiscarded  = 1 << 20 // further tokens are left to expire
+	maxDiscarded  = 1 << 20 // size limit of the deletion queue; excess tokens are deleted when they expire
 )
 
 // token identifies a transaction.
@@ -115,14 +116,14 @@ func (t *tokens) insert(ctx context.Context, tx pgx.Tx, of *token, applied bool)
 	return err
 }
 
-// confirm reads a token by writing to its row, so that the commit waits until the standbys have the
-// row.
+// confirm returns the outcome stored in a token's row. It updates the row instead of just reading
+// it, so that committing tx waits until the standbys have the row.
 func (t *tokens) confirm(ctx context.Context, tx pgx.Tx, of *token) (applied bool, err error) {
 	return t.write(ctx, tx, of, "UPDATE "+t.table+" SET created = now() WHERE token = $1")
 }
 
-// write runs a statement on a token's row. It also enables warnings for the rest of the transaction,
-// because commit depends on them.
+// write runs a statement on a token's row. It also enables warnings for the rest of the
+// transaction, because the server reports a canceled wait for the standbys only as a warning.
 func (t *tokens) write(ctx context.Context, tx pgx.Tx, of *token, statement string) (applied bool, err error) {
 	const returning = ` RETURNING applied, tableoid::bigint,
 		CASE WHEN current_setting('client_min_messages') = 'error' THEN set_config('client_min_messages', 'warning', true) END`

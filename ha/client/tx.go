@@ -75,7 +75,7 @@ func (c *Cluster) InTxOptions(ctx context.Context, opts pgx.TxOptions, fn func(p
 // createTable creates the token table. If that succeeds, it returns cause as a transient error.
 func (c *Cluster) createTable(ctx context.Context, cause error) error {
 	err := c.attempt(ctx, pgx.TxOptions{}, func(tx pgx.Tx) error { return c.tokens.create(ctx, tx) })
-	if err == nil || hasCode(err, codeUniqueViolation, codeDuplicateTable, codeDuplicateObject) { // created concurrently
+	if err == nil || hasCode(err, codeUniqueViolation, codeDuplicateTable, codeDuplicateObject) { // another client may have created the table
 		return transient{cause}
 	}
 	return err
@@ -153,7 +153,8 @@ func (c *Cluster) attempt(ctx context.Context, opts pgx.TxOptions, fn func(pgx.T
 	return err
 }
 
-// managedTx prevents a commit whose outcome InTx would not track.
+// managedTx is the transaction that InTx passes to its callback. It rejects Commit, because InTx
+// must send the commit itself to track the outcome.
 type managedTx struct{ pgx.Tx }
 
 // Commit always fails.
