@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// inStorage puts the cluster of an input on shared storage, with member lists and fencing results in
-// a random state.
+// inStorage changes the input so that its cluster uses shared storage, with random member lists and
+// fencing results.
 func inStorage(r *rand.Rand, in *ha.Input) {
 	c := in.View.Cluster
 	if c == nil || in.Self.Shadow || in.Machine.State == ha.StateShadow {
@@ -91,7 +91,7 @@ func inStorage(r *rand.Rand, in *ha.Input) {
 	}
 }
 
-// turns changes the input so that its cluster follows another, or is about to.
+// turns changes the input so that its cluster is a standby cluster or is about to become one.
 func turns(r *rand.Rand, in *ha.Input) {
 	c, o, some := in.View.Cluster, &in.View.Obs, func(n int) bool { return r.IntN(n) == 0 }
 	source := ha.Source{Cluster: "far", Addresses: []string{"far:5432"}}

@@ -18,7 +18,7 @@ import (
 // hides the ownership of its locks. Then its host is fenced, and the fencing is verified. Finally
 // the member is removed, if nothing has changed since it was marked.
 
-// lists holds the new values of both records.
+// lists holds the new contents of the DSS and DMS instance lists.
 type lists struct{ dss, dms Resource }
 
 func (d storageArbiter) lists() *lists {
@@ -75,9 +75,9 @@ func (d storageArbiter) commitLists(l *lists, txn dcs.Txn) {
 	d.commit(ActResources, txn)
 }
 
-// foundLists creates an empty record for each missing list, so that changes can be conditional on
-// its revision. Absence is not a safe condition, because a record is absent again after it is
-// deleted. Two changes that were conditional on its absence could both succeed with the same
+// foundLists returns operations that create an empty record for each missing list, so that later
+// changes can be conditional on the record's revision. Requiring the record to be absent would be
+// unsafe: if it were deleted between two such changes, both could succeed and write the same
 // version.
 func (d storageArbiter) foundLists() []dcs.Op {
 	var ops []dcs.Op
@@ -121,8 +121,8 @@ func (d storageArbiter) register(status ResourceStatus) {
 	d.commitLists(l, dcs.Txn{})
 }
 
-// deregister removes this member, whose server is stopped, from the list. That frees its locks and
-// ends its reign, if it has one.
+// deregister removes this member from the list after its server has stopped. This frees the
+// member's locks and, if it is the leader, ends its term.
 func (d storageArbiter) deregister() {
 	l, k, r := d.lists(), d.keys(), d.c.Reign
 	l.remove(d.place())
@@ -150,8 +150,8 @@ func (d storageArbiter) gone(x *ResourceInstance) bool {
 	return m == nil || !m.Alive()
 }
 
-// keepList removes members whose managers are gone. The primary's manager does this. If that manager
-// is gone too, the successor's manager does.
+// keepList removes members whose managers are no longer running. Normally the primary's manager
+// does this. If that manager is down too, the manager of the next primary does it.
 func (d storageArbiter) keepList() {
 	s := &d.m.Storage
 	if d.c.Paused() || !d.leaseSure() || d.inDowntime() {
@@ -227,7 +227,7 @@ func (d storageArbiter) succeed(lost *ResourceInstance) {
 	if d.m.State != StateJoining && l.dms.Give(LockReformer, d.place().ID) {
 		next, r := d.nextStorageTerm(d.successionCause()), &d.c.Reign
 		d.nameCause(&next)
-		next.Fenced = FenceStorage // a holder that did not leave by itself was fenced and removed
+		next.Fenced = FenceStorage // unless the previous lock holder left voluntarily, it was fenced and removed
 		if lost == nil && (r.Term == 0 || r.Released || r.Holder == next.Holder) {
 			next.Fenced = FenceStopped
 		}
@@ -249,7 +249,8 @@ func (d storageArbiter) successionCause() string {
 	return causeFailover
 }
 
-// nextStorageTerm returns the reign that begins when this member gets the lock.
+// nextStorageTerm returns the Reign record for the term that begins when this member gets the
+// database lock.
 func (d storageArbiter) nextStorageTerm(cause string) Reign {
 	r, next := &d.c.Reign, d.nextReign(cause)
 	next.Timeline, next.Start, next.Parent = d.in.View.Obs.Timeline, r.Start, r.Parent
@@ -257,9 +258,9 @@ func (d storageArbiter) nextStorageTerm(cause string) Reign {
 	return next
 }
 
-// recordStorageTerm records that the database has made this member its primary. If a manager gave
-// this member the lock, the term that began then is used. If the servers handed the lock over
-// themselves, a new term begins.
+// recordStorageTerm records that the database has made this member its primary. If a manager
+// assigned the lock to this member, the term began with that assignment. If the servers handed the
+// lock over themselves, a new term begins.
 func (d storageArbiter) recordStorageTerm() {
 	r, s, k := d.c.Reign, d.in.Self, d.keys()
 	own := r.Holder == s.Name && !r.Released
@@ -287,7 +288,8 @@ func (d storageArbiter) recordStorageTerm() {
 	d.commit(ActReign, txn)
 }
 
-// causeHanded is the cause of a term that the servers began themselves.
+// causeHanded is the cause recorded for a new term when the database servers transferred the lock
+// themselves.
 const causeHanded = "handed over by the database"
 
 // others reports whether another member could take the lock.
@@ -297,8 +299,8 @@ func (d storageArbiter) others() bool {
 	})
 }
 
-// successors decides which member may take the lock: the best one immediately, and each of the
-// others after a further delay.
+// successors decides which member may take the lock, and when. The best candidate may take it
+// immediately; the others wait longer the lower they rank.
 func (d storageArbiter) successors() *Election {
 	e := &Election{Term: d.c.Reign.Term + 1, Loss: Loss{Kind: LossSafe}}
 	var able []*Member
@@ -321,7 +323,7 @@ func (d storageArbiter) successors() *Election {
 	}
 	turn := d.m.Storage.Vacant.Add(time.Duration(4*rank) * d.set.StoreLimit)
 	if d.c.Reign.Term == 0 {
-		turn = turn.Add(d.set.ElectionWait) // other members are still starting, and may be better
+		turn = turn.Add(d.set.ElectionWait) // a better candidate may still be starting
 	}
 	if d.now < turn {
 		e.Hold, e.Until = HoldTurn, turn
@@ -353,7 +355,7 @@ func (d storageArbiter) learn() {
 	if d.in.View.Cluster == nil {
 		return
 	}
-	if rev := max(d.c.DMSRev, d.c.ReignRev); rev != s.Rev || !d.leaseSure() { // without the store, no agent can report the lock's owner
+	if rev := max(d.c.DMSRev, d.c.ReignRev); rev != s.Rev || !d.leaseSure() { // while the store is unreachable, no agent can report the lock's owner
 		s.Rev, s.Stirred = rev, d.now
 	}
 	for i := range d.c.DMS.Instances {
@@ -362,7 +364,7 @@ func (d storageArbiter) learn() {
 		}
 	}
 	if x := d.c.DMS.Holder(LockReformer); x != nil && x.Name != d.in.Self.Name && !d.writableAt(x.Name) {
-		s.Stirred = d.now // a reform is running, or is due as soon as that server responds
+		s.Stirred = d.now // a reform is running, or will start as soon as the lock holder responds
 	}
 	s.Answered = s.Answered || (d.fresh() && d.in.View.Obs.Answers)
 	if d.now.Sub(d.in.View.ObsBegan) > 3*(d.set.Heartbeat+d.set.StoreLimit) {
@@ -377,16 +379,16 @@ func (d storageArbiter) writableAt(name MemberID) bool {
 	return m != nil && (m.Status.Writable || (d.follows() && m.Status.Role == RoleMainStandby))
 }
 
-// reformLimit returns the timeout of a reform. It doubles with each unsuccessful start, because no
-// member would ever lead if the timeout stayed too short for the recovery.
+// reformLimit returns the timeout of a reform. The timeout doubles after each failed start.
+// Otherwise, if recovery needed more time than the timeout allows, no member could ever become
+// primary.
 func (d storageArbiter) reformLimit() time.Duration {
 	return d.set.PromoteLimit << min(max(d.m.Storage.Starts-1, 0), 4)
 }
 
 // silentTooLong reports whether the server has been unresponsive for too long. A server may reject
-// connections from the first sign of a reform until its end, so such silence gets the reform's
-// timeout. A server that has never responded is stopped only if there is a primary that it could
-// have joined.
+// connections throughout a reform, so the reform timeout applies during that time. A server that
+// has never responded is stopped only if there is a primary that it could have joined.
 func (d storageArbiter) silentTooLong() bool {
 	s, since, limit := &d.m.Storage, d.m.SilentSince, d.set.HangLimit
 	if since == 0 {
@@ -398,7 +400,7 @@ func (d storageArbiter) silentTooLong() bool {
 			return false
 		}
 	}
-	if !s.Answered || s.Chosen != 0 || since < s.Stirred.Add(d.reformLimit()) { // if Chosen is set, this member's own reform is due
+	if !s.Answered || s.Chosen != 0 || since < s.Stirred.Add(d.reformLimit()) { // if Chosen is set, the reform that promotes this member is pending
 		end := d.reformed(since)
 		since = max(since, s.Stirred)
 		limit = end.Sub(since)
@@ -406,9 +408,9 @@ func (d storageArbiter) silentTooLong() bool {
 	return d.lasts(since, limit)
 }
 
-// reformed returns the deadline for the reforms that a server has awaited since the given time.
-// There can be two: one reform may be in progress when the lists change, and the next starts only
-// when that one has finished.
+// reformed returns the time by which reforms must finish, for a server that has been waiting since
+// the given time. The server may have to wait for two reforms: if one is in progress when the lists
+// change, the next starts only after it has finished.
 func (d storageArbiter) reformed(since Instant) Instant {
 	end := max(since, d.m.Storage.Stirred).Add(d.reformLimit())
 	if d.m.Storage.Answered {

@@ -12,13 +12,13 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// CM's names for the two programs that share a storage, and for the locks that select their
-// leaders.
+// The names that the cluster manager (CM) uses for the two programs that access shared storage, and
+// for their leader locks.
 const (
 	ResourceDSS  = "dss"     // dssserver; an instance is identified by its INST_ID
 	ResourceDMS  = "dms_res" // gaussdb; an instance is identified by its ss_instance_id plus DMSOffset
 	LockDSS      = "dss cm lock"
-	LockReformer = "dms_reformer_lock" // its owner is the primary
+	LockReformer = "dms_reformer_lock" // the owner of this lock is the primary
 	DMSOffset    = 6001
 	// MaxInstances is the maximum number of instances in a list.
 	MaxInstances = 64
@@ -61,8 +61,8 @@ type ResourceInstance struct {
 	// Fencing is true while the instance is being fenced. The ownership of its locks is hidden until
 	// fencing is complete, so that no server can use those locks to become primary.
 	Fencing bool `json:"fencing,omitempty"`
-	// Since is the version that the instance list had when this entry last changed. It is unique
-	// for each change, so a proof about one version does not apply to the next.
+	// Since is the version of the instance list in which this entry last changed. Every change gets
+	// a new version, so a proof of fencing becomes invalid when the entry changes.
 	Since uint64 `json:"since,omitempty"`
 }
 
@@ -76,8 +76,8 @@ type ResourceLock struct {
 // the working set of instances, and the owners of locks. As in CM, only instances in the working
 // set can take locks, and an instance that leaves the set loses its locks.
 type Resource struct {
-	// Version increases with every change of Instances, and is never reused. 0 means that there is
-	// no list yet, and the library then returns no list.
+	// Version increases with every change of Instances, and is never reused. Zero means that no
+	// list exists yet, in which case the client library returns none.
 	Version   uint64             `json:"version"`
 	Instances []ResourceInstance `json:"instances"`
 	Locks     []ResourceLock     `json:"locks,omitempty"`
@@ -157,8 +157,8 @@ func (r *Resource) Give(lock string, who uint32) bool {
 	return true
 }
 
-// Free releases a lock on its owner's request. The reserved lock stays held until the owner's
-// manager has seen the server stopped.
+// Free releases a lock at its owner's request. The reserved lock is an exception: it stays held
+// until the owner's manager has confirmed that the server has stopped.
 func (r *Resource) Free(lock string, who uint32) bool {
 	i, held := r.lock(lock)
 	if !held || r.Locks[i].Owner != who || lock == r.Reserved {
@@ -198,8 +198,8 @@ func (r *Resource) Put(x ResourceInstance) error {
 	return nil
 }
 
-// Renew gives an instance a new version. Proofs about the old version become invalid, as do delayed
-// changes that depend on the old version.
+// Renew gives an instance a new version. This invalidates proofs of fencing and delayed changes
+// that refer to the old version.
 func (r *Resource) Renew(id uint32) {
 	if x := r.Instance(id); x != nil {
 		x.Since = 0
@@ -225,8 +225,8 @@ func (r *Resource) Clone() Resource {
 	return out
 }
 
-// Seal assigns the version of a list that was derived from the old list, and reports whether there
-// is anything to write. The now argument is the store revision at which the old list was read. The
+// Seal sets the version of r, which is a modified copy of old, and reports whether there are
+// changes to write. The now argument is the store revision at which the old list was read. The
 // revision keeps increasing even if the record is deleted, so no version is reused.
 func (r *Resource) Seal(old *Resource, now dcs.Revision) bool {
 	if slices.Equal(old.Instances, r.Instances) {

@@ -60,7 +60,8 @@ func (c *Cluster) promoting() bool {
 	return c.RequestRev != 0 && q.Agreed && q.Kind == RequestPromote && c.FollowingRev == 0
 }
 
-// halts reports whether this member's server must stop for the switch.
+// halts reports whether this member's server must stop so that the cluster can switch between
+// primary and standby mode.
 func (d storageArbiter) halts() bool {
 	if !d.c.turning() {
 		return false
@@ -68,7 +69,7 @@ func (d storageArbiter) halts() bool {
 	return !d.chosen() || d.follows() || (d.unhalted() == "" && d.alone())
 }
 
-// alone reports whether the database was seen running without the other members.
+// alone reports whether a recent observation shows that no other member is running the database.
 func (d storageArbiter) alone() bool {
 	a := d.in.View.Obs.Storage
 	return d.fresh() && (a == nil || a.Together <= 1)
@@ -80,8 +81,8 @@ func (d storageArbiter) halted() bool {
 }
 
 // unhalted returns the name of another member whose server may be running or starting, or "" if
-// there is none. For a promotion of the cluster, removed members do not count, because even if they
-// start late, they do not start as part of a primary cluster.
+// there is none. When the cluster is being promoted, removed members are ignored, because a delayed
+// start would not bring their servers up in primary cluster mode.
 func (d storageArbiter) unhalted() MemberID {
 	me := d.in.Self.Name
 	for _, list := range []*Resource{&d.c.DMS, &d.c.DSS} {
@@ -109,9 +110,10 @@ func (d storageArbiter) runsInWrongRole() bool {
 	return d.serverResponds() && wrongRole
 }
 
-// madeMainStandby reports whether a reform has made this member the main standby, although its server
-// was started for a primary cluster. The result is false once this has been recorded. Another tool
-// would stop all servers first, so the cause must be a late start by one of these managers.
+// madeMainStandby reports whether a reform has made this member the main standby, although its
+// server was started for a primary cluster. The result is false once this has been recorded. The
+// cause must be a delayed server start by one of this cluster's managers, because an external tool
+// would have stopped all servers first.
 func (d storageArbiter) madeMainStandby() bool {
 	r := &d.c.Reign
 	startedAsPrimary := !d.follows() && !r.Main && (d.m.Storage.Begun || r.Promoted)
@@ -129,19 +131,20 @@ func (d storageArbiter) recordMadeMainStandby() {
 	d.commit(ActRelease, dcs.Txn{If: d.grantConds(), Then: []dcs.Op{{Key: k.reign(), Value: encode(r)}, {Key: k.grant(), Delete: true}}})
 }
 
-// followsByOther reports whether another tool has configured this storage for a standby cluster.
-// Starting a server for a primary cluster would undo that. After these managers have stopped their
-// own main standby, the storage stays marked as a standby cluster's until the first server of the
-// primary cluster has started.
+// followsByOther reports whether an external tool has configured this storage for a standby
+// cluster. Starting a server in primary cluster mode would undo that configuration. The standby
+// mark on the storage is ignored if the last leader was this cluster's own main standby, because
+// the mark remains until the first server starts in primary cluster mode.
 func (d storageArbiter) followsByOther() bool {
 	return !d.follows() && !d.c.Reign.Main && d.in.View.Obs.Storage.follows()
 }
 
 func (a *Attachment) follows() bool { return a != nil && a.Follows }
 
-// wouldBeFirst reports whether this would be the first running server of a cluster whose partner
-// may be accepting writes in its place (F7). On shared storage, the managers cannot tell which of
-// the two clusters was promoted later, so servers that are already running continue, with an alarm.
+// wouldBeFirst reports whether this server would be the first in its cluster to start while the
+// partner cluster may have taken over writes (F7). On shared storage, the managers cannot tell
+// which cluster was promoted last, so they raise an alarm but do not stop servers that are already
+// running.
 func (d storageArbiter) wouldBeFirst() bool {
 	return d.watchesPartner() && !d.c.promoting() && !d.othersRun()
 }
@@ -214,9 +217,9 @@ func (d storageArbiter) againstTurn(q *Request, progress requestProgress, src *S
 	return "", false
 }
 
-// cannotFollow returns a member that keeps a cluster on shared storage from following another, or
-// "" if there is none. A member does so if its manager is not running or cannot start the server in
-// standby cluster mode.
+// cannotFollow returns a member that prevents a cluster on shared storage from becoming a standby
+// cluster, or "" if there is none. Such a member's manager is either not running or unable to start
+// the server in standby cluster mode.
 func (c *Cluster) cannotFollow() MemberID {
 	for i := range c.Members {
 		if m := &c.Members[i]; (m.Known || m.Alive()) && !(m.Alive() && m.Status.CanFollow) {
@@ -243,7 +246,8 @@ func (d storageArbiter) agree(q *Request) {
 	})
 }
 
-// dutyTurning is the duty of a member whose server is stopped for the switch.
+// dutyTurning decides what a member does while its server is stopped for a switch between primary
+// and standby cluster mode.
 func (d storageArbiter) dutyTurning() {
 	lead := d.c.DMS.Holder(LockReformer)
 	switch {
@@ -276,7 +280,8 @@ func (d storageArbiter) endLateTurn(late Instant) {
 	}
 }
 
-// turn switches the kind of cluster, in the transaction in which the last member leaves the list.
+// turn switches the cluster between primary and standby mode. The same transaction removes the last
+// member from the list.
 func (d storageArbiter) turn() {
 	q, o, k, r := &d.c.Request, &d.in.View.Obs, d.keys(), d.c.Reign
 	follow := q.Kind == RequestFollow
@@ -294,7 +299,7 @@ func (d storageArbiter) turn() {
 	if d.c.GrantRev != 0 {
 		txn.Then = append(txn.Then, dcs.Op{Key: k.grant(), Delete: true})
 	}
-	if !follow { // the request is answered once a member leads
+	if !follow { // a promotion request is answered later, once the cluster has a leader
 		txn.If = append(txn.If, dcs.Cond{Key: k.request(), Modified: d.c.RequestRev})
 		txn.Then = append(txn.Then, dcs.Op{Key: k.following(), Delete: true},
 			dcs.Op{Key: k.partner(), Value: encode(Partner{Source: d.c.Following.Source, By: q.By, Why: q.Why, Wall: d.in.View.Wall})})
@@ -317,7 +322,8 @@ func (d storageArbiter) turn() {
 // cluster. Those managers would start the servers in primary cluster mode.
 const followBarrier = "this cluster on shared storage follows another one, which this release cannot"
 
-// nameCause sets the cause of a term in a standby cluster, or after its promotion.
+// nameCause records why the next term begins, if the cluster is a standby cluster or is being
+// promoted.
 func (d storageArbiter) nameCause(next *Reign) {
 	q := &d.c.Request
 	switch {
@@ -345,15 +351,16 @@ func (d storageArbiter) againstFounding() string {
 	return ""
 }
 
-// found completes the transaction that makes a new cluster the standby cluster of another.
+// found adds the conditions and data specific to shared storage to txn, which initializes a new
+// cluster as a standby cluster.
 func (d storageArbiter) found(txn *dcs.Txn) {
 	k := d.keys()
 	txn.If = append(txn.If, dcs.Cond{Key: k.Resource(ResourceDSS), Modified: d.c.DSSRev}, dcs.Cond{Key: k.Resource(ResourceDMS), Modified: d.c.DMSRev})
 	txn.Then[1].Value = encode(Following{Source: *d.in.Self.Source, By: string(d.in.Self.Name), Wall: d.in.View.Wall, Barrier: followBarrier})
 }
 
-// againstTurn returns why a cluster on shared storage cannot follow another, according to the
-// records.
+// againstTurn checks the cluster's stored records and returns the reason, if any, why a cluster on
+// shared storage cannot become a standby cluster.
 func (c *Cluster) againstTurn(o *Order) string {
 	able := false
 	for i := range c.Members {

@@ -132,8 +132,8 @@ func (s ClusterStatus) withWarnings(more Warnings) ClusterStatus {
 	return s
 }
 
-// commit writes the transaction of a request. If the store is full and would reject the
-// transaction, commit does not send it, because the outcome of a rejected write is uncertain.
+// commit writes a request's transaction to the store. If the store is known to be full, commit does
+// not send the transaction, because a write that a full store rejects may still take effect.
 func (a *Admin) commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) {
 	if slices.ContainsFunc(txn.Then, func(op dcs.Op) bool { return !op.Delete }) {
 		if space, _ := spaceOf(ctx, a.store); space.Full {

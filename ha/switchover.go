@@ -9,7 +9,8 @@ import (
 	"strings"
 )
 
-// considerRequest prepares what a request asks of the primary, or refuses it.
+// considerRequest either prepares the primary to carry out the pending request, or refuses the
+// request.
 func (d grantArbiter) considerRequest() {
 	m, q := &d.m, &d.c.Request
 	if d.c.RequestRev == 0 {
@@ -18,7 +19,7 @@ func (d grantArbiter) considerRequest() {
 	}
 	if q.Term < m.Term {
 		if m.ReignRev == 0 {
-			return // the request may have caused this term; recording the reign answers the request
+			return // the request may have started this term; if so, it is answered when the term is recorded
 		}
 		d.answer(AnswerRefused, "the request was submitted in an earlier term")
 		return
@@ -68,8 +69,8 @@ func (r Reason) waits() bool {
 	return oneOf(r, ReasonLag, ReasonNotStreaming, ReasonDead, ReasonNoData, ReasonLeaving, ReasonNotRunning, ReasonNotJoined)
 }
 
-// transienceRank ranks reasons by how soon they may clear, to choose the one to report when no member is
-// eligible.
+// transienceRank ranks a reason by how soon it is likely to go away. When no member is eligible,
+// the reason with the highest rank is reported.
 func (r Reason) transienceRank() int {
 	switch {
 	case r == ReasonNotThere:
@@ -141,8 +142,8 @@ func keepsUpWith(o *Observation, name MemberID, allowed Bytes) Reason {
 	return ReasonNotStreaming
 }
 
-// shutdownTarget returns the best streaming standby, to which a primary hands the grant at shutdown, or "" if
-// there is none.
+// shutdownTarget returns the best streaming standby, or "" if there is none. A primary that shuts
+// down hands the leader lock to this standby.
 func (d grantArbiter) shutdownTarget() MemberID {
 	to, reason := switchTarget(d.c, &d.in.View.Obs, Request{Kind: RequestSwitchover}, d.in.Policy)
 	if reason != ReasonEligible {

@@ -10,8 +10,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestConflictCostsNoTime checks that an election whose transaction conflicts with another member's
-// status is repeated immediately, but not endlessly.
+// TestConflictCostsNoTime checks that an election is retried immediately if its transaction
+// conflicts with another member's status update, and that the number of immediate retries is
+// limited.
 func TestConflictCostsNoTime(t *testing.T) {
 	in := election()
 	pause := in.View.Cluster.Settings.WithDefaults().StoreLimit / 10
@@ -28,7 +29,7 @@ func TestConflictCostsNoTime(t *testing.T) {
 				o.Result, o.Fault = ha.ResultFailed, ha.FaultConflict
 			case ha.ActLoad:
 			default:
-				continue // in progress throughout
+				continue // all other actions stay in progress for the whole test
 			}
 			in.Outcomes = append(in.Outcomes, o)
 		}

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// RowKind classifies a pair of state and trigger.
+// RowKind says whether a trigger is allowed, ignored or refused in a given state.
 type RowKind uint8
 
 // The kinds of rows.
@@ -38,9 +38,9 @@ type Row struct {
 	Why     string
 }
 
-// Transition returns the row for a state and a trigger. Every pair has one: the table lists the
-// transitions, and the other rows are derived from it. A test rejects dead ends and unreachable
-// states.
+// Transition returns the row for a state and a trigger. Every combination has a row: allowed
+// transitions are listed explicitly, and the ignored and refused rows are derived from them. A test
+// rejects dead ends and unreachable states.
 func Transition(from State, t Trigger) Row {
 	if from >= numStates || t >= numTriggers {
 		return Row{From: from, Trigger: t, Kind: RowRefused, To: from, Why: "no such state or trigger"}
@@ -61,8 +61,8 @@ func Transition(from State, t Trigger) Row {
 	return Row{From: from, Trigger: t, Kind: RowRefused, To: from, Why: at.otherwise}
 }
 
-// way is a transition between two states. A transition to the same state means that the state's
-// duty handles the trigger.
+// way is a transition between two states. A transition to the same state means that the trigger is
+// handled as part of that state's regular work.
 type way struct {
 	when Trigger
 	to   State
@@ -201,17 +201,17 @@ const housekeeping = 1<<ActLease | 1<<ActRenew | 1<<ActLoad | 1<<ActOpenSession 
 // shadowing is all that a node may do while another HA tool is in charge: maintain its session,
 // observe, and publish.
 const shadowing = 1<<ActLease | 1<<ActRenew | 1<<ActRevoke | 1<<ActLoad | 1<<ActOpenSession | 1<<ActObserve | 1<<ActPublish | 1<<ActShadow |
-	1<<ActFeed | 1<<ActDisarm // for a device that was armed for a rejected take-over
+	1<<ActFeed | 1<<ActDisarm // the watchdog may still be armed from a takeover that was rejected
 
 // caretaking is what any member may do on behalf of the whole cluster.
 const caretaking = 1 << ActExpire
 
-// electing is what a standby may do if its database elects the leader: record that it was elected,
-// ask to be elected, and prepare to run alone.
+// electing is the set of actions that a standby may take when the database runs its own leader
+// election: record that it was elected, ask to be elected, and prepare to run alone.
 const electing = 1<<ActReign | 1<<ActRelease | 1<<ActPromote | 1<<ActHook | 1<<ActFence | 1<<ActMinority | 1<<ActNodes | 1<<ActRegroup
 
-// sharing is what a member may do to the member list of a shared storage: fence a lost member and
-// remove it.
+// sharing is the set of actions for maintaining the member list on shared storage: fencing a lost
+// member and removing it.
 const sharing = 1<<ActResources | 1<<ActKick
 
 // following is the set of actions that a main standby may take. They keep a standby streaming, and
@@ -227,7 +227,7 @@ var duties = [numStates]uint64{ // read-only
 	StatePromoting:  housekeeping | 1<<ActDetach | 1<<ActHook | 1<<ActFence | 1<<ActArm | 1<<ActConfirm | 1<<ActSyncRules | 1<<ActStart | 1<<ActPromote,
 	StatePrimary:    housekeeping | caretaking | 1<<ActSeek | 1<<ActPledge | 1<<ActAcquire | 1<<ActReign | 1<<ActSyncRules | 1<<ActSetSync | 1<<ActHook | 1<<ActCheckpoint | 1<<ActConfirm | 1<<ActStart | 1<<ActAnswer | 1<<ActDue | 1<<ActStop | 1<<ActArm | 1<<ActCheck,
 	StateDemoting:   housekeeping | 1<<ActStop | 1<<ActRelease,
-	StateRebuilding: housekeeping | caretaking | 1<<ActStop | 1<<ActRejoin | 1<<ActRelease | 1<<ActAnswer, // releases a grant that arrived too late
+	StateRebuilding: housekeeping | caretaking | 1<<ActStop | 1<<ActRejoin | 1<<ActRelease | 1<<ActAnswer, // ActRelease gives up a leader lock that was acquired too late
 	StateFenced:     housekeeping | 1<<ActRelease | 1<<ActAnswer,                                          // as above
 	StateStopping:   housekeeping | 1<<ActStop | 1<<ActRevoke | 1<<ActResources,
 	StateStopped:    0,

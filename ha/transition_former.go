@@ -3,8 +3,8 @@
 
 package ha
 
-// currentWording translates Decision.Why of a record from an earlier release, so that the record
-// still replays. Other texts are returned unchanged.
+// currentWording converts a Decision.Why text recorded by an earlier release to the current
+// wording, so that old recordings can still be replayed. Other texts are returned unchanged.
 func currentWording(why string) string {
 	if now, ok := formerWordings[why]; ok {
 		return now

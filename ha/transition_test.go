@@ -150,11 +150,11 @@ func TestDuties(t *testing.T) {
 		{ha.ActMinority, "standby leading minority held"}, {ha.ActRunMode, "minority"},
 		{ha.ActResources, "standby stopping leading joining main"}, {ha.ActKick, "standby leading joining main"},
 		{ha.ActNodes, "standby leading held"}, {ha.ActRegroup, "standby leading"},
-		{ha.ActRelease, "starting standby electing demoting rebuilding fenced minority held main"}, // most have no writable server
+		{ha.ActRelease, "starting standby electing demoting rebuilding fenced minority held main"}, // in most of these states the server is not writable
 		{ha.ActSyncRules, "promoting primary"}, {ha.ActSetSync, "primary"},
 		{ha.ActAnswer, "starting standby electing primary rebuilding fenced leading minority held joining main"},
 		{ha.ActStart, "standby electing promoting primary minority joining main"},
-		{ha.ActStop, "standby electing primary demoting rebuilding stopping minority held joining"}, // a survivor that leads in an old term
+		{ha.ActStop, "standby electing primary demoting rebuilding stopping minority held joining"}, // minority: the surviving member may be leader of an outdated term
 		{ha.ActFollow, "standby main"}, {ha.ActDetach, "electing promoting main"}, {ha.ActRejoin, "rebuilding main"},
 		{ha.ActCheckpoint, "primary leading"}, {ha.ActHook, "standby promoting primary"},
 		{ha.ActAsk, "standby"}, {ha.ActPause, "standby electing"}, {ha.ActDue, "primary leading"}, {ha.ActExpire, "standby electing primary rebuilding leading minority held joining main"},
@@ -175,7 +175,7 @@ func TestDrawings(t *testing.T) {
 	goldenBlock(t, "../docs/architecture.md", "mermaid", "```mermaid\n"+ha.Mermaid()+"```\n")
 }
 
-// The table gives the reason for each transition, or for its absence.
+// The transition table explains why a trigger does or does not change the state.
 func ExampleTransition() {
 	row := ha.Transition(ha.StatePrimary, ha.TriggerDeadline)
 	fmt.Println(row.Kind, "to", row.To, "because", row.Why)

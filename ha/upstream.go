@@ -3,7 +3,8 @@
 
 package ha
 
-// What a standby knows about its upstream. This file is the only writer of these timers of Machine:
+// This file tracks what a standby knows about its upstream. No other file writes these Machine
+// timers:
 //
 //   - Heard and Seen are the last signs of life from the stream and from a ping. In quorum mode they
 //     determine when this member suspects the primary.
@@ -12,14 +13,15 @@ package ha
 //     rejoins.
 //   - Back is when the primary's server came back, which makes the standby reconnect immediately.
 
-// restartUpstreamTimers gives a new standby the full time to connect.
+// restartUpstreamTimers resets the timers so that a new standby has the full timeout to connect.
 func (d *decider) restartUpstreamTimers() { d.m.DrySince, d.m.Heard = d.now, d.now }
 
-// noteFollowBegun records that the server has been told to reconnect, which completes the reconnect
-// that Machine.Back requested.
+// noteFollowBegun clears the pending reconnect request (Machine.Back) once the server has been told
+// to reconnect.
 func (d *decider) noteFollowBegun() { d.m.Back = 0 }
 
-// noteFollowEnded gives the server the full time to receive WAL from its new upstream.
+// noteFollowEnded restarts the timeout for receiving WAL after the server has switched to a new
+// upstream.
 func (d *decider) noteFollowEnded() { d.m.DrySince = d.now }
 
 // learnStream tracks whether WAL arrives. It requires a fresh observation.
@@ -40,7 +42,7 @@ func (d *decider) learnStream() {
 	}
 }
 
-// notePrimaryBack tracks a restart of the primary's server, until this member streams from it again.
+// notePrimaryBack tracks a restart of the primary's server until this member has resumed streaming.
 func (d *decider) notePrimaryBack() {
 	m, o := &d.m, &d.in.View.Obs
 	switch lead := d.leader(); {
@@ -80,9 +82,9 @@ func (d *decider) streamsNothing() bool {
 	return stuckOnOldTimeline || (up != nil && up.Status.LSN > o.LSN && up.Status.Timeline >= o.Timeline)
 }
 
-// notePromotion gives a standby time to connect after a long promotion. The holder's server may
-// have been down for most of the promotion, and no WAL was expected yet. The silence during that
-// time must not trigger an election or a rejoin.
+// notePromotion gives a standby time to connect after a long promotion. The new primary's server
+// may have been down for most of the promotion, and no WAL was expected yet. The silence during
+// that time must not trigger an election or a rejoin.
 func (d *decider) notePromotion() {
 	m, r := &d.m, &d.c.Reign
 	ended := r.Promoted && m.Awaited == r.Term
@@ -94,13 +96,13 @@ func (d *decider) notePromotion() {
 	}
 	m.DrySince = max(m.DrySince, d.now.Add(-d.set.RejoinAfter/2))
 	if heard := d.now.Add(-d.set.SuspectAfter / 2); m.Heard < heard && needsPromises(d.c) {
-		m.Heard, m.Back = heard, d.now // as when a primary's server is back
+		m.Heard, m.Back = heard, d.now // treat this like a restart of the primary's server
 		d.observeNow()
 	}
 }
 
-// noteStarted gives a standby whose server was started just now the time to connect. The
-// silence while that server was down says nothing about the primary.
+// noteStarted gives a newly started standby time to connect. Messages missed while the standby was
+// down do not indicate that the primary has failed.
 func (d *decider) noteStarted(o *Outcome) {
 	if o.Kind == ActStart && o.Result == ResultDone && d.m.State == StateStandby && d.holderServes() {
 		d.m.Heard = d.now
@@ -109,10 +111,10 @@ func (d *decider) noteStarted(o *Outcome) {
 
 // noteHeard records the last sign of life from the upstream.
 //
-// The end of a watched stream is signalled immediately, so the stream was alive until just now,
-// even without an observation in between. The receiver may also have ended by giving up on a silent
-// upstream. In that case the engine reports the length of the silence, or at least SuspectAfter has
-// passed.
+// If the engine watches the stream, it reports a disconnect immediately, so the stream can be
+// assumed alive until then even if it was not observed recently. The exception is a receiver that
+// timed out on a silent upstream. In that case either the engine reports how long the upstream was
+// silent, or SuspectAfter has already elapsed.
 func (d *decider) noteHeard() {
 	o, m := &d.in.View.Obs, &d.m
 	if !needsPromises(d.c) || !d.fresh() {
@@ -120,7 +122,7 @@ func (d *decider) noteHeard() {
 	}
 	if o.Streaming && o.Upstream == d.c.Reign.Holder {
 		if receiverTimeoutTooLong(o, d.set.SuspectAfter) {
-			m.Heard = max(m.Heard, d.in.View.ObsBegan) // an idle primary is pinged too rarely for silence to count
+			m.Heard = max(m.Heard, d.in.View.ObsBegan) // an idle primary is pinged so rarely that silence does not indicate a failure
 		}
 		m.Heard, m.Watched = max(m.Heard, d.in.View.ObsBegan.Add(-o.Silent)), o.Watched
 		return
@@ -134,8 +136,8 @@ func (d *decider) noteHeard() {
 	m.Watched = false
 }
 
-// absorbAsk records a response from the server. The response proves only that the server was alive
-// when the ping was sent.
+// absorbAsk records the server's response to a ping. The response proves only that the server was
+// alive when the ping was sent.
 func (d *decider) absorbAsk(o *Outcome) {
 	if d.m.PortClosed = 0; o.PortClosed {
 		d.m.PortClosed = o.Began

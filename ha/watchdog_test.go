@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// dog is a watchdog that kills the server and its node when it fires.
+// dog is a fake watchdog that kills the server and its node when it fires.
 type dog struct {
 	mu       sync.Mutex
 	timer    *time.Timer
@@ -23,7 +23,7 @@ type dog struct {
 	bitten   int
 	calls    []string
 	fails    string // the call that fails
-	slow     bool   // Arm ignores the clock
+	slow     bool   // Arm blocks until its context is done
 	writable func() bool
 	wrong    []string
 }
@@ -120,8 +120,8 @@ func kennel(l *lab, mode ha.WatchdogMode) (map[ha.MemberID]*dog, func(*ha.Config
 	return dogs, func(c *ha.Config) { dogs[c.Name] = l.dog(c, mode) }
 }
 
-// TestWatchdogOrder checks that the watchdog is armed before the promotion, fed, and disarmed after
-// the stop.
+// TestWatchdogOrder checks that the watchdog is armed before the promotion, is then reset
+// regularly, and is disarmed after the server stops.
 func TestWatchdogOrder(t *testing.T) {
 	inLab(t, func(l *lab) {
 		dogs, give := kennel(l, ha.WatchdogRequired)
@@ -179,8 +179,8 @@ func TestWatchdogOfAnUnjudgedServerStays(t *testing.T) {
 	}
 }
 
-// TestWatchdogWithoutStore checks that the node stops its server before the device fires, and
-// then disarms the device.
+// TestWatchdogWithoutStore checks that a node that loses the store stops its server before the
+// watchdog fires, and then disarms the watchdog.
 func TestWatchdogWithoutStore(t *testing.T) {
 	inLab(t, func(l *lab) {
 		dogs, give := kennel(l, ha.WatchdogAutomatic)
@@ -195,8 +195,8 @@ func TestWatchdogWithoutStore(t *testing.T) {
 	})
 }
 
-// TestWatchdogWhenTheStopHangs checks that the device stops the server when the manager's own
-// attempt to stop it hangs.
+// TestWatchdogWhenTheStopHangs checks that the watchdog kills the server if the manager hangs while
+// stopping it.
 func TestWatchdogWhenTheStopHangs(t *testing.T) {
 	inLab(t, func(l *lab) {
 		dogs, give := kennel(l, ha.WatchdogAutomatic)
@@ -243,8 +243,8 @@ func TestWatchdogCannotBeArmed(t *testing.T) {
 	}
 }
 
-// TestWatchdogArmedTooLate covers a device that was armed so late that it would fire after the lease
-// expires. The device is disarmed, and does not count as protection (W1).
+// TestWatchdogArmedTooLate covers a watchdog that was armed so late that it would fire after the
+// lease expires. The node must disarm it and must not rely on it (W1).
 func TestWatchdogArmedTooLate(t *testing.T) {
 	inLab(t, func(l *lab) {
 		dogs, give := kennel(l, ha.WatchdogRequired)

@@ -39,7 +39,7 @@ func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
 	foundWritable := m.State == StateStarting && !m.Loaded && v.Obs.Writable
 	switch {
 	case m.State == StateLeading, m.State == StateMinority:
-		return never // its group or its storage allows only one leader
+		return never // the consensus group or shared storage already guarantees a single leader
 	case foundWritable && self.expectsQuorum(v.Cluster) && !m.othersWrite(now, self, c):
 		// The node has just restarted; see standbysDecide. The records show whether it must wait
 		// for an earlier primary. The records arrive shortly unless the store is unreachable.
@@ -66,22 +66,23 @@ func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
 	case m.Quorum:
 		lasts := signLasts(&set)
 		if told := m.Published.SignLasts; told != 0 {
-			lasts = min(lasts, told) // a successor may not have read newer settings
+			lasts = min(lasts, told) // the next primary may still be using the older settings
 		}
 		vouched := lastsUntil(max(m.VouchedAt, vouchedAt(v)), min(cmp.Or(m.WritesFor, lasts), lasts))
 		return max(until, min(vouched, m.unsucceededUntil(self, lasts)))
 	case !m.Pledge.Unleased && (m.Lease == 0 || !m.Loaded):
 		return 0
 	}
-	return min(until, m.Deadline()) // bounded by R1
+	return min(until, m.Deadline()) // never later than the lease deadline (R1)
 }
 
 // signLasts returns how long a primary in quorum mode reports that it takes writes after the last
 // confirmation that it is primary.
 func signLasts(set *Settings) time.Duration { return set.SuspectAfter + set.Heartbeat }
 
-// shortSign replaces signLasts for a primary that publishes MemberStatus.WritesFor. Such a primary
-// requests confirmations more often than once per heartbeat, so its successor can wait less.
+// shortSign returns the shorter validity period that is used instead of signLasts when the primary
+// publishes MemberStatus.WritesFor. Such a primary confirms its role more than once per heartbeat,
+// so its successor does not have to wait as long.
 func shortSign(set *Settings) time.Duration {
 	return set.SuspectAfter + min(set.Heartbeat, 200*time.Millisecond)
 }
@@ -94,9 +95,10 @@ func lastsUntil(sign Instant, lasts time.Duration) Instant {
 	return sign.Add(lasts)
 }
 
-// noteVouched records the confirmations in an observation of the primary's server. They stay valid
-// even if the server fails to answer a later observation, because a busy server occasionally
-// responds late, and a failed health check makes a load balancer close all sessions.
+// noteVouched records when the standbys last confirmed this primary, according to the latest
+// observation. These confirmations stay valid even if the server fails to answer a later
+// observation, because a busy server occasionally responds late, and a failed health check makes a
+// load balancer close all sessions.
 func (d *decider) noteVouched() {
 	if d.m.State != StatePrimary {
 		return
@@ -107,8 +109,8 @@ func (d *decider) noteVouched() {
 	}
 }
 
-// presumedUntil applies to a running primary that did not answer the last query. It returns the
-// time until which that primary is still presumed writable. The next response is due by then.
+// presumedUntil returns the time until which a running primary that did not answer the last query
+// is still presumed writable. Its next response is due by that time.
 func presumedUntil(m *Machine, v *View, set *Settings) Instant {
 	o := &v.Obs
 	stateKnown := v.ObsKnown && (!o.Running || o.Answers || o.Recovering)
@@ -186,7 +188,7 @@ func (d *decider) holdOffFor(next *Reign) time.Duration {
 	if needsPromises(d.c) && statesLimit && !forced {
 		return drifted(max(old.Status.WritesFor, short))
 	}
-	return 2 * max(signLasts(&d.set), lasts) // a manager of the first release, or an engine that cannot measure a standby's silence
+	return 2 * max(signLasts(&d.set), lasts) // conservative wait, needed for first-release managers and engines that cannot measure a standby's silence
 }
 
 // writesFor returns the value to publish as MemberStatus.WritesFor.
@@ -201,9 +203,9 @@ func (d *decider) writesFor() time.Duration {
 	return 0
 }
 
-// publishedSignLifetime returns the longest time for which this member may rely on a confirmation
-// that it is primary. It considers both the current settings and the settings that a restarted
-// manager uses until it reaches the store.
+// publishedSignLifetime returns the maximum validity period of a confirmation that this member is
+// primary. It considers both the current settings and those that the manager would use after a
+// restart, before it has reached the store.
 func (d *decider) publishedSignLifetime() time.Duration {
 	if !d.set.Durability.Quorum && !d.m.Quorum {
 		return 0
@@ -215,7 +217,8 @@ func (d *decider) publishedSignLifetime() time.Duration {
 	return lasts
 }
 
-// publishedShortSign is like publishedSignLifetime, for shortSign.
+// publishedShortSign is like publishedSignLifetime, but uses the shorter period that shortSign
+// returns.
 func (d *decider) publishedShortSign() time.Duration {
 	if d.writesFor() == 0 {
 		return 0
@@ -227,11 +230,12 @@ func (d *decider) publishedShortSign() time.Duration {
 	return lasts
 }
 
-// ownStale returns when the store must confirm again that this node holds the grant. If the store
-// does not respond, enough time remains to see a reply from the standbys instead.
+// ownStale returns when this node must next verify in the store that it holds the leader lock. This
+// is early enough to fall back on replies from the standbys if the store does not respond.
 func (d *decider) ownStale() Instant { return d.m.OwnAt.Add(d.set.SuspectAfter / 3) }
 
-// replyInterval is how often a primary looks for its standbys' replies while it depends on them.
+// replyInterval returns how often a primary checks for replies from its standbys while it relies on
+// those replies to confirm its role.
 func (d *decider) replyInterval() time.Duration { return d.set.SuspectAfter / 10 }
 
 // needsReplies reports whether replies from the standbys are this member's only evidence that it is
@@ -243,7 +247,8 @@ func (d *decider) needsReplies() bool {
 	return d.m.State == StatePrimary && d.m.WritesFor != 0 && d.reached(d.ownStale().Add(d.replyInterval()))
 }
 
-// keepWrites rereads the grant when the store's last confirmation is too old.
+// keepWrites rereads the leader lock from the store if this node has not recently verified that it
+// holds the lock.
 func (d grantArbiter) keepWrites() {
 	d.at(d.m.Hush)
 	switch due := d.ownStale(); {
@@ -274,7 +279,7 @@ func (r *reign) init() {
 	r.mu.ctx, r.mu.cancel = ctx, cancel
 }
 
-// set is called by the loop after each decision.
+// set records whether this member is primary. The node's main loop calls it after each decision.
 func (r *reign) set(primary bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -296,8 +301,8 @@ func (r *reign) current() context.Context {
 
 // PrimaryContext returns a context that is cancelled when parent is done or when this member stops
 // being primary. In the second case, the cause is [ErrNotPrimary]. The context is already cancelled
-// if the member is not primary. At most one member has live contexts at a time; see [WritesUntil].
-// Call the returned function when the work is done.
+// if the member is not primary. At any time, these contexts are active on at most one member; see
+// [WritesUntil]. Call the returned function when the work is done.
 func (n *Node) PrimaryContext(parent context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(parent)
 	reign := n.reign.current()

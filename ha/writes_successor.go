@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// A forced failover does not outvote the old primary. A primary that is cut off from the store may
-// keep enough standbys, which continue to confirm it as primary. A forced failover waits for the
-// lease to expire, so from that point the primary checks the servers that do not stream from it
-// (W3).
+// A forced failover bypasses the standbys' vote. An old primary that is cut off from the store may
+// therefore still have enough standbys to confirm it as primary. A forced failover can happen only
+// after the lease expires, so from then on the primary checks whether any server that is not
+// streaming from it has been promoted (W3).
 //
 // If the primary finds a successor, it only stops reporting that it takes writes. A manually
 // promoted standby looks the same, and is no reason to stop a primary.
@@ -32,11 +32,11 @@ type SuccessorMemory struct {
 // can clear this condition, because losing sight of the successor does not prove that it is gone.
 func (m *Machine) succeeded() bool { return m.Successor.SeenAt > m.OwnAt }
 
-// unsucceededUntil returns the time until which the standbys' confirmations remain usable without
-// another check for a successor. The lasts argument is the validity period of one confirmation. A
-// successor chosen by a forced failover waits twice that long after its promotion. That promotion
-// must have come after the deadline, and after every check that found no successor. This also holds
-// for a frozen manager.
+// unsucceededUntil returns the time until which this primary may rely on its standbys'
+// confirmations without checking again whether it has been replaced. Each confirmation is valid for
+// the duration given in lasts. After a forced failover, the new primary waits twice that duration
+// from its promotion. Any such promotion is later than both this primary's lease deadline and the
+// last check that found no successor, even if this manager was frozen in between.
 func (m *Machine) unsucceededUntil(self *Self, lasts time.Duration) Instant {
 	if !self.CanSeek {
 		return never
@@ -72,9 +72,9 @@ func (d grantArbiter) seekSuccessor() {
 	m.Successor.Flight, m.Successor.AskAt = m.Seq, d.now.Add(d.set.Heartbeat)
 }
 
-// absorbSuccessor records the result of a check. An outvoted earlier primary may also be writable,
-// but on an older timeline. Unreachable servers are ignored, because the primary must continue when
-// the store and one member are lost.
+// absorbSuccessor records the result of a check for a newer primary. A writable server on an older
+// timeline is a former primary and does not count. Unreachable servers are ignored, because the
+// primary must continue when the store and one member are lost.
 func (d *decider) absorbSuccessor(o *Outcome) {
 	d.m.Successor.ClearAt = max(d.m.Successor.ClearAt, o.Began)
 	for _, p := range o.Peers {

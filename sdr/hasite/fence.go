@@ -12,9 +12,9 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// Fencing must stop writes without allowing data to be replaced. A cluster that has a replication
-// source rewinds itself to match that source, so a fenced cluster is left without a source. Only the
-// task "return" sets a source, after the operator has confirmed the task.
+// Fencing must stop writes while preserving the cluster's data. A cluster that has a replication
+// source rewinds itself to match that source, so a fenced cluster is left without a source. Only
+// the task "return" sets a source, after the operator has confirmed the task.
 
 // fenceReason is the reason that is stored with a fencing request. It distinguishes a fenced
 // cluster from one whose disaster recovery relation has ended.

@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// await waits until the cluster's status satisfies holds.
+// await waits until the cluster's status satisfies the given condition.
 func (l *lab) await(c *cluster, holds func(ha.ClusterStatus) bool) {
 	for st := range c.admin.Watch(l.Context()) {
 		if holds(st) {
@@ -57,15 +57,15 @@ func TestFenceSetsNoSource(t *testing.T) {
 			}
 			l.returns(l.north, l.south)
 
-			l.run(sdr.Failover(l.south, l.north)) // repeated by mistake
+			l.run(sdr.Failover(l.south, l.north)) // simulate an operator who repeats the failover by mistake
 			l.wants("south", "north")
 		})
 	}
 }
 
-// TestLossOfADeadSite verifies that the confirmation question uses the last position that the dead
-// primary stored. Rows that the standby site never received must still exist on the old site after
-// the failover.
+// TestLossOfADeadSite verifies that the confirmation prompt estimates data loss from the last WAL
+// position that the failed primary published. Rows that the standby site never received must still
+// exist on the old site after the failover.
 func TestLossOfADeadSite(t *testing.T) {
 	longtest.Skip(t, "it waits for sessions to expire")
 	t.Parallel()
@@ -171,9 +171,9 @@ func TestUnresponsiveSource(t *testing.T) {
 	}
 }
 
-// TestYieldedSiteKeepsItsWrites covers the case in which site north has stopped for a switchover,
-// but south is promoted without north's last row and without a fence. North keeps the row until the
-// operator confirms that north may return as the standby site.
+// TestYieldedSiteKeepsItsWrites stops site north for a switchover, and then promotes site south
+// before it has received north's last row and without fencing north. North must keep that row until
+// the operator confirms that north may return as the standby site.
 func TestYieldedSiteKeepsItsWrites(t *testing.T) {
 	longtest.Skip(t, "it waits for sessions to expire")
 	t.Parallel()

@@ -33,8 +33,8 @@ func (l *lab) again(c *cluster, name ha.MemberID) {
 	c.nodes[slices.Index(c.names, name)] = n
 }
 
-// related sets up disaster recovery between two clusters. It returns them and the first cluster's
-// primary.
+// related sets up disaster recovery between two clusters. It returns the lab and the first
+// cluster's primary.
 func related(t *testing.T) (*lab, ha.MemberID) {
 	l := newLab(t)
 	l.run(sdr.Start(l.north, l.south))
@@ -46,8 +46,8 @@ func related(t *testing.T) (*lab, ha.MemberID) {
 	return l, st.Primary
 }
 
-// returns waits until a site that has come back accepts no writes, and checks that
-// it becomes the standby site.
+// returns runs the return task for the former primary site. It waits until that site no longer
+// accepts writes, and checks that it becomes the standby site.
 func (l *lab) returns(old, now *cluster) {
 	l.Helper()
 	ctx, cancel := context.WithTimeout(l.Context(), time.Minute)
@@ -63,8 +63,9 @@ func (l *lab) returns(old, now *cluster) {
 	l.wants(now.Name(), old.Name())
 }
 
-// TestFailoverOfHalfASite verifies that the reachable members of the old site are fenced. The
-// unreachable members must be named before anything changes, and must be rejected when they return.
+// TestFailoverOfHalfASite verifies that the reachable members of the old site are fenced. The task
+// must list the unreachable members before it changes anything, and those members must be rejected
+// when they come back.
 func TestFailoverOfHalfASite(t *testing.T) {
 	t.Run("the primary's machine is lost", func(t *testing.T) {
 		t.Parallel()
@@ -107,7 +108,7 @@ func TestFailoverOfHalfASite(t *testing.T) {
 		l, primary := related(t)
 		l.abandon(l.north, primary)
 		if err := l.servers.Server(primary).Twin().Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
-			t.Fatal(err) // the server is started manually, or by a service unit that was not disabled
+			t.Fatal(err) // this start simulates an operator, or a service unit that was not disabled
 		}
 		task, err := sdr.Failover(l.south, l.north)
 		if err != nil {
@@ -117,7 +118,7 @@ func TestFailoverOfHalfASite(t *testing.T) {
 		r.Poll = 20 * time.Millisecond
 		asked := ""
 		r.Confirm = func(_ context.Context, q string) (bool, error) { asked += q; return true, nil }
-		for l.seen(l.north, primary) { // unknown until its session has expired
+		for l.seen(l.north, primary) { // the member's failure is not detected until its session expires
 			<-time.After(10 * time.Millisecond)
 		}
 		if err := r.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "was not fenced; stop it manually") {

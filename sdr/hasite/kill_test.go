@@ -17,8 +17,9 @@ import (
 
 var errKilled = errors.New("killed")
 
-// killed is a program that dies at some point of its task: before or after it saves its progress,
-// or within a step. Requests that it has submitted are still executed.
+// killed simulates a process that crashes while running a task, either within a step or just before
+// or after saving its progress. The clusters still execute any requests that it has already
+// submitted.
 type killed struct {
 	plan.Store
 	mu      sync.Mutex
@@ -56,7 +57,8 @@ func (k *killed) Save(ctx context.Context, p plan.Progress) error {
 	return nil
 }
 
-// does is called when an operation starts. The program dies shortly afterwards.
+// does is a hook that runs when an operation starts, so that the process can be killed during that
+// operation.
 func (k *killed) does() {
 	k.mu.Lock()
 	defer k.mu.Unlock()

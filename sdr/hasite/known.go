@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// A cluster finds its partner at the recorded addresses. A relation can last for years, during
-// which the partner's members are added, removed and moved.
+// A cluster connects to its partner cluster at the addresses saved in the store. These addresses
+// must be kept up to date, because the partner's members are added, removed and moved over time.
 
 // Learn updates this site's record of the other site's server addresses, and reports whether the
 // record changed. It never creates or changes a relation: the sites must already be recorded as

@@ -61,7 +61,7 @@ func (l *lab) until(what string, is func() bool) {
 	}
 }
 
-// learns makes both sites record each other's servers, as their members do.
+// learns makes each site record the other's server addresses, as running members would.
 func (l *lab) learns(want bool) {
 	l.Helper()
 	for _, pair := range [][2]*cluster{{l.north, l.south}, {l.south, l.north}} {

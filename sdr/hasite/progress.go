@@ -177,7 +177,7 @@ func (p *progress) Save(ctx context.Context, now plan.Progress) error {
 		_, err = p.store.Commit(one, txn)
 		cancel()
 		if !errors.Is(err, dcs.ErrUnavailable) || ctx.Err() != nil {
-			break // retrying is safe after an unknown outcome, because the lock is unchanged
+			break // otherwise retry: repeating the write is safe, because it does not change the lock record
 		}
 		pause := time.NewTimer(time.Second)
 		select {

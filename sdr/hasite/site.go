@@ -29,13 +29,14 @@ type Site struct {
 
 var _ sdr.Site = (*Site)(nil)
 
-// New returns the site for a cluster. actor is the name of a person or program, and is recorded
-// with each request.
+// New returns the site for a cluster. The actor argument names the person or program to record as
+// the author of each request.
 func New(store dcs.Store, cluster, actor string) *Site {
 	return &Site{store: store, cluster: cluster, actor: actor, run: rand.Text(), admin: ha.NewAdmin(store, cluster, actor)}
 }
 
-// readTimeout is the timeout for reading the store. After it, the site counts as unreachable.
+// readTimeout is the timeout for reading the store. If it expires, the site is considered
+// unreachable.
 const readTimeout = 5 * time.Second
 
 // Name implements [sdr.Site].
@@ -46,7 +47,8 @@ func (s *Site) Progress() plan.Store {
 	return &progress{store: s.store, prefix: s.cluster + "/sdr/", actor: s.actor, run: s.run}
 }
 
-// Look implements [sdr.Site]. The servers' states are as recent as their managers' last reports.
+// Look implements [sdr.Site]. The server states come from the managers' latest reports, so they may
+// be out of date.
 func (s *Site) Look(ctx context.Context) (sdr.State, error) {
 	st, err := s.status(ctx)
 	if err != nil {
@@ -162,8 +164,8 @@ func safe(st *ha.ClusterStatus, now time.Time) time.Time {
 	case f.Status.LSN == 0: // the main standby has never seen the primary
 		return time.Time{}
 	case f.Lag > 0:
-		return now.Add(-time.Duration(f.LagTime) - time.Second - told) // in whole seconds
-	case f.Status.Lost != 0: // set when a poll failed, so the previous poll was the last successful one
+		return now.Add(-time.Duration(f.LagTime) - time.Second - told) // subtract an extra second because LagTime has a resolution of one second
+	case f.Status.Lost != 0: // Lost is the time of the first failed poll, so the last successful poll was the one before it
 		return time.Unix(0, f.Status.Lost).Add(-look - set.StoreLimit - time.Second)
 	}
 	return now.Add(-told - look)

@@ -49,7 +49,7 @@ func newLab(t testing.TB) *lab {
 		for st := range c.admin.Watch(t.Context()) {
 			silent := func(m ha.MemberReport) bool { return m.Status.Address == "" }
 			if len(st.Members) == len(c.names) && !slices.ContainsFunc(st.Members, silent) && (c == l.north || st.Source != nil) && len(st.Alarms()) == 0 {
-				break // a later member would be unknown to the other site, and one that is not up yet raises an alarm
+				break // all members are up; a late one would raise an alarm and be unknown to the other site
 			}
 		}
 	}
@@ -217,8 +217,8 @@ func (l *lab) wants(primary, standby string) sdr.Status {
 	return st
 }
 
-// TestLife runs through the lifecycle of a relation while clients write: start, switchover in both
-// directions, failover, return and stop.
+// TestLife runs through the lifecycle of a disaster recovery setup while clients write: start,
+// switchover in both directions, failover, return and stop.
 func TestLife(t *testing.T) {
 	l := newLab(t)
 	if asked := l.run(sdr.Start(l.north, l.south)); len(asked) != 0 {

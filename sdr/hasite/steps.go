@@ -67,12 +67,12 @@ func (s *Site) Steps(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
 			}, w.revoked),
 			undo("make "+s.cluster+" follow "+there+" again", w.join)), nil
 	}
-	return nil, nil // the task made no temporary changes
+	return nil, nil // there are no temporary changes to clean up
 }
 
-// postcondition returns a check on the site's state. The check waits for the managers to report.
-// Any additional functions are further conditions, each of which returns a description of what is
-// missing.
+// postcondition returns a check that waits up to settleTime for the site's state to satisfy a
+// condition. The optional trailing arguments are additional conditions. Each returns "" if it is
+// met, and otherwise describes what is missing.
 func (w work) postcondition(what string, holds func(sdr.State) bool, also ...func(context.Context, sdr.State) string) plan.Check {
 	return plan.Check{What: what, Within: settleTime, Look: plan.Holds{What: "status of " + w.cluster, Ask: func(ctx context.Context) (string, error) {
 		st, err := w.Look(ctx)
@@ -227,8 +227,8 @@ func (w work) submit(ctx context.Context, done func(*ha.ClusterStatus) bool, giv
 }
 
 // awaitLeader waits until the cluster has a leader that can carry out a request. After a leader
-// fails, the cluster is briefly without one. If no new leader appears, the request itself reports
-// the problem.
+// fails, the cluster is briefly without one. If no new leader appears, awaitLeader gives up and
+// lets the request fail.
 func (w work) awaitLeader(ctx context.Context) {
 	late, cancel := context.WithTimeout(ctx, settleTime)
 	defer cancel()
@@ -321,7 +321,7 @@ func (w work) awaitStreaming(ctx context.Context, say func(plan.Advance)) error 
 	return fmt.Errorf("hasite: while waiting for %s to follow %s: %w", w.cluster, w.other.Name(), context.Cause(ctx))
 }
 
-// yield stops writes for a switchover. The cluster follows the other one from then on.
+// yield stops writes for a switchover and makes this cluster a standby of the other site.
 func (w work) yield(ctx context.Context, _ func(plan.Advance)) error {
 	src, err := w.source(ctx)
 	if err != nil {
@@ -389,9 +389,10 @@ func (w work) seize(ctx context.Context, _ func(plan.Advance)) error {
 		if !errors.Is(err, ha.ErrRefused) {
 			return err
 		}
-		// The operator has accepted that WAL may be lost. However, the warning about diverging
-		// databases is shown only if the other site was declared lost. Even a fenced site can have
-		// a server that keeps running because no manager stops it.
+		// The operator has accepted data loss, but was warned about diverging databases only if the
+		// other site was declared lost. So do not force the promotion while that site is reachable
+		// and accepts writes. This can happen even after fencing, if a server runs without a
+		// manager.
 		if _, lerr := w.other.Look(ctx); lerr == nil && errors.Is(err, ha.ErrOtherWrites) {
 			return fmt.Errorf("hasite: a server of %s was not fenced; stop it manually and resume, or fail over without that site: %w", w.other.Name(), err)
 		}

@@ -61,8 +61,8 @@ func connect(ctx context.Context, h *host, attrs string) (*pgx.Conn, error) {
 		"default_query_exec_mode=exec target_session_attrs=%s", h.Addr, password, attrs))
 }
 
-// write inserts 20 rows a second on one host. It reconnects every two seconds, so that a
-// server that serves only its existing sessions counts as blocked.
+// write inserts 20 rows a second on one host. It reconnects every two seconds to detect a server
+// that still serves existing sessions but accepts no new ones.
 func (a *application) write(ctx context.Context, h *host) {
 	retry, pace := time.NewTicker(time.Second), time.NewTicker(50*time.Millisecond)
 	for next(ctx, retry) {
@@ -102,7 +102,8 @@ func (a *application) insert(ctx context.Context, conn *pgx.Conn, h *host) error
 	return nil
 }
 
-// churn changes the large, unlogged and tablespace tables. Failures are expected during faults.
+// churn modifies the large table, the unlogged table and the table in a separate tablespace. Errors
+// are expected while a fault is active.
 func (a *application) churn(ctx context.Context) {
 	statements := a.c.engine.churn
 	for i, tick := 0, time.NewTicker(time.Second); len(statements) > 0 && next(ctx, tick); i++ {

@@ -29,8 +29,9 @@ import (
 const (
 	memberHosts = 4
 	password    = "Drill_pw_1"
-	ttl         = 10 * time.Second // as in memberFile
-	// timeout bounds every wait. It detects a cluster that does not recover, not a slow one.
+	ttl         = 10 * time.Second // must match the TTL in memberFile
+	// timeout limits every wait. It is generous, so that a test fails only if the cluster does not
+	// recover at all.
 	timeout = 3 * time.Minute
 )
 
@@ -46,7 +47,7 @@ type cluster struct {
 	store   *store
 	app     *application
 
-	unchanged     *primaryIdentity // set while a scenario does not affect the primary
+	unchanged     *primaryIdentity // the expected primary, if the current scenario must not affect it
 	blockedChecks atomic.Int64
 	cause         atomic.Pointer[string] // pattern that status must match while writes are blocked
 }
@@ -66,7 +67,7 @@ func (h *host) disk() string    { return filepath.Join(h.dir, "disk") }
 func (h *host) dataDir() string { return filepath.Join(h.disk(), "data") }
 
 func newCluster(t *testing.T, lan *hostlab.LAN, random *rand.Rand) *cluster {
-	dir, err := os.MkdirTemp("", "drill") // short, for Unix sockets
+	dir, err := os.MkdirTemp("", "drill") // Unix sockets need a short path
 	c := &cluster{T: t, rand: random, dir: dir, program: *programFlag}
 	c.must(errors.Join(err, os.Chmod(dir, 0o755)))
 	t.Cleanup(func() {
@@ -158,14 +159,14 @@ func quorumMode() bool { return *modeFlag == "quorum" }
 func (c *cluster) onHost(h *host, args ...string) *exec.Cmd {
 	mount := []string{"-m", "sh", "-c", `mount --bind "$1" "$2" && shift 2 && exec "$@"`, "sh", filepath.Join(h.disk(), "tablespace"), c.path("tablespace")}
 	if c.engine.name == "opengauss" {
-		mount = slices.Insert(mount, 0, "--ipc") // frees the shared memory of killed servers
+		mount = slices.Insert(mount, 0, "--ipc") // a separate IPC namespace ensures that the shared memory of killed servers is freed
 	}
 	cmd := h.Command(context.Background(), "unshare", append(mount, args...)...)
 	cmd.Dir = c.dir
 	return cmd
 }
 
-// boot connects a host and starts its manager.
+// boot connects a host to the network and starts its manager.
 func (c *cluster) boot(h *host) {
 	c.logf("start %s", h.name)
 	h.Plug(c.T)
@@ -182,7 +183,7 @@ func (c *cluster) powerOff(h *host) {
 	h.CutPower(c.T)
 }
 
-// stopManager sends a signal that makes the manager exit, and waits for that.
+// stopManager sends a signal to the manager and waits for it to exit.
 func (c *cluster) stopManager(h *host, signal syscall.Signal) {
 	c.logf("signal %q to the manager of %s", signal, h.name)
 	c.must(h.manager.Process.Signal(signal))
@@ -277,7 +278,8 @@ func (c *cluster) await(what string, check func() error) {
 	}
 }
 
-// start starts a program that logs to a file. The channel is closed when it has exited.
+// start starts a program with its output sent to a log file. The returned channel is closed when
+// the program exits.
 func (c *cluster) start(cmd *exec.Cmd, logName string) chan struct{} {
 	log, err := os.OpenFile(c.path(logName), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
 	c.must(err)

@@ -34,9 +34,9 @@ var (
 // do to remove the fault. The drill then waits for the cluster to recover by itself.
 type scenario struct {
 	name     string
-	min, max int  // number of members that it needs
+	min, max int  // range of cluster sizes that the scenario supports
 	postgres bool // needs PostgreSQL's programs
-	reloads  bool // needs the real command as manager
+	reloads  bool // needs the real gausskit binary, which can reload its configuration
 	resizes  bool // changes the number of members
 	run      func(*cluster)
 }
@@ -118,8 +118,8 @@ func TestDrill(t *testing.T) {
 			count++
 		}
 	} else {
-		// Scenarios are drawn from a shuffled list without repetition, so that a long run plays all
-		// of them.
+		// Draw scenarios from a shuffled list without repetition, so that a long run covers all of
+		// them.
 		var deck []scenario
 		for end := time.Now().Add(*durationFlag); time.Now().Before(end); count++ {
 			fits := func(s scenario) bool { return s.fits(c) }

@@ -26,19 +26,20 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
 )
 
-// engine is what differs between the databases.
+// engine holds the settings and SQL statements that are specific to one database product.
 type engine struct {
-	name     string // as in a member file
+	name     string // engine name in the member file
 	programs string // server.programs
 	walDir   string
 	auth     string // method in pg_hba.conf
-	// parameters keep the server small, so that WAL is recycled within a scenario.
+	// parameters sets low resource limits, so that the server recycles WAL during a single
+	// scenario.
 	parameters, initOptions string
 	maxWAL                  int64    // maximum size of walDir on a healthy member, in bytes
 	schema                  []string // creates the tables
-	tables                  []string // compared between members
-	churn                   []string // executed in a loop beside the writers
-	recycle                 []string // makes old WAL removable
+	tables                  []string // tables to compare across members
+	churn                   []string // statements that run in a loop, concurrently with the writers
+	recycle                 []string // statements that let the server remove old WAL
 	simulated               bool
 	slowInit                bool // initialization is slow, so only one member should create a database
 }
@@ -94,7 +95,7 @@ func (c *cluster) chooseEngine() engine {
 		e.parameters = "shared_buffers: 64MB, cstore_buffers: 16MB, wal_keep_segments: 4, checkpoint_segments: 4"
 		e.schema, e.churn, e.recycle = workload(c.path("tablespace"), "pg_switch_xlog()")
 		e.schema = append(e.schema, "CREATE TABLESPACE near RELATIVE LOCATION 'near'", "ALTER TABLE acked SET TABLESPACE near")
-		e.churn = append(slices.Repeat(e.churn, 2), "SELECT pg_switch_xlog()") // segments have 16 MiB
+		e.churn = append(slices.Repeat(e.churn, 2), "SELECT pg_switch_xlog()") // each WAL segment is 16 MiB
 		if e.slowInit = e.programs != ""; e.programs == "" {
 			// The simulated server has no tablespaces and never removes WAL.
 			e.programs, e.simulated, e.parameters = c.path("opengauss"), true, ""

@@ -25,8 +25,8 @@ const (
 	exitNoStore  = 6
 )
 
-// watchStatus checks that status fails and names the cause whenever writes have been blocked
-// for ten seconds.
+// watchStatus checks that "gausskit status --check" fails and names the cause whenever writes have
+// been blocked for ten seconds.
 func (c *cluster) watchStatus(ctx context.Context) {
 	effect := regexp.MustCompile(`(?i)blocked|no primary|(not|no|cannot) accept|the store has no cluster`)
 	reported := ""
@@ -71,7 +71,7 @@ func (c *cluster) writesResume(ctx context.Context, acknowledged int) bool {
 	return ctx.Err() != nil
 }
 
-// alarmsOf returns the alarms in the output of status as one line.
+// alarmsOf extracts the alarms from the output of "gausskit status" and joins them into one line.
 func alarmsOf(status string) string {
 	_, alarms, _ := strings.Cut("\n"+status, "\n!")
 	return strings.Join(strings.Fields(alarms), " ")
@@ -143,13 +143,13 @@ func (c *cluster) awaitHealthy() {
 	})
 }
 
-// primaryIdentity is the primary's server at the start of a scenario.
+// primaryIdentity identifies the server that was primary at the start of a scenario.
 type primaryIdentity struct {
 	host      *host
 	pid, acks int
 }
 
-// primaryStays declares that the scenario leaves the primary healthy.
+// primaryStays declares that the primary must not be replaced or restarted during this scenario.
 func (c *cluster) primaryStays() {
 	h := c.primary()
 	c.unchanged = &primaryIdentity{h, c.serverPID(h), c.app.acknowledged()}
@@ -171,7 +171,7 @@ func (c *cluster) inQuorumMode() bool { return quorumMode() && len(c.members()) 
 func (c *cluster) verify() {
 	c.Helper()
 	c.awaitWrites()
-	c.checkRows() // before waiting for health, so that a timeout does not hide lost rows
+	c.checkRows() // check this first, so that a timeout while waiting for recovery cannot hide lost rows
 	c.awaitHealthy()
 	c.awaitWrites()
 	c.checkPrimaryStayed()

@@ -128,7 +128,7 @@ func overwriteServerFiles(c *cluster) {
 	c.must(syscall.Kill(c.serverPID(h), syscall.SIGHUP))
 	c.observe("")
 	c.verify()
-	// If synchronous replication were still off, this would lose rows.
+	// If the overwrite had left synchronous replication disabled, the next step would lose rows.
 	if len(c.members()) > 1 {
 		cutOffPrimary(c)
 	}

@@ -39,7 +39,8 @@ func killServer(c *cluster) {
 	c.observe(h.name + "|standby")
 }
 
-// freezePostmaster leaves the sessions running, so only new connections hang.
+// freezePostmaster suspends only the postmaster. Existing sessions keep running, but new
+// connections hang.
 func freezePostmaster(c *cluster) {
 	h := c.victim()
 	c.logf("freeze the postmaster of %s", h.name)
@@ -174,7 +175,7 @@ func replaceStore(c *cluster) {
 	old.kill()
 	c.must(os.RemoveAll(oldDir))
 	if paused {
-		out, code := c.gausskit("resume", "--yes") // refused if the pause was not carried over
+		out, code := c.gausskit("resume", "--yes") // the command is refused if the cluster is not paused in the new store
 		c.logf("gausskit resume exits with %d: %s", code, out)
 	}
 }
@@ -251,7 +252,7 @@ func removeMember(c *cluster) {
 	if len(c.members()) == 2 {
 		c.observe("standby")
 		c.setSynchronous(0)
-		c.request("remove", h.name, "--force") // it has the only other copy of the rows that it confirmed
+		c.request("remove", h.name, "--force") // --force is needed because this standby has the only replica of the rows that it confirmed
 	} else {
 		c.request("remove", h.name)
 	}

@@ -24,7 +24,7 @@ import (
 type store struct {
 	c          *cluster
 	host       *hostlab.Host
-	generation atomic.Int32 // each replacement has its own ports and directory
+	generation atomic.Int32 // counts etcd replacements; each one gets its own ports and directory
 	started    atomic.Int64 // Unix nanoseconds of the last start with existing data
 	process    *exec.Cmd
 	exited     chan struct{}
@@ -42,7 +42,7 @@ func (s *store) identity() []string {
 	return []string{"--name=e", "--data-dir=" + s.dir(), "--initial-cluster=e=" + s.url(1), "--initial-advertise-peer-urls=" + s.url(1)}
 }
 
-// create starts an empty etcd at a new address. A previous one keeps running.
+// create starts an empty etcd at a new address. It does not stop the previous etcd.
 func (s *store) create() {
 	s.generation.Add(1)
 	s.start()
@@ -63,7 +63,7 @@ func (s *store) start() {
 // startup, etcd gives every stored lease a full TTL. The status is read only from the store, so it
 // still shows those managers as running.
 func (s *store) extendsLeases() bool {
-	const startup = 4 * time.Second // election, and the extension by one election timeout
+	const startup = 4 * time.Second // allows for etcd's election, plus the election timeout that etcd adds to each lease
 	return time.Since(time.Unix(0, s.started.Load())) < ttl+startup
 }
 

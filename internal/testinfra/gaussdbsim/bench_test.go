@@ -43,7 +43,7 @@ func BenchmarkConnect(b *testing.B) {
 				if err := conn.Close(b.Context()); err != nil {
 					b.Fatal(err)
 				}
-				if opts.NoKeyCache { // measure after each login, so that the machine load is the same
+				if opts.NoKeyCache { // time the hash right after each login, so that both run under the same machine load
 					b.StopTimer()
 					hash += hashTime(b)
 					b.StartTimer()

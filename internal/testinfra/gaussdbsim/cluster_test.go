@@ -259,7 +259,7 @@ func (n *node) query() opengauss.Query {
 // eventually waits for a condition that depends on another process.
 func (n *node) eventually(what string, cond func() bool) {
 	n.t.Helper()
-	deadline := time.Now().Add(90 * time.Second) // expires only on failure
+	deadline := time.Now().Add(90 * time.Second) // a passing test never reaches this deadline
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for !cond() {
@@ -345,7 +345,7 @@ func (n *node) rows() int {
 	return v
 }
 
-// cluster starts a primary and builds the others as standbys.
+// cluster starts n nodes: the first as the primary, and the rest as standbys built from it.
 func cluster(t testing.TB, n int, more ...string) []*node {
 	t.Helper()
 	nodes := newNodes(t, n, more...)

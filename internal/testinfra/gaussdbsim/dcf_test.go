@@ -166,8 +166,8 @@ func TestDCFMinority(t *testing.T) {
 	}
 }
 
-// TestDCFSingle verifies that the node of a single-node group is the leader from the start, and
-// that its server remains a standby.
+// TestDCFSingle verifies that the only node of a DCF group becomes the DCF leader immediately, but
+// that its database server remains a standby.
 func TestDCFSingle(t *testing.T) {
 	t.Parallel()
 	nd := group(t, 1)[0]
@@ -189,7 +189,7 @@ func TestDCFNewNodeLeaves(t *testing.T) {
 	first := leader(nodes)
 	id := 3
 	first.eventually("a crash", func() bool {
-		id++ // retry, because the previous node may have stayed long enough to connect
+		id++ // try another node, because the others may have connected to the previous one before its removal
 		last := strconv.Itoa(id)
 		first.ctl("member", "-O", "add", "-u", last, "-i", "127.0.0.1", "-e", "9")
 		first.ctl("member", "-O", "remove", "-u", last)

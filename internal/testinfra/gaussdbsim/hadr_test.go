@@ -77,7 +77,8 @@ func copyKeys(t *testing.T, from, to regions.Member) {
 	}
 }
 
-// TestSwitchoverOfClusters follows the procedure that was used on real servers.
+// TestSwitchoverOfClusters swaps the roles of two clusters, using the same procedure as on real
+// servers.
 func TestSwitchoverOfClusters(t *testing.T) {
 	t.Parallel()
 	p, s := related(t)
@@ -143,8 +144,9 @@ func TestSwitchoverOfClusters(t *testing.T) {
 	p.Eventually("rows", func() bool { return strings.TrimSpace(p.Ask(a[1], "select count(*) from t").Text) == "2" })
 }
 
-// TestMainStandbyAuthentication verifies that the method of the first replication line applies to
-// all replication connections, regardless of that line's address and user.
+// TestMainStandbyAuthentication verifies that the authentication method of the first replication
+// line in pg_hba.conf applies to all replication connections, regardless of that line's address and
+// user.
 func TestMainStandbyAuthentication(t *testing.T) {
 	t.Parallel()
 	p, s := related(t)

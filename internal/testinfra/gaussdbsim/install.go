@@ -17,7 +17,7 @@ import (
 // command is the package to build.
 const command = "github.com/gausskit/gausskit/internal/testinfra/cmd/gaussdbsim"
 
-// Programs are the names under which the program is installed.
+// Programs returns the program names under which the simulator's executable is installed.
 func Programs() []string {
 	return []string{"gaussdb", "gs_ctl", "gs_guc", "gs_initdb", "gsql", "gs_encrypt", "pg_controldata", "dssserver", "dsscmd"}
 }
@@ -30,7 +30,8 @@ func Install(ctx context.Context, dir string) error {
 	return install(ctx, dir, raceDetector)
 }
 
-// InstallPlain is like Install without the race detector, for tests that only use the servers.
+// InstallPlain is like Install but builds without the race detector. It is for tests that use the
+// simulator rather than test it.
 func InstallPlain(ctx context.Context, dir string) error { return install(ctx, dir, false) }
 
 // mark is a file next to bin that identifies a simulated installation.
@@ -56,7 +57,8 @@ func install(ctx context.Context, dir string, race bool) error {
 		if err := build(ctx, filepath.Join(bin, server), "-race"); err != nil {
 			return err
 		}
-		// The tools are short-lived and have almost no goroutines.
+		// Only the server needs the race detector. The tools are short-lived and have almost no
+		// goroutines.
 		server, tools = tools[0], tools[1:]
 	}
 	if err := build(ctx, filepath.Join(bin, server)); err != nil {

@@ -166,7 +166,7 @@ func TestDCFMembers(t *testing.T) {
 	first.mustCtl("member", "-O", "add", "-u", "5", "-i", "127.0.0.1", "-e", fmt.Sprint(nodes[0].port+7))
 	first.eventually("five members", func() bool { return len(first.query().Paxos.Info.Nodes) == 5 })
 	for _, nd := range nodes {
-		nd.eventually("a connection to the fifth", func() bool { // the node would crash without this connection
+		nd.eventually("a connection to the fifth", func() bool { // removing the fifth member would crash a node that has not connected to it yet
 			text, err := os.ReadFile(nd.path("pg_log/gaussdb.log"))
 			return err == nil && strings.Contains(string(text), "dcf: connected to node 5")
 		})

@@ -225,7 +225,8 @@ func TestFrozenPrimary(t *testing.T) {
 	b.follows()
 }
 
-// TestBuildFromStandby builds from a standby, and over an explicitly specified channel.
+// TestBuildFromStandby tests two ways to build a standby: from another standby, and over an
+// explicitly specified replication channel.
 func TestBuildFromStandby(t *testing.T) {
 	t.Parallel()
 	nodes := cluster(t, 3)
@@ -313,9 +314,9 @@ func TestSynchronousCommit(t *testing.T) {
 	}
 }
 
-// TestLocks exercises disable_conn. A standby that is connected to an upstream rejects the lock and
-// keeps receiving. It must disconnect first, which the test forces by specifying an upstream that
-// matches no channel.
+// TestLocks tests disable_conn, which restricts the servers that a standby may connect to. A
+// standby rejects the call while it is streaming. The test therefore first forces a disconnect by
+// specifying an upstream that matches no replication channel.
 func TestLocks(t *testing.T) {
 	t.Parallel()
 	nodes := cluster(t, 2)
@@ -332,7 +333,7 @@ func TestLocks(t *testing.T) {
 	}
 	conn.Close(context.Background())
 	b.kill()
-	b.start("standby") // the lock survives the restart
+	b.start("standby") // the disable_conn restriction survives the restart
 	var mode, redo string
 	if err := b.admin().QueryRow(t.Context(), "select disconn_mode, redo_finished from read_disable_conn_file()").Scan(&mode, &redo); err != nil ||
 		mode != "prohibit_connection" || redo != "true" {

@@ -5,7 +5,7 @@ package mutation
 
 import "slices"
 
-// The themes of schedules, as in package hatest.
+// Short names for the fault schedule themes of package hatest.
 const (
 	every = iota
 	sync
@@ -188,8 +188,9 @@ func roleBugs() []Mutation { // long: a table
 				"d.m.Lease == 0"}},
 		},
 		{
-			// Where two servers may briefly be writable (without a watchdog), this server stays
-			// writable next to the new primary, and the cluster never recovers.
+			// Without a watchdog, two servers are allowed to be writable briefly. With this bug,
+			// the old server stays writable alongside the new primary, so the cluster never
+			// recovers.
 			Name: "server that runs writable left alone by a new manager", Theme: lease, Breaks: []string{"R1", "recovery"},
 			Edits: []Edit{{"ha/grant_start.go",
 				"\tcase d.mayWrite() && d.mayNotWrite(), d.unobservedTooLong():\n",

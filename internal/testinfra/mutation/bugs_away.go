@@ -5,8 +5,8 @@ package mutation
 
 import "github.com/gausskit/gausskit/ha/hatest"
 
-// awayBugs make a member rely on information that predates an outage of the member, its store or
-// its primary.
+// awayBugs returns bugs that make a member trust stale information after the member, the store or
+// the primary has been unavailable.
 func awayBugs() []Mutation {
 	return []Mutation{
 		{

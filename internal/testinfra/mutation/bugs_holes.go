@@ -3,7 +3,8 @@
 
 package mutation
 
-// holeBugs are defects of other managers that no other planted bug covers; see Holes.
+// holeBugs returns bugs that reproduce known defects of other HA tools (see Holes) and are not
+// covered by the other lists.
 func holeBugs() []Mutation {
 	return []Mutation{
 		{

@@ -5,8 +5,8 @@ package mutation
 
 import "github.com/gausskit/gausskit/ha/hatest"
 
-// lateBugs are the most recent bugs that long runs with random schedules or real servers found in
-// the state machine.
+// lateBugs returns state machine bugs that were found most recently, during long test runs with
+// random schedules or real servers.
 func lateBugs() []Mutation {
 	const ops = int(hatest.ThemeOps)
 	return []Mutation{

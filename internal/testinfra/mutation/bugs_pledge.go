@@ -5,7 +5,7 @@ package mutation
 
 import "github.com/gausskit/gausskit/ha/hatest"
 
-// pledgeBugs are bugs in fail-safe mode, where a primary outlives its lease.
+// pledgeBugs are bugs in fail-safe mode, where a primary keeps running after its lease expires.
 func pledgeBugs() []Mutation {
 	const theme = int(hatest.ThemeFailSafe)
 	return []Mutation{

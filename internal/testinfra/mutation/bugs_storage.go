@@ -5,8 +5,8 @@ package mutation
 
 import "github.com/gausskit/gausskit/ha/hatest"
 
-// storageBugs are bugs in managing members on shared storage, and in the record that their agents
-// serve.
+// storageBugs returns bugs in managing members on shared storage, including the instance lists and
+// locks that the CM agents report to the servers.
 func storageBugs() []Mutation {
 	const (
 		theme   = int(hatest.ThemeStorage)
@@ -91,8 +91,8 @@ func storageBugs() []Mutation {
 	}
 }
 
-// reformBugs ignore that a server waits for its first reform, and that no server can start while a
-// dead master is registered.
+// reformBugs returns bugs that overlook one of two startup constraints: a server must wait for its
+// first reform, and no server can start while a dead storage master is still registered.
 func reformBugs() []Mutation {
 	const (
 		theme   = int(hatest.ThemeStorage)

@@ -109,7 +109,7 @@ func orchestratorHoles() []Hole {
 	}
 }
 
-// vitessHoles lists the defects of Vitess. The branch with the audit was not merged.
+// vitessHoles lists the defects of Vitess. Some come from an audit on an unmerged Vitess branch.
 func vitessHoles() []Hole {
 	return []Hole{
 		{

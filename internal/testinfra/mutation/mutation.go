@@ -17,18 +17,18 @@ import (
 // protect the same rule, the bug must remove both.
 type Mutation struct {
 	Name  string
-	Theme int // theme of the schedules that search for the bug; see hatest.Theme
+	Theme int // the kind of fault schedule used to trigger the bug; see hatest.Theme
 	// Mode is the mode of the simulated clusters: "lease", "quorum", or empty for either.
 	Mode string
 	// First is the first seed of the search; 0 means 1. For a bug that is rarely triggered, First is
 	// set just below a seed that is known to fail.
 	First uint64
-	// Play names a transcript in ha/hatest/testdata that is run instead of seeds, for a bug that
-	// random schedules rarely trigger; see hatest.PlayedRule.
+	// Play names a transcript in ha/hatest/testdata to run instead of random schedules. It is for
+	// bugs that random schedules rarely trigger; see hatest.PlayedRule.
 	Play  string
 	Edits []Edit
-	// Breaks names the simulator's rules, one of which must be violated. A rule's name is the word
-	// before the colon in its message.
+	// Breaks lists simulator rules. The bug must violate at least one of them. A rule's name is the
+	// word before the colon in its message.
 	Breaks []string
 }
 
@@ -75,8 +75,8 @@ func (m Mutation) plant(root, dir string) (map[string]string, error) {
 	return overlay, nil
 }
 
-// Build compiles a package of the repository at root with the bug planted, and writes the
-// executable to out. dir is an empty working directory.
+// Build compiles pkg with the bug planted. The root argument is the repository root, dir is an
+// empty working directory, and out is the path of the resulting executable.
 func (m Mutation) Build(ctx context.Context, root, dir, pkg, out string) error {
 	replace, err := m.plant(root, dir)
 	if err != nil {

@@ -22,8 +22,8 @@ import (
 // value is the bug's position in the list, starting at 1.
 const Planted = "GAUSSKIT_PLANTED"
 
-// BuildTogether compiles a package of the repository at root into one program, out, for all bugs.
-// Each function that a bug changes is included in its original form and in each faulty form, and
+// BuildTogether is like [Mutation.Build], but compiles all bugs into a single executable. Each
+// function that a bug changes is included in its original form and in each faulty form, and
 // [Planted] selects which one runs. With no active bug, the program behaves like the original.
 //
 // Bugs that change more than function bodies cannot be combined with others. Their positions in the
@@ -67,7 +67,8 @@ func BuildTogether(ctx context.Context, root, dir, pkg, out string, bugs []Mutat
 	return alone, compile(ctx, root, dir, pkg, out, replace)
 }
 
-// switchOf returns the file that selects the active bug, for the package of a source file.
+// switchOf generates a Go file that selects the active bug. The file belongs to the same package as
+// the given source file.
 func switchOf(source parsed) []byte {
 	return fmt.Appendf(nil, `package %s
 
@@ -138,7 +139,8 @@ func (m Mutation) changes(root string) ([]change, error) {
 	return out, nil
 }
 
-// differing returns the functions that differ. It returns none if any other declaration differs.
+// differing returns the indexes of the functions that the bug changes, or nil if it also changes
+// other declarations.
 func (c *change) differing() []int {
 	was, is := c.before.file.Decls, c.after.file.Decls
 	if len(was) != len(is) {
@@ -189,7 +191,7 @@ func apart(changed []change) bool {
 	return !slices.ContainsFunc(changed, func(c change) bool { return len(c.functions) == 0 })
 }
 
-// sideBySide is a source file that contains all its bugs.
+// sideBySide is a source file that contains both the original functions and their faulty variants.
 type sideBySide struct {
 	source parsed
 	cases  map[int]string // the dispatch code to insert at the start of each function body

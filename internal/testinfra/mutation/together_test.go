@@ -97,8 +97,8 @@ func TestBuildTogether(t *testing.T) {
 	}
 }
 
-// TestBuildTogetherReportsErrors verifies that errors name a bug whose text is not found, and a bug
-// that does not parse.
+// TestBuildTogetherReportsErrors verifies that the error names the bug if the text to replace is
+// not found or the edited source does not parse.
 func TestBuildTogetherReportsErrors(t *testing.T) {
 	here := t.TempDir()
 	if err := os.WriteFile(filepath.Join(here, "main.go"), []byte(healthy), 0o600); err != nil {

@@ -22,8 +22,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// TestEmbeddedClusterNeedsNoOperator uses only the command and the configuration file from the
-// documentation.
+// TestEmbeddedClusterNeedsNoOperator runs a cluster with the embedded store, using only the
+// gausskit command and the configuration file from the documentation.
 func TestEmbeddedClusterNeedsNoOperator(t *testing.T) {
 	l := newLab(t)
 	if l == nil {
@@ -179,7 +179,8 @@ func TestEmbeddedMove(t *testing.T) {
 	}
 }
 
-// TestEmbeddedRecover loses two of three hosts. One is replaced, and the other returns with its old disk.
+// TestEmbeddedRecover tests recovery from the loss of two of three hosts. One is replaced, and the
+// other returns with its old disk.
 func TestEmbeddedRecover(t *testing.T) {
 	l := newLab(t)
 	if l == nil {
@@ -214,7 +215,7 @@ func TestEmbeddedRecover(t *testing.T) {
 	l.await(lost[0], 0, "2 of 2 voters", "store", "status", "--check")
 }
 
-// TestEmbeddedGrows starts from a configuration file without any store settings.
+// TestEmbeddedGrows grows a cluster whose initial configuration file has no store settings.
 func TestEmbeddedGrows(t *testing.T) {
 	l := newLab(t)
 	if l == nil {

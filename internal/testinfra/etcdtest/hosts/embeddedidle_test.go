@@ -50,7 +50,7 @@ func TestIdleCost(t *testing.T) {
 			before := map[int]time.Duration{}
 			for _, h := range l.hosts {
 				if store == "embedded" {
-					stores[h], _ = embedded.ProcessID(filepath.Join(h.dir, "data.store")) // cpuTime fails on 0
+					stores[h], _ = embedded.ProcessID(filepath.Join(h.dir, "data.store")) // on error the PID is 0, which makes cpuTime fail the test
 				}
 				before[stores[h]], before[h.manager.Process.Pid] = cpuTime(t, stores[h]), cpuTime(t, h.manager.Process.Pid)
 			}

@@ -32,7 +32,7 @@ const storePage = "embedded-store.md"
 
 var prebuilt = flag.String("program", "", "the gausskit command for the tests of the embedded store; empty builds it") // read-only
 
-// lab consists of three hosts that have only PostgreSQL, the command, and the files from
+// lab consists of three hosts that have only PostgreSQL, the gausskit binary, and the files from
 // docs/embedded-store.md. host.dir represents a host's disk.
 type lab struct {
 	*site
@@ -52,7 +52,7 @@ func newLab(t *testing.T) *lab {
 	if lan == nil {
 		return nil
 	}
-	dir, err := os.MkdirTemp("", "gke") // short, for Unix sockets
+	dir, err := os.MkdirTemp("", "gke") // Unix sockets need a short path
 	must(t, err)
 	must(t, os.Chmod(dir, 0o755)) // the servers run as a separate user
 	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
@@ -85,7 +85,7 @@ func newLab(t *testing.T) *lab {
 	return l
 }
 
-// block returns the code block in the documentation that starts with begin.
+// block returns the code block from the documentation that starts with the given text.
 func (l *lab) block(begin string) string {
 	text, err := manual(storePage, begin)
 	must(l, err)
@@ -160,7 +160,7 @@ func (l *lab) expect(h *host, code int, text string, args ...string) {
 	l.note("gausskit %s\n%s", strings.Join(args, " "), out)
 }
 
-// await repeats the command until it exits with code and prints text.
+// await reruns gausskit until it exits with the given code and prints the given text.
 func (l *lab) await(h *host, code int, text string, args ...string) {
 	l.Helper()
 	for until := time.Now().Add(patience); ; testbed.Wait(l.Context(), 500*time.Millisecond) {

@@ -222,7 +222,8 @@ func (s *site) settled() *host {
 	return s.whole()
 }
 
-// ask calls do with a session through HAProxy, as soon as HAProxy has found the primary.
+// ask waits until HAProxy has found the primary, connects through HAProxy, and passes the
+// connection to the callback.
 func (s *site) ask(cfg *pgx.ConnConfig, do func(*pgx.Conn) error) {
 	s.Helper()
 	for until := time.Now().Add(patience); ; <-time.After(lookPause) {

@@ -25,8 +25,8 @@ const (
 	debian = "defaults\n\tmode http\n\toption httplog\n\toption dontlognull\n\ttimeout connect 5000\n\ttimeout client 50000\n\ttimeout server 50000\n\n"
 )
 
-// manual returns the first code block of a documentation page that starts with begin, with this
-// site's addresses substituted.
+// manual finds the first code block on a documentation page that starts with the given text. It
+// returns the block with the test hosts' addresses filled in.
 func manual(page, begin string) (string, error) {
 	text, err := os.ReadFile(filepath.Join("..", "..", "..", "..", "docs", page))
 	if err != nil {
@@ -56,7 +56,7 @@ func (g *gausskit) configure(s *site, h *host) error {
 	password := filepath.Join(s.dir, "replication-password")
 	text = strings.NewReplacer("name: m1 ", "name: "+h.name+" ", "10.77.0.11:", h.Addr+":", "/var/lib/gausskit/m1", h.dir,
 		"/etc/gausskit/replication-password", password,
-		"settings: {", "settings: {failoverLimit: -1, " /* more fails here in an hour than elsewhere in years */).Replace(text) +
+		"settings: {", "settings: {failoverLimit: -1, " /* the test causes far more failovers than the default allows */).Replace(text) +
 		"setup: {roles: [{name: app, password: {env: APP_PASSWORD}}], databases: [{name: orders, owner: app}]}\n"
 	if err := os.WriteFile(password, []byte("between members\n"), 0o600); err != nil {
 		return err

@@ -30,8 +30,8 @@ import (
 )
 
 const (
-	etcdVariable = "GAUSSKIT_TEST_ETCD" // a store as JSON; the test binary runs as that etcd server
-	patience     = 4 * time.Minute      // expires only on failure
+	etcdVariable = "GAUSSKIT_TEST_ETCD" // if set, the test binary runs as an etcd server with this JSON configuration
+	patience     = 4 * time.Minute      // timeout for waits; a passing test never reaches it
 	lookPause    = 50 * time.Millisecond
 )
 
@@ -128,7 +128,7 @@ func newSite(t *testing.T, with system) *site {
 	if lan == nil {
 		return nil
 	}
-	dir, err := os.MkdirTemp("", "gkh") // short, for Unix sockets
+	dir, err := os.MkdirTemp("", "gkh") // Unix sockets need a short path
 	must(t, err)
 	must(t, os.Chmod(dir, 0o755)) // the servers run as a separate user
 	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
@@ -258,7 +258,7 @@ func (s *site) balance() string {
 	text, err := manual("http.md", "defaults\n")
 	must(s, err)
 	file := filepath.Join(s.dir, "haproxy.cfg")
-	must(s, os.WriteFile(file, []byte(debian+strings.ReplaceAll(text, "bind *", "bind 10.77.0.254")), 0o600)) // the proxy has these ports on loopback
+	must(s, os.WriteFile(file, []byte(debian+strings.ReplaceAll(text, "bind *", "bind 10.77.0.254")), 0o600)) // the gausskit proxy uses the same ports on the loopback address
 	s.background("haproxy", "-db", "-f", file)
 	return address
 }

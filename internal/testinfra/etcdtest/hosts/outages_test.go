@@ -46,7 +46,7 @@ func (s *site) background(name string, args ...string) {
 	})
 }
 
-// startProxy runs the command line from the manual.
+// startProxy starts the proxy with the command line shown in the manual.
 func (l *lab) startProxy() {
 	line, err := manual("proxy.md", "gausskit proxy ")
 	must(l, err)
@@ -61,7 +61,7 @@ func (s *site) connString(addresses string) string {
 
 func (s *site) connConfig(address string) *pgx.ConnConfig {
 	parse := gausspgx.ParseConfig
-	if address == pgBouncerAddress { // it rejects openGauss's protocol version
+	if address == pgBouncerAddress { // PgBouncer rejects openGauss's protocol version
 		parse = pgx.ParseConfig
 	}
 	cfg, err := parse(s.connString(address))
@@ -103,7 +103,7 @@ type application struct {
 	errors atomic.Int64
 }
 
-// startApplication writes to address, or to db if that is not nil.
+// startApplication starts a writer that connects to the given address, or uses db if db is not nil.
 func (s *site) startApplication(name, address string, db *client.Cluster) *application {
 	a := &application{site: s, table: "by_" + name, conn: s.connConfig(address)}
 	a.conn.DefaultQueryExecMode = pgx.QueryExecModeSimpleProtocol // for PgBouncer
@@ -146,7 +146,7 @@ func (a *application) verify() {
 
 // killMember kills the primary's manager and server on a host that keeps running.
 func killMember(s *site, app *testbed.Writer, p *host) error {
-	_ = p.end(syscall.SIGKILL) // reports the signal
+	_ = p.end(syscall.SIGKILL) // the error only says that the process was killed
 	must(s, killServer(s, app, p))
 	must(s, s.taken(app))
 	return s.start(p)
@@ -190,7 +190,8 @@ func TestOutages(t *testing.T) {
 	})
 }
 
-// startMembers starts the documented cluster, with replacements in its member files.
+// startMembers starts the cluster described in the documentation. The string replacements in oldNew
+// are applied to its member files.
 func (l *lab) startMembers(openGauss bool, oldNew ...string) {
 	for _, h := range l.hosts {
 		edits := slices.Clone(oldNew)

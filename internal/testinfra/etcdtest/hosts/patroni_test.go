@@ -75,7 +75,8 @@ func (patroni) command(s *site, h *host) *exec.Cmd {
 	return cmd
 }
 
-// replace pauses the cluster first. Otherwise, Patroni stops the database when the manager exits.
+// replace restarts Patroni while the cluster is paused. Without the pause, Patroni would stop the
+// database when it exits.
 func (p patroni) replace(s *site, h *host) error {
 	if err := p.pause(s, true); err != nil {
 		return err
@@ -134,8 +135,8 @@ func (patroni) request(h *host, method, path, body string) (string, error) {
 	return string(text), err
 }
 
-// calm returns three cycles of Patroni's loop. A primary that fails before it has chosen a
-// synchronous standby cannot be replaced.
+// calm returns the duration of three Patroni loop cycles. This gives a new primary time to choose a
+// synchronous standby, without which Patroni cannot fail over.
 func (patroni) calm() time.Duration { return 3 * time.Second }
 
 func (patroni) user() (name, password, database string) { return "postgres", "patroni", "postgres" }

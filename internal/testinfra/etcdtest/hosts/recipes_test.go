@@ -25,7 +25,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
 )
 
-// recipeLab skips a test unless the programs are installed. Like newLab, it may return nil.
+// recipeLab creates a lab, or skips the test if any of the given programs is missing. Like newLab,
+// it may return nil.
 func recipeLab(t *testing.T, programs ...string) *lab {
 	for _, name := range programs {
 		if _, err := exec.LookPath(name); err != nil {
@@ -36,7 +37,8 @@ func recipeLab(t *testing.T, programs ...string) *lab {
 	return newLab(t)
 }
 
-// recipe returns a code block of docs/applications.md, with the scripts of this tree.
+// recipe returns a code block from docs/applications.md, with script paths changed to point into
+// this repository.
 func (l *lab) recipe(begin string) string {
 	text, err := manual("applications.md", begin)
 	must(l, err)
@@ -102,8 +104,8 @@ func (l *lab) hasVirtualAddress(h *host) bool {
 	return len(out) > 0
 }
 
-// moveVirtualAddress cuts off the primary, and reports whether it had removed the address by the time
-// that another host had added it.
+// moveVirtualAddress disconnects the primary from the network. It reports whether the primary
+// released the virtual IP address before another host took it over.
 func (l *lab) moveVirtualAddress() (inTime bool) {
 	l.startWriter(&host{Host: &hostlab.Host{Addr: virtualAddress}})
 	old := l.settled()
@@ -160,7 +162,8 @@ const javaClient = `class Client { public static void main(String[] args) throws
 		for (;; Thread.sleep(50)) { var r = c.createStatement().executeQuery(args[1]); r.next(); System.out.println(r.getString(1)); }
 	} catch (java.sql.SQLException e) {} } }`
 
-// TestConnectionStringRecipes loses the primary's host under open libpq and JDBC connections.
+// TestConnectionStringRecipes simulates the loss of the primary's host while libpq and JDBC clients
+// are connected.
 func TestConnectionStringRecipes(t *testing.T) {
 	const driver, write = "/usr/share/java/postgresql.jar", "SELECT host(inet_server_addr()) WHERE txid_current() > 0"
 	if _, err := os.Stat(driver); err != nil {
@@ -205,7 +208,8 @@ func TestConnectionStringRecipes(t *testing.T) {
 	}
 }
 
-// TestThroughput prints pgbench's rate through the proxy and through HAProxy, which take turns.
+// TestThroughput runs pgbench alternately through the proxy and through HAProxy, and prints the
+// transaction rates.
 func TestThroughput(t *testing.T) {
 	if *rounds == 1 {
 		t.Skip("the comparison needs more than one round")

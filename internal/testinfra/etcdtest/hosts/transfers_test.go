@@ -38,7 +38,8 @@ type bank struct {
 	repeated int
 }
 
-// transfer moves money between two accounts. Some transfers overdraw one, and some have short deadlines.
+// transfer moves money between two accounts. Some transfers overdraw an account, and some have
+// short deadlines.
 func (b *bank) transfer(ctx context.Context) {
 	id, from, to, amount := rand.Int64(), rand.IntN(accounts), rand.IntN(accounts), rand.IntN(100)
 	ctx, cancel := context.WithTimeout(ctx, []time.Duration{rand.N(100 * time.Millisecond), time.Second, time.Minute, time.Minute}[rand.IntN(4)])
@@ -46,7 +47,7 @@ func (b *bank) transfer(ctx context.Context) {
 	runs := 0
 	err := b.db.InTx(ctx, func(tx pgx.Tx) error {
 		runs++
-		testbed.Wait(ctx, rand.N(100*time.Millisecond)) // faults should find transactions open
+		testbed.Wait(ctx, rand.N(100*time.Millisecond)) // keep the transaction open so that a fault is likely to interrupt it
 		batch := &pgx.Batch{}
 		batch.Queue("SELECT 1 FROM accounts WHERE id IN ($1, $2) ORDER BY id FOR UPDATE", from, to)
 		batch.Queue("UPDATE accounts SET balance = balance - $1 WHERE id = $2", amount, from)
@@ -140,7 +141,7 @@ func TestTransfers(t *testing.T) {
 	}
 }
 
-// loseBlockedPrimary loses a primary with commits that no standby has.
+// loseBlockedPrimary makes the primary fail while it has commits that have not reached any standby.
 func (l *lab) loseBlockedPrimary(_ *site, app *testbed.Writer, primary *host) error {
 	standbys := slices.DeleteFunc(slices.Clone(l.hosts), func(h *host) bool { return h == primary })
 	for _, h := range standbys {

@@ -52,13 +52,14 @@ func (b *browser) drag(from, to string) {
 	b.do(chromedp.MouseEvent(input.DispatchMouseEventTypeMouseReleased, end[0], end[1], chromedp.ButtonLeft))
 }
 
-// showsBelow waits until the tree has a replica replicating directly from a parent.
+// showsBelow waits until the topology tree shows the replica directly below the given parent.
 func (b *browser) showsBelow(parent, replica string) {
 	b.Helper()
 	b.await(fmt.Sprintf(`document.querySelector(%q)`, card(parent)+" + ul > li:not(.broken) > "+card(replica)))
 }
 
-// fitsPhone checks the width of the page, and that every control has a name.
+// fitsPhone checks that the page fits the width of a phone screen and that every control has a
+// name.
 func (b *browser) fitsPhone(name string) {
 	b.Helper()
 	b.do(chromedp.EmulateViewport(390, 800))

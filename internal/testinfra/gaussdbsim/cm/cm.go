@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package cm is a client for CM's agent. Like CM's library in dssserver and gaussdb, it sends one
-// request at a time over the agent's socket.
+// Package cm is a client for the agent of openGauss's cluster manager (CM). Like the CM client
+// library that dssserver and gaussdb use, it sends one request at a time over the agent's socket.
 package cm
 
 import (
@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// The library's result codes that callers distinguish.
+// Result codes of the CM client library that callers need to tell apart.
 const (
 	Done    = 0
 	Timeout = 5
@@ -41,8 +41,8 @@ const patience = 5 * time.Second
 
 var errNo = errors.New("cm: the agent does not know this instance")
 
-// Dial connects to the agent and registers the program. Like the library, it first opens a log
-// file, and creates only the last directory of the log's path.
+// Dial connects to the agent and registers the program. Like the real CM client library, it first
+// opens a log file. It creates the log directory if necessary, but not that directory's parents.
 func Dial(resource string, id uint32) (*Client, error) {
 	if err := os.Mkdir(filepath.Join(os.Getenv("GAUSSLOG"), "cm", "cm_client"), 0o700); err != nil && !errors.Is(err, os.ErrExist) {
 		return nil, fmt.Errorf("open log file failed: %w", err)

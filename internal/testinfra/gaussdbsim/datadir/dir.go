@@ -71,7 +71,7 @@ func (d Dir) Exists(name string) bool {
 	return err == nil
 }
 
-// Take reads a request and removes it. ok is false when there is none.
+// Take reads and removes a request file. It returns false if the file does not exist.
 func (d Dir) Take(name string) (data []byte, ok bool) {
 	data, err := os.ReadFile(d.Path(name))
 	if err != nil {
@@ -80,7 +80,8 @@ func (d Dir) Take(name string) (data []byte, ok bool) {
 	return data, os.Remove(d.Path(name)) == nil
 }
 
-// Put writes a request non-atomically, as gs_ctl does, so a reader can see part of it.
+// Put writes a request file. As in gs_ctl, the write is not atomic, so a reader may see a partial
+// file.
 func (d Dir) Put(name string, data []byte) error { return os.WriteFile(d.Path(name), data, 0o600) }
 
 // Int32 encodes a number for a request.
@@ -196,7 +197,7 @@ func (d Dir) Real() string {
 	return string(d)
 }
 
-// WriteOpts writes postmaster.opts: the command line.
+// WriteOpts saves the server's command line in postmaster.opts.
 func (d Dir) WriteOpts(argv []string) error {
 	var b strings.Builder
 	b.WriteString(argv[0])

@@ -12,13 +12,13 @@ import (
 // ErrLocked is the error for a lock that another process holds.
 var ErrLocked = errors.New("datadir: locked by another process")
 
-// LockServer holds the server's lock until the file is closed. It is the only lock that the real
-// server takes with flock(2) (miscinit.cpp: CreatePidLockFile).
+// LockServer acquires the server's lock; closing the returned file releases it. This is the only
+// lock that the real server takes with flock(2) (miscinit.cpp: CreatePidLockFile).
 func (d Dir) LockServer() (*os.File, error) {
 	return lock(d.Path(pidLock), func(fd uintptr) error { return syscall.Flock(int(fd), syscall.LOCK_EX|syscall.LOCK_NB) })
 }
 
-// LockCtl takes the lock of gs_ctl until the file is closed.
+// LockCtl acquires the gs_ctl lock. Closing the returned file releases it.
 func (d Dir) LockCtl() (*os.File, error) { return Lock(d.Path(CtlLock)) }
 
 // ofdSetlk is F_OFD_SETLK. The real programs use F_SETLK, which excludes other processes in the

@@ -10,9 +10,10 @@ import (
 	"os"
 )
 
-// PaxosFiles names the two copies of a DCF member's applied position. gs_initdb -c creates them. A
-// build updates but never creates them (backup.cpp: UpdatePaxosIndexFile), and a server cannot join
-// its group without them (dcf_replication.cpp: InitAppliedIndex).
+// PaxosFiles returns the names of the two files that store a DCF member's applied log index.
+// gs_initdb -c creates them. A build updates but never creates them (backup.cpp:
+// UpdatePaxosIndexFile), and a server cannot join its group without them (dcf_replication.cpp:
+// InitAppliedIndex).
 func PaxosFiles() []string { return []string{"paxosindex.backup", "paxosindex"} }
 
 const (
@@ -20,7 +21,7 @@ const (
 	paxosCRC  = 24
 )
 
-// PaxosIndex is the content of the files in PaxosFiles.
+// PaxosIndex encodes an applied log index in the format of the paxosindex files.
 func PaxosIndex(applied uint64) []byte {
 	b := make([]byte, paxosSize)
 	binary.LittleEndian.PutUint32(b, 1)
@@ -30,7 +31,7 @@ func PaxosIndex(applied uint64) []byte {
 	return b
 }
 
-// CheckPaxosIndex reads the files as a server does when it joins its group.
+// CheckPaxosIndex validates the paxosindex files, as a server does when it joins its DCF group.
 func (d Dir) CheckPaxosIndex() error {
 	for _, name := range PaxosFiles() {
 		b, err := os.ReadFile(d.Path(name))

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package disk simulates a volume that the servers of several hosts share, using one file. Like a
+// Package disk uses a single file to simulate a volume that is shared by several hosts. Like a
 // volume with SCSI reservations, it accepts writes only from registered hosts, which it identifies
 // by instance number.
 package disk
@@ -26,9 +26,9 @@ var ErrFenced = errors.New("disk: reservation conflict")
 // messages over their interconnect. The maps hold process IDs by instance.
 type State struct {
 	Hosts   []int // the hosts that may write
-	Primary int   // 1 + the instance that the last reform made primary
-	Hand    int   // 1 + the instance that asks the primary to hand over
-	Rows    []Row // the writes, grouped by consecutive writer
+	Primary int   // instance number, plus 1, of the primary chosen by the last reform
+	Hand    int   // instance number, plus 1, of the server that requested a switchover
+	Rows    []Row // write history; consecutive writes by one process share an entry
 
 	Control Control
 	// StandbyCluster is the cluster's run mode, as set by the last database that started.
@@ -45,7 +45,7 @@ type Row struct{ Instance, PID int }
 
 // Control is the simulated pg_control.
 type Control struct {
-	SystemID uint64 // 0: there is no database
+	SystemID uint64 // 0 if the volume has no database
 	State    string // as pg_controldata prints it
 	End      uint64 // end of the WAL at the last checkpoint
 	Term     uint64 // term of the last record before End
@@ -71,7 +71,7 @@ func Of(home string) (string, error) {
 // Change reads the state of a volume, calls f to modify it, and writes it back, under a lock. If f
 // fails, nothing changes.
 func Change(volume string, f func(*State) error) error {
-	// Servers and tools may run as different users, as with a device.
+	// As with a real device, the servers and tools that open the volume may run as different users.
 	lock, err := os.OpenFile(volume, os.O_RDWR, 0)
 	if err != nil {
 		return err

@@ -10,7 +10,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/hadrkey"
 )
 
-// TestKnownKeys reads keys that were computed independently from the layout of real files.
+// TestKnownKeys uses key files that were generated without this package, in the format of the real
+// files.
 func TestKnownKeys(t *testing.T) {
 	c, err := hex.DecodeString("1c9b44de2027bbc2e96e069c4ed3736700101112131415161718191a1b1c1d1e1f00202122232425262728292a2b2c2d2e2f0000cee5bb99")
 	if err != nil {

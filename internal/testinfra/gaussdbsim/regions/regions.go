@@ -37,7 +37,7 @@ type Cluster struct {
 
 // Member is a server of a cluster.
 type Member struct {
-	Name    string // such as dn_6001; the names repeat in each cluster
+	Name    string // for example dn_6001; unique only within a cluster
 	Address string
 	Home    string // $GAUSSHOME
 	Run     string // $PGHOST
@@ -55,7 +55,8 @@ type Host struct {
 	Enter   string // the start of an nsenter command line; empty for this machine
 }
 
-// small holds settings with which four real servers fit on a small machine.
+// small holds server settings that reduce memory use, so that four real servers can run on one
+// small machine.
 const small = "shared_buffers = 128MB\ncstore_buffers = 16MB\nmax_process_memory = 3GB\nbulk_write_ring_size = 16MB\nmax_connections = 50\n" +
 	"enable_thread_pool = off\naudit_enabled = off\nenable_alarm = off\n"
 
@@ -202,7 +203,7 @@ func (c *Cluster) trust(m Member) {
 	}
 }
 
-// place returns a memory file system, if there is one.
+// place returns a directory on an in-memory file system, if one is available.
 func place() string {
 	const memory, enough = "/dev/shm", 1 << 30
 	var fs syscall.Statfs_t
@@ -323,7 +324,7 @@ func (c *Cluster) SQL(m Member, text string) string {
 	return out.Text
 }
 
-// Ask is like SQL but may fail.
+// Ask is like SQL, but an error does not fail the test.
 func (c *Cluster) Ask(m Member, text string) Output {
 	c.t.Helper()
 	return c.Try(m, "gsql", "-p", fmt.Sprint(m.port), "-d", "postgres", "-t", "-A", "-c", text)

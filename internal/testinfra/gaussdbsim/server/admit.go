@@ -69,7 +69,8 @@ func (c *client) admit(name string, initial, tool bool) (method string, err erro
 	return method, nil
 }
 
-// isLoopback imitates IsLoopBackAddr, which treats other addresses in 127.0.0.0/8 as remote.
+// isLoopback imitates IsLoopBackAddr, which accepts only 127.0.0.1 and ::1. The rest of 127.0.0.0/8
+// counts as remote.
 func isLoopback(a netip.Addr) bool { return a.String() == "127.0.0.1" || a.String() == "::1" }
 
 // isOf reports whether the peer of a Unix socket belongs to the named operating system user.
@@ -87,7 +88,7 @@ func (c *client) isOf(name string) bool {
 }
 
 // isInternal imitates is_node_internal_connection. It reports whether the client's address equals
-// the address that the client connected to, or occurs in the text of a channel.
+// the address that the client connected to, or appears in a replication channel setting.
 func (c *client) isInternal() bool {
 	from := c.peer().String()
 	if to, err := netip.ParseAddrPort(c.conn.LocalAddr().String()); err == nil && to.Addr().Unmap().String() == from {

@@ -20,14 +20,15 @@ import (
 
 // verifier is a password as stored in pg_authid.
 type verifier struct {
-	salt, server, stored string // hex; empty without SHA256
+	salt, server, stored string // hex-encoded; empty if the password has no SHA256 hash
 	iterations           int
-	md5                  string // 32 hex digits; empty without MD5
+	md5                  string // 32 hex digits; empty if the password has no MD5 hash
 }
 
 const iterationBase = "ecdfdcefade"
 
-// encodePassword returns the pg_authid text for a password. kind is password_encryption_type.
+// encodePassword returns a password in the form stored in pg_authid. The kind argument is the value
+// of password_encryption_type.
 func encodePassword(user, password string, kind, iterations int) (string, error) {
 	if strings.HasPrefix(password, "sha256") && len(password) == 209 || strings.HasPrefix(password, "md5") && len(password) == 35 {
 		return password, nil
@@ -115,8 +116,9 @@ func md5Hex(s string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// challenge returns the body of the 'R' message and a function that checks the response. method
-// comes from pg_hba.conf, and minor is the client's minor protocol version.
+// challenge returns the body of the authentication request ('R') message and a function that checks
+// the response. The method argument comes from pg_hba.conf, and minor is the client's minor
+// protocol version.
 func (v verifier) challenge(method, user string, minor int) (body []byte, check func(answer string) bool, err error) {
 	token := make([]byte, 4)
 	if _, err := rand.Read(token); err != nil {
@@ -128,7 +130,7 @@ func (v verifier) challenge(method, user string, minor int) (body []byte, check 
 		}, nil
 	}
 	if method == "md5" {
-		// Real clients fail this challenge on the real server as well.
+		// Clients cannot pass this challenge, which is also the case with a real server.
 		body = append([]byte{0, 0, 0, 11}, v.salt...)
 		return append(body, token...), func(string) bool { return false }, nil
 	}

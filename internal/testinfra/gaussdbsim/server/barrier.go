@@ -18,7 +18,8 @@ import (
 // default. It then writes a barrier to its WAL, after which the process can write nothing more.
 // Finally, the old primary and the main standby confirm that the standby has all WAL.
 
-// maintenanceFile is checked once, at startup. The spelling is openGauss's.
+// maintenanceFile makes transactions read-only by default if it exists at startup. The misspelled
+// name comes from openGauss.
 const maintenanceFile = "cluster_maintance"
 
 // kindBarrier is the kind of the WAL record that marks a switchover barrier.
@@ -27,8 +28,8 @@ const kindBarrier = 'b'
 // parting is a server's progress in a switchover between clusters. A restart resets it.
 type parting struct {
 	barrier uint64 // end of the last barrier in the WAL
-	marked  bool   // a main standby was queried for the barrier
-	agreed  bool   // the primary and the main standby have the same WAL end
+	marked  bool   // gs_streaming_dr_get_switchover_barrier() has been called on this main standby
+	agreed  bool   // the WAL ends at the same position on the primary and the main standby
 }
 
 // putBarrier implements gs_streaming_dr_in_switchover(). It never releases the writer lock, so a
@@ -74,7 +75,7 @@ func askTruncation(e *env, _ []any) ([][]any, error) {
 }
 
 // hasBarrier implements gs_streaming_dr_get_switchover_barrier(). On a main standby, the first call
-// only allows the server to respond to the primary.
+// only enables replies to the primary's barrier queries.
 func hasBarrier(e *env, _ []any) ([][]any, error) {
 	s := e.c.s
 	s.mu.Lock()
@@ -113,7 +114,8 @@ const (
 	lagTimes = "current_rto:int8 target_rto:int8 current_rpo:int8 target_rpo:int8 rto_sleep_time:int8 rpo_sleep_time:int8"
 )
 
-// lagOf returns one row per main standby. Lag is the time since that standby last had all WAL.
+// lagOf returns a function that produces one row per main standby. The reported lag is the time
+// since that standby was last fully caught up.
 func lagOf(withPeers bool) func(e *env, _ []any) ([][]any, error) {
 	return func(e *env, _ []any) ([][]any, error) {
 		s := e.c.s

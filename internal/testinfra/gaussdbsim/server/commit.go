@@ -131,8 +131,8 @@ func (s *Server) commit(ctx context.Context, level int) (at uint64, warning *sql
 	return at, nil, err
 }
 
-// appendChanges writes the record and assigns its position to the rows, unless the server may no
-// longer write.
+// appendChanges writes a WAL record and tags the changed rows with its position. It fails if the
+// server no longer accepts writes.
 func (s *Server) appendChanges(payload []byte) (uint64, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -149,8 +149,8 @@ func (s *Server) appendChanges(payload []byte) (uint64, error) {
 	return r.End, nil
 }
 
-// checkpoint writes a record on the leader of a group even if nothing has changed. A manager uses
-// the record to detect which members receive WAL.
+// checkpoint writes a WAL record on the DCF leader even if nothing has changed. A manager uses the
+// record to detect which members receive WAL.
 func (s *Server) checkpoint() error {
 	s.mu.Lock()
 	if s.dcf == nil || s.writableLocked("CHECKPOINT") != nil {
@@ -180,7 +180,7 @@ func (s *Server) see(at uint64) {
 	}
 }
 
-// writableLocked returns the reason why the server accepts no changes.
+// writableLocked returns an error if the server does not accept writes.
 func (s *Server) writableLocked(what string) error {
 	readOnly := sql.Errorf(sql.CodeReadOnly, "cannot execute %s in a read-only transaction", what)
 	switch {

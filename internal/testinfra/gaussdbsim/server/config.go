@@ -21,7 +21,7 @@ import (
 // errConfig means that the configuration prevents the server from starting.
 var errConfig = errors.New("configuration file contains errors")
 
-// defaults are the parameters that package conf does not describe.
+// defaults holds the default values of parameters that package conf does not define.
 var defaults = map[string]string{
 	"server_version": "9.2.4", "server_version_num": "90204", "server_encoding": "UTF8", "client_encoding": "UTF8",
 	"datestyle": "ISO, MDY", "intervalstyle": "postgres", "timezone": "UTC", "standard_conforming_strings": "on",
@@ -83,7 +83,7 @@ func (c *config) read(starting bool) (conf.Settings, error) {
 	return s, nil
 }
 
-// reload reads the file again. A file with an error changes nothing.
+// reload rereads postgresql.conf. If the file has an error, the current settings stay in effect.
 func (c *config) reload() error {
 	lock, err := lockConf(c.path)
 	if err != nil {

@@ -28,17 +28,17 @@ const (
 	syncNone = "none_node"
 )
 
-// confPause is the minimum interval between two transmissions of the file by one sender.
+// confPause is the minimum time that a WAL sender waits before it sends postgresql.conf again.
 const confPause = time.Second
 
-// confAgain is how long a sender waits if the file is locked.
+// confAgain is how long a WAL sender waits before retrying if postgresql.conf is locked.
 const confAgain = 20 * time.Millisecond
 
 // maxOwnLine is the maximum length of a member-specific line, including the newline
 // (MAX_PARAM_LEN).
 const maxOwnLine = 1024
 
-// askConf requests the upstream's file, which a standby does after each connection.
+// askConf requests the upstream's postgresql.conf. A standby calls it each time it connects.
 func (r *receiver) askConf(conn net.Conn) error {
 	if r.s.cfg.text("sync_config_strategy") == syncNone {
 		return nil
@@ -46,7 +46,7 @@ func (r *receiver) askConf(conn net.Conn) error {
 	return WriteFrame(conn, FrameAskConf, nil)
 }
 
-// sendConf sends the file unless it is locked, for example by another sender.
+// sendConf sends postgresql.conf to the standby unless it is locked, for example by another sender.
 func (snd *sender) sendConf() (sent bool, err error) {
 	s := snd.s
 	lock, err := lockConf(s.cfg.path)
@@ -69,7 +69,7 @@ func (snd *sender) sendConf() (sent bool, err error) {
 	return true, snd.send(FrameConf, out)
 }
 
-// shareConf sends the file after each reload, until ctx is done.
+// shareConf sends postgresql.conf to the standby after each reload, until ctx is done.
 func (snd *sender) shareConf(ctx context.Context) {
 	s := snd.s
 	var last time.Time
@@ -97,7 +97,7 @@ func (snd *sender) shareConf(ctx context.Context) {
 	}
 }
 
-// sharesConfWith reports whether a standby gets the file.
+// sharesConfWith reports whether this server sends its postgresql.conf to the given standby.
 func (s *Server) sharesConfWith(snd *sender) bool {
 	switch s.cfg.text("sync_config_strategy") {
 	case syncAll:
@@ -124,8 +124,8 @@ func (s *Server) wakeSenders() {
 	}
 }
 
-// takeConf replaces the standby's file with the upstream's and reloads it. After a failure the
-// standby keeps its own file.
+// takeConf replaces the standby's postgresql.conf with the one from the upstream and reloads it. On
+// failure, the standby keeps its own file.
 func (r *receiver) takeConf(theirs []byte) {
 	s := r.s
 	if err := s.cfg.adopt(theirs); err != nil {
@@ -212,8 +212,8 @@ var memberOwn = strings.Fields( // read-only
 	ss_enable_dms ss_enable_catalog_centralized ss_instance_id ss_dss_vg_name ss_dss_conn_path ss_rdma_work_config
 	ss_ock_log_path ss_scrlock_server_port ss_enable_ondemand_recovery ss_enable_ondemand_realtime_build ss_disaster_mode`)
 
-// findOption finds a parameter's line as the real server does here: the name must match exactly and
-// be followed by "=".
+// findOption finds a parameter's line as the real server does during configuration sync: the name
+// must match exactly and be followed by "=".
 func findOption(lines []string, name string) int {
 	commented := -1
 	for i := len(lines) - 1; i >= 0; i-- {

@@ -19,7 +19,7 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// kindMembers is a record with the members of the DCF group, in JSON.
+// kindMembers identifies a WAL record that holds the DCF group's member list as JSON.
 const kindMembers = 'm'
 
 // errDemoted terminates the process of a leader that has lost its leadership, as with the real
@@ -39,9 +39,10 @@ type progress struct {
 	heard                time.Time
 }
 
-// consensus replicates the WAL by majority, in place of senders and receivers. Its leader election
-// uses terms, one vote per term, and a pre-vote. A record is committed when a majority has it on
-// disk. The log entries are WAL records that carry DCF's term.
+// consensus simulates DCF, which replicates the WAL by majority consensus instead of through WAL
+// senders and receivers. Its leader election uses terms, one vote per term, and a pre-vote. A
+// record is committed when a majority has it on disk. The log entries are WAL records that carry
+// DCF's term.
 type consensus struct {
 	s     *Server
 	self  int
@@ -68,7 +69,7 @@ type consensus struct {
 		jump     bool
 		first    uint64
 		ready    bool
-		changed  uint64       // end of this leader's last membership change
+		changed  uint64       // WAL position after this leader's last membership change
 		linked   map[int]bool // nodes that this one has a connection to
 	}
 }

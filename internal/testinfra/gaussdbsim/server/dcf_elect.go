@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// minorityStep is the increase of the term at the first election in minority mode.
+// minorityStep is added to the term at the first election in minority mode.
 const minorityStep = 1000
 
 // elector checks that a leader has enough responding members, and that a follower has a leader.
@@ -81,7 +81,7 @@ type ballotAnswer struct {
 	Granted bool
 }
 
-// campaign tries to become leader. force skips the pre-vote.
+// campaign runs an election to make this node the leader. If force is true, it skips the pre-vote.
 func (c *consensus) campaign(force bool) bool {
 	if !force {
 		c.mu.Lock()

@@ -90,8 +90,9 @@ func (c *consensus) wantLead() {
 		s.mu.Unlock()
 		s.save()
 		err := c.call(addr, frameTransfer, wish{ID: c.self}, frameTransfer, &a)
-		// A leader that hands over exits as soon as it is outvoted, possibly without responding, so
-		// success is judged by this node's role afterwards.
+		// The old leader exits as soon as it loses the election, possibly without responding. An
+		// error is therefore not a failure; this node's role afterwards shows whether the
+		// switchover succeeded.
 		ok = err != nil || a.OK
 		s.out.printf("dcf: the leader at %s hands over: %v, %v", addr, a.OK, err)
 	}

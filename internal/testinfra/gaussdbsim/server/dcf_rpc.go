@@ -27,7 +27,8 @@ const (
 
 var errNotLeader = errors.New("dcf: not the leader")
 
-// entries carries a part of the WAL, or only a heartbeat.
+// entries is a message from the leader that carries WAL records. Without records, it is a
+// heartbeat.
 type entries struct {
 	Term   uint64
 	Leader int
@@ -42,7 +43,7 @@ type entriesAnswer struct {
 	Match uint64
 	Hint  uint64 // where to resume if not OK
 	Apply uint64
-	Lost  bool // this node's WAL can no longer be reconciled
+	Lost  bool // the follower's WAL cannot be reconciled with the leader's
 }
 
 // wish is a node's request to the leader.
@@ -98,7 +99,7 @@ func (c *consensus) accept(l net.Listener) {
 	}
 }
 
-// serve answers a frame of another node.
+// serve handles a request frame from another node.
 func (c *consensus) serve(conn net.Conn, kind byte, body []byte) error {
 	var answer any
 	switch kind {
@@ -187,7 +188,7 @@ func (c *consensus) feed(m member, p *progress, term uint64) {
 	}
 }
 
-// pause waits for a change of the WAL, for at most one heartbeat.
+// pause waits until the WAL changes or one heartbeat interval has passed.
 func (c *consensus) pause(changed <-chan struct{}) {
 	t := time.NewTimer(c.beat / 2)
 	defer t.Stop()
@@ -323,7 +324,7 @@ func (c *consensus) join(e entries) error {
 	return l.Flush(l.End().LSN)
 }
 
-// lost reports that the node needs a build.
+// lost marks this node as needing a rebuild.
 func (c *consensus) lost() {
 	c.s.mu.Lock()
 	c.s.mu.rebuild = opengauss.RebuildDCFLogLoss
@@ -367,7 +368,7 @@ func (c *consensus) transfer(id int) error {
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			if c.mu.role != dcf.RoleLeader {
-				return nil // already outvoted; the process exits and aborts the call
+				return nil // this node has already lost the leadership, and its exit aborted the call
 			}
 			return err
 		}

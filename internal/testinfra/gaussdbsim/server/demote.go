@@ -14,8 +14,8 @@ import (
 // WAL.
 const demoteTimeout = 30 * time.Second
 
-// stepDown makes a primary, or the upstream of a cascade standby, hand its role to a sender's peer.
-// The postmaster calls it.
+// stepDown starts a switchover to the standby that snd serves. This server is either a primary or
+// the upstream of a cascade standby. The postmaster calls stepDown.
 func (s *Server) stepDown(snd *sender, fast bool) {
 	s.mu.Lock()
 	mode, known := s.mu.mode, s.mu.senders[snd]

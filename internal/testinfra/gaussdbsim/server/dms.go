@@ -158,7 +158,7 @@ func (d *sharing) round() error {
 		return err
 	}
 	if d.link == nil {
-		d.link, _ = cm.Dial("dms_res", uint32(d.id)+dmsOffset) // without an agent, nothing changes
+		d.link, _ = cm.Dial("dms_res", uint32(d.id)+dmsOffset) // if the agent is unreachable, the server keeps its current role
 		return nil
 	}
 	if err := d.talk(hand); err != nil {
@@ -210,8 +210,8 @@ func (d *sharing) talk(hand int) error {
 	return nil
 }
 
-// give hands the lock over. It repeats the request until it sees the new owner, regardless of the
-// responses.
+// give transfers the database lock to another instance. It ignores the agent's result codes and
+// retries until that instance is reported as the owner.
 func (d *sharing) give(to uint32) error {
 	for end := time.Now().Add(handTime); time.Now().Before(end); {
 		code, err := d.link.Transfer(lockPrimary, to)
@@ -228,7 +228,7 @@ func (d *sharing) give(to uint32) error {
 	return nil
 }
 
-// become changes the role in the postmaster, and waits for the change.
+// become asks the postmaster to change the server's role, and waits until it has done so.
 func (d *sharing) become(mode opengauss.ServerMode) {
 	done := make(chan struct{})
 	d.s.post(func() {

@@ -32,13 +32,13 @@ func (e *env) Scan(name string) ([]*table.Row, bool) {
 	return e.c.s.db.Scan(name, at)
 }
 
-// Find returns the row with a primary key.
+// Find returns the row with the given primary key.
 func (e *env) Find(name string, values []any) (*table.Row, bool) { return e.c.s.db.Find(name, values) }
 
 // Do applies a change.
 func (e *env) Do(op table.Op) error { return e.c.s.db.Do(op) }
 
-// NextID numbers a row.
+// NextID returns the ID for a new row in the named table.
 func (e *env) NextID(name string) int64 { return e.c.s.db.NextID(name) }
 
 // Fields returns the columns of a view or function.

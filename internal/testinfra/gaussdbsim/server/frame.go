@@ -16,14 +16,14 @@ import (
 // kind, a length and a body, which is JSON except for the WAL itself.
 const (
 	FrameIdentify = 'I' // from gs_ctl; answered by Identity
-	FrameMark     = 'M' // from gs_ctl: Position; answered by Position with its chain
-	FrameFetch    = 'F' // from gs_ctl: Position; answered by logs and FrameEnd
+	FrameMark     = 'M' // from gs_ctl: a Position; the reply adds the WAL's chained checksum at that position
+	FrameFetch    = 'F' // from gs_ctl: a Position; the reply is a series of FrameLog frames, then FrameEnd
 	FrameEnd      = 'E' // Position
 	FrameHello    = 'H' // from a standby: Hello; answered by OK or Refused
 	FrameOK       = 'O' // Identity
 	FrameRefused  = 'X' // Refusal
 	FrameAck      = 'A' // Ack
-	FrameLog      = 'W' // 8 bytes position, then records
+	FrameLog      = 'W' // an 8-byte WAL position followed by WAL records
 	FrameAlive    = 'K' // Alive
 	FrameDemand   = 'S' // from a standby: asks the upstream to step down
 	FrameCancel   = 'C' // from a standby: withdraws a FrameDemand
@@ -65,7 +65,7 @@ type Hello struct {
 	Password string `json:",omitempty"`
 }
 
-// Refusal is the reason why a standby gets no WAL.
+// Refusal tells a standby why its replication request was rejected.
 type Refusal struct {
 	Reason opengauss.Rebuild
 	Text   string
@@ -86,10 +86,11 @@ type Alive struct {
 	Percent                    int
 }
 
-// Demand is the request of a standby to take its upstream's place.
+// Demand is a standby's request to switch roles with its upstream.
 type Demand struct{ Fast bool }
 
-// WriteFrame writes a frame with the body v. nil means no body, and a []byte is sent unchanged.
+// WriteFrame writes a frame with v as its body. If v is nil the body is empty, and a []byte is sent
+// unchanged.
 func WriteFrame(w io.Writer, kind byte, v any) error {
 	var body []byte
 	switch v := v.(type) {

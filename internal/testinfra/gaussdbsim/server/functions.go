@@ -210,8 +210,8 @@ func (r *receiver) followsLocked(d datadir.Disconnect) bool {
 	return ch.RemoteHost == d.Host && ch.RemotePort == d.Port
 }
 
-// readDisableConn returns the value in memory. After a start, that value is "polling" until a
-// receiver has read the file.
+// readDisableConn returns the in-memory disable_conn mode. After startup, the mode is "polling"
+// until a WAL receiver has read disable_conn_file.
 func readDisableConn(e *env, _ []any) ([][]any, error) {
 	s := e.c.s
 	ch, ok := s.cfg.channels()[1]

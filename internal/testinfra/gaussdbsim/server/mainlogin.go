@@ -77,8 +77,8 @@ func (s *Server) reachesItself() error {
 }
 
 // mainMethod returns the authentication method for all connections from the other cluster. The
-// method comes from the first host line that contains the word "replication", regardless of its
-// user and address. Without such a line there is no authentication (hba.cpp:
+// method comes from the first host line in pg_hba.conf that contains the word "replication",
+// regardless of its user and address. Without such a line there is no authentication (hba.cpp:
 // check_hba_replication).
 func (s *Server) mainMethod() string {
 	h, err := conf.OpenHBA(s.dir.Path("pg_hba.conf"))

@@ -29,7 +29,7 @@ type receiver struct {
 	turn     int // position in the rotation of channels
 	online   bool
 	catchup  bool
-	channel  int // number of the replconninfo; 0 for none yet
+	channel  int // the N of the replconninfoN in use, or 0 if none has been used yet
 	peer     Identity
 	alive    Alive
 	conn     net.Conn
@@ -37,7 +37,7 @@ type receiver struct {
 }
 
 // try connects over one channel and receives until the connection closes. It returns the reason why
-// the peer could not be followed, or RebuildNone if the real server does not record that reason.
+// replication failed, or RebuildNone if the real server would not record a reason.
 func (r *receiver) try(ctx context.Context, n int) (opengauss.Rebuild, error) {
 	s := r.s
 	ch := s.upstreams()[n]
@@ -166,7 +166,7 @@ func (r *receiver) receive(conn net.Conn, rd *bufio.Reader) error {
 			err = r.agree(body)
 		case FrameApprove:
 			s.post(s.promote)
-			// The postmaster ends this role.
+			// The postmaster stops this receiver when it changes the server's role.
 			continue
 		case FrameReject:
 			s.mu.Lock()

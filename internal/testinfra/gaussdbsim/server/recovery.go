@@ -22,13 +22,13 @@ import (
 const (
 	endNoticed     = 5 * time.Millisecond   // from the end of a receiver to "redo done"
 	beforeReceiver = 50 * time.Millisecond  // from "redo done" to the request for a receiver
-	barredPause    = 500 * time.Millisecond // while no receiver may be started
+	barredPause    = 500 * time.Millisecond // polling interval while receivers are not allowed to start
 	threadMade     = 5 * time.Millisecond   // from the request until the thread is visible
 	threadStart    = 10 * time.Millisecond
 	startTimeout   = 3 * time.Second // WALRCV_STARTUP_TIMEOUT
 )
 
-// run starts receivers until the role ends.
+// run starts one WAL receiver after another until the server's role changes.
 func (r *receiver) run(ctx context.Context) {
 	s := r.s
 	for {
@@ -54,7 +54,8 @@ func (r *receiver) run(ctx context.Context) {
 	}
 }
 
-// onThread runs do on a new thread with the given name, and waits for that thread to exit.
+// onThread runs the callback on a new OS thread with the given name, and waits for that thread to
+// exit.
 func onThread(name string, do func()) {
 	done := make(chan struct{})
 	go func() {
@@ -65,7 +66,7 @@ func onThread(name string, do func()) {
 			runtime.UnlockOSThread()
 			return
 		}
-		do() // the thread then exits, because it is still locked
+		do() // the goroutine stays locked to the thread, so the thread exits with it
 	}()
 	<-done
 }
@@ -93,7 +94,7 @@ func (s *Server) nap(ctx context.Context, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// wake interrupts all naps.
+// wake wakes all goroutines that are sleeping in nap.
 func (s *Server) wake() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -146,9 +147,9 @@ func (r *receiver) live(ctx context.Context) {
 	s.save()
 }
 
-// next returns the number of the next channel, or 0 for none. If the specified upstream is in no
-// channel, the last channel examined is used anyway (SetWalRcvConninfo), and is rejected after
-// connecting.
+// next returns the number of the next channel to try, or 0 if there is none. If no channel matches
+// the upstream specified with disable_conn, it returns the last channel examined, as
+// SetWalRcvConninfo does. That connection is then rejected once it is established.
 func (r *receiver) next() int {
 	var all []int
 	channels := r.s.upstreams()
@@ -182,8 +183,8 @@ func (r *receiver) allowed(ch replconn.ServerChannel) bool {
 	return true
 }
 
-// mayReceive runs when a receiver has connected. From then on redo no longer counts as done, and
-// disable_conn_file applies.
+// mayReceive is called when a receiver has connected. It clears the "redo done" state and checks
+// whether disable_conn_file allows the connection.
 func (r *receiver) mayReceive(ch replconn.ServerChannel) error {
 	s := r.s
 	kept := s.dir.ReadDisconnect()

@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha/wal"
 )
 
-// alone turns a primary without channels into a normal server, as the real one does when it checks
-// its channels (check_and_reset_ha_listen_port).
+// alone returns normal (standalone) mode for a primary that has no replication channels. The real
+// server does the same in check_and_reset_ha_listen_port.
 func (s *Server) alone(mode opengauss.ServerMode) opengauss.ServerMode {
 	if mode == opengauss.ModePrimary && s.dcf == nil && s.dms == nil && s.cfg.connections() == 0 {
 		return opengauss.ModeNormal
@@ -47,7 +47,7 @@ func (s *Server) enter(mode opengauss.ServerMode) error {
 	return nil
 }
 
-// leave stops the role's receiver and senders.
+// leave stops the WAL receiver and WAL senders that were started for the current role.
 func (s *Server) leave() error {
 	s.mu.Lock()
 	s.mu.endRole(errRoleEnded)
@@ -109,7 +109,8 @@ func (s *Server) record(term uint64, kind byte) error {
 	return s.log.Flush(r.End)
 }
 
-// must stops the server after a disk failure, because its state can no longer be trusted.
+// must stops the server if err is not nil. Such an error is a disk failure, after which the
+// server's state cannot be trusted.
 func (s *Server) must(err error) {
 	if err != nil {
 		s.out.printf("PANIC: %v", err)

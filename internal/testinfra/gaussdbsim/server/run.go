@@ -71,7 +71,7 @@ func Run(o Options, stderr io.Writer) int {
 		return 0
 	case errors.Is(err, errShutdown):
 		s.must(s.saveControl(s.controlAtEnd()))
-		_ = s.dir.RemovePID() // the next start replaces it
+		_ = s.dir.RemovePID() // harmless on failure: the next start overwrites the PID file
 		return 0
 	case errors.Is(err, errDemoted):
 		_ = s.dir.RemovePID()
@@ -88,10 +88,10 @@ func (s *Server) controlAtEnd() opengauss.ControlState {
 	return opengauss.ControlShutDown
 }
 
-// The thread "global stats" notices a shutdown while it sleeps, but not while it reads statistics,
-// which it always does in the first second after a start. In that case it sleeps once more before
-// it checks (globalstats.cpp: GlobalStatsTrackerMain). The simulation runs that sleep twenty times
-// faster.
+// The real server's "global stats" thread notices a shutdown request only while sleeping. If the
+// request arrives while the thread reads statistics, as it always does in the first second after
+// startup, the shutdown is delayed by one more sleep (globalstats.cpp: GlobalStatsTrackerMain). The
+// simulator shortens that sleep by a factor of twenty.
 const (
 	readsStatistics = time.Second
 	sleepsFor       = 20 // seconds, unless ustore_attr overrides it
@@ -164,7 +164,8 @@ func (s *Server) start(o Options) error {
 	}
 	mode := o.Mode
 	if mode == opengauss.ModeNormal && len(s.cfg.channels()) > 0 {
-		// The real server's channel hook does this once shared memory exists.
+		// A real server with replication channels also becomes a primary, in a configuration hook
+		// that runs once shared memory exists.
 		mode = opengauss.ModePrimary
 	}
 	state := opengauss.ControlArchiveRecovery
@@ -183,7 +184,7 @@ func (s *Server) start(o Options) error {
 	return s.enter(mode)
 }
 
-// redirect redirects standard output and error, which gs_ctl's caller reads, to the log file.
+// redirect sends standard output and standard error to the log file instead of to gs_ctl's caller.
 func (s *Server) redirect() error {
 	dir := s.file(s.cfg.text("log_directory"))
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -336,7 +337,7 @@ func (s *Server) shutdown() {
 		select {
 		case <-s.writer:
 			held = true
-		case do := <-s.events: // a demotion holds the writer lock until it completes here
+		case do := <-s.events: // keep handling events: a demotion in progress must finish to release the writer lock
 			do()
 		case <-ctx.Done():
 			return
@@ -348,7 +349,7 @@ func (s *Server) shutdown() {
 	}
 	s.must(s.record(s.takeTerm(), kindCheckpoint))
 	end := s.log.End().LSN
-	// Do not wait longer for unresponsive standbys.
+	// Ignore a timeout, so that unresponsive standbys cannot block the shutdown.
 	_ = s.wait(ctx, func() bool {
 		for snd := range s.mu.senders {
 			if snd.state == opengauss.SenderStreaming && snd.ack.Flush < end {
@@ -384,7 +385,7 @@ func (s *Server) stop(cause error) {
 		snd.conn.Close()
 	}
 	s.mu.Unlock()
-	_ = s.leave() // it only waits
+	_ = s.leave() // leave only waits for goroutines to exit
 	if s.dcf != nil {
 		s.dcf.close()
 	}

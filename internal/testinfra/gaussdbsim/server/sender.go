@@ -44,7 +44,7 @@ type sender struct {
 	sent      uint64
 	ack       Ack
 	cancelled bool      // a request to step down was withdrawn
-	whole     time.Time // when the standby last had all WAL
+	whole     time.Time // when the standby was last fully caught up
 	catchup   [2]time.Time
 }
 
@@ -194,11 +194,11 @@ func (s *Server) refuse(h Hello) Refusal {
 	return Refusal{}
 }
 
-// feed streams the WAL to a standby until the connection or the role ends.
+// feed streams WAL to a standby until the connection closes or this server's role changes.
 func (snd *sender) feed(role context.Context, rd *bufio.Reader, h Hello) {
 	s := snd.s
 	if r := s.refuse(h); r.Reason != opengauss.RebuildNone {
-		_ = snd.send(FrameRefused, r) // the standby also notices the close
+		_ = snd.send(FrameRefused, r) // if this fails, the standby still sees the connection close
 		return
 	}
 	if snd.send(FrameOK, s.identity()) != nil {

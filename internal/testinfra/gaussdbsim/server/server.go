@@ -28,14 +28,14 @@ import (
 // Kinds of WAL records.
 const (
 	kindChanges    = KindChanges
-	kindTerm       = 't' // a new primary, or gs_write_term_log
+	kindTerm       = 't' // written by a new primary, or by gs_write_term_log
 	kindCheckpoint = 'k'
 )
 
 // KindChanges is the kind of a record that holds changes: []table.Op in JSON.
 const KindChanges = 'c'
 
-// phase is the transition that a server is in.
+// phase identifies the state transition that a server is going through.
 type phase uint8
 
 const (
@@ -56,14 +56,14 @@ type Server struct {
 	started    time.Time
 	systemID   uint64
 	control    opengauss.ControlData // as read at startup
-	opened     uint64                // the end of the WAL at the start
+	opened     uint64                // WAL end position at startup
 	writer     chan struct{}         // the writer lock; holds a token while no transaction writes
 	events     chan func()           // work queue of the postmaster
 	replayAt   atomic.Uint64         // the WAL is applied up to here
 	bin        string                // the program's directory
-	secret     [16]byte              // for the salts of nonexistent users
+	secret     [16]byte              // used to derive salts for nonexistent users
 	maintained bool                  // started for a switchover between clusters
-	promotes   bool                  // owned by the postmaster: a requested promotion has not started yet
+	promotes   bool                  // a promotion was requested but has not started; accessed only by the postmaster
 
 	ctx    context.Context // canceled when the server stops
 	cancel context.CancelCauseFunc
@@ -87,7 +87,7 @@ type Server struct {
 		conns      map[net.Conn]bool
 		closing    bool
 		changed    chan struct{}
-		role       context.Context // canceled when the role ends
+		role       context.Context // canceled when the server's role changes
 		endRole    context.CancelCauseFunc
 		saved      opengauss.StateFile
 		lastXact   time.Time
@@ -111,8 +111,8 @@ type Options struct {
 	Argv []string
 	Port int               // -p; 0 means the configured port
 	Set  map[string]string // -c
-	// Following corresponds to the option -z cluster_standby: all servers of the storage follow
-	// another cluster.
+	// Following corresponds to the option -z cluster_standby. It means that the servers on this
+	// shared storage form a standby cluster.
 	Following bool
 }
 

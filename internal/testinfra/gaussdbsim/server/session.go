@@ -45,8 +45,8 @@ type session struct {
 	asked  time.Time               // start time of the current statement
 	cancel context.CancelCauseFunc // cancels the current statement; nil between statements
 
-	// waits is this session's view of whether commits wait for standbys. The session reloads the
-	// configuration before each command, not during one.
+	// waits is true if this session's commits wait for standbys. It is refreshed from the
+	// configuration before each command, and does not change during the command.
 	waits bool
 
 	tx       *tx
@@ -195,7 +195,7 @@ func (c *session) handle(msg pgproto3.FrontendMessage) {
 		c.ready()
 		return
 	case *pgproto3.CopyData, *pgproto3.CopyDone, *pgproto3.CopyFail, *pgproto3.Flush:
-		return // the remainder of a failed COPY
+		return // ignore messages left over from a failed COPY
 	}
 	if c.skip {
 		return

@@ -62,7 +62,7 @@ func dropSlot(e *env, args []any) ([][]any, error) {
 	if _, ok := s.mu.lag[name]; !ok {
 		return nil, sql.Errorf(sql.CodeNoObject, "replication slot \"%s\" does not exist", name)
 	}
-	if s.hasSenderLocked(name) { // not an error for a physical slot (slot.cpp: ReplicationSlotAcquire)
+	if s.hasSenderLocked(name) { // dropping an active physical slot is not an error (slot.cpp: ReplicationSlotAcquire)
 		e.c.notice("WARNING", "55006", "replication slot \""+name+"\" is already active")
 	}
 	delete(s.mu.lag, name)

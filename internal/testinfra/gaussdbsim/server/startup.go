@@ -113,7 +113,7 @@ func (c *client) packet() ([]byte, error) {
 	return b, nil
 }
 
-// start reads the first packets: TLS, a cancel request, or the start-up.
+// start reads the client's first packets: a TLS request, a cancel request or the startup message.
 func (c *client) start() error {
 	c.rd = bufio.NewReader(c.conn)
 	b, err := c.packet()
@@ -238,8 +238,9 @@ func (c *client) authenticate(user string, tool bool) error {
 	return c.write(&pgproto3.AuthenticationOk{})
 }
 
-// countLogin reports whether an account is locked after too many consecutive wrong passwords
-// (auth.cpp: ClientAuthentication; user.cpp: TryLockAccount). The initial user is never locked.
+// countLogin records a login attempt and reports whether the account is locked because of too many
+// consecutive wrong passwords (auth.cpp: ClientAuthentication; user.cpp: TryLockAccount). The
+// initial user is never locked.
 func (s *Server) countLogin(user string, right bool) bool {
 	limit := s.cfg.int("failed_login_attempts")
 	s.mu.Lock()

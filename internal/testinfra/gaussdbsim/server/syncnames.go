@@ -12,7 +12,7 @@ import (
 
 // syncGroup is one group of synchronous_standby_names.
 type syncGroup struct {
-	any   bool // ANY n: a quorum; otherwise FIRST n, by priority
+	any   bool // true for ANY n (quorum), false for FIRST n (priority)
 	n     int
 	names []string
 }
@@ -115,9 +115,9 @@ type syncState struct {
 	priority int
 }
 
-// judge returns which standbys are synchronous, and the position up to which the WAL satisfies all
-// groups. ok is false if nothing more may be acknowledged. If lenient is true (most_available_sync),
-// only connected standbys count.
+// judge returns each standby's synchronous state, and the WAL position that enough standbys in
+// every group have confirmed. The ok result is false if no further commits may be acknowledged. If
+// lenient is true (most_available_sync), only connected standbys count.
 func judge(groups []syncGroup, standbys []standby, end uint64, lenient bool) (states []syncState, at uint64, ok bool) {
 	states = make([]syncState, len(standbys))
 	at, ok = end, true

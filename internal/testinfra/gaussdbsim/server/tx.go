@@ -26,7 +26,7 @@ type save struct {
 	at   int
 }
 
-// begin starts a transaction unless there is one.
+// begin starts a transaction unless one is already open.
 func (c *session) begin() {
 	if c.tx == nil {
 		c.tx = &tx{readOnly: c.s.maintained || isOn(c.setting("default_transaction_read_only")), local: map[string]string{}}

@@ -17,8 +17,8 @@ type Relation struct {
 	Rows   [][]any
 }
 
-// Env is where a statement runs: the tables as its transaction sees them, and
-// the server's views and functions.
+// Env gives a statement access to the tables, as its transaction sees them, and to the server's
+// views and functions.
 type Env interface {
 	// Columns returns the columns of a table.
 	Columns(name string) ([]table.Column, bool)
@@ -32,9 +32,10 @@ type Env interface {
 	Find(name string, values []any) (*table.Row, bool)
 	// Do applies a change.
 	Do(op table.Op) error
-	// NextID numbers a new row of a table.
+	// NextID returns the ID for a new row in the named table.
 	NextID(name string) int64
-	// Hold accounts for rows that are held in memory at once, as by a set-returning function.
+	// Hold accounts for the memory needed to keep the given number of rows, such as the result of a
+	// set-returning function.
 	Hold(rows int) error
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/table"
 )
 
-// Run runs a query or a statement that modifies rows. types holds the parameter types.
+// Run runs a query or a statement that modifies rows. The types argument holds the parameter types.
 func Run(env Env, s Stmt, params []any, types []uint32) (Result, error) {
 	r := &run{env: env, params: params, types: types}
 	switch s := s.(type) {
@@ -100,7 +100,7 @@ func (r *run) holds(where Expr, sc *scope) (bool, error) {
 	return b, err
 }
 
-// sourceRows returns the rows that a query reads. Without FROM there is one.
+// sourceRows returns the input rows of a query. A query without FROM has a single input row.
 func (r *run) sourceRows(src *source) (*scope, [][]any, error) {
 	sc, err := r.sourceScope(src)
 	switch {

@@ -14,8 +14,7 @@ type parser struct {
 	src  string
 }
 
-// Parse splits a query string into statements, each with its text. An empty string yields one
-// Empty.
+// Parse parses a query string into statements. An empty string yields a single [Empty] statement.
 func Parse(src string) ([]Stmt, error) {
 	toks, err := lex(src)
 	if err != nil {
@@ -193,7 +192,7 @@ func (p *parser) skip() {
 	}
 }
 
-// has reports whether the words occur between a token and the current position.
+// has reports whether the words occur between the given token index and the current position.
 func (p *parser) has(from int, words ...string) bool {
 	for i := from; i+len(words) <= p.i; i++ {
 		if slices.EqualFunc(p.toks[i:i+len(words)], words, func(t token, w string) bool { return t.text == w }) {

@@ -346,7 +346,7 @@ func (p *parser) role(alter bool) (Stmt, error) {
 		case p.kw("noreplication"):
 			s.Replication = &no
 		default:
-			p.next() // WITH, LOGIN, MONADMIN and others change nothing here
+			p.next() // the simulator ignores WITH, LOGIN, MONADMIN and other options
 		}
 	}
 	return s, nil

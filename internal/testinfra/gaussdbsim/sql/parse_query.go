@@ -24,7 +24,7 @@ func (p *parser) selectStmt() (Stmt, error) {
 	s := &Select{}
 	p.kw("all")
 	var err error
-	if p.peek().text != "from" { // EXISTS needs no columns
+	if p.peek().text != "from" { // the select list may be empty, as in EXISTS (SELECT FROM ...)
 		if s.items, err = p.items(); err != nil {
 			return nil, err
 		}

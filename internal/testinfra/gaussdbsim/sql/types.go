@@ -9,8 +9,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/table"
 )
 
-// Describe returns a statement's parameter types and result columns without running it. known holds
-// the parameter types that the client has specified, with 0 for the others.
+// Describe returns a statement's parameter types and result columns without running it. The known
+// argument holds the parameter types that the client has specified, with 0 for the others.
 func Describe(env Env, s Stmt, known []uint32) (fields []Field, params []uint32, err error) {
 	r := &run{env: env, types: slices.Clone(known)}
 	switch s := s.(type) {

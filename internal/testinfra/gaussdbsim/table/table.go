@@ -12,13 +12,13 @@ import (
 	"sync"
 )
 
-// These special positions never belong to a record.
+// Sentinel WAL positions that no real record can have.
 const (
 	Writing = math.MaxUint64 - 1 // written by the current transaction
 	Forever = math.MaxUint64
 )
 
-// Errors from changes.
+// Errors that applying a change can return.
 var (
 	ErrExists    = errors.New("already exists")
 	ErrMissing   = errors.New("does not exist")
@@ -62,7 +62,7 @@ type Role struct {
 	Replicates bool   `json:"r,omitempty"` // REPLICATION
 }
 
-// DB is all tables and users.
+// DB holds all tables and users.
 type DB struct {
 	mu     sync.RWMutex
 	tables map[string]*Table
@@ -103,7 +103,7 @@ func (db *DB) HasDatabase(name string) bool {
 	return db.bases[name]
 }
 
-// Roles returns all users by name.
+// Roles returns all users, sorted by name.
 func (db *DB) Roles() []Role {
 	db.mu.RLock()
 	defer db.mu.RUnlock()
@@ -138,8 +138,8 @@ func (db *DB) Tables() []string {
 	return names
 }
 
-// Scan returns the rows of a table as of a position. With the position Writing, it returns the rows
-// that the writing transaction sees.
+// Scan returns the rows of a table that are visible at the given WAL position. Pass [Writing] to
+// get the rows that the current write transaction sees.
 func (db *DB) Scan(name string, at uint64) ([]*Row, bool) {
 	db.mu.RLock()
 	defer db.mu.RUnlock()
@@ -208,8 +208,8 @@ func (db *DB) RollbackTo(n int) {
 	}
 }
 
-// Commit assigns a position to the writing transaction's changes. Versions that ended at or before
-// horizon are no longer needed.
+// Commit tags the current write transaction's changes with a WAL position. Row versions that were
+// deleted at or before the horizon position may be discarded.
 func (db *DB) Commit(at, horizon uint64) {
 	db.mu.Lock()
 	defer db.mu.Unlock()

@@ -22,12 +22,12 @@ type ctl struct {
 	verb    string
 	dir     datadir.Dir
 	node    string // appears in the message prefix during a build
-	program string // in the prefix: gs_ctl, or gs_rewind
+	program string // program name in the message prefix: gs_ctl or gs_rewind
 	flags   map[string]string
 	wait    time.Duration
 	nowait  bool
 	held    []io.Closer   // locks that are held until the process exits
-	pause   time.Duration // between two checks of a server
+	pause   time.Duration // interval for polling the server
 }
 
 // withValue lists the options of gs_ctl that take a value.
@@ -200,8 +200,8 @@ func (c *ctl) serverPID(pad string) (pid int, ok bool) {
 	return 0, false
 }
 
-// poll calls done after each pause until it returns true or the timeout expires. It prints a dot
-// each time.
+// poll calls the done callback at the polling interval until it returns true or the timeout
+// expires. It prints a dot for each attempt.
 func (c *ctl) poll(done func() bool) bool {
 	for n := 0; ; n++ {
 		if done() {

@@ -20,12 +20,12 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// builder is one build.
+// builder holds the state of one "gs_ctl build" run.
 type builder struct {
 	*ctl
 	kind     string // full, incremental, standby_full ...
 	mode     opengauss.BuildMode
-	cross    bool // over the channels to the other cluster
+	cross    bool // the build copies from the other cluster
 	incr     bool
 	dcf      bool
 	conn     net.Conn
@@ -84,7 +84,8 @@ func (c *ctl) build() int {
 		if err == nil {
 			break
 		}
-		// Without a reachable source a full build would fail as well.
+		// Fall back to a full build, unless the source is unreachable and that build would fail
+		// too.
 		if auto && b.incr && !errors.Is(err, errUnreachable) {
 			if attempt < 3 && !errors.Is(err, errNoCommon) {
 				continue
@@ -211,7 +212,7 @@ func (b *builder) once() error {
 	return b.copyAll()
 }
 
-// channels returns the possible locations of the source.
+// channels returns the replication channels to try when searching for the source server.
 func (b *builder) channels() []replconn.ServerChannel {
 	if text, ok := b.flags["C"]; ok {
 		ch, ok := replconn.ParseGsCtl(text).Effective()
@@ -237,7 +238,8 @@ func (b *builder) channels() []replconn.ServerChannel {
 	return all
 }
 
-// connectSource finds the primary, or for standby_full a standby.
+// connectSource connects to the server to copy from: a standby for a standby_full build, and the
+// primary otherwise.
 func (b *builder) connectSource() error {
 	b.log("Get repl_auth_mode is  and repl_uuid is ")
 	for _, ch := range b.channels() {
@@ -260,7 +262,8 @@ func (b *builder) connectSource() error {
 	return errUnreachable
 }
 
-// dial connects to a source. With -U and -P it logs in with them, as a main standby does.
+// dial connects to a source server. If -U and -P were given, it logs in with those credentials, as
+// a main standby does.
 func (b *builder) dial(ch replconn.ServerChannel) (net.Conn, error) {
 	ctx := context.Background()
 	if b.flags["U"] != "" && b.flags["P"] != "" {

@@ -22,7 +22,7 @@ import (
 
 // This file determines what a build fetches from its source and what it preserves.
 
-// copyAll is a full build.
+// copyAll performs a full build.
 func (b *builder) copyAll() error {
 	b.log("connected to server success, build started.")
 	if b.dcf {
@@ -152,7 +152,7 @@ func (b *builder) takeControl() error {
 	return b.dir.Write("rewind_lable", fmt.Append(nil, time.Now().Unix()))
 }
 
-// fetch copies the source's WAL after the end of l.
+// fetch appends the source's WAL to the local log, starting where the local log ends.
 func (b *builder) fetch(l *xlog.Log, format string) error {
 	from := l.End().LSN
 	if err := server.WriteFrame(b.conn, server.FrameFetch, server.Position{LSN: from}); err != nil {

@@ -25,7 +25,7 @@ import (
 // connectTime is how long gs_ctl waits for an answer.
 const connectTime = 5 * time.Second
 
-// connect opens a tool session on the port that follows the database port.
+// connect opens a session on the port for tools, which is the database port plus one.
 func (c *ctl) connect(ctx context.Context) (*pgconn.PgConn, error) {
 	p, err := c.dir.ReadPID()
 	if err != nil {
@@ -48,7 +48,7 @@ func (c *ctl) connect(ctx context.Context) (*pgconn.PgConn, error) {
 	return nil, err
 }
 
-// login logs in as a tool does: as the operating system user, without a password.
+// login connects as the operating system user without a password, like openGauss's own tools.
 func login(ctx context.Context, host string, port int, tool string, from net.IP) (*pgconn.PgConn, error) {
 	u, err := user.Current()
 	if err != nil {

@@ -20,8 +20,8 @@ import (
 // errNoCommon means that an incremental build is impossible.
 const errNoCommon = message("could not find common checkpoint, must do full build.")
 
-// rewind performs an incremental build. It truncates the WAL that the source lacks, and copies the
-// source's WAL from there.
+// rewind performs an incremental build. It truncates the local WAL where it diverges from the
+// source, and copies the source's WAL from that point.
 func (b *builder) rewind() error {
 	b.program = "gs_rewind"
 	if err := b.progress(0, 0, 0); err != nil {

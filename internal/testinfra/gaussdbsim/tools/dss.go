@@ -35,8 +35,8 @@ func dssInstance(home string) (int, error) {
 	return 0, nil
 }
 
-// dssServer is the dssserver process. It manages no files. It only takes part in the lock that
-// allows one instance to write the volume's metadata.
+// dssServer is the dssserver process. It manages no files. It only competes for the lock that lets
+// one instance write the volume's metadata.
 func dssServer(argv []string, stdout, stderr io.Writer) int {
 	home := os.Getenv("DSS_HOME")
 	if i := slices.Index(argv, "-D"); i > 0 && i+1 < len(argv) {
@@ -107,7 +107,7 @@ func serveDSS(home string, stdout io.Writer) error {
 }
 
 // dssRole queries the lock's holder, and takes the lock if it is free. If another instance holds
-// the lock, this server opens only while that instance is running.
+// the lock, this dssserver is available only while that instance is running.
 func dssRole(link *cm.Client, volume string, id int) (string, error) {
 	const lock = "dss cm lock"
 	if err := link.Refresh(); err != nil {
@@ -130,7 +130,7 @@ func dssRole(link *cm.Client, volume string, id int) (string, error) {
 	return fmt.Sprintf("open and READONLY.\nMaster id is %d .", owner), nil
 }
 
-// dssCmd is dsscmd, with the verbs that gausskit's engine needs.
+// dssCmd implements the dsscmd subcommands that gausskit's engine uses.
 func dssCmd(argv []string, stdout io.Writer) int {
 	home := os.Getenv("DSS_HOME")
 	id, err := dssInstance(home)

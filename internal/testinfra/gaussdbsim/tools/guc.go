@@ -118,7 +118,8 @@ func (g *guc) parse(argv []string) int {
 	return 0
 }
 
-// notices are texts of cluster_guc.conf that gs_guc prints about a parameter.
+// notices holds the messages that gs_guc prints for certain parameters. The real program reads them
+// from cluster_guc.conf.
 var notices = map[string]string{
 	"wal_keep_segments": " When the server is turned on or archive log recovery from the checkpoint, the number of reserved log files may be " +
 		"larger than the set value wal_keep_segments. If this parameter is set too low, at the time of the transaction log backup requests, " +
@@ -267,8 +268,8 @@ func (g *guc) edit() int {
 	return g.summary(true)
 }
 
-// change applies edit to a file while holding its lock file. It tries to take the lock three times,
-// one second apart (pg_guc.cpp: get_file_lock).
+// change modifies a file with the edit callback while holding its lock file. It tries to take the
+// lock three times, one second apart (pg_guc.cpp: get_file_lock).
 func (g *guc) change(name string, edit func(text string) (string, error)) error {
 	const tries = 3
 	path := g.dir.Path(name + ".lock")
@@ -351,8 +352,8 @@ func (g *guc) summary(ok bool) int {
 	return 1
 }
 
-// editRules is "gs_guc set -h". Unlike the real one it keeps the order of the
-// lines.
+// editRules implements "gs_guc set -h", which edits pg_hba.conf. Unlike the real program, it
+// preserves the order of the lines.
 func (g *guc) editRules() int {
 	path := g.dir.Path(datadir.HBAFile)
 	g.print("realpath(%s/cluster_static_config) failed : No such file or directory!\n", g.home)

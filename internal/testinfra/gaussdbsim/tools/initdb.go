@@ -68,7 +68,7 @@ func gsInitdb(argv []string, stdout io.Writer) int {
 	}
 	if err := i.create(); err != nil {
 		i.print("%v\ngs_initdb: removing data directory %q\n", err, i.dir)
-		_ = os.RemoveAll(string(i.dir)) // the message above has announced the removal
+		_ = os.RemoveAll(string(i.dir)) // best-effort cleanup after a failure that was already reported
 		return 1
 	}
 	return 0
@@ -220,7 +220,7 @@ func (i *initdb) files() error {
 	return i.dir.WriteControl(cd)
 }
 
-// log writes the first record: the initial user.
+// log writes the first WAL record, which creates the initial user.
 func (i *initdb) log() error {
 	dir := i.dir.Path(datadir.XLogDir)
 	if err := xlog.Create(dir, xlog.Base); err != nil {

@@ -120,7 +120,7 @@ func absolute(argv0 string) (string, error) {
 	if strings.Contains(argv0, "/") {
 		return filepath.Abs(argv0)
 	}
-	if found, err := exec.LookPath(argv0); err == nil { // the keys are next to the link that was invoked
+	if found, err := exec.LookPath(argv0); err == nil { // keep the symlink's path, because the key files are in its directory
 		return filepath.Abs(found)
 	}
 	exe, err := os.Executable()

@@ -20,8 +20,8 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// Base is the start of a new database's log: the end of what a real gs_initdb of release 7.0
-// writes.
+// Base is the position at which a new database's log starts. It equals the WAL end position after a
+// real gs_initdb of release 7.0.
 const Base = 0x26114F8
 
 // FileName is the log's file in pg_xlog.
@@ -310,8 +310,8 @@ func (l *Log) AppendRaw(b []byte) ([]Record, error) {
 	return records, nil
 }
 
-// Flush returns when the log is on disk up to a position. Callers that wait
-// together share one fsync.
+// Flush blocks until the log is on disk up to the given position. Concurrent callers share one
+// fsync.
 func (l *Log) Flush(lsn uint64) error {
 	l.flushMu.Lock()
 	defer l.flushMu.Unlock()
@@ -329,8 +329,8 @@ func (l *Log) Flush(lsn uint64) error {
 	return nil
 }
 
-// Read returns complete records between the positions from and to. It returns about limit bytes,
-// but at least one record.
+// Read returns complete records in the range [from, to). The result is limited to roughly the given
+// number of bytes, but includes at least one record.
 func (l *Log) Read(from, to uint64, limit int) (b []byte, next uint64, err error) {
 	l.mu.Lock()
 	i := l.find(from)
@@ -389,7 +389,7 @@ func (l *Log) Truncate(lsn uint64) error {
 	return l.f.Sync()
 }
 
-// WaitFlushed returns when the log is on disk beyond a position.
+// WaitFlushed blocks until the log has been flushed past the given position.
 func (l *Log) WaitFlushed(ctx context.Context, beyond uint64) error {
 	for {
 		l.mu.Lock()
