@@ -19,8 +19,8 @@ func (d *decider) serverResponds() bool { return d.fresh() && d.in.View.Obs.resp
 // serverStopped reports whether this node has stopped its server, and a fresh observation confirms it.
 func (d *decider) serverStopped() bool { return d.m.Stopped && d.fresh() && !d.in.View.Obs.Running }
 
-// statusIsCurrent reports whether the member's manager is running, and its status comes from this
-// run of the manager.
+// statusIsCurrent reports whether the member's manager is running and has published a status since
+// it last started.
 func (m *Member) statusIsCurrent() bool { return m.Alive() && m.Status.Instance == m.Session.Instance }
 
 // requested reports whether a request of this kind is pending.

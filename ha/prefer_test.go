@@ -44,8 +44,9 @@ func TestSpread(t *testing.T) {
 	}
 }
 
-// TestSpreadKeepsItsSteps checks that the narrower set is recorded before it takes effect, and that
-// the status shows when the zones are not separated.
+// TestSpreadKeepsItsSteps restricts the synchronous set to standbys in other zones. The smaller set
+// must be recorded before it takes effect, and the status must show when confirmations do not come
+// from another zone.
 func TestSpreadKeepsItsSteps(t *testing.T) {
 	in := lacking(0)
 	c := in.View.Cluster
@@ -93,7 +94,7 @@ func TestMaxLagTime(t *testing.T) {
 	if e := ha.Elect(records(2, of("m2", late(time.Hour))), set, nil, time.Minute, ha.Request{Kind: ha.RequestFailover, Force: true}, "m2"); e.Chosen != "m2" {
 		t.Errorf("forced:\n%s", wordOf(e))
 	}
-	// What a member reports about itself.
+	// Check the lag that a member reports in its own status.
 	in := election()
 	in.View.Cluster.Settings.MaxLagTime = 5 * time.Second
 	of("m1", at(0x6000))(in.View.Cluster)
@@ -108,7 +109,7 @@ func TestMaxLagTime(t *testing.T) {
 		t.Errorf("tells %+v", d.Machine.Publishing)
 	}
 
-	in.Machine.EvenAt = 0 // it never caught up with the previous primary, and then was primary itself
+	in.Machine.EvenAt = 0 // the member became primary without ever catching up with its predecessor
 	in.View.Cluster.Reign.Holder, in.View.Cluster.Reign.Promoted = in.Self.Name, true
 	in.Machine.Published.LagTime = time.Second
 	if d := ha.Decide(in); d.Machine.Publishing.LagTime != 0 || d.Machine.Publishing.Final != 8 {
@@ -210,8 +211,8 @@ func TestFailBack(t *testing.T) {
 	})
 }
 
-// TestPreferredGoesFirst checks that a preferred member wins among equally good ones, if that is
-// configured.
+// TestPreferredGoesFirst checks that, if so configured, the preferred member wins an election among
+// otherwise equal candidates.
 func TestPreferredGoesFirst(t *testing.T) {
 	like := of("m3", func(s *ha.MemberStatus) { s.Tags.Preferred = true })
 	for mode, want := range map[ha.FailBackMode]ha.MemberID{ha.FailBackNever: "m2", ha.FailBackNeeded: "m3", ha.FailBackPreferred: "m3"} {

@@ -20,7 +20,7 @@ type vets struct {
 	hang map[ha.MemberID]chan struct{}
 }
 
-// give installs a probe with an interval of one second and a timeout of two.
+// give returns an option that adds a probe with a one-second interval and a two-second timeout.
 func (v *vets) give(uses ha.ProbeUse) func(*ha.Config) {
 	v.say, v.hang = map[ha.MemberID]ha.ProbeVerdict{}, map[ha.MemberID]chan struct{}{}
 	return func(c *ha.Config) {

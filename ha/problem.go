@@ -26,8 +26,8 @@ func (d *decider) failPromotion(why string) {
 	d.setProblem(why)
 }
 
-// clearElectionProblem clears the problem if it is about an election. If the former primary wins,
-// no engine action follows that would clear it.
+// clearElectionProblem clears the problem if it is about an election. A successful engine action
+// normally clears the problem, but no such action runs if the former primary wins the election.
 func (d *decider) clearElectionProblem() {
 	if strings.HasPrefix(d.m.Problem, noElection) {
 		d.clearProblem()
@@ -43,8 +43,9 @@ func (d *decider) clearVeto() {
 	d.m.Veto, d.m.Vetoes = "", 0
 }
 
-// clearLateSuccess clears the failure of an action that has achieved its goal after all: the server
-// streams from the intended upstream. No further action follows that would clear the failure.
+// clearLateSuccess clears the problem left by a failed action if the server is nevertheless
+// streaming from the intended upstream. No further action is needed then, so nothing else would
+// clear the problem.
 func (d *decider) clearLateSuccess() {
 	if o := &d.in.View.Obs; !o.Answers || !o.Streaming {
 		return

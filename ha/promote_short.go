@@ -18,7 +18,8 @@ import (
 // server has not acknowledged any write, but may have started the new timeline.
 var ErrShortPromotion = errors.New("ha: engine: promotion ends before the elected position")
 
-// noteShortPromotion remembers the position that this member could not replay.
+// noteShortPromotion records the WAL position that this member failed to reach during its
+// promotion.
 func (d *decider) noteShortPromotion(o *Outcome) {
 	if o.Fault != FaultShortPromotion {
 		return
@@ -64,9 +65,9 @@ func (d *decider) voteAsElected(st *MemberStatus) {
 	st.Unfit = fmt.Sprintf("its WAL is damaged and cannot be replayed up to %v, which it had received", r.LSN)
 }
 
-// recordShortPromotion corrects the term's record when the grant is released after a short
-// promotion. The election's verdict no longer applies. If the server has started the new timeline,
-// that timeline is marked as void.
+// recordShortPromotion corrects the stored record of the term when the member gives up the leader
+// lock because its promotion could not replay all WAL. The election's verdict no longer applies. If
+// the server has started the new timeline, that timeline is marked as void.
 func (d *decider) recordShortPromotion(r *Reign) {
 	if !d.m.Reached.Elected || r.Promoted {
 		return
@@ -80,9 +81,9 @@ func (d *decider) recordShortPromotion(r *Reign) {
 	}
 }
 
-// recordTimelineStart replaces the elected position by the point at which the server has begun the
-// new timeline. Any WAL between the two positions is the first part of a record that never arrived
-// completely.
+// recordTimelineStart records where the server actually began the new timeline, replacing the
+// position reported in the election. The two differ only if the last WAL record was received
+// incompletely.
 func (d *decider) recordTimelineStart(r *Reign) {
 	r.Received, r.Void = 0, 0
 	start := d.in.View.Obs.TimelineStart

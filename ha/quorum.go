@@ -5,11 +5,11 @@ package ha
 
 import "slices"
 
-// rulesHold reports whether, under every rule, each confirmed write is on at least one member that
-// was seen. A write acknowledged under a rule is stored on the rule's primary and on at least K of
-// its members. It is therefore enough to have seen either the primary or all but K-1 of the
-// members. A rule with K of 0 requires no member, because its writes may exist only on the primary;
-// see asynchronous.
+// rulesHold reports whether the members selected by the seen function are sure to have every
+// confirmed write between them. A write confirmed under a rule is stored on the rule's primary and
+// on at least K of its standbys. For each rule, the selection must therefore either include the
+// primary or omit fewer than K standbys. A rule with K = 0 imposes no requirement, because its
+// writes may exist only on the primary (see the function asynchronous).
 func rulesHold(rules []SyncRule, members []Member, seen func(*Member) bool) bool {
 	for _, r := range rules {
 		if r.K == 0 {
@@ -45,8 +45,8 @@ func confirming(rules []SyncRule) bool {
 	return slices.ContainsFunc(rules, func(r SyncRule) bool { return r.K > 0 })
 }
 
-// confirmedEnd returns the end of the writes that standbys confirmed under rules that are no longer
-// recorded, or zero if there are none.
+// confirmedEnd returns the WAL position up to which standbys confirmed writes under earlier rules
+// that have since been dropped. It returns zero if there were no such writes.
 func confirmedEnd(rules []SyncRule) position {
 	var end position
 	for i := range rules {
@@ -59,10 +59,10 @@ func confirmedEnd(rules []SyncRule) position {
 // primary, so no member's end position bounds the acknowledged writes.
 const unknownPrimary MemberID = "?"
 
-// widened returns the rules that must be recorded before the given set may take effect on this
-// primary, or nil if the existing rules suffice. It appends the set's rule. It also appends a rule
-// with K of 0 if the member named by loose wrote part of the WAL asynchronously and that is not
-// recorded yet. Having no rules means that replication was asynchronous throughout.
+// widened returns the rules to store before this primary may use the given synchronous set, or nil
+// if the existing rules suffice. It appends a rule for the set. The last argument, if set, is a
+// member that wrote WAL asynchronously; a rule with K = 0 is added for it unless one exists. An
+// empty list of rules means that replication has always been asynchronous.
 func widened(rules []SyncRule, me MemberID, set SyncSet, loose MemberID) []SyncRule {
 	var add [2]SyncRule
 	n := 0
@@ -82,10 +82,10 @@ func widened(rules []SyncRule, me MemberID, set SyncSet, loose MemberID) []SyncR
 	return append(append(make([]SyncRule, 0, len(rules)+n), rules...), add[:n]...)
 }
 
-// syncMembers selects the members of a synchronous set: those that are running, streaming, keeping
-// up, allowed to count, and able to become primary. If fewer than k qualify, it adds those that lag
-// or could not be primary. If that is still too few, it adds all that are allowed to count, so that
-// writes wait instead of being acknowledged with too few copies.
+// syncMembers selects the members of a synchronous set from those that the settings allow. It
+// prefers members that are running, streaming, caught up and promotable. If there are fewer than k,
+// it adds members that lag or cannot be promoted. If there are still too few, it adds all allowed
+// members, so that writes wait instead of being acknowledged with too few copies.
 //
 // Unfit members are avoided because no member could be elected if only unfit members had confirmed
 // a write. Members that receive WAL late or not at all are avoided because the next election would
@@ -94,7 +94,7 @@ type syncMembers struct {
 	c    *Cluster
 	me   MemberID
 	slow bool // include members that lag, or could not be primary
-	all  bool // include all members that are allowed to count
+	all  bool // include every member that may be a synchronous standby
 	// away is the zone whose members are excluded, or "" for none.
 	away string
 }
@@ -116,8 +116,9 @@ func (s syncMembers) count() int {
 	return n
 }
 
-// awayFrom returns the primary's zone if the settings require confirmation from other zones and k
-// members in those zones can provide it.
+// awayFrom returns the zone to exclude from the synchronous set, or "" for none. The primary's zone
+// is excluded if the settings require confirmation from other zones, and at least k members there
+// can confirm writes.
 func awayFrom(c *Cluster, me MemberID, k int) string {
 	m := c.Member(me)
 	if !c.Settings.Durability.Spread || m == nil || m.Status.Tags.Zone == "" || k == 0 {
@@ -180,8 +181,8 @@ func hasRule(rules []SyncRule, r SyncRule) bool {
 	return slices.ContainsFunc(rules, r.equal)
 }
 
-// covered reports whether K members of the set have flushed up to lsn. From then on, the set alone
-// covers all earlier writes.
+// covered reports whether K members of the set have flushed up to lsn. Once they have, the rules of
+// earlier sets are no longer needed to protect earlier writes.
 func covered(s SyncSet, receivers []Receiver, lsn LSN) bool {
 	n := 0
 	for i := range receivers {
@@ -240,9 +241,9 @@ func (m *Machine) copies(want int) int {
 	return want
 }
 
-// degrade adjusts how many standbys must confirm a commit. If there has been a shortage of
-// up-to-date standbys for longer than the limit, it lowers the number to the standbys that remain.
-// It raises the number again as standbys return.
+// degrade adjusts how many standbys must confirm a commit. If too few standbys have been up to date
+// for longer than the configured time, it requires only as many confirmations as there are
+// up-to-date standbys. It raises the number again as standbys return.
 func (d grantArbiter) degrade() {
 	m, want := &d.m, d.set.Durability
 	if want.Degrade == 0 || (m.Degraded && m.DegradedK >= want.K) {

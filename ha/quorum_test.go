@@ -13,8 +13,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// acknowledgedSeen checks by brute force whether a reporting member has every write that standbys
-// may have confirmed under the rules. It enumerates all sets of members that may have acknowledged.
+// acknowledgedSeen checks by brute force that every write confirmed under the rules is on at least
+// one member selected by the seen function. It enumerates all sets of members that may have
+// acknowledged.
 func acknowledgedSeen(rules []ha.SyncRule, members []ha.Member, seen func(*ha.Member) bool) bool {
 	bit := map[ha.MemberID]uint{}
 	var saw uint
@@ -30,7 +31,7 @@ func acknowledgedSeen(rules []ha.SyncRule, members []ha.Member, seen func(*ha.Me
 		}
 		for acks := range uint(1) << len(r.Members) {
 			if bits.OnesCount(acks) < r.K {
-				continue // not acknowledged
+				continue // too few members to acknowledge a write
 			}
 			copies := bit[r.Primary]
 			for i, m := range r.Members {
@@ -46,8 +47,8 @@ func acknowledgedSeen(rules []ha.SyncRule, members []ha.Member, seen func(*ha.Me
 	return true
 }
 
-// TestRulesHold compares the arithmetic of the rules with brute force, for
-// every rule over up to seven members and every set that may be seen.
+// TestRulesHold compares rulesHold with a brute-force check. It tries every rule with up to seven
+// members, and every subset of members that could have reported a position.
 func TestRulesHold(t *testing.T) {
 	for n := 1; n <= 7; n++ {
 		c := records(n)
@@ -93,8 +94,8 @@ func TestEachRuleCounts(t *testing.T) {
 	}
 }
 
-// TestMembersThatAreGone checks that a member counts as not reporting if a rule names it but it has
-// no record.
+// TestMembersThatAreGone covers a member that appears in a rule but has no record in the store. It
+// must be treated like a member that has not reported its position.
 func TestMembersThatAreGone(t *testing.T) {
 	c := records(2)
 	seen := func(*ha.Member) bool { return true }
@@ -149,7 +150,8 @@ func TestWantedSync(t *testing.T) {
 	}
 }
 
-// TestSyncIsAgrees checks that the quick check agrees with the full computation.
+// TestSyncIsAgrees checks that the shortcut syncIs gives the same result as a comparison with
+// wantedSync.
 func TestSyncIsAgrees(t *testing.T) {
 	r := rand.New(rand.NewPCG(9, 9))
 	for range 20_000 {

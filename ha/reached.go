@@ -21,14 +21,15 @@ type Reached struct {
 	Short bool `json:"short,omitempty"`
 	// Asked is true once the engine has been asked to check again for local WAL.
 	Asked bool `json:"asked,omitempty"`
-	// Elected is true if the member won an election with the position LSN, but its promotion ended
-	// before that position. LSN is then not an applied position. Void is the timeline that this
-	// promotion may have created.
+	// Elected is true if the member won an election but its promotion did not replay all WAL. In that
+	// case, LSN holds the position reported in the election instead of an applied position, and Void
+	// is the timeline that the failed promotion may have created.
 	Elected bool   `json:"elected,omitempty"`
 	Void    uint32 `json:"void,omitempty"`
 }
 
-// noteReached tracks the furthest applied position for as long as the data is the same.
+// noteReached tracks the furthest WAL position that the server has applied. It starts over when the
+// data is replaced.
 func (d *decider) noteReached() {
 	o, was := &d.in.View.Obs, &d.m.Reached
 	if me := d.c.Member(d.in.Self.Name); *was == (Reached{}) && me != nil && me.Status.Instance != d.in.Self.Instance && me.Status.Short != 0 {
@@ -56,7 +57,7 @@ func (d *decider) short() LSN {
 	return 0
 }
 
-// lacksWhatItHad reports whether this member has lost WAL, and therefore must not promise its
+// lacksWhatItHad reports whether this member has lost WAL, and therefore must not vote with its WAL
 // position or be promoted. There are two exceptions: asynchronous replication, where only MaxLag
 // matters, and a forced promotion, where the operator has been shown the loss.
 func (d *decider) lacksWhatItHad() bool {

@@ -16,7 +16,7 @@ import (
 // the store's revision has not decreased. That happens if the store was restored from a backup and
 // its revision was raised (etcd's --bump-revision) or has caught up. It also happens if the
 // cluster's records were deleted, or a member replaced them with its saved copy. A [Node] then
-// starts a new run, and so must a program that calls [Decide] itself.
+// starts over as a new run of the manager. A program that calls [Decide] directly must do the same.
 func (c *Cluster) WentBack(known *Cluster) bool {
 	if known == nil || c.Revision < known.Revision {
 		return false // an update that arrived out of order
@@ -51,16 +51,17 @@ func (c *Cluster) outdated() bool {
 }
 
 // unknownTimeline reports whether this cluster's data is on a later timeline than any in the
-// records. A holder whose promotion is not recorded may have created several timelines.
+// records. It returns false while a promotion is not yet recorded, because the member being
+// promoted may have created several timelines.
 func (c *Cluster) unknownTimeline(systemID string, timeline uint32) bool {
 	newest := max(c.Identity.Timeline+uint32(c.Reign.Term), c.Reign.Timeline)
 	recordsAllTimelines := c.Identity.Timeline != 0 && c.Reign.Promoted && c.PartnerRev == 0 && c.FollowingRev == 0
 	return recordsAllTimelines && systemID == c.Identity.SystemID && timeline > newest
 }
 
-// renumbered returns an identity that gives the term a higher timeline than all known ones. A
-// restored store may have lost terms that already created timelines. Two promotions must never
-// choose the same timeline, because their WAL would be indistinguishable.
+// renumbered returns the cluster's Identity, adjusted so that the given term maps to a timeline ID
+// higher than any known one. A restored store may have lost terms that already created timelines.
+// Two promotions must never choose the same timeline, because their WAL would be indistinguishable.
 func (c *Cluster) renumbered(term Term, own uint32) Identity {
 	id, newest := c.Identity, max(own, c.Reign.Timeline)
 	for i := range c.Members {

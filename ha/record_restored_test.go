@@ -9,8 +9,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestSnapshotOfAnEarlierStoreIsRecognized covers a refilled store. Such a store counts revisions
-// from 1 again, so a snapshot from before the refill has higher revisions.
+// TestSnapshotOfAnEarlierStoreIsRecognized covers a new store that members have filled from their
+// saved records. Its revisions start at 1 again, so a snapshot of the previous store has higher
+// revisions even though it is older.
 func TestSnapshotOfAnEarlierStoreIsRecognized(t *testing.T) {
 	id := ha.Identity{SystemID: "7312"}
 	known := &ha.Cluster{Revision: 40, Identity: id, Reign: ha.Reign{Term: 28}, ReignRev: 12}

@@ -14,7 +14,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// TestRecordsPage checks that docs/architecture.md names exactly the records of a cluster.
+// TestRecordsPage checks that the list of records in docs/architecture.md matches the records that
+// a cluster keeps in the store.
 func TestRecordsPage(t *testing.T) {
 	page, err := os.ReadFile("../docs/architecture.md")
 	if err != nil {

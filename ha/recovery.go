@@ -10,10 +10,11 @@ import (
 	"strings"
 )
 
-// A store that is empty, new or restored from a snapshot does not know who acknowledged
-// writes last. Members refill it from the records that they saved (recovery_refill.go), but
-// any of those copies may be stale. So a refilled store is in recovery until the next term
-// begins, and this file says when that may happen. docs/safety.md has the argument.
+// A store that is empty, new or restored from a snapshot does not show which member last
+// acknowledged writes. Members refill it from their saved copies of the records
+// (recovery_refill.go), but any copy may be stale. The store is therefore in recovery until the
+// next term begins. This file decides when that term may begin; docs/safety.md explains why it is
+// safe.
 
 // Recovery describes the most recent time that a member restored the cluster's records to the store
 // from its saved copy.
@@ -33,8 +34,8 @@ type Recovery struct {
 	// Restored is true if the recovery found outdated records in the store, and false if it found
 	// none.
 	Restored bool `json:"restored,omitempty"`
-	// Held is true if the outdated records in the store already contained the grant for the recovered
-	// term.
+	// Held is true if the leader lock of the recovered term was already present in the store's
+	// outdated records.
 	Held bool `json:"held,omitempty"`
 	Fork Fork `json:"fork,omitzero"`
 	// Settled is the newest term that was started after a recovery, either by an election or by an
@@ -61,7 +62,8 @@ type Fork struct {
 // unique.
 const forcedTermGap = 100
 
-// recovering reports whether the store was refilled and no primary has been chosen since.
+// recovering reports whether a member has restored the store's records from its saved copy, and no
+// primary has been chosen since.
 func (c *Cluster) recovering() bool {
 	return c.RecoveryRev != 0 && c.Reign.Term == c.Recovery.Term && c.Reign.Instance == c.Recovery.Instance
 }
@@ -107,9 +109,9 @@ func (c *Cluster) awaited() []MemberID {
 	return names
 }
 
-// owesPosition reports whether an election during a recovery needs a member's final position.
-// The saved synchronous set may be stale, so only the last primary can make the other members'
-// positions unnecessary by reporting its own.
+// owesPosition reports whether an election during a recovery needs a member's final position. The
+// saved synchronous set may be stale, so the election needs every voter's position unless the last
+// primary has reported its own.
 func (c *Cluster) owesPosition(m *Member) bool {
 	e, r := elector{c: c}, &c.Reign
 	if !c.elects() || !c.hasDatabase(m) || e.final(m) {
@@ -132,7 +134,7 @@ func (c *Cluster) shortOfSaved(m *Member) bool {
 	return m.Status.Timeline < r.Timeline || (m.Name == r.Holder && m.position().compare(position{r.Timeline, r.Last}) < 0)
 }
 
-// forked reports whether a member's data belongs to the recovery's [Fork].
+// forked reports whether a member's data comes from the wrongly elected primary; see [Fork].
 func (c *Cluster) forked(m *Member) bool {
 	f := &c.Recovery.Fork
 	if f.Primary == "" || !c.recovering() {
@@ -163,9 +165,9 @@ func (c *Cluster) unproven() bool {
 	return c.recovering() && (c.Reign.Term == 0 || c.contested() || len(c.awaited()) > 0)
 }
 
-// awaitsFounder reports whether the first election must wait for the member whose existing database
-// the cluster adopted. That member has a primary's data directory, so it may have more WAL than any
-// other member, or may accept writes.
+// awaitsFounder reports whether the first election must wait for the founder, the member that
+// supplied the cluster's pre-existing database. The founder has a primary's data directory, so it
+// may have more WAL than any other member, or may accept writes.
 func (e elector) awaitsFounder() bool {
 	founder := e.c.Member(e.c.Identity.By)
 	if e.c.Reign.Term != 0 || !e.c.Identity.Used || founder == nil {
@@ -180,7 +182,7 @@ func (c *Cluster) lossUnproven(chosen *Member) bool {
 	return c.unproven() || (c.recovering() && (c.shortOfSaved(chosen) || c.forked(chosen)))
 }
 
-// nextTerm is the term that the next primary gets.
+// nextTerm returns the term number for the next primary.
 func (c *Cluster) nextTerm(force bool) Term {
 	if force && c.unproven() {
 		return c.Reign.Term + forcedTermGap
@@ -188,8 +190,8 @@ func (c *Cluster) nextTerm(force bool) Term {
 	return c.Reign.Term + 1
 }
 
-// mayResume reports whether a recovery lets this member's running primary take the next term
-// without a restart.
+// mayResume reports whether this member's server, still running as primary during a store recovery,
+// may continue into the next term without a restart.
 func (d *decider) mayResume() bool {
 	c, o := d.c, &d.in.View.Obs
 	if !d.lastPrimaryRuns() || c.contested() {
@@ -198,7 +200,8 @@ func (d *decider) mayResume() bool {
 	if slices.ContainsFunc(c.Members, func(m Member) bool { return c.hasDatabase(&m) && m.Status.Timeline > o.Timeline && !c.forked(&m) }) {
 		return false
 	}
-	// A successor can be elected only after so many standbys have detached that fewer than K remain.
+	// If K standbys are still streaming, no successor can have been elected: an election requires
+	// standbys to detach until fewer than K remain.
 	confirmed := c.Reign.Quorum && o.Sync.K > 0 && enoughStream(o)
 	// This manager was primary in the same store until the store was restored a moment ago.
 	uninterrupted := c.Recovery.Held && d.in.Self.Continues
@@ -212,16 +215,17 @@ func (d *decider) lastPrimaryRuns() bool {
 	return r.Holder == d.in.Self.Name && !r.Released && d.in.View.Obs.Writable && !d.c.forcedOn(d.c.Request.To)
 }
 
-// outlastsRecovery reports whether a primary that cannot resume yet may keep running. That is safe
-// in quorum mode, because the primary cannot acknowledge writes once a successor has been elected.
+// outlastsRecovery reports whether a primary may keep running during a store recovery, even though
+// it cannot start the next term yet. That is safe in quorum mode, because the primary cannot
+// acknowledge writes once a successor has been elected.
 func (d *decider) outlastsRecovery() bool {
 	commitsWait := d.c.Reign.Quorum && d.in.View.Obs.Sync.K > 0
 	return d.c.recovering() && d.lastPrimaryRuns() && commitsWait && !d.c.allReported()
 }
 
-// keepsUpstream reports whether a recovery lets this standby receive WAL from the last primary. A
-// standby that has detached stays detached: it may have voted for a successor that appears in no
-// saved record.
+// keepsUpstream reports whether this standby may keep streaming from the last primary during a
+// store recovery. A standby that has detached stays detached: it may have voted for a successor
+// that appears in no saved record.
 func (d *decider) keepsUpstream() bool {
 	if !d.c.recovering() {
 		return d.m.State != StateStandby || !d.mayHaveLostFork()
@@ -238,8 +242,8 @@ func (c *Cluster) awaitsMembers() bool {
 	return slices.ContainsFunc(c.Members, func(m Member) bool { return !c.reported(&m) })
 }
 
-// recoveryAlarm says what a recovery is waiting for, and what an operator can do. It is empty if no
-// recovery is in progress.
+// recoveryAlarm returns the alarm text that explains what a store recovery is waiting for and what
+// an operator can do. It returns "" if no recovery is in progress.
 func (c *Cluster) recoveryAlarm() string {
 	if !c.recovering() {
 		return ""

@@ -15,9 +15,9 @@ func (r *Reign) sharesPromotion(other *Reign) bool {
 	return r.Timeline == other.Timeline && r.Start == other.Start && !rivals
 }
 
-// mayHaveLostFork reports whether this member does not follow the primary yet and may have WAL from
-// the losing side of a resolved fork. That is possible if both sides of the fork used the member's
-// timeline.
+// mayHaveLostFork reports whether this member may have WAL from the discarded side of a [Fork].
+// That is possible if both sides used the member's timeline ID and the member is not following the
+// current primary yet.
 func (d *decider) mayHaveLostFork() bool {
 	c, o, rec := d.c, &d.in.View.Obs, &d.c.Recovery
 	if rec.Fork.Primary == "" || c.recovering() || !c.numbered() {
@@ -33,8 +33,8 @@ func (d *decider) mayHaveLostFork() bool {
 	return o.Data == DataPresent && o.Timeline < resolved
 }
 
-// rejoinAfterFork replaces the trigger of a standby that may be on the losing side of a fork, once
-// there is a primary to rejoin.
+// rejoinAfterFork overrides t to force a rejoin if this standby may have WAL from the discarded
+// side of a [Fork]. The rejoin starts only when there is a primary.
 func (d *decider) rejoinAfterFork(t Trigger) Trigger {
 	if t != TriggerSteady || d.m.State != StateStandby || !d.mayHaveLostFork() {
 		return t
@@ -46,8 +46,8 @@ func (d *decider) rejoinAfterFork(t Trigger) Trigger {
 	return t
 }
 
-// copiesAfterFork reports whether only a new copy is safe, because the timeline histories are
-// indistinguishable.
+// copiesAfterFork reports whether this member needs a full copy after a [Fork]. A rewind is unsafe
+// if both sides have identical timeline histories.
 func (d *decider) copiesAfterFork() bool {
 	f := &d.c.Recovery.Fork
 	return f.SameStart && d.in.View.Obs.Timeline == f.Timeline && d.mayHaveLostFork()

@@ -17,10 +17,9 @@ func (c *Cluster) followsByConfig() bool {
 	return c.FollowingRev != 0 && !f.held() && f.End == 0 && f.By == string(c.Identity.By)
 }
 
-// hasPromotedData reports whether this member's data may have writes of its own, which following
-// the configured source would discard. Every promotion begins a new timeline. So data that was
-// copied from the source's primary has no such writes as long as it is still on the source's
-// timeline.
+// hasPromotedData reports whether this member's data may contain writes that the configured source
+// cluster lacks. Following the source would discard them. Every promotion starts a new timeline, so
+// a copy of the source's primary has no such writes while it is still on the source's timeline.
 func (d *decider) hasPromotedData() bool {
 	c, o, source := d.c, &d.in.View.Obs, &d.m.Source
 	if d.set.Arbitration != ArbitrationGrant || !d.m.Loaded || o.Data != DataPresent {

@@ -74,7 +74,7 @@ func (l *lab) closeInOrder(names ...ha.MemberID) {
 	}
 }
 
-// deleteAllKeys empties the store and lets its revision grow, as "etcdctl del --prefix" does.
+// deleteAllKeys empties the store without resetting its revision, as "etcdctl del --prefix" does.
 func (l *lab) deleteAllKeys() {
 	l.Helper()
 	var txn dcs.Txn

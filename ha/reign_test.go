@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// TestPrimaryContextHasEndedOnAStandby checks that the context is already cancelled when the call
-// returns.
+// TestPrimaryContextHasEndedOnAStandby checks that PrimaryContext returns an already cancelled
+// context on a standby.
 func TestPrimaryContextHasEndedOnAStandby(t *testing.T) {
 	n := &Node{}
 	n.reign.init()
@@ -34,8 +34,9 @@ func TestPrimaryContextHasEndedOnAStandby(t *testing.T) {
 	}
 }
 
-// TestLastPrimary checks that a failed promotion does not make a member the last primary, and that
-// first-release records, which name only the previous holder, are read as before.
+// TestLastPrimary checks that a failed promotion does not make a member the last primary. It also
+// checks that records written by the first release, which name only the previous lock holder, keep
+// their meaning.
 func TestLastPrimary(t *testing.T) {
 	for _, test := range []struct {
 		record string

@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestLastStatusOfAnExitedNodeIsNotCurrent checks that neither a former primary nor a standby is
-// listed in its old role, whether or not its node exited cleanly.
+// TestLastStatusOfAnExitedNodeIsNotCurrent checks that a member is no longer listed as primary or
+// standby after its node exits, whether cleanly or not.
 func TestLastStatusOfAnExitedNodeIsNotCurrent(t *testing.T) {
 	for _, end := range []func(*lab, ha.MemberID){
 		func(l *lab, m ha.MemberID) {
@@ -60,7 +60,7 @@ func TestDurationsAreTextAndStayNumbers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var old struct { // the format of releases without text forms
+	var old struct { // the JSON format of older releases, with numbers only
 		Settings map[string]any
 		Bound    map[string]struct{ Detect, Decide, Promote time.Duration }
 	}

@@ -49,8 +49,9 @@ type Request struct {
 	Kind RequestKind `json:"kind"`
 	// To is the member to make primary. If it is empty, the managers choose the best candidate.
 	To MemberID `json:"to,omitempty"`
-	// Force lets a failover skip the checks that only protect data: lag limits, unseen members and
-	// the never-promote tag. It never skips the checks that prevent two primaries.
+	// Force lets a failover skip the checks that only protect data: lag limits, members whose WAL
+	// position is unknown, and the never-promote tag. It never skips the checks that prevent two
+	// primaries.
 	Force bool   `json:"force,omitempty"`
 	Term  Term   `json:"term"` // term in which the request was submitted
 	By    string `json:"by"`
@@ -115,7 +116,7 @@ type Answer struct {
 	Code    AnswerCode `json:"code"`
 	Why     string     `json:"why,omitempty"`
 	Term    Term       `json:"term"`    // current term at the time of the answer
-	Primary MemberID   `json:"primary"` // holder of the grant at that time
+	Primary MemberID   `json:"primary"` // member that held the leader lock at the time of the answer
 	// End is the end of this cluster's WAL. It is set in the answer to a request to follow another
 	// cluster. That cluster must reach this position before it is promoted.
 	End LSN `json:"end,omitempty"`
@@ -130,8 +131,8 @@ func (a *Answer) forOtherWrites() bool {
 	return a.OtherWrites || (a.Code == AnswerRefused && strings.Contains(a.Why, " accepts writes"))
 }
 
-// keptAnswers is the number of answers that the store keeps. A requester watches the store, so it
-// misses its answer only if that many other requests finish before it reads.
+// keptAnswers is the number of answers that the store keeps. A client watches the store for its
+// answer, and misses it only if this many later requests finish before the client reads the update.
 const keptAnswers = 32
 
 // answerTo returns the answer to a request, or nil if there is none yet.
@@ -143,22 +144,22 @@ func (c *Cluster) answerTo(id string) *Answer {
 	return &c.Answers[i]
 }
 
-// answer extends a transaction so that it stores the answers.
+// answer adds an operation to txn that stores the given answers.
 func (c *Cluster) answer(k Keys, txn *dcs.Txn, answers ...Answer) {
 	all := slices.Concat(c.Answers, answers)
 	txn.If = append(txn.If, dcs.Cond{Key: k.answers(), Modified: c.AnswersRev})
 	txn.Then = append(txn.Then, dcs.Op{Key: k.answers(), Value: encode(all[max(0, len(all)-keptAnswers):])})
 }
 
-// end extends a transaction so that it deletes a request and stores the answer, provided that the
-// request is unchanged.
+// end adds operations to txn that delete a request and store its answer. The transaction succeeds
+// only if the request is unchanged.
 func (c *Cluster) end(k Keys, txn *dcs.Txn, order dcs.Cond, a Answer) {
 	txn.If = append(txn.If, order)
 	txn.Then = append(txn.Then, dcs.Op{Key: order.Key, Delete: true})
 	c.answer(k, txn, a)
 }
 
-// Failure is why a primary was lost.
+// Failure is the reason why a primary failed.
 type Failure uint8
 
 // The kinds of failure. Some kinds have their own cool-down in [Settings]; the others have no
@@ -222,8 +223,8 @@ func remember(log []Failover, f Failover) []Failover {
 	return slices.Delete(log, out, out+1)
 }
 
-// outdone reports whether the first of these failovers no longer affects any cool-down, because
-// enough later failovers have the same member and cause.
+// outdone reports whether log[0] is no longer needed to compute a cool-down, because the log has
+// enough later failovers with the same member and cause.
 func outdone(log []Failover) bool {
 	n := 0
 	for i := range log[1:] {
@@ -234,8 +235,9 @@ func outdone(log []Failover) bool {
 	return n >= repeated
 }
 
-// within reports whether a wall-clock time from any machine is less than d before or after now.
-// Clocks differ, and a timestamp from a wrong clock must not count forever.
+// within reports whether a wall-clock timestamp, possibly from another machine, is less than d away
+// from now. The limit also applies to future timestamps, so that one from a wrong clock does not
+// count as recent indefinitely.
 func within(now, wall int64, d time.Duration) bool {
 	age := time.Duration(now - wall)
 	return -d < age && age < d
@@ -255,7 +257,8 @@ func recentFailovers(log []Failover, now int64, window time.Duration) (n int, ol
 	return n, oldest
 }
 
-// flapReason returns the reason that operators see for an automatic pause.
+// flapReason returns the message that explains why automatic failover was paused after too many
+// failovers.
 func flapReason(log []Failover, now int64, window time.Duration) string {
 	var b strings.Builder
 	n, _ := recentFailovers(log, now, window)
@@ -271,11 +274,11 @@ func flapReason(log []Failover, now int64, window time.Duration) string {
 	return b.String()
 }
 
-// Downtime marks a member as under maintenance. It is not promoted, its server is not started, it
-// is left out of the synchronous set, and its problems raise no alarms.
+// Downtime marks a member as under maintenance. The member is not promoted, its server is not
+// started, it is left out of the synchronous set, and its problems raise no alarms.
 type Downtime struct {
 	Reason string `json:"reason"`
-	By     string `json:"by"` // the owner of the downtime
+	By     string `json:"by"` // user or program that scheduled the downtime
 	Wall   int64  `json:"wall"`
 	// Until is when the downtime expires, in Unix nanoseconds, or 0 for never.
 	Until int64 `json:"until,omitempty"`

@@ -53,7 +53,8 @@ func (d *decider) trackRequest(task requestTask) requestProgress {
 // endRequest records that no request is pending.
 func (m *Machine) endRequest() { m.HandID = "" }
 
-// forgetRequest is like endRequest, but also discards the preparation of a handover.
+// forgetRequest is like endRequest, but also resets the state of a switchover that was being
+// prepared.
 func (m *Machine) forgetRequest() {
 	m.HandID, m.HandTo, m.HandSince, m.HandReady, m.Hooked = "", "", 0, false, HookNone
 }
@@ -61,7 +62,7 @@ func (m *Machine) forgetRequest() {
 // markPrepared records that a handover is prepared, so the server can be stopped.
 func (m *Machine) markPrepared() { m.HandReady = true }
 
-// handTo records the member to which the grant will be released.
+// handTo records which member should receive the leader lock when this member releases it.
 func (m *Machine) handTo(target MemberID) { m.HandTo = target }
 
 // vetoRequest records that the hook has rejected the request.
@@ -101,12 +102,14 @@ func (p requestProgress) bothObserved() bool {
 	return queried && d.fresh() && d.in.View.ObsBegan >= p.since
 }
 
-// notObserved is the reason for refusing a request while bothObserved is false.
+// notObserved returns the message for a request that is rejected because the other cluster or the
+// local server could not be queried in time.
 func notObserved(cluster string) string {
 	return "this member's server does not respond, or no server of " + cluster + " responds"
 }
 
-// sourceAcceptsWrites is the reason for refusing to promote a cluster whose source is still writable.
+// sourceAcceptsWrites returns the message for a promotion that is rejected because the source
+// cluster is still writable.
 func sourceAcceptsWrites(cluster, address string) string {
 	return fmt.Sprintf("%s at %s accepts writes: stop that cluster, or make it follow this one", cluster, address)
 }

@@ -63,8 +63,8 @@ type SavedWAL struct {
 	Problem string `json:"problem,omitempty"`
 
 	// The manager sets the remaining fields.
-	Term    Term `json:"term,omitempty"`    // the term that replaced this WAL
-	Expired bool `json:"expired,omitempty"` // the files were already gone when the member last saved WAL
+	Term    Term `json:"term,omitempty"`    // the term whose promotion made this WAL obsolete
+	Expired bool `json:"expired,omitempty"` // the files have been removed; updated whenever the member saves WAL
 }
 
 // String returns the number of transactions and where they are saved.

@@ -36,13 +36,15 @@ func (d *decider) protectsCommits() bool {
 // different result.
 func (d *decider) holdBasis() int64 { return int64(max(d.c.ReignRev, d.c.SettingsRev)) }
 
-// rejoinHeld reports whether another rejoin would only be refused again.
+// rejoinHeld reports whether the member should postpone its rejoin, because the last attempt was
+// refused and a retry now would be refused too.
 func (d *decider) rejoinHeld() bool {
 	h := &d.m.Hold
 	return h.Held && h.Basis == d.holdBasis() && !d.reinitDue() && !d.reached(h.RetryAt)
 }
 
-// absorbHold raises or clears the alarm when a rejoin has ended.
+// absorbHold handles the outcome of a rejoin. It raises an alarm if the rejoin was refused to
+// protect committed transactions, and schedules a retry.
 func (d *decider) absorbHold(o *Outcome) {
 	h := &d.m.Hold
 	if h.Held = o.Fault == FaultDataAtRisk; h.Held {
@@ -52,7 +54,8 @@ func (d *decider) absorbHold(o *Outcome) {
 	}
 }
 
-// learnHold clears the alarm when the data has been replaced, or the member no longer has to rejoin.
+// learnHold clears the alarm about a refused rejoin once the data has been replaced or the member
+// no longer needs to rejoin.
 func (d *decider) learnHold() {
 	o := &d.in.View.Obs
 	resolved := d.fresh() && (o.Data != DataPresent || o.Streaming || o.Writable)
@@ -62,7 +65,7 @@ func (d *decider) learnHold() {
 	}
 }
 
-// promotions returns the terms of a history that began a timeline.
+// promotions returns the entries of history in which a new timeline was started.
 func promotions(history []TermEntry) []TermEntry {
 	return slices.CompactFunc(slices.Clone(history), func(a, b TermEntry) bool { return a.Timeline == b.Timeline })
 }
@@ -89,8 +92,9 @@ func replacing(history []TermEntry, s *SavedWAL) (terms []TermEntry, complete bo
 // lossAccepted reports whether an operator began a term and accepted the resulting data loss.
 func (e *TermEntry) lossAccepted() bool { return e.Forced || e.Cause == causeClusterPromoted }
 
-// holdReason says why saved WAL may hold acknowledged transactions whose loss no operator has
-// accepted. It is empty if the member may discard the WAL.
+// holdReason returns the reason why a rejoin must wait for an operator, or "" if the member may
+// discard the WAL. A rejoin must wait if the WAL may contain acknowledged transactions and no
+// operator has accepted their loss.
 func holdReason(history []TermEntry, s *SavedWAL) string {
 	terms, complete := replacing(history, s)
 	current := len(history) > 0 && s.Timeline == history[len(history)-1].Timeline
@@ -99,7 +103,7 @@ func holdReason(history []TermEntry, s *SavedWAL) string {
 	case s.Commits == 0:
 		return ""
 	case current && !ahead:
-		return "" // unreadable WAL that no term has replaced
+		return "" // the WAL is unreadable, but no promotion has made it obsolete
 	case !complete && (len(terms) == 0 || !terms[len(terms)-1].lossAccepted()):
 		return "the history has no failover that replaced its timeline"
 	}
@@ -118,10 +122,10 @@ func holdReason(history []TermEntry, s *SavedWAL) string {
 	return ""
 }
 
-// judged reports whether the verdict of a term covers the timeline on which saved WAL forked. It
-// does not for the first term in a new store, which has no information about earlier terms. Nor
-// does it for a term that merely continues its holder's previous term, because such a term inherits
-// the timeline but not the verdict.
+// judged reports whether this term's election assessed data loss on the timeline where the saved
+// WAL diverged. It returns false for the first term in a new store, which has no information about
+// earlier terms. It also returns false if the primary merely continued from its previous term,
+// because the new term inherits the timeline but not the assessment.
 func (e *TermEntry) judged(history []TermEntry, s *SavedWAL) bool {
 	if e.Parent == 0 || e.Parent > max(s.ForkTimeline, s.Timeline) {
 		return false
@@ -129,7 +133,8 @@ func (e *TermEntry) judged(history []TermEntry, s *SavedWAL) bool {
 	return len(e.Candidates) > 0 || history[0].Term < e.Term
 }
 
-// electedWith reports whether the holder of a term claimed to have a commit that its WAL lacks.
+// electedWith reports whether this term's primary is missing a saved commit even though the WAL
+// position it reported in the election included that commit.
 func (e *TermEntry) electedWith(s *SavedWAL) bool {
 	return s.FirstCommit != 0 && slices.ContainsFunc(e.Candidates, func(v Verdict) bool {
 		return v.Member == e.Holder && v.Timeline == s.ForkTimeline && s.FirstCommit <= v.LSN
@@ -145,7 +150,7 @@ func forkPoint(history []TermEntry, timeline uint32) LSN {
 	}
 	fork := terms[0].Start
 	for _, e := range history {
-		if e.Term > terms[0].Term { // a forced failover may have gone back further
+		if e.Term > terms[0].Term { // a later forced failover may have branched off at an earlier position
 			fork = min(fork, e.Start)
 		}
 	}

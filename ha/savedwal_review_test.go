@@ -31,7 +31,7 @@ func TestWhenSavedWALHoldsARejoin(t *testing.T) {
 	for name, c := range map[string]struct {
 		history []TermEntry
 		saved   SavedWAL
-		want    string // part of the reason; empty for none
+		want    string // substring of the expected reason; empty if the rejoin may proceed
 	}{
 		"safe failover":                      {[]TermEntry{first, safe}, tail, ""},
 		"safe failover, count unknown":       {[]TermEntry{first, safe}, with(func(s *SavedWAL) { s.Commits = CommitsUnknown }), ""},

@@ -93,7 +93,7 @@ type Settings struct {
 	// needs a watchdog and lease mode. When it is not set, the mode determines the level: "lease"
 	// or "locked out". Default FenceNone.
 	//
-	// A fencing device is a [Fencer] that proves the level.
+	// In Go, a fencing device is a [Fencer] that can confirm the required level.
 	Fencing FenceLevel
 	// MaxLag limits promotion with asynchronous replication: a member can be promoted only if it is at
 	// most this far behind the primary's last known position. A synchronous standby that stays further
@@ -134,7 +134,7 @@ type Settings struct {
 	Approve bool
 }
 
-// Durability says when a write is acknowledged, and so what a failover can
+// Durability determines when a write is acknowledged, and therefore which writes a failover can
 // lose.
 type Durability struct {
 	// K is the number of standbys that must flush a commit before it is acknowledged. With 1 or
@@ -202,7 +202,8 @@ func (d *Durability) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// AtOnce is the RestartLimit of clusters that do not wait for a crashed server.
+// AtOnce is a value for Settings.RestartLimit. It makes the cluster fail over immediately instead
+// of waiting for a crashed primary to restart.
 const AtOnce time.Duration = -1
 
 // Default values of settings.
@@ -265,9 +266,9 @@ func (c *Cluster) settingsOr(configured Settings) Settings {
 //	s.Durability = ha.Durability{K: 1, Quorum: true}
 //	fmt.Println(s.Bound().NodeCrash.Total())
 
-// Fast returns settings for a quiet network and machines that do not stall. They replace a primary
-// after 0.4 s of silence in quorum mode, or 3 s in lease mode. In quorum mode a stall of more than
-// 0.1 s can cause a failover.
+// Fast returns settings for a quiet network and machines that do not stall. With these settings, a
+// primary is replaced after 0.4 s of silence in quorum mode, or 3 s in lease mode. In quorum mode a
+// stall of more than 0.1 s can cause a failover.
 func Fast() Settings {
 	return Settings{
 		TTL: 3 * time.Second, SuspectAfter: 400 * time.Millisecond, ElectionWait: 300 * time.Millisecond,

@@ -13,17 +13,17 @@ import (
 	"time"
 )
 
-// settingField describes one field of Settings for its JSON form, plans, comparisons and
-// validation.
+// settingField describes how one field of Settings is encoded in JSON, compared, validated and
+// shown in plans.
 type settingField struct {
 	name string // the Go field name, also used in plans and errors
 	key  string // the field's key in JSON
 
 	text   func(*Settings) any                // JSON value, or nil for the default
 	read   func(*Settings, []byte) error      // parses the value that the text function returns
-	check  func(*Settings) []string           // violations that do not depend on other fields
+	check  func(*Settings) []string           // validates the field independently of the others
 	limit  func(*Settings) *time.Duration     // the field's address, if it is a duration
-	differ func(old, next *Settings) []string // "TTL: 5s -> 8s", nothing if they are equal
+	differ func(old, next *Settings) []string // describes a change, such as "TTL: 5s -> 8s"; nil if unchanged
 }
 
 // settingFields lists each field of Settings once, in the order in which plans show them. A new
@@ -62,7 +62,8 @@ var settingFields = [...]settingField{
 }
 
 // setting builds the entry for a field that uses its type's own JSON form. The check function may
-// be nil if every value is valid. The differ function may be nil if changes are shown as a whole.
+// be nil if every value is valid. If the differ function is nil, a change is shown as the complete
+// old and new values.
 func setting[T comparable](name string, at func(*Settings) *T, check func(T) []string, differ func(old, next T) []string) settingField {
 	var none T
 	f := settingField{
@@ -86,8 +87,8 @@ func setting[T comparable](name string, at func(*Settings) *T, check func(T) []s
 	return f
 }
 
-// durationSetting builds the entry for a duration, which is written as "5s". The word argument is a
-// negative value with a special meaning.
+// durationSetting builds the entry for a duration, which is written as "5s". The optional last
+// argument is a negative value that is accepted because it has a special meaning, such as AtOnce.
 func durationSetting(name string, at func(*Settings) *time.Duration, word ...time.Duration) settingField {
 	f := setting(name, at, func(d time.Duration) []string {
 		if slices.Contains(word, d) {
@@ -133,7 +134,7 @@ func (s Settings) differences(next Settings) []string {
 	return all
 }
 
-// change describes a changed value, or returns nil.
+// change formats the old and new values of a setting. It returns nil if they are equal.
 func change[T comparable](name string, old, next T) []string {
 	if old == next {
 		return nil
@@ -198,7 +199,8 @@ func (s *Settings) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// unreadable rewords a type error in terms of JSON types, because encoding/json names the Go type.
+// unreadable rewrites a type mismatch error from encoding/json so that it names the expected JSON
+// type instead of the Go type.
 func unreadable(err error) error {
 	var wrong *json.UnmarshalTypeError
 	if !errors.As(err, &wrong) {

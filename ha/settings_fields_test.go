@@ -73,7 +73,7 @@ func TestSettingFields(t *testing.T) {
 		}
 		p := Plan{Order: Order{Kind: OrderConfig, Settings: &set}}
 		if set.Validate() != nil {
-			continue // needs other settings too
+			continue // this field is valid only in combination with other settings
 		}
 		if p.planConfig(&Cluster{}); len(p.Steps) == 0 || p.Refused != "" {
 			t.Errorf("%s: the plan has no step: %+v", name, p)

@@ -24,8 +24,8 @@ import (
 )
 
 // TestSettingsPage keeps the tables of docs/settings.md in step with the code. Names and defaults
-// come from the type, ranges and rules from what Validate accepts, and the rest from the fields'
-// comments.
+// come from the Settings type. Ranges and rules are found by calling Validate. The descriptions
+// come from the field comments.
 func TestSettingsPage(t *testing.T) {
 	const page = "../docs/settings.md"
 	comments := fieldComments(t)
@@ -82,7 +82,7 @@ func atWorst(b ha.Phases) string {
 // settingLeaf is a field of Settings, or a field of a struct that is nested in Settings.
 type settingLeaf struct {
 	name    string // "Durability.K"
-	comment string // type and field, "Durability.K"
+	comment string // key for looking up the field's comment, such as "Durability.K"
 	index   []int
 	typ     reflect.Type
 }
@@ -117,7 +117,8 @@ func (l settingLeaf) of(s *ha.Settings) reflect.Value {
 	return reflect.ValueOf(s).Elem().FieldByIndex(l.index)
 }
 
-// accepts reports whether the field may have a value when all others have their defaults.
+// accepts reports whether n is a valid value for the field when all other settings have their
+// defaults.
 func (l settingLeaf) accepts(n int64) bool {
 	s := l.around()
 	l.of(&s).SetInt(n)
@@ -155,7 +156,7 @@ func plainText(v reflect.Value) string {
 	return fmt.Sprint(v.Interface())
 }
 
-// allowed is the range of a field when all others have their defaults.
+// allowed describes the field's valid range when all other settings have their defaults.
 func (l settingLeaf) allowed() string {
 	switch {
 	case l.typ == ofDuration:
@@ -197,7 +198,7 @@ func (l settingLeaf) allowed() string {
 	return "any size"
 }
 
-// short formats a duration for people, rounded down or up to whole milliseconds.
+// short formats a duration for display, rounded down or up to whole milliseconds.
 func short(d time.Duration, up bool) string {
 	if up {
 		d += time.Millisecond - 1
@@ -287,8 +288,9 @@ var (
 	docLink    = regexp.MustCompile(`\[([A-Za-z.]+)\]((?:\.[A-Z]\w*)?)`) // read-only
 )
 
-// fieldComments are the comments on the fields of this package's structs, as text for a
-// table: the first paragraph, without the sentence about the default.
+// fieldComments returns the comments on this package's struct fields, for use in the settings
+// table. It keeps only the first paragraph of each, and removes the sentence that states the
+// default.
 func fieldComments(t *testing.T) map[string]string {
 	t.Helper()
 	paths, err := filepath.Glob("*.go")

@@ -186,7 +186,7 @@ func TestBound(t *testing.T) {
 	}
 }
 
-// randomSettings returns valid settings from the whole range.
+// randomSettings returns random settings drawn from the full range of valid values.
 func randomSettings(r *rand.Rand) ha.Settings {
 	for {
 		ms := func(n int64) time.Duration { return time.Duration(1+r.Int64N(n)) * time.Millisecond }

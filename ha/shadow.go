@@ -24,12 +24,12 @@ type WouldKind uint8
 const (
 	WouldNothing WouldKind = iota
 	WouldSync              // change the active synchronous set
-	WouldFollow            // let its standby follow another member
-	WouldStart             // restart its server as primary, or start it as a standby
+	WouldFollow            // switch the local standby to another upstream
+	WouldStart             // restart the local server as primary, or start it as a standby
 	WouldRejoin            // rejoin the primary, with its existing data or a new copy
-	WouldStop              // stop its server, which must not be writable
+	WouldStop              // stop the local server because it must not accept writes
 	WouldWait              // an election is due but cannot succeed yet; see Would.Hold
-	WouldPromote           // take the grant and promote its server
+	WouldPromote           // take the leader lock and promote the local server
 )
 
 var wouldNames = [...]string{"nothing", "sync", "follow", "start", "rejoin", "stop", "wait", "promote"} // read-only
@@ -43,7 +43,8 @@ func (k WouldKind) MarshalText() ([]byte, error) { return marshalName(k, wouldNa
 // UnmarshalText parses the text that String returns.
 func (k *WouldKind) UnmarshalText(text []byte) error { return unmarshalName(k, wouldNames[:], text) }
 
-// Would is what a manager in shadow mode would do now if it were in charge.
+// Would describes the action that a manager in shadow mode would take now if it controlled the
+// server.
 type Would struct {
 	Kind   WouldKind `json:"kind,omitempty"`
 	Member MemberID  `json:"member,omitempty"` // member whose manager would act
@@ -78,10 +79,10 @@ type ShadowKind uint8
 
 // The kinds of entries.
 const (
-	ShadowWould   ShadowKind = iota + 1 // a manager would have acted, from Wall to End
+	ShadowWould   ShadowKind = iota + 1 // a manager would have taken an action during the entry's time range
 	ShadowChanged                       // another member became primary
-	ShadowBack                          // the primary returned after another member would have been promoted
-	ShadowSplit                         // servers of two members accepted writes, from Wall to End
+	ShadowBack                          // the primary recovered, but the managers would already have failed over
+	ShadowSplit                         // two servers accepted writes during the entry's time range
 )
 
 var shadowKindNames = [...]string{"", "would", "changed", "back", "split"} // read-only
@@ -106,8 +107,8 @@ type ShadowEntry struct {
 	// Would is what the manager would have done. If the entry records an observed event, Would is
 	// the promotion that the manager would have made before that event, if any.
 	Would Would `json:"would,omitzero"`
-	// After is how much later the current HA tool's primary took writes, counted from when this
-	// manager would have made the promotion in Would. It is measured on this manager's monotonic
+	// After is the delay between the time this manager would have promoted a member and the time the
+	// primary chosen by the other HA tool accepted writes. It is measured on this manager's monotonic
 	// clock.
 	After    time.Duration `json:"after,omitempty"`
 	From     MemberID      `json:"from,omitempty"`     // the previous primary, for ShadowChanged, ShadowBack and ShadowSplit
@@ -150,21 +151,21 @@ type ShadowRecord struct {
 	As       State   `json:"as"`                 // the state that the manager would be in if it were in charge
 	Suspect  Term    `json:"suspect,omitempty"`  // like MemberStatus.Suspect, but holds a timeline number
 	Final    Term    `json:"final,omitempty"`    // like MemberStatus.Final, but holds a timeline number
-	Released Term    `json:"released,omitempty"` // term in which this manager would have released the grant
-	End      LSN     `json:"end,omitempty"`      // end of WAL that would have been recorded on releasing the grant
+	Released Term    `json:"released,omitempty"` // term in which this manager would have released the leader lock
+	End      LSN     `json:"end,omitempty"`      // end of WAL that the manager would have recorded when releasing the leader lock
 	Exact    bool    `json:"exact,omitempty"`
 	Lost     bool    `json:"lost,omitempty"`
 	Start    LSN     `json:"start,omitempty"` // on a primary, an upper bound on where its timeline began
 	Sync     SyncSet `json:"sync,omitzero"`   // on a primary, the active synchronous set, by member name
-	// Alien is true if the active set has names that match no member.
+	// Alien is true if the active synchronous set contains names that match no member.
 	Alien bool `json:"alien,omitempty"`
 	// Strangers is the number of this server's standbys that have no manager in shadow mode.
 	Strangers int      `json:"strangers,omitempty"`
 	Alias     MemberID `json:"alias,omitempty"` // the name by which the upstream knows this member
 
-	// Saw is the ID of a take-over request. It confirms that the manager observed its server after
-	// reading that request. Writes is true if that server accepts writes, or would as soon as it
-	// resumes.
+	// Saw holds the ID of a take-over request once the manager has read the request and checked its
+	// server again. The Writes field is the result of that check: true if the server accepts writes,
+	// or is frozen and would accept them on resuming.
 	Saw    string `json:"saw,omitempty"`
 	Writes bool   `json:"writes,omitempty"`
 
@@ -188,11 +189,11 @@ func (r *ShadowRecord) same(o *ShadowRecord) bool {
 	})
 }
 
-// TakeOver is the request to take over a cluster in shadow mode, and afterwards the record of that
-// take-over.
+// TakeOver is a request to end shadow mode and start managing the cluster. After the request is
+// executed, it remains in the store as a record.
 type TakeOver struct {
 	ID      string   `json:"id"`
-	Primary MemberID `json:"primary"` // member that takes writes, and whose manager begins the first term
+	Primary MemberID `json:"primary"` // the current primary; its manager begins the first term
 	Manager string   `json:"manager"` // the HA tool that the operator has declared stopped
 	// Without lists the members that the take-over should include even though their managers are not
 	// running.
@@ -226,9 +227,9 @@ func shadowTxn(k Keys, name MemberID, txn dcs.Txn) bool {
 	return true
 }
 
-// shadowed reports whether a node must not act: it is configured for shadow mode and the cluster
-// has not been taken over, or the other managers are in shadow mode. Between the take-over request
-// and the first term, only the member that the request names acts.
+// shadowed reports whether a node may only observe. That is the case if the node is configured for
+// shadow mode and the cluster has not been taken over, or if the other managers are in shadow mode.
+// Between a take-over request and the first term, only the primary named in the request may act.
 func shadowed(self *Self, c *Cluster) bool {
 	switch {
 	case c == nil:
@@ -257,8 +258,8 @@ func (c *Cluster) Shadowed() bool {
 // The code below isolates a node in shadow mode. Whatever the node decides, its actions run with
 // restricted access to the engine and the store.
 
-// errShadow means that a node in shadow mode was about to act. This should not happen, because the
-// table of duties allows no such action in shadow mode.
+// errShadow means that a node in shadow mode was about to act. This should not happen, because
+// [Duties] allows no such action in shadow mode.
 var errShadow = errors.New("ha: shadow mode: not allowed")
 
 // observerEngine is the part of an engine that observation needs.
@@ -300,7 +301,7 @@ func (s shadowStore) Commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, err
 // reportShadow reports journal entries that have begun or ended.
 func (n *Node) reportShadow(from *Shadow, d *Decision) {
 	entries := d.Machine.Shadow.Record.Entries
-	old := entries[:max(0, len(entries)-1)] // already reported by an earlier run
+	old := entries[:max(0, len(entries)-1)] // already reported before the manager restarted
 	if from != nil {
 		old = from.Record.Entries
 	}

@@ -20,8 +20,8 @@ type Shadow struct {
 	Told   bool         `json:"told,omitempty"` // the current intended action is in the journal
 
 	Primary  MemberID     `json:"primary,omitempty"`  // the member that was last seen accepting writes
-	Timeline uint32       `json:"timeline,omitempty"` // its timeline
-	Due      Would        `json:"due,omitzero"`       // a promotion that has become due since Primary was last seen
+	Timeline uint32       `json:"timeline,omitempty"` // the timeline of that member
+	Due      Would        `json:"due,omitzero"`       // promotion that would have started since the primary was last seen
 	DueAt    Instant      `json:"dueAt,omitempty"`
 	DueRev   dcs.Revision `json:"dueRev,omitempty"` // revision of the primary's status when the promotion became due
 
@@ -31,7 +31,7 @@ type Shadow struct {
 	Order   string  `json:"order,omitempty"` // ID of the take-over request that was seen
 	OrderAt Instant `json:"orderAt,omitempty"`
 
-	Led      uint32 `json:"led,omitempty"` // timeline that this member's server writes
+	Led      uint32 `json:"led,omitempty"` // timeline on which this member's server is primary
 	LedStart LSN    `json:"ledStart,omitempty"`
 }
 
@@ -93,7 +93,8 @@ func (d shadowArbiter) witness(s *Shadow) {
 	}
 }
 
-// memory returns a copy of the shadow memory, or a new one with the previous run's journal.
+// memory returns a copy of the node's Shadow state. After a restart, it returns a new state that
+// contains the journal from before the restart.
 func (d shadowArbiter) memory() Shadow {
 	if d.m.Shadow != nil {
 		return *d.m.Shadow
@@ -114,7 +115,8 @@ func (d shadowArbiter) memory() Shadow {
 // because each simulated action can lead to another.
 const pretendRounds = 6
 
-// pretend runs the ordinary decision on the overlay.
+// pretend runs the normal decision logic on simulated cluster records, to determine what an active
+// manager would do.
 func (d shadowArbiter) pretend(s *Shadow) {
 	obs, rec := translated(&d.in.View.Obs, d.c)
 	c := overlay(d.c, d.set)
@@ -157,7 +159,7 @@ func (d shadowArbiter) pretend(s *Shadow) {
 	}
 	s.Machine = w
 	if would.Kind == WouldPromote && s.Record.Would.Kind != WouldPromote && d.dueElsewhere(would.Term).Kind != WouldNothing {
-		would = Would{} // the other member would have promoted by now, before this one's turn
+		would = Would{} // the other member would already have been promoted instead of this one
 	}
 	if obs.Writable && s.Led != obs.Timeline {
 		s.Led, s.LedStart = obs.Timeline, obs.LSN
@@ -173,7 +175,7 @@ func (d shadowArbiter) pretend(s *Shadow) {
 	d.reportIntent(s, would, &because)
 }
 
-// ending is the end of a reign, as its holder would have recorded it.
+// ending holds what the primary's manager would have recorded at the end of its term.
 type ending struct {
 	term  Term
 	lsn   LSN
@@ -181,8 +183,8 @@ type ending struct {
 	lost  bool
 }
 
-// supposed reports whether an action is assumed to be done. That applies if no observation could
-// ever show the action, or if its effect is already present.
+// supposed reports whether the simulation should treat an action as completed. It does so if the
+// action has no observable effect, or if the server is already in the resulting state.
 func supposed(a *Action, o *Observation) bool {
 	switch a.Kind {
 	case ActPublish, ActDetach, ActRelease:
@@ -191,7 +193,7 @@ func supposed(a *Action, o *Observation) bool {
 	return a.Kind == ActStop && !o.Running
 }
 
-// suppose records the effect of an action that is assumed to be done.
+// suppose updates the simulated state as if the action had been executed.
 func (d shadowArbiter) suppose(w *Machine, a *Action, o *Observation, c *Cluster, end *ending) {
 	switch {
 	case a.Kind == ActObserve:
@@ -253,9 +255,9 @@ func wouldOf(in *Input, d *Decision) Would {
 	return out
 }
 
-// reportIntent begins, continues or ends the entry for this node's intended action. An intention that
-// lasts less than a heartbeat gets no entry, because servers pass through transient states. Only a
-// promotion is recorded immediately.
+// reportIntent updates the journal with the action that this node would take. Because servers pass
+// through transient states, an action is recorded only after it has been pending for one heartbeat
+// interval. A promotion is recorded immediately.
 func (d shadowArbiter) reportIntent(s *Shadow, now Would, because *Record) {
 	r := &s.Record
 	if r.Would != now {
@@ -289,7 +291,7 @@ func (d shadowArbiter) enterJournal(s *Shadow, e ShadowEntry) {
 	s.Record.Entries = append(append(make([]ShadowEntry, 0, len(old)+1), old...), e)
 }
 
-// endEntry ends the latest entry of a kind.
+// endEntry sets the end time of the latest journal entry of kind k.
 func (s *Shadow) endEntry(k ShadowKind, wall int64) {
 	s.Record.Entries = slices.Clone(s.Record.Entries)
 	for i := len(s.Record.Entries) - 1; i >= 0; i-- {
@@ -321,7 +323,7 @@ func (d shadowArbiter) compare(s *Shadow) {
 			e.After = d.now.Sub(s.DueAt)
 		}
 		if s.Timeline == led && s.Primary != p.Name {
-			e.Would, e.After = Would{}, 0 // two primaries shared a timeline, so the due promotion is meaningless
+			e.Would, e.After = Would{}, 0 // both primaries used one timeline, so the simulated promotion is not comparable
 		}
 		d.enterJournal(s, e)
 		s.Primary, s.Timeline, s.Due, s.DueAt, s.DueRev = p.Name, led, Would{}, 0, 0
@@ -350,7 +352,8 @@ func (d shadowArbiter) noteDue(s *Shadow, p *Member) {
 	}
 }
 
-// due returns a promotion that any node would start now to replace this primary.
+// due returns the promotion that this or another node would start now to replace primary p, if
+// there is one.
 func (d shadowArbiter) due(s *Shadow, p *Member) Would {
 	next := Term(p.Status.Timeline) + 1
 	if w := s.Record.Would; w.Kind == WouldPromote && w.Term == next {
@@ -372,8 +375,8 @@ func (d shadowArbiter) dueElsewhere(next Term) Would {
 	return Would{}
 }
 
-// noteSplit records that two servers accept writes. It waits for a TTL, by which time each
-// reporting node has observed again or, if frozen, lost its session.
+// noteSplit records that two servers accept writes. To rule out stale reports, it first waits for
+// one TTL. By then, each node has either checked its server again or lost its session.
 func (d shadowArbiter) noteSplit(s *Shadow, p *Member) {
 	other := splitOf(d.c)
 	switch {
@@ -396,7 +399,7 @@ func (d shadowArbiter) noteSplit(s *Shadow, p *Member) {
 	}
 }
 
-// publish writes the shadow's own record when it has changed.
+// publish writes this node's ShadowRecord to the store if it has changed.
 func (d shadowArbiter) publish() {
 	me := d.c.Member(d.in.Self.Name)
 	if d.m.Shadow == nil || d.in.View.Closing || !d.storeReady() || d.m.SessionRev == 0 {

@@ -282,7 +282,8 @@ func TestTakeOverNamesTheEndOfSynchronousReplication(t *testing.T) {
 	})
 }
 
-// TestTakeOverIsRefused checks that every obstacle has a type, and that nothing changes.
+// TestTakeOverIsRefused checks that each reason for refusing a take-over is reported as a typed
+// error, and that a refused take-over changes nothing.
 func TestTakeOverIsRefused(t *testing.T) {
 	bad := ha.Settings{TTL: time.Millisecond}
 	for name, c := range map[string]struct {
@@ -332,8 +333,8 @@ func TestTakeOverIsRefused(t *testing.T) {
 	}
 }
 
-// TestTakeOverWithoutAMember checks that a take-over can proceed without a member if the request
-// names that member.
+// TestTakeOverWithoutAMember checks that a take-over can proceed while one member's manager is
+// down, provided that the request lists that member.
 func TestTakeOverWithoutAMember(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.shadowed()
@@ -350,8 +351,8 @@ func TestTakeOverWithoutAMember(t *testing.T) {
 	})
 }
 
-// TestTakeOverIsWithdrawn checks that nothing changes, then or later, if the primary's node does
-// not respond.
+// TestTakeOverIsWithdrawn checks that a take-over request is withdrawn if the primary's node does
+// not respond. The request must not take effect later.
 func TestTakeOverIsWithdrawn(t *testing.T) {
 	inLab(t, func(l *lab) {
 		touched := l.shadowed()
@@ -370,8 +371,8 @@ func TestTakeOverIsWithdrawn(t *testing.T) {
 	})
 }
 
-// TestShadowRefusesRequests checks that requests that need active nodes are refused immediately,
-// and that settings can be prepared.
+// TestShadowRefusesRequests checks that a cluster in shadow mode immediately rejects requests that
+// would require a manager to act. Settings can still be stored for later use.
 func TestShadowRefusesRequests(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.shadowed()

@@ -19,7 +19,7 @@ func TestSlotSpec(t *testing.T) {
 		records *ha.Cluster
 		self    ha.MemberID
 		state   ha.State
-		want    string // Keep and Successors
+		want    string // the expected Keep and Successors fields, as text
 	}{
 		{"primary", led(3), "m1", ha.StatePrimary, "[m2 m3] [m2 m3]"},
 		{"primary of a member that is down", led(3, down), "m1", ha.StatePrimary, "[m2 m3] [m2 m3]"},

@@ -33,7 +33,7 @@ func inStandbyCluster(r *rand.Rand, in *ha.Input) {
 		m.Source.Far = m.Source.Best
 	}
 	if some(4) {
-		if some(2) { // with a partner, which may have been promoted
+		if some(2) { // add a partner cluster, which may have been promoted
 			c.PartnerRev, c.Partner = 66, ha.Partner{Source: src}
 			m.Source.Best.Timeline, m.Source.LookedAt = uint32(r.IntN(40)), in.Now
 		}

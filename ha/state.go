@@ -3,7 +3,8 @@
 
 package ha
 
-// State describes what a node is doing with its member. It is not the server's [Role].
+// State is the state of the node that manages a member. It is distinct from the database server's
+// [Role].
 type State uint8
 
 // The states of a node. [Duties] lists the actions of each state, and [Transition] defines the
@@ -13,18 +14,18 @@ const (
 	// the server or its data, with one exception: it stops a writable server if it cannot verify in
 	// time that the server may accept writes.
 	StateStarting State = iota
-	// StateStandby means that the server follows the holder of the grant, or is waiting for a
-	// primary to follow.
+	// StateStandby means that the server follows the member that holds the grant (the leader lock),
+	// or is waiting for a primary to follow.
 	StateStandby
-	// StateElecting means that the grant is free. The node finalizes and publishes the end of its
-	// WAL, and takes the grant if it is the best candidate.
+	// StateElecting means that no member holds the grant (the leader lock). The node determines and
+	// publishes its final WAL position, and takes the grant if its member is the best candidate.
 	StateElecting
 	// StatePromoting means that the node holds the grant and makes its server writable.
 	StatePromoting
 	// StatePrimary means that the node holds the grant, and its server accepts writes.
 	StatePrimary
-	// StateDemoting means that the server is being stopped. The grant is then released, if it is
-	// still held.
+	// StateDemoting means that the server is being stopped. Afterwards, the node releases the grant
+	// (the leader lock) if it still holds it.
 	StateDemoting
 	// StateRebuilding means that the member is rejoining the primary as a standby, which may require
 	// rewinding or copying its data. An empty directory is filled with a copy.
@@ -40,16 +41,16 @@ const (
 	// would do, but does not act.
 	StateShadow
 	// StateLeading means that the database has made this member its primary (ArbitrationDCF,
-	// ArbitrationStorage). The server accepts writes and the node records that. No lease protects the
-	// writes.
+	// ArbitrationStorage). The server accepts writes without depending on a lease, and the node
+	// records it as primary in the store.
 	StateLeading
 	// StateMinority means that an operator has requested that this member run alone, because its
 	// group has lost the majority. The node stays in this state until the group is in normal mode
 	// again.
 	StateMinority
-	// StateHeld means that another member runs in minority mode, or that this member's node is not
-	// in the DCF group. The server stays stopped until its data has been copied, the request is
-	// cancelled, or its node has joined.
+	// StateHeld means that the server is kept stopped, because another member runs in minority mode
+	// or this member is not in the DCF group. The state ends when the member's data has been replaced
+	// by a copy, the minority request is cancelled, or the member has joined the group.
 	StateHeld
 	// StateJoining means that the server is not on the member list of the shared storage
 	// (ArbitrationStorage). The node ensures that the server is stopped, registers it, and starts it.
@@ -98,7 +99,8 @@ const (
 	// TriggerOutside means that the server is not attached to the shared storage
 	// (ArbitrationStorage), because it is not running, was fenced, or is not on the member list.
 	TriggerOutside
-	// TriggerGrantFree means that the grant is free and elections are allowed.
+	// TriggerGrantFree means that no member holds the grant (the leader lock) and elections are
+	// allowed.
 	TriggerGrantFree
 	// TriggerGrantMine means that this member holds the grant of the latest term.
 	TriggerGrantMine
@@ -106,16 +108,17 @@ const (
 	TriggerGrantElsewhere
 	// TriggerGrantLost means that this member no longer holds the grant.
 	TriggerGrantLost
-	// TriggerDeadline means that by this node's clock, the lease may have expired (R1).
+	// TriggerDeadline means that the lease may have expired according to this node's clock (rule R1
+	// in docs/safety.md).
 	TriggerDeadline
 	// TriggerWritable means that the server accepts writes although it must not.
 	TriggerWritable
-	// TriggerPromoted means that the server of the holder accepts writes.
+	// TriggerPromoted means that this member holds the grant and its server now accepts writes.
 	TriggerPromoted
 	// TriggerPromotionFailed means that the promotion failed, was vetoed or took too long.
 	TriggerPromotionFailed
 	// TriggerServerLost means that the primary's server has been down or unresponsive for longer than
-	// a restart in place may take.
+	// the time allowed for restarting it.
 	TriggerServerLost
 	// TriggerUnfit means that the primary has lost a prerequisite, such as a required watchdog or a
 	// responsive disk.
@@ -124,8 +127,9 @@ const (
 	TriggerHandOver
 	// TriggerReleased means that the server is stopped, and the grant is released or gone.
 	TriggerReleased
-	// TriggerDiverged means that the data is missing or cannot follow the primary as it is. This
-	// includes a newly created database that is not the cluster's and was never written to.
+	// TriggerDiverged means that the data is missing, or must be rewound or replaced before the
+	// server can follow the primary. It also applies to a newly initialized, unused database that
+	// does not belong to the cluster.
 	TriggerDiverged
 	// TriggerRejoined means that the member has rejoined the primary as a standby.
 	TriggerRejoined
@@ -146,13 +150,13 @@ const (
 	TriggerDeposed
 	// TriggerAlone means that the records require this member to run alone, in DCF minority mode.
 	TriggerAlone
-	// TriggerMajority means that the records show that the group is in normal mode again.
+	// TriggerMajority means that the DCF group has left minority mode, according to the store.
 	TriggerMajority
 	// TriggerHeld means that the records require this member's server to stay stopped.
 	TriggerHeld
 	// TriggerMain means that this member holds the grant of a standby cluster.
 	TriggerMain
-	// TriggerSuperseded means that the partner was promoted to replace this cluster.
+	// TriggerSuperseded means that the partner cluster was promoted to replace this cluster.
 	TriggerSuperseded
 	numTriggers
 )

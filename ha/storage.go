@@ -27,10 +27,9 @@ import (
 //
 // Follow, Detach, Rejoin, Init and SetSync are not called.
 type StorageMember interface {
-	// FenceHost revokes write access from the host that runs the given instance, which belongs to
-	// another member. It returns nil only after verifying that the storage no longer has that host
-	// registered, so none of its writes arrives until a Start there restores its access. Fencing a
-	// host without write access is not an error.
+	// FenceHost revokes write access from the host of another member's instance. It returns nil only
+	// after verifying that the host is no longer registered with the storage. The host then cannot
+	// write until Start is called on it again. Fencing a host without write access is not an error.
 	//
 	// If no other member can fence the host, a member may call FenceHost before it starts its own
 	// server. While no server of the calling member is running, FenceHost may therefore give the
@@ -38,7 +37,7 @@ type StorageMember interface {
 	FenceHost(ctx context.Context, instance int) error
 }
 
-// Attachment is the connection of a member's host to the shared storage.
+// Attachment describes a member's access to the shared storage.
 type Attachment struct {
 	// Instance is the member's instance number, 0 to 63: INST_ID of its dssserver and
 	// ss_instance_id of its database.
@@ -50,40 +49,44 @@ type Attachment struct {
 	Dual bool `json:"dual,omitempty"`
 	// Follows is true if the storage marks its database as belonging to a standby cluster.
 	Follows bool `json:"follows,omitempty"`
-	// Together is the number of servers in the last reform, or 0 if unknown.
+	// Together is the number of servers that took part in the last reform (cluster reconfiguration),
+	// or 0 if unknown.
 	Together int `json:"together,omitempty"`
 }
 
 // StorageMemory is the part of a [Machine] that holds the state used with shared storage
 // ([ArbitrationStorage]).
 type StorageMemory struct {
-	// Mine is the ResourceInstance.Since value that this manager last wrote for its own instance, or
-	// 0 if the value is no longer needed. Asked is the Since value of a write that is still in
-	// progress.
+	// Mine is the version (ResourceInstance.Since) that this manager last wrote to its own entry in
+	// the member list, or 0 if it is no longer needed. The Asked field holds the version that is
+	// currently being written.
 	Mine   uint64  `json:"mine,omitempty"`
 	Asked  uint64  `json:"asked,omitempty"`
-	Begun  bool    `json:"begun,omitempty"`  // a start has succeeded
+	Begun  bool    `json:"begun,omitempty"`  // the server has been started successfully
 	Starts int     `json:"starts,omitempty"` // consecutive unsuccessful starts
 	At     Instant `json:"at,omitempty"`     // earliest time to start the server
 	// Answered is true once the server has responded since its start. Until then it is waiting for
 	// its first reform and accepts no connections.
 	Answered bool `json:"answered,omitempty"`
-	// Stirred is the last time at which this manager saw a reason for a reform: the member list or
-	// its locks changed, or a lost member was still listed. Rev is the list's revision at that time.
+	// Stirred is the last time at which this manager saw an event that triggers a reform (cluster
+	// reconfiguration): the member list or its locks changed, or a lost member was still listed. Rev
+	// is the list's revision at that time.
 	Stirred Instant      `json:"stirred,omitempty"`
 	Rev     dcs.Revision `json:"rev,omitempty"`
 
-	// Fence is the ResourceInstance.Since value of the instance that is being fenced. Proof is the
-	// Since value of an instance that was marked for fencing and has been fenced.
+	// Fence identifies the instance that is being fenced. The Proof field identifies an instance that
+	// was marked for fencing and is now confirmed fenced. Both hold a ResourceInstance.Since value.
 	Fence   uint64  `json:"fence,omitempty"`
 	Proof   uint64  `json:"proof,omitempty"`
 	FenceAt Instant `json:"fenceAt,omitempty"` // earliest time for the next fencing attempt
-	// Vacant is when this manager first saw that there is no leader with a running manager.
+	// Vacant is when this manager first saw that the cluster had no leader, or that the leader's
+	// manager was down.
 	Vacant Instant `json:"vacant,omitempty"`
-	// Chosen is the time since which this member has held the lock without accepting
-	// writes.
+	// Chosen is the start of the period in which this member has held the database lock without
+	// accepting writes.
 	Chosen Instant `json:"chosen,omitempty"`
-	// Barren is true if this member held the lock but its last start did not make it primary.
+	// Barren is true if the server failed to become primary after its last start, even though this
+	// member held the database lock.
 	Barren bool `json:"barren,omitempty"`
 }
 
@@ -112,7 +115,7 @@ func (d storageArbiter) trigger() Trigger {
 	}
 	switch {
 	case d.otherDatabase():
-		return TriggerForeign // even an unused database is foreign, because no copy can replace it
+		return TriggerForeign // shared storage cannot be replaced by a copy, even if its database is unused
 	case d.in.View.Closing:
 		return TriggerClosing
 	}
@@ -160,15 +163,15 @@ func (d storageArbiter) inStorageStarting() Trigger {
 	case o.Data != DataPresent, o.SystemID == "", o.Storage == nil:
 		return TriggerSteady
 	case o.Running && !o.Storage.Fenced && d.place() != nil:
-		return TriggerReady // an earlier run of this manager started the server, and it may keep running
+		return TriggerReady // the server was started before the manager restarted, and may keep running
 	}
 	return TriggerOutside
 }
 
-// place returns this member's instance on the list, or nil.
+// place returns this member's entry in the storage's member list, or nil if it has none.
 func (d storageArbiter) place() *ResourceInstance { return d.c.DMS.Of(d.in.Self.Name) }
 
-// chosen reports whether this member has the lock of the database.
+// chosen reports whether this member holds the database lock, which determines the primary.
 func (d storageArbiter) chosen() bool {
 	x := d.c.DMS.Holder(LockReformer)
 	return x != nil && x.Name == d.in.Self.Name
@@ -225,8 +228,8 @@ func (d storageArbiter) duty() {
 	}
 }
 
-// dutyStorageStarting records the cluster's database. The database and each member's instance must
-// have been created beforehand.
+// dutyStorageStarting records the identity of the cluster's database in the store. The database and
+// each member's instance must have been created beforehand.
 func (d storageArbiter) dutyStorageStarting() {
 	o := &d.in.View.Obs
 	if !d.m.Loaded || !d.fresh() {
@@ -248,8 +251,8 @@ func (d storageArbiter) dutyStorageStarting() {
 	}
 }
 
-// dutySharing is the duty of a member whose server is running: it marks itself online, records the
-// primary that the database has chosen, and helps to maintain the list.
+// dutySharing runs while this member's server is running. It marks the member as online, records
+// the primary that the database has chosen, and helps maintain the storage's member list.
 func (d storageArbiter) dutySharing() {
 	if d.otherDatabase() {
 		d.again()
@@ -346,7 +349,7 @@ func (d storageArbiter) dutyJoining() {
 	}
 	if !m.Stopped {
 		s.Begun = false
-		d.stop(false) // this also ends everything that an earlier start began
+		d.stop(false) // also stops anything left over from an earlier start
 		return
 	}
 	if !d.fresh() {
@@ -395,14 +398,14 @@ func (d storageArbiter) dutyJoining() {
 }
 
 // startIsFutile reports whether the start in progress cannot succeed or is no longer wanted. The
-// lost argument is a lost member that blocks the start, or nil.
+// argument is the failed member that is blocking the start, or nil if there is none.
 func (d storageArbiter) startIsFutile(lost *ResourceInstance) bool {
 	return lost != nil || (d.place() != nil && d.givesUp()) || d.c.turning()
 }
 
 // givesUp reports whether this member, whose server is stopped, should leave the storage's member
-// list. It does so if it holds the lock, another member can lead, and its own server has not
-// returned in time. A member without the lock does not block other members.
+// list. It should leave if it holds the database lock, its server has not restarted in time, and
+// another member can become primary. A member without the lock does not block other members.
 func (d storageArbiter) givesUp() bool {
 	s := &d.m.Storage
 	switch {

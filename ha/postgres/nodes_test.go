@@ -66,8 +66,8 @@ func TestWritesWaitForAbsentMembers(t *testing.T) {
 				must(t, err)
 				return s.Term
 			}
-			// waits checks that a write blocks for the given time within one term. A killed primary
-			// may return briefly and then lose an election.
+			// waits checks that a write stays blocked for duration d while the term stays the same. The
+			// term can change because a killed primary may restart briefly and then lose an election.
 			waits := func(key string, d time.Duration) {
 				t.Helper()
 				for n := 0; ; n++ {
@@ -76,7 +76,7 @@ func TestWritesWaitForAbsentMembers(t *testing.T) {
 					short, cancel := context.WithTimeout(ctx, d)
 					err := primary.Write(short, fmt.Sprint(key, n))
 					cancel()
-					if err == nil { // in whatever term
+					if err == nil { // the write must not succeed, even if the term has changed
 						t.Errorf("%s was acknowledged", key)
 					}
 					o, looked := primary.engine.Observe(ctx)
@@ -89,7 +89,7 @@ func TestWritesWaitForAbsentMembers(t *testing.T) {
 					return
 				}
 			}
-			waits("a", 4*time.Second) // two leases
+			waits("a", 4*time.Second) // twice the lease duration
 			before := primary
 			must(t, primary.Kill())
 			eventually(ctx, t, func() bool { return !before.observe(ctx, t).Writable })
@@ -110,9 +110,9 @@ func TestWritesWaitForAbsentMembers(t *testing.T) {
 	}
 }
 
-// TestPrimaryThatRejectsStandbys covers the case in which the replication password was changed, and
-// the streams break. Any other primary would also reject the standbys, so the current primary keeps
-// its role until the password is fixed.
+// TestPrimaryThatRejectsStandbys changes the replication password, so that the standbys cannot
+// reconnect. Any other primary would also reject the standbys, so the current primary keeps its
+// role until the password is fixed.
 func TestPrimaryThatRejectsStandbys(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

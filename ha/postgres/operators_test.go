@@ -96,7 +96,7 @@ func TestRewindWaitsForAFreeConnection(t *testing.T) {
 		}
 		defer conn.Close(ctx)
 		_, err = conn.Exec(ctx, "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'postgres'")
-		if err == nil { // WITH (FORCE) came with release 13
+		if err == nil { // WITH (FORCE) requires PostgreSQL 13 or later
 			_, err = conn.Exec(ctx, "DROP DATABASE IF EXISTS postgres")
 		}
 		return err == nil
@@ -216,8 +216,8 @@ func TestHealthyServerThatSeemsToHang(t *testing.T) {
 	}
 }
 
-// TestStopDoesNotWaitForTheArchive covers the case in which the archive hangs, and a planned stop
-// has nothing else to wait for.
+// TestStopDoesNotWaitForTheArchive verifies that a planned stop completes when a hanging WAL
+// archiver is the only thing that delays it.
 func TestStopDoesNotWaitForTheArchive(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -243,8 +243,8 @@ func TestStopDoesNotWaitForTheArchive(t *testing.T) {
 	}
 }
 
-// TestPromotionDoesNotWaitForTheArchive covers the case in which the object store failed together
-// with the primary.
+// TestPromotionDoesNotWaitForTheArchive verifies that a standby is promoted even if the object
+// store that holds the WAL archive failed together with the primary.
 func TestPromotionDoesNotWaitForTheArchive(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -292,8 +292,8 @@ func TestUpstreamWithoutAFreeSlot(t *testing.T) {
 	}
 }
 
-// TestCopyPreservesTheMembersCertificate verifies that a copy keeps the member's certificate and,
-// if the data directory is a symbolic link, the link's target.
+// TestCopyPreservesTheMembersCertificate verifies that a member keeps its own certificate when its
+// data is copied again. If the data directory is a symbolic link, the link must keep its target.
 func TestCopyPreservesTheMembersCertificate(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -388,7 +388,7 @@ func TestStandbyThatCouldNotReconnect(t *testing.T) {
 }
 
 // TestMemberFromABackup covers the case in which an operator has restored a backup as a new
-// member's data. The backup contains no WAL, and nothing else is copied.
+// member's data. The backup contains no WAL. The member must join without copying the data again.
 func TestMemberFromABackup(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

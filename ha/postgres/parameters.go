@@ -86,8 +86,8 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 	return e.waitingSettings(ctx)
 }
 
-// writeParameters rewrites the managed file with new parameters and its current role settings. The old
-// parameters stay in effect until that succeeds.
+// writeParameters rewrites the managed configuration file with the new parameters, and preserves
+// the role settings in it. If the write fails, the old parameters stay in effect.
 func (e *Engine) writeParameters(next map[string]string) error {
 	main, err := os.ReadFile(e.dir.Path("postgresql.conf"))
 	if err != nil {
@@ -152,8 +152,8 @@ func (p *programs) checkParameters(ctx context.Context, next map[string]string) 
 	if _, err := p.run(ctx, "postgres", nil, "-D", p.cfg.DataDir, "--config-file="+trial, "-C", "max_connections"); err != nil {
 		return err
 	}
-	// Check the one rule that individually valid values can violate together (PostmasterMain in
-	// postmaster.c).
+	// Values that are valid on their own can still conflict: the reserved connections must be fewer
+	// than max_connections (PostmasterMain in postmaster.c).
 	var connections, reserved int
 	for _, s := range []struct {
 		name string
@@ -189,7 +189,7 @@ func (e *Engine) reloadAll(ctx context.Context, srv server) error {
 	const read = "SELECT pg_conf_load_time()::text"
 	before, err := e.local.value(ctx, read)
 	if notAcceptingConnections(err) {
-		return postmaster.Signal(srv.pid, sigReload) // a standby that is not consistent yet
+		return postmaster.Signal(srv.pid, sigReload) // a standby accepts no sessions until it is consistent
 	}
 	if err != nil {
 		return uncertain(err)

@@ -21,7 +21,8 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// with returns the member's parameters with changes. An empty value removes a parameter.
+// with returns the member's parameters after applying the given overrides. An empty value removes a
+// parameter.
 func (m *member) with(others map[string]string) map[string]string {
 	all := maps.Clone(m.cfg.Parameters)
 	maps.Copy(all, others)
@@ -34,7 +35,7 @@ type writer struct {
 	stop   context.CancelFunc
 	done   chan struct{}
 	count  int
-	pause  time.Duration // the longest time between two confirmations
+	pause  time.Duration // longest interval between two acknowledged writes
 	failed error
 }
 
@@ -195,7 +196,7 @@ func TestCapacityRisesAndFalls(t *testing.T) {
 	members := map[ha.MemberID]*member{}
 	for _, name := range []ha.MemberID{"m1", "m2", "m3"} {
 		members[name] = newCopy(t, base, name).withFsync()
-		members[name].manageWith(ctx, t, store, ha.Settings{ // no election must occur, however busy the machine is
+		members[name].manageWith(ctx, t, store, ha.Settings{ // avoid elections, even on a busy machine
 			TTL: 20 * time.Second, SuspectAfter: 8 * time.Second, RestartLimit: time.Minute, Durability: ha.Durability{K: 1, Quorum: true},
 		})
 	}

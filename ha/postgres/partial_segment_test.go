@@ -15,10 +15,10 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// hollow creates a standby that has all WAL of a lost primary and has started to receive the next
-// primary's timeline. That primary is also lost after the first 128 kB, the amount that a WAL sender
-// sends in one message. The file is written manually, because a receiver cannot be stopped at that
-// point.
+// hollow creates a standby with a partially received segment. The standby has all WAL of the first
+// primary, which has failed. The second primary fails after sending only 128 kB (one WAL sender
+// message) of its new timeline. The test writes the segment itself, because it cannot stop a WAL
+// receiver at that exact point.
 func hollow(ctx context.Context, t testing.TB) (standby, next *member) {
 	t.Helper()
 	needPostgres(t)
@@ -79,7 +79,7 @@ func TestOnlyPartialSegmentsAreRemoved(t *testing.T) {
 		t.Fatalf("the timeline begins %d bytes into its segment", part)
 	}
 	const page = 8 << 10
-	used := make([]byte, len(whole)) // each page has the address of another position
+	used := make([]byte, len(whole)) // simulates a recycled segment, whose page addresses are stale
 	for at := 0; at < len(used); at += page {
 		copy(used[at:at+page], whole[(at+page)%(part/page*page):])
 	}

@@ -103,8 +103,8 @@ func (pc *peerClient) connect(ctx context.Context, up ha.Upstream) (*pgx.Conn, e
 	})
 }
 
-// replicate opens a replication connection to another member's server. If the within argument is 0,
-// only ctx limits the time.
+// replicate opens a replication connection to another member's server. The last argument is a
+// timeout; if it is 0, only the deadline of ctx applies.
 func (pc *peerClient) replicate(ctx context.Context, up ha.Upstream, within time.Duration) (*pgconn.PgConn, error) {
 	cfg, err := pc.config(up, defaultDatabase, applicationName) // physical replication ignores the database
 	if err != nil {
@@ -123,8 +123,8 @@ func (pc *peerClient) replicate(ctx context.Context, up ha.Upstream, within time
 	return conn, nil
 }
 
-// addRoleAdvice adds instructions for creating the replication role manually if err shows that the
-// upstream rejected the role.
+// addRoleAdvice adds a hint to err if the upstream rejected the replication role. The hint explains
+// how to create the role manually.
 func (pc *peerClient) addRoleAdvice(err error) error {
 	if !hasCode(err, codeNotAuthorized, codeWrongPassword) {
 		return err
@@ -154,8 +154,7 @@ func (pc *peerClient) conninfo(up ha.Upstream, application string) (string, erro
 }
 
 // toolConninfo returns the connection string that a PostgreSQL tool uses to reach another member's
-// server. It includes the engine's session settings and the additional settings in the others
-// argument.
+// server. It includes the engine's session settings and any extra settings that the caller passes.
 func (pc *peerClient) toolConninfo(up ha.Upstream, others map[string]string) (string, error) {
 	info, err := pc.conninfo(up, applicationName)
 	if err != nil {
@@ -167,8 +166,8 @@ func (pc *peerClient) toolConninfo(up ha.Upstream, others map[string]string) (st
 	return info + " " + formatConninfo([]param{{"options", formatOptions(settings)}}), nil
 }
 
-// knownAs returns the name under which this server connects to an upstream. A name used in another
-// cluster contains a slash, which member names never do.
+// knownAs returns the name under which this server connects to an upstream. If the upstream belongs
+// to another cluster, the name contains a slash, so it cannot be mistaken for a member name.
 func (pc *peerClient) knownAs(up ha.Upstream) string {
 	const limit = 63 // NAMEDATALEN
 	return postmaster.StandbyName(cmp.Or(up.As, string(pc.cfg.Member)), limit)

@@ -31,8 +31,8 @@ var errInRecovery = errors.New("the server is a standby")
 
 // AskPeer implements ha.PeerAsker. It checks whether another member's server is in recovery,
 // connecting to database postgres as the replication role. The session is kept for ten seconds. A
-// rejected connection counts as an answer, whatever the reason, unless the server is starting or
-// shutting down.
+// server that rejects the connection still counts as responding, unless the reason is that it is
+// starting or shutting down.
 func (e *Engine) AskPeer(ctx context.Context, peer ha.Upstream) error {
 	connect := func(ctx context.Context) (*pgx.Conn, error) { return e.peers.connect(ctx, peer) }
 	err := e.asker.Ask(ctx, string(peer.Member)+" at "+peer.Address, connect, func(ctx context.Context, conn *pgx.Conn) (wrong, err error) {
@@ -82,7 +82,7 @@ const roleQuery = `SELECT rolcanlogin AND (rolreplication OR rolsuper) AND rolco
 	FROM pg_authid WHERE rolname = $1`
 
 // rejectsLocally reports whether the local server would reject the replication role for the same
-// reason. The role and its password are replicated, but pg_hba.conf is not.
+// reason as the peer did. The role and its password are replicated, but pg_hba.conf is not.
 func (e *Engine) rejectsLocally(ctx context.Context, refusal error) bool {
 	password, err := e.passFile.Password(false)
 	if err != nil {

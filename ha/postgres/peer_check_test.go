@@ -99,8 +99,9 @@ func TestAskPeerThatDoesNotRespond(t *testing.T) {
 }
 
 // TestAskRefusal verifies that a server counts as refusing only if it rejects its standbys. A
-// server that admits them does not count, nor does one that is hung, starting, stopping or down. A
-// cause in the replicated data applies to all members.
+// server that admits them does not count, nor does one that is hung, starting, stopping or down. If
+// the cause is in replicated data, such as the role's password, it is reported as shared by all
+// members.
 func TestAskRefusal(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

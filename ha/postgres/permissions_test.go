@@ -24,8 +24,8 @@ func wantMode(t testing.TB, path string, want fs.FileMode) {
 	}
 }
 
-// TestExcessPermissionsAreRemoved covers the case in which a volume comes back writable for the
-// group, as it does with fsGroup in Kubernetes, or for all users.
+// TestExcessPermissionsAreRemoved covers a volume that is group-writable or world-writable after it
+// is mounted again. For example, fsGroup in Kubernetes makes volumes group-writable.
 func TestExcessPermissionsAreRemoved(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

@@ -84,12 +84,13 @@ func (e *Engine) promoteOnce(ctx context.Context, spec ha.PromoteSpec, restore *
 			e.slots.dropReserved(ctx)
 		}
 	}()
-	// Without an upstream, recovery starts no new WAL receiver that the promotion would have to
-	// wait for.
+	// Remove the upstream from the configuration. Otherwise recovery could start a new WAL receiver,
+	// and the promotion would have to wait for it.
 	if err := errors.Join(e.applyRole(pgconf.RoleSettings{Sync: names}), e.conf.ClearAuto(pgconf.RoleSettings{})); err != nil {
 		return err
 	}
-	// Processes that have not reloaded yet still use the guard, which is stricter.
+	// Processes that have not reloaded yet still use the guard value of synchronous_standby_names.
+	// That is safe, because the guard blocks all commits.
 	if err := e.reread(ctx, srv, "synchronous_standby_names", names); err != nil {
 		return err
 	}
@@ -125,7 +126,7 @@ func (e *Engine) promoteOnce(ctx context.Context, spec ha.PromoteSpec, restore *
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
 		select {
-		case <-time.After(delay): // the standbys are connecting now, and the first writes wait for them
+		case <-time.After(delay): // let the standbys connect first, because commits are waiting for them
 		case <-ctx.Done():
 			return
 		}
@@ -216,7 +217,7 @@ func (e *Engine) awaitSetting(ctx context.Context, name, want string, with func(
 		case name == pgconf.SyncNames && filepath.Base(file) == pgconf.AutoFile && e.conf.AutoSetting(name) == want: // see PinSync
 		case got != want && filepath.Base(file) != pgdata.ManagedFile && time.Since(began) > settled:
 			err := fmt.Errorf("setting %s is %q (set in %s), but should be %q", name, got, file, want)
-			if filepath.Base(file) == pgconf.AutoFile { // the error reports the override; the next attempt succeeds
+			if filepath.Base(file) == pgconf.AutoFile { // remove the override so that the next attempt succeeds
 				err = errors.Join(err, e.conf.ClearAuto(pgconf.RoleSettings{}))
 			}
 			return false, uncertain(err)

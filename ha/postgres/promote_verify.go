@@ -23,9 +23,9 @@ import (
 // reach.
 type replayEnd struct{ applied, required ha.LSN }
 
-// replayable checks that a standby can apply all complete records before the elected position, and
-// all records that the standby has received. The check reads the WAL only if the standby has not
-// applied that much.
+// replayable checks that a standby can replay every complete WAL record that it has received, and
+// that it can reach the position it reported in the election. It reads the WAL files only if replay
+// has not got that far yet.
 func (e *Engine) replayable(ctx context.Context, srv server, elected ha.LSN) (replayEnd, error) {
 	var received, applied string
 	err := e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
@@ -72,8 +72,8 @@ func checkBacklog(ctx context.Context, walDir string, o *ha.Observation) {
 	}
 }
 
-// pending reports whether the promotion itself still has records to apply, as with a delayed
-// replay. The promotion's result is then not known in advance.
+// pending reports whether WAL records remain to be replayed during the promotion, for example on a
+// delayed standby. In that case, the position at which recovery will end is not known in advance.
 func (r replayEnd) pending() bool { return r.applied < r.required }
 
 // verify checks that a promoted server replayed the WAL up to the required position before it ended

@@ -10,8 +10,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestPromotionIsVerified verifies that the result depends on the WAL between the applied and the
-// elected position.
+// TestPromotionIsVerified promotes a standby that has not yet replayed up to the position it
+// reported in the election. Whether the promotion succeeds depends on the state of the remaining
+// WAL.
 func TestPromotionIsVerified(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

@@ -53,7 +53,7 @@ func TestInterruptedPromotionLeavesStartableData(t *testing.T) {
 	must(t, old.engine.Stop(ctx, ha.StopKill))
 	must(t, heir.engine.Detach(ctx))
 	startup := heir.background(ctx, t, "startup")
-	must(t, syscall.Kill(startup, syscall.SIGSTOP)) // the startup process does not receive the promotion signal
+	must(t, syscall.Kill(startup, syscall.SIGSTOP)) // keep the startup process from handling the promotion signal
 	short, cancel := context.WithCancel(ctx)
 	defer cancel()
 	done := make(chan error, 1)

@@ -34,8 +34,8 @@ func (e *Engine) nameArgs(mode ha.StartMode) []string {
 	return []string{"-c", e.nameOption()}
 }
 
-// namedByArgs reports whether the server that will read the role settings is started with the
-// arguments from nameArgs.
+// namedByArgs reports whether the server gets its qualified name from its command line (see
+// nameArgs). This refers to the server process that will read the settings in d.
 func (e *Engine) namedByArgs(d pgconf.RoleSettings) bool {
 	if d.Stopped {
 		return e.nameArgs(ha.StartStandby) != nil
@@ -44,7 +44,7 @@ func (e *Engine) namedByArgs(d pgconf.RoleSettings) bool {
 	return err == nil && bytes.Contains(args, []byte(strconv.Quote(e.nameOption())))
 }
 
-// receiverName is the application_name for primary_conninfo; empty for none.
+// receiverName returns the application_name to put in primary_conninfo, or "" to omit it.
 func (e *Engine) receiverName(d pgconf.RoleSettings) string {
 	switch {
 	case !d.Upstream.Qualified:

@@ -22,7 +22,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 )
 
-// quorumCluster is three members in quorum mode.
+// quorumCluster is a three-member cluster in quorum mode.
 type quorumCluster struct {
 	ctx      context.Context
 	t        *testing.T
@@ -98,7 +98,7 @@ func (m *member) acknowledges(ctx context.Context, t testing.TB) bool {
 	return err == nil
 }
 
-// command prepares a program of PostgreSQL that runs as the server's user.
+// command returns a command that runs a PostgreSQL program as the server's user.
 func (m *member) command(ctx context.Context, t testing.TB, program string, args ...string) *exec.Cmd {
 	t.Helper()
 	bin, err := postgres.FindBinaries(ctx)
@@ -133,7 +133,8 @@ func (m *member) replicationClient(ctx context.Context, t testing.TB, name, prog
 	}
 }
 
-// clone copies the data directory of m as it is, for a standby without a manager.
+// clone copies the data directory of m unchanged. The copy is used for a standby that has no
+// manager.
 func (m *member) clone(ctx context.Context, t testing.TB) *member {
 	t.Helper()
 	c := newMember(t, tempDir(t), "clone")
@@ -177,8 +178,8 @@ func (m *member) signalPostmaster(t testing.TB, sig syscall.Signal) int {
 	return pid
 }
 
-// TestOnlyMembersConfirm covers the case in which a primary is cut off from its members, but not
-// from other replication clients that have a member's name.
+// TestOnlyMembersConfirm disconnects a primary from the other members, while replication clients
+// that use a member's name stay connected. Those clients must not be able to confirm commits.
 func TestOnlyMembersConfirm(t *testing.T) {
 	c := newQuorumCluster(t, nil)
 	ctx, primary, standby := c.ctx, c.primary, c.standbys[0]
@@ -251,7 +252,7 @@ func TestOverwrittenFilesKeepCommitsWaiting(t *testing.T) {
 			m.overwrite(t, change.file, change.text)
 			m.signalPostmaster(t, syscall.SIGHUP)
 			eventually(ctx, t, func() bool { return loaded() != before })
-			_, _ = conn.Exec(ctx, "CHECKPOINT") // the checkpointer publishes whether sessions must wait
+			_, _ = conn.Exec(ctx, "CHECKPOINT") // the checkpointer updates the shared flag that makes commits wait
 			short, cancel := context.WithTimeout(ctx, time.Second)
 			defer cancel()
 			if _, err := conn.Exec(short, "INSERT INTO rows VALUES ('alone')"); err == nil {
@@ -306,7 +307,7 @@ func TestFailoverAfterUnconfirmedCommitsIsNotSafe(t *testing.T) {
 		c := *c
 		c.t = t
 		c.alarm("role loader, database postgres")
-		c.alarm("fsync is off") // as on all servers of these tests
+		c.alarm("fsync is off") // every test server runs with fsync off
 		within(t, 30*time.Second, "an asynchronous rule", func() bool {
 			return slices.ContainsFunc(c.status().Rules, func(r ha.SyncRule) bool { return r.K == 0 })
 		})
@@ -318,8 +319,8 @@ func TestFailoverAfterUnconfirmedCommitsIsNotSafe(t *testing.T) {
 	}
 }
 
-// TestWeakCommitParameterIsOverridden verifies that a weak synchronous_commit is overridden only
-// while replication is synchronous.
+// TestWeakCommitParameterIsOverridden sets synchronous_commit to a level that does not wait for
+// standbys to flush. The engine must override it only while replication is synchronous.
 func TestWeakCommitParameterIsOverridden(t *testing.T) {
 	for level, want := range map[string]string{"off": "on", "local": "on", "remote_write": "on", "remote_apply": "remote_apply"} {
 		t.Run(level, func(t *testing.T) {

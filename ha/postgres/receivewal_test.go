@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// receive lets pg_receivewal store a member's WAL in dir until the returned function is called.
+// receive runs pg_receivewal to store the member's WAL in dir. The returned function stops it.
 func (m *member) receive(ctx context.Context, t *testing.T, dir string) (pid int, end func()) {
 	t.Helper()
 	bin, err := postgres.FindBinaries(ctx)

@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestLateReceiverDeposesNoPrimary covers the case in which the only standby loses its stream from
-// a healthy primary, and its server would wait for a minute before it connects again.
+// TestLateReceiverDeposesNoPrimary verifies that a healthy primary keeps its role when its only
+// standby loses the replication connection and is configured to wait a minute before reconnecting.
 func TestLateReceiverDeposesNoPrimary(t *testing.T) {
 	f := newFamily(t, 2)
 	a := newArchive(t, tempDir(t))

@@ -11,13 +11,13 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 )
 
-// otherTimeline is the setting that can direct recovery to an older timeline; NewestTimeline is its
-// default.
+// otherTimeline is the name of the setting that selects the timeline for recovery. newestTimeline
+// is its default value.
 const otherTimeline, newestTimeline = "recovery_target_timeline", "latest"
 
-// targetReached rejects data that is being restored to a past point in time, such as just before a
-// table was dropped, or along an abandoned timeline. If the server ran as a member, it would replay
-// the newest timeline to the end of the archive.
+// targetReached returns an error if the data is still being restored to a past point in time (for
+// example, just before a table was dropped) or to an abandoned timeline. A server started as a
+// member would ignore that target and replay the newest timeline to the end of the archive.
 func (e *Engine) targetReached(ctx context.Context) error {
 	signal, err := e.dir.RestoreSignal()
 	if err != nil || signal == "" {

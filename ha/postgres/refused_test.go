@@ -35,7 +35,7 @@ func TestPrimaryThatRejectsItsManagerIsKept(t *testing.T) {
 					return
 				default:
 					full = true
-					must(t, run(ctx, clients[0], end)) // and the next client takes its connection slot
+					must(t, run(ctx, clients[0], end)) // another client then takes the freed connection slot
 				}
 			}
 		},

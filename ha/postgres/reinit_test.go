@@ -38,7 +38,8 @@ func spoilControl(dir string) error {
 	return err
 }
 
-// TestReinitReplacesDamagedData verifies that reinit needs nothing from the data that it deletes.
+// TestReinitReplacesDamagedData verifies that reinit succeeds even if the existing data directory
+// is damaged.
 func TestReinitReplacesDamagedData(t *testing.T) {
 	f := newFamily(t, 3)
 	f.startAll()
@@ -88,8 +89,9 @@ func TestReinitReplacesDamagedData(t *testing.T) {
 	}
 }
 
-// TestReinitKeepsForeignData checks that foreign data is replaced only with force, and is moved
-// instead of deleted. Such data may be the only copy of another database.
+// TestReinitKeepsForeignData checks that reinit replaces another cluster's data only if forced, and
+// then moves that data aside instead of deleting it. The data may be the only copy of another
+// database.
 func TestReinitKeepsForeignData(t *testing.T) {
 	f := newFamily(t, 3)
 	f.startAll()
@@ -105,7 +107,7 @@ func TestReinitKeepsForeignData(t *testing.T) {
 				must(t, os.RemoveAll(filepath.Join(dir, entry.Name())))
 			}
 			must(t, create(dir))
-			return os.RemoveAll(dir + ".run/unserved") // as if it had been used
+			return os.RemoveAll(dir + ".run/unserved") // mark the database as having served clients
 		})
 		f.until("m-3 is fenced", func() bool { return f.report("m-3").Status.State == ha.StateFenced })
 		if _, err := f.admin.Reinit(f.ctx, "m-3", false); err == nil || !strings.Contains(err.Error(), "only copy") {

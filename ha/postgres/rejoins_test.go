@@ -89,8 +89,8 @@ func TestBlockedReplay(t *testing.T) {
 	if o := late.observe(ctx, t); o.Unfit != "recovery_min_apply_delay is 1h" || !o.Streaming {
 		t.Errorf("delayed: %+v", o)
 	}
-	// After a restart, the delayed standby first replays the WAL that it has received. That needs
-	// no action, and a rejoin does not mistake the replay position for the end of the WAL.
+	// After a restart, the delayed standby first replays the WAL that it has received. The engine
+	// need not intervene, and a rejoin must not mistake the replay position for the end of the WAL.
 	must(t, primary.Write(ctx, "later"))
 	end := primary.observe(ctx, t).LSN
 	eventually(ctx, t, func() bool { return late.observe(ctx, t).LSN >= end })
@@ -172,8 +172,8 @@ func TestRemovedWALCausesACopy(t *testing.T) {
 	must(t, standby.engine.Rejoin(ctx, spec))
 	standby.has(ctx, t, "after")
 	standby.streams(ctx, t)
-	// This must not be done earlier, because a receiver that requests removed WAL moves its new slot
-	// back to that position.
+	// The slot cannot be checked earlier, because a receiver that requests removed WAL moves its new
+	// slot back to that position.
 	if got := primary.ask(ctx, t, lost); got == "lost" {
 		t.Error("a slot without its log is kept")
 	}
@@ -236,8 +236,8 @@ func TestRemovedWALAfterARewind(t *testing.T) {
 	old.streams(ctx, t)
 }
 
-// TestCopySurvivesAStalledDisk verifies that the upstream gives the copy's second connection a
-// longer timeout than a standby's.
+// TestCopySurvivesAStalledDisk verifies that a base backup survives a stall. The upstream must
+// allow a longer timeout for the backup's WAL connection than for a standby.
 func TestCopySurvivesAStalledDisk(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

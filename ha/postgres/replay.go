@@ -28,8 +28,9 @@ import (
 // errWALRemoved means that the upstream no longer has the WAL that a standby needs.
 var errWALRemoved = errors.New("the upstream has removed WAL that this standby needs")
 
-// endOfWAL is like replayed but handles a server that exits during replay because its WAL requires
-// higher settings. The control file then holds those values, and the next start uses them.
+// endOfWAL waits for replay to finish and returns the end position. Unlike Engine.replayed, it
+// handles a server that exits because a setting such as max_connections is too low for the WAL. The
+// control file then holds the required values, and the next start uses them.
 func (e *Engine) endOfWAL(ctx context.Context) (pgdata.Position, error) {
 	for before := (pgdata.Limits{}); ; {
 		end, err := e.replayed(ctx)
@@ -67,7 +68,7 @@ func (e *Engine) replayed(ctx context.Context) (pgdata.Position, error) {
 			}
 			c, err := e.control.Read(ctx)
 			if err != nil || c.State == pgdata.StateCrashRecovery {
-				return false, err // crash recovery ends with the local WAL and needs no further WAL
+				return false, err // crash recovery needs only the local WAL
 			}
 			// The data cannot become consistent without WAL from an upstream, so it has only ever
 			// been a copy and has no WAL of its own.
@@ -107,7 +108,8 @@ type stallDetector struct {
 	since time.Time
 }
 
-// stalled reports whether the mark has been unchanged for a long time. An empty mark means unknown.
+// stalled reports whether the progress value (see replayMark) has been unchanged for a long time.
+// An empty value means that progress is unknown.
 func (s *stallDetector) stalled(mark string) bool {
 	const long = 5 * time.Second
 	if mark == "" || mark != s.mark || s.since.IsZero() {
@@ -237,7 +239,7 @@ func (e *Engine) checkRewoundWAL(ctx context.Context, up ha.Upstream, log pgdata
 	for at := begin.LSN - begin.LSN%size; at <= log.LSN; at += size {
 		last := at + size - 1 // a segment that contains a timeline switch must come from the newest timeline
 		if _, err := os.Stat(e.dir.Path("pg_wal/" + c.WALName(log.TimelineAt(last), at))); errors.Is(err, fs.ErrNotExist) {
-			return e.checkWALAvailable(ctx, up, log, pgdata.Position{LSN: last}) // the rest is newer
+			return e.checkWALAvailable(ctx, up, log, pgdata.Position{LSN: last}) // if this segment is available, so are the later ones
 		}
 	}
 	return nil

@@ -10,10 +10,10 @@ import (
 	"github.com/gausskit/gausskit/internal/monotime"
 )
 
-// replies tracks how long each standby has been silent. The primary shows a standby as streaming
-// until wal_sender_timeout expires, and reports the time of its last reply only on the standby's
-// clock. If that timestamp differs from the previous observation, however, the reply must have
-// arrived in between. Standbys reply once every wal_receiver_status_interval.
+// replies tracks how long each standby has been silent. The primary does not report this directly:
+// it shows a standby as streaming until wal_sender_timeout expires, and the reply timestamp comes
+// from the standby's clock. However, if that timestamp changes between two observations, a reply
+// must have arrived between them. Standbys reply once every wal_receiver_status_interval.
 type replies struct {
 	clock monotime.Clock
 	mu    sync.Mutex

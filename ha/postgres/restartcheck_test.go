@@ -20,7 +20,7 @@ func TestCheckRestart(t *testing.T) {
 	must(t, m.engine.CheckRestart(ctx))
 	for _, x := range []struct{ file, line, want string }{
 		{"postgresql.conf", "work_mem = 'many'", "postgresql.conf, line "},
-		{"postgresql.conf", "max_wal_size = '5 parsecs'", ""}, // a parameter that the engine sets to another value
+		{"postgresql.conf", "max_wal_size = '5 parsecs'", ""}, // the engine overrides this parameter
 		{"postgresql.conf", "max_conections = 300", ""},       // the engine disables this line at startup
 		{"postgresql.conf", "autovacuum_max_workers = -5", "autovacuum_max_workers = '-5'"},
 		{"postgresql.conf", "shared_preload_libraries = 'not_there'", "not_there is not installed"},

@@ -36,7 +36,7 @@ func TestArchiveRestoresToAnyMoment(t *testing.T) {
 			backup := m1.backup(ctx, t, filepath.Join(base, "backup"))
 			must(t, m1.Write(ctx, "a"))
 
-			// Another manager takes the server over, in a term without a timeline.
+			// Another manager takes over the server. This starts a new term but no new timeline.
 			must(t, m1.engine.Close())
 			m1.engine = m1.newEngine()
 			must(t, m1.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 2}))
@@ -51,7 +51,7 @@ func TestArchiveRestoresToAnyMoment(t *testing.T) {
 			between := m2.ask(ctx, t, "SELECT clock_timestamp()::text")
 			must(t, m2.Write(ctx, "d"))
 
-			// The next primary is also lost, and so is its successor during the promotion.
+			// The second primary fails too, and its successor fails while being promoted.
 			m2.lose(ctx, t, m1)
 			must(t, m1.engine.Detach(ctx))
 			must(t, syscall.Kill(m1.background(ctx, t, "startup"), syscall.SIGSTOP))
@@ -104,7 +104,7 @@ func (m *member) lose(ctx context.Context, t testing.TB, heir *member) {
 	must(t, m.engine.Stop(ctx, ha.StopKill))
 }
 
-// backup creates a base backup that needs the archive.
+// backup creates a base backup that needs WAL from the archive to be restored.
 func (m *member) backup(ctx context.Context, t testing.TB, dir string) string {
 	t.Helper()
 	bin, err := postgres.FindBinaries(ctx)
@@ -130,7 +130,8 @@ func (m *member) backup(ctx context.Context, t testing.TB, dir string) string {
 // restore returns the settings for restoring from the archive.
 func (a archive) restore() string { return fmt.Sprintf("restore_command = 'cp %s/%%f %%p'\n", a.dir) }
 
-// restored prepares a restore as operators and backup programs do.
+// restored returns a member whose data is restored from a backup, set up for recovery as an
+// operator or backup tool would.
 func restored(t testing.TB, base string, name ha.MemberID, backup, settings string) *member {
 	t.Helper()
 	r := newMember(t, base, name)
@@ -151,8 +152,8 @@ func restored(t testing.TB, base string, name ha.MemberID, backup, settings stri
 	return r
 }
 
-// TestRestoreKeepsItsTarget covers a restore to the moment before a mistake. Starting the restored
-// data as a member must not replay that mistake.
+// TestRestoreKeepsItsTarget covers point-in-time recovery to just before an unwanted change.
+// Starting the restored data as a member must not replay that change.
 func TestRestoreKeepsItsTarget(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -183,8 +184,8 @@ func TestRestoreKeepsItsTarget(t *testing.T) {
 		}
 		signals(signal, "recovery.signal")
 	}
-	// The same applies to a restore along the backup's timeline after the members have moved to a
-	// newer timeline.
+	// The start is also refused if the restore targets the backup's timeline and the members have
+	// since moved to a newer one.
 	auto := filepath.Join(r.cfg.DataDir, "postgresql.auto.conf")
 	settings, err := os.ReadFile(auto)
 	must(t, err)

@@ -25,9 +25,9 @@ func (e *Engine) SavedWAL(context.Context) ([]ha.SavedWAL, error) {
 }
 
 // saveWAL saves the WAL that the upstream lacks, and returns nil if the data may then be rewound or
-// replaced. The server must be stopped or detached. The measured argument is zero if the server
-// could not report the end of its WAL. saveWAL only reads files, so it works even if the data is
-// damaged.
+// replaced. The server must be stopped or detached. The last argument is the end of the WAL as
+// reported by the server, or zero if the server could not report it. saveWAL only reads files, so
+// it works even if the data is damaged.
 func (e *Engine) saveWAL(ctx context.Context, spec ha.RejoinSpec, measured pgdata.Position) error {
 	// If a rejoin was interrupted, the WAL was already saved before that rejoin changed the data.
 	if begun, err := engine.Exists(e.dir.RunPath(pgdata.IncompleteMarker)); begun || err != nil || e.control.Unserved(ctx) {
@@ -70,7 +70,7 @@ func divergence(timeline uint32, history []pgdata.Branch, upstream pgdata.Upstre
 	mine := append(history[:len(history):len(history)], pgdata.Branch{TLI: timeline, End: math.MaxUint64})
 	theirs := append(upstream.History[:len(upstream.History):len(upstream.History)], pgdata.Branch{TLI: upstream.TLI, End: upstream.LSN})
 	for len(history) == 0 && len(theirs) > 0 && theirs[0].TLI != timeline {
-		theirs = theirs[1:] // without a history file only the number can be compared
+		theirs = theirs[1:] // without a history file, only timeline IDs can be compared
 	}
 	var s ha.SavedWAL
 	for i := 0; i < min(len(mine), len(theirs)) && mine[i].TLI == theirs[i].TLI; i++ {

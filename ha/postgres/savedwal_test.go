@@ -51,13 +51,13 @@ func (m *member) onlySavedWAL(ctx context.Context, t *testing.T) ha.SavedWAL {
 	return sets[0]
 }
 
-// refusing is a manager that does not let a rejoin discard anything.
+// refusing is a WALReviewer that never allows a rejoin to discard WAL.
 type refusing struct{ ha.WALReviewer }
 
 func (refusing) Review(context.Context, ha.SavedWAL) error { return ha.ErrDataAtRisk }
 
-// TestRewindSavesWAL verifies that the reported count matches the output of pg_waldump, which is
-// run on the saved files as documented.
+// TestRewindSavesWAL verifies the number of commits reported for the saved WAL. It compares that
+// number with the output of the documented pg_waldump command.
 func TestRewindSavesWAL(t *testing.T) {
 	ctx := testContext(t)
 	old, next := divergedBy(ctx, t, 25)

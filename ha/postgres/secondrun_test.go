@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// TestSecondRunWithNewData covers the case in which the data directory was deleted, but the store
-// remembers its database. The message explains this and gives a remedy that works.
+// TestSecondRunWithNewData deletes the data directory while the old database is still registered in
+// the store. The resulting message must explain the mismatch and suggest a fix that works.
 func TestSecondRunWithNewData(t *testing.T) {
 	needPostgres(t)
 	ctx, store := testContext(t), memory.New()
@@ -35,7 +35,7 @@ func TestSecondRunWithNewData(t *testing.T) {
 
 	n = start()
 	why := "no member has the cluster's database " + first.SystemID
-	eventually(ctx, t, func() bool { // until then, the member has not checked
+	eventually(ctx, t, func() bool { // the message appears only after the member has checked its data
 		short, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
 		_, err = admin.AwaitPrimary(short)

@@ -18,7 +18,7 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// client is a WAL sender whose peer is not a standby.
+// client describes a WAL sender process that serves a replication client other than a standby.
 type client struct {
 	PID         int
 	Application string
@@ -71,13 +71,13 @@ type hungSenders map[int]struct { // keyed by process ID
 	since time.Time
 }
 
-// standbyTimeout is how long a clean shutdown waits for a standby that makes no progress. It
-// equals memberTimeout. If the user's wal_sender_timeout is longer, or disabled for a logical
-// replication client, one hung standby would otherwise block all writes during a switchover.
+// standbyTimeout is how long a clean shutdown waits for a standby that makes no progress. It equals
+// memberTimeout. Without this limit, one hung standby could block all writes during a switchover,
+// because the user may have raised or disabled wal_sender_timeout for logical replication.
 const standbyTimeout = 5 * time.Second
 
-// find returns the senders that have made no progress for standbyTimeout. Progress is known only
-// from the WAL position in the title of a sender that streams to a standby.
+// find returns the senders that have made no progress for standbyTimeout. Progress is read from the
+// WAL position in the process title, which only senders that stream to a standby display.
 func (h hungSenders) find(senders map[int]string) (hung []client) {
 	for pid, title := range senders {
 		_, place, streams := strings.Cut(title, " streaming ")
@@ -125,9 +125,9 @@ func receiverOf(title string) string {
 const clientTimeout = 2 * time.Second
 
 // terminateClients terminates the senders of clients that have not caught up within clientTimeout.
-// A shutdown waits until every client has confirmed all WAL, which a client that has stopped
-// reading never does. The client's slot keeps its position. After the first signal a sender tries
-// to notify its client; a repeated signal makes the sender give up.
+// A shutdown waits until every client has confirmed all WAL, so a client that has stopped reading
+// would block it forever. The client's slot keeps its position. After the first signal a sender
+// tries to notify its client; a repeated signal makes the sender give up.
 func (ps *processes) terminateClients(ctx context.Context, clients []client) {
 	const times, between = 3, 200 * time.Millisecond
 	dir, err := os.Stat(ps.cfg.DataDir)

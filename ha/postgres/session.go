@@ -85,8 +85,8 @@ var errNotUp = errors.New("the server is starting or stopping")
 
 // onSession calls f with the persistent connection, reconnecting if the server has restarted or the
 // connection has broken. In that case f may be called twice, so it must be idempotent. It must also
-// be fast, because other callers wait for it. A connection that did not use the default route is
-// closed afterwards, because it would block other uses of that route.
+// be fast, because other callers wait for it. A fallback connection (see route) is closed
+// afterwards, because keeping it open would block other operations.
 func (s *localServer) onSession(ctx context.Context, srv server, f func(*pgx.Conn) error) error {
 	if err := s.acquire(ctx); err != nil {
 		return err
@@ -95,7 +95,8 @@ func (s *localServer) onSession(ctx context.Context, srv server, f func(*pgx.Con
 	return s.onHeldSession(ctx, srv, f)
 }
 
-// Timeouts for a query whose caller has stopped waiting, and for opening its connection.
+// These timeouts limit a query, and the opening of its connection, after the caller has stopped
+// waiting for the result.
 const (
 	queryTimeout = observeTimeout
 	openTimeout  = 4 * observeTimeout
@@ -147,7 +148,7 @@ func (s *localServer) onHeldSession(ctx context.Context, srv server, f func(*pgx
 	for kept := s.conn != nil; ; kept = false {
 		if s.conn == nil {
 			if file, err := s.dir.ReadPidFile(); err == nil && file.PID == srv.pid && file.Refuses() {
-				return errNotUp // connecting would fork a process only to report this
+				return errNotUp // do not make the server fork a process just to reject the connection
 			}
 			conn, used, err := s.open(ctx, applicationName, pgx.ConnectConfig)
 			if err != nil {
@@ -226,8 +227,8 @@ func (s *localServer) queryRole(ctx context.Context) (srv server, standby bool, 
 	return srv, standby, err
 }
 
-// isStandby asks the server whether it is a standby. If the server accepts no connections, the
-// refusing result is true and the signal file provides the answer.
+// isStandby asks the server whether it is a standby. If the server accepts no connections,
+// isStandby checks the signal file instead and returns refusing = true.
 func (s *localServer) isStandby(ctx context.Context) (standby, refusing bool, err error) {
 	_, standby, err = s.queryRole(ctx)
 	if notAcceptingConnections(err) {

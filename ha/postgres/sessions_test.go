@@ -88,7 +88,8 @@ func TestUserSettingsDoNotAffectTheEngine(t *testing.T) {
 			t.Errorf("%s: %+v", m.cfg.Member, o)
 		}
 	}
-	// An unprivileged role would not see the receivers. The timeout also terminates receivers.
+	// The engine must see the standby, which it could not do as the unprivileged role. Retry, because
+	// the timeout set above can also disconnect the standby.
 	eventually(ctx, t, func() bool {
 		o := primary.observe(ctx, t)
 		return len(o.Receivers) == 1 && o.Receivers[0].Member == "m2"

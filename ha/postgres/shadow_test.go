@@ -27,8 +27,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// byHand is a set of three servers that the test sets up and manages as another program would, with
-// PostgreSQL's tools and with names of its own choosing.
+// byHand is a set of three servers that the test manages directly, to simulate another HA tool. It
+// uses PostgreSQL's own programs and does not follow the engine's naming conventions.
 type byHand struct {
 	testing.TB
 	bin, base string
@@ -348,7 +348,7 @@ func TestShadowBesideAnotherManager(t *testing.T) {
 	await("look at m1 and its standbys", streaming("m1", 2))
 
 	h.switchOver("m1", "m2")
-	entry("m2 became primary after m1: ") // or that no action was needed, if the servers were fast
+	entry("m2 became primary after m1: ") // matches any verdict; after a fast switchover, it is that no action was needed
 	await("look at m2 and its standbys", streaming("m2", 2))
 
 	h.kill("m2")
@@ -359,7 +359,7 @@ func TestShadowBesideAnotherManager(t *testing.T) {
 		t.Fatalf("%+v", s)
 	}
 	due := time.Now()
-	soon(t, func() bool { return time.Since(due) > 2*time.Second }) // the other manager takes its time
+	soon(t, func() bool { return time.Since(due) > 2*time.Second }) // simulate a slow reaction by the other manager
 	h.run("pg_ctl", "-D", h.data("m1"), "-w", "promote")
 	h.follow("m3", "m1")
 	h.run("pg_ctl", "-D", h.data("m3"), "reload")

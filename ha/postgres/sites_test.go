@@ -93,8 +93,8 @@ func (c *client) lost(ctx context.Context, t testing.TB, m *member) (when []time
 	return when
 }
 
-// stallReceiver keeps WAL from reaching a standby until its source is lost. WAL in transit is lost
-// too, as on a long-distance link.
+// stallReceiver suspends a standby's WAL receiver, so that the test can fail the upstream while WAL
+// is in transit. That WAL is lost, as it would be on a long-distance link.
 func (m *member) stallReceiver(ctx context.Context, t testing.TB) (end func()) {
 	t.Helper()
 	pid := m.background(ctx, t, "walreceiver")
@@ -107,9 +107,9 @@ func (m *member) stallReceiver(ctx context.Context, t testing.TB) (end func()) {
 	return end
 }
 
-// lookAtWriters observes two sites while clients write, and returns how long the first site's
-// managers took to report a position. On a busy machine, they can all exceed their stated maximum
-// age.
+// lookAtWriters returns the status of both sites while clients write. It also returns how long the
+// first site's managers took to report the current WAL position, because on a busy machine their
+// reports can be older than they claim.
 func lookAtWriters(first *site, s *hasite.Site, m *sdr.Monitor) (st sdr.Status, late time.Duration) {
 	first.Helper()
 	asked := time.Now()
@@ -122,7 +122,8 @@ func lookAtWriters(first *site, s *hasite.Site, m *sdr.Monitor) (st sdr.Status, 
 	return m.Look(first.ctx), time.Since(asked)
 }
 
-// perform runs a task, confirms every question, and returns the questions.
+// perform returns a function that runs a task, answers yes to every prompt, and returns the text of
+// the prompts.
 func perform(t testing.TB) func(sdr.Task, error) string {
 	return func(task sdr.Task, err error) (asked string) {
 		t.Helper()

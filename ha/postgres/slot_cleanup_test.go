@@ -37,8 +37,8 @@ func (f *family) switchOver(to ha.MemberID) {
 	}
 }
 
-// hasSlots waits until the slots on a member's server that match the where condition are exactly
-// the named ones.
+// hasSlots waits until a member's server has exactly the named slots. It considers only slots that
+// match the given SQL condition.
 func (f *family) hasSlots(on ha.MemberID, where string, names ...string) {
 	f.Helper()
 	slices.Sort(names)
@@ -85,7 +85,7 @@ func TestNoSlotIsLeftBehind(t *testing.T) {
 	f.hasSlots("m-1", "slot_name LIKE 'gausskit\\_m\\_d%'")
 }
 
-// logicalFamily is a running cluster whose servers can decode WAL.
+// logicalFamily returns a running cluster with logical decoding enabled.
 func logicalFamily(t *testing.T, parameters ...string) *family {
 	t.Helper()
 	f := newFamily(t, 3)
@@ -133,7 +133,8 @@ func (f *family) consume(ctx context.Context, primary ha.MemberID, slot string) 
 	}
 }
 
-// TestFailoverSlotsSurviveThereAndBack needs PostgreSQL 17 or later.
+// TestFailoverSlotsSurviveThereAndBack verifies that failover slots survive a switchover and a
+// switch back. It needs PostgreSQL 17 or later.
 func TestFailoverSlotsSurviveThereAndBack(t *testing.T) {
 	if needPostgres(t); release() < 17 {
 		t.Skip("standbys synchronize logical slots from PostgreSQL 17 on")
@@ -163,6 +164,6 @@ func TestFailoverSlotsSurviveThereAndBack(t *testing.T) {
 		t.Error(text)
 	}
 
-	f.kill("m-3") // subscribers must not wait for it
+	f.kill("m-3") // subscribers must not wait for the failed standby
 	waitsFor("m-1", "gausskit_m_d2")
 }

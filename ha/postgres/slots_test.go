@@ -35,7 +35,7 @@ func longWay(t testing.TB, to string, after time.Duration) (address string) {
 	return newWay(t, to, after).address
 }
 
-// way forwards connections to another address until it is cut.
+// way is a TCP proxy that forwards connections until sever is called.
 type way struct {
 	address string
 	cut     atomic.Bool

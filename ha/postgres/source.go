@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// peerQuery queries the state of a server in another cluster. It requires no privileges. A
-// standby reports the timeline that it has replayed.
+// peerQuery queries the state of a server in another cluster. It requires no privileges. On a
+// standby, the timeline in the result is that of the replayed WAL.
 const peerQuery = `
 SELECT NOT r.standby, (SELECT system_identifier::text FROM pg_control_system()),
   CASE WHEN r.standby THEN greatest((SELECT timeline_id FROM pg_control_checkpoint()), (SELECT min_recovery_end_timeline FROM pg_control_recovery()))::bigint

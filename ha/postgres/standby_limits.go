@@ -70,9 +70,10 @@ func (e *Engine) reportLimits(ctx context.Context, srv server, a observationRow,
 	}
 }
 
-// pausedReplayGrace is how long a standby with manually paused replay stays out of the election
-// after losing its upstream. A promotion resumes replay and may have a large backlog to apply.
-// After this time, presumably no other candidate exists.
+// pausedReplayGrace is how long a standby waits after losing its upstream before it enters the
+// election, if an operator has paused its replay. Other candidates are preferred, because this
+// standby may have a large backlog to replay. After this time, there is presumably no other
+// candidate.
 const pausedReplayGrace = 15 * time.Second
 
 // checkReplay reports why a standby cannot be promoted now. If the standby's settings are too low
@@ -100,8 +101,8 @@ func (e *Engine) checkReplay(ctx context.Context, a observationRow, o *ha.Observ
 	}
 }
 
-// limitArgs returns the server options that let a standby replay its WAL regardless of its
-// configuration files.
+// limitArgs returns command-line options that raise settings such as max_connections to the values
+// that a standby needs to replay its WAL. They override the configuration files.
 func (e *Engine) limitArgs(ctx context.Context, mode ha.StartMode) []string {
 	if mode != ha.StartStandby {
 		return nil

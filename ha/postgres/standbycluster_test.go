@@ -69,8 +69,8 @@ func (s *site) asSource() ha.Source {
 	return src
 }
 
-// follows waits until the site is a healthy standby cluster, with the named main standby if one is
-// given, and returns its main standby.
+// follows waits until the site is a healthy standby cluster, and returns its main standby. If a
+// member is specified, it also waits until that member is the main standby.
 func (s *site) follows(main ha.MemberID) ha.MemberID {
 	s.Helper()
 	var now ha.MemberID

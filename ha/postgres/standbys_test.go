@@ -85,7 +85,7 @@ func TestMemberThatWasDownForTooLong(t *testing.T) {
 }
 
 // TestDeadProbeWithoutASuccessor verifies that a primary with a failing probe keeps running while
-// no standby can take over, because the standbys are in maintenance or lack too much WAL.
+// no standby can take over, because the standbys are in maintenance or lag too far behind.
 func TestDeadProbeWithoutASuccessor(t *testing.T) {
 	for name, hinder := range map[string]func(context.Context, *testing.T, *ha.Admin, *host, *host) (end func()){
 		"downtime": func(ctx context.Context, t *testing.T, admin *ha.Admin, _, standby *host) func() {
@@ -122,7 +122,7 @@ func TestDeadProbeWithoutASuccessor(t *testing.T) {
 					ends = append(ends, hinder(ctx, t, admin, primary, h))
 				}
 			}
-			<-time.After(time.Second) // the standbys' status is at most one second old
+			<-time.After(time.Second) // wait until the standbys have published a fresh status
 			dead.Store(before.Primary)
 			for began := time.Now(); time.Since(began) < 12*time.Second; <-time.After(50 * time.Millisecond) {
 				must(t, primary.Write(ctx, rowKey()))

@@ -17,8 +17,8 @@ import (
 // errNotDataRelated means that the server fails to start for a reason other than its data.
 var errNotDataRelated = errors.New("the failure is unrelated to the data, so the data directory is left unchanged")
 
-// readControlFile matches the message that the startup process logs after reading the control file,
-// in any state, and before reading anything else (StartupXLOG in xlog.c).
+// readControlFile matches the message that the startup process logs right after it reads the
+// control file, whatever state the database was left in (StartupXLOG in xlog.c).
 var readControlFile = regexp.MustCompile(`database system (was|shutdown was) |PANIC:  `) // read-only
 
 // internalPath matches paths in the data directory that administrators do not edit.

@@ -21,7 +21,7 @@ func (e *Engine) watchStream(srv server, a *observationRow, o *ha.Observation) {
 		return
 	}
 	var alarm time.Duration
-	if a.routeErr == nil { // otherwise every query would need a new session
+	if a.routeErr == nil { // on a fallback route, every silence check would need a new session
 		alarm, _ = time.ParseDuration(a.wantedTimeout) // absent from files of earlier releases
 	}
 	r := postmaster.Receiver{
@@ -35,8 +35,9 @@ func (e *Engine) watchStream(srv server, a *observationRow, o *ha.Observation) {
 	}
 }
 
-// silenceOf queries how long a WAL receiver has received nothing, and whether it is known to be
-// streaming. The receiver's exit does not cancel the query, because that would close the session.
+// silenceOf returns the time since a WAL receiver's last message, and whether the receiver is known
+// to be streaming. The query is not canceled if the receiver exits, because canceling would close
+// the session.
 func (e *Engine) silenceOf(srv server, receiver int) (silent time.Duration, streams bool) {
 	ctx, cancel := context.WithTimeout(e.tasks.ctx, time.Second)
 	defer cancel()
@@ -47,6 +48,7 @@ func (e *Engine) silenceOf(srv server, receiver int) (silent time.Duration, stre
 	return time.Duration(micros) * time.Microsecond, err == nil && micros >= 0
 }
 
-// silenceQuery always returns one row, because an error would also close the session.
+// silenceQuery returns a row even if there is no WAL receiver, because a "no rows" error would
+// cause the session to be closed.
 const silenceQuery = `SELECT coalesce((SELECT greatest(extract(epoch FROM clock_timestamp() - last_msg_receipt_time) * 1e6, 0)::bigint
   FROM pg_stat_wal_receiver WHERE pid = $1 AND status = 'streaming'), -1)`

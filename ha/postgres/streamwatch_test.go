@@ -63,7 +63,7 @@ func TestSilentStreamIsReported(t *testing.T) {
 	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
 	primary.start(ctx, t)
 	standby.follow(ctx, t, primary)
-	const patience = 2 * time.Second // the receiver pings after half of that, and a busy machine responds late
+	const patience = 2 * time.Second // the receiver pings after 1s; leave time for a slow reply
 	up := primary.engine.Upstream()
 	up.Patience = patience
 	must(t, standby.engine.Follow(ctx, up))
@@ -71,7 +71,7 @@ func TestSilentStreamIsReported(t *testing.T) {
 	eventually(ctx, t, func() bool { o := standby.observe(ctx, t); return o.Streaming && o.Alarm == patience })
 	idle := time.NewTimer(3 * patience)
 	defer idle.Stop()
-	for told := true; told; { // events from before the stream may still be reported
+	for told := true; told; { // drain notifications from before streaming began
 		select {
 		case <-poke:
 			if o := standby.observe(ctx, t); !o.Streaming || o.Silent >= patience {

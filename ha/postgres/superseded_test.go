@@ -44,7 +44,7 @@ func TestSupersededCluster(t *testing.T) {
 	b.start("m-2")
 	b.follows("")
 	partner := b.asSource()
-	known := partner // the recorded addresses omit the server that will be promoted; it is found through its standby
+	known := partner // omits the server to be promoted, which must be discovered through its standby
 	known.Addresses = slices.DeleteFunc(slices.Clone(partner.Addresses), func(at string) bool { return at == b.members[b.status().Source.Main].Upstream().Address })
 	must(t, a.admin.SetPartner(a.ctx, ha.PartnerSpec{Partner: &known, Reason: "two sites"}))
 	a.until("a partner that was seen", func() bool {

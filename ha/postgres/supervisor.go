@@ -15,9 +15,9 @@ import (
 	"github.com/gausskit/gausskit/internal/command"
 )
 
-// checkSupervisor warns if systemd will terminate the server together with this process. A separate
-// session does not remove the server from the unit's control group, and systemd terminates the
-// whole group unless the unit sets KillMode=process (systemd.kill(5)).
+// checkSupervisor warns if systemd will terminate the server together with this process. The server
+// stays in the unit's control group even though it has its own process session, and systemd
+// terminates the whole group unless the unit sets KillMode=process (systemd.kill(5)).
 func (e *Engine) checkSupervisor() {
 	groups, err := os.ReadFile("/proc/self/cgroup")
 	if err != nil {
@@ -45,8 +45,8 @@ func (e *Engine) checkSupervisor() {
 	})
 }
 
-// otherStarter returns the unit that started the server if it is not the manager's unit, and ""
-// otherwise. That unit would start the server again at boot, possibly as a second primary.
+// otherStarter returns the systemd unit that started the server, or "" if that is the manager's own
+// unit. Any other unit would start the server again at boot, possibly as a second primary.
 func otherStarter(server, manager string) string {
 	unit, _ := unitOf(server)
 	if own, _ := unitOf(manager); unit == own {
@@ -55,7 +55,7 @@ func otherStarter(server, manager string) string {
 	return unit
 }
 
-// checkStarter warns if another unit started the server.
+// checkStarter warns if the server was started by a systemd unit other than the manager's.
 func (e *Engine) checkStarter(pid int) {
 	server, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cgroup")
 	own, oerr := os.ReadFile("/proc/self/cgroup")

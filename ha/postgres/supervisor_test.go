@@ -32,9 +32,9 @@ func TestUnitOfAProcess(t *testing.T) {
 	}
 }
 
-// TestServerThatAnotherUnitHasStarted covers the case in which the distribution's own unit is still
-// enabled. In contrast, a restarted manager is in the same systemd unit as the server that it left
-// running.
+// TestServerThatAnotherUnitHasStarted verifies that a server started by the distribution's own
+// systemd unit is detected. A server that kept running across a manager restart is in the manager's
+// unit, and must not be reported.
 func TestServerThatAnotherUnitHasStarted(t *testing.T) {
 	const manager = "0::/system.slice/orders.service\n"
 	for groups, want := range map[string]string{

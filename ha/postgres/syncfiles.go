@@ -49,7 +49,7 @@ func (e *Engine) keepFiles(srv server, loaded string, wrong bool) {
 			return
 		}
 		if e.conf.Stamp() != stamp {
-			return // a program is still writing
+			return // another program is still writing the files
 		}
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()

@@ -23,14 +23,16 @@ type appliedNames struct {
 	value  string
 }
 
-// applied records that a primary runs with the value that the engine wrote last.
+// applied records that the primary has loaded the value of synchronous_standby_names that the
+// engine wrote last.
 func (e *Engine) applied(srv server) {
 	if names := e.written.Load(); names != nil {
 		e.inForce.Store(&appliedNames{srv.pid, *names})
 	}
 }
 
-// wrote records a value that was written to the files and may not be in effect yet.
+// wrote records a value of synchronous_standby_names that was written to the configuration files
+// but may not be in effect yet.
 func (e *Engine) wrote(names string) {
 	if was := e.inForce.Load(); was != nil && was.value != names {
 		e.inForce.Store(nil)
@@ -38,16 +40,17 @@ func (e *Engine) wrote(names string) {
 	e.written.Store(&names)
 }
 
-// syncGap tracks a primary's gap in synchronous replication, and the WAL senders that may cause a
-// gap.
+// syncGap tracks a period in which the primary may acknowledge commits that its synchronous
+// standbys have not confirmed. It also tracks the WAL senders that may cause this.
 type syncGap struct {
 	engine.SyncGap
 	mu       sync.Mutex
-	suspects map[int]time.Time // when each foreign sender was first seen
+	suspects map[int]time.Time // when each non-member WAL sender was first seen
 }
 
-// persistent returns the senders that have looked foreign for some time. One sighting is not
-// enough, because a member's own sender briefly has no slot while it exits.
+// persistent returns the WAL senders that have appeared to serve a non-member for some time. A
+// single observation is not enough, because a member's own sender briefly has no slot while it
+// exits.
 func (g *syncGap) persistent(now time.Time, senders []receiver) []receiver {
 	const brief = 500 * time.Millisecond
 	g.mu.Lock()
@@ -157,9 +160,9 @@ func (a *observationRow) slowReceiver() (want time.Duration, slow bool) {
 	return want, err == nil && (a.receiverTimeout == 0 || a.receiverTimeout > want)
 }
 
-// unprobed returns the part of a silent period that does not count against the upstream, because no
-// ping had been sent yet. A receiver with a long timeout pings an idle upstream only after half of
-// that timeout.
+// unprobed returns how much of a silent period passed before the WAL receiver sent a ping. An idle
+// upstream is not expected to send anything during that time. The receiver pings only after half of
+// its timeout, which matters if the timeout is long.
 func (a *observationRow) unprobed(silent time.Duration) time.Duration {
 	want, slow := a.slowReceiver()
 	switch {

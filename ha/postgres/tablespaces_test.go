@@ -20,8 +20,8 @@ import (
 const elsewhereVar = "GAUSSKIT_TEST_ELSEWHERE"
 
 // TestInterruptedCopyWithATablespace covers the case in which the standby's machine has its own
-// volume at the path of the primary's tablespace, and an interrupted copy has left files there. A
-// separate view of the file systems imitates that machine.
+// volume at the path of the primary's tablespace, and an interrupted copy has left files there. The
+// test simulates that machine with a separate mount namespace.
 func TestInterruptedCopyWithATablespace(t *testing.T) {
 	needPostgres(t)
 	if part := os.Getenv(elsewhereVar); part != "" {
@@ -40,7 +40,8 @@ func TestInterruptedCopyWithATablespace(t *testing.T) {
 	primary.exec(ctx, t, "CREATE TABLESPACE s LOCATION '"+space+"'",
 		"CREATE TABLE big TABLESPACE s AS SELECT i, repeat(md5(i::text), 30) FROM generate_series(1, 100000) i")
 
-	// On the primary's own machine the directory is in use, and nothing is modified.
+	// A member on the primary's machine finds the tablespace directory in use, and must not modify
+	// it.
 	beside := newMember(t, base, "m3")
 	if err := beside.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}); err == nil || !strings.Contains(err.Error(), primary.cfg.DataDir) {
 		t.Errorf("beside the primary: %v", err)
@@ -96,7 +97,8 @@ func copyElsewhere(t *testing.T, part []string) {
 	}
 }
 
-// fakeRelease creates programs of another major version and puts their directory first in $PATH.
+// fakeRelease creates fake PostgreSQL binaries of another major version and puts their directory
+// first in $PATH.
 func fakeRelease(t *testing.T, version string) string {
 	t.Helper()
 	dir := tempDir(t)

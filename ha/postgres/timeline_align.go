@@ -50,8 +50,8 @@ func (e *Engine) alignTimelines(ctx context.Context, up ha.Upstream) error {
 		if err != nil {
 			return err
 		}
-		// This member may have confirmed the WAL that it has received, and both the store and the
-		// upstream can be out of date. A timeline with such WAL is therefore always kept.
+		// Keep a timeline from which this member has received WAL. The member may have confirmed
+		// commits in that WAL, and both the store and the upstream can be out of date.
 		ours := tli == cluster && (history == "" || pgdata.SameHistory(history, string(text)))
 		if c.LeadsTo(string(text)) && (ours || len(segments) > 0) {
 			break
@@ -69,9 +69,9 @@ func (e *Engine) alignTimelines(ctx context.Context, up ha.Upstream) error {
 	return e.archive.AddHistory(ctx, c, cluster, history)
 }
 
-// followsWrongTimeline reports whether a running standby has a history file for a timeline that is
-// higher than its new upstream's, without having any WAL from that timeline. Once the server has
-// chosen such a timeline, only a restart changes the choice.
+// followsWrongTimeline reports whether a running standby targets a higher timeline than its new
+// upstream is on. This is the case if the standby has that timeline's history file but none of its
+// WAL. Only a restart makes the server choose another timeline.
 func (e *Engine) followsWrongTimeline(ctx context.Context, up ha.Upstream) bool {
 	newer, err := e.dir.NewerHistories(0)
 	if err != nil || len(newer) == 0 {

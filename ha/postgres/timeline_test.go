@@ -133,7 +133,7 @@ func TestForeignTimelineAheadOfAStandby(t *testing.T) {
 			switch {
 			case !running:
 				must(t, p.standby.engine.Stop(p.ctx, ha.StopFast))
-			case strings.HasSuffix(how, "fetched"): // it must not reach the switch point yet
+			case strings.HasSuffix(how, "fetched"): // the standby must not reach the switch point yet
 				p.standby.ask(p.ctx, t, "SELECT pg_wal_replay_pause()::text")
 				fallthrough
 			default:
@@ -218,9 +218,9 @@ func (f *family) alarm(code ha.AlarmCode) string {
 	return ""
 }
 
-// TestForeignTimelineIsAnAlarm verifies that the alarm names the foreign history file, and that the
-// next term is numbered above the foreign timeline, so that no later term can choose the same
-// timeline.
+// TestForeignTimelineIsAnAlarm verifies that a timeline created outside the cluster raises an alarm
+// that names its history file. The next term number must be higher than that timeline's ID, so that
+// the cluster never reuses the ID.
 func TestForeignTimelineIsAnAlarm(t *testing.T) {
 	f := newFamily(t, 3)
 	a := newArchive(t, tempDir(t))

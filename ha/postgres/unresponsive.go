@@ -48,7 +48,7 @@ func (e *Engine) reuseLastObservation(srv server, o *ha.Observation) {
 		return
 	}
 	o.Answers, o.Writable, o.Repeated = true, true, true
-	e.keepFiles(srv, "", false) // pg_hba.conf may be the reason
+	e.keepFiles(srv, "", false) // the query may have failed because pg_hba.conf was changed
 	e.checkAdmission(srv, o)
 	if d, err := e.conf.ReadRole(); err == nil {
 		if set, err := pgconf.ParseSync(d.Sync); err == nil {

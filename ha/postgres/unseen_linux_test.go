@@ -19,7 +19,8 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// lookEnv makes a copy of this test program inspect another copy's server.
+// lookEnv is the environment variable that tells a test subprocess to inspect a server that another
+// test process started.
 const lookEnv = "GAUSSKIT_TEST_LOOK"
 
 // TestServerThatCannotBeInspected covers a server process that the engine cannot inspect. The
@@ -72,8 +73,8 @@ func TestServerThatCannotBeInspected(t *testing.T) {
 	}
 }
 
-// runWithoutTrace runs a program as root without CAP_SYS_PTRACE. A thread drops the capability for
-// its children and then exits.
+// runWithoutTrace runs a program as root without CAP_SYS_PTRACE. It starts the program from a
+// dedicated thread that drops the capability and exits afterwards.
 func runWithoutTrace(cmd *exec.Cmd) error {
 	const dropFromBounding, tracing = 24, 19 // PR_CAPBSET_DROP, CAP_SYS_PTRACE
 	done := make(chan error, 1)
@@ -108,8 +109,9 @@ func TestServerOfAnotherUser(t *testing.T) {
 	if o := m.observe(ctx, t); !o.Running || !o.Writable {
 		t.Errorf("observed: %+v", o)
 	}
-	// A hidden server of another test cannot be located until it has written its lock file. The
-	// engine rightly refuses to act meanwhile, and a manager would retry.
+	// Another test may be starting a server that this user cannot inspect. Until that server writes
+	// its lock file, its data directory is unknown and the engine refuses to act. Retry, as a manager
+	// would.
 	retry := func(action func() error) {
 		t.Helper()
 		var err error

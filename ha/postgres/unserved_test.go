@@ -91,7 +91,7 @@ func TestInterruptedInit(t *testing.T) {
 			if err := <-done; !ha.Uncertain(err) {
 				t.Errorf("interrupted: %v", err)
 			}
-			// A killed manager cannot clean up.
+			// Create the files that a killed manager would leave behind.
 			must(t, os.MkdirAll(filepath.Join(m.cfg.DataDir, "global"), 0o700))
 			must(t, os.WriteFile(filepath.Join(m.cfg.DataDir, "PG_VERSION"), []byte("15\n"), 0o600))
 			must(t, os.WriteFile(saved, mark, 0o600))

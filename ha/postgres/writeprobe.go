@@ -18,7 +18,7 @@ import (
 // proberName is the application_name of a write probe's session.
 const proberName = "gausskit:probe"
 
-// DefaultSlowWrite is the default duration at which a write counts as slow.
+// DefaultSlowWrite is the default value of WriteProbeConfig.Slow.
 const DefaultSlowWrite = time.Second
 
 // WriteProbeConfig configures a write probe. The zero value is valid.
@@ -29,9 +29,10 @@ type WriteProbeConfig struct {
 	Slow time.Duration
 }
 
-// WriteProbe returns a probe that writes to this member's server as a client would. The ha.Probe
-// has the default intervals, a Limit of 5 s and no Uses; adjust those as needed. The probe detects
-// what ordinary queries miss: a hung or full disk, or a server that responds but cannot do work.
+// WriteProbe returns a probe that writes to this member's server as a client would. The returned
+// ha.Probe has the default intervals, its Limit field is 5 s, and its Uses field is empty; adjust
+// them as needed. The probe detects what ordinary queries miss: a hung or full disk, or a server
+// that responds but cannot do work.
 //
 // On a primary it commits a logical message with the prefix "gausskit", which writes about a
 // hundred bytes of WAL and touches no table. The session uses synchronous_commit = local, so the

@@ -44,7 +44,7 @@ func TestWriteProbe(t *testing.T) {
 	}
 	wantVerdict(t, p, limit, ha.ProbeUnknown, "is not running")
 	m.start(ctx, t)
-	least := ha.LSN(1 << 40) // the server itself writes occasionally
+	least := ha.LSN(1 << 40) // take the minimum, because the server also writes WAL of its own
 	for range 5 {
 		before := m.observe(ctx, t).LSN
 		wantVerdict(t, p, limit, ha.ProbeHealthy, "commit")

@@ -43,7 +43,7 @@ type Proxy struct {
 	cfg    Config
 	router *route.Router
 	drops  *zap.Logger // sampled, because clients can cause any number of drops
-	ports  [2]counters // by purpose
+	ports  [2]counters // indexed by route.Purpose
 }
 
 type counters struct {

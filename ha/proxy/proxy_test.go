@@ -22,8 +22,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/routetest"
 )
 
-// lab is a proxy in front of the members a and b, whose servers send their name and then echo their
-// input.
+// lab is a test fixture with a proxy in front of two members, "a" and "b". Each member's server
+// sends its name and then echoes its input.
 type lab struct {
 	*testing.T
 	a, b     *routetest.Manager

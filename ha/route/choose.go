@@ -13,8 +13,8 @@ import (
 // Path is the HTTP path at which a manager serves its [Report].
 const Path = "/route"
 
-// MaxWait is how long a manager delays its response, waiting for a change, if the request's
-// If-None-Match header matches the current report.
+// MaxWait is the long-polling timeout. If a request's If-None-Match header matches the current
+// report, the manager waits up to this long for a change before it responds.
 const MaxWait = 2 * time.Second
 
 // Report is a manager's view of where clients should connect.
@@ -27,8 +27,8 @@ type Report struct {
 	Term uint64 `json:"term"`
 	// Holder is the member that was elected for the term in Report.Term.
 	Holder string `json:"holder,omitempty"`
-	// Promoted is true if the member that holds the grant has been promoted and has not yet handed
-	// over to another member.
+	// Promoted is true if the elected member (Holder) has been promoted and has not yet handed over
+	// to another member.
 	Promoted bool `json:"promoted,omitempty"`
 	// Primary is true if this member accepts writes. A report with a higher term overrides it.
 	Primary bool `json:"primary,omitempty"`
@@ -41,7 +41,7 @@ type peer struct {
 	Member
 	report  Report
 	problem string // why the last request failed; the report is then out of date
-	claim   uint64 // orders the members by when each was first seen as primary
+	claim   uint64 // sequence number assigned when the member was first seen as primary
 	asked   bool   // the first request has finished
 }
 
@@ -88,7 +88,7 @@ func choose(peers []peer) choice {
 	case c.holder == none:
 	case peers[c.holder].live():
 		c.ready = peers[c.holder].report.Primary
-	default: // a server keeps running while its manager is replaced
+	default: // the manager is unreachable, but may only be restarting while its server keeps running
 		c.ready = latest.Promoted && peers[c.holder].asked
 	}
 	if !c.ready {
@@ -103,7 +103,8 @@ func unrelated(a, b Report) bool {
 	return differ(a.Cluster, b.Cluster) || differ(a.SystemID, b.SystemID)
 }
 
-// mixed names two members that belong to different clusters, or returns "".
+// mixed checks that all members belong to the same cluster. It returns a message naming two that do
+// not, or "" if there is no mismatch.
 func mixed(peers []peer) string {
 	for i, a := range peers {
 		for _, b := range peers[i+1:] {
@@ -116,8 +117,8 @@ func mixed(peers []peer) string {
 	return ""
 }
 
-// indexOf finds a member by name. If only one manager has never responded, an unknown name is
-// assumed to belong to that manager.
+// indexOf finds a member by name. Names are learned from the managers' reports. If the name is
+// unknown and exactly one manager has not responded yet, that manager is assumed to be the match.
 func indexOf(peers []peer, name string) int {
 	if name == "" {
 		return none

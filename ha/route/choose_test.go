@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// offline returns a router of three members that gets its reports from the test.
+// offline returns a router for three members that does not poll. The test supplies the reports.
 func offline(t *testing.T, cfg Config) *Router {
 	r := &Router{cfg: cfg, life: t.Context(), targets: map[targetKey]*Target{}, changed: make(chan struct{})}
 	for _, name := range []string{"a", "b", "c"} {

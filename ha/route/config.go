@@ -17,7 +17,7 @@ import (
 // DefaultTCPTimeout is used when [Config].TCPTimeout is zero.
 const DefaultTCPTimeout = 15 * time.Second
 
-// Member is the location of one member.
+// Member holds the network addresses of a cluster member.
 type Member struct {
 	// Address is the host:port of the database server. The default port is 5432.
 	Address string
@@ -96,8 +96,8 @@ func (m Member) complete(secure bool) (_ Member, err error) {
 	return m, nil
 }
 
-// withPort returns an address as host:port. An error does not quote the address, which may be a
-// connection string with a password.
+// withPort returns an address as host:port, adding the default port if needed. Error messages omit
+// the address, because it could be a connection string that contains a password.
 func withPort(address, usual string) (string, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {

@@ -56,8 +56,8 @@ func (r *Router) poll(member int, manager string) {
 	}
 }
 
-// fetch returns a manager's report and its version. The manager delays its response while the report
-// still has the version that the caller knows.
+// fetch returns a manager's report and its version. This is a long poll: if the caller already has
+// the current version, the manager waits for a change before it responds.
 func (r *Router) fetch(url string, known Report, version string) (Report, string, error) {
 	ctx, cancel := context.WithTimeout(r.life, MaxWait+responseTimeout)
 	defer cancel()

@@ -118,8 +118,9 @@ func (r *Router) status() Status {
 	return s
 }
 
-// Await returns a member for a new connection, and waits until there is one. If ctx ends first, the
-// error matches [ErrUnavailable] and the context's error, and explains what the managers report.
+// Await waits until a member is available for the given purpose, and returns it. If ctx ends first,
+// the error matches [ErrUnavailable] and the context's error, and explains what the managers
+// report.
 func (r *Router) Await(ctx context.Context, purpose Purpose) (*Target, error) {
 	for r.life.Err() == nil {
 		target, changed := r.pick(purpose)
@@ -175,7 +176,7 @@ func (r *Router) eligible(purpose Purpose) []int {
 	return nil
 }
 
-// update records a manager's report or the error of its request, and applies the new choice.
+// update records a manager's report, or the error from fetching it, and recomputes the routing.
 func (r *Router) update(member int, report Report, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -191,7 +192,8 @@ func (r *Router) update(member int, report Report, err error) {
 		r.claims++
 		p.claim = r.claims
 	}
-	// After a cluster was recreated or restored, the last term of a dead member no longer counts.
+	// Terms can go backwards when a cluster is recreated or restored. In that case, ignore the terms
+	// last reported by members that are now unreachable.
 	for i := range r.peers {
 		if other := &r.peers[i]; p.live() && !other.live() && (report.Term < p.report.Term || unrelated(report, other.report)) {
 			other.report = Report{}

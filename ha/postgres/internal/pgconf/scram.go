@@ -33,8 +33,8 @@ func NewVerifier(password string) (string, error) {
 }
 
 // ScramVerifier computes the verifier that the server stores for a password (RFC 5802;
-// scram_build_secret in src/common/scram-common.c). Logging a statement that contains it does not
-// reveal the password.
+// scram_build_secret in src/common/scram-common.c). A statement that contains the verifier can be
+// logged without revealing the password.
 func ScramVerifier(password string, salt []byte, iterations int) (string, error) {
 	salted, err := pbkdf2.Key(sha256.New, Normalize(password), salt, iterations, sha256.Size)
 	if err != nil {
@@ -74,8 +74,9 @@ func Verifies(stored string, password string) bool {
 	return err != nil || want == stored
 }
 
-// Normalize returns a password in the form that the server and libpq hash: normalized with SASLprep
-// (RFC 4013), or unchanged if SASLprep rejects it (pg_saslprep in src/common/saslprep.c).
+// Normalize prepares a password for hashing, as the server and libpq do (pg_saslprep in
+// src/common/saslprep.c). It applies SASLprep (RFC 4013), and returns the password unchanged if
+// SASLprep rejects it.
 func Normalize(password string) string {
 	text, err := stringprep.SASLprep.Prepare(password)
 	if err != nil {

@@ -28,10 +28,10 @@ const (
 // primary_conninfo has no application_name. The name is written to the file only for a server that
 // was started without that argument, or whose cluster_name the user has set.
 
-// Qualifier is the suffix of a qualified name.
+// Qualifier is appended to a member's name to distinguish it from other replication clients.
 const Qualifier = "@gausskit"
 
-// QualifiedName returns the name of a member, with Qualifier if qualified is set.
+// QualifiedName returns the member's name. If qualified is true, it appends Qualifier.
 func QualifiedName(m ha.MemberID, qualified bool) string {
 	if qualified {
 		return string(m) + Qualifier
@@ -65,8 +65,8 @@ func IndexIn(set ha.SyncSet, name string) int {
 }
 
 // FormatSync formats a synchronous set for synchronous_standby_names, for example ANY 1
-// ("m2","m3"), or as "" if K is zero. If K exceeds the number of members, which blocks writes, the
-// guard is added to the list.
+// ("m2","m3"), or as "" if K is zero. If K exceeds the number of members, writes must block, and
+// the placeholder GuardName is added to the list.
 func FormatSync(s ha.SyncSet) (string, error) {
 	if s.K == 0 {
 		return "", nil

@@ -22,12 +22,12 @@ import (
 const (
 	SyncNames  = "synchronous_standby_names"
 	SyncCommit = "synchronous_commit"
-	// pinnedOn is how the engine spells "on" in postgresql.auto.conf, to tell its own
-	// line from the user's.
+	// pinnedOn is the value that the engine writes instead of "on" in postgresql.auto.conf. The
+	// different spelling distinguishes the engine's line from one that the user wrote.
 	pinnedOn = "true"
 )
 
-// WaitingLevels are the values of synchronous_commit with which a commit waits until the
+// WaitingLevels returns the values of synchronous_commit that make a commit wait until the
 // synchronous standbys have flushed it.
 func WaitingLevels() []string { return []string{"on", pinnedOn, "yes", "1", "remote_apply"} }
 
@@ -36,9 +36,10 @@ func WeakLevel(value string) bool {
 	return value != "" && !slices.Contains(WaitingLevels(), strings.ToLower(value))
 }
 
-// withPins returns the text of postgresql.auto.conf for a value of synchronous_standby_names. The
-// level argument is the value of synchronous_commit in the other files. If that value is
-// remote_apply, it is not overridden.
+// withPins updates text, the contents of postgresql.auto.conf, with the settings that make commits
+// wait. The names argument is the value of synchronous_standby_names. The level argument is the
+// value of synchronous_commit in the other files. If that value is remote_apply, it is not
+// overridden.
 func withPins(text, names, level string) string {
 	found := map[string]string{}
 	for line := range strings.Lines(text) {
@@ -78,7 +79,8 @@ func (cf *Files) PinSync(names string) error {
 	return nil
 }
 
-// CommitLevel returns the value of synchronous_commit in the user's files and the parameters.
+// CommitLevel returns the value of synchronous_commit that results from the user's configuration
+// files and the configured server parameters.
 func (cf *Files) CommitLevel() string {
 	return cmp.Or(cf.AutoSetting(SyncCommit), cf.settingIn(SyncCommit, MainFile))
 }

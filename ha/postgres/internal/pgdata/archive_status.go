@@ -62,8 +62,9 @@ func (d *Dir) Unarchived() ([]string, error) {
 	return names, nil
 }
 
-// MarkAllArchived marks all pending files as archived in data copied from a running primary. The
-// primary archives them itself, and this server would archive them again after a promotion.
+// MarkAllArchived marks all pending WAL files as archived. It is used on data copied from a running
+// primary, which archives those files itself. Otherwise this server would archive them again after
+// a promotion.
 func (d *Dir) MarkAllArchived() error {
 	names, err := d.Unarchived()
 	if err != nil {

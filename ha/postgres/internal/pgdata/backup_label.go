@@ -21,8 +21,8 @@ import (
 // BackupLabel is the file that the server removes once it has the WAL that the backup needs.
 const BackupLabel = "backup_label"
 
-// BackupStart returns the start of the WAL that a restored backup needs, or the zero position for
-// any other data.
+// BackupStart returns the position from which a restored backup must replay WAL. It returns the
+// zero position if the data directory is not a restored backup.
 func (d *Dir) BackupStart() (Position, error) {
 	text, err := os.ReadFile(d.Path(BackupLabel))
 	if errors.Is(err, fs.ErrNotExist) {

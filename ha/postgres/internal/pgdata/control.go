@@ -135,8 +135,8 @@ const (
 )
 
 // RecordEnd returns the end of the record that starts at lsn and has the given length in bytes.
-// That position is also the start of the next record. It accounts for alignment and for the headers
-// of the pages that the record crosses, which are not included in the length.
+// That position is also the start of the next record. The result includes alignment padding and any
+// page headers within the record; length includes neither.
 func (c Control) RecordEnd(lsn ha.LSN, length uint32) ha.LSN {
 	pos, left := uint64(lsn), uint64(length)
 	for {
@@ -155,9 +155,9 @@ func (c Control) RecordEnd(lsn ha.LSN, length uint32) ha.LSN {
 	}
 }
 
-// NewestTimeline returns the newest timeline that has a segment for lsn among the given pg_wal file
-// names, or 0 if there is none. If lsn is the first byte of a segment, that segment may not exist
-// yet.
+// NewestTimeline searches the given pg_wal file names for segments that contain lsn. It returns the
+// newest timeline among them, or 0 if there is none. If lsn is the first byte of a segment, that
+// segment may not exist yet.
 func (c Control) NewestTimeline(names []string, lsn ha.LSN) uint32 {
 	at := c.WALName(0, lsn)[8:]
 	before := at

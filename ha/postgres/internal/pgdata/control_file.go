@@ -62,9 +62,9 @@ func (cf *ControlFile) Read(ctx context.Context) (Control, error) {
 	return parsed, nil
 }
 
-// Sizes returns control data in which only the WAL block and segment sizes are sure to be current.
-// The server updates the file in place, and the sizes never change during its lifetime. Using
-// cached data means that an election does not wait for pg_controldata.
+// Sizes returns control data for callers that need only the WAL block and segment sizes, which
+// never change while the server runs. The other fields may be stale, because Sizes uses cached data
+// so that an election does not wait for pg_controldata.
 func (cf *ControlFile) Sizes(ctx context.Context) (Control, error) {
 	info, err := os.Stat(cf.dir.Path("global/pg_control"))
 	if err != nil {
@@ -98,7 +98,8 @@ func (cf *ControlFile) TimelineAt(ctx context.Context, lsn ha.LSN) (uint32, erro
 }
 
 // Recovering reports whether the control file shows recovery in progress. A restored backup updates
-// its control file only after the first WAL arrives, so its backup_label counts too.
+// its control file only after the first WAL arrives, so Recovering also returns true if the
+// backup's backup_label is still present.
 func (cf *ControlFile) Recovering(ctx context.Context) (bool, error) {
 	if seed, err := engine.Exists(cf.dir.Path(BackupLabel)); seed || err != nil {
 		return seed, err

@@ -58,8 +58,8 @@ func (d *Dir) MakePrivate(dir string) error {
 }
 
 // ReadFile reads a file in the data directory whose content will be copied to another file there.
-// Care is needed because the file may be a link. By following it, root could expose content that
-// the server's user is not allowed to read.
+// It guards against links: a process running as root could otherwise follow a link and expose
+// content that the server's user is not allowed to read.
 func (d *Dir) ReadFile(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -127,14 +127,14 @@ func (d *Dir) CopyFile(path, dir, name string) error {
 	return atomicfile.SyncDir(dir)
 }
 
-// lostFound is the directory at the root of a file system. PostgreSQL's programs do not consider a
-// directory that contains it empty (pg_check_dir in pgcheckdir.c), so the engine removes it before
-// running them. fsck recreates it when needed.
+// lostFound is the lost+found directory at the root of a file system. PostgreSQL's programs treat a
+// directory as non-empty if it contains lost+found (pg_check_dir in pgcheckdir.c), so the engine
+// removes lost+found before running them. fsck recreates it when needed.
 const lostFound = engine.LostFound
 
-// MayClear reports whether a directory's lost+found can be removed. lost+found contains files only
-// after file system damage. If it is unreadable, only the attempt to remove it can show whether it
-// is empty.
+// MayClear reports whether the lost+found directory in dir may be removed. That directory is empty
+// unless the file system was damaged. If it cannot be read, the only way to find out is to try
+// removing it.
 func MayClear(dir string) bool {
 	entries, err := os.ReadDir(filepath.Join(dir, lostFound))
 	return err != nil || len(entries) == 0

@@ -69,8 +69,8 @@ type UpstreamWAL struct {
 	Text    string // contents of the history file
 }
 
-// Has reports whether WAL that ends at p is a prefix of l, so that a standby at p can follow
-// without losing data.
+// Has reports whether position p lies within the upstream's WAL history. If so, a standby at p can
+// follow the upstream without losing data.
 func (l UpstreamWAL) Has(p Position) bool {
 	if p.TLI == l.TLI {
 		return p.LSN <= l.LSN
@@ -94,12 +94,12 @@ func (l UpstreamWAL) TimelineAt(lsn ha.LSN) uint32 {
 }
 
 // CheckSameTimeline returns an error if this member and the upstream use the same timeline ID for
-// different timelines. That can happen after a promotion that was based on a restored store.
-// Neither streaming nor pg_rewind is safe in that case, because both rely on the ID.
+// different timelines. That can happen if a member was promoted after the store had been restored
+// from a backup. Neither streaming nor pg_rewind is safe in that case, because both rely on the ID.
 func (d *Dir) CheckSameTimeline(upstream UpstreamWAL, timeline uint32) error {
 	text, err := os.ReadFile(filepath.Join(d.Path("pg_wal"), walfile.HistoryName(timeline)))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // the first timeline, or a restored backup
+		return nil // the first timeline has no history file, and a restored backup may lack it
 	}
 	if err != nil {
 		return err

@@ -99,10 +99,10 @@ func TestRecordEnd(t *testing.T) {
 		{0x101FF8, 114, 0x102000 + 24 + 112},     // crosses a page boundary, which adds a short header
 		{0x1FFFF8, 114, 0x200000 + 40 + 112},     // crosses a segment boundary, which adds a long header
 		{0x101F88, 120, 0x102000},                // ends with the page
-		{0x101FF0, 8192, 0x104000 + 24 + 8},      // over two pages
+		{0x101FF0, 8192, 0x104000 + 24 + 8},      // crosses two page boundaries
 		{0x2FFFFFF8, 32, 0x30000000 + 40 + 24},   // carries
-		{0x0FFFFFF8, 32, 0x10000000 + 40 + 24},   // carries into the id
-		{0xFFFFFFF8, 32, 0x1_00000000 + 40 + 24}, // carries into the high half
+		{0x0FFFFFF8, 32, 0x10000000 + 40 + 24},   // carries into the segment number
+		{0xFFFFFFF8, 32, 0x1_00000000 + 40 + 24}, // carries into the upper 32 bits of the LSN
 	}
 	for _, tt := range tests {
 		if got := c.RecordEnd(tt.lsn, tt.length); got != tt.want {

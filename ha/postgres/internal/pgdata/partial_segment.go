@@ -33,19 +33,20 @@ import (
 // promotion due to zero-filled WAL segment"). The engine therefore removes such files before it
 // starts or promotes a server. They contain nothing that is not in the complete segment.
 
-// TailOnly selects how much of two files is compared. A receiver writes sequentially, so the last
-// page is sufficient unless the machine has crashed.
+// TailOnly selects whether two segments are compared by their last shared page only. The WAL
+// receiver writes sequentially, so that page is sufficient unless the machine has crashed.
 type TailOnly bool
 
-// DropPartial removes partial segments and returns the end of the WAL that they hid, or 0 if there
-// were none. No WAL receiver may be running.
+// DropPartial removes partially received segments, which hide the complete segments of an older
+// timeline. It returns the end position of the hidden WAL, or 0 if no segment was partial. The WAL
+// receiver must be stopped.
 func (d *Dir) DropPartial(c Control, tail TailOnly) (hidden ha.LSN, err error) {
 	files, hidden, err := d.FindPartial(c, tail)
 	return hidden, errors.Join(err, d.RemovePartial(files))
 }
 
-// PartialSegment describes a partially received segment, the complete segment that it hides, and the end of
-// their shared part.
+// PartialSegment describes a partially received segment that the server would read instead of an
+// older timeline's complete segment. It includes the position where the two timelines diverge.
 type PartialSegment struct {
 	name, complete string
 	end            ha.LSN
@@ -63,7 +64,8 @@ func (d *Dir) RemovePartial(files []PartialSegment) error {
 	return nil
 }
 
-// FindPartial returns the partial segments and the end of the WAL that they hide.
+// FindPartial returns the partially received segments, which hide the complete segments of an older
+// timeline. It also returns the end position of the hidden WAL.
 func (d *Dir) FindPartial(c Control, tail TailOnly) (files []PartialSegment, hidden ha.LSN, err error) {
 	entries, err := os.ReadDir(d.Path("pg_wal"))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -85,7 +87,7 @@ func (d *Dir) FindPartial(c Control, tail TailOnly) (files []PartialSegment, hid
 			}
 			branches, err := ParseHistory(string(text))
 			if err != nil {
-				continue // its validity is checked elsewhere
+				continue // an invalid history file is detected elsewhere
 			}
 			older, end := c.sharedPart(name, branches, whole)
 			if older != "" {
@@ -125,8 +127,9 @@ func duplicateSegments(names []string) [][]string {
 
 var segmentName = regexp.MustCompile(`^[0-9A-F]{24}$`) // read-only
 
-// sharedPart returns the newest of the older segments that belongs to a timeline's history, and the
-// end of the shared part. It returns "" if there is none.
+// sharedPart finds the newest segment in older whose timeline appears in branches. It returns that
+// segment's name and the position up to which it shares WAL with the named segment. It returns ""
+// if there is no such segment.
 func (c Control) sharedPart(name string, branches []Branch, older []string) (whole string, end ha.LSN) {
 	for _, b := range slices.Backward(branches) {
 		if b.End%ha.LSN(c.SegSize) == 0 || c.WALName(0, b.End)[8:] != name[8:] {
@@ -139,8 +142,9 @@ func (c Control) sharedPart(name string, branches []Branch, older []string) (who
 	return "", 0
 }
 
-// isPartial reports whether a segment lacks data that an older timeline's segment has before the
-// end position. If both contain data and it differs, the engine cannot decide which is correct.
+// isPartial compares a segment with its counterpart on an older timeline, up to position end, and
+// reports whether the newer segment is missing data. If the two contain conflicting data, the
+// engine cannot decide which is correct.
 func (c Control) isPartial(path, older string, end ha.LSN, tail TailOnly) (bool, error) {
 	size := ha.LSN(c.SegSize)
 	from, to := end-end%size, end

@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// Permissions that are removed before a start.
+// Permission bits that are cleared before the server starts.
 const (
 	forbiddenPrivate fs.FileMode = 0o077 // keys, the password file, and data without group access
 	forbiddenShared  fs.FileMode = 0o027 // data that the group may read (initdb --allow-group-access)
@@ -27,7 +27,7 @@ func (d *Dir) restricter() engine.Restricter {
 }
 
 // RepairPermissions removes any permissions that would make the server or libpq reject the data
-// directory or one of the private keys. Relative paths start at the data directory.
+// directory or one of the private keys. Relative paths are resolved against the data directory.
 func (d *Dir) RepairPermissions(keys ...string) error {
 	r := d.restricter()
 	surplus := forbiddenPrivate
@@ -51,9 +51,9 @@ func (d *Dir) RepairPermissions(keys ...string) error {
 	return nil
 }
 
-// groupReads reports whether the group's read access to the data has to be kept. That is the case
-// if the server accepts the directory's mode, or if the group can also read the directory's
-// contents.
+// groupReads reports whether the group must keep its read access to the data directory. It must if
+// the directory already has a mode that the server accepts, or if the files inside are
+// group-readable too.
 func (d *Dir) groupReads() bool {
 	if top, err := os.Stat(d.DataDir); err == nil && top.Mode().Perm()&forbiddenShared == 0 {
 		return true
@@ -88,7 +88,8 @@ func (d *Dir) CheckAccess(path string) error {
 	}
 }
 
-// CheckParents checks access to the existing part of the data directory's path.
+// CheckParents checks that the server's user can traverse the path to the data directory, as far as
+// that path exists.
 func (d *Dir) CheckParents() error {
 	if !filepath.IsAbs(d.DataDir) || d.DataDir == "/" {
 		return nil // Validate reports this

@@ -25,8 +25,8 @@ import (
 // its timeline branches from timeline 1 before any WAL, so a server that targets it cannot read its
 // own WAL.
 //
-// Archive tools require an entry in every history file. Barman rejects a file that contains only a
-// comment, like the placeholders of the first release, and then lists no backups.
+// Archive tools require an entry in every history file. If a file contains only a comment, Barman
+// rejects it and lists no backups. The first release wrote such comment-only placeholders.
 const Placeholder = "1\t0/1\tleft out, so that each term has a timeline of its own\n"
 
 // HistoryName returns the name of a timeline's history file.
@@ -70,9 +70,9 @@ func (d *Dir) Histories() (all []uint32, empty map[uint32]bool, err error) {
 	return all, empty, nil
 }
 
-// FillHistoryGaps creates the missing history files below the newest one. A copy of a primary
-// includes only the newest, but a standby that has been down for a long time requests all of them
-// from its upstream. Other members have already archived these files.
+// FillHistoryGaps creates any missing history files of timelines older than the newest one. A base
+// backup includes only the newest history file, but a standby that has been down for a long time
+// requests the older ones from its upstream too. Other members have already archived these files.
 func (d *Dir) FillHistoryGaps() error {
 	all, _, err := d.Histories()
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(all) == 0 {

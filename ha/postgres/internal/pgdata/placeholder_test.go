@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 )
 
-// TestHistoryOfAnAncestor verifies that a timeline's history starts with that of each ancestor, and
-// says nothing about other timelines.
+// TestHistoryOfAnAncestor verifies that an ancestor's history file can be derived from the first
+// lines of a newer timeline's file, and that no history is derived for other timelines.
 func TestHistoryOfAnAncestor(t *testing.T) {
 	const first, second = "1\t0/3000000\tno recovery target specified\n", "\n4\t0/5000000\tbefore 'x'\n"
 	for tli, want := range map[uint32]string{4: first + "\n", 2: pgdata.Placeholder, 3: pgdata.Placeholder, 5: pgdata.Placeholder} {
@@ -20,7 +20,7 @@ func TestHistoryOfAnAncestor(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]bool{
-		pgdata.Placeholder: true, "# anything\n\n": true, "": true, // written by any version, or truncated
+		pgdata.Placeholder: true, "# anything\n\n": true, "": true, // current format, old format, truncated file
 		first: false, "what is this\n": false, "1\t0/1\tleft out\n": true,
 	} {
 		if got := pgdata.IsPlaceholder(text); got != want {
@@ -37,7 +37,8 @@ func TestPlaceholdersAreReadableByBackupTools(t *testing.T) {
 	if !line.MatchString(pgdata.Placeholder) {
 		t.Errorf("%q", pgdata.Placeholder)
 	}
-	// The server would treat 0/0 as no end (readTimeLineHistory in timeline.c).
+	// The switch point must not be 0/0, because the server would take that to mean that the timeline
+	// never ended (readTimeLineHistory in timeline.c).
 	if branches, err := pgdata.ParseHistory(pgdata.Placeholder); err != nil || len(branches) != 1 || branches[0].TLI != 1 || branches[0].End != 1 {
 		t.Errorf("%+v, %v", branches, err)
 	}

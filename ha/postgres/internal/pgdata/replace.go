@@ -30,7 +30,7 @@ func (d *Dir) MustCopyInPlace(data bool) (inPlace bool, walDir string, err error
 	}
 	mounted, err := d.mounted()
 	if info, lerr := os.Lstat(d.DataDir); lerr == nil && info.Mode()&fs.ModeSymlink != 0 {
-		mounted = true // keep the location that the symbolic link selects
+		mounted = true // copy in place, so that the data stays at the link's target
 	}
 	return !data || mounted || walDir != "" || len(spaces) > 0, walDir, err
 }
@@ -59,8 +59,8 @@ func (d *Dir) mounted() (bool, error) {
 	return false, nil
 }
 
-// ClearForCopy marks the data as incomplete and removes it, including its WAL directory and
-// tablespaces, before a copy from the given address.
+// ClearForCopy prepares for a new copy from the server at address source. It marks the existing
+// data as incomplete and removes it, including the WAL directory and tablespaces.
 func (d *Dir) ClearForCopy(source, walDir string, spaces []string, major int) error {
 	if err := d.MarkIncomplete(CopyMark + source); err != nil {
 		return err
@@ -82,7 +82,8 @@ func (d *Dir) ClearForCopy(source, walDir string, spaces []string, major int) er
 	return d.MakePrivate(d.DataDir)
 }
 
-// Directories in the run directory for a copy in progress and for the data that it replaces.
+// Subdirectories of the run directory. stagingDir receives a new copy of the data, and replacedDir
+// holds the old data during the swap.
 const stagingDir, replacedDir = "copy", "old"
 
 // PrepareStaging removes the remains of an earlier copy and returns an empty directory for the
@@ -99,8 +100,8 @@ func (d *Dir) PrepareStaging(spaces []string, major int) (string, error) {
 	return d.RunPath(stagingDir), d.MakeDir(d.RunPath(stagingDir))
 }
 
-// SwapInStaging marks the data as incomplete and replaces it with the finished copy from the given
-// address.
+// SwapInStaging marks the data as incomplete and replaces it with the finished copy in the staging
+// directory. The source argument is the address of the server that was copied.
 func (d *Dir) SwapInStaging(source string) error {
 	if err := d.MarkIncomplete("swap for a copy of " + source); err != nil {
 		return err
@@ -119,9 +120,8 @@ func (d *Dir) SwapInStaging(source string) error {
 	return os.RemoveAll(d.RunPath(replacedDir))
 }
 
-// AllowGroup gives the server's group access to a copy's directory if the group can read its
-// contents. pg_basebackup copies the upstream's permissions for everything except the directory
-// itself.
+// AllowGroup grants group access to a copied data directory if the files inside are group-readable.
+// pg_basebackup copies the upstream's permissions for everything except the directory itself.
 func AllowGroup(dir string) error {
 	info, err := os.Stat(filepath.Join(dir, "base"))
 	if err != nil || info.Mode().Perm()&0o050 != 0o050 {

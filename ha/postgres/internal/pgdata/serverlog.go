@@ -163,7 +163,7 @@ func FailureLines(out string) string {
 	}
 	marks := []string{"ERROR:", "error:", "fatal:", "could not", "parameter \"", "syntax error in file"}
 	if len(lines) == 0 {
-		marks = append(marks, "HINT:", "hint:", "DETAIL:", "detail:") // without a fatal error, these belong to another message
+		marks = append(marks, "HINT:", "hint:", "DETAIL:", "detail:") // hints and details are relevant only to a fatal error
 	}
 	for _, line := range all {
 		if has(line, marks...) {

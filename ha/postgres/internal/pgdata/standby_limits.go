@@ -43,8 +43,8 @@ func ParseLimits(text string) (r Limits, err error) {
 	return r, nil
 }
 
-// Shortfall describes the settings that are lower than the WAL requires, or returns "" if there are
-// none.
+// Shortfall describes the settings that are lower than on the server that wrote the WAL. It returns
+// "" if there are none.
 func (r Limits) Shortfall(log Limits) string {
 	var list []string
 	for i, v := range r {

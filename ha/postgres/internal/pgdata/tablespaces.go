@@ -56,8 +56,8 @@ func (d *Dir) ReserveTablespaces(wanted []string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A copy started by an earlier release of this package left only its marker, without
-	// tablespaceList.
+	// Earlier releases did not write tablespaceList, so a copy that they started can be recognized
+	// only by IncompleteMarker.
 	mark, err := os.ReadFile(d.RunPath(IncompleteMarker))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -140,8 +140,8 @@ func (d *Dir) ClearTablespaces(dirs []string, major int) error {
 	return nil
 }
 
-// tablespaceUser returns the data directory of a server that is running on this machine with a
-// tablespace in dir, or an empty string if it finds none.
+// tablespaceUser searches this machine for a running server that has a tablespace in dir. It
+// returns that server's data directory, or "" if it finds none.
 func tablespaceUser(dir string) string {
 	info, err := os.Stat(dir)
 	if err != nil {

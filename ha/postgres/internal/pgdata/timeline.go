@@ -44,7 +44,8 @@ func (d *Dir) SegmentsOf(tli uint32) ([]string, error) {
 	return paths, err
 }
 
-// switchPoint returns the position at which a history branches off from the data's timeline.
+// switchPoint returns the position at which the data's current timeline ends according to the given
+// history file.
 func (c Control) switchPoint(history string) (ha.LSN, bool) {
 	branches, _ := ParseHistory(history) // an unreadable file has no branches
 	for _, b := range branches {
@@ -55,14 +56,16 @@ func (c Control) switchPoint(history string) (ha.LSN, bool) {
 	return 0, false
 }
 
-// LeadsTo reports whether a server can start on the data and follow a history.
+// LeadsTo reports whether a server that starts on this data can reach the timeline described by the
+// given history file.
 func (c Control) LeadsTo(history string) bool {
 	end, ok := c.switchPoint(history)
 	return ok && c.Checkpoint < end && c.MinEnd <= end
 }
 
-// RemoveTimeline removes a history file, and the segments that a failed start has restored for that
-// timeline. A server that needs the file gets it from its upstream again.
+// RemoveTimeline removes a timeline's history file and any of its segments that were restored
+// during a failed server start. If the server needs the history file later, it fetches it from the
+// upstream again.
 func (d *Dir) RemoveTimeline(tli uint32, segments []string) error {
 	d.Log.Warn("removing the history file of a timeline that this member must not follow",
 		zap.String("file", HistoryName(tli)), zap.Int("segments", len(segments)))
@@ -77,8 +80,9 @@ func (d *Dir) RemoveTimeline(tli uint32, segments []string) error {
 	return nil
 }
 
-// WrittenBeyond reports whether pg_wal may hold a record of the data's timeline after the point
-// where the given history branches off. Following that history would skip the record silently.
+// WrittenBeyond reports whether the local WAL may continue past the point where the given history
+// leaves the current timeline. A server that followed that history would silently skip those
+// records.
 func (d *Dir) WrittenBeyond(c Control, history string) bool {
 	end, _ := c.switchPoint(history)
 	f, err := os.Open(d.Path(filepath.Join("pg_wal", c.WALName(c.CurrentTimeline(), end))))

@@ -10,9 +10,9 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// UnservedMarker is a file in the run directory. Init creates it with the database, and it exists
-// only while no client can have written to that database. It is outside the data directory so that
-// base backups and manual copies do not include it.
+// UnservedMarker is a file in the run directory that marks a database as never used. Init creates
+// the file, and it is removed before any client can write to the database. It is outside the data
+// directory so that base backups and manual copies do not include it.
 const UnservedMarker = "unserved"
 
 // MarkUnserved writes the marker that says the database has not served clients yet. Init calls it
