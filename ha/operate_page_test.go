@@ -36,8 +36,9 @@ func TestAdminPage(t *testing.T) {
 	}
 }
 
-// TestAlarmsPage compares docs/alarms.md with the code: the page has a section with advice for each
-// alarm code, a row for each reason and each problem, and nothing that is never raised.
+// TestAlarmsPage compares docs/alarms.md with the code. The page must have a section with advice
+// for each alarm code, and a row for each reason and each problem. It must list only alarms that
+// the code can raise.
 func TestAlarmsPage(t *testing.T) {
 	page := docs.Alarms
 	var documented []ha.AlarmCode
@@ -95,7 +96,7 @@ func alarmTexts(t *testing.T) []string {
 		t.Fatal(err)
 	}
 	paths = append(paths, sites...)
-	// Texts that are named constants, or are assembled where they occur.
+	// These messages are listed by hand because they are named constants or are built at run time.
 	said := []string{"could not become primary:", "no election: the only remaining member is a cascade standby", "is dead:", "promote:", "init:", "the server does not answer:", "its replication connection is rejected by m1:", "a new connection would be rejected:"}
 	texts := func(n ast.Node) {
 		ast.Inspect(n, func(n ast.Node) bool {

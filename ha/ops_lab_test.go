@@ -63,8 +63,8 @@ func TestInvalidTimes(t *testing.T) {
 	})
 }
 
-// TestSwitchoverAtATime checks that a scheduled switchover is stored, blocks nothing, and is
-// answered.
+// TestSwitchoverAtATime checks that a scheduled switchover is saved in the store, does not block
+// other operations, and eventually reports its result.
 func TestSwitchoverAtATime(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)
@@ -179,8 +179,8 @@ func TestDowntime(t *testing.T) {
 	})
 }
 
-// TestFlapping checks that automation waits for an operator once the failover limit is reached, that
-// requests still work, and that resuming resets the count.
+// TestFlapping checks that automatic failover pauses once the failover limit is reached. Operator
+// requests must still work, and resuming must reset the failover count.
 func TestFlapping(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3, func(c *ha.Config) { c.Settings.FailoverLimit = 1 })
@@ -228,7 +228,8 @@ func TestFlapping(t *testing.T) {
 	})
 }
 
-// TestFlappingPauseExpires checks that the cluster gets a primary once the window has passed.
+// TestFlappingPauseExpires checks that a cluster paused by the failover limit elects a primary once
+// the failover window has passed.
 func TestFlappingPauseExpires(t *testing.T) {
 	inLab(t, func(l *lab) {
 		first := l.healthy(3, func(c *ha.Config) { c.Settings.FailoverLimit, c.Settings.FailoverWindow = 1, 2*time.Minute })
@@ -246,7 +247,7 @@ func TestFlappingPauseExpires(t *testing.T) {
 }
 
 // TestCrashingServerCoolsDown checks that a server that keeps crashing as primary is not elected
-// again although it has the most WAL, and that its record gives the reason.
+// again, even though it has the most WAL. The member's record must give the reason.
 func TestCrashingServerCoolsDown(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3, func(c *ha.Config) { c.Settings.RestartLimit, c.Settings.FailoverLimit = time.Second, -1 })
@@ -335,7 +336,7 @@ func TestRemove(t *testing.T) {
 		if err := l.admin.Remove(l.Context(), gone, false); !errors.Is(err, ha.ErrRefused) {
 			l.Errorf("removed twice: %v", err)
 		}
-		l.start(l.config(gone)) // it has come back after all
+		l.start(l.config(gone)) // the removed member starts again
 		l.settled(3)
 	})
 }

@@ -15,7 +15,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// failedOver returns the record of n automatic failovers, one per minute until now.
+// failedOver returns a function that records n automatic failovers, one minute apart, leading up to
+// now.
 func failedOver(now int64, n int) func(*ha.Cluster) {
 	return func(c *ha.Cluster) {
 		c.FailoversRev, c.Failovers = 60, nil
@@ -97,7 +98,7 @@ func acts(d *ha.Decision) string {
 	return strings.Join(out, " ")
 }
 
-// written is what a decision's transaction puts under keys that end in suffix.
+// written returns the values that a decision's transaction writes to keys with the given suffix.
 func written(d *ha.Decision, suffix string) string {
 	for _, a := range d.Actions {
 		for _, op := range a.Txn.Then {
@@ -163,7 +164,7 @@ func TestFailoverLimit(t *testing.T) {
 			for _, change := range c.change {
 				change(in.View.Cluster)
 			}
-			in.Machine.FreeMark = max(in.View.Cluster.RequestRev, in.View.Cluster.ApprovalRev) // it has waited since the request
+			in.Machine.FreeMark = max(in.View.Cluster.RequestRev, in.View.Cluster.ApprovalRev) // the member has already waited since the request
 			d := ha.Decide(in)
 			if got := acts(&d); got != c.want {
 				t.Fatalf("ordered %q, want %q: %+v", got, c.want, d.Election)
@@ -191,7 +192,8 @@ func TestFailoverLimit(t *testing.T) {
 	}
 }
 
-// TestPausesItself checks that the pause states what happened, what to do, and when it ends.
+// TestPausesItself checks that an automatic pause records its cause, advice for the operator, and
+// its expiry time.
 func TestPausesItself(t *testing.T) {
 	in := flapping()
 	d := ha.Decide(in)
@@ -300,8 +302,8 @@ func TestScheduledSwitchover(t *testing.T) {
 	}
 }
 
-// TestDowntimeOfAMember checks that the server of a member in downtime is left alone and does not
-// count.
+// TestDowntimeOfAMember checks that a member in downtime does not start its server and is left out
+// of the synchronous set.
 func TestDowntimeOfAMember(t *testing.T) {
 	for _, down := range []bool{false, true} {
 		in := idleStandby()
@@ -481,7 +483,7 @@ func TestRemovalKeepsRulesConservative(t *testing.T) {
 			for acked := range 1 << n { // the members of S that have the write
 				for seen := range 1 << n {
 					if count(acked) < k || acked&^1 == 0 || seen&1 != 0 {
-						continue // not acknowledged, or on the removed member alone
+						continue // the write was not acknowledged, or only the removed member has it
 					}
 					holds := ha.RulesHold(rules, c.Members, func(m *ha.Member) bool {
 						return m.Name != "m1" && seen&(1<<(m.Name[1]-'2')) != 0
@@ -516,9 +518,9 @@ func ExampleOrder() {
 	// - the pause lasts until 2026-03-01T06:00:00Z, by the clock of the manager that ends it
 }
 
-// TestPauseReattachesDetachedMembers covers a pause, such as an automatic one, that aborts an
-// election in a quorum term. The standbys that had detached must reattach to the primary. Standbys
-// that an operator detached stay detached.
+// TestPauseReattachesDetachedMembers pauses a cluster in quorum mode during an election, which
+// aborts the election. The standbys that had detached must reattach to the primary. Standbys that
+// an operator detached stay detached.
 func TestPauseReattachesDetachedMembers(t *testing.T) {
 	for _, c := range []struct {
 		name  string

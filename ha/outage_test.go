@@ -64,7 +64,7 @@ func (s refusing) Revoke(ctx context.Context, id dcs.LeaseID) error {
 }
 
 // TestQuorumPrimarySurvivesEveryStoreError checks that a primary in quorum mode keeps acknowledging
-// writes through two minutes of any store error, and after the store recovers.
+// writes while the store fails for two minutes, whatever the error, and after the store recovers.
 func TestQuorumPrimarySurvivesEveryStoreError(t *testing.T) {
 	for name, answer := range map[string]error{
 		"conflict":             dcs.ErrConflict,
@@ -100,7 +100,7 @@ func TestQuorumPrimarySurvivesEveryStoreError(t *testing.T) {
 						l.Errorf("%s: %+v", m, st)
 					}
 				}
-				// A store that reports conflicts or lease errors is responding.
+				// A conflict or a lease error shows that the store is still reachable.
 				answers := errors.Is(answer, dcs.ErrConflict) || errors.Is(answer, dcs.ErrLeaseNotFound)
 				if st := l.nodes[primary].Status(); !answers && (st.StoreProblem == "" || st.StoreSince.IsZero()) {
 					l.Errorf("nothing is said of the store: %+v", st)

@@ -46,8 +46,8 @@ func partnerReport(c *Cluster) *PartnerReport {
 }
 
 // ownTimelines returns the highest timeline that a member of this cluster may have created, or may
-// be about to create. A server on a later timeline was promoted as part of another cluster, which
-// skips timelines; see clusterGap.
+// be about to create. A server on a later timeline must belong to another cluster, because
+// promoting a standby cluster skips timelines; see clusterGap.
 func (c *Cluster) ownTimelines() uint32 {
 	return max(c.Identity.Timeline+uint32(c.Reign.Term), c.Reign.Timeline) + 1
 }
@@ -64,18 +64,19 @@ func (s PartnerSpec) Order() Order {
 	return Order{Kind: OrderPartner, Source: s.Partner, Reason: s.Reason}
 }
 
-// SetPartner records which cluster follows this one, or that none does. With a recorded partner,
-// the primary stops when it sees that the partner was promoted to replace this cluster, and no
-// other member becomes primary; see [Following]. [ClusterStatus].Partner shows the record. A
-// switchover between the two clusters keeps the record up to date.
+// SetPartner sets or clears the partner, which is the standby cluster that replicates from this
+// one. With a recorded partner, the primary stops when it sees that the partner was promoted to
+// replace this cluster, and no other member becomes primary; see [Following].
+// [ClusterStatus].Partner shows the record. A switchover between the two clusters keeps the record
+// up to date.
 func (a *Admin) SetPartner(ctx context.Context, spec PartnerSpec) error {
 	_, err := a.do(ctx, spec.Order())
 	return err
 }
 
-// RevokeAccess records that the servers at addresses, which belong to a former partner, must no
-// longer replicate from this cluster. Within seconds, each member's [SlotKeeper] removes what it
-// has set up for them. Recording a partner or a source restores their access.
+// RevokeAccess withdraws replication access from a former partner cluster's servers at the given
+// addresses. Within seconds, each member's [SlotKeeper] removes the resources that it set up for
+// those servers. Recording a partner or a source restores their access.
 func (a *Admin) RevokeAccess(ctx context.Context, addresses []string) error {
 	if _, err := a.store.Commit(ctx, dcs.Txn{Then: []dcs.Op{{Key: a.keys.revoked(), Value: encode(addresses)}}}); err != nil {
 		return fmt.Errorf("ha: cannot revoke access: %w", err)
@@ -116,7 +117,8 @@ func (p *Plan) planPartner(c *Cluster) {
 	}
 }
 
-// partnerOp writes the partner, or removes it.
+// partnerOp returns the store operation that sets or removes the partner record, and its
+// precondition.
 func (p *Plan) partnerOp(k Keys, c *Cluster, by Issue) (dcs.Cond, dcs.Op) {
 	cond := dcs.Cond{Key: k.partner(), Modified: c.PartnerRev}
 	if p.Order.Source == nil {

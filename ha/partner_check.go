@@ -5,17 +5,17 @@ package ha
 
 import "github.com/gausskit/gausskit/ha/dcs"
 
-// This file detects and handles the promotion of a cluster's partner. No transaction spans the stores
-// of two clusters, so each relies on what the other's servers report. If both accept writes, the
-// one on the newer timeline was promoted later, by an operator. It stays primary, and the other is
-// superseded: it becomes a standby cluster without a source, in which no server accepts writes and
-// all data is kept until an operator decides.
+// This file detects and handles the promotion of a cluster's partner. No transaction spans the
+// stores of two clusters, so each relies on what the other's servers report. If both accept writes,
+// the one on the newer timeline was promoted later, by an operator. That cluster stays primary. The
+// other one is superseded, which means that it becomes a standby cluster without a source. It
+// accepts no writes and keeps all its data until an operator decides what to do.
 //
 // An unreachable partner changes nothing, because a partner that is far away or powered off must
 // not stop this cluster.
 
-// watchesPartner reports whether queries to another cluster go to the partner, and not to a source
-// that this cluster follows or is preparing to follow.
+// watchesPartner reports whether this member monitors the partner cluster. It is false if this
+// cluster follows a source cluster or is preparing to, because the source is queried instead.
 func (d *decider) watchesPartner() bool {
 	prepares := d.c.RequestRev != 0 && d.c.Request.Kind == RequestFollow && (d.m.State == StatePrimary || d.m.State == StateLeading)
 	return d.c.PartnerRev != 0 && d.in.Self.CanSeek && !d.follows() && !prepares
@@ -39,25 +39,26 @@ func (d *decider) rival() bool {
 	return d.watchesPartner() && promotedLater && d.isRecent(s.LookedAt) && d.c.Revision >= d.m.GrantRev
 }
 
-// yieldsToPartner reports whether this member must not take the grant because the partner was
-// promoted. A server that already accepts writes is adopted first, and then stopped like any
-// primary.
+// yieldsToPartner reports whether this member must not become primary because the partner cluster
+// was promoted. A server that already accepts writes is an exception: it is adopted first, and then
+// stopped like any primary.
 func (d grantArbiter) yieldsToPartner() bool {
 	return d.rival() && !d.writable() && d.m.State != StatePrimary
 }
 
-// mustQueryPartner reports whether this member must query the partner before it takes the grant.
-// The query is unnecessary if the member was in contact with the last primary until just now,
-// because that primary was monitoring the partner.
+// mustQueryPartner reports whether this member must query the partner cluster before it takes the
+// grant (the leader key). The query is unnecessary if the member was in contact with the last
+// primary until just now, because that primary was monitoring the partner.
 func (d grantArbiter) mustQueryPartner() bool {
 	heard := d.m.Sign != 0 && d.m.FreeSince != 0 && d.m.FreeSince.Sub(d.m.Sign) <= 2*d.set.TTL
 	isPrimary := d.writable() || d.m.State == StatePrimary
 	return d.watchesPartner() && !isPrimary && !heard && !d.isRecent(d.m.Source.LookedAt)
 }
 
-// supersededHere reports whether the server is being stopped because the partner was promoted. If
-// that observation is too old, because the stop was slow or the store was unreachable, the grant is
-// released normally, and the next candidate checks again.
+// supersededHere reports whether the server is being stopped because the partner was promoted. It
+// returns false if the observation of the partner is out of date, as after a slow shutdown or a
+// store outage. The grant is then released normally, and the next candidate checks the partner
+// again.
 func (d *decider) supersededHere() bool {
 	s := &d.m.Source
 	return s.Superseded && d.c.PartnerRev != 0 && !d.follows() && d.isRecent(s.LookedAt)

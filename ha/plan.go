@@ -17,7 +17,7 @@ import (
 // OrderKind is the kind of an operator request.
 type OrderKind uint8
 
-// The kinds of orders.
+// The kinds of operator requests.
 const (
 	OrderSwitchover OrderKind = iota + 1
 	OrderFailover
@@ -91,7 +91,7 @@ type Order struct {
 	UpTo          LSN     `json:"upTo,omitempty"`
 	Hold          bool    `json:"hold,omitempty"`       // stop accepting writes, but follow no source yet; see [FollowSpec]
 	Replace       bool    `json:"replace,omitempty"`    // allow following a source that has a different database; see [FollowSpec]
-	KeepWrites    bool    `json:"keepWrites,omitempty"` // follow: do not discard acknowledged writes; see [FollowSpec]
+	KeepWrites    bool    `json:"keepWrites,omitempty"` // protect acknowledged writes when following a source; see [FollowSpec]
 	// Confirm must be set to the cluster's name in a request to forget the cluster.
 	Confirm string `json:"confirm,omitempty"`
 }
@@ -108,15 +108,16 @@ type Plan struct {
 	Target   MemberID  `json:"target,omitempty"`
 	Verdicts []Verdict `json:"verdicts,omitempty"`
 	Steps    []string  `json:"steps,omitempty"`
-	// Refused explains why the request cannot be executed now. It is empty if it can.
+	// Refused explains why the request cannot be executed now. It is empty if the request is
+	// allowed.
 	Refused string `json:"refused,omitempty"`
 	// Obstacles lists everything that blocks a take-over, as typed values. Refused has the same
 	// information as text.
 	Obstacles []Obstacle `json:"obstacles,omitempty"`
 	// Risk describes the possible cost of executing the plan, if any.
 	Risk string `json:"risk,omitempty"`
-	// Loss is the assessment of data loss, for a request to run one member alone or to promote a
-	// standby cluster.
+	// Loss assesses the data that may be lost. It is set for a request to switch a DCF group to
+	// minority mode or to promote a standby cluster.
 	Loss Loss `json:"loss,omitzero"`
 }
 
@@ -349,7 +350,8 @@ func (p *Plan) choose(target MemberID) {
 	}
 }
 
-// observedByStatus approximates the primary's observation from the standbys' statuses.
+// observedByStatus estimates what the primary's server would report about its standbys, using the
+// statuses that the standbys have published.
 func observedByStatus(c *Cluster) Observation {
 	o := Observation{LSN: lastKnown(c)}
 	for i := range c.Members {
@@ -401,8 +403,9 @@ type Issue struct {
 	Wall  int64 // Unix nanoseconds
 }
 
-// Txn returns the transaction that submits a plan to the store. It changes nothing unless the
-// cluster is still at the revisions of c. The caller must check that c still hashes to p.State.
+// Txn returns the transaction that submits a plan to the store. The transaction takes effect only
+// if the records that it depends on have not changed since c was read. The caller must check that c
+// still hashes to p.State.
 func (p *Plan) Txn(k Keys, c *Cluster, by Issue) dcs.Txn {
 	guard := []dcs.Cond{
 		{Key: k.grant(), Modified: c.GrantRev}, {Key: k.reign(), Modified: c.ReignRev},

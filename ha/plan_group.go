@@ -14,7 +14,7 @@ import (
 
 const noFailover = "the database elects its leader itself; if the majority is lost, use Admin.SetRunMode"
 
-// planLead plans a switchover.
+// planLead plans a switchover in a DCF group.
 func (p *Plan) planLead(c *Cluster) {
 	if c.FollowingRev != 0 {
 		p.Refused = noMainSwitchover
@@ -93,8 +93,9 @@ func (p *Plan) planRunMode(c *Cluster) {
 	p.refuseObstacles()
 }
 
-// planReturn lists what the return to normal mode is waiting for. No request has to be stored,
-// because the survivor's manager returns to normal mode automatically.
+// planReturn lists the conditions that a DCF group must still meet to leave minority mode. No
+// request has to be stored, because the member that runs alone returns to normal mode
+// automatically.
 func (p *Plan) planReturn(c *Cluster) {
 	r := &c.Minority
 	p.Target = r.Survivor
@@ -118,8 +119,8 @@ func (p *Plan) planReturn(c *Cluster) {
 	}
 }
 
-// planConfirmation extends a request in progress with the members that the operator now declares
-// stopped.
+// planConfirmation plans an update of a pending request for minority mode. The update adds the
+// members that the operator has now declared stopped.
 func (p *Plan) planConfirmation(c *Cluster) {
 	r, o := &c.Minority, &p.Order
 	p.Target = r.Survivor
@@ -139,8 +140,8 @@ func (p *Plan) planConfirmation(c *Cluster) {
 	p.Risk = confirmationRisk(added)
 }
 
-// addsConfirmation reports whether the plan only adds declarations of stopped servers to a request
-// in progress.
+// addsConfirmation reports whether the plan only declares more servers stopped for a request that
+// is already in progress.
 func (p *Plan) addsConfirmation(c *Cluster) bool {
 	return c.MinorityRev != 0 && c.Minority.Step != MinorityDone && p.Target == c.Minority.Survivor
 }
@@ -149,8 +150,8 @@ func confirmationRisk(list []MemberID) string {
 	return fmt.Sprintf("if the server of %s is in fact running and clients reach it, two servers acknowledge writes, and the writes of one of them are lost", names(list))
 }
 
-// planMinority chooses the survivor, and shows how the others are known to be
-// stopped.
+// planMinority chooses the member that will run alone in minority mode, and lists the evidence that
+// the other members are stopped.
 func (p *Plan) planMinority(c *Cluster, running bool) {
 	o, r := &p.Order, &c.Minority
 	if running {
@@ -184,7 +185,8 @@ func (p *Plan) planMinority(c *Cluster, running bool) {
 	p.Risk = joinRisk(p.Risk, p.lossRisk(s))
 }
 
-// planReplace plans a request that replaces the survivor of an earlier one.
+// planReplace plans a request for minority mode that replaces the member that an earlier request
+// chose to run alone.
 func (p *Plan) planReplace(c *Cluster) {
 	o, r := &p.Order, &c.Minority
 	old := c.Member(r.Survivor)
@@ -252,7 +254,7 @@ func furtherStatus(a, b *MemberStatus) bool {
 	return a.Group.Index > b.Group.Index
 }
 
-// planProofs shows how each other member is known to be stopped.
+// planProofs adds to the plan the evidence that each member other than s is stopped.
 func (p *Plan) planProofs(c *Cluster, s *Member) {
 	o := &p.Order
 	rec := Minority{Survivor: s.Name, Stopped: o.Stopped}
@@ -282,8 +284,8 @@ func (p *Plan) planProofs(c *Cluster, s *Member) {
 	}
 }
 
-// survivorLoss assesses the data loss from the current records. Members may report more WAL once
-// they have stopped.
+// survivorLoss estimates the data lost if member s runs alone. It uses the positions currently in
+// the store; members may report more WAL once they have stopped.
 func (p *Plan) survivorLoss(c *Cluster, s *Member) Loss {
 	g, before := Group{Node: s.Status.Group.Node}, (*Minority)(nil)
 	if c.MinorityRev != 0 && c.Minority.alone() {
@@ -306,7 +308,8 @@ func (p *Plan) lossRisk(s *Member) string {
 	return fmt.Sprintf("acknowledged writes that %s does not have are lost: %s, because members that may have them are unreachable", s.Name, p.Loss)
 }
 
-// runModeTxn returns the transaction that records the survivor, or cancels that record.
+// runModeTxn returns the transaction that submits or cancels a request to run one member alone in
+// minority mode.
 func (p *Plan) runModeTxn(k Keys, c *Cluster, by Issue, guard []dcs.Cond) dcs.Txn {
 	o, old := &p.Order, &c.Minority
 	txn := dcs.Txn{If: append(guard, dcs.Cond{Key: k.minority(), Modified: c.MinorityRev})}
@@ -327,7 +330,7 @@ func (p *Plan) runModeTxn(k Keys, c *Cluster, by Issue, guard []dcs.Cond) dcs.Tx
 	rec := Minority{
 		ID: by.ID, Survivor: p.Target, Step: MinorityHold, Stopped: o.Stopped, Force: o.Force, By: by.Actor, Why: o.Reason, Wall: by.Wall,
 	}
-	if c.MinorityRev != 0 && old.Step != MinorityHold { // even a finished record may keep servers stopped
+	if c.MinorityRev != 0 && old.Step != MinorityHold { // even a completed request may still keep servers stopped
 		before := *old
 		rec.Before = &before
 	} else if c.MinorityRev != 0 {
@@ -341,7 +344,7 @@ func (p *Plan) runModeTxn(k Keys, c *Cluster, by Issue, guard []dcs.Cond) dcs.Tx
 			}
 		}
 	}
-	for _, name := range o.Stopped { // the declaration applies only while the member has no manager
+	for _, name := range o.Stopped { // a member can be declared stopped only while its manager is down
 		if m := c.Member(name); m != nil && !m.Alive() {
 			txn.If = append(txn.If, dcs.Cond{Key: k.session(name)})
 		}

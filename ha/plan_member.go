@@ -14,8 +14,8 @@ import (
 )
 
 // MemberOrder is a stored operator request for one member. That member's manager executes the
-// request and records the result. Each member has at most one at a time, in addition to the
-// cluster's single [Request]. A change of primary takes precedence.
+// request and records the result. Each member can have one such request pending, independently of
+// the cluster-wide [Request]. A switchover or failover takes precedence.
 type MemberOrder struct {
 	ID       string    `json:"id"`
 	Kind     OrderKind `json:"kind"`     // OrderReinit or OrderRestart
@@ -64,18 +64,19 @@ func (a *Admin) Reinit(ctx context.Context, member MemberID, force bool) (Answer
 	return a.do(ctx, Order{Kind: OrderReinit, Member: member, Force: force})
 }
 
-// Restart restarts a member's server and returns when it is up. Unless the always argument is true,
-// it restarts only a server with a pending restart ([MemberStatus].PendingRestart). The primary's
-// server is restarted only if the primary argument is true. It is restarted in place: writes are
-// blocked meanwhile, and another member takes over if the restart takes longer than
-// Settings.RestartLimit. A restart that would leave a standby with lower limits than its primary is
-// rejected; see [ClusterStatus.RestartOrder].
+// Restart restarts a member's server and returns when it is up. By default, it restarts only a
+// standby that has a pending restart ([MemberStatus].PendingRestart). Pass always=true to restart
+// even if none is pending, and primary=true to allow restarting the primary. The primary is
+// restarted in place: writes are blocked meanwhile, and another member takes over if the restart
+// takes longer than Settings.RestartLimit. A restart that would leave a standby with lower limits
+// than its primary is rejected; see [ClusterStatus.RestartOrder].
 func (a *Admin) Restart(ctx context.Context, member MemberID, always, primary bool) (Answer, error) {
 	return a.do(ctx, Order{Kind: OrderRestart, Member: member, Force: always, Primary: primary})
 }
 
-// spared reports whether the cluster can do without a member's data: enough other standbys confirm
-// writes, or the rules show that other members have every confirmed write.
+// spared reports whether a member's data can be discarded safely. That is the case if enough other
+// standbys confirm writes, or if the synchronous rules guarantee that other members have every
+// confirmed write.
 func spared(c *Cluster, name MemberID) bool {
 	switch c.Settings.Arbitration {
 	case ArbitrationDCF:
@@ -98,10 +99,10 @@ func confirmed(c *Cluster, name MemberID) bool {
 	return n >= c.Settings.Durability.K
 }
 
-// vouched reports whether the rules show that other members have every confirmed write. This
-// requires that no rule includes the given member, and that all members in the rules still have their
-// data. A member that is being copied has lost its data, and may have been one of the K standbys
-// that confirmed a write.
+// vouched reports whether the synchronous replication rules guarantee that other members have every
+// confirmed write. This requires that no rule includes the given member, and that all members in
+// the rules still have their data. A member that is being copied has lost its data, and may have
+// been one of the K standbys that confirmed a write.
 func vouched(c *Cluster, name MemberID) bool {
 	gone := func(m MemberID) bool { return m == name || !c.Member(m).keeps(&c.Reign) }
 	return !slices.ContainsFunc(c.Rules, func(r SyncRule) bool {
@@ -109,8 +110,8 @@ func vouched(c *Cluster, name MemberID) bool {
 	})
 }
 
-// keeps reports whether a member is running and, as far as is known, its data remains valid: it is
-// streaming, or has already followed the latest primary.
+// keeps reports whether a member is running and is expected to keep its data, because it is
+// streaming or has already followed the latest primary.
 func (m *Member) keeps(r *Reign) bool {
 	if m == nil || m.Name == r.Holder {
 		return m != nil
@@ -121,7 +122,7 @@ func (m *Member) keeps(r *Reign) bool {
 	return m.Alive() && m.Known && keepsData && follows
 }
 
-// counted reports whether any rule relies on a member's data.
+// counted reports whether any synchronous replication rule relies on the named member.
 func counted(rules []SyncRule, name MemberID) bool {
 	return slices.ContainsFunc(rules, func(r SyncRule) bool { return r.K > 0 && slices.Contains(r.Members, name) })
 }

@@ -117,7 +117,7 @@ func TestMemberRequestsStepByStep(t *testing.T) {
 	down := func(in *ha.Input) {
 		in.View.Obs.Running, in.View.Obs.Answers, in.View.Obs.Writable = false, false, false
 	}
-	closing := func(in *ha.Input) { // for longer than HangLimit and RestartLimit
+	closing := func(in *ha.Input) { // the shutdown outlasts HangLimit and RestartLimit
 		in.View.Obs.Answers, in.View.Obs.Writable, in.Machine.SilentSince = false, false, in.Now.Add(-25*time.Second)
 		in.Machine.Flights[ha.LaneStop] = ha.Flight{ID: 7, Kind: ha.ActStop, Begun: in.Now.Add(-25 * time.Second), Limit: ha.DefaultRestartOrder}
 	}
@@ -126,7 +126,7 @@ func TestMemberRequestsStepByStep(t *testing.T) {
 		in.View.Obs.Capacity, in.View.Obs.Configured, in.View.Obs.KeepsRoom = ha.Capacity{Connections: 200}, ha.Capacity{Connections: 100}, true
 		of("m1", func(s *ha.MemberStatus) { s.Capacity = in.View.Obs.Configured })(in.View.Cluster)
 	}
-	leaves := records(of("m2", func(s *ha.MemberStatus) { s.Reinit = true })) // as recorded
+	leaves := records(of("m2", func(s *ha.MemberStatus) { s.Reinit = true })) // m2's stored status announces the reinit
 	reinit, restart := ha.MemberOrder{Kind: ha.OrderReinit}, ha.MemberOrder{Kind: ha.OrderRestart, Force: true}
 	inPlace := ha.MemberOrder{Kind: ha.OrderRestart, Force: true, Primary: true}
 	sync := records(func(c *ha.Cluster) { c.Settings.Durability.K = 1; rule("m1", 1, "m2", "m3")(c) })

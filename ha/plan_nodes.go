@@ -12,15 +12,16 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Obstacles to a membership change of the group. Plans and the managers that execute them use the
-// same function, each on its own copy of the records.
+// This file checks whether a DCF group's membership can be changed. The same check runs when the
+// change is planned and again when a manager executes it, each time on the caller's own copy of the
+// cluster records.
 
 const (
 	maxGroupNode   = 255
 	leastDCFVoters = 3 // the database refuses to remove a voter when only this many remain
 )
 
-// tally holds a group's votes according to the records.
+// tally holds the vote counts of a DCF group, computed from the records in the store.
 type tally struct {
 	lead  *Member
 	total int // all votes
@@ -28,8 +29,8 @@ type tally struct {
 	asked string
 }
 
-// tallyOf counts the votes. If a poll is given, only members that have answered that poll count as
-// live.
+// tallyOf counts a DCF group's votes. If the asked argument holds a poll ID, only members that have
+// answered that poll count as live.
 func tallyOf(c *Cluster, asked string) tally {
 	t := tally{lead: c.Member(c.Grant.Holder), asked: asked}
 	if c.GrantRev == 0 || t.lead == nil || t.lead.Status.Group.Role != GroupLeader {
@@ -52,8 +53,8 @@ func (t *tally) touches(m *Member) bool {
 	return answered && st.Group.Majority && t.lead != nil && st.Group.Leader == t.lead.Status.Group.Node
 }
 
-// after returns the total and live votes after a change. A leaving member is stopped first, so its
-// vote stays in the total until it has left.
+// after returns the total and live votes after a change. A member is stopped before it is removed,
+// so its vote still counts toward the total but is not live.
 func (t *tally) after(c *Cluster, ch *GroupChange) (total, live int) {
 	m := c.Member(ch.Member)
 	weight, living := 0, 0
@@ -75,8 +76,9 @@ func (t *tally) after(c *Cluster, ch *GroupChange) (total, live int) {
 	return t.total - weight, t.live - living
 }
 
-// changeObstacles lists all reasons why a change is not possible now. The asked argument is the poll
-// that members must have answered; it is empty in a plan.
+// changeObstacles lists all reasons why a DCF membership change is not possible now. The asked
+// argument is the ID of the poll that members must have answered to count as live. It is empty
+// during planning.
 func changeObstacles(c *Cluster, ch *GroupChange, asked string) (found []Obstacle) {
 	block := func(k ObstacleKind, format string, args ...any) {
 		found = append(found, Obstacle{Kind: k, Member: ch.Member, Why: fmt.Sprintf(format, args...)})

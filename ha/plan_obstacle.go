@@ -26,7 +26,7 @@ const (
 	// Obstacles to changing the run mode of a group.
 	ObstacleMode     // the database does not elect its leader, or the group is already in the requested mode
 	ObstacleLeader   // a majority has elected a leader
-	ObstacleHolder   // another member runs alone, or is about to
+	ObstacleHolder   // another member is running in minority mode, or is about to
 	ObstacleRole     // the member has no vote, or cannot be elected
 	ObstacleBehind   // another member has more WAL
 	ObstacleUnproven // the member's server is not known to be stopped

@@ -181,7 +181,7 @@ func (p *Plan) planApprove(c *Cluster, policy Policy) {
 	}
 }
 
-// planDowntime begins or ends a downtime.
+// planDowntime plans the start or end of a member's downtime.
 func (p *Plan) planDowntime(c *Cluster) {
 	o := &p.Order
 	m := c.Member(o.Member)
@@ -297,14 +297,16 @@ func (p *Plan) planRemove(c *Cluster) {
 	}
 }
 
-// rulesWithout returns the rules for an election that does not wait for a removed member, and the
-// primaries whose rules become weaker as a result. It changes nothing while a primary holds the
-// grant or may run without it, because that primary replaces the rules itself, in two phases (5.3).
+// rulesWithout returns the synchronous rules, adjusted so that an election does not wait for a
+// removed member. It also returns the primaries whose rules were weakened. It changes nothing while
+// a primary holds the grant or may still be running without it, because that primary replaces the
+// rules itself, in two phases (5.3).
 //
-// A write acknowledged under {K, S} is on at least K-1 of the remaining members, so {K-1, S without
-// the member} is equivalent for them. With K of 1 the write may exist only on the removed member.
-// The election then waits for the remaining members, and an extra rule with K of 0 records that
-// they may lack writes, so the lag limits apply and the promotion is not reported as safe.
+// If K members of a set S confirmed a write, at least K-1 of the remaining members have it. The new
+// rule therefore requires K-1 members of the reduced set. If K is 1, the write may exist only on
+// the removed member. The election then waits for the remaining members, and an extra rule with K =
+// 0 records that they may lack writes. As a result, the lag limits apply and the promotion is not
+// reported as safe.
 func rulesWithout(c *Cluster, name MemberID) (rules []SyncRule, lost []MemberID) {
 	if c.GrantRev != 0 || needsPromises(c) {
 		return c.Rules, nil
@@ -370,7 +372,8 @@ func (p *Plan) opsTxn(k Keys, c *Cluster, by Issue, guard []dcs.Cond) dcs.Txn {
 	return txn
 }
 
-// removal deletes a member's records, unless its manager has returned.
+// removal adds the deletion of a member's records to txn, on condition that the member's manager
+// has not restarted.
 func (p *Plan) removal(k Keys, c *Cluster, txn *dcs.Txn) {
 	m := c.Member(p.Order.Member)
 	txn.If = append(txn.If,

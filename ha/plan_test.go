@@ -18,7 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// led makes records of a cluster in which m1 is primary and all others stream.
+// led returns the records of an n-member cluster in which m1 is primary and all others stream.
 func led(n int, changes ...func(*ha.Cluster)) *ha.Cluster {
 	c := records(n, member("m1", func(m *ha.Member) {
 		m.SessionRev, m.Session.Instance = 20, "run1"
@@ -54,8 +54,8 @@ func TestPlans(t *testing.T) {
 		records *ha.Cluster
 		order   ha.Order
 		target  ha.MemberID
-		refused string // part of the text; empty for a plan that can be applied
-		step    string // part of one of the steps
+		refused string // expected substring of Plan.Refused; empty if the plan can be applied
+		step    string // expected substring of one of the plan's steps
 		risk    string
 	}{
 		{name: "switchover to the best", records: led(3, of("m3", at(0x5001))), order: ha.Order{Kind: ha.OrderSwitchover}, target: "m3", step: "m3 acquires the leader lock for term 8"},
@@ -224,7 +224,8 @@ func TestStalePlanIsRefused(t *testing.T) {
 	}
 }
 
-// racing changes the store between the read and the commit of an Apply.
+// racing is a store that injects a concurrent change after Admin.Apply has read the records and
+// before it commits.
 type racing struct {
 	dcs.Store
 	between dcs.Txn
@@ -253,7 +254,8 @@ func TestPlanLosesARace(t *testing.T) {
 	if s, err := admin.Status(t.Context()); err != nil || s.Pause != nil || s.Primary != "" {
 		t.Errorf("%+v, %v", s, err)
 	}
-	// A caller that has not seen a plan gets a new one; the grant is deleted only once.
+	// Pause creates its own plan, so it plans again after the conflict. The retry succeeds because
+	// the test deletes the grant only once.
 	if err := admin.Pause(t.Context(), "x"); err != nil {
 		t.Errorf("pause without a plan of its own: %v", err)
 	}
@@ -295,7 +297,8 @@ func TestPlanSurvivesJSON(t *testing.T) {
 	}
 }
 
-// TestRefusedPlanIsNotApplied checks that the error has the reason and the verdicts.
+// TestRefusedPlanIsNotApplied checks that applying a refused plan returns an error with the reason
+// and the verdict on each candidate.
 func TestRefusedPlanIsNotApplied(t *testing.T) {
 	admin := ha.NewAdmin(readOnly{stored(t, led(3, member("m2", dead)))}, "c1", "ann")
 	_, err := admin.Switchover(t.Context(), "m2")
@@ -330,7 +333,7 @@ func TestRequestWithoutAnAnswer(t *testing.T) {
 	}
 }
 
-// A plan says what a request would do, and what it may lose.
+// This example prints a plan, which shows what a request would do and what data could be lost.
 func ExampleMakePlan() {
 	member := func(name ha.MemberID, s ha.MemberStatus) ha.Member {
 		s.Data, s.Timeline = ha.DataPresent, 1

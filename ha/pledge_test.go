@@ -69,7 +69,8 @@ func inFailSafe(r *rand.Rand, in *ha.Input) {
 }
 
 // TestPrimaryRunsOnPledges checks that a primary keeps running after its lease expires, as long as
-// all other members have pledged for at least the lease's margin.
+// every other member has pledged not to be promoted. Each pledge must remain valid for at least the
+// lease's safety margin.
 func TestPrimaryRunsOnPledges(t *testing.T) {
 	for name, c := range map[string]struct {
 		in   *ha.Input
@@ -113,8 +114,8 @@ func TestPrimaryRunsOnPledges(t *testing.T) {
 	}
 }
 
-// TestPrimaryRequestsPledgesInTime checks that a primary requests pledges when a renewal is late,
-// and not before.
+// TestPrimaryRequestsPledgesInTime checks that a primary requests pledges (promises from the other
+// members not to take over) only once a lease renewal is late.
 func TestPrimaryRequestsPledgesInTime(t *testing.T) {
 	asks := func(in *ha.Input) []ha.PledgeRequest {
 		for _, a := range ha.Decide(in).Actions {
@@ -133,8 +134,8 @@ func TestPrimaryRequestsPledgesInTime(t *testing.T) {
 	}
 }
 
-// TestPledgeConditions checks how a member responds to requests for a pledge. It also checks that
-// the member honours a pledge that it has given.
+// TestPledgeConditions checks how a member responds to requests for a pledge, which is a promise
+// not to take over as primary. It also checks that the member honours a pledge that it has given.
 func TestPledgeConditions(t *testing.T) {
 	ask := func(change func(*ha.PledgeRequest, *ha.Input)) (*ha.Input, ha.Decision) {
 		in := idleStandby()
@@ -170,8 +171,9 @@ func TestPledgeConditions(t *testing.T) {
 	}
 }
 
-// TestPledgeBinds checks that a member does not take the grant if it has pledged, if an earlier run
-// of its manager may have pledged, or if the last primary did not list it as a successor.
+// TestPledgeBinds checks three cases in which a member must not become primary: it has pledged not
+// to, its manager may have given that pledge before a restart, or the last primary did not list the
+// member as a successor.
 func TestPledgeBinds(t *testing.T) {
 	takes := func(change func(*ha.Input)) bool {
 		in := election()
@@ -200,8 +202,9 @@ func TestPledgeBinds(t *testing.T) {
 	}
 }
 
-// TestOlderReleasesCannotReadTheList checks that managers of older releases cannot decode a reign
-// with a list of successors. They would otherwise hold an election while a primary runs on pledges.
+// TestOlderReleasesCannotReadTheList checks that managers of older releases cannot decode a term
+// record (Reign) that lists successors. They would otherwise hold an election while the primary is
+// still running in fail-safe mode.
 func TestOlderReleasesCannotReadTheList(t *testing.T) {
 	in := idlePrimary()
 	failSafe(in.View.Cluster)

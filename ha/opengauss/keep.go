@@ -16,15 +16,16 @@ import (
 // A server started with sync_config_strategy = all_node, which includes every server that the
 // engine did not start, sends its postgresql.conf to its standbys on each reload. The standbys
 // accept it regardless of their own strategy, and keep only a fixed list of their own lines
-// (conf.IsMemberOwn). That list includes the guard and the channels. The other managed settings are
-// the same on all members, except wal_receiver_timeout, which a primary does not need, and
-// unix_socket_directory. The engine rewrites these two.
+// (conf.IsMemberOwn). That list includes synchronous_standby_names and the replication channels.
+// The other managed settings are the same on all members, except wal_receiver_timeout, which a
+// primary does not need, and unix_socket_directory. The engine rewrites these two.
 
-// keeper holds the settings that this engine gave a standby.
+// keeper remembers the settings that this engine configured on a standby, so that they can be
+// restored if they are overwritten.
 type keeper struct {
 	mu      sync.Mutex
 	silence string // wal_receiver_timeout; "" if there is nothing to maintain
-	asked   string // the upstream's Patience, which heartbeats may not allow
+	asked   string // requested timeout (Upstream.Patience); heartbeats may require a longer one
 	looked  time.Time
 	busy    bool
 }
@@ -39,8 +40,9 @@ func (k *keeper) configured(d duty, timeout string) {
 	}
 }
 
-// patience returns the Patience that this engine was last given for a standby, or 0. It ignores the
-// minimum for heartbeats, because another call of Follow would not lower that.
+// patience returns the receiver timeout that was last requested for this standby
+// (Upstream.Patience), or 0. Heartbeats may require a longer timeout. That one is not reported,
+// because calling Follow again could not shorten it.
 func (k *keeper) patience() time.Duration {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -103,8 +105,8 @@ func (e *Engine) keepSettings(ctx context.Context) error {
 	return nil
 }
 
-// restoreSettings rewrites the settings that configuration sync overwrote, unless an operation has
-// since done so or has given the server a different upstream or synchronous set.
+// restoreSettings rewrites the settings that configuration sync overwrote. It does nothing if
+// another operation has already restored them or has reconfigured the server.
 func (e *Engine) restoreSettings(ctx context.Context) error {
 	want := e.keep.wanted()
 	got, err := e.client.Setting(ctx, silenceName)

@@ -17,8 +17,8 @@ import (
 )
 
 // TestConfigurationSync covers a primary that was started without the manager and overwrites the
-// configuration files of its standbys. The standbys must keep the guard, their channels and their
-// ports, and their upstream settings must be restored.
+// configuration files of its standbys. The standbys must keep their own synchronous_standby_names,
+// replication channels and ports. Their upstream settings must be restored.
 func TestConfigurationSync(t *testing.T) {
 	c := newMembers(t, 3)
 	ctx := t.Context()

@@ -46,7 +46,8 @@ func (l *lastSeen) keep(pid int, o ha.Observation) {
 	l.pid, l.obs, l.age = pid, o, monotime.Start()
 }
 
-// recall returns the last observation of the server with this PID, or false if there is none.
+// recall copies the last observation of the server with this PID into o. It returns false if there
+// is none.
 func (l *lastSeen) recall(pid int, o *ha.Observation) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

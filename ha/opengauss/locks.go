@@ -19,7 +19,8 @@ import (
 // parameters.
 const locksParam = "max_locks_per_transaction"
 
-// locks holds the values of locksParam in the server and in the file; 0 means unknown.
+// locks holds the running server's max_locks_per_transaction and the value that will apply after a
+// restart. 0 means unknown.
 type locks struct{ has, next int }
 
 func locksOf(file conf.Settings, rows []Row) (l locks) {
@@ -40,8 +41,9 @@ func locksOf(file conf.Settings, rows []Row) (l locks) {
 	return l
 }
 
-// observeRestart reports what a restart would change. It reports nothing if the file has a lower
-// value than a standby's WAL needs, because the restart would fail.
+// observeRestart records in o whether any setting is waiting for a restart. On a standby, no
+// restart is reported as pending if the configured max_locks_per_transaction is too low to replay
+// the WAL, because the server would fail to start.
 func (e *Engine) observeRestart(ctx context.Context, pid int, standby bool, o *ha.Observation) {
 	names, l, err := e.afterRestart(ctx, pid)
 	if err != nil {

@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// LogLine is one message of gs_ctl. Lines from other programs and libraries have no time.
+// LogLine is one message in the output of gs_ctl. Lines printed by other programs and libraries
+// have no timestamp.
 type LogLine struct {
 	Time time.Time // the machine's local time, parsed as if it were UTC; zero for lines without a prefix
 	PID  int       // process ID of the tool

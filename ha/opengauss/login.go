@@ -22,8 +22,8 @@ import (
 // openGauss's login rules (auth.cpp, hba.cpp, postinit.cpp): The initial user can connect only over
 // the Unix socket, 127.0.0.1 and ::1, and needs no password if the process belongs to the operating
 // system user of the same name. Every other user needs a password and a rule in pg_hba.conf.
-// openGauss's own tools connect as the initial user from the server's own machine and from the
-// addresses in its channels, without a password if a rule says trust.
+// openGauss's own tools may connect as the initial user from the server's machine or from any
+// address in its replication channels. They need no password if the matching rule specifies trust.
 
 // defaultUser is the user with which engines log in to each other over a network.
 const defaultUser = "gausskit"
@@ -84,8 +84,9 @@ type logins struct {
 // operating system user, who is the initial user of a database created by Init. If the initial user
 // is different, the engine logs in as Config.User over the socket, or else over TCP.
 //
-// The socket is that of the replication port. Its sessions have threads of their own, so they do
-// not queue behind clients in the thread pool. Over TCP that port admits only openGauss's tools.
+// The engine uses the Unix socket of the replication port. Sessions on that socket get dedicated
+// threads, so they do not queue behind clients in the thread pool. Over TCP that port admits only
+// openGauss's tools.
 func (e *Engine) ownLogins() (*logins, error) {
 	l := &logins{}
 	add := func(host, user string) error {
@@ -113,8 +114,8 @@ func (e *Engine) ownLogins() (*logins, error) {
 	return l, add(e.cfg.Host, e.user())
 }
 
-// connect tries each login until one succeeds, or the server rejects one for a reason other than
-// authentication. open creates the session.
+// connect calls the open function with each login configuration in turn. It stops when a login
+// succeeds or is rejected for a reason other than authentication.
 func (l *logins) connect(ctx context.Context, open func(context.Context, *pgconn.Config) (*pgconn.PgConn, error)) (*pgconn.PgConn, error) {
 	var why error
 	first := int(l.right.Load())
@@ -142,9 +143,9 @@ func refusesUser(err error) bool {
 	return hasCode(err, "28000", "28P01") || errors.Is(err, gausspgx.ErrNoPassword) || errors.Is(err, gausspgx.ErrDowngrade)
 }
 
-// peerLogin returns the login configuration for another member. It connects from Config.Host, the
-// address in that member's pg_hba.conf rules. If that is not a local address, as in some
-// containers, the system chooses one.
+// peerLogin returns the configuration for logging in to another member. The source address is
+// Config.Host, which that member's pg_hba.conf allows. If Config.Host is not a local address, as in
+// some containers, the operating system chooses the source address.
 func (e *Engine) peerLogin(p Peer) (*pgconn.Config, error) {
 	cfg, err := e.loginConfig(p.Host, p.Port, e.user())
 	if err != nil {

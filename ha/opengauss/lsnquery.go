@@ -20,7 +20,7 @@ type LSNQuery struct {
 // ParseLSNQuery parses the output. Source: pg_ctl.cpp (do_lsn_query).
 func ParseLSNQuery(output string) (LSNQuery, error) {
 	_, answer, ok := strings.Cut(plain(output), "LSN query result:")
-	// A report always follows, so a number without a newline may be truncated.
+	// In complete output, a report follows the LSN. Without a newline, the LSN may be truncated.
 	line, report, ended := strings.Cut(strings.TrimLeft(answer, " \t\r\n"), "\n")
 	text, isMax := strings.CutPrefix(strings.TrimSpace(line), "MAX_LSN: ")
 	if !ok || !ended || !isMax {

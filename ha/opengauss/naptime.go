@@ -21,7 +21,8 @@ const (
 	napSep   = ";"
 )
 
-// withShortNap adds the short sleep to a value of ustore_attr, unless the value already sets one.
+// withShortNap adds the minimum sleep time of the "global stats" thread to a ustore_attr value,
+// unless the value already specifies a sleep time.
 func withShortNap(value string) string {
 	value = strings.Trim(value, "; \t")
 	for part := range strings.SplitSeq(value, napSep) {

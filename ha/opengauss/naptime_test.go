@@ -5,8 +5,8 @@ package opengauss
 
 import "testing"
 
-// TestShortNapIsAdded verifies that the parts of an existing value are preserved, including an
-// explicit sleep time.
+// TestShortNapIsAdded verifies that withShortNap preserves the existing options in ustore_attr,
+// including an explicit sleep time.
 func TestShortNapIsAdded(t *testing.T) {
 	for value, want := range map[string]string{
 		"":                               "ustats_tracker_naptime=1",

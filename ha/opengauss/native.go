@@ -45,8 +45,9 @@ type Native struct {
 // only if its Set field is true. The zero Owner is the user of this process.
 type Owner = atomicfile.Owner
 
-// NewNative returns a Native for the server of a data directory. client is used to query the role.
-// owner is the owner of the request files; the zero Owner is the user of this process.
+// NewNative returns a Native for the server that runs in dataDir. It uses the client to query the
+// server's role. Request files are created with the given owner; the zero Owner is the user of this
+// process.
 func NewNative(dataDir string, client *Client, r release.Release, owner Owner) (*Native, error) {
 	if !filepath.IsAbs(dataDir) {
 		return nil, fmt.Errorf("opengauss: data directory %q: want an absolute path", dataDir)
@@ -54,7 +55,7 @@ func NewNative(dataDir string, client *Client, r release.Release, owner Owner) (
 	return &Native{dataDir: filepath.Clean(dataDir), client: client, release: r, owner: owner}, nil
 }
 
-// The files that make up requests.
+// Names of the files through which requests are passed to the server.
 const (
 	fileTerm              = "term_file" // never removed, because a primary rereads the file whenever it is signaled
 	fileFailover          = "failover"
@@ -275,8 +276,8 @@ func (v *visit) until(ctx context.Context, every time.Duration, again func() err
 	}
 }
 
-// timedOut returns the error for a request that timed out. An unread request is withdrawn;
-// otherwise the outcome is unknown.
+// timedOut returns the error for a request that timed out. If the server had not read the request,
+// the error reports it as withdrawn. Otherwise the outcome is unknown.
 func (v *visit) timedOut(ctx context.Context, unread bool, waiting string) error {
 	if unread {
 		return uncertain(fmt.Errorf("opengauss: %s: the request was withdrawn because the server did not read it: %w", v.command, context.Cause(ctx)))

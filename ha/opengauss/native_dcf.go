@@ -113,8 +113,8 @@ func (n *Native) changeNode(ctx context.Context, request string) error {
 }
 
 // AddMember adds a node to the group with the passive or logger role. Call it on the leader. It
-// returns when the node is in the leader's list, before a majority has confirmed the change. It
-// succeeds if the node is already in the group at that address.
+// returns as soon as the leader lists the node, without waiting for a majority to confirm the
+// change. It succeeds if the node is already in the group at that address.
 func (n *Native) AddMember(ctx context.Context, m DCFMember) error {
 	if err := m.check(); err != nil {
 		return err
@@ -137,8 +137,8 @@ func (n *Native) AddMember(ctx context.Context, m DCFMember) error {
 }
 
 // groupSettles is how long a node must have been in the group before it may leave. The other nodes
-// connect to a new node within a second or two, and a server that is not yet connected crashes when
-// the node leaves (DCF, mec_api.c: mec_close_node_pipe).
+// connect to a new node within a second or two. Any server that has not yet connected to it crashes
+// when it leaves (DCF, mec_api.c: mec_close_node_pipe).
 const groupSettles = 5 * time.Second
 
 // RemoveMember removes a node from the group. Call it on the leader, which cannot remove itself. It
@@ -186,19 +186,19 @@ func newMemberRequest(m DCFMember) []byte {
 	return b
 }
 
-// groupRequest asks the leader for a change of the group's nodes.
+// groupRequest is a request to the DCF leader to add or remove a node.
 type groupRequest struct {
 	file    string
 	content []byte
-	after   time.Duration // how long to wait after the leader first reports the group as unchanged
+	after   time.Duration // delay before the request is first sent, if the change is still needed
 	// state reports whether the group has reached the requested state. It returns an error if that
 	// state cannot be reached.
 	state func(dcf.StreamInfo) (bool, error)
 }
 
-// changeGroup repeats a request until the leader's list reflects it. The library rejects the
-// request while the previous change is incomplete, and the server reports that only in its log
-// (DCF, metadata.c: md_set_status).
+// changeGroup repeats a membership request until the leader's node list shows the change. The DCF
+// library rejects the request while the previous change is incomplete, and the server reports that
+// only in its log (DCF, metadata.c: md_set_status).
 func (n *Native) changeGroup(ctx context.Context, r groupRequest) error {
 	v, err := n.enterDCF(ctx, CommandMember)
 	if err != nil {

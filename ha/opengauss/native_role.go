@@ -42,7 +42,7 @@ func (n *Native) Failover(ctx context.Context, term ha.Term) error {
 		}
 		return v.signal()
 	}
-	if err := ctx.Err(); err != nil { // last check: after this the failover may happen
+	if err := ctx.Err(); err != nil { // last chance to cancel before the failover is requested
 		return ended(ctx, "the failover")
 	}
 	again := request
@@ -105,7 +105,7 @@ func (n *Native) Switchover(ctx context.Context, term ha.Term, extreme bool) err
 	if _, err := v.take(fileSwitchoverStatus, fileSwitchoverTimeout); err != nil {
 		return err
 	}
-	if v.dcf { // gs_ctl writes this after the signal, which is too late for a fast server
+	if v.dcf { // gs_ctl writes this file after the signal, so a fast server can miss it
 		if err := v.write(fileTimeout, int32LE(wholeSeconds(ctx))); err != nil {
 			return err
 		}
@@ -166,7 +166,8 @@ func (v *visit) cancelSwitchover() error {
 }
 
 // Notify assigns a pending server its role: primary (with a term), standby or cascade standby. It
-// can also make a normal server a primary. It returns when the server has the role.
+// can also turn a server with the role Normal into a primary. It returns when the server has the
+// role.
 func (n *Native) Notify(ctx context.Context, as ha.Role, term ha.Term) error {
 	v, err := n.enter(ctx, CommandNotify)
 	if err != nil {

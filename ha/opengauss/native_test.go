@@ -140,8 +140,8 @@ func TestNativeSwitchover(t *testing.T) {
 	}
 }
 
-// TestNativeRefusesWhatTheServerDrops covers a standby without an upstream, which accepts a
-// switchover request and then ignores it.
+// TestNativeRefusesWhatTheServerDrops verifies that Native rejects a switchover on a standby
+// without an upstream. The server itself would silently ignore the request.
 func TestNativeRefusesWhatTheServerDrops(t *testing.T) {
 	c := newMembers(t, 1)
 	ctx := t.Context()
@@ -227,8 +227,8 @@ func TestToolOnAServer(t *testing.T) {
 	}
 }
 
-// BenchmarkFailover measures the time from the request until the server is primary, both natively
-// and with gs_ctl, which polls once per second.
+// BenchmarkFailover measures the time from a failover request until the server is primary. It
+// compares Native with gs_ctl, which polls once per second.
 func BenchmarkFailover(b *testing.B) {
 	for _, by := range []string{"native", "gs_ctl"} {
 		b.Run(by, func(b *testing.B) {

@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// TestSyncInForce verifies that the set is reported as asynchronous, regardless of the names, if
-// other settings let the server acknowledge commits that no standby has.
+// TestSyncInForce verifies that replication is reported as asynchronous if the server's settings
+// let it acknowledge unreplicated commits, even when synchronous_standby_names lists standbys.
 func TestSyncInForce(t *testing.T) {
 	const names = "ANY 1(dn2,dn3)"
 	set := ha.SyncSet{K: 1, Members: []ha.MemberID{"dn2", "dn3"}}

@@ -20,13 +20,14 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// parameters returns Config.Parameters, or the values that SetParameters replaced them with.
+// parameters returns the values last passed to SetParameters, or Config.Parameters if it has not
+// been called.
 func (e *Engine) parameters() map[string]string { return *e.params.Load() }
 
-// SetParameters replaces all of [Config].Parameters while the server is running. Settings that a
-// reload can change are in effect when it returns, and no session is interrupted. Omitted
-// parameters revert to the server's defaults. It returns the names of all settings whose new value
-// requires a restart ([ha.Admin.Restart]).
+// SetParameters replaces all of [Config].Parameters while the server is running. Reloadable
+// settings take effect before the call returns, and no session is interrupted. Omitted parameters
+// revert to the server's defaults. It returns the names of all settings whose new value requires a
+// restart ([ha.Admin.Restart]).
 //
 // The parameters are validated as in [New], and against the server's release. After an error
 // nothing has changed. A stopped server gets the parameters when it starts.
@@ -106,8 +107,8 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 // written, so that the next engine can remove those that are no longer configured.
 const parametersRecord = "parameters"
 
-// droppedParameters returns the recorded names that are missing from the wanted parameters. The
-// node name is never dropped: tablespaces depend on it.
+// droppedParameters returns the parameters that the engine wrote earlier but that are no longer
+// configured. It never includes the node name, because tablespaces depend on that name.
 func (e *Engine) droppedParameters(want map[string]string) ([]string, error) {
 	text, err := os.ReadFile(e.runPath(parametersRecord))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

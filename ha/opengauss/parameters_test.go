@@ -16,7 +16,8 @@ import (
 )
 
 // TestSetParameters verifies that reloadable parameters are applied and that the engine reports
-// those that need a restart. A value that would prevent a start must change nothing.
+// those that need a restart. A value that would prevent the server from starting must be rejected
+// without changing anything.
 func TestSetParameters(t *testing.T) {
 	m := newMembers(t, 1)[0]
 	ctx := t.Context()
@@ -81,9 +82,9 @@ func TestSetParameters(t *testing.T) {
 	}
 }
 
-// TestLocksOfAStandbyFollowThePrimary covers a standby configured with fewer locks than its WAL
-// requires. It would not start with that value, so it must not report a pending restart until the
-// primary has been restarted.
+// TestLocksOfAStandbyFollowThePrimary covers a standby whose max_locks_per_transaction is lowered
+// below the primary's. The standby would not start with that value, so it must not report a pending
+// restart until the primary has been restarted.
 func TestLocksOfAStandbyFollowThePrimary(t *testing.T) {
 	ms := newMembers(t, 2)
 	ctx := t.Context()

@@ -139,8 +139,8 @@ func TestQueryRefuses(t *testing.T) {
 	}
 }
 
-// TestQueryCutAnywhere verifies that truncated output is never parsed as complete output with
-// different content.
+// TestQueryCutAnywhere truncates the output of "gs_ctl query" and verifies that the parser never
+// silently returns a wrong result.
 func TestQueryCutAnywhere(t *testing.T) {
 	for _, name := range []string{"cluster.gs_ctl-query-n1", "cluster.gs_ctl-query-n2", "cluster.gs_ctl-query-n4", "dcf.gs_ctl-query-d1"} {
 		out := read(t, "query/"+name+".out")

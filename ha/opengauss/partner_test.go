@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// TestAdoptsAServerWithAnotherSocket covers a server whose socket is in a different directory and
-// that lacks the database user that the engines log in as.
+// TestAdoptsAServerWithAnotherSocket verifies that the engine adopts a server with a different
+// socket directory. The server also lacks the engine's database user.
 func TestAdoptsAServerWithAnotherSocket(t *testing.T) {
 	m, ctx := newMachines(t, func(c *opengauss.Config) { c.Password = "" })[0], t.Context()
 	if err := errors.Join(m.engine.Init(ctx), m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary})); err != nil {
@@ -52,8 +52,9 @@ func TestAdoptsAServerWithAnotherSocket(t *testing.T) {
 	}
 }
 
-// TestOtherClusterLeavesNothingBehind verifies that slots, channels and rules are removed when
-// access is revoked, and when the other cluster is removed from the configuration.
+// TestOtherClusterLeavesNothingBehind verifies that the replication slots, channels and pg_hba.conf
+// rules for another cluster are removed when that cluster's access is revoked or it is no longer
+// configured.
 func TestOtherClusterLeavesNothingBehind(t *testing.T) {
 	c, ctx := newMachines(t, nil), t.Context()
 	source, south := c[0], c[1:]

@@ -59,8 +59,8 @@ func readInfo(text string) (dcf.StreamInfo, error) {
 }
 
 // Follower is a node of a DCF group as seen by the server that sends to it. It is the DCF
-// equivalent of [Sender], and a row of gs_paxos_stat_replication(), which exists since release 3.0.
-// Positions refer to the database's WAL.
+// equivalent of [Sender]. It holds one row of gs_paxos_stat_replication(), which was added in
+// release 3.0. Positions refer to the database's WAL.
 type Follower struct {
 	LocalRole, PeerRole                          ha.Role
 	LocalNode, PeerNode                          dcf.Role // the roles of the two nodes in the DCF group

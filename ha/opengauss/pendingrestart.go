@@ -23,8 +23,8 @@ import (
 // without a suffix.
 const settingsQuery = "SELECT name, setting, unit, vartype, source, boot_val FROM pg_settings WHERE context = 'postmaster'"
 
-// restartCheck caches the last comparison. It is valid until the server process or the files
-// change.
+// restartCheck caches the result of the last check for settings that require a restart. The result
+// is valid until the server process or the configuration files change.
 type restartCheck struct {
 	mu     sync.Mutex
 	pid    int
@@ -96,8 +96,9 @@ func (k *restartCheck) unchanged() bool {
 	return true
 }
 
-// waiting compares a file's settings with the rows of settingsQuery. It skips values that came from
-// the command line or that the server chose itself, because no file changes those.
+// waiting returns the parameters whose value in the file differs from the running value in the rows
+// of settingsQuery. It skips values that came from the command line or that the server chose
+// itself, because the file cannot override them.
 func waiting(file conf.Settings, rows []Row) (names []string) {
 	for _, row := range rows {
 		name, has := row.Field("name"), row.Field("setting")

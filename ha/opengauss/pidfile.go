@@ -100,8 +100,9 @@ func worksIn(pid int, dir os.FileInfo) bool { return postmaster.WorksIn(pid, dir
 func (s server) runs() bool { return s.pid != 0 || len(s.others) > 0 }
 
 // findServer finds the processes of a data directory. Pid files go stale and process IDs are
-// reused, so it trusts the file only if the process is a live gaussdb running in this directory. A
-// process that cannot be inspected is an error, never "no server".
+// reused, so it trusts the file only if the process is a live gaussdb running in this directory. If
+// a process cannot be inspected, findServer returns an error rather than reporting that no server
+// is running.
 func findServer(dataDir string) (server, error) {
 	dir, err := os.Stat(dataDir)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/internal/plaintext"
 )
 
-// colour matches a terminal color code, or the remains of one.
+// colour matches a terminal color code, or a stray escape character.
 //
 // read-only
 var colour = regexp.MustCompile(`\x1b(\[[0-9;]*[mK])?`)

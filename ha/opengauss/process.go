@@ -23,9 +23,9 @@ var errAstray = errors.New("its server is still running in a directory that has 
 // case the data directory has moved by then.
 const serverRecord = "server"
 
-// find finds the processes of this member's server: those running in the data directory, and those
-// of a server seen there earlier. Such a server keeps running and accepting writes if its directory
-// is moved or mounted over.
+// find returns the processes of this member's server. Besides those running in the data directory,
+// it includes a server that was seen there earlier, because a server keeps accepting writes after
+// its directory is moved or hidden by a mount.
 func (e *Engine) find() (server, error) {
 	dir, err := os.Stat(e.cfg.DataDir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -67,9 +67,9 @@ func (e *Engine) remember(pid int) {
 	}
 }
 
-// observeAstray observes a server that has lost its data directory. It cannot be configured, and
-// cannot be restarted once it exits, so it counts as unresponsive. What matters is whether it can
-// still accept writes.
+// observeAstray observes a server that has lost its data directory. Such a server cannot be
+// reconfigured or restarted, so it is reported as unresponsive. The main purpose is to find out
+// whether it can still accept writes.
 func (e *Engine) observeAstray(ctx context.Context, srv server, o *ha.Observation) {
 	o.Role = ha.RolePrimary
 	if s, err := e.watch.State(ctx); err == nil && !e.leads(s.Role) {

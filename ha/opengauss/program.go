@@ -48,8 +48,9 @@ func checkArgument(what, value string) error {
 	return nil
 }
 
-// User is the user that a program runs as: a struct of UID, GID and the supplementary Groups, all
-// uint32. Only root can run programs as another user.
+// User is the operating system user that a program runs as. It is a struct with the fields UID, GID
+// and Groups (the supplementary groups); all IDs are uint32. Only root can run programs as another
+// user.
 type User = command.User
 
 // Installation is a set of openGauss's programs on this machine.

@@ -80,17 +80,17 @@ func (e *Engine) promote(ctx context.Context, spec ha.PromoteSpec) error {
 		return errors.Join(err, e.mark(promotionMarker, strconv.FormatUint(uint64(term), 10)))
 	}
 	e.syncSure.Store(0)
-	// The lock does not affect a primary, but would prevent streaming if the server stepped down by
-	// itself. CM releases it too.
+	// Release the connection lock, as CM does. The lock does not affect a primary, but would
+	// prevent streaming if the server later stepped down by itself.
 	if err := e.client.Lock(ctx, ConnLock{}); err != nil {
 		e.log.Info("cannot release the replication connection lock", zap.Error(err))
 	}
 	return nil
 }
 
-// promotionMarker is a file that stays in the run directory from a failed promotion until the next
-// server start. While it exists, the server may remember the term, or still carry out the
-// promotion.
+// promotionMarker is a file in the run directory that marks a failed promotion. It is removed at
+// the next server start. Until then, the server may remember the requested term or still carry out
+// the promotion.
 const promotionMarker = "promotion"
 
 // quieten prevents a standby from starting new WAL receivers just before its promotion. A promotion
@@ -129,8 +129,9 @@ func (e *Engine) running(ctx context.Context) (HAState, error) {
 	return s, uncertain(err)
 }
 
-// reconfigure writes the settings for the given role, reloads the server, and waits until it has
-// applied them. The signal is repeated, because a server that finds the file locked ignores it.
+// reconfigure writes the settings for the given role, reloads the server, and waits until the
+// settings are in effect. The reload signal is sent repeatedly, because the server ignores the
+// signal while the configuration file is locked.
 func (e *Engine) reconfigure(ctx context.Context, d duty) error {
 	want, err := e.settings(d)
 	if err != nil {
@@ -140,7 +141,7 @@ func (e *Engine) reconfigure(ctx context.Context, d duty) error {
 	if err != nil {
 		return err
 	}
-	if written := e.keep.wanted(); written != "" { // heartbeats may have raised it
+	if written := e.keep.wanted(); written != "" { // the timeout may have been raised to allow for heartbeats
 		want[silenceName] = written
 	}
 	// The server may not yet have read the values that an earlier call wrote.
@@ -186,7 +187,8 @@ func (e *Engine) reload(ctx context.Context, want map[string]string, names []str
 
 // hasSetting reports whether the server already uses the given value, or can apply it only at a
 // restart. Equivalent spellings of a value count as equal. The server's application_name cannot be
-// checked, because each session has its own; it changes only together with the channels.
+// checked, because each session has its own value. That setting changes only when the replication
+// channels do.
 func (e *Engine) hasSetting(ctx context.Context, name, want string) (bool, error) {
 	if needsRestart(name) || name == "application_name" {
 		return true, nil

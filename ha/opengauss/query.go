@@ -84,13 +84,13 @@ const (
 // state. The view pg_stat_get_stream_replications() has the same columns.
 type HAState struct {
 	Role     ha.Role
-	Channels int // configured replconninfo channels ("static_connections"), not live ones
+	Channels int // number of configured replconninfo channels ("static_connections"), connected or not
 	State    DBState
 	Detail   Detail
 	Extra    Row // additional fields from a later openGauss release
 }
 
-// NeedsBuild reports whether the server says that only a build can repair it.
+// NeedsBuild reports whether the server's state shows that it must be rebuilt with "gs_ctl build".
 func (h HAState) NeedsBuild() bool {
 	return h.State == StateNeedRepair && h.Detail.Rebuild().NeedsBuild()
 }

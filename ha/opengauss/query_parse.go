@@ -12,7 +12,8 @@ import (
 // ParseQuery parses the standard output of "gs_ctl query" in either of its two layouts. Lines
 // outside any section may appear anywhere and are kept in Log. Whitespace is not significant,
 // because shells strip trailing newlines and terminals add spaces. The error wraps [ErrFormat] if
-// the output has no state or is incomplete; [ReadQuery] explains why there is no state.
+// the output is incomplete or does not show the server's state. Use [ReadQuery] to find out why the
+// state is missing.
 //
 // Source of the layouts: pg_ctl.cpp (do_query, display_query), streamutil.cpp (exe_sql).
 func ParseQuery(output string) (Query, error) {
@@ -36,7 +37,7 @@ func ParseQuery(output string) (Query, error) {
 		q.DCF = true
 		return q, q.readPaxos(paxos)
 	case q.Source == SourceStateFile && !hasSenders && !hasReceiver:
-		q.DCF = true // display_query leaves the two sections out
+		q.DCF = true // with DCF, display_query omits the sender and receiver sections
 		return q, nil
 	case !hasSenders || !hasReceiver:
 		return Query{}, fmt.Errorf("%w: gs_ctl query: truncated output: section %q or %q is missing", ErrFormat, SectionSenders, SectionReceiver)

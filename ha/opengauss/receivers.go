@@ -21,8 +21,8 @@ import (
 const receiverThread = "WALreceiver"
 
 // hasReceiver reports whether a server has a receiver thread, even if the thread is still starting
-// or connecting and so appears in no view. known is false if the threads of a process cannot be
-// inspected.
+// or connecting and so appears in no view. The second result is false if the server's threads
+// cannot be inspected.
 func hasReceiver(pid int) (has, known bool) {
 	tid, known := findReceiver(pid)
 	return tid != 0, known
@@ -54,8 +54,8 @@ func findThread(pid int, thread string) (tid int, known bool) {
 }
 
 // watchStream watches the receiver thread of a streaming server, and records in o that the thread's
-// exit will be reported. It cannot watch for a silent upstream, which no view shows; the server
-// itself terminates the thread in that case.
+// exit will be reported. No system view shows that the upstream has stopped sending, but the server
+// detects this itself and terminates the thread.
 func (e *Engine) watchStream(pid int, o *ha.Observation) {
 	tid, heard := e.stream.Watched()
 	if heard && tid == 0 {
@@ -73,10 +73,11 @@ func (e *Engine) watchStream(pid int, o *ha.Observation) {
 	}
 }
 
-// silenceBefore returns how long the upstream had been silent when the receiver exited. That is the
-// receiver's whole timeout if the upstream is still silent now. Otherwise it is zero, because the
-// upstream closed the connection. A server that is shutting down is silent too, but it has just sent
-// its last WAL.
+// silenceBefore estimates how long the upstream had been silent when the WAL receiver exited. If
+// the upstream is still silent, the receiver is assumed to have timed out, and the result is its
+// timeout. Otherwise the upstream closed the connection, and the result is zero. The result is
+// capped at the time since WAL last arrived, because an upstream that is shutting down is also
+// silent.
 func (e *Engine) silenceBefore() time.Duration {
 	allowed, err := time.ParseDuration(e.keep.wanted())
 	up, uerr := e.readUpstream()
@@ -119,7 +120,7 @@ func wakeRecovery(pid int) bool {
 func (e *Engine) hurry(ctx context.Context) {
 	const (
 		most    = 300 * time.Millisecond
-		between = 4 * time.Millisecond // reading takes a moment
+		between = 4 * time.Millisecond // allows time for each read of the WAL
 		settled = 30 * time.Millisecond
 	)
 	srv, err := findServer(e.cfg.DataDir)
@@ -142,9 +143,9 @@ func (e *Engine) hurry(ctx context.Context) {
 	}
 }
 
-// betweenReceivers returns at a moment when no receiver is about to start. There are three such
-// moments: a receiver has just exited (the next one starts 50 ms later), a receiver has been
-// running for a while, or no receiver appears at all.
+// betweenReceivers waits until no WAL receiver is about to start. It returns when a receiver has
+// just exited (the next one starts 50 ms later), when one has been running for a while, or when
+// none has appeared.
 func (e *Engine) betweenReceivers(ctx context.Context) {
 	const (
 		look    = time.Millisecond

@@ -53,8 +53,8 @@ func (m *member) streams(t testing.TB) {
 }
 
 // TestDetachMeetsNoStartingReceiver verifies that the connection lock is requested only while no
-// receiver is starting, whether the upstream is running or down. A lock that terminates a starting
-// receiver prevents the standby from connecting to any upstream for seconds.
+// receiver is starting, whether the upstream is running or down. If the lock terminates a starting
+// receiver, the standby cannot connect to any upstream for several seconds.
 func TestDetachMeetsNoStartingReceiver(t *testing.T) {
 	const rounds = 10
 	c := newMembers(t, 2)
@@ -88,8 +88,8 @@ func TestDetachMeetsNoStartingReceiver(t *testing.T) {
 	}
 }
 
-// TestVerdictsAreAboutTheirUpstream verifies that a "needs a build" verdict for one upstream does
-// not carry over to the next upstream.
+// TestVerdictsAreAboutTheirUpstream verifies that a standby that needs a build to follow one
+// upstream stops reporting that need after it switches to another upstream.
 func TestVerdictsAreAboutTheirUpstream(t *testing.T) {
 	c := newMembers(t, 3)
 	c.pair(t)

@@ -107,8 +107,8 @@ type Recovery struct {
 	// Needs is the time to write and replay all WAL that the standby has received, in whole
 	// seconds. It is negative if not yet known.
 	Needs time.Duration
-	// Target is recovery_time_target, or 0. To meet the target, the upstream throttles its own writes
-	// with pauses of length Brake.
+	// Target is the value of recovery_time_target, or 0. Brake is the length of the pauses with
+	// which the upstream throttles its own writes to meet that target.
 	Target, Brake time.Duration
 	Extra         Row
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// TestRefusalIsAnAnswer verifies that a server that rejects its manager's session is reported as
-// responding, with its previous role.
+// TestRefusalIsAnAnswer makes a server reject its manager's connections. The server must still be
+// reported as responsive, with its previous role.
 func TestRefusalIsAnAnswer(t *testing.T) {
 	c := newMembers(t, 2)
 	c.pair(t)

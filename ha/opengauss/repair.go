@@ -41,15 +41,15 @@ func (e *Engine) repairPermissions() error {
 	return nil
 }
 
-// damagedOwn reports whether an incomplete data directory with these entries is the remainder of
-// this member's own data.
+// damagedOwn reports whether an incomplete data directory, whose entries have the given names,
+// holds what is left of this member's own database.
 func (e *Engine) damagedOwn(names []string) bool {
 	_, followed := e.isMarked(systemMarker)
 	return followed && (slices.Contains(names, "pg_csnlog") || slices.Contains(names, "pg_xlog"))
 }
 
-// unreadable reports whether the control file cannot be read, so that no server starts on
-// the data.
+// unreadable reports whether the control file is unreadable, which prevents the server from
+// starting.
 func (e *Engine) unreadable(ctx context.Context) bool {
 	_, err := e.readControl(ctx)
 	return err != nil && ctx.Err() == nil

@@ -69,8 +69,8 @@ func TestSurplusPermissionsAreRemoved(t *testing.T) {
 	}
 }
 
-// TestSlotOfARemovedMemberIsDropped verifies that the slot is dropped, even if the manager was
-// restarted in between. The slot of a standby that was never a member is kept.
+// TestSlotOfARemovedMemberIsDropped verifies that a removed member's replication slot is dropped,
+// even across a restart of the manager. The slot of a standby that was never a member is kept.
 func TestSlotOfARemovedMemberIsDropped(t *testing.T) {
 	c, ctx := streamingMembers(t, 3), t.Context()
 	_, client := c[0].native()

@@ -40,7 +40,8 @@ const (
 	CommandServer      Command = "gaussdb"
 )
 
-// changes reports whether the command changes anything. Only then can its outcome be uncertain.
+// changes reports whether the command modifies any state. Only such commands can have an uncertain
+// outcome.
 func (c Command) changes() bool {
 	return c != CommandStatus && c != CommandQuery && c != CommandQueryBuild && c != CommandControlData
 }
@@ -108,8 +109,8 @@ type Result struct {
 	output string // the whole output of a build
 }
 
-// IsUncertain reports whether the command may have changed something, or may
-// still do so, although it is not known to have worked.
+// IsUncertain reports whether the outcome is unknown: the command did not confirm success, but it
+// may have taken effect or may do so later.
 func (r Result) IsUncertain() bool {
 	return r.Command.changes() && (r.Outcome == Unclear || r.Outcome == TimedOut)
 }
@@ -159,8 +160,8 @@ func (e *CommandError) Uncertain() bool {
 	return Result{Command: e.Command, Outcome: e.Outcome}.IsUncertain()
 }
 
-// ReadResult parses the standard output of gs_ctl. exit is its exit code, or -1 if a signal
-// terminated it.
+// ReadResult parses the standard output of gs_ctl. The exit argument is the tool's exit code, or -1
+// if a signal terminated the tool.
 func ReadResult(c Command, exit int, output string) Result {
 	r := Result{Command: c, ExitCode: exit, Log: ParseLog(plain(output))}
 	for i := len(r.Log) - 1; i >= 0; i-- {
@@ -184,7 +185,7 @@ func (r *Result) settle() {
 			r.Outcome = Done
 		}
 	case (r.Outcome == Done || r.Outcome == Already || r.Outcome == Requested) && r.ExitCode > 0:
-		// The command failed after an initial success.
+		// The tool printed a success message, but then failed.
 		r.Outcome = Failed
 	case r.Outcome == Unclear && r.ExitCode > 0:
 		r.Outcome = Failed

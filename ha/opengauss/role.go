@@ -40,7 +40,7 @@ func FormatRole(r ha.Role) string {
 // the roles of [ParseRole] it can be one of the constants below.
 type PeerRole string
 
-// Peers that have no regular role in a cluster.
+// Roles of peers that are not ordinary members of the cluster.
 const (
 	PeerSecondary      PeerRole = "Secondary"              // stores WAL for a disconnected standby, and has no data
 	PeerStandbyCluster PeerRole = "StandbyCluster_Standby" // a member of the standby cluster, over shared storage

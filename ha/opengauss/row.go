@@ -78,7 +78,8 @@ func rowOf[T any](columns []column[T], v *T, extra Row) Row {
 	return append(row, extra...)
 }
 
-// The kinds of columns. An empty value is what gs_ctl prints for NULL.
+// The following functions create a column for each value type. gs_ctl prints NULL as an empty
+// value.
 
 func lsnColumn[T any](name string, at func(*T) *ha.LSN) column[T] {
 	return column[T]{name, func(v *T, s string) (err error) {

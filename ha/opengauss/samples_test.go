@@ -75,7 +75,7 @@ func list(t testing.TB, pattern string) []string {
 	return files
 }
 
-// folded collapses runs of spaces, as the published articles do.
+// folded collapses runs of spaces, to match the samples taken from published articles.
 func folded(s string) string {
 	lines := strings.Split(s, "\n")
 	for i, l := range lines {

@@ -39,7 +39,7 @@ func (e *Engine) haltAndSave(ctx context.Context, spec ha.RejoinSpec) error {
 		return err
 	}
 	if o.Streaming && o.Address == spec.Upstream.Address {
-		return nil // the servers have compared their WAL
+		return nil // the server was streaming from this upstream, so its WAL has not diverged
 	}
 	var t savedwal.Tail
 	if o.Clean || (o.Answers && !o.Recovering) {
@@ -62,8 +62,8 @@ func (e *Engine) haltAndSave(ctx context.Context, spec ha.RejoinSpec) error {
 
 // forkPoint returns the position up to which the upstream has this member's WAL, or 0 if that is
 // unknown. openGauss keeps no history of its terms, so only the manager knows where a term ended.
-// The manager does not know that for another cluster, or for a DCF group, which runs its own
-// elections.
+// The position is unknown if the upstream is in another cluster, and in a DCF group, which runs its
+// own elections.
 func (e *Engine) forkPoint(ctx context.Context, spec ha.RejoinSpec, o *ha.Observation) (ha.LSN, error) {
 	const timeout = 2 * time.Second
 	if o.Timeline == 0 || spec.GivenUp != "" {
@@ -82,9 +82,9 @@ func (e *Engine) forkPoint(ctx context.Context, spec ha.RejoinSpec, o *ha.Observ
 	return spec.Reviewer.ForkPoint(ctx, o.Timeline)
 }
 
-// checkReplayable fails if the WAL between a standby's applied and elected positions is damaged.
-// Damage counts only if valid records follow it. Otherwise an unknown WAL format could prevent a
-// failover.
+// checkReplayable returns an error if a standby's WAL is damaged between its replay position and
+// the position that it reported in the election. An unreadable record counts as damage only if
+// valid records follow it, so that an unknown WAL format cannot prevent a failover.
 func checkReplayable(ctx context.Context, path string, applied, elected ha.LSN) error {
 	if applied == 0 || applied >= elected {
 		return nil

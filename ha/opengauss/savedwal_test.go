@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/internal/walfile/waltest"
 )
 
-// reviewer is a manager that knows one fork point.
+// reviewer stands in for the manager, and reports a fixed point of WAL divergence.
 type reviewer struct {
 	fork   ha.LSN
 	refuse error

@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// findRelease queries the programs for their release. An unknown release is treated as the
-// configured one, and may support parameters that the tables do not list.
+// findRelease asks the installed programs for their release. If the release is not recognized, the
+// engine uses Config.Release instead, and also accepts parameters that package conf does not list.
 func (e *Engine) findRelease(ctx context.Context) error {
 	r, err := ReadRelease(ctx, e.in.Run)
 	if errors.Is(err, release.ErrUnknown) {

@@ -9,8 +9,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestSettingsOfOthersDoNotMatter covers settings intended for users that would make the engine's
-// statements fail or change their meaning.
+// TestSettingsOfOthersDoNotMatter verifies that settings intended for user sessions do not break
+// the engine's SQL statements or change their meaning.
 func TestSettingsOfOthersDoNotMatter(t *testing.T) {
 	ctx := t.Context()
 	ms := newMembers(t, 2)

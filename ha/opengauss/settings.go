@@ -39,17 +39,18 @@ const (
 	defaultSilence = 6 * time.Second // the server's own wal_receiver_timeout
 )
 
-// duty is what a server is configured for: its upstream, and the standbys that its commits wait
-// for.
+// duty describes the replication setup to configure on a server: its upstream and its synchronous
+// standbys.
 type duty struct {
 	upstream ha.Upstream
 	sync     string  // synchronous_standby_names
 	only     bool    // configure only the upstream's channel, for a build
 	as       ha.Role // the kind of standby, if the upstream has already been queried
-	starts   bool    // for a server that is about to be started
+	starts   bool    // the server is about to be started
 }
 
-// ownValues returns the values of the parameters that do not depend on a duty.
+// ownValues returns the parameter values that do not depend on the server's upstream or synchronous
+// standbys.
 func ownValues(parameters map[string]string) map[string]string {
 	s := map[string]string{"wal_level": walLevel, "max_wal_senders": maxSenders, "max_replication_slots": maxSlots}
 	maps.Copy(s, parameters)
@@ -59,7 +60,7 @@ func ownValues(parameters map[string]string) map[string]string {
 	return s
 }
 
-// settings returns the values of the managed parameters for a duty.
+// settings returns the values of the managed parameters for the replication setup d.
 func (e *Engine) settings(d duty) (map[string]string, error) {
 	s := ownValues(e.parameters())
 	maps.Copy(s, map[string]string{
@@ -68,7 +69,7 @@ func (e *Engine) settings(d duty) (map[string]string, error) {
 	})
 	if !e.cfg.DCF {
 		s["synchronous_standby_names"], s["most_available_sync"], s["synchronous_commit"] = d.sync, "off", "on"
-		s["enable_stream_replication"] = "on" // without it no commit waits
+		s["enable_stream_replication"] = "on" // if this is off, commits never wait for standbys
 	}
 	// Each member has its own settings, which configuration sync from the primary would overwrite.
 	if conf.Known("sync_config_strategy").Has(e.release) {
@@ -87,8 +88,8 @@ func (e *Engine) settings(d duty) (map[string]string, error) {
 	return s, err
 }
 
-// silence returns how long an upstream may stay silent. The receiver pings it after half of that
-// time (walreceiver.cpp: WalRcvrProcessData).
+// silence returns the wal_receiver_timeout to use with an upstream. The receiver pings the upstream
+// after half of that time (walreceiver.cpp: WalRcvrProcessData).
 func silence(up ha.Upstream) string {
 	const least = 100 * time.Millisecond
 	d := defaultSilence
@@ -126,8 +127,8 @@ func (e *Engine) channels(d duty) (map[string]string, error) {
 
 const ownChannel = "replconninfo" // prefix of the channels within the cluster
 
-// channelsTo returns a channel for each peer, and empty values for the remaining settings with that
-// prefix.
+// channelsTo returns the numbered channel settings whose names start with prefix. There is one
+// channel per peer, and the unused settings are empty.
 func (e *Engine) channelsTo(peers []Peer, prefix string) (map[string]string, error) {
 	local, err := e.cfg.self().endpoint()
 	if err != nil {
@@ -159,8 +160,8 @@ func (e *Engine) channelsTo(peers []Peer, prefix string) (map[string]string, err
 	return values, nil
 }
 
-// configure writes the settings of a duty into postgresql.conf, and returns the new values of those
-// that changed.
+// configure writes the replication setup d into postgresql.conf, and returns the new values of the
+// settings that changed.
 func (e *Engine) configure(ctx context.Context, d duty) (changed map[string]string, err error) {
 	want, err := e.settings(d)
 	if err != nil {
@@ -282,8 +283,8 @@ func (e *Engine) lockFor(up ha.Upstream) (ConnLock, error) {
 	return ConnLock{Mode: ConnOnly, Host: addr, Port: end.Port}, err
 }
 
-// upstreamOf returns the upstream that a lock names. The address has the client port, which is one
-// below the replication port in the lock.
+// upstreamOf returns the upstream that a connection lock allows. The lock contains the replication
+// port; the returned address uses the client port, which is one lower.
 func (e *Engine) upstreamOf(l ConnLock) (ha.MemberID, string) {
 	if l.Mode != ConnOnly || l.isDeaf() {
 		return "", ""
@@ -310,7 +311,8 @@ func needsRestart(name string) bool {
 	return ok && p.Apply == conf.ApplyRestart || !ok && name != "listen_addresses" && name != "application_name"
 }
 
-// sameSetting compares two values of a parameter by meaning.
+// sameSetting reports whether two values of a parameter are equivalent, even if they are spelled
+// differently.
 func sameSetting(name, a, b string) bool {
 	p, ok := conf.ParamByName(name)
 	if !ok {

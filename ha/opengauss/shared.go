@@ -50,16 +50,16 @@ type SharedConfig struct {
 }
 
 // SharedEngine runs the two servers of a member on shared storage: dssserver, and then gaussdb. It
-// implements ha.Engine for ha.ArbitrationStorage. Both servers learn the members and the primary
-// from CM's agent, so serve its socket (package ha/cmagent) before starting the node. Create it
-// with NewShared. It is safe for concurrent use.
+// implements ha.Engine for ha.ArbitrationStorage. Both servers read the member list and the current
+// primary from CM's agent socket, so serve that socket with package ha/cmagent before starting the
+// node. Create a SharedEngine with NewShared. It is safe for concurrent use.
 type SharedEngine struct {
 	cfg  SharedConfig
 	db   *Engine // provides the instance's programs, processes and sessions
 	dss  postmaster.Child
 	home os.FileInfo // the DSS home directory
 
-	stored func() (storedControl, error) // readStored, except on simulated storage, which has no DSS volumes
+	stored func() (storedControl, error) // calls readStored; replaced for simulated storage, which has no DSS volumes
 }
 
 var (
@@ -114,7 +114,7 @@ func NewShared(cfg SharedConfig) (*SharedEngine, error) {
 // dssPID returns the PID of this member's dssserver, or 0 if it is not running. A zombie counts as
 // not running.
 func (e *SharedEngine) dssPID() (int, error) {
-	_, _ = e.dss.Reap(dssProgram) // the code that started it handles the exit status
+	_, _ = e.dss.Reap(dssProgram) // the code that started dssserver handles its exit status
 	text, err := os.ReadFile(filepath.Join(e.cfg.DSS.Home, dssPIDFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		err = nil
@@ -181,8 +181,9 @@ func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 	return o, nil
 }
 
-// observeStorage adds the identity of the database on the storage and the end of its WAL. The
-// latter matters when no server is running and another cluster may follow this one.
+// observeStorage reads the database's identity and the end of its WAL from the storage into o. The
+// WAL position is needed when no server is running and another cluster may be replicating from this
+// one.
 func (e *SharedEngine) observeStorage(o *ha.Observation) error {
 	if !o.Storage.Dual {
 		id, err := e.cfg.SystemID()
@@ -247,8 +248,8 @@ func (e *SharedEngine) ask(ctx context.Context) (state HAState, spoke bool, err 
 	return state, <-sign || err == nil || errors.As(err, &answer), err
 }
 
-// speaks asks a server whether it supports TLS. Any response proves that its postmaster accepts
-// connections, and needs neither a login nor a data page.
+// speaks asks a server whether it supports TLS. Any response proves that the postmaster accepts
+// connections. The request requires no login and reads no data pages.
 func speaks(ctx context.Context, cfg *pgconn.Config) bool {
 	network, address := pgconn.NetworkAddress(cfg.Host, cfg.Port)
 	conn, err := new(net.Dialer).DialContext(ctx, network, address)
@@ -366,8 +367,8 @@ func (e *SharedEngine) SavedRecords(ctx context.Context) (string, error) {
 // dssserver does.
 func (e *SharedEngine) Notify(ctx context.Context) <-chan struct{} { return e.db.Notify(ctx) }
 
-// ConnString returns a connection string for this member's database as the engine's own
-// user, without its password; see Config.User.
+// ConnString returns a connection string for logging in to this member's server as the engine's
+// database user. The string omits the password; see Config.User.
 func (e *SharedEngine) ConnString(database string) string { return e.db.ConnString(database) }
 
 // LogFile returns the file that gaussdb logs to before it has read its configuration.

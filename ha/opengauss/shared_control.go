@@ -32,7 +32,7 @@ type storedControl struct {
 	state    ControlState
 	last     LogRecord // the last WAL record that the file refers to
 	follows  bool      // the database belongs to a standby cluster
-	together int       // number of members in the last reform
+	together int       // number of members that took part in the last DMS reform
 }
 
 // readStored reads pg_control and the WAL record that it refers to.
@@ -107,8 +107,9 @@ func (e *SharedEngine) readSystemID() (id uint64, err error) {
 	return binary.LittleEndian.Uint64(b), nil
 }
 
-// SystemIDOnVolume returns the system identifier of the database in the volume group of an entry
-// volume. It reads the first field of pg_control, and needs no server.
+// SystemIDOnVolume returns the system identifier of the database stored in a DSS volume group,
+// given the path of the group's entry volume. It reads the first field of pg_control, and needs no
+// server.
 func SystemIDOnVolume(entry string) (id uint64, err error) {
 	g, err := volume.OpenGroup(entry)
 	if err != nil {
@@ -155,8 +156,8 @@ func readControlFile(dir fs.FS) (b []byte, err error) {
 	return b, nil
 }
 
-// parse decodes the rest of the result of readControlFile: the start of the last checkpoint, the
-// minimum recovery point, and the WAL segment size.
+// parse decodes the remaining control data returned by readControlFile. It returns the start of the
+// last checkpoint, the minimum recovery point and the WAL segment size.
 func (c *storedControl) parse(b []byte) (checkpoint, least ha.LSN, segment uint64, err error) {
 	const (
 		atState, atCheckpoint, atMin, atSegment, atSum = 20, 32, 136, 204, 224

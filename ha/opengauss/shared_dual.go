@@ -19,9 +19,10 @@ import (
 )
 
 // This file handles two clusters on separate storage, where the second receives the first's WAL;
-// see docs/second-site.md. A flag tells each server which cluster it belongs to, and the first
-// server to start records that on the storage for all servers (postmaster.cpp:
-// SSDisasterRefreshMode). cross_cluster_replconninfoN names the source of the WAL.
+// see docs/second-site.md. A command-line flag tells each server whether it belongs to the primary
+// or the standby cluster. The first server to start writes that role to the storage, where it
+// applies to all servers (postmaster.cpp: SSDisasterRefreshMode). cross_cluster_replconninfoN names
+// the source of the WAL.
 
 // runMode is the cluster role that a server is started with.
 type runMode string
@@ -89,9 +90,9 @@ func (e *SharedEngine) setRunMode(following bool) (runMode, error) {
 	return mode, e.tellDSS(following && dual == dualArray)
 }
 
-// followsFile, in the run directory, records that this engine configured dssserver for another
-// cluster's WAL. If another tool configured dssserver that way, the engine does not start a server
-// as a member of a primary cluster.
+// followsFile is a marker file in the run directory. It records that this engine configured
+// dssserver for a standby cluster. If another tool did so instead, the engine refuses to start the
+// server in primary-cluster mode.
 const followsFile = "follows"
 
 // tellDSS tells dssserver whether a storage array replicates the WAL from another cluster, in which

@@ -73,8 +73,8 @@ func (h *host) StartFollowing(ctx context.Context) error {
 	return h.SharedEngine.StartFollowing(ctx)
 }
 
-// Level and Fence implement a fencing device that checks whether a host is powered off, because
-// volumes in plain files cannot fence a host.
+// Level and Fence implement a fencing device that only checks that the host is powered off. The
+// tests need it because storage fencing does not work on plain files.
 func (c *sharers) Level() ha.FenceLevel { return ha.FenceDevice }
 
 func (c *sharers) Fence(_ context.Context, info ha.FenceInfo) error {
@@ -262,7 +262,7 @@ func (c *sharers) add(n int, cfg opengauss.SharedConfig) {
 	})
 }
 
-// logs logs the most recent output of a host's servers.
+// logs copies the most recent output of a host's servers to the test log.
 func (c *sharers) logs(n int) {
 	files, err := filepath.Glob(c.dir(n, "run/*.log"))
 	if err != nil {
@@ -378,7 +378,7 @@ func (h *host) insert(ctx context.Context, key string) error {
 	return err
 }
 
-// asks runs a statement.
+// asks executes an SQL statement on the host's server.
 func (h *host) asks(statement string) error {
 	ctx := h.c.t.Context()
 	conn, err := gausspgx.Connect(ctx, h.ConnString("postgres")+" password=Gauss_123")

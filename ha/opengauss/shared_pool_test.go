@@ -63,7 +63,7 @@ func serverUser(t *testing.T) (*user.User, *command.User) {
 	return u, &command.User{UID: uint32(uid), GID: uint32(gid)}
 }
 
-// describe returns the specification of the pool.
+// describe returns the specification of the resource-pooling cluster.
 func (c *sharers) describe(members int, user string) respool.Cluster {
 	t := c.t
 	t.Helper()

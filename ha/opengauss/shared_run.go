@@ -24,7 +24,8 @@ import (
 
 // Start registers this host with the storage, starts dssserver, waits until dssserver reports the
 // status open, and then starts gaussdb. It returns when both are running, although the database may
-// still be waiting for its first reform. Running servers are left alone.
+// still be waiting for its first DMS reform (cluster reconfiguration). It does nothing if both
+// servers are already running.
 func (e *SharedEngine) Start(ctx context.Context, _ ha.StartSpec) error {
 	return e.db.do(ctx, "start", func(ctx context.Context) error { return e.start(ctx, false) })
 }
@@ -41,8 +42,9 @@ func (e *SharedEngine) start(ctx context.Context, following bool) error {
 	if srv.pid != 0 && storage != 0 {
 		return nil
 	}
-	// One server is useless without the other, and its leftover processes would interfere. In
-	// addition, the host may be registered only while no server of this member is running.
+	// Kill any leftover dssserver or gaussdb process: neither is useful alone, and it would
+	// interfere with the start. Also, the host may register with the storage only while both are
+	// stopped.
 	if err := e.stop(ctx, ha.StopKill); err != nil {
 		return err
 	}
@@ -62,9 +64,9 @@ func (e *SharedEngine) start(ctx context.Context, following bool) error {
 	return e.startDatabase(ctx, mode)
 }
 
-// prepare sets up the prerequisites that the two servers do not create themselves. Both use CM's
-// library, which opens its log before anything else and creates only the last directory in the
-// log's path. Without an agent, dssserver waits forever and gaussdb exits immediately.
+// prepare sets up the prerequisites that the two servers do not create themselves. Both servers use
+// CM's library, which opens its log first and does not create the parents of the log directory.
+// Both also need CM's agent: without it, dssserver waits forever and gaussdb exits immediately.
 func (e *SharedEngine) prepare() error {
 	if err := e.db.makeDir(e.db.cfg.RunDir); err != nil {
 		return err
@@ -93,8 +95,8 @@ func valueOf(env []string, name string) (value string) {
 	return value
 }
 
-// register gives this host the right to write to the storage. No server of this member may be
-// running.
+// register gives this host the right to write to the storage. It must be called only while this
+// member's servers are stopped.
 func (e *SharedEngine) register(ctx context.Context) error {
 	if e.cfg.Unfenced {
 		return nil

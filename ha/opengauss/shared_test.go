@@ -52,11 +52,11 @@ func whole(s ha.ClusterStatus) bool {
 	return s.Writable && leading == 1 && leading+standing == len(s.Members) && len(s.Members) > 1
 }
 
-// TestSharedStorage runs three members, each with two server processes that share only their agent
-// and one volume. The primary role moves in a switchover. The primary recovers after its dssserver
-// is killed, and is replaced when its host loses the store. Writes of two members must never
-// interleave. Real servers use plain files, which cannot fence a running host, so in that case the
-// primary keeps running.
+// TestSharedStorage runs three members on one volume, each with its own dssserver, gaussdb and
+// agent. After a switchover, it kills the primary's dssserver, and the primary must recover. It
+// then disconnects the primary's host from the store, and another member must take over. Writes
+// from two members must never interleave. With real servers, the volumes are plain files that
+// cannot fence a host, so the disconnected primary keeps running instead.
 func TestSharedStorage(t *testing.T) {
 	members := 3
 	if realPrograms() {

@@ -165,7 +165,7 @@ func dualInstance(t *testing.T, mode string) (*opengauss.SharedEngine, string) {
 	return e, inst
 }
 
-// TestSharedFollowsWithoutLog verifies that storage that follows another cluster is recognized even
+// TestSharedFollowsWithoutLog verifies that the engine recognizes a standby cluster's storage even
 // if the end of its WAL cannot be read. Otherwise it would be mistaken for the storage of a primary
 // cluster.
 func TestSharedFollowsWithoutLog(t *testing.T) {
@@ -178,8 +178,8 @@ func TestSharedFollowsWithoutLog(t *testing.T) {
 }
 
 // TestSharedStandbySiteIsNotStarted covers storage that the openGauss tools configured to follow
-// another cluster. Starting a server in primary-cluster mode would make it writable. That is
-// allowed only after managers have adopted the storage and it no longer follows a cluster.
+// another cluster. Starting a server in primary-cluster mode would make the storage writable, so
+// the engine refuses until the managers have adopted and promoted the cluster.
 func TestSharedStandbySiteIsNotStarted(t *testing.T) {
 	for _, mode := range []string{"", "ss_disaster_mode = dorado\n", "SS_Disaster_Mode = 'Dorado'\r\n"} {
 		e, inst := dualInstance(t, mode)

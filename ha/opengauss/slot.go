@@ -13,9 +13,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Slot is a replication slot. A server retains the WAL from Restart onward for the slot's consumer,
-// even if that consumer is gone. Drop the slot of a permanently removed member ([Client.DropSlot]),
-// or WAL accumulates up to max_size_for_xlog_prune.
+// Slot is a replication slot. A server retains all WAL after the slot's Restart position for the
+// slot's consumer, even if that consumer is gone. Drop the slot of a permanently removed member
+// ([Client.DropSlot]), or WAL accumulates up to max_size_for_xlog_prune.
 //
 // On its upstream, a standby uses the slot named after its application_name.
 type Slot struct {

@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/server"
 )
 
-// TestSlowStartOfKilledStandby verifies that the control file state left by a killed standby is not
-// attributed to the next server on that data, which starts as a primary here.
+// TestSlowStartOfKilledStandby kills a standby and restarts it as a primary. The engine must not
+// mistake the stale state in the control file for the state of the new server.
 func TestSlowStartOfKilledStandby(t *testing.T) {
 	c := newMembers(t, 2)
 	c.pair(t)

@@ -28,13 +28,13 @@ const (
 // machine.
 type StateFile struct {
 	Mode       ServerMode
-	Channels   int32 // configured channels
+	Channels   int32 // number of configured replication channels
 	State      int32 // the server's numeric DbState; the DBState method decodes it
 	IsSync     bool
 	LSN        ha.LSN
 	Term       ha.Term // the term passed to "gs_ctl failover -T"
 	Build      BuildInfo
-	Rebuild    Rebuild // why a standby cannot follow
+	Rebuild    Rebuild // the reason why a standby cannot replicate from its upstream
 	HasChannel bool    // the file is long enough to contain the Channel field
 	Channel    int32   // number of the replconninfo in use
 }
@@ -43,7 +43,7 @@ type StateFile struct {
 type BuildInfo struct {
 	Mode      BuildMode
 	Done      uint64 // kB
-	Total     uint64 // kB, estimated
+	Total     uint64 // estimated total size in kB
 	Percent   int32  // -1: failed
 	Remaining int32  // estimated time in seconds; -1 if unknown
 }

@@ -11,8 +11,8 @@ import (
 	"go.uber.org/zap"
 )
 
-// looseMarker is a file that exists in the run directory while statements that started without a
-// synchronous set may still be running.
+// looseMarker is a marker file in the run directory. It means that statements that started before
+// synchronous replication was enabled may still be running.
 const looseMarker = "loose"
 
 // activityQuery lists the sessions. The server's own threads have no client port.

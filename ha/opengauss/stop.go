@@ -76,8 +76,9 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 const sessionsEnd = 30 * time.Second
 
 // halt stops the server before a restart or a copy. It tries a clean shutdown, and falls back to an
-// immediate one, which loses no data on a standby but takes longer to recover from. An
-// application's session can block the shutdown in the same way as the engine's own session; see stop.
+// immediate one, which loses no data on a standby but takes longer to recover from. The fallback is
+// needed because a client session that misses the shutdown signal can block a clean shutdown; see
+// Engine.stop.
 func (e *Engine) halt(ctx context.Context) error {
 	orderly, cancel := context.WithTimeout(ctx, e.patience)
 	defer cancel()

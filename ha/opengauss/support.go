@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// This file judges the parameters that affect replication, redo, connections and WAL retention.
+// This file validates the parameters that affect replication, redo, connections and WAL retention.
 // The table in docs/opengauss.md lists them.
 
 // givenParameters reads the values of Config.Parameters as the server does.
@@ -26,7 +26,8 @@ func (g givenParameters) is(name string, want bool) bool {
 	return err == nil && v.Bool() == want
 }
 
-// number returns an integer parameter in its unit. ok is false if it is not given or not valid.
+// number returns the value of an integer parameter in the parameter's base unit. It returns false
+// if the parameter is unset or invalid.
 func (g givenParameters) number(name string) (n int64, ok bool) {
 	p, known := conf.ParamByName(name)
 	if !known {
@@ -120,7 +121,7 @@ func (c Config) inadvisable(name string) string {
 			return "a member takes part in an election only after it has replayed its WAL, so a failover that needs this member waits for the apply delay"
 		}
 	case "max_wal_senders", "max_replication_slots":
-		// A copy needs two senders, and only one server of another cluster streams.
+		// Allow one WAL sender per peer, one for the other cluster, and two for a build.
 		if need := len(c.Peers) + min(len(c.OtherCluster), 1) + 2; isNumber && n < int64(need) && !c.DCF {
 			return fmt.Sprintf("a standby or a copy may be rejected: set at least %d", need)
 		}

@@ -22,10 +22,11 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// A server stores a tablespace in a directory named PG_9.2_<catalog version>_<pgxc_node_name>.
-// Between servers with different names, an incremental build deletes the target's files
-// (pg_rewind: filemap.cpp), and a full build renames the directory only if it is given a
-// connection string or crosses clusters (backup.cpp: replace_node_name, RenameTblspcDir).
+// A server stores a tablespace in a directory named PG_9.2_<catalog version>_<pgxc_node_name>. If
+// the source and target of a build have different node names, an incremental build deletes the
+// target's tablespace files (pg_rewind: filemap.cpp). A full build renames the directory, but only
+// if the build uses a connection string or copies from another cluster (backup.cpp:
+// replace_node_name, RenameTblspcDir).
 
 const (
 	tablespaceLinks = "pg_tblspc"
@@ -38,12 +39,13 @@ func (e *Engine) hasTablespaces() bool {
 	return len(links) > 0 || (err != nil && !errors.Is(err, fs.ErrNotExist))
 }
 
-// nodeMarker, in the run directory, has the node name that the server last ran with. An adopted
-// primary's configuration sync replaces the name in postgresql.conf with its own, and the standby
-// would not find its tablespaces after the next start.
+// nodeMarker is a file in the run directory that holds the pgxc_node_name that the server last ran
+// with. Configuration sync from an adopted primary overwrites that setting on a standby. Without
+// the saved name, the standby could not find its tablespaces after a restart.
 const nodeMarker = "node-name"
 
-// tablespaceNodeName returns the name in nodeMarker if a tablespace is stored under it, or else "".
+// tablespaceNodeName returns the node name saved in nodeMarker if a tablespace directory uses that
+// name. Otherwise it returns "".
 func (e *Engine) tablespaceNodeName() string {
 	name, _ := e.isMarked(nodeMarker)
 	dirs, _ := fs.Glob(os.DirFS(e.path(tablespaceLinks)), "*/PG_*") // the pattern is valid
@@ -58,8 +60,8 @@ func isDirOfNode(dir, node string) bool {
 	return len(parts) == 4 && parts[3] == node
 }
 
-// compareNodeNames returns nil if the upstream is known to have this member's node name, and
-// otherwise describes the difference.
+// compareNodeNames returns an error unless the upstream is known to have the same pgxc_node_name as
+// this member.
 func (e *Engine) compareNodeNames(ctx context.Context, up ha.Upstream) error {
 	f, err := conf.Open(e.path(confFile))
 	if err != nil {
@@ -99,14 +101,15 @@ func (e *Engine) checkRewindable(ctx context.Context, up ha.Upstream) error {
 	return nil
 }
 
-// missingMarker, in the run directory, describes the files that the last check found missing. It
-// keeps the member ineligible across restarts until a check passes or the data is copied.
+// missingMarker is a file in the run directory that describes missing tablespace files. While it
+// exists, the member is not eligible for promotion, even after a restart. It is removed when a
+// later check passes or the data is copied again.
 const missingMarker = "missing-files"
 
-// fileCheck schedules the comparison of the catalogs with the files in tablespaces.
+// fileCheck schedules the check for relations whose tablespace files are missing.
 type fileCheck struct {
 	mu      sync.Mutex
-	pid     int // PID of the server to which the next field applies
+	pid     int // PID of the server for which the check is scheduled
 	next    time.Time
 	running bool
 }
@@ -188,8 +191,8 @@ const relationFiles = `SELECT * FROM (
 	WHERE p.parttype IN ('p', 's') AND c.relpersistence = 'p' AND coalesce(c.relbucket, 0) = 0
 ) files WHERE space NOT IN (1663, 1664) AND relfilenode <> 0`
 
-// missingFiles describes the relations in tablespaces that have no file. With an error, the list
-// covers only some databases.
+// missingFiles lists the relations whose files are missing from their tablespaces. If it returns an
+// error, the list covers only some of the databases.
 func (e *Engine) missingFiles(ctx context.Context) (missing []string, err error) {
 	all, err := e.askDatabase(ctx, "postgres", "SHOW "+nodeParameter+"; SELECT oid, datname, dattablespace FROM pg_database WHERE datallowconn")
 	if err != nil {
@@ -206,12 +209,12 @@ func (e *Engine) missingFiles(ctx context.Context) (missing []string, err error)
 	for _, db := range all[1] {
 		files := &databaseFiles{links: e.path(tablespaceLinks), node: node, database: db.Field("oid")}
 		name, home := db.Field("datname"), db.Field("dattablespace")
-		if home != "1663" && !files.has(home, "PG_VERSION") { // the server refuses to connect to it
+		if home != "1663" && !files.has(home, "PG_VERSION") { // the server rejects connections to such a database
 			missing = append(missing, "database "+name)
 			continue
 		}
 		relations, err := e.askDatabase(ctx, name, fmt.Sprintf(relationFiles, home))
-		files.listed = nil // list after the query, so that new relations have their files
+		files.listed = nil // list the files after the query, to include those of new relations
 		for _, r := range slices.Concat(relations...) {
 			if !files.has(r.Field("space"), r.Field("relfilenode")) {
 				missing = append(missing, fmt.Sprintf("%s in database %s (file %s)", r.Field("relname"), name, r.Field("relfilenode")))

@@ -18,9 +18,9 @@ import (
 )
 
 // Tool runs openGauss's programs for one data directory: gs_ctl, gs_guc, gs_initdb and
-// pg_controldata. A method that changes something queries the role afterwards, and relies on the
-// tool's output and exit code only if that query is not possible. If [ha.Uncertain] is true for an
-// error, the operation may have happened.
+// pg_controldata. A method that changes the server's state verifies the result by querying the
+// server's role. It relies on the tool's output and exit code only if that query is not possible.
+// If [ha.Uncertain] is true for an error, the operation may have happened.
 //
 // Tool is safe for concurrent use. gs_ctl itself allows only one command at a time to change a data
 // directory, and the others fail with [ErrBusy].
@@ -78,7 +78,8 @@ func ReadRelease(ctx context.Context, run Runner) (release.Release, error) {
 // DefaultLimit is gs_ctl's default timeout.
 const DefaultLimit = 60 * time.Second
 
-// seconds formats a timeout for gs_ctl: whole seconds, at least one, and no more than ctx has left.
+// seconds formats a timeout for gs_ctl in whole seconds. The value is capped at the time left in
+// ctx, but is at least 1.
 func seconds(ctx context.Context, limit time.Duration) string {
 	if limit <= 0 {
 		limit = DefaultLimit
@@ -135,7 +136,7 @@ func pauseFor(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// do runs a command that changes something and reads its result.
+// do runs a state-changing gs_ctl command and parses its output.
 func (t *Tool) do(ctx context.Context, c Command, args ...string) (Result, error) {
 	out, err := t.ctl(ctx, c, args...)
 	if err != nil {
@@ -152,9 +153,9 @@ func (t *Tool) do(ctx context.Context, c Command, args ...string) (Result, error
 	return r, r.Err()
 }
 
-// become runs a command after which the server must have one of the roles, and judges the result by
-// the role. A timeout counts as success if the role was reached, and "completed" counts as
-// uncertain if the role was not reached.
+// become runs a gs_ctl command and then checks whether the server has one of the wanted roles. If
+// so, the command succeeded even if gs_ctl timed out. If not, the outcome is uncertain even if
+// gs_ctl printed "completed".
 func (t *Tool) become(ctx context.Context, c Command, want []ha.Role, args ...string) (Result, error) {
 	r, err := t.do(ctx, c, args...)
 	if ctx.Err() != nil || r.ExitCode < 0 || r.Outcome == Refused || r.Outcome == Busy || r.Outcome == NotRunning {

@@ -28,7 +28,7 @@ type BuildOptions struct {
 	As ha.Role
 	// From is the channel to copy from, for any kind of full build. By default the tool tries the
 	// configured channels in turn. For BuildStandbyFull, it starts with the channels to another
-	// cluster. Setting From also disables the tool's refusal to build over a running primary.
+	// cluster. If From is set, gs_ctl skips the check that prevents overwriting a running primary.
 	From *replconn.Channel
 	// Term is the term of the primary to copy from, or 0 for any.
 	Term ha.Term
@@ -117,7 +117,7 @@ func (t *Tool) buildArguments(o BuildOptions) ([]string, error) {
 	}
 	args := slices.Concat([]string{"-b", word}, mode, []string{"-l", t.log})
 	if o.From != nil {
-		// gs_ctl would then only copy WAL, without rewinding (DoIncBuild).
+		// With a connection string, gs_ctl would only copy WAL and not rewind (DoIncBuild).
 		if o.Mode == BuildAuto || o.Mode == BuildIncremental || o.Mode == BuildCrossClusterIncremental {
 			return nil, fmt.Errorf("%w: build mode %s cannot use an explicit channel, because gs_ctl would skip the rewind; put the channel in the configuration instead", ErrUnsupported, word)
 		}

@@ -171,8 +171,8 @@ func (t *Tool) Switchover(ctx context.Context, term ha.Term, extreme bool, limit
 	return t.promote(ctx, CommandSwitchover, term, args...)
 }
 
-// promote runs a command that promotes the server by one level. The current role determines the
-// expected new role.
+// promote runs a command that promotes the server by one level: a cascade standby becomes a
+// standby, and a standby becomes the primary.
 func (t *Tool) promote(ctx context.Context, c Command, term ha.Term, args ...string) (Result, error) {
 	option, err := termOption(term)
 	if err != nil {
@@ -193,7 +193,7 @@ func (t *Tool) promote(ctx context.Context, c Command, term ha.Term, args ...str
 }
 
 // Notify assigns a pending server its role: primary (with a term), standby or cascade standby. It
-// can also make a normal server a primary.
+// can also turn a server with the role Normal into a primary.
 func (t *Tool) Notify(ctx context.Context, as ha.Role, term ha.Term, limit time.Duration) (Result, error) {
 	args := []string{"-M", startModes[as], "-t", seconds(ctx, limit)}
 	switch as {

@@ -71,7 +71,7 @@ func (t *Tool) RemoveMember(ctx context.Context, id int) (Result, error) {
 	return t.do(ctx, CommandMember, "-O", "remove", "-u", strconv.Itoa(id))
 }
 
-// ChangeRole makes this node a follower or passive. A passive node has no vote.
+// ChangeRole changes this node's DCF role to follower or passive. A passive node has no vote.
 func (t *Tool) ChangeRole(ctx context.Context, to dcf.Role, limit time.Duration) (Result, error) {
 	var word string
 	switch to {

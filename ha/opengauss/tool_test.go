@@ -438,8 +438,8 @@ func TestDCFByTool(t *testing.T) {
 	}
 }
 
-// TestRoleRequestFollowsTheRelease covers the request format of each release. The earliest release
-// reads two letters.
+// TestRoleRequestFollowsTheRelease checks the format of a DCF role change request for each release.
+// The earliest release expects a two-letter role code.
 func TestRoleRequestFollowsTheRelease(t *testing.T) {
 	for _, c := range []struct {
 		in   release.Release

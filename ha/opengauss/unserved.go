@@ -17,12 +17,13 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// unservedMarker exists in the run directory from the time Init creates a database until that
-// database could first be written to. The marker is outside the data directory, which builds and
-// operators copy as a whole.
+// unservedMarker is a file in the run directory that marks a new, unused database. Init creates the
+// file, and it is removed before anything can write to the database. The marker is outside the data
+// directory, which builds and operators copy as a whole.
 const unservedMarker = "unserved"
 
-// markUnserved writes the marker. Init calls it before it marks the data as complete.
+// markUnserved marks the database as new and unused. Init calls it before marking the data as
+// complete.
 func (e *Engine) markUnserved(ctx context.Context) error {
 	d, err := e.readControl(ctx)
 	if err != nil {
@@ -35,8 +36,8 @@ func (e *Engine) markUnserved(ctx context.Context) error {
 	return e.mark(unservedMarker, text)
 }
 
-// unserved reports whether it is certain that nothing was written to the database after Init. It
-// returns false if anything cannot be read.
+// unserved reports whether the database is known to be unmodified since Init. It returns false on
+// any read error.
 func (e *Engine) unserved(ctx context.Context) bool {
 	b, ok := engine.ReadBirth(e.runPath(unservedMarker))
 	if !ok {
@@ -59,13 +60,13 @@ func (d ControlData) bornAs(b engine.Birth) bool {
 	return false
 }
 
-// aboutToServe permanently removes the marker before the server can be written to by a client or an
-// upstream.
+// aboutToServe permanently removes unservedMarker. It is called before a client or an upstream can
+// modify the database.
 func (e *Engine) aboutToServe() error { return e.unmark(unservedMarker) }
 
-// aboutToLaunch removes the marker before the server starts. The marker is kept only if the server
-// starts as a detached standby and its data is unchanged since Init. A member of a DCF group can be
-// elected as soon as it runs.
+// aboutToLaunch removes unservedMarker before the server starts, unless the server starts as a
+// detached standby with data unchanged since Init. With DCF the marker is always removed, because
+// the server can be elected as soon as it runs.
 func (e *Engine) aboutToLaunch(ctx context.Context, d duty, mode ha.StartMode) error {
 	if _, err := os.Lstat(e.runPath(unservedMarker)); errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -77,9 +78,9 @@ func (e *Engine) aboutToLaunch(ctx context.Context, d duty, mode ha.StartMode) e
 	return e.aboutToServe()
 }
 
-// spare restores unservedMarker after a standby with a newly created database has tried to follow
-// an upstream that has a different database. No WAL can have arrived from such an upstream. The
-// function also detaches the standby.
+// spare detaches a standby and marks its newly created database as unused again. It is called after
+// the standby has tried to follow an upstream with a different database, from which no WAL can have
+// arrived.
 func (e *Engine) spare(ctx context.Context) error {
 	if err := e.follow(ctx, ha.Upstream{}); err != nil {
 		return err
@@ -87,8 +88,8 @@ func (e *Engine) spare(ctx context.Context) error {
 	return e.markUnserved(ctx)
 }
 
-// systemMarker holds the identifier of the database that this member was last known to share with
-// an upstream. Streaming from an upstream or being copied from it proves that the databases match.
+// systemMarker is a file that stores this member's system identifier once it is known to match the
+// upstream's. Streaming from an upstream or being copied from it proves that the databases match.
 const systemMarker = "system"
 
 // rememberSystem records the data's system identifier, once that is known to match the upstream's
@@ -123,8 +124,8 @@ func (e *Engine) hasSystem(ctx context.Context, systemID string) bool {
 	return err == nil && id == systemID
 }
 
-// isKnownSystem reports whether the data, in whatever state, belongs to the database that this
-// member was last known to share with an upstream.
+// isKnownSystem reports whether the data, even if damaged, has the system identifier that was last
+// confirmed to match an upstream's.
 func (e *Engine) isKnownSystem(ctx context.Context) bool {
 	known, ok := e.isMarked(systemMarker)
 	id, err := e.systemID(ctx)

@@ -13,9 +13,9 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// TestMarkerOfNewDataIsNotBelievedAlone verifies that a stale marker does not make data disposable
-// once clients have had access to it. The marker can reappear if the machine crashes before its
-// removal is durable, or remain if the server is started manually.
+// TestMarkerOfNewDataIsNotBelievedAlone verifies that a stale unservedMarker file does not let the
+// engine discard a database that clients could have used. The marker can reappear if the machine
+// crashes before its removal is durable, or remain if the server is started manually.
 func TestMarkerOfNewDataIsNotBelievedAlone(t *testing.T) {
 	for name, how := range map[string]ha.StopMode{"stopped in order": ha.StopFast, "killed": ha.StopKill} {
 		t.Run(name, func(t *testing.T) {
@@ -51,8 +51,9 @@ func TestMarkerOfNewDataIsNotBelievedAlone(t *testing.T) {
 			must(errors.Join(err, conn.Close(ctx)))
 			must(m.engine.Stop(ctx, how))
 			served("stopped")
-			// After recovery as a standby, data that was killed before its first checkpoint would
-			// look new, so the marker must be removed before the start.
+			// If a server was killed before its first checkpoint, its data looks new after recovery
+			// as a standby. The engine must therefore remove the marker before it starts the
+			// server.
 			must(m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
 			served("recovered")
 			if err := m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: c[0].Upstream(), Copy: true}); !errors.Is(err, opengauss.ErrForeignData) {
@@ -108,9 +109,9 @@ func replaceByFile(dir string) error {
 	return errors.Join(os.RemoveAll(dir), os.WriteFile(dir, nil, 0o600))
 }
 
-// TestCopyOverDataThatDoesNotStart covers data on which no server starts, so the servers cannot
-// compare system identifiers. The data is replaced only if it was previously found to match the
-// upstream's.
+// TestCopyOverDataThatDoesNotStart damages a member's data so that its server cannot start and
+// compare system identifiers with the upstream. The engine may replace the data only if the
+// identifiers were found to match earlier.
 func TestCopyOverDataThatDoesNotStart(t *testing.T) {
 	ctx := t.Context()
 	c := newMembers(t, 2)

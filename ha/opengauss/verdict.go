@@ -12,7 +12,7 @@ import (
 type verdict struct {
 	text    string // substring to look for in the line
 	outcome Outcome
-	of      []Command // nil: every command
+	of      []Command // the commands to which the entry applies; nil means all
 }
 
 // verdicts is searched in order. The first match determines a line's outcome, and the last matching

@@ -27,7 +27,7 @@ const DefaultSlowWrite = time.Second
 type WriteProbeConfig struct {
 	// Name is the name of the probe; see ha.Probe. Default "write".
 	Name string
-	// Slow is how long a check may take before the server is suspect. Default 1 s.
+	// Slow is the duration at which a check reports the server as suspect. Default 1 s.
 	Slow time.Duration
 }
 
@@ -44,11 +44,11 @@ type WriteProbeConfig struct {
 // On every server the probe also makes a query spill half a megabyte to a temporary file on the
 // data disk.
 //
-// The verdict is suspect if a check takes Slow or longer, or if the server has reached its
-// connection limit. It is dead if the server reports that it cannot write (SQLSTATE classes 53, 58
-// and XX; 42501 for a temporary file) or does not respond within the probe's Limit. It is unknown
-// if the server is stopped, starting or stopping, which the engine's observations cover. Otherwise
-// it is healthy.
+// The verdict is "suspect" if a check takes at least cfg.Slow, or if the server has reached its
+// connection limit. It is "dead" if the server reports that it cannot write (SQLSTATE classes 53,
+// 58 and XX; 42501 for a temporary file) or does not respond within the probe's Limit. It is
+// "unknown" if the server is stopped, starting or stopping, because Observe already reports those
+// states. Otherwise it is "healthy".
 //
 // The probe uses one connection, and never opens a second while the first is unanswered.
 // Engine.Close closes it.

@@ -90,8 +90,9 @@ type roleCheck struct {
 	busy  bool
 }
 
-// due reports whether the caller must run a check now and then call done. The argument named
-// "every" is the interval between checks. If it is 0, checks repeat until one succeeds.
+// due reports whether it is time to check the replication role. If so, the caller must run the
+// check and then call w.done. The duration is the interval between checks; 0 means that checks
+// repeat only until one succeeds.
 func (w *roleCheck) due(pid int, every time.Duration) (first, due bool) {
 	w.Lock()
 	defer w.Unlock()
@@ -237,8 +238,9 @@ func (e *Engine) createOrRepairRole(ctx context.Context, first bool) error {
 	return e.grantElsewhere(ctx)
 }
 
-// grantElsewhere grants the privileges in the database that pg_rewind uses if the postgres database
-// was dropped. Function privileges are per database.
+// grantElsewhere grants the replication role its privileges in template1, which pg_rewind uses when
+// the postgres database has been dropped. A separate grant is needed because function privileges
+// apply to one database only.
 func (e *Engine) grantElsewhere(ctx context.Context) error {
 	cfg, err := e.local.config(route{database: fallbackDatabase}, applicationName)
 	if err != nil {

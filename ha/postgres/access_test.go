@@ -192,7 +192,7 @@ func TestReplicationRoleIsLocked(t *testing.T) {
 			return b.observe(ctx, t).Streaming
 		})
 	}
-	// A site's tool replaces pg_hba.conf, so that not even the manager could reconnect.
+	// Simulate an external tool that overwrites pg_hba.conf and locks out even the manager.
 	must(t, os.WriteFile(filepath.Join(a.cfg.DataDir, "pg_hba.conf"), []byte("local all all reject\n"), 0o600))
 	pid, err := a.pid()
 	must(t, err)
@@ -206,8 +206,8 @@ func TestReplicationRoleIsLocked(t *testing.T) {
 	a.exec(ctx, t, "CREATE TABLE confirmed (x int)")
 }
 
-// TestRejectedMemberGivesAdvice covers the case in which the role is missing on a server that
-// another program manages.
+// TestRejectedMemberGivesAdvice checks the advice given when the replication role is missing on a
+// server that another program manages.
 func TestRejectedMemberGivesAdvice(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

@@ -18,15 +18,15 @@ import (
 // admissionName is the application name of the sessions that test logins.
 const admissionName = "gausskit:login"
 
-// loginInfo holds the information that an observation cannot query itself, because the query needs
-// a new session or could wait for locks.
+// loginInfo holds the information collected by a test login. Observe cannot query it directly,
+// because the queries need a new session or could wait for locks.
 type loginInfo struct {
 	server    int    // process ID of the postmaster
-	role      uint32 // OID of the members' role; 0 if it does not exist
+	role      uint32 // OID of the replication role; 0 if it does not exist
 	commit    string // synchronous_commit that a client gets
-	pinned    bool   // replication was synchronous before the login, so the commit level should wait for standbys
+	pinned    bool   // replication was already synchronous, so synchronous_commit should wait for standbys
 	source    string // where the clients' synchronous_commit value was set
-	overrides string // roles and databases with a synchronous_commit that does not wait
+	overrides string // roles and databases whose synchronous_commit does not wait for standbys
 }
 
 const loginQuery = `
@@ -38,16 +38,16 @@ SELECT coalesce((SELECT oid FROM pg_roles WHERE rolname = $1), 0), setting, sour
     WHERE lower(split_part(c, '=', 1)) = 'synchronous_commit' AND lower(split_part(c, '=', 2)) <> ALL ($2))
 FROM pg_settings WHERE name = 'synchronous_commit'`
 
-// checkAdmission notes in the observation if a server still answers on the engine's open session but
-// accepts no new sessions.
+// checkAdmission detects a server that still answers on the engine's open session but accepts no
+// new sessions, and records that in o.
 func (e *Engine) checkAdmission(srv server, o *ha.Observation) {
 	engine.MarkClosed(o, e.admission.Check(time.Now(), srv.pid, e.tasks.run, func(ctx context.Context, second bool) error {
 		return e.tryLogin(ctx, srv, second)
 	}))
 }
 
-// tryLogin opens a session as a client would. The second login uses another database,
-// because a lock in one database blocks only the logins to it.
+// tryLogin opens a session as a client would. A second attempt connects to a different database, in
+// case a lock is blocking logins to the first one.
 func (e *Engine) tryLogin(ctx context.Context, srv server, second bool) error {
 	database, names := defaultDatabase, e.inForce.Load()
 	if second {

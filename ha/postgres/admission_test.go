@@ -52,8 +52,8 @@ func TestHungPostmaster(t *testing.T) {
 	})
 }
 
-// TestLoginsThatDoNotCloseTheServer covers login problems that must not mark the server as closed.
-// Each lasts longer than the timeout for a hung login.
+// TestLoginsThatDoNotCloseTheServer covers login problems that must not be mistaken for a server
+// that accepts no new sessions. Each problem lasts longer than the timeout for a hung login.
 func TestLoginsThatDoNotCloseTheServer(t *testing.T) {
 	for name, trouble := range map[string]func(context.Context, *testing.T, *member){
 		"slow": func(ctx context.Context, t *testing.T, m *member) {

@@ -54,8 +54,9 @@ func (m *member) runByHand(ctx context.Context, t testing.TB) {
 	})
 }
 
-// TestStreamIsKeptIfAReconnectWouldFail covers the case in which another manager's standby streams
-// under its own role, and the primary does not admit the members' role yet.
+// TestStreamIsKeptIfAReconnectWouldFail adopts a standby that another tool set up with its own
+// replication user. The stream must be kept, because the primary does not accept the engine's
+// replication user yet.
 func TestStreamIsKeptIfAReconnectWouldFail(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

@@ -17,20 +17,20 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// Limits on how long archiving may delay a member's next role.
+// Limits on how long WAL archiving may delay a member's role change.
 const (
 	archiveTimeout         = 30 * time.Second
-	electionArchiveTimeout = 5 * time.Second // other members are waiting for this one to report
+	electionArchiveTimeout = 5 * time.Second // short, because the election is waiting for this member's WAL position
 )
 
 // archivingMark is a marker file that exists in the run directory while a former primary's
-// remaining WAL is being archived. It is needed because a server that archives this WAL itself must
-// run as a standby.
+// remaining WAL is being archived. The marker is needed because the server may have to run as a
+// standby to archive that WAL.
 const archivingMark = "archiving"
 
-// archiveRemaining archives the remaining WAL of a former primary before its data follows another
-// server, is rewound or is replaced. An archive that is unavailable, or takes longer than the
-// timeout, does not block the rejoin: the files are set aside and archived later.
+// archiveRemaining archives the remaining WAL of a former primary before the member follows another
+// server or its data is rewound or replaced. An archive that is unavailable, or takes longer than
+// the timeout, does not block the rejoin: the files are set aside and archived later.
 func (e *Engine) archiveRemaining(ctx context.Context, timeout time.Duration) error {
 	if state, err := e.dir.State(); err != nil || state != ha.DataPresent {
 		return err

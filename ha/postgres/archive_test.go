@@ -17,8 +17,8 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 )
 
-// archive is an archive directory with the command from PostgreSQL's manual, which rejects existing
-// files.
+// archive is a WAL archive directory. It is used with the archive_command from PostgreSQL's manual,
+// which refuses to overwrite files.
 type archive struct{ dir string }
 
 func newArchive(t testing.TB, base string) archive {
@@ -40,7 +40,7 @@ func (a archive) use(m *member, fetch bool) {
 	m.engine = m.newEngine()
 }
 
-// away makes the archive reject everything for a while.
+// away makes the archive unavailable until the returned function is called.
 func (a archive) away(t testing.TB) (back func()) {
 	t.Helper()
 	file := filepath.Join(a.dir, "away")

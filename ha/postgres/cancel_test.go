@@ -13,8 +13,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestInterruptedWaitForStandbys verifies the statement in docs/modes.md: a statement timeout
-// leaves a commit waiting, and a canceled commit returns as if it were confirmed.
+// TestInterruptedWaitForStandbys verifies two claims in docs/modes.md about a commit that waits for
+// standbys. statement_timeout does not end the wait, and a canceled commit returns as if a standby
+// had confirmed it.
 func TestInterruptedWaitForStandbys(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

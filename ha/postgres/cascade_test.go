@@ -146,7 +146,8 @@ func (f *family) arrives(from, at ha.MemberID) {
 	})
 }
 
-// slot reports whether a member has a slot for another, and whether it is active.
+// slot reports whether the first member has a replication slot for the second, and whether the slot
+// is active.
 func (f *family) slot(on, of ha.MemberID) string {
 	f.Helper()
 	name := "gausskit_" + strings.ReplaceAll(string(of), "-", "_d")
@@ -181,7 +182,7 @@ func TestCascadeStandby(t *testing.T) {
 		t.Errorf("synchronous_standby_names = %s", sync)
 	}
 
-	f.kill("m-2") // the parent
+	f.kill("m-2") // kill the cascade standby's upstream
 	f.streams("m-4", "m-3")
 	f.arrives("m-1", "m-4")
 	f.until("the slot is on the new parent", func() bool { return f.slot("m-3", "m-4") == "true true" })

@@ -36,7 +36,8 @@ func (r replay) drained() bool {
 	return !r.Standby || slices.Contains([]string{"RecoveryRetrieveRetryInterval", "RecoveryWalStream", "RecoveryWalAll"}, r.Event)
 }
 
-// waitsForPromotion reports whether only a promotion can end the wait.
+// waitsForPromotion reports whether WAL replay is in a wait that will not end until the server is
+// promoted.
 func (r replay) waitsForPromotion() bool {
 	return r.Event == "RecoveryApplyDelay" || r.Paused && r.Target
 }
@@ -50,9 +51,9 @@ func (r replay) blocked(still time.Duration) bool {
 		r.Event == "" && !r.Paused && still > silent
 }
 
-// catchUp waits until a standby has replayed all its WAL. This slow step runs before the promotion
-// is requested, because a promotion also has to wait for replay but cannot be canceled. Sessions
-// that block replay are terminated, because clients cannot write in the meantime.
+// catchUp waits until a standby has replayed all its WAL. It runs before the promotion is
+// requested, because this wait can be canceled and a promotion cannot. It terminates sessions that
+// block replay, since the cluster accepts no writes until replay has finished.
 func (e *Engine) catchUp(ctx context.Context, srv server, restore *restoreMonitor) error {
 	const between = 50 * time.Millisecond // terminated sessions take a moment to exit
 	var last string

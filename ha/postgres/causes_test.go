@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// TestFailedStartReportsTheCause verifies that the error has the cause, wherever the server logs
-// it.
+// TestFailedStartReportsTheCause verifies that a startup error includes the cause, regardless of
+// the server's log destination.
 func TestFailedStartReportsTheCause(t *testing.T) {
 	needPostgres(t)
 	for name, parameters := range map[string]map[string]string{

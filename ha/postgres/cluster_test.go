@@ -42,7 +42,7 @@ type template struct {
 
 var shared template
 
-// helper starts this program as a guard.
+// helper is the command that runs the test binary as a guard process.
 var helper guard.Command
 
 func TestMain(m *testing.M) {
@@ -59,9 +59,9 @@ func TestMain(m *testing.M) {
 
 const testPassword = postgres.Secret(`p:a\ss'wo rd`)
 
-// everyday lists the tests with real servers that "make test" also runs: routine operations, a
-// failover, a new user's first steps, and one case for each known fault, provided that the case
-// takes at most a few seconds.
+// everyday lists the tests with real servers that "make test" includes. They cover routine
+// operations, a failover and a new user's first steps. There is also one test for each known fault,
+// if that test takes at most a few seconds.
 func everyday() []string {
 	const law = "TestEngineConformance/"
 	return []string{
@@ -119,8 +119,8 @@ func tempDir(t testing.TB) string {
 	return dir
 }
 
-// makeDir prefers a sufficiently large memory file system, because these tests spend most of their
-// time copying small files.
+// makeDir creates a temporary directory. It uses a memory file system if one is large enough,
+// because these tests spend most of their time copying small files.
 func makeDir() (string, error) {
 	const memory, enough = "/dev/shm", 1 << 30
 	var fs syscall.Statfs_t
@@ -135,7 +135,7 @@ func makeDir() (string, error) {
 	return dir, os.Chmod(dir, 0o755)
 }
 
-// prepare makes the template, once.
+// prepare creates the template database on the first call.
 func (s *template) prepare(t testing.TB) string {
 	t.Helper()
 	s.once.Do(func() {
@@ -363,7 +363,7 @@ func (m *member) Thaw() error {
 	return nil
 }
 
-// processes lists the processes that work in the data directory.
+// processes lists the processes whose working directory is the data directory.
 func (m *member) processes() ([]int, error) {
 	dirs, err := filepath.Glob("/proc/[0-9]*")
 	if err != nil {
@@ -389,7 +389,7 @@ func (m *member) Wipe() error {
 // ownerOf returns the user ID of a file's owner.
 func ownerOf(info os.FileInfo) int { return int(info.Sys().(*syscall.Stat_t).Uid) }
 
-// stopwatch adds up the time of a part of a benchmark.
+// stopwatch accumulates the time spent in one phase of a benchmark.
 type stopwatch struct{ total time.Duration }
 
 func (s *stopwatch) time(f func()) {

@@ -19,8 +19,8 @@ import (
 const collationQuery = `SELECT coalesce(string_agg(quote_ident(datname) || ' (version ' || datcollversion || ', here ' || pg_database_collation_actual_version(oid) || ')', ', ' ORDER BY datname), '')
 	FROM pg_database WHERE datcollversion <> pg_database_collation_actual_version(oid)`
 
-// checkCollations checks each server once, shortly after it starts. A mismatch remains a problem
-// for the member until its indexes are rebuilt.
+// checkCollations compares the collation versions once, shortly after each server start. The member
+// reports a mismatch as a problem until its indexes are rebuilt.
 func (e *Engine) checkCollations(srv server) {
 	if !e.programs.caps().collations || e.collationChecked.Swap(int64(srv.pid)) == int64(srv.pid) {
 		return

@@ -35,7 +35,8 @@ func (h *host) cutOff() {
 	h.way.sever()
 }
 
-// hostStore is a host's view of the store, which is silent while the host is cut off.
+// hostStore is a host's connection to the store. Requests get no response while the host is cut
+// off.
 type hostStore struct{ *testkit.Severed }
 
 func (s hostStore) Watch(ctx context.Context, prefix string) <-chan dcs.Update {
@@ -55,7 +56,7 @@ func (s hostStore) Watch(ctx context.Context, prefix string) <-chan dcs.Update {
 	return heard
 }
 
-// hostEngine cannot query other members while its host is cut off.
+// hostEngine wraps an engine so that it cannot query other members while its host is cut off.
 type hostEngine struct {
 	*postgres.Engine
 	off *atomic.Bool
@@ -118,9 +119,9 @@ func newHosts(ctx context.Context, t *testing.T, change func(*ha.Config)) (hosts
 	return hosts, admin
 }
 
-// TestOneMemberAcceptsWrites covers a primary in quorum mode that is cut off from the store and its
-// standbys, and accepts clients whose commits it cannot confirm. At most one member at a time
-// reports itself as writable to load balancers and jobs.
+// TestOneMemberAcceptsWrites cuts off a primary in quorum mode from the store and its standbys.
+// Clients can still connect, but their commits block. At most one member at a time may report
+// itself as writable to load balancers and jobs.
 func TestOneMemberAcceptsWrites(t *testing.T) {
 	ctx := testContext(t)
 	hosts, admin := newHosts(ctx, t, func(c *ha.Config) { c.Settings.Durability.Quorum = true })
@@ -215,9 +216,9 @@ func TestOneMemberAcceptsWritesAfterForce(t *testing.T) {
 	}
 }
 
-// TestConfirmedRowsOutliveSynchronousReplication covers the case in which K is set to 0 while a
-// standby lacks a row that the other standby has confirmed. The lagging standby is well within
-// MaxLag, but is not promoted.
+// TestConfirmedRowsOutliveSynchronousReplication turns off synchronous replication (K = 0) while
+// one standby lacks a row that the other has confirmed. The lagging standby is well within MaxLag,
+// but is not promoted.
 func TestConfirmedRowsOutliveSynchronousReplication(t *testing.T) {
 	ctx := testContext(t)
 	hosts, admin := newHosts(ctx, t, func(*ha.Config) {})
@@ -247,9 +248,9 @@ func TestConfirmedRowsOutliveSynchronousReplication(t *testing.T) {
 	whole.has(ctx, t, "confirmed")
 }
 
-// TestVetoLeavesStandbysAlone covers the case in which the fencing service that a hook calls is
-// down when the primary is lost. The standbys keep running, the status explains why there is no
-// primary, and a standby is promoted as soon as the service returns.
+// TestVetoLeavesStandbysAlone loses the primary while a hook vetoes promotions because its fencing
+// service is down. The standbys keep running, the status explains why there is no primary, and a
+// standby is promoted as soon as the service returns.
 func TestVetoLeavesStandbysAlone(t *testing.T) {
 	ctx := testContext(t)
 	var away atomic.Bool

@@ -25,7 +25,7 @@ import (
 func TestStopOnAReadOnlyDisk(t *testing.T) {
 	ctx, m := newPrimary(t)
 	m.observe(ctx, t)
-	// A separate mount, which the server does not write through.
+	// Use a separate mount, so that the server has no files open for writing on it.
 	dir := m.cfg.DataDir
 	if err := syscall.Mount(dir, dir, "", syscall.MS_BIND, ""); err != nil {
 		t.Skipf("cannot mount here: %v", err)
@@ -61,7 +61,7 @@ func TestPrimaryOnAHungDiskIsReplaced(t *testing.T) {
 	must(t, err)
 	away := old.cfg.DataDir + ".away"
 	must(t, os.Rename(old.cfg.DataDir, away))
-	must(t, os.Symlink(old.cfg.DataDir, old.cfg.DataDir)) // which makes every access fail
+	must(t, os.Symlink(old.cfg.DataDir, old.cfg.DataDir)) // the symlink loop makes every access fail
 	defer func() {
 		must(t, os.Remove(old.cfg.DataDir))
 		must(t, os.Rename(away, old.cfg.DataDir))

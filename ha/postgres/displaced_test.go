@@ -14,8 +14,8 @@ import (
 )
 
 // TestServerWhoseDirectoryMoved renames the data directory of a server, which keeps running and
-// accepting writes. The server must count as running until its process exits, even for a later
-// manager and regardless of what is at the old path.
+// accepting writes. The engine must report the server as running until its process exits. This must
+// hold after a manager restart, and whatever is now at the old path.
 func TestServerWhoseDirectoryMoved(t *testing.T) {
 	needPostgres(t)
 	for name, place := range map[string]func(*testing.T, string){

@@ -27,10 +27,11 @@ func (m *member) background(ctx context.Context, t testing.TB, kind string) int 
 	return pid
 }
 
-// TestSyncSetOfASessionIsNotTrusted suspends the checkpointer, which is the process that publishes
-// whether commits wait at all. All sessions show the new set, but the server keeps acknowledging
-// commits alone. A SetSync that loses its session or times out reports an uncertain outcome. Until
-// the checkpointer responds, no engine considers the set to be in effect.
+// TestSyncSetOfASessionIsNotTrusted suspends the checkpointer, the process that switches
+// synchronous replication on after a reload. Sessions then show the new synchronous_standby_names,
+// but commits still do not wait for standbys. SetSync must report an uncertain outcome if it loses
+// its session or times out. No engine may report the new setting as in effect until the
+// checkpointer responds.
 func TestSyncSetOfASessionIsNotTrusted(t *testing.T) {
 	ctx, m := newPrimary(t)
 	checkpointer := m.background(ctx, t, "checkpointer")
@@ -88,7 +89,8 @@ func TestSyncSetOfASessionIsNotTrusted(t *testing.T) {
 }
 
 // TestStandbyIsDetachedManually verifies that only the state machine can make a detached standby
-// stream again. An abandoned follow, a manual start, a reload and a new manager do not.
+// stream again. The standby must stay detached after an abandoned Follow call, a manual start, a
+// reload or a manager restart.
 func TestStandbyIsDetachedManually(t *testing.T) {
 	ctx, primary, standby := newPair(t)
 	must(t, primary.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))

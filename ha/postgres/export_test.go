@@ -38,7 +38,7 @@ func ReloadsConninfo(major int) (bool, error) {
 // AsRelease makes the engine treat its server as another major version.
 func (e *Engine) AsRelease(major int) error {
 	c, err := capabilitiesOf(major)
-	c.keepSize = e.programs.caps().keepSize // settings that the server must know
+	c.keepSize = e.programs.caps().keepSize // keep the setting name that the installed server supports
 	c.rewindEnsures = e.programs.caps().rewindEnsures
 	e.programs.installed.Store(&installation{e.programs.bin(), c})
 	return err
@@ -63,8 +63,8 @@ func (e *Engine) Knock(ctx context.Context, up ha.Upstream) {
 	e.slots.isLost(ctx, up, e.slots.nameAt(up))
 }
 
-// DropPartialSegments removes the segments that hide WAL, and returns the position at which the
-// hidden WAL ends.
+// DropPartialSegments removes partial segments that keep the server from reading WAL of the
+// previous timeline. It returns the position at which that WAL ends.
 func (e *Engine) DropPartialSegments(ctx context.Context, tail bool) (hidden ha.LSN, err error) {
 	c, err := e.control.Read(ctx)
 	if err != nil {

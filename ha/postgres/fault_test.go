@@ -120,8 +120,8 @@ func crashedPair(ctx context.Context, t testing.TB) (old, heir *member) {
 	return old, heir
 }
 
-// TestPromotedServerHasTheSlots verifies that a synchronous standby, which the first write waits
-// for, finds its slot on the new primary.
+// TestPromotedServerHasTheSlots verifies that a newly promoted primary already has a replication
+// slot for its synchronous standby, because the first commit waits for that standby.
 func TestPromotedServerHasTheSlots(t *testing.T) {
 	ctx, a, b := newPair(t)
 	must(t, a.engine.Stop(ctx, ha.StopFast))
@@ -360,8 +360,9 @@ func TestSeparatePromotionsGetDistinctTimelines(t *testing.T) {
 	}
 }
 
-// TestRejoinAfterAnAbandonedPromotion covers the case in which a standby has learned of a promotion
-// but has none of its WAL. The next primary starts another timeline at the same position.
+// TestRejoinAfterAnAbandonedPromotion covers a standby that has received the history file of a new
+// timeline, but no WAL from that timeline. The next primary then starts another timeline at the
+// same position.
 func TestRejoinAfterAnAbandonedPromotion(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -373,7 +374,7 @@ func TestRejoinAfterAnAbandonedPromotion(t *testing.T) {
 	must(t, a.Write(ctx, "first"))
 	must(t, a.engine.Stop(ctx, ha.StopFast))
 	must(t, b.engine.Promote(ctx, ha.PromoteSpec{Term: 2, Timeline: 3}))
-	for _, name := range []string{"00000002.history", "00000003.history"} { // as its receiver fetches them
+	for _, name := range []string{"00000002.history", "00000003.history"} { // copy the files as the WAL receiver would
 		text, err := os.ReadFile(filepath.Join(b.cfg.DataDir, "pg_wal", name))
 		must(t, err)
 		must(t, os.WriteFile(filepath.Join(c.cfg.DataDir, "pg_wal", name), text, 0o644)) // the server runs as another user
@@ -406,7 +407,8 @@ func TestSlotsAreCreatedAndDropped(t *testing.T) {
 	must(t, c.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: a.Upstream()}))
 	a.start(ctx, t)
 	b.follow(ctx, t, a)
-	// A receiver shows as streaming for a moment before its slot is refused.
+	// A WAL receiver briefly shows as streaming even if its slot is missing, so wait for the slots
+	// themselves.
 	eventually(ctx, t, func() bool { return a.ask(ctx, t, slots) == "gausskit_m_d2,gausskit_m_d3" })
 	c.streams(ctx, t)
 	must(t, c.engine.Follow(ctx, b.Upstream()))

@@ -15,8 +15,9 @@ import (
 
 // A server that cannot fork a backend (process limit, out of memory) reports the error in the
 // protocol used before version 7.4: an E followed by text, with no length or error code
-// (report_fork_failure_to_client in postmaster.c). Parsed as a current message, it appears to be
-// gigabytes long and cut off, which looks like an unresponsive server.
+// (report_fork_failure_to_client in postmaster.c). A client that expects the current protocol reads
+// this as a truncated message that is gigabytes long, and would mistake the server for
+// unresponsive.
 
 // detectForkFailure wraps conn so that a server's report of a failed fork is returned as an error
 // that contains the server's text.

@@ -26,8 +26,9 @@ func (m *member) openToGroup(t testing.TB) {
 	must(t, exec.Command("chmod", "-R", "g+rX", m.cfg.DataDir).Run())
 }
 
-// TestGroupReadsTheFilesOfAPromotion verifies that the group can read the files that a promotion
-// creates, including the placeholders of skipped timelines and their archive status files.
+// TestGroupReadsTheFilesOfAPromotion verifies that the files created by a promotion are
+// group-readable. They include the placeholder history files for skipped timelines and their
+// archive status files.
 func TestGroupReadsTheFilesOfAPromotion(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

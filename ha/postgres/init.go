@@ -27,12 +27,12 @@ func (e *Engine) Init(ctx context.Context) error {
 	return e.do(ctx, "init", func(ctx context.Context) error { return e.init(ctx) })
 }
 
-// initIdleTimeout is how long initdb may write nothing before it is considered hung.
+// initIdleTimeout is how long initdb may run without writing to disk before it is considered hung.
 const initIdleTimeout = 10 * time.Minute
 
-// createDatabase fills the data directory and marks it as never written to. The caller removes
-// pgdata.IncompleteMarker only afterwards, because complete data without pgdata.UnservedMarker is
-// treated as user data.
+// createDatabase creates the database and marks it as unused with pgdata.UnservedMarker. The caller
+// must not remove pgdata.IncompleteMarker before this returns, because a directory with neither
+// marker is treated as user data.
 func (e *Engine) createDatabase(ctx context.Context, password string) error {
 	if err := e.runInitdb(ctx, password); err != nil {
 		return err

@@ -43,8 +43,8 @@ type Archive struct {
 	run      func(func(context.Context))
 	log      *zap.Logger
 
-	flushing, completing atomic.Bool   // FlushBacklog or Complete is at work
-	fetches              atomic.Uint32 // numbers the files that fetchHistory creates
+	flushing, completing atomic.Bool   // set while FlushBacklog or Complete, respectively, is running
+	fetches              atomic.Uint32 // counter for naming the files that fetchHistory creates
 	watch                foreignWatch
 }
 

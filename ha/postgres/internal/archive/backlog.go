@@ -53,8 +53,9 @@ func (ar *Archive) Drain(ctx context.Context, a Settings, names []string, end ti
 // backlogDir holds unarchived files that the data directory can no longer keep.
 const backlogDir = "unarchived"
 
-// neededFrom returns the name, without the timeline, of the oldest segment that this server or
-// pg_rewind may still read. That segment is some distance before the last checkpoint.
+// neededFrom returns the name of the oldest WAL segment that this server or pg_rewind may still
+// read. The name omits the timeline prefix. That segment is some distance before the last
+// checkpoint.
 func (ar *Archive) neededFrom(ctx context.Context) (string, error) {
 	const before = 1 << 30 // the distance between checkpoints, unless max_wal_size is larger
 	c, err := ar.control.Read(ctx)

@@ -105,7 +105,8 @@ func (ar *Archive) store(ctx context.Context, a Settings, name, path string) err
 	return err
 }
 
-// storeWithRetries retries as many times as the server's archiver does, but not past the deadline.
+// storeWithRetries archives one file. It retries as many times as the server's archiver does, but
+// not past the deadline.
 func (ar *Archive) storeWithRetries(ctx context.Context, a Settings, name, path string, end time.Time) error {
 	const tries, between = 3, time.Second
 	ctx, cancel := context.WithDeadline(ctx, end)

@@ -20,9 +20,9 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// Complete ensures, in the background, that a restore can reach this primary's timeline. A
-// restore needs a history file for every timeline ID up to this one, and all WAL up to the switch
-// point. The failed primary may not have archived all of these.
+// Complete archives, in the background, any missing files that a restore needs to reach this
+// primary's timeline. A restore needs a history file for every timeline ID up to this one, and all
+// WAL up to the switch point. The failed primary may not have archived all of these.
 func (ar *Archive) Complete() {
 	if !ar.completing.CompareAndSwap(false, true) {
 		return // the running goroutine rechecks in every round
@@ -52,8 +52,9 @@ func (ar *Archive) Complete() {
 	})
 }
 
-// fill archives the missing files, newest first. If a placeholder were archived before the
-// timelines that follow it, a restore would choose the placeholder as its target.
+// fill archives the missing files, newest first. The order matters because skipped timelines have
+// placeholder history files. If a placeholder were the newest history file in the archive, a
+// restore would choose that timeline as its target.
 func (ar *Archive) fill(ctx context.Context) (done bool, err error) {
 	all, empty, err := ar.dir.Histories()
 	if err != nil {
@@ -91,8 +92,8 @@ func (ar *Archive) fill(ctx context.Context) (done bool, err error) {
 	return err == nil && !waits, err
 }
 
-// partialSuffix marks the last segment of the timeline that a promotion has left. No restore
-// reads that file: the first segment of the new timeline has the same WAL.
+// partialSuffix marks the last segment of the old timeline after a promotion. No restore reads that
+// file: the first segment of the new timeline has the same WAL.
 const partialSuffix = ".partial"
 
 // skipRefusedPartial skips a partial segment that the archive rejects, because that file would
@@ -118,8 +119,8 @@ func (ar *Archive) skipRefusedPartial(ctx context.Context) (waits bool, err erro
 
 // fillHistory archives one history file. A file received from the former primary is marked as
 // archived here but may be missing from the archive: the primary may have failed first, and older
-// versions of this engine never archived placeholders. An archive that has the file either returns
-// it or rejects the duplicate.
+// versions of this engine never archived placeholders. The file counts as already archived if it
+// can be restored, or if the archive rejects it as a duplicate.
 func (ar *Archive) fillHistory(ctx context.Context, a Settings, name string) error {
 	path := filepath.Join("pg_wal", name)
 	known, err := engine.Exists(ar.dir.StatusFile(name, ".done"))
@@ -143,7 +144,7 @@ func (ar *Archive) fillHistory(ctx context.Context, a Settings, name string) err
 	}
 	switch err := ar.store(ctx, a, name, path); {
 	case err != nil && known && a.Restore == "":
-		return nil // the archive works, because it has the newest history file
+		return nil // assume a duplicate, since the archive accepted the newest history file
 	case err != nil:
 		return err
 	}

@@ -113,8 +113,8 @@ type foreignWatch struct {
 	foreign  []uint32 // sorted
 }
 
-// Report adds the foreign timelines in the archive to a primary's observation, and starts a
-// background search for them when one is due.
+// Report records in a primary's observation any archived timelines that this cluster did not
+// create. It also starts a background search for such timelines when one is due.
 func (ar *Archive) Report(o *ha.Observation) {
 	const interval = 15 * time.Second
 	if !o.Writable {

@@ -29,7 +29,8 @@ var certificateFiles = [...]struct { // read-only
 	{"ssl_cert_file", "server.crt", false}, {"ssl_key_file", "server.key", true},
 }
 
-// certificatePath returns the path of a preserved file, or "" if it is outside the data directory.
+// certificatePath returns the path of the TLS file that a setting names, or "" if the file is
+// outside the data directory.
 func (cf *Files) certificatePath(setting, usual string) string {
 	path := cf.Setting(setting)
 	if path == "" {
@@ -61,7 +62,7 @@ func (cf *Files) SaveCertificate() error {
 	return nil
 }
 
-// RestoreCertificate restores the files to the paths in the new configuration.
+// RestoreCertificate restores the saved certificate and key to the paths in the new configuration.
 func (cf *Files) RestoreCertificate() error {
 	for _, f := range certificateFiles {
 		if path := cf.certificatePath(f.setting, f.standard); path != "" {

@@ -25,8 +25,8 @@ func WithInclude(text string) string {
 	return strings.TrimLeft(strings.Join(lines, "\n")+"\n"+IncludeLine+"\n", "\n")
 }
 
-// WithoutSettings removes the lines that set a managed name. It returns the remaining text and the
-// removed names.
+// WithoutSettings removes the lines that set a parameter managed by the engine. It returns the
+// remaining text and the removed names.
 func WithoutSettings(text string, managed func(name string) bool) (string, []string) {
 	var kept, gone []string
 	for _, line := range strings.Split(text, "\n") {
@@ -44,8 +44,8 @@ const (
 	blockEnd   = "# END gausskit"
 )
 
-// WithBlock returns text with the engine's block at the top, replacing any earlier block. In
-// pg_hba.conf and pg_ident.conf the first matching line wins.
+// WithBlock returns text with the engine's block at the top, replacing any earlier block. The block
+// goes first because the server uses the first matching line of pg_hba.conf and pg_ident.conf.
 func WithBlock(text string, lines []string) string {
 	var rest []string
 	inside := false
@@ -128,8 +128,8 @@ func (cf *Files) Stamp() string {
 	return b.String()
 }
 
-// CheckRule rejects a malformed rule. With such a rule a server fails to start, and a running
-// server keeps its old rules.
+// CheckRule returns an error if a pg_hba.conf rule is malformed. Such a rule would prevent a server
+// from starting, and would make a running server keep its old rules at a reload.
 func CheckRule(rule string) error {
 	fields := strings.Fields(rule)
 	least := 5

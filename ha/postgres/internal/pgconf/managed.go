@@ -41,7 +41,7 @@ var managedNames = [...]string{ // read-only
 	UpstreamSetting, AddressSetting, AliasSetting, TimeoutSetting,
 }
 
-// IsManaged reports whether only the engine may set a setting.
+// IsManaged reports whether the named setting is reserved for the engine.
 func IsManaged(name string) bool { return slices.Contains(managedNames[:], name) }
 
 // TargetNames lists the settings that stop recovery before the end of the archive.
@@ -56,8 +56,8 @@ const ReceiverTimeout = "wal_receiver_timeout"
 // The rest derives from Config.
 type RoleSettings struct {
 	Upstream ha.Upstream
-	// Sync is the value of synchronous_standby_names. It names the guard, a nonexistent standby that
-	// blocks commits, unless the server is primary or is about to be promoted.
+	// Sync is the value of synchronous_standby_names. Unless the server is primary or is about to
+	// be promoted, the value names a nonexistent standby (the guard), so that commits block.
 	Sync string
 	// NoDelay disables the replay delay.
 	NoDelay bool
@@ -85,8 +85,9 @@ func (cf *Files) ReadRole() (RoleSettings, error) {
 	}, nil
 }
 
-// ReadReceiverTimeout reads the timeout that was configured for the WAL receiver. Files from earlier
-// releases have it only in wal_receiver_timeout, unless Parameters overrides that.
+// ReadReceiverTimeout reads the timeout that was configured for the WAL receiver. For files written
+// by earlier gausskit releases, it falls back to wal_receiver_timeout, unless that value comes from
+// Parameters.
 func (cf *Files) ReadReceiverTimeout() (time.Duration, error) {
 	text, err := os.ReadFile(cf.dir.Path(pgdata.ManagedFile))
 	if err != nil {

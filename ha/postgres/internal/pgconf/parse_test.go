@@ -54,7 +54,7 @@ func TestSyncNames(t *testing.T) {
 			t.Errorf("%+v became %q", bad, text)
 		}
 	}
-	// A set that no standby can satisfy must not disable waiting.
+	// Commits must still wait if the synchronous set has fewer than K members.
 	for _, few := range []ha.SyncSet{{K: 1}, {K: 2, Members: members("a")}, {K: 3, Members: members("a", "b")}} {
 		text, err := pgconf.FormatSync(few)
 		back, err2 := pgconf.ParseSync(text)
@@ -104,7 +104,7 @@ func TestConfEdits(t *testing.T) {
 	}
 }
 
-// TestScramVerifier uses password and salt of the example in RFC 7677.
+// TestScramVerifier uses the password and salt from the example in RFC 7677.
 func TestScramVerifier(t *testing.T) {
 	salt, err := base64.StdEncoding.DecodeString("W22ZaJ0SNY7soEsUEjb6gQ==")
 	if err != nil {

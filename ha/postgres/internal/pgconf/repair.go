@@ -44,7 +44,8 @@ var (
 	includeFault = regexp.MustCompile(`(could not open configuration (?:file|directory) "([^"]+)".*)`) // read-only
 )
 
-// RepairFromLog is like repairRunning but uses the log of a server that failed to start.
+// RepairFromLog reads the log of a server that failed to start, and comments out the configuration
+// lines that the server rejected.
 func (cf *Files) RepairFromLog(output string) (repaired bool, err error) {
 	var lines []BadLine
 	for line := range strings.Lines(output) {

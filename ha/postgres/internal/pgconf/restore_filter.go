@@ -13,19 +13,20 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// The archive has other writers: a restored backup that still has the cluster's archive_command
-// adds a timeline of its own. A standby follows the highest timeline whose history file it can
-// find, and only a restart can change recovery_target_timeline. So a member's server gets no
-// history file from the archive. It gets history files from its upstream and from the engine
-// itself, and restores only the segments of those timelines.
+// Other servers may write to the archive. For example, a restored backup that still has the
+// cluster's archive_command adds its own timeline. A standby follows the highest timeline whose
+// history file it can find, and only a restart can change recovery_target_timeline. A member's
+// server is therefore prevented from fetching history files from the archive. It gets them from its
+// upstream and from the engine itself, and restores only the segments of those timelines.
 
 // memberMarker is a file that shows that the data belongs to a member. It is in pg_wal, which base
 // backups leave out. A restored backup therefore has no marker, and can fetch history files from
 // the archive even though it inherits restore_command.
 const memberMarker = "pg_wal/gausskit.member"
 
-// historyFilter is put in front of restore_command. The server fetches history files to
-// RECOVERYHISTORY; the engine's own requests are not filtered.
+// historyFilter is a shell prefix for restore_command that rejects the server's requests for
+// history files. It recognizes them by the destination name RECOVERYHISTORY, so the engine's own
+// requests are not affected.
 const historyFilter = `case "%p" in *RECOVERYHISTORY) test -e ` + memberMarker + ` && test ! -e ` + pgdata.RecoverySignal + ` && exit 1;; esac; `
 
 // RestoreSetting is the setting with the command that fetches WAL from the archive.
@@ -40,7 +41,8 @@ func Filtered(command string) string {
 	return historyFilter + command
 }
 
-// withFilter returns the text of a configuration file with its restore_command filtered.
+// withFilter returns the text of a configuration file with its restore_command changed to skip
+// history files.
 func withFilter(text string) string {
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
@@ -74,7 +76,8 @@ func (cf *Files) RestoreCommand() (command string, auto bool) {
 }
 
 // MarkMember creates the marker file that stops the server from fetching history files from the
-// archive. It does not do so if the data is a backup that is being restored from the archive alone.
+// archive. No marker is created for a backup that is being restored from the archive without an
+// upstream.
 func (cf *Files) MarkMember(follows bool) error {
 	if marked, err := engine.Exists(cf.dir.Path(memberMarker)); marked || err != nil || !cf.Restores() {
 		return err
