@@ -123,7 +123,7 @@ func (l *lab) program(s screen, typed string, out, errOut io.Writer) *program {
 func TestInvalidArgumentsAreUsageErrors(t *testing.T) {
 	l := newLab(t)
 	for args, want := range map[string]string{
-		"lst":                       `unknown command "lst"; did you mean lint or list?`,
+		"lst":                       `unknown command "lst"; did you mean dsn or lint or list?`,
 		"list --al":                 "unknown flag: --al",
 		"status m1":                 `gausskit status takes no arguments, but got "m1"`,
 		"status -o yaml":            `-o "yaml": want table or json`,

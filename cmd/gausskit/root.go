@@ -39,7 +39,7 @@ func (p *program) root() *cobra.Command {
 		id, title string
 		commands  []*cobra.Command
 	}{
-		{"look", "Inspect:", []*cobra.Command{p.discoverCommand(), p.listCommand(), p.statusCommand(), p.watchCommand(), p.explainCommand(), p.historyCommand(), p.showConfigCommand()}},
+		{"look", "Inspect:", []*cobra.Command{p.discoverCommand(), p.listCommand(), p.statusCommand(), p.watchCommand(), p.explainCommand(), p.historyCommand(), p.showConfigCommand(), p.versionCommand()}},
 		{"primary", "Change the primary:", []*cobra.Command{p.switchoverCommand(), p.cancelCommand(), p.failoverCommand(), p.approveCommand()}},
 		{"cluster", "Manage the cluster:", []*cobra.Command{p.pauseCommand(), p.resumeCommand(), p.editConfigCommand(), p.upgradeCommand(), p.forgetCommand()}},
 		{"store", "Manage the embedded store:", []*cobra.Command{p.storeCommand()}},
@@ -49,8 +49,8 @@ func (p *program) root() *cobra.Command {
 			p.runModeCommand(), p.groupCommand(), p.importPatroniCommand(), p.takeOverCommand(), p.handBackCommand(), p.followCommand(), p.partnerCommand(), p.promoteClusterCommand(),
 		}},
 		{"monitor", "Clusters that gausskit does not run:", []*cobra.Command{p.monitorCommand()}},
-		{"clients", "Connect applications:", []*cobra.Command{p.proxyCommand()}},
-		{"host", "Run on a member's host:", []*cobra.Command{p.demoCommand(), p.memberCommand(), p.lintCommand(), p.volumeCommand()}},
+		{"clients", "Connect applications:", []*cobra.Command{p.dsnCommand(), p.proxyCommand()}},
+		{"host", "Run on a member's host:", []*cobra.Command{p.demoCommand(), p.initCommand(), p.memberCommand(), p.sqlCommand(), p.backupCommand(), p.lintCommand(), p.volumeCommand()}},
 	} {
 		root.AddGroup(&cobra.Group{ID: group.id, Title: group.title})
 		for _, c := range group.commands {

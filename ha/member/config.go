@@ -62,6 +62,9 @@ type Config struct {
 	// failover would lose.
 	Partner *Partner `json:"partner,omitempty" yaml:"partner,omitempty"`
 
+	// Backup is the program that `gausskit backup` runs as the server's user; see docs/backup.md. It
+	// times out after 24 h by default.
+	Backup Program `json:"backup,omitzero" yaml:"backup,omitempty"`
 	// Hooks are programs that can veto a role change, or are notified of one.
 	Hooks Hooks `json:"hooks,omitzero" yaml:"hooks,omitempty"`
 	// PublishPrimary keeps this member's name in the store key PREFIX/CLUSTER/primary while it
@@ -298,6 +301,9 @@ type SavedWAL struct {
 // Setup lists what to create in a new database before clients can connect. It has no effect on an
 // existing database.
 type Setup struct {
+	// Restore creates the database from a backup; see docs/backup.md. The other keys in setup are then
+	// ignored.
+	Restore Restore `json:"restore,omitzero" yaml:"restore,omitempty"`
 	// Create lets a member with server.copy create an empty database when the cluster has none.
 	// Otherwise, such a member waits for the data, because a backup may exist. Default false.
 	Create bool `json:"create,omitempty" yaml:"create,omitempty"`

@@ -63,7 +63,7 @@ func (c *Config) unusedKeys() []*Problem {
 }
 
 func setupKeys() []string {
-	return []string{"setup.initOptions", "setup.roles", "setup.databases", "setup.program"}
+	return []string{"setup.initOptions", "setup.roles", "setup.databases", "setup.program", "setup.restore"}
 }
 
 // patroniTags maps Patroni's tags to the equivalent gausskit keys.

@@ -44,9 +44,13 @@ func newEngine(c *Config, log *zap.Logger, opts engineOptions) (Engine, error) {
 	if err != nil {
 		return nil, c.origin.problem("replication.password", "%v", err)
 	}
+	restore, err := c.restore()
+	if err != nil {
+		return nil, c.origin.problem("setup.restore.time", "%v", err)
+	}
 	if c.Engine == OpenGauss {
 		cfg := c.opengauss()
-		cfg.Password, cfg.Logger = opengauss.Secret(password), log
+		cfg.Password, cfg.Logger, cfg.Restore = opengauss.Secret(password), log, restore
 		cfg.Parameters, cfg.Access, cfg.StartHook, cfg.RejoinHook = values.Parameters, values.Access, opts.startHook, opts.rejoinHook
 		if !c.Setup.isZero() {
 			cfg.Setup = c.gaussScripts
@@ -64,7 +68,7 @@ func newEngine(c *Config, log *zap.Logger, opts engineOptions) (Engine, error) {
 		return e, nil
 	}
 	cfg := c.postgres()
-	cfg.Replication.Password, cfg.Logger = postgres.Secret(password), log
+	cfg.Replication.Password, cfg.Logger, cfg.Restore = postgres.Secret(password), log, restore
 	cfg.Parameters, cfg.Access, cfg.StartHook, cfg.RejoinHook = values.Parameters, values.Access, opts.startHook, opts.rejoinHook
 	if !c.Setup.isZero() {
 		cfg.Setup = c.setUp

@@ -25,7 +25,7 @@ func NodeConfig(c *Config, e Engine, store dcs.Store, log *zap.Logger) ha.Config
 		Cluster: c.Cluster, Name: c.Name, Address: c.Address, Engine: e, Store: store, Tags: c.Tags, Settings: c.Settings, Source: c.StandbyOf,
 		Shadow: c.Shadow, KeepServer: c.Server.KeepStandby, WatchdogMode: c.Watchdog.Mode, Logger: log,
 	}
-	cfg.NoInit = len(c.Server.Copy.Run) > 0 && !c.Setup.Create
+	cfg.NoInit = len(c.Server.Copy.Run) > 0 && !c.Setup.Create && len(c.Setup.Restore.Run) == 0
 	cfg.Hook = hook(func() *Config { return c })
 	if len(c.Storage.Fence.Run) > 0 {
 		cfg.Fencer = fenceProgram{c}

@@ -99,7 +99,7 @@ func (k key) value() string {
 // TestPage verifies that the table and the example in docs/member.md match the code.
 func TestPage(t *testing.T) {
 	comments := map[string]string{}
-	for _, pattern := range []string{"config.go", "../record.go", "../follow_source.go"} {
+	for _, pattern := range []string{"config.go", "backup.go", "../record.go", "../follow_source.go"} {
 		readComments(t, pattern, comments)
 	}
 	theDefault := regexp.MustCompile(`(?:^| )(?:Default:? ([^;]*?)|(Required))\.(?: |$)`)
@@ -220,7 +220,7 @@ func TestCompleteExample(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	elsewhere := []string{"replication.peers", "replication.otherCluster", "standbyOf", "storage", "tags.cascade", "tags.promotable", "tags.parent", "setup.databases[].compatibility"}
+	elsewhere := []string{"replication.peers", "replication.otherCluster", "standbyOf", "setup.restore", "storage", "tags.cascade", "tags.promotable", "tags.parent", "setup.databases[].compatibility"}
 	for _, k := range keysOf(reflect.TypeFor[member.Config](), "") {
 		name := k.name[strings.LastIndex(k.name, ".")+1:]
 		if !slices.ContainsFunc(elsewhere, func(e string) bool { return strings.HasPrefix(k.name, e) }) && !strings.Contains(string(text), strings.TrimSuffix(name, "[]")+":") {

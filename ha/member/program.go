@@ -18,7 +18,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/command"
-	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // run runs a configured program. It passes only PATH, HOME, LANG and the given variables, because
@@ -55,7 +54,7 @@ func (c *Config) about(more ...string) []string {
 
 // firstCopy fills the data directory from a backup.
 func (c *Config) firstCopy(ctx context.Context, up ha.Upstream) error {
-	as, err := engine.FindAccount(c.Server.OSUser, "PostgreSQL", "postgres", "nobody")
+	as, err := c.account()
 	if err != nil {
 		return err
 	}

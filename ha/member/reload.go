@@ -89,6 +89,8 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 			keep.HTTP = next.HTTP
 		case key == "certificateWarning":
 			keep.CertificateWarning = next.CertificateWarning
+		case part[0] == "backup":
+			keep.Backup = next.Backup
 		case key == "stopLimit":
 			keep.StopLimit = next.StopLimit
 		case part[0] == "settings" || part[0] == "setup" || part[0] == "standbyOf":

@@ -268,7 +268,7 @@ func (m *Member) Wait(ctx context.Context) error {
 	limit := cmp.Or(time.Duration(m.Config().StopLimit), DefaultStopLimit)
 	last, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), limit, fmt.Errorf("the shutdown timed out after %v", limit))
 	defer cancel()
-	if errors.Is(context.Cause(ctx), ha.ErrLeave) {
+	if errors.Is(context.Cause(ctx), ha.ErrLeave) && !m.awaitsRestore(last) {
 		half, cancel := context.WithTimeout(last, limit/2)
 		defer cancel()
 		err := m.Leave(half)

@@ -116,6 +116,7 @@ func (k *checker) databaseMember() {
 	k.engine()
 	k.storage()
 	k.setup()
+	k.restore()
 	k.programs()
 	k.rest()
 }
@@ -275,7 +276,7 @@ func (k *checker) setup() {
 func (k *checker) programs() {
 	for key, p := range map[string]Program{
 		"setup.program": k.c.Setup.Program, "hooks.promote": k.c.Hooks.Promote, "hooks.switchover": k.c.Hooks.Switchover, "hooks.changed": k.c.Hooks.Changed,
-		"hooks.writes": k.c.Hooks.Writes, "server.copy": k.c.Server.Copy, "storage.fence": k.c.Storage.Fence,
+		"hooks.writes": k.c.Hooks.Writes, "server.copy": k.c.Server.Copy, "storage.fence": k.c.Storage.Fence, "backup": k.c.Backup,
 	} {
 		k.add(len(p.Run) == 0 && p.Limit != 0, key+".run", missing)
 		k.add(len(p.Run) > 0 && !filepath.IsAbs(p.Run[0]), key+".run", "%q: want the program's absolute path; give its arguments as separate list items", first(p.Run))

@@ -22,6 +22,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/restore"
 	"github.com/gausskit/gausskit/internal/savedwal"
 	"github.com/gausskit/gausskit/replconn"
 )
@@ -98,6 +99,11 @@ type Config struct {
 	// Members that start at the same time may each call Setup, but only one of their databases
 	// is kept as the cluster's database.
 	Setup func(ctx context.Context) ([]Script, error)
+
+	// Restore, if its Run field is set, makes Init restore a backup instead of creating an empty
+	// database. Setup and InitOptions are then ignored. After a failed restore, every later call of
+	// Init on the same engine returns that error.
+	Restore ha.Restore
 
 	// InitOptions are additional options for gs_initdb, such as --locale=C.
 	InitOptions []string
@@ -201,6 +207,10 @@ func (c Config) Validate() error {
 	v.peer("Member, Host, Port", c.self())
 	v.path("DataDir", c.DataDir)
 	savedwal.Validate(c.SavedWAL, c.DataDir, v.add)
+	restore.Validate(c.Restore, v.add)
+	if c.DCF && len(c.Restore.Run) > 0 {
+		v.add("Restore", "a DCF group cannot start from a backup")
+	}
 	v.path("RunDir", c.RunDir)
 	if c.DataDir == "/" {
 		v.add("DataDir", "\"/\" cannot be a data directory")

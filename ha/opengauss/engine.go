@@ -20,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/internal/restore"
 )
 
 // Engine runs the openGauss server of one member. Create it with New. It is safe for concurrent
@@ -46,7 +47,10 @@ type Engine struct {
 	watch  *Client // kept open for Observe
 	asker  *asker  // runs the queries of AskPeer
 
-	ops       *postmaster.Gate
+	ops *postmaster.Gate
+
+	restore restore.Job
+
 	claim     postmaster.Claim
 	note      engine.Note
 	records   engine.Note
@@ -131,7 +135,7 @@ func (e *Engine) install() error {
 		return errors.Join(v.list...)
 	}
 	in.User = e.in.User
-	e.in = in
+	e.in, e.restore.Environment = in, in.environment()
 	const limit = time.Minute // the program is large, and may not be in memory yet
 	ctx, cancel := context.WithTimeout(e.background, limit)
 	defer cancel()
@@ -160,6 +164,7 @@ func (e *Engine) connectTools() error {
 func (e *Engine) findUser() error {
 	a, err := engine.FindAccount(e.cfg.OSUser, "openGauss", "omm", "nobody")
 	e.userName, e.in.User, e.owner = a.Name, a.User, a.Owner
+	e.restore = restore.Job{Restore: e.cfg.Restore, DataDir: e.cfg.DataDir, RunDir: e.cfg.RunDir, Account: a, Log: e.log}
 	return err
 }
 

@@ -49,10 +49,11 @@ func (e *Engine) init(ctx context.Context) error {
 	if state != ha.DataNone {
 		return fmt.Errorf("%w (%v)", ha.ErrDataExists, state)
 	}
-	if why, _ := e.isMarked(brokenMarker); why == initMark { // left by an earlier attempt
-		if err := emptyDir(e.cfg.DataDir); err != nil {
-			return err
-		}
+	if err := e.restore.Prepare(ctx); err != nil {
+		return err
+	}
+	if err := e.discardInterruptedInit(ctx); err != nil {
+		return err
 	}
 	if err := engine.ClearMount(e.cfg.DataDir); err != nil {
 		return err
@@ -87,6 +88,9 @@ func (e *Engine) init(ctx context.Context) error {
 
 // fill creates the database in the empty data directory.
 func (e *Engine) fill(ctx context.Context) error {
+	if e.restore.Wanted() {
+		return e.restore.Do(ctx, e.recoverBackup)
+	}
 	password := e.cfg.Password
 	if password == "" {
 		// gs_initdb requires a password with three kinds of characters.

@@ -22,10 +22,10 @@ const observeLimit = 5 * time.Second
 // Observe queries the server over a persistent connection. It reads files only if the server is not
 // running or does not respond: the control file, and the state file while a process exists. A
 // server counts as unresponsive after 5 s, or when ctx is done.
-func (e *Engine) Observe(ctx context.Context) (ha.Observation, error) {
+func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	ctx, cancel := context.WithTimeout(ctx, observeLimit)
 	defer cancel()
-	var o ha.Observation
+	defer e.restore.Report(&o, e.parameters())
 	state, derr := e.dataState()
 	o.Data, o.Admits, o.Copy = state, e.admits(), e.copied.Progress()
 	srv, err := e.find()

@@ -69,7 +69,10 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 	if srv.astray {
 		return nil, errAstray
 	}
-	want := ownValues(next)
+	want, err := e.isolatedValues(next)
+	if err != nil {
+		return nil, err
+	}
 	dropped, err := e.droppedParameters(want)
 	if err != nil {
 		return nil, err

@@ -49,6 +49,9 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	if ctx.Err() != nil {
 		return ended(ctx, "the rejoin")
 	}
+	if err := e.discardInterruptedInit(ctx); err != nil {
+		return err
+	}
 	state, err := e.dataState()
 	if err != nil {
 		return err

@@ -62,7 +62,10 @@ func ownValues(parameters map[string]string) map[string]string {
 
 // settings returns the values of the managed parameters for the replication setup d.
 func (e *Engine) settings(d duty) (map[string]string, error) {
-	s := ownValues(e.parameters())
+	s, err := e.isolatedValues(e.parameters())
+	if err != nil {
+		return nil, err
+	}
 	maps.Copy(s, map[string]string{
 		"port": strconv.Itoa(e.cfg.Port), "listen_addresses": e.cfg.Listen, "unix_socket_directory": e.cfg.RunDir,
 		"application_name": e.applicationName(d.upstream), "hot_standby": "on", "wal_receiver_timeout": silence(d.upstream),

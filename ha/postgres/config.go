@@ -21,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/restore"
 	"github.com/gausskit/gausskit/internal/savedwal"
 )
 
@@ -77,6 +78,11 @@ type Config struct {
 	// any other client can connect. If Setup fails, Init fails and leaves no data. Members that
 	// bootstrap concurrently may each call it; the cluster keeps only one of their databases.
 	Setup func(ctx context.Context, connString string) error
+
+	// Restore, if its Run field is set, makes Init restore a backup instead of creating an empty
+	// database. Setup and InitOptions are then ignored. After a failed restore, every later call of
+	// Init on the same engine returns that error.
+	Restore ha.Restore
 
 	// InitOptions holds additional initdb options, such as --locale=C.UTF-8.
 	InitOptions []string
@@ -206,6 +212,7 @@ func (c Config) Validate() error {
 		v.add("RunDir", "%q is inside the data directory: a copy would remove it", c.RunDir)
 	}
 	savedwal.Validate(c.SavedWAL, c.DataDir, v.add)
+	restore.Validate(c.Restore, v.add)
 	if c.UpgradeBinDir != "" {
 		v.path("UpgradeBinDir", c.UpgradeBinDir)
 	}

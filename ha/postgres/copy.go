@@ -45,6 +45,9 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 	if !pgdata.MayClear(e.cfg.DataDir) {
 		return engine.ClearMount(e.cfg.DataDir) // ClearMount's error explains the cause
 	}
+	if err := e.discardInterruptedInit(ctx); err != nil {
+		return err
+	}
 	spaces, err := e.reserveTablespaces(ctx, up)
 	if err != nil {
 		return err

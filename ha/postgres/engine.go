@@ -20,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/monotime"
 	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/internal/restore"
 )
 
 // Engine runs the PostgreSQL server of one member. Create it with New. All methods are safe for
@@ -41,6 +42,7 @@ type Engine struct {
 	slots    *slotKeeper
 	archiver *localArchiver
 	archive  *archive.Archive
+	restore  restore.Job
 	tasks    tasks
 
 	// Synchronous replication.
@@ -137,6 +139,7 @@ func assemble(cfg Config) *Engine {
 func (e *Engine) findUser() error {
 	a, err := engine.FindAccount(e.cfg.OSUser, "PostgreSQL", "postgres", "nobody")
 	e.dir.UserName, e.dir.User, e.dir.Owner = a.Name, a.User, a.Owner
+	e.restore = restore.Job{Restore: e.cfg.Restore, DataDir: e.cfg.DataDir, RunDir: e.cfg.RunDir, Account: a, Environment: environment(), Log: e.log}
 	return err
 }
 

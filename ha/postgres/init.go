@@ -22,7 +22,7 @@ import (
 // Init runs initdb as the server's user and creates the replication role with the privileges that
 // standbys and pg_rewind need. It enables data checksums, which also satisfies pg_rewind. The
 // superuser has no password and uses peer authentication on the Unix socket. An interrupted
-// initialization starts over.
+// initialization starts over. With [Config].Restore, Init restores a backup instead.
 func (e *Engine) Init(ctx context.Context) error {
 	return e.do(ctx, "init", func(ctx context.Context) error { return e.init(ctx) })
 }
@@ -34,6 +34,9 @@ const initIdleTimeout = 10 * time.Minute
 // must not remove pgdata.IncompleteMarker before this returns, because a directory with neither
 // marker is treated as user data.
 func (e *Engine) createDatabase(ctx context.Context, password string) error {
+	if e.restore.Wanted() {
+		return e.restoreDatabase(ctx, password)
+	}
 	if err := e.runInitdb(ctx, password); err != nil {
 		return err
 	}
@@ -51,10 +54,11 @@ func (e *Engine) init(ctx context.Context) error {
 	if state != ha.DataNone {
 		return fmt.Errorf("%w (%v)", ha.ErrDataExists, state)
 	}
-	if e.dir.InitInterrupted() {
-		if err := pgdata.Clear(e.cfg.DataDir); err != nil {
-			return err
-		}
+	if err := e.restore.Prepare(ctx); err != nil {
+		return err
+	}
+	if err := e.discardInterruptedInit(ctx); err != nil {
+		return err
 	}
 	if err := e.dir.MakeDir(e.cfg.DataDir); err != nil {
 		return err

@@ -97,7 +97,7 @@ func (e *Engine) settings(d pgconf.RoleSettings) (map[string]string, error) {
 	if p := d.Upstream.Patience; p > 0 {
 		s[pgconf.TimeoutSetting] = milliseconds(p)
 	}
-	return s, nil
+	return e.conf.Isolate(s)
 }
 
 // milliseconds formats a WAL receiver interval as a setting value of at least 100ms.

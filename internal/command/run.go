@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -24,6 +25,8 @@ type Cmd struct {
 	Env   []string // the whole environment, as name=value
 	Stdin []byte
 	User  *User // nil is the user of this process
+	// Output, if set, receives standard output and standard error, and Run does not return them.
+	Output io.Writer
 	// Progress, if set, is called with each line of standard error while Run waits. If it returns
 	// true, the line is left out of the output.
 	Progress func(line string) bool
@@ -59,6 +62,9 @@ func (c Cmd) Run(ctx context.Context) (Output, error) {
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(c.Stdin), &stdout, &stderr
 	if c.Progress != nil {
 		cmd.Stderr = &lineFilter{kept: &stderr, consume: c.Progress}
+	}
+	if c.Output != nil {
+		cmd.Stdout, cmd.Stderr = c.Output, c.Output
 	}
 	cmd.SysProcAttr = c.attributes()
 	cmd.SysProcAttr.Setpgid = true

@@ -62,6 +62,8 @@ settings:                            # when the cluster is new
   ttl: 5s
   durability: {k: 1, quorum: true}
 
+backup: {run: [/usr/bin/pgbackrest, --stanza=orders, backup]}
+
 setup:                               # when the database is new
   create: true                       # although server.copy is set
   initOptions: [--locale=C.UTF-8, --data-checksums]

@@ -58,7 +58,7 @@ func withFilter(text string) string {
 }
 
 // Restores reports whether the server also fetches WAL from an archive.
-func (cf *Files) Restores() bool { return cf.Setting("restore_command") != "" }
+func (cf *Files) Restores() bool { return cf.permitted(cf.Setting(RestoreSetting)) != "" }
 
 // RestoreCommand returns the restore_command in force, and whether it comes from
 // postgresql.auto.conf, which overrides the managed file.
@@ -70,7 +70,7 @@ func (cf *Files) RestoreCommand() (command string, auto bool) {
 		}
 	}
 	if !auto {
-		command = cf.Setting(RestoreSetting)
+		command = cf.permitted(cf.Setting(RestoreSetting))
 	}
 	return command, auto
 }

@@ -1,0 +1,114 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"runtime"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gausskit/gausskit/ha/member"
+	"github.com/gausskit/gausskit/internal/version"
+)
+
+func (p *program) initCommand() *cobra.Command {
+	var o member.InitOptions
+	cmd := &cobra.Command{
+		Use:   "init [NAME=HOST...]",
+		Short: "Write this host's member file, and generate the cluster's secrets",
+		Long: "Write this host's member file. List all members of the new cluster, or none for a single member on 127.0.0.1.\n\n" +
+			"Run the command on the first member's host, where it also generates passwords and an API token in the directory\n" +
+			"\"secrets\" next to the file. Copy that directory to the other hosts, and run the same command there.",
+		Example: "  gausskit init --cluster orders m1=10.0.0.11 m2=10.0.0.12 m3=10.0.0.13\n  gausskit init --cluster test -c member.yaml --data-dir data",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := p.options.complete(cmd, p.env); err != nil {
+				return err
+			}
+			if p.options.cluster == "" {
+				return usage(errors.New("name the new cluster with --cluster"))
+			}
+			split := func(list string) []string { return strings.Fields(strings.ReplaceAll(list, ",", " ")) }
+			o.Cluster, o.Prefix, o.Members, o.Etcd = p.options.cluster, p.options.prefix, split(strings.Join(args, ",")), split(p.options.etcd)
+			if o.Engine == member.OpenGauss {
+				o.Programs = cmp.Or(o.Programs, p.env("GAUSSHOME")) // a systemd service does not inherit the variable
+			}
+			return p.initMember(cmp.Or(p.options.config, defaultConfig), o)
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&o.Name, "name", "", "this host's `member` (default: the one with an address of this host)")
+	f.TextVar(&o.Engine, "engine", member.PostgreSQL, "`type` of database server: postgresql or opengauss")
+	f.IntVar(&o.Port, "port", 5432, "`port` of the database servers")
+	f.StringVar(&o.DataDir, "data-dir", member.DefaultDataDir, "the server's data `directory`")
+	f.StringVar(&o.Programs, "programs", "", "`directory` of the PostgreSQL binaries or the openGauss installation (default: detected)")
+	return cmd
+}
+
+func (p *program) initMember(path string, o member.InitOptions) (err error) {
+	if o.DataDir, err = filepath.Abs(cmp.Or(o.DataDir, member.DefaultDataDir)); err != nil {
+		return err
+	}
+	cfg, err := member.Init(path, o)
+	switch {
+	case errors.Is(err, fs.ErrExist):
+		return &codedError{exitRefused, err}
+	case errors.Is(err, fs.ErrPermission):
+		return fmt.Errorf("%w; run the command as root, or choose other locations with -c and --data-dir", err)
+	case err != nil:
+		return configUsage(err)
+	}
+	for _, w := range cfg.Warnings() {
+		fmt.Fprintln(p.errOut, "warning:", w)
+	}
+	if len(o.Members) == 2 {
+		fmt.Fprintln(p.errOut, "warning: with two members the file uses asynchronous replication, so a failover can lose writes; see docs/modes.md")
+	}
+	if p.options.output == outputJSON {
+		return p.writeJSON(cfg)
+	}
+	fmt.Fprintf(p.out, "Wrote %s for member %s of cluster %s.\n", path, cfg.Name, cfg.Cluster)
+	fmt.Fprintf(p.out, "The passwords and the status page's token are in %s.\n", filepath.Dir(cfg.Replication.Password.File))
+	if len(o.Members) > 1 && strings.HasPrefix(strings.ToLower(o.Members[0]), string(cfg.Name)+"=") {
+		fmt.Fprintln(p.out, "Copy that directory to the other hosts, and run the same command there.")
+	}
+	start := "gausskit member -c " + path
+	if path == defaultConfig && cfg.Engine == member.PostgreSQL {
+		start = "systemctl enable --now gausskit-member"
+	}
+	_, err = fmt.Fprintln(p.out, "To start this member, run:", start)
+	return err
+}
+
+// configUsage gives an error in the member file the exit code of a usage error.
+func configUsage(err error) error {
+	if errors.Is(err, member.ErrConfig) {
+		return usage(err)
+	}
+	return err
+}
+
+func (p *program) versionCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "version",
+		Short: "Show the version of this program",
+		Args:  noArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := p.options.complete(cmd, p.env); err != nil {
+				return err
+			}
+			platform := runtime.GOOS + "/" + runtime.GOARCH
+			if p.options.output == outputJSON {
+				return p.writeJSON(map[string]string{"version": version.String(), "go": runtime.Version(), "platform": platform})
+			}
+			_, err := fmt.Fprintf(p.out, "gausskit version %s (%s, %s)\n", version.String(), runtime.Version(), platform)
+			return err
+		},
+	}
+}

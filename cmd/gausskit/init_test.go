@@ -1,0 +1,84 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"io"
+	"os"
+	"os/user"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/gausskit/gausskit/ha/member"
+)
+
+// withoutStore runs a command that needs no store.
+func withoutStore(t *testing.T, line string, code exitCode, want string) {
+	t.Helper()
+	var out strings.Builder
+	p := &program{in: io.MultiReader(), out: &out, errOut: &out, env: func(string) string { return "" }}
+	if got := p.run(t.Context(), strings.Fields(line)); got != int(code) || !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
+		t.Errorf("gausskit %s: exit code %d, want %d and %q:\n%s", line, got, code, want, &out)
+	}
+}
+
+func TestInit(t *testing.T) {
+	if _, err := user.Lookup("postgres"); err != nil && os.Getuid() == 0 {
+		t.Skip(err)
+	}
+	dir := t.TempDir()
+	t.Chdir(dir)
+	const create, members = "init --data-dir lib/data --cluster Web-Shop -c ", " m1=127.0.0.1,m2=127.0.0.2 m3=127.0.0.3"
+	withoutStore(t, "init -c m1.yaml", exitUsage, "--cluster")
+	withoutStore(t, create+"m1.yaml m1=127.0.0.1:5432", exitUsage, "without a port")
+	withoutStore(t, create+"m1.yaml m2=127.0.0.2", exitUsage, "--name")
+	withoutStore(t, create+"m1.yaml --name m4"+members, exitUsage, "not in the list")
+	withoutStore(t, create+"m1.yaml --port 70000"+members, exitUsage, "70000")
+	withoutStore(t, create+"m2.yaml --name m2"+members, exitError, "run gausskit init on 127.0.0.1 first")
+	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
+		t.Fatalf("failed commands left %v, %v", left, err)
+	}
+	withoutStore(t, create+"m1.yaml"+members, exitDone, "Copy that directory")
+	password, err := member.Secret{File: filepath.Join(dir, "secrets", "replication-password")}.Read()
+	if err != nil {
+		t.Fatal(err)
+	}
+	withoutStore(t, create+"m1.yaml"+members, exitRefused, "already exists")
+	withoutStore(t, create+"m2.yaml --name m2 --etcd 127.0.0.1:1"+members, exitDone, "member m2")
+	withoutStore(t, create+"single.yaml", exitDone, "member m1")
+	for file, quorum := range map[string]bool{"m1.yaml": true, "m2.yaml": true, "single.yaml": false} {
+		c, err := member.Load(file)
+		if got, _ := c.Replication.Password.Read(); err != nil || got != password || len(c.Warnings()) > 0 || c.Settings.Durability.Quorum != quorum {
+			t.Errorf("%s: error %v, warnings %v, configuration %+v", file, err, c.Warnings(), c)
+		}
+	}
+	withoutStore(t, "dsn --local -c m1.yaml", exitDone, "host="+dir+"/lib/data.run port=5432 dbname=postgres user=postgres")
+	withoutStore(t, "sql -c m1.yaml SELECT 1", exitUsage, "in quotes")
+	withoutStore(t, "sql -c CHECKPOINT", exitUsage, "use -c only to name the member file")
+	withoutStore(t, "sql -c m1.yaml --cluster other", exitUsage, "belongs to cluster web-shop")
+	withoutStore(t, "backup -c m1.yaml --if-primary", exitUsage, "backup.run: missing")
+	withoutStore(t, "version", exitDone, "gausskit version ")
+}
+
+func TestPackagedSampleIsValid(t *testing.T) {
+	if c, err := member.Load("../../packaging/member.yaml"); err != nil || len(c.Warnings()) > 0 {
+		t.Errorf("error %v, warnings %v", err, c.Warnings())
+	}
+}
+
+func TestDriverReadsTheDSN(t *testing.T) {
+	dsn := member.DSN{Addresses: []string{"db1:5433", "db2:5434"}, Database: `it's a\b?`, User: "a@b c", Writable: true}
+	for _, text := range []string{dsn.String(), dsn.URI()} {
+		c, err := pgconn.ParseConfig(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if c.Database != dsn.Database || c.User != dsn.User || c.Fallbacks[len(c.Fallbacks)-1].Port != 5434 || c.ValidateConnect == nil {
+			t.Errorf("%s was read as %+v", text, c)
+		}
+	}
+}

@@ -1,0 +1,189 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/member"
+)
+
+// localMember reads the member file, for commands that use this host's database server.
+func (p *program) localMember(cmd *cobra.Command) (member.Config, error) {
+	if err := p.options.complete(cmd, p.env); err != nil {
+		return member.Config{}, err
+	}
+	cfg, err := member.Load(cmp.Or(p.options.config, defaultConfig))
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return cfg, usage(fmt.Errorf("%w; run this command on a member's host, and use -c only to name the member file", err))
+	case err != nil:
+		return cfg, configUsage(err)
+	case cfg.Witness:
+		return cfg, usage(fmt.Errorf("%s is a witness and has no database server", cfg.Name))
+	case p.options.cluster != "" && p.options.cluster != cfg.Cluster:
+		return cfg, usage(fmt.Errorf("the member file belongs to cluster %s, not to %s", cfg.Cluster, p.options.cluster))
+	}
+	return cfg, nil
+}
+
+// currentStatus opens the store and reads the status of the selected cluster.
+func (p *program) currentStatus(cmd *cobra.Command) (status ha.ClusterStatus, err error) {
+	if err := p.find(cmd); err != nil {
+		return status, err
+	}
+	err = p.withStore(cmd.Context(), func(ctx context.Context, store dcs.Store) (err error) {
+		status, err = p.readStatus(ctx, store)
+		return err
+	})
+	return status, err
+}
+
+// addressesOf returns the address of the named member's server, or of all servers if name is empty.
+func addressesOf(s *ha.ClusterStatus, name ha.MemberID) (addresses []string, err error) {
+	for _, m := range s.Members {
+		if m.Status.Address != "" && (name == "" || m.Name == name) {
+			addresses = append(addresses, m.Status.Address)
+		}
+	}
+	if len(addresses) == 0 {
+		return nil, refusedf("cluster %s has no member %s", s.Cluster, cmp.Or(name, "yet"))
+	}
+	return addresses, nil
+}
+
+func (p *program) dsnCommand() *cobra.Command {
+	var dsn member.DSN
+	local, uri := false, false
+	cmd := &cobra.Command{
+		Use:   "dsn [MEMBER]",
+		Short: "Print a connection string for the cluster or for one member",
+		Long: "Print a connection string without a password. By default it lists all members and makes the client choose the\n" +
+			"primary, so it stays valid after a failover.",
+		Example: "  gausskit dsn -d orders -U app\n  gausskit dsn m2 --uri\n  pg_dump \"$(gausskit dsn --local -d orders)\"",
+		Args:    count(0, 1, "at most one member"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			name := ha.MemberID(strings.ToLower(strings.Join(args, "")))
+			switch {
+			case local && name != "":
+				return usage(errors.New("--local cannot be combined with a member's name"))
+			case local:
+				cfg, err := p.localMember(cmd)
+				if err != nil {
+					return err
+				}
+				own := cfg.LocalDSN()
+				dsn = member.DSN{Addresses: own.Addresses, Database: cmp.Or(dsn.Database, own.Database), User: cmp.Or(dsn.User, own.User)}
+			default:
+				status, err := p.currentStatus(cmd)
+				if err != nil {
+					return err
+				}
+				if dsn.Addresses, err = addressesOf(&status, name); err != nil {
+					return err
+				}
+				dsn.Writable = name == ""
+			}
+			text := dsn.String()
+			if p.options.output == outputJSON {
+				return p.writeJSON(map[string]any{"dsn": text, "uri": dsn.URI(), "addresses": dsn.Addresses})
+			} else if uri {
+				text = dsn.URI()
+			}
+			_, err := fmt.Fprintln(p.out, plain(text))
+			return err
+		},
+	}
+	f := cmd.Flags()
+	f.StringVarP(&dsn.Database, "dbname", "d", "", "`name` of the database")
+	f.StringVarP(&dsn.User, "user", "U", "", "`name` of the database user")
+	f.BoolVar(&local, "local", false, "print the superuser's connection to the Unix socket of this host's server")
+	f.BoolVar(&uri, "uri", false, "print a postgresql:// URI instead of keywords and values")
+	return cmd
+}
+
+func (p *program) sqlCommand() *cobra.Command {
+	var database, user string
+	cmd := &cobra.Command{
+		Use:   "sql [STATEMENT] [-- OPTION...]",
+		Short: "Run psql or gsql on this host's server as the superuser, or on the primary as another user",
+		Long: "Run a statement, or start an interactive session, with psql (gsql for openGauss). Options after -- go to that program.\n\n" +
+			"By default the command connects to this host's server as the superuser. This needs no password and no store, but you\n" +
+			"must be root or the server's user. On a standby the session is read-only.\n\n" +
+			"With --user it connects to the primary over the network. psql gets the password from setup.roles in the member file.",
+		Example: "  gausskit sql\n  gausskit sql -U app -d orders 'SELECT count(*) FROM items'\n  gausskit sql -d orders -- -f schema.sql",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			statements := len(args)
+			if dash := cmd.ArgsLenAtDash(); dash >= 0 {
+				statements = dash
+			}
+			switch {
+			case statements > 1:
+				return usage(errors.New("put the statement in quotes, so that it is one argument"))
+			case p.options.output == outputJSON:
+				return usage(errors.New("gausskit sql has no JSON output; use the client's own options, as in: gausskit sql STATEMENT -- -At"))
+			case statements == 1:
+				args = append([]string{"-c"}, args...)
+			}
+			cfg, err := p.localMember(cmd)
+			if err != nil {
+				return err
+			}
+			to := cfg.LocalDSN()
+			if to.Database = cmp.Or(database, to.Database); user != "" && user != to.User {
+				status, err := p.statusWithPrimary(cmd)
+				if err != nil {
+					return err
+				}
+				if to.Addresses, err = addressesOf(&status, status.Primary); err != nil {
+					return err
+				}
+				to.User = user
+			}
+			return p.runClient(cmd.Context(), &cfg, to, args)
+		},
+	}
+	cmd.Flags().StringVarP(&database, "dbname", "d", "", "`name` of the database (default postgres)")
+	cmd.Flags().StringVarP(&user, "user", "U", "", "connect to the primary as the database user with this `name`")
+	return cmd
+}
+
+// statusWithPrimary is like currentStatus, but fails if the cluster has no primary.
+func (p *program) statusWithPrimary(cmd *cobra.Command) (ha.ClusterStatus, error) {
+	status, err := p.currentStatus(cmd)
+	if err == nil && status.Primary == "" {
+		err = refusedf("cluster %s has no primary; gausskit status shows why", status.Cluster)
+	}
+	return status, err
+}
+
+func (p *program) runClient(ctx context.Context, cfg *member.Config, to member.DSN, args []string) error {
+	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM)
+	defer stop()
+	client, err := cfg.SQLClient(ctx, to, args...)
+	if err != nil {
+		return configUsage(err)
+	}
+	// Ctrl-C cancels the client's current statement, and must not end this process.
+	interrupts := make(chan os.Signal, 1)
+	signal.Notify(interrupts, os.Interrupt)
+	defer signal.Stop(interrupts)
+	client.Stdin, client.Stdout, client.Stderr = p.in, p.out, p.errOut
+	if err := client.Run(); err != nil {
+		return fmt.Errorf("%s: %w", client.Path, err)
+	}
+	return nil
+}

@@ -1,0 +1,129 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/restore"
+)
+
+// Restore describes the backup from which a new cluster starts.
+type Restore struct {
+	// Run is the absolute path and the arguments of the program that fills the empty data directory.
+	// It runs in that directory, as the server's user.
+	Run []string `json:"run,omitempty" yaml:"run,omitempty"`
+	// Limit is the timeout for the program. It does not apply to WAL replay. Default 24 h.
+	Limit ha.Duration `json:"limit,omitempty" yaml:"limit,omitempty"`
+	// WALCommand is the restore_command that reads the source cluster's WAL archive. Default: the
+	// restore_command in the restored files.
+	WALCommand string `json:"walCommand,omitempty" yaml:"walCommand,omitempty"`
+	// Time is the time to recover to, with a UTC offset, such as 2026-03-14 09:30:00+01. Default: the
+	// end of the archive.
+	Time string `json:"time,omitempty" yaml:"time,omitempty"`
+	// Name is the restore point to recover to, instead of a time.
+	Name string `json:"name,omitempty" yaml:"name,omitempty"`
+}
+
+// parseTargetTime parses a time in the formats that psql, server logs and RFC 3339 use. It requires
+// an offset, because the hosts of the two clusters may be in different time zones.
+func parseTargetTime(text string) (time.Time, error) {
+	plain := strings.NewReplacer("UTC", "Z", "GMT", "Z", "T", " ").Replace(strings.ToUpper(strings.Join(strings.Fields(text), " ")))
+	for _, clock := range []string{"15:04:05", "15:04:05 ", "15:04", "15:04 "} {
+		for _, zone := range []string{"Z07:00", "Z0700", "Z07"} {
+			if t, err := time.Parse("2006-01-02 "+clock+zone, plain); err == nil && t.Unix() > 0 {
+				return t, nil
+			}
+		}
+	}
+	return time.Time{}, fmt.Errorf("%q: want a date, a time and a UTC offset, such as 2026-03-14 09:30:00+01", text)
+}
+
+// restore converts setup.restore for the engine. It fails if the target time is invalid.
+func (c *Config) restore() (out ha.Restore, err error) {
+	r := &c.Setup.Restore
+	out = ha.Restore{Run: r.Run, Limit: time.Duration(r.Limit), WALCommand: r.WALCommand, Name: r.Name}
+	if len(r.Run) > 0 {
+		out.Limit, out.Env = cmp.Or(out.Limit, DefaultCopyLimit), c.about(c.home()...)
+	}
+	if r.Time != "" {
+		out.Time, err = parseTargetTime(r.Time)
+	}
+	return out, err
+}
+
+func (k *checker) restore() {
+	r, err := k.c.restore()
+	if k.add(err != nil, "setup.restore.time", "%v", err); len(r.Run) > 0 {
+		k.add(r.Time.After(time.Now()), "setup.restore.time", "%q is in the future; omit the time to restore to the end of the archive", k.c.Setup.Restore.Time)
+		k.add(k.c.StandbyOf != nil, "setup.restore", "cannot be combined with standbyOf, because a standby cluster copies its database from its source")
+		k.add(k.c.Settings.Arbitration != ha.ArbitrationGrant, "setup.restore", "is not supported with settings.arbitration %v", k.c.Settings.Arbitration)
+	}
+	// An empty value, as from a template with an unset variable, must not silently change the result.
+	k.add(k.c.origin.has("setup.restore") && reflect.ValueOf(r).IsZero(), "setup.restore.run", missing)
+	for key, value := range map[string]string{"setup.restore.time": k.c.Setup.Restore.Time, "setup.restore.name": r.Name} {
+		k.add(k.c.origin.has(key) && value == "", key, "is empty; set a target or remove the key")
+	}
+	restore.Validate(r, func(field, format string, args ...any) {
+		key := strings.Replace(strings.ToLower(field), "walcommand", "walCommand", 1)
+		k.add(true, "setup."+key, format, args...)
+	})
+}
+
+// RunBackup runs the program in [Config].Backup on this host, as the server's user, and copies its
+// output to out. The args are appended to the configured arguments. PGHOST, PGPORT, PGUSER and PGDATA
+// refer to this member's server, whatever its role.
+//
+// In a restored cluster, RunBackup refuses a command that lacks the restore ID, because such a
+// command may have been copied from the source cluster and would write to that cluster's backups.
+func (c *Config) RunBackup(ctx context.Context, out io.Writer, args ...string) error {
+	run := c.Backup.Run
+	if len(run) == 0 {
+		return c.origin.problem("backup.run", "missing: set it to the command of your backup tool, as shown in docs/backup.md")
+	}
+	local, err := c.localServer(ctx)
+	if err != nil {
+		return err
+	}
+	if _, err := os.Stat(c.DataDir); err != nil {
+		return fmt.Errorf("member: backup: %w", err)
+	}
+	if id, err := restore.ReadID(c.DataDir); err != nil {
+		return fmt.Errorf("member: backup: %w", err)
+	} else if !id.Permits(strings.Join(run, " ")) {
+		return c.origin.problem("backup.run", "this cluster was restored from a backup, and the command might write to the source cluster's backups; "+
+			"choose a new destination, and include the restore ID %s in the command", id)
+	}
+	limit := cmp.Or(time.Duration(c.Backup.Limit), DefaultCopyLimit)
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %v", limit))
+	defer cancel()
+	dsn := local.dsn
+	host, port := splitAddress(dsn.Addresses[0])
+	env := c.about("PGHOST="+host, fmt.Sprint("PGPORT=", port), "PGUSER="+dsn.User, "PGDATABASE="+dsn.Database, "PGDATA="+c.DataDir, "PATH="+local.bin+":/usr/local/bin:/usr/bin:/bin")
+	cmd := command.Cmd{Path: run[0], Args: slices.Concat(run[1:], args), Env: slices.Concat(env, local.env, c.home()), User: local.account.User, Output: out}
+	if _, err := cmd.Run(ctx); err != nil {
+		return fmt.Errorf("member: backup: %w", err)
+	}
+	return nil
+}
+
+// awaitsRestore reports whether the cluster's database has yet to be restored. Such a member has no
+// server to leave running when its manager restarts.
+func (m *Member) awaitsRestore(ctx context.Context) bool {
+	if s, known := m.node.Cluster(); len(m.Config().Setup.Restore.Run) == 0 || !known || s.SystemID != "" {
+		return false
+	}
+	o, err := m.engine.Observe(ctx)
+	return err == nil && o.Data == ha.DataNone
+}

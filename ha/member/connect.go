@@ -1,0 +1,155 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"net/url"
+	"os"
+	"os/exec"
+	"os/user"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/engine"
+)
+
+// DSN describes a database connection. It never contains a password.
+type DSN struct {
+	// Addresses are the servers to try, as host:port. A host that starts with a slash is the directory
+	// of a Unix socket.
+	Addresses []string `json:"addresses"`
+	Database  string   `json:"database,omitempty"`
+	User      string   `json:"user,omitempty"`
+	// Writable makes the client skip the servers that do not accept writes.
+	Writable bool `json:"writable"`
+}
+
+// String returns the connection string in libpq's keyword/value format.
+func (d DSN) String() string {
+	var hosts, ports, words []string
+	for _, address := range d.Addresses {
+		host, port := splitAddress(address)
+		hosts, ports = append(hosts, host), append(ports, strconv.Itoa(port))
+	}
+	for _, pair := range [][2]string{{"host", strings.Join(hosts, ",")}, {"port", strings.Join(ports, ",")}, {"dbname", d.Database}, {"user", d.User}} {
+		if strings.ContainsAny(pair[1], " \t\n\v\f\r'\\") {
+			pair[1] = "'" + strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(pair[1]) + "'"
+		}
+		if pair[1] != "" {
+			words = append(words, pair[0]+"="+pair[1])
+		}
+	}
+	return strings.Join(append(words, d.options()...), " ")
+}
+
+// URI returns the connection string as a postgresql:// URI.
+func (d DSN) URI() string {
+	u := url.URL{Scheme: "postgresql", Host: strings.Join(d.Addresses, ","), Path: "/" + d.Database, RawQuery: strings.Join(d.options(), "&")}
+	if d.User != "" {
+		u.User = url.User(d.User)
+	}
+	return u.String()
+}
+
+func (d DSN) options() []string {
+	if !d.Writable {
+		return nil
+	}
+	return []string{"target_session_attrs=read-write", "connect_timeout=2"} // without a timeout, a lost host blocks the client for minutes
+}
+
+// LocalDSN returns the superuser's connection to this member's server on its Unix socket. It needs no
+// password, and works for the server's operating system user. With PostgreSQL it also works for root.
+func (c *Config) LocalDSN() DSN {
+	_, port := splitAddress(c.Address)
+	dir := cmp.Or(c.Server.RunDir, filepath.Clean(c.DataDir)+".run")
+	d := DSN{Addresses: []string{net.JoinHostPort(dir, strconv.Itoa(port))}, Database: "postgres", User: cmp.Or(c.Server.Superuser, "postgres")}
+	if c.Engine == OpenGauss {
+		as, _ := c.account() // without a name, the client uses that of the current user
+		d.User = as.Name
+	}
+	return d
+}
+
+// account returns the operating system user that runs the server.
+func (c *Config) account() (engine.Account, error) {
+	if c.Engine == OpenGauss {
+		return engine.FindAccount(c.Server.OSUser, "openGauss", "omm", "nobody")
+	}
+	return engine.FindAccount(c.Server.OSUser, "PostgreSQL", "postgres", "nobody")
+}
+
+// home returns the HOME variable of the server's user, where backup tools look for their credentials.
+func (c *Config) home() []string {
+	as, _ := c.account() // the lookup below fails too
+	if u, err := user.Lookup(as.Name); err == nil {
+		return []string{"HOME=" + u.HomeDir}
+	}
+	return nil
+}
+
+// localServer describes how to run the database's client programs on this host.
+type localServer struct {
+	dsn     DSN
+	account engine.Account
+	bin     string   // the directory of the programs
+	env     []string // the variables that the programs need
+}
+
+func (c *Config) localServer(ctx context.Context) (s localServer, err error) {
+	s.dsn, s.bin = c.LocalDSN(), c.Server.Programs
+	if s.account, err = c.account(); err != nil {
+		return s, c.origin.problem("server.osUser", "%v", err)
+	}
+	if c.Engine == OpenGauss {
+		var in opengauss.Installation
+		in, err = opengauss.FindInstallation(c.Server.Programs)
+		s.bin, s.env = filepath.Join(in.Home, "bin"), []string{"GAUSSHOME=" + in.Home, "LD_LIBRARY_PATH=" + filepath.Join(in.Home, "lib")}
+	} else if s.bin == "" {
+		var found postgres.Binaries
+		found, err = postgres.FindBinaries(ctx)
+		s.bin = found.Dir
+	}
+	if err != nil {
+		return s, c.origin.problem("server.programs", "%v", err)
+	}
+	return s, nil
+}
+
+// SQLClient returns the command that runs psql, or gsql for openGauss, with the given connection and
+// further arguments. The caller connects its input and output, and runs it. If the connection's user
+// is listed in setup.roles, psql gets that role's password unless PGPASSWORD is set; gsql asks for it.
+func (c *Config) SQLClient(ctx context.Context, to DSN, args ...string) (*exec.Cmd, error) {
+	local, err := c.localServer(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if c.Engine == OpenGauss {
+		host, port := splitAddress(first(to.Addresses))
+		cmd := exec.CommandContext(ctx, filepath.Join(local.bin, "gsql"), append([]string{"-h", host, "-p", strconv.Itoa(port), "-d", to.Database, "-U", to.User}, args...)...)
+		cmd.Env = slices.Concat(os.Environ(), local.env, c.home())
+		if as := local.account.User; as != nil { // the initial user needs no password only if the client runs as the server's user
+			cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: as.UID, Gid: as.GID, Groups: as.Groups}}
+		}
+		return cmd, nil
+	}
+	cmd := exec.CommandContext(ctx, filepath.Join(local.bin, "psql"), append([]string{"-d", to.String()}, args...)...)
+	if i := slices.IndexFunc(c.Setup.Roles, func(r Role) bool { return r.Name == to.User }); i >= 0 && os.Getenv("PGPASSWORD") == "" {
+		password, err := c.Setup.Roles[i].Password.Read()
+		if err != nil {
+			return nil, c.origin.problem(fmt.Sprintf("setup.roles[%d].password", i), "%v", err)
+		}
+		cmd.Env = append(os.Environ(), "PGPASSWORD="+password)
+	}
+	return cmd, nil
+}

@@ -1,0 +1,116 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package opengauss
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/restore"
+)
+
+// recoveryFile makes the server replay archived WAL at its next start.
+const recoveryFile = "recovery.conf"
+
+// recoverBackup replays the archive into a backup that Config.Restore has put in the data directory.
+func (e *Engine) recoverBackup(ctx context.Context) error {
+	plan, err := e.writeRecovery()
+	if err != nil {
+		return err
+	}
+	err = conf.Edit(ctx, e.path(confFile), func(f *conf.File) error {
+		// These settings name the source's archive, directories and address, or its kind of cluster.
+		for _, name := range []string{"archive_command", "archive_dest", "data_directory", "hba_file", "ident_file", "external_pid_file",
+			"log_directory", "audit_directory", "local_bind_address", "enable_dcf", streamMode} {
+			f.Unset(name)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if err := e.prepare(ctx, duty{sync: guardNames}, ha.StartPrimary); err != nil {
+		return err
+	}
+	// openGauss cannot run without listening on an address, so clients are kept out by an access rule.
+	const rules = "restore.hba"
+	if err := e.mark(rules, "local all all reject"); err != nil {
+		return err
+	}
+	// One parse worker turns extreme RTO off, so that the ordinary recovery loop checks the target.
+	args := []string{"-D", e.cfg.DataDir, "-c", "hba_file=" + e.runPath(rules), "-c", "recovery_parse_workers=1", "-c", "recovery_min_apply_delay=0"}
+	if err := e.restore.Recover(ctx, e.in.cmd(Program{Name: serverProgram, Args: args}), plan); err != nil {
+		return err
+	}
+	return errors.Join(atomicfile.Remove(e.path("recovery.done")), e.unmark(rules), e.adoptRestored(ctx))
+}
+
+// writeRecovery writes recovery.conf. gs_probackup has already created that file, with its own
+// restore_command and target.
+func (e *Engine) writeRecovery() (restore.Recovery, error) {
+	var found map[string]string
+	if c, err := conf.Load(e.path(recoveryFile)); err == nil {
+		found = c.Effective()
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	plan := restore.Plan(e.cfg.Restore, func(name string) string { return found[name] })
+	text, quote := []byte("pause_at_recovery_target = 'false'\n"), strings.NewReplacer(`\`, `\\`, `'`, `''`)
+	for _, name := range slices.Sorted(maps.Keys(plan)) {
+		text = fmt.Appendf(text, "%s = '%s'\n", name, quote.Replace(plan[name]))
+	}
+	return plan, atomicfile.Write(e.path(recoveryFile), text, 0o600, e.owner)
+}
+
+// adoptRestored gives the engines' user this cluster's password, and disables subscriptions,
+// which would consume the changes that their publishers keep for the source cluster.
+func (e *Engine) adoptRestored(ctx context.Context) error {
+	cmd := e.in.cmd(Program{Name: serverProgram, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "synchronous_commit=local",
+		"-c", "password_reuse_time=0", "-c", "password_reuse_max=0", "postgres"}})
+	cmd.Stdin = []byte("UPDATE pg_catalog.pg_subscription SET subenabled = false;\n")
+	if e.user() != e.userName {
+		cmd.Stdin = fmt.Appendf(cmd.Stdin, "CREATE USER %s SYSADMIN PASSWORD '%s';\nALTER USER %[1]s PASSWORD '%[2]s';\n",
+			e.user(), strings.ReplaceAll(string(e.cfg.Password), "'", "''"))
+	}
+	out, err := cmd.Run(ctx)
+	said := string(out.Stderr) + string(out.Stdout)
+	if err != nil {
+		return fmt.Errorf("cannot set up user %s: %w: %s", e.user(), err, withoutPasswords(whyFailed(said)))
+	}
+	// The user may exist, even with the same password, and old releases have no subscriptions.
+	harmless := []string{"already exists", "should not equal to the old", `pg_subscription" does not exist`}
+	for line := range strings.Lines(said) {
+		_, failure, failed := strings.Cut(line, "ERROR:")
+		if failed && !slices.ContainsFunc(harmless, func(text string) bool { return strings.Contains(failure, text) }) {
+			return fmt.Errorf("cannot set up user %s: %s", e.user(), withoutPasswords(strings.TrimSpace(failure)))
+		}
+	}
+	return nil
+}
+
+// discardInterruptedInit empties the data directory after an interrupted Init.
+func (e *Engine) discardInterruptedInit(ctx context.Context) error {
+	if why, _ := e.isMarked(brokenMarker); why != initMark {
+		return nil
+	}
+	if err := e.restore.AwaitOrphans(ctx); err != nil {
+		return err
+	}
+	return emptyDir(e.cfg.DataDir)
+}
+
+// isolatedValues is like ownValues, but omits the archive settings that a restored database must
+// not use.
+func (e *Engine) isolatedValues(parameters map[string]string) (map[string]string, error) {
+	id, err := restore.ReadID(e.cfg.DataDir)
+	return ownValues(id.Isolate(parameters)), err
+}

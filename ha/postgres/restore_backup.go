@@ -1,0 +1,124 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"path/filepath"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/restore"
+)
+
+// restoreDatabase is the counterpart of createDatabase for Config.Restore.
+func (e *Engine) restoreDatabase(ctx context.Context, password string) error {
+	if err := e.dir.MakePrivate(e.cfg.DataDir); err != nil {
+		return err
+	}
+	return e.restore.Do(ctx, func(ctx context.Context) error {
+		if err := e.recoverBackup(ctx); err != nil {
+			return err
+		}
+		if err := e.renewSystemID(ctx); err != nil {
+			return err
+		}
+		if err := e.adoptRestored(ctx, password); err != nil {
+			return err
+		}
+		return e.control.MarkUnserved(ctx)
+	})
+}
+
+// recoverBackup replays the archive up to the target, and leaves the server shut down cleanly.
+func (e *Engine) recoverBackup(ctx context.Context) error {
+	major, err := pgdata.MajorOf(e.cfg.DataDir)
+	if err != nil {
+		return err
+	}
+	if err := e.programs.matchData(ctx, major); err != nil {
+		return err
+	}
+	signal, err := e.dir.RestoreSignal()
+	if err != nil {
+		return err
+	}
+	plan := restore.Plan(e.cfg.Restore, func(name string) string {
+		if signal == "" && name != pgconf.RestoreSetting {
+			return "" // the tool has not set up recovery, so any target is left over from an earlier restore
+		}
+		return e.conf.BackupSetting(name)
+	})
+	text, err := pgconf.Format(plan)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(e.conf.DropSourceSettings(), e.writeFiles(pgconf.RoleSettings{Sync: pgconf.GuardNames}),
+		e.conf.EditFile(pgconf.AutoFile, func(old string) string { return old + "\n" + text }),
+		atomicfile.Remove(e.dir.Path(pgdata.StandbySignal)), e.dir.Write(pgdata.RecoverySignal, "")); err != nil {
+		return err
+	}
+	args := append([]string{"-D", e.cfg.DataDir, "-c", "listen_addresses=", "-c", "hot_standby=off", "-c", "recovery_target_action=promote",
+		"-c", "recovery_min_apply_delay=0", "-c", "max_logical_replication_workers=0"}, e.limitArgs(ctx, ha.StartStandby)...)
+	if err := e.restore.Recover(ctx, command.Cmd{Path: filepath.Join(e.programs.bin().Dir, "postgres"), Args: args, Env: environment()}, plan); err != nil {
+		return err
+	}
+	return e.conf.DropSourceSettings()
+}
+
+// renewSystemID gives the restored database its own system identifier, as pg_createsubscriber does.
+// Members and backup tools then cannot confuse it with the source, or with another restore of the
+// same backup. pg_resetwal replaces the WAL, whose headers contain the old identifier. Without
+// --force, it refuses to run unless the server was shut down cleanly.
+func (e *Engine) renewSystemID(ctx context.Context) error {
+	const file = "global/pg_control"
+	control, err := e.dir.ReadFile(e.dir.Path(file))
+	if err != nil {
+		return err
+	}
+	// As in initdb, the upper half of the identifier is the creation time.
+	if control, err = pgdata.WithSystemID(control, uint64(time.Now().Unix())<<32|uint64(rand.Uint32())); err != nil {
+		return err
+	}
+	if err := e.dir.Write(file, string(control)); err != nil {
+		return err
+	}
+	_, err = e.programs.run(ctx, "pg_resetwal", nil, "-D", e.cfg.DataDir)
+	return err
+}
+
+// adoptRestored makes sure that the manager and the other members can log in to a restored database.
+// It also disables subscriptions, which would consume the changes that their publishers keep for the
+// source cluster.
+func (e *Engine) adoptRestored(ctx context.Context, password string) error {
+	verifier, err := pgconf.NewVerifier(password)
+	if err != nil {
+		return err
+	}
+	const create = "DO $$BEGIN IF to_regrole('%s') IS NULL THEN CREATE ROLE %[1]s LOGIN %s; END IF; END$$;\n"
+	statements := fmt.Sprintf(create, e.cfg.Superuser, "SUPERUSER") + fmt.Sprintf(create, e.cfg.Replication.User, "REPLICATION") +
+		fmt.Sprintf("ALTER ROLE %s PASSWORD '%s';\nUPDATE pg_catalog.pg_subscription SET subenabled = false;\n", e.cfg.Replication.User, verifier)
+	_, err = e.programs.run(ctx, "postgres", []byte(statements), "--single", "-D", e.cfg.DataDir, "-c", "exit_on_error=on",
+		"-c", "synchronous_standby_names=", "-c", "default_transaction_read_only=off", "-c", "search_path=pg_catalog", fallbackDatabase)
+	return err
+}
+
+// discardInterruptedInit empties the data directory after an interrupted Init. It does not follow
+// tablespace links, because the links in a backup may point to the source cluster's directories.
+func (e *Engine) discardInterruptedInit(ctx context.Context) error {
+	if !e.dir.InitInterrupted() {
+		return nil
+	}
+	if err := e.restore.AwaitOrphans(ctx); err != nil {
+		return err
+	}
+	return pgdata.Clear(e.cfg.DataDir)
+}

@@ -1,0 +1,77 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+// TestInitRestoresABackup restores one backup to reachable and unreachable targets, with an engine
+// that has the source's archive settings.
+func TestInitRestoresABackup(t *testing.T) {
+	needPostgres(t)
+	ctx, base := testContext(t), tempDir(t)
+	a, source := newArchive(t, base), newCopy(t, base, "m1")
+	a.use(source, true)
+	source.start(ctx, t)
+	conn, err := source.connect(ctx)
+	must(t, err)
+	defer conn.Close(ctx)
+	for _, statement := range []string{"ALTER SYSTEM SET archive_mode = on", "CREATE SUBSCRIPTION s CONNECTION 'host=" + base + "' PUBLICATION p WITH (connect = false)", "ALTER SUBSCRIPTION s ENABLE"} {
+		_, err := conn.Exec(ctx, statement)
+		must(t, err)
+	}
+	early, backup := time.Now(), filepath.Join(base, "backup")
+	source.backup(ctx, t, backup)
+	must(t, source.Write(ctx, "kept"))
+	source.ask(ctx, t, "SELECT pg_create_restore_point('it''s here')::text")
+	source.fill(ctx, t, "late", 1)
+	eventually(ctx, t, func() bool { return len(source.waiting(t)) == 0 })
+	const systemID = "SELECT system_identifier::text FROM pg_control_system()"
+	sourceID := source.ask(ctx, t, systemID)
+
+	for i, c := range []struct {
+		restore ha.Restore
+		then    string // runs after the backup is copied
+		late    bool
+		failure string
+	}{
+		{restore: ha.Restore{Name: "it's here"}},
+		{then: "rm postgresql.conf pg_hba.conf; echo \"recovery_target = 'immediate'\" >> postgresql.auto.conf", late: true},
+		{restore: ha.Restore{Name: "misspelled"}, failure: "before the target"},
+		{restore: ha.Restore{Time: early}, failure: "after the target time"},
+		{restore: ha.Restore{WALCommand: "cp /misspelled/%f %p"}, failure: "cannot restore the backup"},
+	} {
+		m := newMember(t, base, ha.MemberID(fmt.Sprint("r", i)))
+		m.cfg.Restore = c.restore
+		m.cfg.Restore.Run = []string{"/bin/sh", "-ec", "cp -a " + backup + "/. .; " + c.then}
+		a.use(m, true)
+		err := m.engine.Init(ctx)
+		if c.failure != "" {
+			if left, _ := os.ReadDir(m.cfg.DataDir); !strings.Contains(fmt.Sprint(err), c.failure) || len(left) > 0 {
+				t.Errorf("case %d: got %v and %d files, want %q and no files", i, err, len(left), c.failure)
+			}
+			continue
+		}
+		must(t, err)
+		m.start(ctx, t)
+		for key, want := range map[string]bool{"kept": true, "late0": c.late} {
+			if got, err := m.Has(ctx, key); err != nil || got != want {
+				t.Errorf("case %d: row %s exists: %v, %v", i, key, got, err)
+			}
+		}
+		got := m.ask(ctx, t, "SELECT concat_ws(',', current_setting('archive_mode'), current_setting('restore_command'), subenabled) FROM pg_subscription")
+		if got != "off,,f" || m.ask(ctx, t, systemID) == sourceID || a.has("00000002.history") {
+			t.Errorf("case %d: the restored database is not separated from its source: %s", i, got)
+		}
+		must(t, m.engine.Stop(ctx, ha.StopImmediate))
+	}
+}

@@ -1,0 +1,70 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package restore
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Replay collects what a program's output says about a restore. The server's log is the only
+// evidence that a target was reached, because openGauss and PostgreSQL 12 start normally when the
+// archive ends before the target.
+type Replay struct {
+	Ready      bool   // recovery has ended, and the server accepts connections
+	Segment    string // the last WAL segment that was fetched from the archive
+	LastCommit string // the time of the last transaction that was replayed
+
+	stopped, ended       bool
+	firstError, lastLine string
+}
+
+// Scan reads one line of output.
+func (r *Replay) Scan(line string) {
+	line = strings.TrimSpace(line)
+	has := func(text string) bool { return strings.Contains(line, text) }
+	r.lastLine = cmp.Or(line, r.lastLine)
+	_, file, _ := strings.Cut(line, `restored log file "`)
+	_, commit, _ := strings.Cut(line, "last completed transaction was at log time ")
+	switch {
+	case file != "" && !has(".history"):
+		r.Segment, _, _ = strings.Cut(file, `"`)
+	case commit != "":
+		r.LastCommit = commit
+	case has("recovery stopping "):
+		r.stopped = true
+	case has("recovery ended before configured recovery target was reached"):
+		r.ended = true
+	case has("database system is ready to accept connections"):
+		r.Ready, r.ended = true, true
+	case has("the database system is "): // a client tried to connect too early
+	case slices.ContainsFunc([]string{"ERROR:", "FATAL:", "PANIC:", "error:"}, has):
+		r.firstError = cmp.Or(r.firstError, line)
+	}
+}
+
+// explain adds the most relevant line of output to a program's failure.
+func (r *Replay) explain(err error) error {
+	if line := cmp.Or(r.firstError, r.lastLine); err != nil && line != "" {
+		return fmt.Errorf("%w: %.250s", err, line)
+	}
+	return err
+}
+
+// Verdict returns nil if recovery did what the plan asked for. exit is the server's exit status.
+func (r *Replay) Verdict(plan Recovery, exit error) error {
+	switch {
+	case r.ended && !r.stopped && r.Segment == "" && plan["restore_command"] != noArchive:
+		return errors.New("restore_command fetched no WAL from the archive, so all changes after the backup would be missing")
+	case r.ended && !r.stopped && plan.target() != "":
+		return fmt.Errorf("the WAL ended before the target %s was reached (last transaction: %s); the target must be after the backup and in archived WAL",
+			plan.target(), cmp.Or(r.LastCommit, "none"))
+	case exit != nil || !r.Ready:
+		return r.explain(cmp.Or(exit, errors.New("the server was stopped during recovery")))
+	}
+	return nil
+}

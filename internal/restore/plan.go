@@ -1,0 +1,126 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package restore
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+// Validate calls add for each invalid field.
+func Validate(r ha.Restore, add func(field, format string, args ...any)) {
+	const longestName = 63 // MAXFNAMELEN of the server, without the final zero
+	switch hasOptions := len(Target(r)) > 0 || r.WALCommand != "" || r.Limit != 0; {
+	case len(r.Run) == 0 && hasOptions:
+		add("Restore.Run", "missing")
+	case len(r.Run) > 0 && !filepath.IsAbs(r.Run[0]):
+		add("Restore.Run", "%q: want the program's absolute path; give its arguments as separate list items", r.Run[0])
+	case isPgBackRest(r) && len(Target(r)) > 0 && hasOption(r, "--type", "--target"):
+		add("Restore.Run", "the options --type and --target cannot be combined with a time or a name")
+	}
+	if r.Limit < 0 {
+		add("Restore.Limit", "%v: must not be negative", r.Limit)
+	}
+	if r.Name != "" && !r.Time.IsZero() {
+		add("Restore.Name", "specify either a time or a name, not both")
+	}
+	if len(r.Name) > longestName || strings.ContainsAny(r.Name, "\x00\r\n") {
+		add("Restore.Name", "%q: want one line of at most %d bytes", r.Name, longestName)
+	}
+	complete := strings.Contains(r.WALCommand, "%f") && strings.Contains(r.WALCommand, "%p")
+	if r.WALCommand != "" && (!complete || strings.ContainsAny(r.WALCommand, "\x00\r\n")) {
+		add("Restore.WALCommand", "want one line that contains %%f (the name of the WAL file) and %%p (the path to copy it to)")
+	}
+}
+
+// The server parameters for a target.
+const timeTarget, nameTarget = "recovery_target_time", "recovery_target_name"
+
+// Target returns the server parameter that stops recovery at the configured time or name, if any.
+func Target(r ha.Restore) map[string]string {
+	switch {
+	case r.Name != "":
+		return map[string]string{nameTarget: r.Name}
+	case !r.Time.IsZero():
+		return map[string]string{timeTarget: r.Time.UTC().Format("2006-01-02 15:04:05.999999-07")}
+	}
+	return map[string]string{}
+}
+
+// stops lists the parameters that end recovery before the end of the archive.
+var stops = [...]string{"recovery_target", timeTarget, nameTarget, "recovery_target_lsn", "recovery_target_xid"} // read-only
+
+// noArchive is the restore_command for a backup that contains all its WAL.
+const noArchive = "exit 1 # %f %p"
+
+// Recovery holds the server parameters for replaying the archive.
+type Recovery map[string]string
+
+// Plan combines the configured restore with the recovery parameters that the backup tool has
+// written. The found function returns the value of such a parameter, or "".
+func Plan(r ha.Restore, found func(name string) string) Recovery {
+	plan := Recovery(Target(r))
+	inherited := []string{"restore_command", "recovery_target_timeline", "recovery_target_inclusive"}
+	if len(plan) == 0 {
+		inherited = append(inherited, stops[:]...)
+	}
+	for _, name := range inherited {
+		if value := found(name); value != "" {
+			plan[name] = value
+		}
+	}
+	if r.WALCommand != "" {
+		plan["restore_command"] = r.WALCommand
+	}
+	switch command := plan["restore_command"]; {
+	case command == "":
+		plan["restore_command"] = noArchive
+	case strings.Contains(command, "pgbackrest"):
+		// The server treats exit codes up to 125 as the end of the archive. pgBackRest exits with 1 for
+		// a missing file, so any higher code is an error that must not end recovery early.
+		plan["restore_command"] = `trap '[ $? -le 1 ] || exit 255' EXIT; ` + command
+	}
+	return plan
+}
+
+// target describes where recovery must stop. It is empty for the end of the archive.
+func (p Recovery) target() string {
+	for _, name := range stops {
+		if p[name] != "" {
+			return fmt.Sprintf("%s = '%s'", name, p[name])
+		}
+	}
+	return ""
+}
+
+// Arguments returns the arguments of the backup tool. pgBackRest also gets the data directory, and
+// the target so that it can choose a backup from before a target time.
+func Arguments(r ha.Restore, dataDir string) []string {
+	args := slices.Clone(r.Run[1:])
+	if !isPgBackRest(r) {
+		return args
+	}
+	if !hasOption(r, "--pg1-path", "--pg-path", "--db-path") {
+		args = append(args, "--pg1-path="+dataDir)
+	}
+	for name, value := range Target(r) {
+		args = append(args, "--type="+strings.TrimPrefix(name, "recovery_target_"), "--target="+value)
+	}
+	return args
+}
+
+func isPgBackRest(r ha.Restore) bool {
+	return len(r.Run) > 0 && filepath.Base(r.Run[0]) == "pgbackrest"
+}
+
+func hasOption(r ha.Restore, names ...string) bool {
+	return slices.ContainsFunc(r.Run, func(arg string) bool {
+		name, _, _ := strings.Cut(arg, "=")
+		return slices.Contains(names, name)
+	})
+}

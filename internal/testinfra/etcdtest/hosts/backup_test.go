@@ -1,0 +1,210 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package hosts
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"go.yaml.in/yaml/v4"
+)
+
+const backupManual = "backup.md"
+
+// addKeys merges the sections of a YAML example into the member files.
+func (n *newcomer) addKeys(example string) {
+	n.Helper()
+	for _, h := range n.hosts {
+		var file map[string]any
+		var sections map[string]map[string]any
+		text, err := os.ReadFile(h.file)
+		must(n, err)
+		must(n, yaml.Load(text, &file))
+		must(n, yaml.Load([]byte(n.localize(h, example)), &sections))
+		for name, keys := range sections {
+			if old, ok := file[name].(map[string]any); ok {
+				maps.Copy(old, keys)
+			} else {
+				file[name] = keys
+			}
+		}
+		text, err = yaml.Dump(file)
+		must(n, err)
+		must(n, os.WriteFile(h.file, text, 0o644))
+	}
+}
+
+// enableArchive applies an example that turns archiving on, and runs the commands that follow it.
+func (n *newcomer) enableArchive(keys, commands string) {
+	n.addKeys(n.example(backupManual, keys))
+	for _, h := range n.hosts {
+		must(n, h.manager.Process.Signal(syscall.SIGHUP))
+	}
+	n.enter(n.hosts[0], `timeout 120 sh -c 'until [ $(gausskit status | grep -c "^ *m[1-3] .*restart pending") = 3 ]; do sleep 1; done'`)
+	n.enter(n.whole(), n.example(backupManual, commands))
+	n.healthy(n.hosts...)
+}
+
+// query runs a statement as the superuser on the primary.
+func (n *newcomer) query(statement string) string {
+	n.Helper()
+	return n.enter(n.whole(), `gausskit sql -d orders "`+statement+`" -- -Atq`)
+}
+
+// archiveAll switches to a new WAL segment, and waits until the previous one is archived.
+func (n *newcomer) archiveAll(wal string) {
+	segment := n.query(fmt.Sprintf("SELECT pg_%sfile_name(pg_switch_%[1]s())", wal))
+	n.enter(n.hosts[0], `timeout 120 sh -c 'until find /mnt/backup -name "`+segment+`*" ! -name "*.tmp" ! -size -2 | grep -q .; do sleep 1; done'`)
+	n.enter(n.whole(), `timeout 120 sh -c 'while [ -e /var/lib/gausskit/data/pg_`+wal+`/archive_status/`+segment+`.ready ]; do sleep 1; done'`)
+}
+
+// loseEverything stops all hosts, and deletes their databases and their store. The member files remain.
+func (n *newcomer) loseEverything() {
+	n.powerOff(n.hosts...)
+	for _, h := range n.hosts {
+		n.enter(h, "rm -r /var/lib/gausskit/*")
+	}
+}
+
+// fingerprint returns a value that changes when a file in a directory changes.
+func (n *newcomer) fingerprint(dir string) string {
+	return n.enter(n.hosts[0], "find "+dir+" -type f -printf '%p %s %T@\\n' | sort | sha256sum")
+}
+
+func (n *newcomer) hasSteps(want string) {
+	n.Helper()
+	if got := n.query("SELECT string_agg(n::text, ' ' ORDER BY n) FROM steps"); got != want {
+		n.Fatalf("the table has the rows %q, want %q", got, want)
+	}
+}
+
+// TestPgBackRest runs the commands of docs/backup.md. The restored clusters keep the source's member
+// files, including its archive settings.
+func TestPgBackRest(t *testing.T) {
+	program, err := exec.LookPath("pgbackrest")
+	if err != nil {
+		t.Skip(err)
+	}
+	n := newNewcomer(t, "postgres")
+	if n == nil {
+		return
+	}
+	n.writeFiles("")
+	first := n.hosts[0]
+	n.enter(first, "install -d -o postgres /mnt/backup")
+	for _, h := range n.hosts {
+		private := "[global]\nlog-level-file=off\ncompress-type=lz4\nlock-path=/var/lib/gausskit/lock\nspool-path=/var/lib/gausskit/spool"
+		text := strings.Replace(n.example(backupManual, "[global]"), "[global]", private, 1)
+		must(t, os.WriteFile(filepath.Join(h.dir, "pgbackrest.conf"), []byte(n.localize(h, text)), 0o644))
+		must(t, os.WriteFile(filepath.Join(h.dir, "pgbackrest"), fmt.Appendf(nil, "#!/bin/sh\nexec %s --config=%s/pgbackrest.conf \"$@\"\n", program, h.dir), 0o755))
+	}
+	n.boot(n.hosts...)
+	n.healthy(n.hosts...)
+	n.enableArchive("archive-push", "stanza-create")
+	for _, h := range n.hosts {
+		n.sees(h, n.example(backupManual, "--if-primary"), map[bool]string{true: "backed up", false: "skipped"}[h == n.whole()])
+	}
+	n.query("CREATE TABLE steps AS SELECT 1 AS n")
+	n.enter(first, "gausskit switchover")
+	n.query("INSERT INTO steps VALUES (2)")
+	target := n.query("SELECT now()")
+	n.query("INSERT INTO steps VALUES (3)")
+	n.enter(n.whole(), "gausskit backup") // too new for the target
+	n.loseEverything()
+	source := n.fingerprint("/mnt/backup/orders")
+
+	restoreTo := func(time string) {
+		n.addKeys(strings.Replace(n.example(backupManual, "restore]"), "2026-03-14 09:30:00+01", time, 1))
+		n.boot(n.hosts...)
+	}
+	restoreTo(time.Now().Format(time.RFC3339Nano))
+	n.await(first, 0, "before the target", "status", "-o", "json")
+	n.enter(first, "gausskit status")
+	for _, h := range n.hosts {
+		must(t, h.end(syscall.SIGUSR1))
+	}
+	restoreTo(target)
+	n.await(first, 0, "restoring a backup", "status")
+	n.enter(first, "gausskit status")
+	n.powerOff(n.hosts...)
+	n.boot(n.hosts...)
+	n.hasSteps("1 2")
+
+	id := n.enter(n.whole(), "cat /var/lib/gausskit/data/gausskit.restored")
+	n.await(first, 0, id, "status")
+	n.expect(first, 2, id, "backup")
+	n.enter(first, "gausskit status; gausskit switchover")
+	n.query("INSERT INTO steps VALUES (4); SELECT pg_switch_wal()")
+	n.sees(n.whole(), "gausskit sql 'SHOW archive_mode'", "off")
+
+	n.oldNew = []string{"20260314-101500", id}
+	n.enableArchive("101500, --stanza", "101500 --stanza=orders stanza-create")
+	n.query("INSERT INTO steps VALUES (5)")
+	n.archiveAll("wal")
+	n.loseEverything()
+	n.addKeys("setup: {restore: {run: [/usr/bin/pgbackrest, --repo1-path=/mnt/backup/" + id + ", --stanza=orders, restore]}}")
+	n.boot(n.hosts...)
+	n.hasSteps("1 2 4 5")
+	n.sees(n.whole(), "gausskit sql 'SHOW archive_mode'", "off") // the files contain the ID of the previous restore
+	if n.fingerprint("/mnt/backup/orders") != source {
+		t.Error("a restored cluster has changed the source's repository")
+	}
+}
+
+// TestOtherBackupTools runs the examples for pg_basebackup and gs_basebackup in docs/backup.md.
+func TestOtherBackupTools(t *testing.T) {
+	for _, c := range []struct{ engine, account, tool, wal string }{{"postgresql", "postgres", "pg_basebackup", "wal"}, {"opengauss", "omm", "gs_basebackup", "xlog"}} {
+		t.Run(c.engine, func(t *testing.T) {
+			if _, err := os.Stat(filepath.Join(os.Getenv("GAUSSHOME"), "bin", c.tool)); err != nil && c.engine == "opengauss" {
+				t.Skip("GAUSSHOME is not set to an installation with gs_basebackup")
+			}
+			n := newNewcomer(t, c.account)
+			if n == nil {
+				return
+			}
+			first := n.hosts[0]
+			n.oldNew = []string{"pg_switch_wal", "pg_switch_" + c.wal, "$(date +%F)", "2026-03-14"}
+			n.writeFiles(" --engine " + c.engine)
+			n.enter(first, "install -d -o "+c.account+" /mnt/backup /mnt/backup/wal")
+			n.addKeys(n.example(backupManual, c.tool))
+			n.boot(n.hosts...)
+			n.healthy(n.hosts...)
+			n.enter(n.whole(), "gausskit backup")
+			n.enter(first, "gausskit switchover")
+			n.query("CREATE TABLE steps AS SELECT 1 AS n")
+			n.enter(n.whole(), n.example(backupManual, "pg_create_restore_point"))
+			n.query("INSERT INTO steps VALUES (2)")
+			n.archiveAll(c.wal)
+			n.loseEverything()
+			source := n.fingerprint("/mnt/backup")
+
+			for _, h := range n.hosts {
+				n.enter(h, "echo Another_password_16 > /etc/gausskit/secrets/replication-password")
+			}
+			n.addKeys(n.example(backupManual, "walCommand"))
+			n.boot(n.hosts...)
+			n.hasSteps("1")
+			n.await(first, 0, "", "switchover", "--yes")
+			n.query("INSERT INTO steps VALUES (3); SELECT pg_switch_wal()")
+			n.powerOff(n.hosts...)
+			n.boot(n.hosts...) // setup.restore is still in the files
+			n.hasSteps("1 3")
+			for _, h := range n.hosts {
+				n.sees(h, "gausskit sql 'SHOW archive_mode'", "off")
+			}
+			if n.sees(first, "gausskit status", "restored from a backup"); n.fingerprint("/mnt/backup") != source {
+				t.Error("the restored cluster has changed the source's archive")
+			}
+		})
+	}
+}
