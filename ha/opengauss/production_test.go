@@ -133,6 +133,12 @@ func TestFailoverInEachRedoMode(t *testing.T) {
 	for name, parameters := range map[string]map[string]string{
 		"parallel": {"recovery_max_workers": "4"},
 		"extreme":  {"recovery_parse_workers": "2", "recovery_redo_workers": "2"},
+		"serial with the supported replication parameters": {
+			"recovery_max_workers": "1", "wal_level": "logical", "enable_slot_log": "on", "hot_standby_feedback": "on",
+			"max_standby_streaming_delay": "5s", "enable_wal_shipping_compression": "on", "wal_sender_timeout": "20s",
+			"wal_receiver_status_interval": "2s", "recovery_time_target": "10", "remote_read_mode": "non_authentication",
+			"enable_cbm_tracking": "on", "archive_mode": "on", "archive_command": "true %p %f",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx, c := t.Context(), realMembers(t, 2, parameters)
