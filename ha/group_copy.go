@@ -93,7 +93,7 @@ func (d groupArbiter) receivesNoWAL() bool {
 	if !o.Answers || o.Recovering || !hasOtherLeader || d.m.DrySince == 0 {
 		return false
 	}
-	return d.reached(d.m.DrySince.Add(d.set.RejoinAfter)) && d.c.Regroup.question() == "" && !d.mustNotStartServer() && d.primaryIsSteady()
+	return d.reached(max(d.m.DrySince, d.m.ReadAt).Add(d.set.RejoinAfter)) && d.c.Regroup.question() == "" && !d.mustNotStartServer() && d.primaryIsSteady()
 }
 
 // counted reports whether the group relies on this member's WAL to regain a majority and leave

@@ -357,7 +357,7 @@ type Machine struct {
 	Rejoined    bool         `json:"rejoined,omitempty"`
 	RejoinFrom  MemberID     `json:"rejoinFrom,omitempty"`
 	DrySince    Instant      `json:"drySince,omitempty"`   // when WAL stopped arriving
-	ReadAt      Instant      `json:"readAt,omitempty"`     // latest observation in which the server was still reading its own WAL
+	ReadAt      Instant      `json:"readAt,omitempty"`     // latest observation in which the server was still reading its own WAL, or had no DCF leader
 	Returns     bool         `json:"returns,omitempty"`    // the server was stopped by the shutdown of an earlier manager process
 	DryLSN      LSN          `json:"dryLsn,omitempty"`     // end of a standby's WAL
 	StillSince  Instant      `json:"stillSince,omitempty"` // when DryLSN was first observed

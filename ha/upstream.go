@@ -34,7 +34,8 @@ func (d *decider) learnStream() {
 		d.m.DryLSN, d.m.StillSince = o.LSN, d.in.View.ObsBegan
 	}
 	d.m.DrySince = d.observedSince(d.m.DrySince, !o.Streaming || d.streamsNothing() || o.NeedsRestart)
-	if o.Recovering && !o.NeedsRestart {
+	joinsGroup := d.set.Arbitration == ArbitrationDCF && (o.Group == nil || !o.Group.Majority)
+	if joinsGroup || (o.Recovering && !o.NeedsRestart) { // no WAL can arrive yet
 		d.m.ReadAt = d.in.View.ObsBegan
 	}
 	if o.Streaming && !d.cascades() && (d.m.State == StateStandby || d.m.State == StateElecting) {
@@ -78,7 +79,8 @@ func (d *decider) streamsNothing() bool {
 	if r.Main { // the main standby follows the timelines of the other cluster's primaries
 		newest = max(newest, d.leader().Status.Timeline)
 	}
-	stuckOnOldTimeline := d.m.DrySince != 0 && o.Timeline < newest
+	// A follower in an idle DCF group reports the old timeline until the new leader writes WAL.
+	stuckOnOldTimeline := d.m.DrySince != 0 && o.Timeline < newest && d.set.Arbitration != ArbitrationDCF
 	return stuckOnOldTimeline || (up != nil && up.Status.LSN > o.LSN && up.Status.Timeline >= o.Timeline)
 }
 
