@@ -414,7 +414,8 @@ func (a *Admin) await(ctx context.Context, p Plan, id string) (Answer, error) {
 // is elected.
 func (p *Plan) checkGoal(c *Cluster, ans Answer) Answer {
 	moves := p.Order.Kind == OrderSwitchover || p.Order.Kind == OrderFailover
-	if !moves || ans.Code != AnswerDone || ans.Primary != p.Primary || p.Target == p.Primary {
+	newTerm := ans.Code == AnswerDone || (ans.Code == AnswerFailed && ans.Term > p.Term)
+	if !moves || !newTerm || ans.Primary != p.Primary || p.Target == p.Primary {
 		return ans
 	}
 	why := "see its manager's log"
@@ -422,6 +423,8 @@ func (p *Plan) checkGoal(c *Cluster, ans Answer) Answer {
 		why = "its manager is not running"
 	} else if problem := cmp.Or(m.Status.Problem, m.Status.Unfit); problem != "" {
 		why = problem
+	} else if c.Reign.Former == p.Target {
+		why = "its promotion failed or was vetoed by a hook; " + why
 	}
 	ans.Code, ans.Why = AnswerFailed, fmt.Sprintf("%s is the primary again, because %s did not take over: %s", ans.Primary, p.Target, why)
 	return ans

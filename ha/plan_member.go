@@ -168,7 +168,7 @@ func (p *Plan) planReinit(c *Cluster, primary bool) {
 		p.Refused = "there is no primary to copy from"
 		return
 	case !spare && !o.Force:
-		p.Refused = fmt.Sprintf("%s has the only copy besides %s's that the synchronous set relies on: fewer than %d other standbys are streaming",
+		p.Refused = fmt.Sprintf("%s has the only copy besides %s's that the synchronous set relies on: fewer than %d other standbys are streaming; use force to replace its data anyway",
 			o.Member, holder, c.Settings.Durability.K)
 		return
 	case !spare:
