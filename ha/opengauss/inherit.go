@@ -37,10 +37,11 @@ func (e *Engine) inherit(ctx context.Context, up ha.Upstream) error {
 	if !missing && !e.isBare(conf.Parse(confFile, string(text))) {
 		return nil
 	}
-	f := e.sampleConf()
+	f, sampled := e.sampleConf()
 	theirs, err := e.settingsOf(ctx, up)
 	if err == nil {
 		err = e.adopt(f, theirs)
+		e.adoptExtensionSettings(ctx, up, f, sampled)
 	}
 	switch {
 	case ctx.Err() != nil:
@@ -70,21 +71,39 @@ func (e *Engine) isBare(f *conf.File) bool {
 }
 
 // sampleConf returns the sample file that gs_initdb starts from. Only the comments are of interest:
-// the returned file sets no parameter.
-func (e *Engine) sampleConf() *conf.File {
+// the returned file sets no parameter. The names are the parameters that the sample had set.
+func (e *Engine) sampleConf() (f *conf.File, names []string) {
 	text, err := os.ReadFile(filepath.Join(e.in.Home, "share", "postgresql", "postgresql.conf.sample"))
 	if err != nil {
 		text = nil
 	}
-	f := conf.Parse(confFile, string(text))
-	var names []string
+	f = conf.Parse(confFile, string(text))
 	for s := range f.Settings() {
 		names = append(names, s.Name)
 	}
 	for _, name := range names {
 		f.Unset(name)
 	}
-	return f
+	return f, names
+}
+
+// adoptExtensionSettings copies the named parameters that belong to extensions, which pg_settings
+// omits unless the extension is loaded. gs_initdb sets dolphin.nulls_minimal_policy, which
+// determines how NULL sorts in a database with compatibility B.
+func (e *Engine) adoptExtensionSettings(ctx context.Context, up ha.Upstream, f *conf.File, names []string) {
+	const undefined = "42704" // the upstream does not set the parameter
+	for _, name := range names {
+		if !strings.Contains(name, ".") {
+			continue
+		}
+		rows, err := e.queryUpstream(ctx, up, "SHOW "+name)
+		if err == nil {
+			err = f.Set(name, rows[0][0].Value)
+		}
+		if err != nil && !hasCode(err, undefined) {
+			e.log.Warn("cannot copy a parameter from the upstream; add it to server.parameters", zap.String("parameter", name), zap.Error(err))
+		}
+	}
 }
 
 // queryUpstream runs a statement that returns at least one row. It retries, because a server that

@@ -87,3 +87,19 @@ func TestConfigurationOfAnUpstreamThatHasJustStarted(t *testing.T) {
 		t.Errorf("after %d cut sessions: work_mem %+v", refused.Load(), s)
 	}
 }
+
+// TestCopyInheritsExtensionSettings checks a parameter that gs_initdb sets and pg_settings omits.
+func TestCopyInheritsExtensionSettings(t *testing.T) {
+	ctx, c := t.Context(), realMembers(t, 2, nil)
+	noError(t, c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}), c[1].Wipe(),
+		c[1].engine.Rejoin(ctx, ha.RejoinSpec{Upstream: c[0].Upstream()}))
+	policy := func(m *member) string {
+		f, err := conf.Open(filepath.Join(m.cfg.DataDir, "postgresql.conf"))
+		noError(t, err)
+		s, _ := f.Get("dolphin.nulls_minimal_policy")
+		return s.Value
+	}
+	if got, want := policy(c[1]), policy(c[0]); got != want {
+		t.Errorf("the copy has %q, and its upstream has %q", got, want)
+	}
+}
