@@ -153,7 +153,8 @@ func (l *lab) configure(i int) {
 		for j, port := range l.ports {
 			nodes = append(nodes, fmt.Sprintf(`{"stream_id":1,"node_id":%d,"ip":"127.0.0.1","port":%d,"role":"FOLLOWER"}`, j+1, port+2))
 		}
-		lines = append(lines, "enable_dcf = on", "dcf_ssl = off", "dcf_election_timeout = 10", fmt.Sprint("dcf_node_id = ", i+1),
+		// The first election takes up to 20 election timeouts, and newLab waits for two minutes.
+		lines = append(lines, "enable_dcf = on", "dcf_ssl = off", "dcf_election_timeout = 3", fmt.Sprint("dcf_node_id = ", i+1),
 			"dcf_config = '["+strings.Join(nodes, ",")+"]'",
 			"dcf_data_path = '"+filepath.Join(l.dir, name, "dcf_data")+"'", "dcf_log_path = '"+filepath.Join(l.dir, name, "dcf_log")+"'")
 	} else {
