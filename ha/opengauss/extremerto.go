@@ -19,11 +19,11 @@ func (c *Client) usesExtremeRTO(ctx context.Context) bool {
 	return workers > 1
 }
 
-// observeExtremeRTO corrects the observation of a standby that seems to be reading its own WAL.
-// With extreme RTO every attempt to reconnect resets the received position, and redo does not count
-// as done (extreme_rto/page_redo.cpp: StartRequestXLogFromStream). The redo statistics still show
-// both the position and whether redo is done.
-func (e *Engine) observeExtremeRTO(ctx context.Context, o *ha.Observation) error {
+// observeRedo corrects the observation of a standby that seems to be reading its own WAL. A failed
+// attempt to connect can reset the received position, and the connection lock does not always show
+// that redo is done: not with extreme RTO (extreme_rto/page_redo.cpp: StartRequestXLogFromStream),
+// and not on a server without channels. The redo statistics report both facts in every case.
+func (e *Engine) observeRedo(ctx context.Context, o *ha.Observation) error {
 	redo, err := e.watch.Redo(ctx)
 	if err == nil && !redo.CaughtAt.IsZero() {
 		o.Recovering, o.LSN = false, max(o.LSN, redo.Received)

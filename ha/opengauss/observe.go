@@ -239,7 +239,8 @@ func (e *Engine) observeStandby(ctx context.Context, s HAState, p Position, o *h
 		return err
 	}
 	lock, err := e.watch.ConnLock(ctx)
-	if err != nil || lock.Mode == ConnAny {
+	lockUnknown := err != nil
+	if lockUnknown || lock.Mode == ConnAny {
 		// The server reports the lock only if it has a channel, and it does not read the file until
 		// a receiver has connected.
 		if lock.ConnLock, err = e.readLock(); err != nil {
@@ -248,8 +249,8 @@ func (e *Engine) observeStandby(ctx context.Context, s HAState, p Position, o *h
 	}
 	o.Streaming = streams && !lock.isDeaf() // a receiver that has connected will disconnect
 	o.Recovering = r == nil && p.Received == 0 && !lock.RedoDone
-	if o.Recovering && e.watch.usesExtremeRTO(ctx) {
-		if err := e.observeExtremeRTO(ctx, o); err != nil {
+	if o.Recovering && (lockUnknown || e.watch.usesExtremeRTO(ctx)) {
+		if err := e.observeRedo(ctx, o); err != nil {
 			return err
 		}
 	}
