@@ -191,6 +191,16 @@ func (d grantArbiter) electionFailed() bool {
 	return d.reached(d.m.FreeSince.Add(d.set.ElectionWait + 8*d.set.StoreLimit))
 }
 
+// strandedByElection reports whether this member's election against a working primary has timed
+// out, and the member has never received WAL of that primary's timeline. Its WAL may have diverged
+// at an earlier fork, so it must rejoin. Waiting for RejoinAfter is not enough: if this is the only
+// voting standby, it starts the next election first, and that resets the timer.
+func (d *decider) strandedByElection() bool {
+	o, r := &d.in.View.Obs, &d.c.Reign
+	timedOut := d.m.State == StateElecting && d.m.Doubt == r.Term && grantArbiter{d}.electionFailed()
+	return timedOut && d.holderServes() && o.Timeline != 0 && o.Timeline < r.Timeline
+}
+
 // mayAttach reports whether this member may receive WAL from the holder. Receiving is forbidden
 // while the member's stored status may contain a promise to stay detached. It is also forbidden
 // while the cached records predate the withdrawal of that promise.

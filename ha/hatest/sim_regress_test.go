@@ -83,6 +83,7 @@ func brokenSeeds() []brokenSeed {
 
 func moreBrokenSeeds() []brokenSeed {
 	return []brokenSeed{
+		{9200000040, hatest.ThemeOf(9200000040), "the only voting standby had diverged at an earlier fork, and its repeated elections kept it from rejoining"},
 		{104414, hatest.ThemeCut, "a founder that froze kept a database of its own"},
 		{122575, hatest.ThemeOps, "a founder whose lease was revoked kept a database of its own"},
 		{134422, hatest.ThemeCut, "a switchover on record, and the heir had not got the end of the log"},
