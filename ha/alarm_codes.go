@@ -174,6 +174,8 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmNoFailSafe, severity: SeverityWarning},
 	{code: AlarmPartnerUnreachable, severity: SeverityWarning},
 	{code: AlarmForeignTimeline, severity: SeverityWarning, shared: true},
+	{code: AlarmRestoreSkipped, severity: SeverityWarning, shared: true},
+	{code: AlarmArchiveDisabled, severity: SeverityWarning, shared: true},
 	{code: AlarmSlotsAtRisk, severity: SeverityWarning},
 	{code: AlarmLeftoverSlots, severity: SeverityWarning},
 
@@ -181,6 +183,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmGroupCopying, severity: SeverityInfo},
 	{code: AlarmStarting, severity: SeverityInfo, blocks: true},
 	{code: AlarmRejoining, severity: SeverityInfo},
+	{code: AlarmRestoring, severity: SeverityInfo},
 }
 
 // AlarmCodes returns all codes that this release knows.
