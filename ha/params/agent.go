@@ -79,6 +79,8 @@ type Agent struct {
 // savedState is the content of [AgentConfig].File.
 type savedState struct {
 	SystemID string `json:"systemId"` // the database that the values belong to
+	// FormerID is the system identifier that the same database had before its last major upgrade.
+	FormerID string `json:"formerId,omitempty"`
 	Record   Record `json:"record"`
 	Applied  Set    `json:"applied"` // the cluster's values in the server's files
 	// Proven holds the cluster's parameters at the last time that the server needed no restart.

@@ -14,10 +14,11 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
 const (
-	pollInterval  = 250 * time.Millisecond // between looks at the members' status
+	pollInterval  = 250 * time.Millisecond // between checks of the members' status
 	retryInterval = 10 * time.Second       // between attempts to apply values after a failure
 	stepTimeout   = 30 * time.Second       // the engine may be busy with a copy for hours
 )
@@ -93,15 +94,21 @@ func (a *Agent) step(ctx context.Context, m Manager, s dcs.Snapshot) error {
 		switch status.SystemID {
 		case "": // it is not known yet whether the store describes the same database
 			return nil
-		case a.state.SystemID:
+		case a.state.SystemID, a.state.FormerID:
 			if err = replace(ctx, a.cfg.Store, a.keys.record(), rev, a.state.Record, 0); err == nil {
 				a.cfg.Logger.Info("restored the cluster's parameters and rules in the store")
 			}
 			return err
 		}
+		kept := a.cfg.File + ".previous"
+		if err := atomicfile.Write(kept, encode(a.state.Record.Current), 0o600, atomicfile.Owner{}); err != nil {
+			return err
+		}
+		a.cfg.Logger.Warn("the cluster has a new database, so the previous database's parameters and rules no longer apply; to keep them, run gausskit edit-config --server --file " + kept)
+		a.state.SystemID = ""
 	}
-	if status.SystemID != "" {
-		a.state.SystemID = status.SystemID
+	if status.SystemID != "" && status.SystemID != a.state.SystemID {
+		a.state.FormerID, a.state.SystemID = a.state.SystemID, status.SystemID
 	}
 	a.apply(ctx, record)
 	a.start()
@@ -126,12 +133,22 @@ func (a *Agent) apply(ctx context.Context, record Record) {
 	// The member may have been down when the change was proposed, so the values are validated again.
 	if r := a.review(ctx, a.state.Applied, want); len(r.Problems) > 0 {
 		a.failure = strings.Join(r.Problems, "; ")
+		a.applyRules(ctx, record.Current.Access)
 	} else if err := a.configure(ctx, want); err != nil {
 		a.failure = err.Error()
 	} else {
 		a.cfg.Logger.Info("applied the cluster's parameters and rules", zap.Int("change", record.lastChange().ID))
 	}
 	a.retryAt, a.rejected = time.Now().Add(retryInterval), a.failure != "" && ctx.Err() == nil
+}
+
+// applyRules applies the cluster's rules although this member rejects a parameter. Otherwise clients
+// could not log in after a failover to this member, and revoked rules would stay in effect.
+func (a *Agent) applyRules(ctx context.Context, rules []string) {
+	next := Set{Parameters: a.state.Applied.Parameters, Access: rules}
+	if !next.Equal(a.state.Applied) && len(a.review(ctx, a.state.Applied, next).Problems) == 0 {
+		_ = a.configure(ctx, next) // the alarm is raised in any case, and the agent retries
+	}
 }
 
 // publish ends this member's trial if the result is known, and otherwise updates the member's report.

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -281,6 +282,60 @@ func TestLostRecordIsRestored(t *testing.T) {
 			if r, err := c.Record(c.Context()); err != nil || len(r.Changes) != 2 {
 				c.Fatalf("%+v: %v", r, err)
 			}
+		}
+	})
+}
+
+func TestRulesApplyDespiteARejectedParameter(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		want := params.Set{Parameters: map[string]string{"rejected_by": "m4"}, Access: []string{"host all all samenet md5"}}
+		p, err := c.Plan(c.Context(), params.Request{Edit: func(s *params.Set) error { *s = want; return nil }})
+		c.must(err)
+		c.apply(p, nil, "")
+		c.join()
+		if got, err := params.Saved(filepath.Join(c.dir, "m4")); !got.Equal(params.Set{Access: want.Access}) {
+			c.Errorf("m4 applied %+v: %v", got, err)
+		}
+	})
+}
+
+// withDatabase is a manager that reports another system identifier.
+type withDatabase struct {
+	params.Manager
+	id string
+}
+
+func (m withDatabase) Cluster() (ha.ClusterStatus, bool) {
+	s, known := m.Manager.Cluster()
+	s.SystemID = m.id
+	return s, known
+}
+
+// The values are restored in a store that predates a major upgrade, and are set aside for an
+// unrelated database.
+func TestValuesBelongToTheirDatabase(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		c.apply(c.plan("a", "1", false), nil, "")
+		for _, s := range c.servers {
+			s.stopAgent()
+		}
+		for _, step := range []struct {
+			id, want string
+			lost     bool
+		}{{"old", "1", false}, {"upgraded", "1", false}, {"old", "1", true}, {"unrelated", "", true}} {
+			if step.lost {
+				_, err := c.store.Commit(c.Context(), dcs.Txn{Then: []dcs.Op{{Key: "orders/parameters/record", Delete: true}}})
+				c.must(err)
+			}
+			ctx, cancel := context.WithTimeout(c.Context(), 5*time.Second)
+			c.servers[0].agent.Run(ctx, withDatabase{c.servers[0].node, step.id})
+			cancel()
+			if r, err := c.Record(c.Context()); err != nil || r.Current.Parameters["a"] != step.want {
+				c.Fatalf("%+v: %+v, %v", step, r, err)
+			}
+		}
+		if text, err := os.ReadFile(filepath.Join(c.dir, "m1.previous")); !strings.Contains(string(text), `"a"`) {
+			c.Errorf("the values were not kept: %s, %v", text, err)
 		}
 	})
 }
