@@ -19,7 +19,7 @@ type Restore struct {
 	// Limit is the timeout for the program. Zero means no timeout. It does not apply to WAL replay.
 	Limit time.Duration
 	// WALCommand is the restore_command that reads the source cluster's WAL archive. The default is
-	// the restore_command in the restored configuration.
+	// the restore_command in the restored configuration. "none" replays only the WAL in the backup.
 	WALCommand string
 	// Time stops recovery after the last transaction that committed at or before this time.
 	Time time.Time

@@ -26,8 +26,8 @@ type Restore struct {
 	Run []string `json:"run,omitempty" yaml:"run,omitempty"`
 	// Limit is the timeout for the program. It does not apply to WAL replay. Default 24 h.
 	Limit ha.Duration `json:"limit,omitempty" yaml:"limit,omitempty"`
-	// WALCommand is the restore_command that reads the source cluster's WAL archive. Default: the
-	// restore_command in the restored files.
+	// WALCommand is the restore_command that reads the source cluster's WAL archive, or none to replay
+	// only the WAL in the backup. Default: the restore_command in the restored files.
 	WALCommand string `json:"walCommand,omitempty" yaml:"walCommand,omitempty"`
 	// Time is the time to recover to, with a UTC offset, such as 2026-03-14 09:30:00+01. Default: the
 	// end of the archive.

@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"go.uber.org/zap"
+	"golang.org/x/sys/unix"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/atomicfile"
@@ -113,7 +114,8 @@ func (j *Job) fetch(ctx context.Context) error {
 		ctx, cancel = context.WithTimeoutCause(ctx, j.Limit, fmt.Errorf("timed out after %v", j.Limit))
 		defer cancel()
 	}
-	id, target := time.Now().UTC().Format(idLayout), Target(j.Restore)
+	began := time.Now()
+	id, target := began.UTC().Format(idLayout), Target(j.Restore)
 	j.begin("running " + j.Run[0])
 	output, err := j.follow(ctx, command.Cmd{
 		Path: j.Run[0], Args: Arguments(j.Restore, j.DataDir),
@@ -122,7 +124,7 @@ func (j *Job) fetch(ctx context.Context) error {
 	if err != nil {
 		return output.explain(err)
 	}
-	if err := errors.Join(j.checkBackup(), j.checkLinks(), os.Chmod(j.DataDir, 0o700)); err != nil {
+	if err := errors.Join(j.checkBackup(), j.checkLinks(began), os.Chmod(j.DataDir, 0o700)); err != nil {
 		return err
 	}
 	// The slots belong to the source cluster's standbys and subscribers. In openGauss, a slot can also
@@ -148,8 +150,9 @@ func (j *Job) checkBackup() error {
 }
 
 // checkLinks rejects a backup whose tablespace or WAL directory is used by a running server, which
-// happens when the backup is restored on a host of the source cluster.
-func (j *Job) checkLinks() error {
+// happens when the backup is restored on a host of the source cluster. It also rejects a directory
+// that the tool has not filled, such as one inside the backup, because recovery would modify it.
+func (j *Job) checkLinks(began time.Time) error {
 	links := func(dataDir string) (all []string) {
 		for _, pattern := range []string{"pg_tblspc/*", "pg_wal", "pg_xlog"} {
 			found, _ := filepath.Glob(filepath.Join(dataDir, pattern)) // fails only for a malformed pattern
@@ -173,7 +176,29 @@ func (j *Job) checkLinks() error {
 			return fmt.Errorf("the backup refers to the directory %s, which another server on this host is using; restore that directory to another path", dir)
 		}
 	}
+	for _, dir := range ours {
+		if file := fileChangedBefore(dir, began); file != "" {
+			return fmt.Errorf("the restored database would modify %s, which the tool has not written; copy tablespaces and WAL to empty directories, and link to the copies", file)
+		}
+	}
 	return nil
+}
+
+// fileChangedBefore returns a file below dir that was last changed before t, or "". It compares the
+// inode's change time, because copying tools preserve the modification time.
+func fileChangedBefore(dir string, t time.Time) (file string) {
+	const clockError = 5 * time.Second                                                // of a network file system
+	dir, _ = filepath.EvalSymlinks(dir)                                               // the server reports a missing directory
+	_ = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error { // the callback never fails
+		var st unix.Stat_t
+		regular := err == nil && entry.Type().IsRegular() && unix.Lstat(path, &st) == nil
+		if regular && t.Sub(time.Unix(st.Ctim.Unix())) > clockError {
+			file = path
+			return fs.SkipAll
+		}
+		return nil
+	})
+	return file
 }
 
 func sameFile(a, b string) bool {
@@ -187,6 +212,9 @@ const pidFile = "postmaster.pid"
 // Recover runs a temporary server until it has replayed the archive, and then shuts it down. The
 // caller must have written the plan to the server's configuration. The server exits with this process.
 func (j *Job) Recover(ctx context.Context, server command.Cmd, plan Recovery) error {
+	if plan["restore_command"] == noArchive && plan.target() == "" && j.WALCommand != backupOnly {
+		return errors.New("the backup has no restore_command, so all changes after the backup would be missing; set walCommand to a command that reads the WAL archive, or to none")
+	}
 	step := "replaying WAL up to " + cmp.Or(plan.target(), "the end of the archive")
 	if j.begin(step); plan["restore_command"] == noArchive {
 		j.Log.Warn("no restore_command is configured for the restore, so only the WAL inside the backup is replayed")

@@ -32,9 +32,9 @@ func Validate(r ha.Restore, add func(field, format string, args ...any)) {
 	if len(r.Name) > longestName || strings.ContainsAny(r.Name, "\x00\r\n") {
 		add("Restore.Name", "%q: want one line of at most %d bytes", r.Name, longestName)
 	}
-	complete := strings.Contains(r.WALCommand, "%f") && strings.Contains(r.WALCommand, "%p")
+	complete := r.WALCommand == backupOnly || (strings.Contains(r.WALCommand, "%f") && strings.Contains(r.WALCommand, "%p"))
 	if r.WALCommand != "" && (!complete || strings.ContainsAny(r.WALCommand, "\x00\r\n")) {
-		add("Restore.WALCommand", "want one line that contains %%f (the name of the WAL file) and %%p (the path to copy it to)")
+		add("Restore.WALCommand", "want none, or one line that contains %%f (the name of the WAL file) and %%p (the path to copy it to)")
 	}
 }
 
@@ -58,6 +58,9 @@ var stops = [...]string{"recovery_target", timeTarget, nameTarget, "recovery_tar
 // noArchive is the restore_command for a backup that contains all its WAL.
 const noArchive = "exit 1 # %f %p"
 
+// backupOnly is the WALCommand that requests a restore without an archive.
+const backupOnly = "none"
+
 // Recovery holds the server parameters for replaying the archive.
 type Recovery map[string]string
 
@@ -78,7 +81,7 @@ func Plan(r ha.Restore, found func(name string) string) Recovery {
 		plan["restore_command"] = r.WALCommand
 	}
 	switch command := plan["restore_command"]; {
-	case command == "":
+	case command == "", command == backupOnly:
 		plan["restore_command"] = noArchive
 	case strings.Contains(command, "pgbackrest"):
 		// The server treats exit codes up to 125 as the end of the archive. pgBackRest exits with 1 for

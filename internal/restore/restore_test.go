@@ -19,6 +19,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/filelock"
 	"github.com/gausskit/gausskit/internal/restore"
 )
@@ -160,5 +161,19 @@ func TestSkippedRestoreIsReported(t *testing.T) {
 	newJob(t, "true").Report(&o, map[string]string{"archive_command": "cp"})
 	if list := o.Warnings.List(); len(list) != 1 || list[0].Code != ha.AlarmRestoreSkipped {
 		t.Errorf("got the warnings %v", list)
+	}
+}
+
+func TestLinkToExistingFilesIsRefused(t *testing.T) {
+	j := newJob(t, "mkdir global pg_tblspc; head -c 99 /dev/zero > global/pg_control; ln -s /bin pg_tblspc/1") // any directory with old files
+	wants(t, j.Do(t.Context(), nil), "which the tool has not written")
+}
+
+func TestRestoreWithoutArchiveMustBeRequested(t *testing.T) {
+	for walCommand, want := range map[string]string{"": "set walCommand", "none": "exit status 1"} {
+		j := newJob(t, "true")
+		j.WALCommand = walCommand
+		plan := restore.Plan(j.Restore, func(string) string { return "" })
+		wants(t, j.Recover(t.Context(), command.Cmd{Path: "/bin/false"}, plan), want)
 	}
 }
