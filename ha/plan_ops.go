@@ -89,6 +89,8 @@ func (p *Plan) planPause(c *Cluster) {
 	switch {
 	case p.Order.Reason == "":
 		p.Refused = "a pause needs a reason"
+	case c.Pause.Upgrade:
+		p.Refused = "a major upgrade has paused the cluster; wait for it, or run gausskit upgrade --undo"
 	case c.Paused() && !p.Order.Force:
 		p.refuse("already paused by %s: %s", c.Pause.By, c.Pause.Reason)
 	case c.Paused():

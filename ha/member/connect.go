@@ -107,7 +107,7 @@ type localServer struct {
 }
 
 func (c *Config) localServer(ctx context.Context) (s localServer, err error) {
-	s.dsn, s.bin = c.LocalDSN(), c.Server.Programs
+	s.dsn = c.LocalDSN()
 	if s.account, err = c.account(); err != nil {
 		return s, c.origin.problem("server.osUser", "%v", err)
 	}
@@ -115,10 +115,8 @@ func (c *Config) localServer(ctx context.Context) (s localServer, err error) {
 		var in opengauss.Installation
 		in, err = opengauss.FindInstallation(c.Server.Programs)
 		s.bin, s.env = filepath.Join(in.Home, "bin"), []string{"GAUSSHOME=" + in.Home, "LD_LIBRARY_PATH=" + filepath.Join(in.Home, "lib")}
-	} else if s.bin == "" {
-		var found postgres.Binaries
-		found, err = postgres.FindBinaries(ctx)
-		s.bin = found.Dir
+	} else {
+		s.bin, err = postgres.BinDirFor(ctx, postgres.Config{DataDir: c.DataDir, BinDir: c.Server.Programs, UpgradeBinDir: c.Server.UpgradePrograms})
 	}
 	if err != nil {
 		return s, c.origin.problem("server.programs", "%v", err)

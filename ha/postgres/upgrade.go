@@ -38,6 +38,22 @@ func (p *programs) upgradeBinaries(ctx context.Context, major int) (Binaries, er
 	return b, err
 }
 
+// BinDirFor returns the directory of the programs that match the data in cfg.DataDir. After a major
+// upgrade, that is cfg.UpgradeBinDir rather than cfg.BinDir.
+func BinDirFor(ctx context.Context, cfg Config) (string, error) {
+	major, _ := pgdata.MajorOf(cfg.DataDir) // 0 if the data is absent or unreadable; any version then matches
+	if cfg.UpgradeBinDir != "" {
+		if b, err := (&programs{cfg: &cfg}).upgradeBinaries(ctx, major); err == nil {
+			return b.Dir, nil
+		}
+	}
+	if cfg.BinDir != "" {
+		return cfg.BinDir, nil
+	}
+	b, err := findBinaries(ctx, major)
+	return b.Dir, err
+}
+
 // newer returns the programs of a newer major version, set up to work on pgdata.NewDir. It accepts
 // only programs that a restarted manager would find again.
 func (p *programs) newer(ctx context.Context, major int) (*programs, error) {
@@ -104,7 +120,7 @@ func (e *Engine) Convert(ctx context.Context, major int) error {
 			return err
 		}
 	}
-	if err := errors.Join(atomicfile.SyncDir(next.cfg.DataDir), atomicfile.SyncDir(e.dir.Path(pgdata.UpgradeDir)), e.dir.WriteBundle(v)); err != nil {
+	if err := errors.Join(atomicfile.SyncDir(next.cfg.DataDir), e.dir.WriteBundle(v), atomicfile.SyncDir(e.dir.Path(pgdata.UpgradeDir))); err != nil {
 		return err
 	}
 	return e.dir.RecordConversion(v)

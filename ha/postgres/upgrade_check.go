@@ -53,6 +53,9 @@ func (e *Engine) PrepareUpgrade(ctx context.Context, major int) (notes []string,
 	if err := e.createNewDatabase(ctx, next, old); err != nil {
 		return nil, err
 	}
+	if err := e.dir.CheckReplaceable(); err != nil {
+		return nil, err
+	}
 	if notes, err = e.tryNewServer(ctx, next, old); err != nil {
 		return nil, err
 	}

@@ -32,12 +32,16 @@ func (e *Engine) rejoinUpgraded(ctx context.Context, spec ha.RejoinSpec, upstrea
 		return err
 	}
 	v, failure := e.unpackBundle(ctx, next, conn, upstream.SystemID)
+	disconnected := conn.IsClosed()
 	if closeSession(conn); failure == nil {
 		if err := e.finishConversion(ctx, v); err != nil {
 			return err
 		}
 		e.log.Info("upgraded this standby without copying its tables", zap.Int("version", v.ToMajor))
 		return errors.Join(e.startCopied(ctx, spec.Upstream), os.RemoveAll(e.dir.Path(pgdata.UpgradeDir)))
+	}
+	if disconnected { // the next attempt can still reuse the table files
+		return fmt.Errorf("cannot fetch the new system catalogs: %w", failure)
 	}
 	// If the upstream has failed, the old data may be the last copy of the database.
 	if _, err := e.peers.readWAL(ctx, spec.Upstream); err != nil {
@@ -46,7 +50,7 @@ func (e *Engine) rejoinUpgraded(ctx context.Context, spec ha.RejoinSpec, upstrea
 	if spec.NoCopy {
 		return fmt.Errorf("%w: %w", ha.ErrNeedsRejoin, failure)
 	}
-	if err := errors.Join(e.discard(ctx), e.conf.SaveCertificate()); err != nil {
+	if err := errors.Join(e.discard(ctx), e.conf.SaveCertificate(), e.peers.checkCopyCapacity(ctx, spec.Upstream)); err != nil {
 		return err
 	}
 	if err := e.dir.MarkIncomplete("upgrade from " + spec.Upstream.Address); err != nil {

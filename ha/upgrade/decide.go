@@ -39,7 +39,7 @@ func decide(me ha.MemberID, r Record, c *ha.Cluster, local *ha.Conversion) (acti
 	case local != nil && (r.Phase != Converting || r.Primary != me):
 		return actDiscard, ""
 	case r.Phase.Undoable():
-		return decideUncommitted(me, r, c, converted)
+		return decideUncommitted(me, r, c, local)
 	case c.Pause.Upgrade:
 		orphaned := c.Pause.Until == 0 // a store recovery has restored the pause without the upgrade's record
 		if orphaned || !alive(c, c.Reign.Holder) || (c.Reign.Holder == me && mayResume(c)) {
@@ -56,7 +56,7 @@ func decide(me ha.MemberID, r Record, c *ha.Cluster, local *ha.Conversion) (acti
 	return actWait, ""
 }
 
-func decideUncommitted(me ha.MemberID, r Record, c *ha.Cluster, converted bool) (action, string) {
+func decideUncommitted(me ha.MemberID, r Record, c *ha.Cluster, local *ha.Conversion) (action, string) {
 	switch {
 	case !alive(c, r.Primary):
 		return actUndo, fmt.Sprintf("the manager of %s stopped", r.Primary)
@@ -68,10 +68,27 @@ func decideUncommitted(me ha.MemberID, r Record, c *ha.Cluster, converted bool) 
 		return actWait, ""
 	case r.Phase == Preparing:
 		return actConvert, ""
-	case converted:
-		return actCommit, ""
+	case local == nil || local.To == "":
+		return actUndo, fmt.Sprintf("the manager of %s was restarted during the conversion", me)
+	case caughtUp(c, local.Checkpoint) < c.Settings.Durability.K:
+		return actUndo, "too few standbys have all of the primary's WAL, so commits on the new version would wait for a full copy"
 	}
-	return actUndo, fmt.Sprintf("the manager of %s was restarted during the conversion", me)
+	return actCommit, ""
+}
+
+// caughtUp counts the standbys that have received the primary's shutdown checkpoint and are allowed to
+// confirm commits. Such a standby keeps its table files during the upgrade.
+func caughtUp(c *ha.Cluster, checkpoint ha.LSN) (n int) {
+	for i := range c.Members {
+		if m := &c.Members[i]; mayConfirm(c, m) && m.Name != c.Reign.Holder && m.Status.LSN > checkpoint {
+			n++
+		}
+	}
+	return n
+}
+
+func mayConfirm(c *ha.Cluster, m *ha.Member) bool {
+	return current(c, m) && !m.Status.Tags.NeverSync && !m.Status.Tags.Cascade
 }
 
 // mayResume reports whether the pause can end without causing a failover.
@@ -101,7 +118,7 @@ func writable(c *ha.Cluster) bool {
 // confirming counts the standbys that can confirm commits now.
 func confirming(c *ha.Cluster) (n int) {
 	for i := range c.Members {
-		if m := &c.Members[i]; current(c, m) && m.Status.Streaming && !m.Status.Tags.NeverSync && !m.Status.Tags.Cascade {
+		if m := &c.Members[i]; mayConfirm(c, m) && m.Status.Streaming {
 			n++
 		}
 	}

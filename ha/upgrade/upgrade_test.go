@@ -89,7 +89,7 @@ func (w *world) put(name string, value any) {
 }
 
 func (w *world) publish(systemID string) {
-	s := ha.MemberStatus{State: ha.StateStandby, Role: ha.RoleStandby, Data: ha.DataPresent, Running: true, Streaming: true, Upstream: "m1", SystemID: systemID, Timeline: 2}
+	s := ha.MemberStatus{State: ha.StateStandby, Role: ha.RoleStandby, Data: ha.DataPresent, Running: true, Streaming: true, Upstream: "m1", SystemID: systemID, Timeline: 2, LSN: 1}
 	w.put("members/m2", s)
 	w.put("members/m3", s)
 	s.State, s.Role, s.Writable, s.Streaming, s.Upstream = ha.StatePrimary, ha.RolePrimary, true, false, ""
@@ -293,5 +293,29 @@ func FuzzVersions(f *testing.F) {
 				w.Errorf("an unchanged version gives %q", got)
 			}
 		})
+	})
+}
+
+// While pg_upgrade runs, an operator cannot replace the upgrade's pause, and the loss of the standbys
+// undoes the upgrade.
+func TestConversionNeedsItsPauseAndStandbys(t *testing.T) {
+	inWorld(t, "PostgreSQL 15.1", "PostgreSQL 15.1", func(w *world) {
+		p, err := w.Major(w.Context(), 18)
+		if err != nil {
+			w.Fatal(err)
+		}
+		ctx, cancel := context.WithTimeout(w.Context(), 2*time.Second)
+		defer cancel()
+		_ = upgrade.Run(ctx, p, nil) // interrupted during the conversion
+		pause, _ := ha.NewAdmin(w.Store, w.Cluster, "test").Plan(w.Context(), ha.Order{Kind: ha.OrderPause, Reason: "test", Force: true})
+		if !strings.Contains(pause.Refused, "--undo") {
+			w.Errorf("a forced pause: %+v", pause)
+		}
+		w.put("sessions/m2", nil)
+		w.put("sessions/m3", nil)
+		_ = wait(w.Context(), time.Minute)
+		if r, err := w.Status(w.Context()); r.Phase != upgrade.Undone || !strings.Contains(r.Problem, "full copy") {
+			w.Errorf("%+v, %v", r, err)
+		}
 	})
 }

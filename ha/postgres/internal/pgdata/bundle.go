@@ -115,7 +115,7 @@ func (d *Dir) WriteBundle(v ha.Conversion) (err error) {
 		_, err = io.Copy(archive, content)
 		return errors.Join(err, content.Close())
 	})
-	return errors.Join(err, archive.Close(), zip.Close(), buffer.Flush())
+	return errors.Join(err, archive.Close(), zip.Close(), buffer.Flush(), file.Sync())
 }
 
 // Bundle is a bundle whose header has been read.

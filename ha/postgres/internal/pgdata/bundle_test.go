@@ -119,6 +119,7 @@ func TestStandbyRepeatsTheConversion(t *testing.T) {
 		if standby.FinishConversion(conversion()) == nil {
 			t.Fatal("the obstacle did not interrupt the conversion")
 		}
+		succeed(t, os.RemoveAll(standby.RunDir)) // as after a reboot with the run directory on tmpfs
 		v, err := standby.Conversion()
 		succeed(t, err)
 		if _, err := standby.State(); !errors.Is(err, pgdata.ErrConverting) || standby.DiscardConversion(*v) == nil {

@@ -26,21 +26,22 @@ const (
 	oldDir     = UpgradeDir + "/old"
 )
 
-// conversionFile exists in the run directory while the data is being converted.
-const conversionFile = "conversion.json"
+// conversionFile exists while the data is being converted. It is in the data directory, because the
+// run directory may not survive a reboot.
+const conversionFile = "pgsql_tmp.conversion.json"
 
 // ErrConverting means that the data directory cannot be used until its conversion has ended.
 var ErrConverting = errors.New("the server is stopped for a major upgrade; see gausskit upgrade --status")
 
 // Converting reports whether a conversion is recorded.
 func (d *Dir) Converting() bool {
-	_, err := os.Lstat(d.RunPath(conversionFile))
+	_, err := os.Lstat(d.Path(conversionFile))
 	return err == nil
 }
 
 // Conversion returns the recorded conversion, or nil if there is none.
 func (d *Dir) Conversion() (*ha.Conversion, error) {
-	text, err := os.ReadFile(d.RunPath(conversionFile))
+	text, err := os.ReadFile(d.Path(conversionFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -49,7 +50,7 @@ func (d *Dir) Conversion() (*ha.Conversion, error) {
 		err = json.Unmarshal(text, v)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot read %s: %w", d.RunPath(conversionFile), err)
+		return nil, fmt.Errorf("cannot read %s: %w", d.Path(conversionFile), err)
 	}
 	return v, nil
 }
@@ -60,7 +61,7 @@ func (d *Dir) RecordConversion(v ha.Conversion) error {
 	if err != nil {
 		return err
 	}
-	return d.WritePath(d.RunPath(conversionFile), string(text)+"\n")
+	return d.WritePath(d.Path(conversionFile), string(text)+"\n")
 }
 
 // RemoveMajor removes one major version's files from all tablespaces.
@@ -78,14 +79,30 @@ func (d *Dir) DiscardConversion(v ha.Conversion) error {
 	if v.Committed {
 		return errors.New("the conversion is committed and cannot be discarded")
 	}
-	// pg_upgrade renames the control file, so that nobody starts the old database by mistake.
+	// pg_upgrade renames the control file, so that the old database cannot be started by mistake.
 	if err := renameIfExists(d.Path("global/pg_control.old"), d.Path("global/pg_control")); err != nil {
 		return err
 	}
 	if err := errors.Join(atomicfile.SyncDir(d.Path("global")), d.RemoveMajor(v.ToMajor), os.RemoveAll(d.Path(UpgradeDir))); err != nil {
 		return err
 	}
-	return atomicfile.Remove(d.RunPath(conversionFile))
+	return atomicfile.Remove(d.Path(conversionFile))
+}
+
+// CheckReplaceable returns an error if FinishConversion would have to rename a mount point.
+func (d *Dir) CheckReplaceable() error {
+	entries, err := os.ReadDir(d.Path(NewDir))
+	top, statErr := os.Stat(d.DataDir)
+	if err = errors.Join(err, statErr); err != nil {
+		return err
+	}
+	for _, entry := range entries {
+		old, err := os.Lstat(d.Path(entry.Name()))
+		if err == nil && entry.Name() != "pg_wal" && idOf(old).device != idOf(top).device {
+			return fmt.Errorf("the upgrade must replace %s, which is a mount point; unmount it first", d.Path(entry.Name()))
+		}
+	}
+	return nil
 }
 
 // FinishConversion replaces the old database's files with those in NewDir. Everything that NewDir
@@ -121,7 +138,7 @@ func (d *Dir) FinishConversion(v ha.Conversion) error {
 	if err := errors.Join(d.RemoveMajor(v.FromMajor), os.RemoveAll(d.Path(oldDir))); err != nil {
 		return err
 	}
-	return atomicfile.Remove(d.RunPath(conversionFile))
+	return atomicfile.Remove(d.Path(conversionFile))
 }
 
 // replaceWAL replaces the segments in pg_wal with those in another directory, and keeps the timeline

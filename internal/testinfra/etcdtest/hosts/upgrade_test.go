@@ -108,7 +108,7 @@ func (l *upgradeLab) beginMajor(primary *host) {
 	l.shell(`echo "touch linked; while [ -e $PWD/afterwards ]; do sleep 0.2; done" > afterwards`)
 	cmd := primary.Command(l.Context(), l.program, append(l.documented(majorCommand), "-c", primary.file)...)
 	must(l, cmd.Start())
-	l.awaitFile(primary.dir + "/data.run/conversion.json")
+	l.awaitFile(primary.dir + "/data/pgsql_tmp.conversion.json")
 	must(l, cmd.Process.Kill())
 	_ = cmd.Wait() // killed
 }
