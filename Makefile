@@ -19,7 +19,7 @@ RACE := GORACE=atexit_sleep_ms=50 $(GO) run ./internal/testinfra/cmd/testall -ra
 ASAN := GAUSSKIT_STUB_CFLAGS="-fsanitize=address -fno-omit-frame-pointer" $(GO) test -asan -count=1 -timeout 10m
 
 .DEFAULT_GOAL := help
-.PHONY: help test check ci shortrace drill newest compat lint cross packages race mutants fuzz sim holes explore torture calm outages transfers faults upgrades failbench bench clibbench cover asan
+.PHONY: help test check ci shortrace drill newest compat lint cross packages race mutants fuzz sim holes explore torture calm outages journey transfers faults upgrades failbench bench clibbench cover asan
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -97,6 +97,9 @@ upgrades: ## test upgrades from an older PostgreSQL 15 in OLDPGBIN to the instal
 
 transfers: ## inject faults for DURATION while the Go client transfers money, and check that each transfer took effect as reported; needs root
 	$(GO) test -C internal/testinfra/etcdtest -count=1 -v -timeout 0 ./hosts -run TestTransfers -duration $(DURATION)$(if $(SEED), -seed $(SEED))
+
+journey: packages ## install the Debian package, then reconfigure, back up, restore and upgrade a cluster with 1 GiB of data, and print how long each step blocks writes; needs root, OLDPGBIN and PGBIN
+	@bash -o pipefail -c "$(GO) test -C internal/testinfra/etcdtest -count=1 -v -timeout 1h ./hosts -run TestJourney -scale 70 -deb $$(echo $(CURDIR)/dist/*.deb) | tee dist/journey.log | grep -oE '(RESULT|--- FAIL|--- SKIP|^FAIL).*'"
 
 faults: ## inject random faults into real PostgreSQL, MySQL and MariaDB clusters under the monitor, for DURATION each
 	$(GO) test -p 1 -v -timeout 0 -run TestRandomFaults ./ha/topology/monitor ./ha/topology/mysql -faults $(DURATION)
