@@ -29,6 +29,8 @@ type Candidate struct {
 	Cascade bool
 	// LogicalSlots is the number of logical replication slots that subscribers could continue to use.
 	LogicalSlots int
+	// LacksParameters is true if the member has raised [AlarmParametersNotApplied].
+	LacksParameters bool
 }
 
 // Policy compares two eligible candidates, and returns a negative number if a is preferred. With
@@ -38,8 +40,9 @@ type Candidate struct {
 type Policy func(a, b Candidate) int
 
 // DefaultPolicy ranks candidates by these criteria, in order: no recently failed promotion, higher
-// timeline, higher LSN, no recent loss of the server, healthy probes, more logical slots, the
-// Preferred tag, higher priority, the same zone as the former primary, and the name that sorts first.
+// timeline, higher LSN, no recent loss of the server, healthy probes, the cluster's parameters and
+// rules applied, more logical slots, the Preferred tag, higher priority, the same zone as the former
+// primary, and the name that sorts first.
 func DefaultPolicy(a, b Candidate) int {
 	return cmp.Or(
 		cmpBool(a.Failed, b.Failed),
@@ -47,6 +50,7 @@ func DefaultPolicy(a, b Candidate) int {
 		-cmp.Compare(a.LSN, b.LSN),
 		cmpBool(a.Lost, b.Lost),
 		cmpBool(a.Weak, b.Weak),
+		cmpBool(a.LacksParameters, b.LacksParameters),
 		-cmp.Compare(a.LogicalSlots, b.LogicalSlots),
 		-cmpBool(a.Preferred, b.Preferred),
 		-cmp.Compare(a.Tags.Priority, b.Tags.Priority),
@@ -74,8 +78,13 @@ func (m *Member) candidate(c *Cluster) Candidate {
 		Cascade:   s.Tags.Cascade && c.Reign.lastPrimary() != m.Name, // includes a cascade standby that still has a vote
 		Preferred: s.Tags.Preferred && c.Settings.FailBack.Mode != FailBackNever,
 
-		LogicalSlots: len(strings.Fields(s.LogicalSlots)),
+		LogicalSlots: len(strings.Fields(s.LogicalSlots)), LacksParameters: m.lacksParameters(),
 	}
+}
+
+func (m *Member) lacksParameters() bool {
+	_, raised := m.Status.Warnings.Get(AlarmParametersNotApplied)
+	return raised
 }
 
 // candidate describes a member as a candidate, including its past failures as primary.

@@ -228,6 +228,7 @@ func (p *Plan) planSwitchover(c *Cluster, policy Policy) {
 		p.Target, target = p.Order.To, p.Order.To // without a named target, choose at the scheduled time
 	}
 	p.planLogicalSlots(c, target)
+	p.planParameters(c.Member(target))
 	if target == "" {
 		target = "the best standby"
 	}
@@ -269,12 +270,20 @@ func (p *Plan) planFailover(c *Cluster, policy Policy) {
 		}
 	}
 	p.planLogicalSlots(c, target)
+	p.planParameters(c.Member(target))
 	if m := c.Member(target); m != nil && !c.listed(m.Name, m.Session.Claim) {
 		p.risk("%s has not named %s as a successor, and may still be accepting writes: make sure that its server is not running", c.Reign.Holder, target)
 	}
 	if m := c.Member(target); m != nil && m.Status.Tags.Cascade && p.Order.Force {
 		const what = "is a cascade standby, which never confirms writes: it may lack writes that other members have"
 		p.Risk = strings.TrimSuffix(fmt.Sprintf("%s %s; %s", target, what, p.Risk), "; ")
+	}
+}
+
+// planParameters warns if the next primary lacks the cluster's parameters or rules.
+func (p *Plan) planParameters(target *Member) {
+	if target != nil && target.lacksParameters() {
+		p.risk("%s has not applied all of the cluster's parameters and access rules; see the alarm %s", target.Name, AlarmParametersNotApplied)
 	}
 }
 

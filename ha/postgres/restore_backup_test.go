@@ -25,7 +25,8 @@ func TestInitRestoresABackup(t *testing.T) {
 	conn, err := source.connect(ctx)
 	must(t, err)
 	defer conn.Close(ctx)
-	for _, statement := range []string{"ALTER SYSTEM SET archive_mode = on", "CREATE SUBSCRIPTION s CONNECTION 'host=" + base + "' PUBLICATION p WITH (connect = false)", "ALTER SUBSCRIPTION s ENABLE"} {
+	for _, statement := range []string{"ALTER SYSTEM SET archive_mode = on", "ALTER SYSTEM SET archive_command = '" + source.cfg.Parameters["archive_command"] + "'",
+		"CREATE SUBSCRIPTION s CONNECTION 'host=" + base + "' PUBLICATION p WITH (connect = false)", "ALTER SUBSCRIPTION s ENABLE"} {
 		_, err := conn.Exec(ctx, statement)
 		must(t, err)
 	}
@@ -44,7 +45,7 @@ func TestInitRestoresABackup(t *testing.T) {
 		late    bool
 		failure string
 	}{
-		{restore: ha.Restore{Name: "it's here"}},
+		{restore: ha.Restore{Name: "it's here"}, then: `printf "archive_library = 'basic_archive'\nbasic_archive.archive_directory = '/source'\n" >> postgresql.auto.conf`},
 		{then: "rm postgresql.conf pg_hba.conf; echo \"recovery_target = 'immediate'\" >> postgresql.auto.conf", late: true},
 		{restore: ha.Restore{Name: "misspelled"}, failure: "before the target"},
 		{restore: ha.Restore{Time: early}, failure: "after the target time"},
@@ -71,6 +72,24 @@ func TestInitRestoresABackup(t *testing.T) {
 		got := m.ask(ctx, t, "SELECT concat_ws(',', current_setting('archive_mode'), current_setting('restore_command'), subenabled) FROM pg_subscription")
 		if got != "off,,f" || m.ask(ctx, t, systemID) == sourceID || a.has("00000002.history") {
 			t.Errorf("case %d: the restored database is not separated from its source: %s", i, got)
+		}
+		if auto := m.file(t, "postgresql.auto.conf"); strings.Contains(auto, "archive") {
+			t.Errorf("case %d: the source's archive settings remain:\n%s", i, auto)
+		}
+		if i == 0 {
+			standby := newMember(t, base, "standby")
+			a.use(standby, true)
+			must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: m.Upstream(), Term: 1}))
+			standby.streams(ctx, t)
+			for _, each := range []*member{m, standby} { // cluster parameters reach the engine in this way
+				_, err := each.engine.SetParameters(ctx, each.with(map[string]string{"archive_mode": "always"}))
+				must(t, err)
+				const query = "SELECT string_agg(setting, ',') FROM pg_file_settings WHERE name IN ('archive_mode', 'archive_command', 'restore_command')"
+				if got := each.ask(ctx, t, query); got != "off" {
+					t.Errorf("%s has the archive settings %s", each.cfg.Member, got)
+				}
+			}
+			must(t, standby.engine.Stop(ctx, ha.StopImmediate))
 		}
 		must(t, m.engine.Stop(ctx, ha.StopImmediate))
 	}

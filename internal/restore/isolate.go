@@ -60,12 +60,17 @@ func IsArchiveSetting(name string) bool {
 	return name == "archive_mode" || slices.Contains(writers[:], name) || slices.Contains(readers[:], name)
 }
 
+// LibraryPrefix returns the prefix of the parameters that belong to an archive_library.
+func LibraryPrefix(library string) string {
+	return strings.TrimSuffix(filepath.Base(library), ".so") + "."
+}
+
 // Ignored returns the names of the parameters that might refer to the source cluster's archive.
 func (id ID) Ignored(parameters map[string]string) (names []string) {
 	for _, name := range slices.Concat(writers[:], readers[:]) {
 		value := parameters[name]
 		if name == "archive_library" && value != "" { // a library takes its destination from its own parameters
-			prefix := strings.TrimSuffix(filepath.Base(value), ".so") + "."
+			prefix := LibraryPrefix(value)
 			for option, v := range parameters {
 				if strings.HasPrefix(option, prefix) {
 					value += " " + v

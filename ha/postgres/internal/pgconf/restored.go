@@ -33,9 +33,12 @@ func (cf *Files) DropSourceSettings() error {
 			}
 		}
 	}
+	// A library's destination that was set with ALTER SYSTEM would override that of the new cluster.
+	library := cf.BackupSetting("archive_library")
 	drop := func(text string) string {
 		text, _ = WithoutSettings(text, func(name string) bool {
-			return restore.IsArchiveSetting(name) || name == "recovery_min_apply_delay" || (IsManaged(name) && !strings.HasPrefix(name, "include"))
+			archive := restore.IsArchiveSetting(name) || (library != "" && strings.HasPrefix(name, restore.LibraryPrefix(library)))
+			return archive || name == "recovery_min_apply_delay" || (IsManaged(name) && !strings.HasPrefix(name, "include"))
 		})
 		return text
 	}
