@@ -164,9 +164,12 @@ func TestSkippedRestoreIsReported(t *testing.T) {
 	}
 }
 
-func TestLinkToExistingFilesIsRefused(t *testing.T) {
-	j := newJob(t, "mkdir global pg_tblspc; head -c 99 /dev/zero > global/pg_control; ln -s /bin pg_tblspc/1") // any directory with old files
-	wants(t, j.Do(t.Context(), nil), "which the tool has not written")
+func TestLinkIntoTheBackupIsRefused(t *testing.T) {
+	j, space := newJob(t, "true"), t.TempDir()
+	before := time.Now()
+	wants(t, errors.Join(os.WriteFile(space+"/table", nil, 0o600), os.Mkdir(j.DataDir+"/pg_tblspc", 0o700), os.Symlink(space, j.DataDir+"/pg_tblspc/1")), "")
+	wants(t, j.CheckLinks(before), "")
+	wants(t, j.CheckLinks(time.Now().Add(time.Hour)), "which the tool has not written")
 }
 
 func TestRestoreWithoutArchiveMustBeRequested(t *testing.T) {
