@@ -43,7 +43,7 @@ type Peer struct {
 }
 
 var (
-	namePattern = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]{0,62}$`)                  // read-only
+	namePattern = regexp.MustCompile(`^[a-z0-9][a-z0-9_.-]{0,62}$`)                 // read-only
 	hostPattern = regexp.MustCompile(`^([a-z0-9_][a-z0-9_-]*\.)*[a-z][a-z0-9_-]*$`) // read-only
 )
 

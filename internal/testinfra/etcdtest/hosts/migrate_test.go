@@ -35,6 +35,7 @@ const exitRefusedCode = 3
 type migration struct {
 	*lab
 	osUser  string
+	store   string              // flags that select the store in the conversion
 	daemons map[*host]*exec.Cmd // Patroni
 }
 
@@ -249,6 +250,7 @@ func (m *migration) startPatroni(options string) {
 		h.name = fmt.Sprintf("pg%d.example.com", i+1)
 		text := strings.NewReplacer(",10.77.0.2:2379,10.77.0.3:2379", "", "  pg_hba:\n", "  pg_hba:\n  - local all postgres peer\n",
 			"    synchronous_mode: true\n", "    synchronous_mode: true\n    "+options+"\n", "loop_wait: 1", "loop_wait: 2", "retry_timeout: 3", "retry_timeout: 9",
+			"rep-pass", "long-enough-for-the-store",
 		).Replace(fmt.Sprintf(patroniConfig, h.name, h.Addr, h.dir, `""`))
 		must(m, os.WriteFile(filepath.Join(h.dir, "patroni.yml"), []byte(text), 0o644))
 		m.execute("systemctl enable --now patroni", h)
@@ -263,20 +265,25 @@ func (m *migration) startPatroni(options string) {
 	m.startWriter(m.hosts...)
 }
 
-// TestMigrationFromPatroni follows docs/migrate.md from Patroni to gausskit and back. Each tool
+// TestMigrationFromPatroni follows docs/migrate.md from Patroni to gausskit, back, and to gausskit again. Each tool
 // changes the primary while it is in charge.
 func TestMigrationFromPatroni(t *testing.T) {
 	program, err := exec.LookPath("patroni")
 	if err != nil {
 		t.Skip(err)
 	}
-	for _, tt := range [][2]string{{"synchronous", ""}, {"strict", "synchronous_mode_strict: true"}, {"two", "synchronous_node_count: 2"}} {
-		t.Run(tt[0], func(t *testing.T) {
+	for _, tt := range []struct{ name, options, store string }{
+		{name: "synchronous"},
+		{name: "two", options: "synchronous_node_count: 2"},
+		{name: "strict", options: "synchronous_mode_strict: true", store: " --peers pg1.example.com=10.77.0.1,pg2.example.com=10.77.0.2,pg3.example.com=10.77.0.3"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
 			m := newMigration(t, "postgres")
 			if m == nil {
 				return
 			}
-			m.startPatroni(tt[1])
+			m.store = tt.store
+			m.startPatroni(tt.options)
 			m.observePatroni()
 			if out, _ := exec.Command(program, "--version").Output(); strings.Contains(string(out), " 3.0.2") { // other releases have other keys
 				for _, h := range m.hosts {
@@ -291,6 +298,9 @@ func TestMigrationFromPatroni(t *testing.T) {
 			m.undisturbed("hand-back", m.handBack)
 			m.compareHistory(history)
 			m.switchOverPatroni()
+			m.execute("rm data.run/handed-back member.yaml", m.hosts...)
+			m.startShadows()
+			m.undisturbed("second take-over", m.takeOverPatroni)
 		})
 	}
 }
@@ -306,12 +316,16 @@ func (m *migration) switchOverPatroni() (from, to *host) {
 	return hosts[0], m.roles(patroniPort)[0]
 }
 
+func (m *migration) startShadows() {
+	m.execute(strings.Replace(m.step("gausskit import-patroni"), "\n", m.store+"\n", 1), m.hosts...)
+}
+
 func (m *migration) observePatroni() {
 	configuration := func() string {
 		return m.files("postgresql.conf", "postgresql.auto.conf", "pg_hba.conf", "postmaster.pid")
 	}
 	before := configuration()
-	m.execute(m.step("gausskit import-patroni"), m.hosts...)
+	m.startShadows()
 	primary := m.roles(managerPort)[0]
 	m.expect(primary, exitRefusedCode, "shadow mode", "hand-back", "--yes")
 	m.execute("systemctl disable --now gausskit-member\nsystemctl enable --now gausskit-member", primary)
