@@ -99,8 +99,8 @@ func arrows() []layout.Arrow {
 	}
 }
 
-// leaves lists the internal packages that are shared by the packages listed in the values function.
-// They only handle text and have no dependencies.
+// leaves lists the internal helper packages that the value packages share; see values(). They only
+// handle text and have no dependencies.
 func leaves() []string { return []string{"internal/enum", "internal/guc", "internal/problem"} }
 
 // free lists the directories with unrestricted imports: nested modules, which SDK users do not
@@ -129,7 +129,7 @@ func decisions() []string { return []string{"Decide", "MakePlan"} }
 func asked() []string {
 	return []string{
 		"decider.reached",            // checking a deadline schedules a wake-up for it
-		"ClusterStatus.ActiveAlarms", // its helpers fill a list that it has created
+		"ClusterStatus.ActiveAlarms", // its helpers modify only a local list
 		// These are actions, as their names show, and are part of the API.
 		"Resource.Free", "Resource.Give", "Resource.Seal", "Resource.Transfer",
 	}
@@ -347,8 +347,8 @@ func TestLinkedModules(t *testing.T) {
 	}
 }
 
-// TestPagesNameEachPackage compares the module's page and README with the packages that
-// a program can import.
+// TestPagesNameEachPackage checks that the module's documentation and the README list every
+// importable package.
 func TestPagesNameEachPackage(t *testing.T) {
 	files, texts := tree(t)
 	packages := map[string]bool{}

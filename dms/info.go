@@ -163,7 +163,7 @@ func infoFields() []infoField {
 func parseInfoTime(s string) (time.Time, error) {
 	t, err := time.Parse(infoTime, s)
 	if err != nil || t.Year() < 1 || t.IsZero() || t.Format(infoTime) != s {
-		return time.Time{}, fmt.Errorf("%w: want a time as %s", ErrFormat, infoTime)
+		return time.Time{}, fmt.Errorf("%w: want a time in the format %s", ErrFormat, infoTime)
 	}
 	return t, nil
 }

@@ -55,7 +55,8 @@ func explain(problems Problems, reading Reading) Problems {
 	return found
 }
 
-// part describes the value that the server stores for the URL entry field named by key.
+// part formats one field of the instance (its ID, address or port, depending on key) for use in a
+// message. For any other key, it formats the whole instance.
 func (i ServerInstance) part(key string) string {
 	switch key {
 	case keyID:

@@ -64,7 +64,7 @@ func ParseEntries(text string, m Measure, loc *time.Location) ([]Entry, error) {
 	header := strings.Fields(lines[i].text)
 	for _, name := range entryColumns {
 		if !slices.Contains(header, name) {
-			return nil, lines[i].bad("ls", "want a column "+name)
+			return nil, lines[i].bad("ls", "want a column named "+name)
 		}
 	}
 	entries := []Entry{}

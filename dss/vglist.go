@@ -55,7 +55,7 @@ func parseSpaceTable(lines []outputLine, m Measure) ([]Space, error) {
 	var at [len(spaceColumns)]int
 	for i, name := range spaceColumns {
 		if at[i] = slices.Index(header, name); at[i] < 0 {
-			return nil, lines[0].bad("lsvg", "want a column "+name)
+			return nil, lines[0].bad("lsvg", "want a column named "+name)
 		}
 	}
 	all := []Space{}

@@ -38,8 +38,8 @@ type Config struct {
 
 	// Tags describe this member as a candidate for promotion.
 	Tags Tags
-	// Settings are the initial settings of a new cluster. They apply only if this is its first
-	// manager; otherwise the settings in the store take precedence.
+	// Settings are the initial settings of a new cluster. They apply only if this manager is the first
+	// to start in the cluster; otherwise the settings in the store take precedence.
 	Settings Settings
 
 	// Source makes a new cluster a standby cluster of another one: its members copy their data from
@@ -187,8 +187,8 @@ type Phases struct {
 // Total is the sum of the parts.
 func (p Phases) Total() time.Duration { return p.Detect + p.Decide + p.Promote }
 
-// StoreSlack is how long after a lease expires a store may take to delete its keys. etcd checks for
-// expired leases twice a second and counts in whole seconds.
+// StoreSlack is the maximum delay between the expiry of a lease and the deletion of its keys. etcd
+// checks for expired leases twice a second and counts in whole seconds.
 const StoreSlack = 1500 * time.Millisecond
 
 // Bound calculates the worst-case times for the settings. It is zero with ArbitrationDCF and
@@ -237,7 +237,7 @@ type HookInfo struct {
 	Cluster string
 	Member  MemberID // member whose manager calls the hook
 	Term    Term
-	To      MemberID // switchover: the member that will be primary
+	To      MemberID // target of the switchover, if any
 }
 
 // Parts of a manager's configuration may be ignored in the cluster that it joins. This is not an
@@ -270,8 +270,8 @@ func settingsByName(s Settings) map[string]json.RawMessage {
 	return out
 }
 
-// ignored lists the other parts of a configuration that have no effect in the cluster. It also lists
-// the cluster settings that have no effect on this member.
+// ignored lists the configuration fields, other than Settings, that have no effect in the cluster.
+// It also lists the cluster settings that have no effect on this member.
 func (c *Config) ignored(records *Cluster) []string {
 	var out []string
 	add := func(is bool, text string) {

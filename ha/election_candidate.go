@@ -108,9 +108,9 @@ func (e elector) failed(name MemberID) bool { return e.c.Reign.Failed && e.c.Rei
 const repeated = 2
 
 // cooling reports whether a member's recent failures rank it behind the others. Only failures as
-// primary or during promotion count; a standby's restart says nothing about the next primary.
-// Members with different wall clocks may disagree about the end of a cool-down. Each then waits one
-// turn for the other, and one proceeds.
+// primary or during promotion count; a standby's restart says nothing about how it would perform as
+// primary. Members with different wall clocks may disagree about the end of a cool-down. In that
+// case each member defers to the other for one turn, after which one of them proceeds.
 func (e elector) cooling(name MemberID) bool {
 	return e.cools(name, FailurePromotion, 1, e.set.PromoteCoolDown) ||
 		e.cools(name, FailureCrash, repeated, e.set.CrashCoolDown) ||

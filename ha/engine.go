@@ -33,9 +33,9 @@ type Engine interface {
 
 	// Start starts the server in spec.Mode and returns when it responds. For a standby, Start returns
 	// as soon as the server accepts connections or is performing recovery. The previous role of the
-	// data must not matter, except that a former primary may start as a standby only if it is not
-	// ahead of its upstream; an engine that can detect this returns ErrNeedsRejoin. If the server is
-	// already running, Start returns nil for the same mode and ErrWrongMode for another.
+	// data must not matter, with one exception: a former primary that is ahead of its upstream must
+	// not start as a standby. An engine that detects this case returns ErrNeedsRejoin. If the server
+	// is already running, Start returns nil for the same mode and ErrWrongMode for another.
 	Start(ctx context.Context, spec StartSpec) error
 
 	// Stop stops the server and returns once none of its processes can accept or acknowledge
@@ -245,8 +245,8 @@ type Observation struct {
 	// several seconds. Rejections because of too many clients do not count. After Settings.HangLimit
 	// the manager treats the server as hung.
 	Closed bool `json:"closed,omitempty"`
-	// NeedsSetUp says that the engine has not configured this running primary yet, or
-	// cannot read its synchronous set. The manager then calls SetSync, even with K of 0.
+	// NeedsSetUp says that the engine has not configured this running primary yet, or cannot read its
+	// synchronous set. The manager then calls SetSync, even if K is 0.
 	NeedsSetUp bool `json:"needsSetUp,omitempty"`
 	// Unconfirmed is true if the primary may have acknowledged commits without confirmation from the
 	// standbys in Sync. While it is set the primary may accept writes only as long as its lease is
@@ -296,9 +296,8 @@ type Observation struct {
 	// Admits lists the hosts that are configured to replicate from this server, separated by
 	// spaces. It is empty if the engine keeps no such list.
 	Admits string `json:"admits,omitempty"`
-	// ForeignTimeline is the highest timeline in the WAL archive that was created by a server
-	// outside the cluster. It is 0 if there is none, or if that timeline is lower than this
-	// server's.
+	// ForeignTimeline is the highest timeline that a server outside the cluster has created in the WAL
+	// archive. It is 0 if there is none, or if that timeline is lower than this server's.
 	ForeignTimeline uint32 `json:"foreignTimeline,omitempty"`
 
 	Problem string `json:"problem,omitempty"` // what could not be determined, and why
@@ -313,8 +312,8 @@ type Observation struct {
 	// manager only checks whether the value changes between observations. It is empty if no commit
 	// is known to be waiting.
 	WaitingCommit string `json:"waitingCommit,omitempty"`
-	// Repeated says that the server refused the query, so that LSN and Receivers are those
-	// of an earlier observation.
+	// Repeated says that the server refused the query, so LSN and Receivers are copied from an earlier
+	// observation.
 	Repeated bool `json:"repeated,omitempty"`
 	// Backlog is the WAL that the server cannot remove yet.
 	Backlog WALBacklog `json:"backlog,omitzero"`

@@ -10,11 +10,11 @@ import (
 	"time"
 )
 
-// Standby clusters. While the records show that this cluster follows another, its grant names the
-// main standby and gives no right to write: no member is promoted, whatever fails. An election
-// therefore needs no final positions and no proof that the last holder is stopped. If there are two
-// main standbys, the only effect is that two servers briefly stream from the other cluster, which
-// costs bandwidth.
+// Standby clusters. While this cluster follows another, the holder of the grant (the leader lock) is
+// the main standby and may not accept writes. No failure causes a promotion. An election therefore
+// needs no final positions and no proof that the last holder is stopped. If there are two main
+// standbys, the only effect is that two servers briefly stream from the other cluster, which costs
+// bandwidth.
 
 // follows reports whether this cluster is the standby cluster of another.
 func (d *decider) follows() bool { return d.c.FollowingRev != 0 }
@@ -62,7 +62,7 @@ func (d sourceArbiter) trigger() Trigger {
 		}
 		return TriggerSteady
 	case StatePromoting, StatePrimary:
-		if d.c.Revision >= d.m.GrantRev { // the cluster became a standby cluster while the grant was free, so the grant no longer allows writes
+		if d.c.Revision >= d.m.GrantRev { // this is now a standby cluster, so the grant no longer allows writes
 			return TriggerGrantLost
 		}
 	}
@@ -253,19 +253,20 @@ func (d *decider) seek(addresses []string) {
 		s.Found = slices.DeleteFunc(slices.Clone(s.Found), func(a string) bool { return slices.Contains(addresses, a) })
 	}
 	s.Asked = append(slices.Clip(addresses), s.Found...)
-	// Nothing else waits for this lane, and a distant site may be slow to respond.
+	// Allow extra time, because a distant site may be slow to respond and this query blocks no other
+	// action.
 	d.order(Action{Kind: ActSeek, Seek: s.Asked, Limit: d.set.StoreLimit + time.Second})
 }
 
-// mostLinked is the maximum number of discovered servers of another cluster that are queried.
+// mostLinked limits how many discovered servers of another cluster are queried.
 const mostLinked = 8
 
-// followLinks finds the other cluster's primary if the recorded addresses do not include it, because
-// that cluster has added a server or changed an address. Its standbys report their upstreams. A
-// server discovered this way counts only if it is a primary and is not this cluster's own primary.
-// The other cluster may know this cluster's primary under a different address, so the two primaries
-// are distinguished by timeline, which is unique to each promotion. The second result lists the
-// addresses to query in addition to the recorded ones.
+// followLinks finds the other cluster's primary through the upstreams that its standbys report. The
+// recorded addresses may lack that primary if the other cluster has added a server or changed an
+// address. A server discovered this way counts only if it is a primary and is not this cluster's own
+// primary. The other cluster may know this cluster's primary under a different address, so the two
+// primaries are distinguished by timeline, which is unique to each promotion. The second result
+// lists the addresses to query in addition to the recorded ones.
 func (d *decider) followLinks(peers []Peer, systemID string) (known []Peer, next []string) {
 	s := &d.m.Links
 	linked := func(p Peer) bool { return slices.Contains(s.Found, p.Address) }
@@ -333,12 +334,13 @@ func (d *decider) absorbSeek(o *Outcome) {
 	}
 }
 
-// sourcePrimaryIsSlow reports whether the primary that this main standby follows has missed a query
-// but still sends WAL. The main standby then keeps its upstream, because openGauss must restart to
-// follow a standby, and must restart again to return to the primary.
+// sourcePrimaryIsSlow reports whether the primary that this main standby follows has failed to
+// answer a query but still sends WAL. The main standby then keeps its upstream, because openGauss
+// must restart to follow a standby, and must restart again to return to the primary.
 //
-// A stream to one of the source's own standbys counts only for HangLimit, because the primary may
-// be unreachable from this site. A requested promotion needs the standbys' WAL immediately.
+// If the primary streams only to its own standbys, the main standby waits at most HangLimit, because
+// the primary may be unreachable from this site. A requested promotion needs the standbys' WAL
+// immediately.
 func (d *decider) sourcePrimaryIsSlow(peers []Peer) bool {
 	s, o := &d.m.Source, &d.in.View.Obs
 	primary := s.Told.Address
@@ -355,10 +357,10 @@ func (d *decider) sourcePrimaryIsSlow(peers []Peer) bool {
 }
 
 // choosePeer selects the server to follow: the primary, or the one on the latest timeline if there
-// are several. Without a primary it selects a standby that has WAL that this member lacks, so that
-// nothing is left behind there and two clusters that follow each other converge. The second result,
-// far, is the responding server of this database with the most WAL on the latest timeline. The
-// third result, alien, is true if only servers of other databases responded.
+// are several. Without a primary it selects a standby with WAL that this member lacks, so that this
+// WAL is not lost and two clusters that follow each other converge. The second result, far, is the
+// responding server of this database with the most WAL on the latest timeline. The third result,
+// alien, is true if only servers of other databases responded.
 func choosePeer(peers []Peer, systemID string, o *Observation) (best, far Peer, alien bool) {
 	for _, p := range peers {
 		if systemID != "" && p.SystemID != systemID {

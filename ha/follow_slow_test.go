@@ -11,14 +11,14 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestMainStandbyKeepsASlowPrimary lets the source's primary miss queries while one of its standbys
-// has more WAL than the main standby.
+// TestMainStandbyKeepsASlowPrimary covers a source cluster whose primary fails to answer queries
+// while one of its standbys has more WAL than the main standby.
 func TestMainStandbyKeepsASlowPrimary(t *testing.T) {
 	const primary, standby = "s1:5432", "s2:5432"
 	for name, tt := range map[string]struct {
-		streams, feedsStandby bool // the primary has a stream to the main standby, and to its own standby
+		streams, feedsStandby bool // whether the primary streams to the main standby and to its own standby, respectively
 		demoted, promote      bool
-		silent, missing       time.Duration // of the stream, and of the answers
+		silent, missing       time.Duration // time without stream messages and without query responses, respectively
 		turns                 bool
 	}{
 		"one missed query":           {streams: true},

@@ -25,7 +25,7 @@ type Source struct {
 // maxSources is the maximum number of addresses of another cluster.
 const maxSources = 16
 
-// Validate returns all violations, joined, or nil.
+// Validate returns one error that joins all violations, or nil if the source is valid.
 func (s *Source) Validate() error {
 	var errs []error
 	if !validName(s.Cluster) {
@@ -89,10 +89,10 @@ func (c *Cluster) other() *Source {
 	return &c.Partner.Source
 }
 
-// needs returns the position that WAL on the given timeline must reach. At that position, the WAL
-// includes all writes that this cluster acknowledged before it began following. On a newer timeline
-// the WAL comes from the other cluster's primary, which either had all of them or gave up the rest
-// at its promotion, so End no longer applies.
+// needs returns the position that WAL on the given timeline must reach to include all writes that
+// this cluster acknowledged as a primary cluster. End does not apply to a newer timeline. Such WAL
+// comes from the other cluster's primary, and any writes that it lacked were given up when it was
+// promoted.
 func (f *Following) needs(timeline uint32) LSN {
 	if f.Timeline != 0 && timeline > f.Timeline {
 		return 0
@@ -100,8 +100,8 @@ func (f *Following) needs(timeline uint32) LSN {
 	return f.End
 }
 
-// KeepsWrites reports whether data on a timeline may have writes that the source lacks, and must not
-// be replaced; see [FollowSpec].KeepWrites.
+// KeepsWrites reports whether data on the given timeline must be kept because it may contain writes
+// that the source lacks; see [FollowSpec].KeepWrites.
 func (f *Following) KeepsWrites(timeline uint32) bool { return f.KeepWrites && f.needs(timeline) != 0 }
 
 // forked reports whether the two clusters have diverged: this cluster still has its own WAL, and the
@@ -111,9 +111,9 @@ func (f *Following) forked(upTo LSN, timeline uint32) bool {
 	return upTo != 0 && upTo < f.needs(timeline)
 }
 
-// gaveUp reports whether WAL on a timeline lacks writes that this cluster acknowledged before it
-// was superseded. That is true of the other cluster's WAL, because this cluster took no part in its
-// promotion.
+// gaveUp reports whether WAL on a timeline lacks writes that this cluster acknowledged before it was
+// superseded. That is true of the other cluster's WAL, because this cluster was not involved when
+// the other cluster was promoted.
 func (f *Following) gaveUp(timeline uint32) bool {
 	return f.Rival.Address != "" && timeline >= f.Rival.Timeline
 }
@@ -137,8 +137,8 @@ type SourceFinder interface {
 	FindSource(ctx context.Context, addresses []string) ([]Peer, error)
 }
 
-// SourceMemory is what a main standby remembers about its source, and what any other member
-// remembers about the partner or a future source.
+// SourceMemory holds a member's observations of another cluster. For a main standby, that cluster is
+// the source. For other members, it is the partner or a future source.
 type SourceMemory struct {
 	AskAt    Instant `json:"askAt,omitempty"`    // earliest time for the next query
 	LookedAt Instant `json:"lookedAt,omitempty"` // when the latest finished query was sent
@@ -153,7 +153,7 @@ type SourceMemory struct {
 	StillLSN  LSN     `json:"stillLsn,omitempty"`
 	StillAt   Instant `json:"stillAt,omitempty"` // when the local WAL stopped advancing, or streaming stopped
 
-	FollowedAt Instant `json:"followedAt,omitempty"` // when the server was told to follow, until it responds again
+	FollowedAt Instant `json:"followedAt,omitempty"` // when the server was told to follow; cleared once it responds again
 
 	FreeSince Instant `json:"freeSince,omitempty"` // since when there has been no main standby
 	FreeTerm  Term    `json:"freeTerm,omitempty"`
@@ -235,7 +235,7 @@ func memberRole(c *Cluster, name MemberID, role Role, upstream MemberID) Role {
 type FollowSpec struct {
 	Source Source
 	// Force lets a running cluster follow a source that does not respond, is far behind, or already
-	// accepts writes. In the last case, this cluster's WAL that the source lacks is discarded.
+	// accepts writes. In the last case, any WAL that exists only in this cluster is discarded.
 	Force bool
 	// Hold makes the cluster follow no source for now. It accepts no writes and keeps its data
 	// until a later request makes it follow a cluster or promotes it. Source.Cluster names the
@@ -245,8 +245,8 @@ type FollowSpec struct {
 	// data, which is lost on all members. Without Replace such a request is rejected.
 	Replace bool
 	// KeepWrites protects the writes that this cluster has acknowledged, in case the source is
-	// promoted without them. The main standby is then not rewound or copied, and reports that it
-	// cannot follow, until a later request with Force.
+	// promoted without them. In that case the main standby keeps its data and reports that it cannot
+	// follow. It is rewound or replaced only after a later request with Force.
 	KeepWrites bool
 	Reason     string
 }
@@ -295,8 +295,8 @@ func (s PromoteClusterSpec) Order() Order {
 }
 
 // PromoteCluster makes a standby cluster independent by promoting its main standby. It returns when
-// that server accepts writes. Both the plan and the recorded reign have the assessment of data
-// loss.
+// that server accepts writes. Both the plan and the record of the new term say whether data may have
+// been lost.
 func (a *Admin) PromoteCluster(ctx context.Context, spec PromoteClusterSpec) (Answer, error) {
 	return a.do(ctx, spec.Order())
 }

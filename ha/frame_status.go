@@ -5,8 +5,8 @@ package ha
 
 import "cmp"
 
-// This file builds the status that a node publishes for its member. The frame fills in what all
-// modes share, and the arbiter adds the rest.
+// This file builds the status that a node publishes for its member. The decider fills in the fields
+// that all arbitration modes share, and each mode's arbiter adds the rest.
 
 // status builds the status that this node publishes for its member.
 func (d *decider) status() MemberStatus {

@@ -67,8 +67,8 @@ func (d *decider) openSession() {
 	}}})
 }
 
-// identify claims the right to create the cluster's database if systemID is empty, and otherwise
-// records which database the cluster has.
+// identify records systemID as the cluster's database. If systemID is empty, it claims the right to
+// create that database instead.
 func (d *decider) identify(systemID string) {
 	if !d.storeReady() {
 		return
@@ -209,7 +209,7 @@ func (d *decider) publish() {
 	d.m.Publishing = st
 	d.m.Promised = max(d.m.Promised, st.Final)
 	if c := st.WritesFor; c != 0 && (d.m.WritesFor == 0 || c < d.m.WritesFor) {
-		d.m.WritesFor = c // the store may hold this value from now on, even without a response
+		d.m.WritesFor = c // the store may hold this value from now on, even if the write gets no response
 	}
 	k := d.keys()
 	// The write is conditional on this member's last status. An earlier, unanswered write must not

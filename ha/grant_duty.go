@@ -27,8 +27,8 @@ func (d *decider) upstream(m *Member) Upstream {
 	return up
 }
 
-// dutyStarting identifies the data, creates a database if the cluster has none, and takes over what
-// an earlier run of this node held.
+// dutyStarting identifies the data, creates a database if the cluster has none, and takes over
+// whatever this member's previous manager process held.
 func (d grantArbiter) dutyStarting() {
 	o := &d.in.View.Obs
 	if d.adopting() {
@@ -113,11 +113,11 @@ func (d grantArbiter) dutyStandby() {
 	case o.Untaken:
 		d.takeOverStandby(up, lead)
 	case d.mustNotStartServer() && (!o.Running || detachedByHand):
-		return // an operator stopped or detached the server; this node did not do so for an election
+		return // the server was stopped or detached by an operator, not for an election
 	case !o.Running && d.c.TakeOverRev != 0 && d.c.Reign.Term == 0:
 		return // this node stopped the server and requested the first term; the result decides its role
 	case stoppedAsPrimary && lead != nil && !d.follows() && !d.endedBeforeFork():
-		return // if needed, it is rejoined once the holder is promoted
+		return // any rejoin must wait until the grant holder is promoted
 	case !o.Running && o.Clean && d.choosing():
 		return
 	case !o.Running:
@@ -130,13 +130,13 @@ func (d grantArbiter) dutyStandby() {
 }
 
 // choosing reports whether a member that has just released the grant should delay starting its
-// server until the election ends. Its WAL position is known and it will soon have an upstream;
-// starting it now would load the machine while writes are blocked.
+// server until the election ends. The WAL position is already known, and there will soon be an
+// upstream. Starting the server now would load the machine while writes are blocked.
 func (d grantArbiter) choosing() bool {
 	r := &d.c.Reign
 	told := d.c.Revision >= d.m.GaveRev
 	end := d.m.Since.Add(d.elector().reserveFor())
-	gave := d.m.GaveRev != 0 || d.inProgress(ActRelease) // the watch can show the release before its answer arrives
+	gave := d.m.GaveRev != 0 || d.inProgress(ActRelease) // the store watch can report the release before the call returns
 	if !gave || d.now >= end {
 		return false
 	}
@@ -147,9 +147,9 @@ func (d grantArbiter) choosing() bool {
 	return !d.reached(end)
 }
 
-// mustNotStartServer reports whether a pause or a downtime forbids starting a stopped server. The exceptions
-// are a server that this node stopped itself for a request during the pause, and one that an
-// earlier run stopped at shutdown.
+// mustNotStartServer reports whether a pause or a downtime forbids starting a stopped server. A
+// server may still be started if this node stopped it to carry out a request during the pause, or if
+// the previous manager process stopped it at shutdown.
 func (d *decider) mustNotStartServer() bool {
 	suspended := (d.c.Paused() && !d.m.Returns) || d.inDowntime()
 	return suspended && d.m.EndLSN == 0 && d.m.Job.Step == JobSeen
@@ -233,7 +233,7 @@ func (d grantArbiter) dutyRebuilding() {
 	lead := d.leader()
 	promoted := lead != nil && lead.Alive() && d.c.Reign.Promoted && d.c.Reign.Term == d.c.Grant.Term
 	if o := &d.in.View.Obs; promoted && d.c.unknownTimeline(o.SystemID, o.Timeline) && lead.Session.Instance != d.c.Grant.Instance {
-		promoted = false // the grant comes from a backup; a rewind would truncate this WAL to a standby's
+		promoted = false // the grant comes from a backup; a rewind would discard local WAL to match a mere standby
 	}
 	if d.follows() {
 		promoted = d.mayRejoinFrom(lead)

@@ -213,9 +213,11 @@ func (d groupArbiter) giveUpAside() {
 // termMark is the prefix, in Group.Held, of the poll that confirms a restored group's leader.
 const termMark = "leads in an earlier term: "
 
-// earlier returns the poll that asks the other members to confirm this member as the leader of a
-// restored group. It returns "" unless this member leads in a term older than the one in the store.
-// The poll identifies the stored record, so every answer is newer than that record.
+// earlier handles a group that was restored from older data, whose leader can have an older term
+// than the one recorded in the store. If this member is such a leader, earlier returns the text of a
+// poll that asks the other members to confirm its leadership; otherwise it returns "". The text
+// includes the revision of the stored record, which proves that any answer was given after that
+// record was written.
 func (d groupArbiter) earlier() string {
 	r := &d.c.Reign
 	if d.m.State != StateStandby || !d.leads() {

@@ -461,7 +461,8 @@ type Decision struct {
 	// Self.Saved.
 	Save bool `json:"save,omitempty"`
 
-	// Leaving says whether the node may exit and leave its server running, as View.Leaving requests.
+	// Leaving is the response to the request in View.Leaving. It says whether the node may now exit
+	// without stopping its server.
 	Leaving Leaving `json:"leaving,omitempty"`
 	// Pledge is the response to the pledge request in Input.Pledge.
 	Pledge *PledgeAnswer `json:"pledge,omitempty"`

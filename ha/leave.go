@@ -20,8 +20,8 @@ var (
 	ErrLeave = errors.New("ha: leave the server running")
 )
 
-// leaver represents a call of Leave. The step field is advanced either by the caller, on a timeout,
-// or by the node's loop, on exit. Whichever does so first decides the result.
+// leaver represents a call of Leave. The caller advances the step field when it times out, and the
+// node's loop advances it when the loop exits. Whichever does so first decides the result.
 type leaver struct {
 	step   atomic.Int32
 	refuse chan error
@@ -124,7 +124,7 @@ func (n *Node) leave() error {
 
 // The code below lets a node exit while leaving its server running for the next run. Nothing is
 // stopped or released: to the cluster it looks like a killed manager, except that no operation is
-// half done. Whatever keeps the cluster safe afterwards must be in place first.
+// half done. Safeguards such as the watchdog must be in place before the node exits.
 
 // Leaving reports whether a node that was asked to leave its server running may exit now.
 type Leaving uint8
@@ -209,7 +209,7 @@ func (d *decider) partingTime() time.Duration {
 // the caller usually closes the node, which causes a change of primary.
 const partingTries = 3
 
-// preparePart prepares for arming the device before leaving: it requests an early renewal, and
+// preparePart prepares to arm the watchdog before the node exits. It requests an early renewal, and
 // clears the backoff from earlier failures.
 func (d *decider) preparePart() {
 	m := &d.m

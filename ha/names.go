@@ -24,7 +24,7 @@ func nameOf[T ~uint8](v T, names []string) string {
 
 func marshalName[T ~uint8](v T, names []string) ([]byte, error) {
 	if int(v) >= len(names) || (names[v] == "" && v != 0) {
-		return nil, fmt.Errorf("ha: format %s: no such value", nameOf(v, names))
+		return nil, fmt.Errorf("ha: cannot format %s: no such value", nameOf(v, names))
 	}
 	return []byte(names[v]), nil
 }
@@ -77,9 +77,9 @@ func ParseRole(s string) (Role, error) {
 	return r, err
 }
 
-// Term is the sequence number of a leader lock. Only the holder with the highest term may have
-// a writable server, and each term is assigned once (R2). A term is not a timeline, which numbers
-// the branches of the database's WAL.
+// Term is the sequence number of a leader lock. Only the holder with the highest term may have a
+// writable server, and each term is assigned once (R2). Terms are distinct from timelines, which
+// number the branches of the database's WAL.
 type Term uint64
 
 // String returns the term in decimal.

@@ -20,10 +20,10 @@ import (
 type Events struct {
 	// StateChanged is called when the node changes state.
 	StateChanged func(StateChange)
-	// Decided is called for each decision that changes the state or starts a non-routine action.
-	// Lease renewals, observations and status reports are routine. The record has the input, the
-	// actions and the reason, and after an election a verdict on each member. It may share memory
-	// with the node, so do not modify it.
+	// Decided is called for each decision that changes the state or starts a non-routine action. Lease
+	// renewals, observations and status reports are routine. The record contains the input, the
+	// actions and the reason. After an election, it also contains a verdict on each member. It may
+	// share memory with the node, so do not modify it.
 	Decided func(Record)
 	// DurabilityChanged is called when a primary enters degraded mode, changes the number of
 	// confirmations while degraded, or leaves degraded mode; see [Durability].Degrade.
@@ -224,7 +224,8 @@ func (s *logLimiter) note(now Instant, text string) {
 	s.told[withoutNumbers(text)] = now
 }
 
-// lastingCondition debounces a condition: its start and its end are logged only after they have persisted.
+// lastingCondition debounces a condition: a change in either direction is logged only after it has
+// lasted for some time.
 type lastingCondition struct {
 	since Instant // when the condition began; 0 if it has not occurred
 	over  Instant // when the condition ended; cleared once the end is logged
@@ -318,7 +319,8 @@ func (n *Node) logOutcome(o *Outcome, superseded bool) {
 	}
 	level, message := outcomeLevel(o), failedAction(o.Kind)
 	if m := &n.decision.Machine; o.Kind == ActStop && o.Result == ResultUncertain && m.State == StateDemoting && m.StopMode == StopFast {
-		// A deposed primary gets very little time. The next attempt is logged as an error if it fails.
+		// A deposed primary gets very little time to shut down. The next attempt is logged as an error
+		// if it fails.
 		level, message, of = zapcore.WarnLevel, "the fast shutdown did not finish in time; stopping the server in immediate mode", &logLimiter{}
 	}
 	if superseded || !of.due(n.last, o.Detail) {

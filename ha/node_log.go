@@ -15,9 +15,9 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
-// The log describes an incident in one sentence per event. Everything here only reads the
-// decision and its input, so it cannot affect either. Each line has an "event" field, which
-// stays the same when the sentence is reworded.
+// The log describes an incident in one sentence per event. The code in this file only reads the
+// decision and its input, so it cannot affect either. Each line has an "event" field, which stays
+// the same when the sentence is reworded.
 
 // maxLogText limits a log message, which can quote errors and an operator's text.
 const maxLogText = 2000
@@ -35,7 +35,7 @@ type incidentLog struct {
 	resuming bool // this member was promoted and has not accepted commits yet
 }
 
-// silence returns how long the current primary has not responded. A response from an earlier
+// silence returns how long the current primary has been unresponsive. A response from an earlier
 // primary does not count, so the result is at most the age of the term.
 func (l *incidentLog) silence(now Instant, m *Machine) time.Duration {
 	return now.Sub(max(m.Sign, l.seenAt))
@@ -218,8 +218,8 @@ type transitionText struct {
 	set Settings
 }
 
-// describe returns the sentence for the change, and its level: a warning only when something
-// has failed.
+// describe returns the log level and message for the state change. The level is Warn only when
+// something has failed.
 func (t *transitionText) describe() (zapcore.Level, string) {
 	const info, warn = zapcore.InfoLevel, zapcore.WarnLevel
 	me, m := t.in.Self.Name, &t.d.Machine
@@ -318,7 +318,7 @@ func (t *transitionText) observers() string {
 func (t *transitionText) promotion() string {
 	me, m, r := t.in.Self.Name, &t.d.Machine, &t.c.Reign
 	former := r.predecessor()
-	if r.Term < m.Term { // the records at hand are older than this member's term
+	if r.Term < m.Term { // the cached records are older than this member's term
 		former = t.c.lastPrimary()
 	}
 	switch {
@@ -334,7 +334,7 @@ func (t *transitionText) promotion() string {
 	return fmt.Sprintf("promoting %s at %s to replace %s, %s behind its last reported position (term %s)", me, m.Took.LSN, former, m.Took.LSN.Behind(max(r.Last, r.End)), m.Term)
 }
 
-// demotion says why a server that may accept writes is stopped.
+// demotion explains why the manager is stopping a server that may be writable.
 func (t *transitionText) demotion() (zapcore.Level, string) {
 	m, action := &t.d.Machine, "stepping down as primary: "
 	if t.d.From == StatePromoting {

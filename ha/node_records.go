@@ -143,7 +143,8 @@ func (n *Node) saveRecords(save bool) {
 	})
 }
 
-// writeRecords saves records, and returns newer ones that are to be saved next.
+// writeRecords saves the given records. If newer records arrived in the meantime, it returns them so
+// that they are saved next.
 func (n *Node) writeRecords(records *Cluster) *Cluster {
 	w := &n.records
 	w.file.Format, w.file.Cluster, w.file.Records = savedFormat, n.cfg.Cluster, records
@@ -230,8 +231,8 @@ func (n *Node) exchangeHistory(file *savedFile) error {
 	terms = slices.DeleteFunc(terms, func(e TermEntry) bool { return e.Term+KeptTerms <= file.Records.Reign.Term })
 	terms = terms[max(0, len(terms)-savedTerms):]
 	for i := range terms {
-		// The verdicts take up most of the space. The winner's verdict shows what the term was based
-		// on.
+		// The verdicts take up most of the space, so keep only the winner's, which explains the election
+		// result.
 		e := &terms[i]
 		e.Candidates = slices.DeleteFunc(slices.Clone(e.Candidates), func(v Verdict) bool { return v.Member != e.Holder })
 	}

@@ -14,7 +14,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// planTakeOver lists each manager's first step, or all obstacles.
+// planTakeOver adds each manager's first step to the plan. If the take-over is not possible, it
+// lists all obstacles instead.
 func (p *Plan) planTakeOver(c *Cluster) {
 	if !c.Shadowed() {
 		p.block(ObstacleNotShadowed, "", "no manager of the cluster is in shadow mode, or the cluster has already been taken over")
@@ -164,9 +165,9 @@ func (s TakeOverSpec) Order() Order {
 }
 
 // TakeOver makes the managers in shadow mode (Config.Shadow) take over the cluster in one step, and
-// returns when they have. The running primary stays primary: its manager begins term 1, which
-// activates all managers. No running server is stopped or restarted; each standby reconnects under
-// its member name. [Admin.Plan] previews each manager's first step.
+// returns when the take-over is complete. The running primary stays primary: its manager begins term
+// 1, which activates all managers. No running server is stopped or restarted; each standby
+// reconnects under its member name. [Admin.Plan] previews each manager's first step.
 //
 // A rejection is a [*RefusedError] that lists all Obstacles, and changes nothing. If ctx is done
 // before the managers answer, the request is withdrawn. If the withdrawal fails because the store

@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// The records of a cluster in the store. All except the history are under <cluster>/state/, which
-// managers watch. The history is read on demand.
+// This file defines a cluster's records in the store. All records except the history are under
+// <cluster>/state/, which managers watch. The history is read on demand.
 
 // Grant is the cluster's leader key: it names the member that may be primary. It is bound to the
 // lease of the holder's session and expires with it.
@@ -128,8 +128,9 @@ func (c *Cluster) lastPrimary() MemberID {
 	return r.lastPrimary()
 }
 
-// ledLast reports whether a member is known to be the last primary. A missing promotion record does
-// not prove that no promotion happened: the holder may have lost the store just after promoting.
+// ledLast reports whether a member is known to be the last primary. A promotion may have happened
+// without being recorded, because the holder may have lost contact with the store just after
+// promoting.
 func (c *Cluster) ledLast(name MemberID) bool {
 	r := &c.Reign
 	if c.ledUnrecorded(name) {
@@ -165,8 +166,8 @@ type Identity struct {
 	// told to follow a source with a different database. Members that still have the old database
 	// replace it.
 	GivenUp string `json:"givenUp,omitempty"`
-	// Upgraded is when a major upgrade created this database from the one in GivenUp, in Unix
-	// nanoseconds. It is 0 if the database has another origin.
+	// Upgraded is the time of the major upgrade that converted the database in GivenUp to this one, in
+	// Unix nanoseconds. It is 0 if this database was not created by an upgrade.
 	Upgraded int64 `json:"upgraded,omitempty"`
 }
 

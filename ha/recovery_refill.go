@@ -42,8 +42,8 @@ func (d *decider) noteSave() {
 	}
 }
 
-// joined reports whether this member has accepted the store, and has the cluster's database or
-// is waiting for a copy of it.
+// joined reports whether this member has accepted the store's records, and either has the cluster's
+// database or is waiting for a copy of it.
 func (d *decider) joined() bool {
 	if d.m.State == StateStarting || d.m.State == StateShadow || d.m.PublishedRev == 0 {
 		return false
@@ -69,8 +69,8 @@ func (c *Cluster) mark() int64 {
 	return mark
 }
 
-// saved returns the records that this member saved, or nil when it has none or the cluster
-// was forgotten since.
+// saved returns the records that this member saved, or nil when it has none or the cluster has since
+// been deleted with Admin.Forget.
 func (d *decider) saved() *Cluster {
 	s := d.in.Self.Saved
 	if s == nil || s.timesForgotten(s.Identity.SystemID) < d.c.timesForgotten(s.Identity.SystemID) {
@@ -112,8 +112,8 @@ func (c *Cluster) numbered() bool {
 	return c.elects() && c.PartnerRev == 0 && c.Identity.Timeline != 0
 }
 
-// lacks reports whether these records lack something that the given member has saved. The forked
-// result is true if they also name a later primary that does not descend from the saved one.
+// lacks reports whether c is missing anything from the given member's saved records. The forked
+// result is true if c also names a later primary that does not descend from the saved one.
 func (c *Cluster) lacks(saved *Cluster, me MemberID) (lacks, forked bool) {
 	is, was := &c.Reign, &saved.Reign
 	switch {
@@ -148,8 +148,8 @@ func (c *Cluster) lacks(saved *Cluster, me MemberID) (lacks, forked bool) {
 	return forked, forked
 }
 
-// foundedBy reports whether these records were created from the data of the reign's primary, when
-// that member had no saved records.
+// foundedBy reports whether r's primary created c from its data directory, at a time when that
+// member had no saved records.
 func (c *Cluster) foundedBy(r *Reign) bool {
 	return c.RecoveryRev == 0 && c.Identity.By == r.Holder && c.Identity.Timeline >= r.Timeline
 }
@@ -187,7 +187,8 @@ func (c *Cluster) onFork(saved *Cluster) bool {
 	return r.Timeline == f.Timeline && r.Start == f.Start && (f.Timeline >= c.Reign.Timeline || r.Wall > c.Reign.Wall)
 }
 
-// heldByStore reports whether an empty or outdated store keeps a starting manager from its duties.
+// heldByStore reports whether an empty or outdated store prevents a starting manager from doing its
+// normal work.
 func (d *decider) heldByStore() bool {
 	return d.m.State == StateStarting && (d.mustRefill() || d.bringsPrimaryData() || d.startsLater())
 }
@@ -248,7 +249,8 @@ func (d *decider) missedStoreCheck() bool {
 }
 
 // savedAsPrimary reports whether the saved records let a writable server run until the store is
-// refilled. In lease mode the server may run for the margin (R1); in quorum mode there is no limit.
+// refilled. In lease mode the server may run only for the lease's safety margin (R1); in quorum mode
+// there is no limit.
 func (d *decider) savedAsPrimary() bool {
 	r := &d.saved().Reign
 	if r.Holder != d.in.Self.Name || r.Released || d.in.View.Closing {
@@ -294,7 +296,7 @@ func (d *decider) refill() {
 	restore(k.takeOver(), c.TakeOverRev, s.TakeOverRev != 0, s.TakeOver)
 	restore(k.minority(), c.MinorityRev, s.MinorityRev != 0, s.Minority)
 	restore(k.regroup(), c.RegroupRev, s.RegroupRev != 0, s.Regroup)
-	if c.DMSRev <= c.RecoveryRev { // otherwise servers are already running on the lists in the store
+	if c.DMSRev <= c.RecoveryRev { // otherwise servers are already using the member lists in the store
 		restore(k.Resource(ResourceDSS), c.DSSRev, s.DSSRev != 0, s.DSS)
 		restore(k.Resource(ResourceDMS), c.DMSRev, s.DMSRev != 0, s.DMS)
 	}
@@ -425,8 +427,8 @@ func (d *decider) awaitPrimaryData(txn *dcs.Txn, systemID string) {
 	txn.Then = append(txn.Then, dcs.Op{Key: d.keys().recovery(), Value: encode(Recovery{By: d.in.Self.Name, Wall: d.in.View.Wall})})
 }
 
-// bringsPrimaryData reports whether this member is the former primary that a recovery begun by
-// awaitPrimaryData is waiting for.
+// bringsPrimaryData reports whether awaitPrimaryData has begun a recovery that is waiting for this
+// member, the former primary.
 func (d *decider) bringsPrimaryData() bool {
 	c, o := d.c, &d.in.View.Obs
 	if !c.recovering() || c.Reign.Term != 0 || !d.judgesStore() || !d.fresh() {
@@ -478,7 +480,8 @@ func (d *decider) endRecovery(txn *dcs.Txn, next *Reign) {
 	}
 }
 
-// learnRecovery makes a member report again after a refill, and raises its alarms.
+// learnRecovery makes the member publish its status again after the store was refilled, and raises
+// the recovery alarms.
 func (d *decider) learnRecovery() {
 	c, o := d.c, &d.in.View.Obs
 	if c.recovering() && d.m.PublishedRev < c.RecoveryRev {

@@ -37,7 +37,7 @@ func morePrimary(a, b *Member) int {
 	)
 }
 
-// leads reports whether a running manager reports that its server accepts writes.
+// leads reports whether the member's manager is running and its server accepts writes.
 func leads(m *Member) bool {
 	return m.Alive() && m.Known && m.Status.Writable && m.Status.Instance == m.Session.Instance
 }
@@ -175,8 +175,8 @@ func named(c *Cluster, alias MemberID) (MemberID, bool) {
 	return found, found != ""
 }
 
-// standIn updates the simulated Machine to match reality. In shadow mode its actions are not
-// executed, so its state is derived from observations instead.
+// standIn updates the simulated Machine to match reality. In shadow mode the Machine's actions are
+// not executed, so its state is derived from observations instead.
 func standIn(w *Machine, m *Machine, o *Observation, c *Cluster, me MemberID, now Instant) {
 	mine := c.Reign.Holder == me
 	switch {

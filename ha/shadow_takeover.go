@@ -17,8 +17,8 @@ import (
 // adopts its running primary and begins term 1. From then on, all other managers are active too.
 
 // inAdopting returns the trigger while this node is about to begin the first term (S2). No other
-// member can be elected before term 1, so the server is left running. The exception is when this
-// node may already hold term 1 and its lease may have expired (R1).
+// member can be elected before term 1, so the server is left running. The server is stopped only if
+// this node may already hold term 1 and its lease may have expired (R1).
 func (d grantArbiter) inAdopting() Trigger {
 	switch {
 	case d.grantMine() && d.holding():
@@ -130,8 +130,8 @@ func (d grantArbiter) adopt() {
 	next.Former, next.Fenced, next.Actor, next.Why = s.Name, FenceStopped, t.By, strings.TrimSuffix("from "+t.Manager+": "+t.Why, ": ")
 	if s.Shadow && !d.m.armed() {
 		// If this manager exits now, the restarted manager does not know whether the term has begun, and
-		// leaves the server alone (S1). No other member may be elected until the note records the
-		// take-over (E3).
+		// leaves the server alone (S1). No other member may be elected until the manager's marker file
+		// records the take-over (E3).
 		next.name(&FailSafe{Successors: []Successor{{s.Name, s.Claim}}, For: Duration(d.m.LeaseTTL)})
 	}
 	txn := d.grantTxn(next, dcs.Cond{Key: k.takeOver(), Modified: d.c.TakeOverRev}, dcs.Cond{Key: k.identity(), Modified: d.c.IdentityRev},

@@ -16,9 +16,9 @@ type SlotKeeper interface {
 	// created for members of this cluster and are no longer needed. It leaves the slots of other
 	// programs alone. It also keeps another cluster's slots while that cluster needs them.
 	//
-	// A manager calls it every few seconds, concurrently with the other methods, and only
-	// while it can read the cluster's members from the store. The server's role may have
-	// changed since spec was made; then KeepSlots does nothing.
+	// A manager calls it every few seconds, concurrently with the other methods, and only while it can
+	// read the cluster's members from the store. If the server's role has changed since spec was
+	// created, KeepSlots does nothing.
 	KeepSlots(ctx context.Context, spec SlotSpec) error
 }
 
@@ -43,8 +43,8 @@ type SlotSpec struct {
 	Revoked []string
 }
 
-// slotSpec works out which slots a member's server needs. It returns false while the
-// members are unknown or roles are changing, because no slot is known to be unused then.
+// slotSpec works out which slots a member's server needs. It returns false while the members are
+// unknown or roles are changing, because any slot might still be needed then.
 func slotSpec(c *Cluster, self MemberID, state State) (SlotSpec, bool) {
 	if c == nil || c.Settings.Arbitration != ArbitrationGrant || c.GrantRev == 0 || c.Grant.Term != c.Reign.Term {
 		return SlotSpec{}, false

@@ -16,7 +16,8 @@ func missingSlots(from, to *Member) []string {
 	return slices.DeleteFunc(strings.Fields(from.Status.LogicalSlots), func(name string) bool { return slices.Contains(there, name) })
 }
 
-// planLogicalSlots names the logical slots of the primary that the target lacks.
+// planLogicalSlots lists in the plan the logical slots that exist on the primary but not on the
+// target.
 func (p *Plan) planLogicalSlots(c *Cluster, target MemberID) {
 	from, to := c.Member(c.Reign.Holder), c.Member(target)
 	if from == nil || to == nil {
@@ -50,8 +51,9 @@ func uncopiedSlots(c *Cluster, primary MemberID, successors []MemberID) (lacking
 // slot sync worker sleeps for up to half of this time.
 const slotCopyGrace = time.Minute
 
-// slotsAtRisk returns the text of [AlarmSlotsAtRisk], or "". The argument since holds the time at which
-// each slot was first seen uncopied; the second result replaces it.
+// slotsAtRisk returns the text of [AlarmSlotsAtRisk], or "". The "since" map records when each slot
+// was first found missing on a standby. The second result is the updated map, for use in the next
+// call.
 func slotsAtRisk(uncopied map[string][]MemberID, since map[string]time.Time, now time.Time) (string, map[string]time.Time) {
 	var overdue []string
 	next := map[string]time.Time{}

@@ -46,8 +46,8 @@ func (p CopyProgress) String() string {
 	return text
 }
 
-// statisticsInterval is the least time between two writes of a status that differ only in their
-// statistics.
+// statisticsInterval is the minimum time between status writes when only the statistics have
+// changed.
 const statisticsInterval = 3 * time.Second
 
 // statisticsDue reports whether changed statistics alone justify a write to the store. They never do

@@ -350,10 +350,10 @@ func (r *Runner) Settle(ctx context.Context, step string, done bool) (err error)
 	defer func() { err = errors.Join(err, unlock()) }()
 	i := slices.IndexFunc(r.Plan.Steps, func(s Step) bool { return s.Name == step })
 	if i < 0 {
-		return fmt.Errorf("plan: settle %q: no such step", step)
+		return fmt.Errorf("plan: cannot settle %q: no such step", step)
 	}
 	if state := p.Steps[step].State; state != StateBegun {
-		return fmt.Errorf("plan: cannot settle step %q: its state is %q, but only a step in state begun can be settled", step, state)
+		return fmt.Errorf("plan: cannot settle step %q: its state is %q, but only a step in state 'begun' can be settled", step, state)
 	}
 	if done {
 		return r.save(ctx, &ledger{Progress: p}, r.Plan.Steps[i], Record{State: StateDone})

@@ -126,7 +126,7 @@ func ParseProgress(text []byte) (Progress, error) {
 	}
 	for name, r := range p.Steps {
 		if r.State != StateBegun && r.State != StateDone && r.State != StateUndoing {
-			return Progress{}, fmt.Errorf("plan: read progress: step %q: unknown state %q", name, r.State)
+			return Progress{}, fmt.Errorf("plan: cannot read progress: step %q: unknown state %q", name, r.State)
 		}
 	}
 	return p, nil

@@ -139,7 +139,7 @@ func (l *linter) dorado(n *nodeView, where at) {
 		return // reported by rule 6
 	}
 	if data == log {
-		l.bad(n, where, "is dorado, but data and WAL share a volume group, "+log, "move WAL to a separate volume group")
+		l.bad(n, where, "is dorado, but data and WAL share a volume group named "+log, "move WAL to a separate volume group")
 		return
 	}
 	if n.inst == nil || n.vgs == nil {
@@ -154,7 +154,7 @@ func (l *linter) dorado(n *nodeView, where at) {
 	case g.ID == 0:
 		l.bad(n, n.groupAt(g), "is the first group, and XLOG_VG_ID cannot be 0", "list the data group first")
 	case id != int64(g.ID):
-		l.bad(n, n.ini("XLOG_VG_ID"), fmt.Sprintf("is %d, but the WAL group, %s, is number %d", id, log, g.ID), fmt.Sprintf("set XLOG_VG_ID=%d", g.ID))
+		l.bad(n, n.ini("XLOG_VG_ID"), fmt.Sprintf("is %d, but the WAL group %s is number %d", id, log, g.ID), fmt.Sprintf("set XLOG_VG_ID=%d", g.ID))
 	}
 }
 

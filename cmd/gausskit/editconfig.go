@@ -219,7 +219,8 @@ func (p *program) readText(file string, parse func([]byte) error) error {
 	return nil
 }
 
-// editText opens a text in the user's editor, until parse accepts the result or the user gives up.
+// editText opens a text in the user's editor, and reopens it until parse accepts the result or the
+// user gives up.
 func (p *program) editText(text string, parse func([]byte) error) (err error) {
 	editor := cmp.Or(p.env("VISUAL"), p.env("EDITOR"))
 	if editor == "" && !p.screen.in {
@@ -237,10 +238,10 @@ func (p *program) editText(text string, parse func([]byte) error) (err error) {
 		return err
 	}
 	for {
-		// As in git, the variable may contain arguments, and the file name is appended.
+		// As in git, the editor command may contain arguments, and the file name is appended.
 		edit := exec.Command("sh", "-c", cmp.Or(editor, "vi")+` "$@"`, "sh", f.Name())
 		edit.Stdout, edit.Stderr = p.errOut, p.errOut
-		if in, ok := p.in.(*os.File); ok { // exec would drain any other reader
+		if in, ok := p.in.(*os.File); ok { // pass only a file; os/exec would consume all input from other readers
 			edit.Stdin = in
 		}
 		if err := edit.Run(); err != nil {

@@ -94,7 +94,8 @@ func (p *program) writeTerms(terms []ha.TermEntry) error {
 	return nil
 }
 
-// termCause says why a term began, with the operator and the reason or failure, if known.
+// termCause describes why a term began. It includes the operator's name and the reason or failure,
+// if they are known.
 func termCause(r *ha.Reign) string {
 	if detail := strings.Trim(r.Actor+": "+r.Why, ": "); detail != "" {
 		return r.Cause + " (" + detail + ")"
@@ -114,7 +115,7 @@ func (p *program) writeChanges(changes []ha.SettingsChange) error {
 			why += fmt.Sprintf("; undoes change %d", c.Undoes)
 		}
 		fmt.Fprintf(p.out, "%s  %s  %s: %s\n", p.paint(bold, fmt.Sprint("change ", c.ID)), moment(c.Wall), plain(c.By), plain(why))
-		// The plan of a change lists the differences.
+		// Build a plan for the change, because its steps list the settings that differ.
 		for _, step := range ha.MakePlan("", &ha.Cluster{Settings: c.Before}, ha.Order{Kind: ha.OrderConfig, Settings: &c.After}, nil).Steps {
 			fmt.Fprintf(p.out, "  %s\n", plain(step))
 		}

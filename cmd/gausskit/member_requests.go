@@ -160,7 +160,7 @@ func (p *program) restartPending(ctx context.Context, admin *ha.Admin, editor *p
 		if err := p.execute(ctx, admin, order, f); err != nil || f.dryRun {
 			return err // the remaining restarts cannot be planned until this one is done
 		}
-		if err := editor.Settle(ctx, record); err != nil { // the restart may have released a change to the other members
+		if err := editor.Settle(ctx, record); err != nil { // other members may have waited for this restart to apply a change
 			return err
 		}
 	}

@@ -110,8 +110,8 @@ func (p *program) runMonitor(ctx context.Context, cfg *service.Config) error {
 	return s.Close()
 }
 
-// asksMonitor sets up cmd to run with a client of the monitor. The command takes the named
-// arguments; the last few may be optional.
+// asksMonitor sets up cmd to run with a client of the monitor. The command accepts a number of
+// arguments in the range [least, most].
 func (p *program) asksMonitor(cmd *cobra.Command, least, most int, run func(ctx context.Context, client *monitor.Client, args []string) error) *cobra.Command {
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) < least || len(args) > most {

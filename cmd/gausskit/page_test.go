@@ -121,7 +121,7 @@ func (l *lab) records(records map[string]any) {
 	}
 }
 
-// night is a cluster of three members, one of which needs attention.
+// night returns the records of a cluster of three members, one of which needs attention.
 func night() map[string]any {
 	at := func(hour, minute int) int64 { return time.Date(2026, 12, 24, hour, minute, 7, 0, time.UTC).UnixNano() }
 	standby := func(address string) ha.MemberStatus {

@@ -42,8 +42,8 @@ func (s *serverFlags) edits() bool { return len(s.parameters)+len(s.added)+len(s
 
 func (s *serverFlags) used() bool { return s.server || s.restart || s.edits() }
 
-// takeParameters handles the --set arguments that name a server parameter as a member's file or
-// Patroni does, and returns the other arguments.
+// takeParameters handles the --set arguments that refer to a server parameter by its key in a member
+// file or a Patroni configuration. It returns the remaining arguments.
 func (s *serverFlags) takeParameters(sets []string) (rest []string, err error) {
 	for _, text := range sets {
 		name, _, _ := strings.Cut(text, "=")
@@ -97,7 +97,7 @@ func (s *serverFlags) edit(set *params.Set) error {
 	return nil
 }
 
-// withParameters reads the cluster's parameters and rules, and passes them to use.
+// withParameters reads the cluster's parameters and rules, and passes them to the callback.
 func (p *program) withParameters(ctx context.Context, use func(context.Context, *params.Editor, params.Record) error) error {
 	return p.withStore(ctx, func(ctx context.Context, store dcs.Store) error {
 		if _, err := p.admin(store); err != nil {
@@ -112,7 +112,7 @@ func (p *program) withParameters(ctx context.Context, use func(context.Context, 
 	})
 }
 
-// editParameters is edit-config for parameters and rules.
+// editParameters implements edit-config for parameters and rules.
 func (p *program) editParameters(cmd *cobra.Command, s *serverFlags, file string, undo int, f orderFlags) error {
 	if (file != "" || undo != 0) && (s.edits() || !s.server) {
 		return usage(errors.New("for parameters and rules, --file and --undo need --server, and cannot be combined with -p, --add-rule or --remove-rule"))

@@ -64,7 +64,7 @@ func Open(sources ...Source) (*Group, error) {
 	}
 	entry := g.devices[0]
 	if entry == nil {
-		return nil, fmt.Errorf("%w: it holds the metadata of group %s; got volume %d, %s", ErrNoEntry, g.head.group, first.id, first.name)
+		return nil, fmt.Errorf("%w: that volume holds the metadata of group %s; got volume %d, %s", ErrNoEntry, g.head.group, first.id, first.name)
 	}
 	if err := g.readControl(entry); err != nil {
 		return nil, err

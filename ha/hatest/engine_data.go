@@ -52,7 +52,7 @@ func copyReplacesAllData(l *lab) {
 	l.must("copy over diverged data", old.Engine().Rejoin(l.ctx, spec))
 	l.streams(old)
 	if l.has(old, "lost") || !l.has(old, "a") {
-		l.Errorf("wrong rows after the copy: diverged row present: %v (want false), row a present: %v (want true)", l.has(old, "lost"), l.has(old, "a"))
+		l.Errorf("wrong rows after the copy: diverged row present: %v (want false), row 'a' present: %v (want true)", l.has(old, "lost"), l.has(old, "a"))
 	}
 	gone := heir.Upstream()
 	l.must("stop", heir.Engine().Stop(l.ctx, ha.StopFast))

@@ -369,7 +369,7 @@ func doFail(c *Cluster, args []string) error {
 		return fmt.Errorf("unknown failure mode %q", args[2])
 	}
 	if Fate(how) == FateDenied && kind != ha.ActFence && kind.Lane() != ha.LaneGuard {
-		return fmt.Errorf("action %s always reports its result correctly; the failure mode denied applies only to fencing and watchdog actions", kind)
+		return fmt.Errorf("action %s always reports its result correctly; the failure mode 'denied' applies only to fencing and watchdog actions", kind)
 	}
 	n := 0
 	if args[3] != "" {

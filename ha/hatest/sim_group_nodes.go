@@ -240,7 +240,7 @@ func (j *judge) regroupAnswered(r *ha.Cluster) {
 				}
 			}
 			if n < m.quorum() {
-				j.fail("G7: the change to %s is reported as done, but the members that have it hold only %d of %d votes", o.name, n, m.quorum())
+				j.fail("G7: the change to %s is reported as done, but the members that have the change hold only %d of %d votes", o.name, n, m.quorum())
 			}
 		}
 	case ha.AnswerRefused, ha.AnswerFailed:

@@ -266,7 +266,7 @@ func (j *judge) twinStored(r *ha.Cluster) {
 	}
 	if r.FollowingRev != 0 {
 		if end := j.c.members[0].end(); was.Identity.SystemID != "" && r.Following.End != end {
-			j.fail("F2: the cluster follows another from position %s, but its WAL ends at %s", r.Following.End, end)
+			j.fail("F2: the cluster follows another cluster from position %s, but its WAL ends at %s", r.Following.End, end)
 		}
 		j.c.tell("the cluster follows the other site")
 		return

@@ -54,7 +54,7 @@ type ActivityEvent struct {
 	Severity string `json:"severity,omitempty"`
 }
 
-// keptRecordings limits the number of clusters that are recorded because a client asks for them.
+// keptRecordings limits the number of clusters whose activity is recorded on demand.
 const keptRecordings = 16
 
 // recordings holds the recordings of a handler. [Handler.Replace] passes them on to the next handler.

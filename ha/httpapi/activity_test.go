@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha/httpapi"
 )
 
-// TestActivityIsKeptForLaterVisitors verifies that a member records a switchover that no client
-// watches, and keeps the recording when its configuration is reloaded.
+// TestActivityIsKeptForLaterVisitors verifies that a member records a switchover even when no client
+// is watching, and keeps the recording when its configuration is reloaded.
 func TestActivityIsKeptForLaterVisitors(t *testing.T) {
 	const path = "/api/v1/clusters/orders/activity?window="
 	inLab(t, 2, func(c *httpapi.Config) { c.Page = http.NotFoundHandler() }, func(l *lab) {

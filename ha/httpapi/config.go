@@ -21,7 +21,7 @@ import (
 type Config struct {
 	// Node is the local member. The health checks report on it, and the API serves its cluster.
 	Node *ha.Node
-	// Store is a store whose clusters are all served by the API as well.
+	// Store makes the API also serve every cluster in that store.
 	Store dcs.Store
 
 	// Clients may use the API under /api/. Health checks need no authentication.
@@ -65,7 +65,8 @@ type Client struct {
 	// ReadOnly prevents the client from starting operations.
 	ReadOnly bool
 	// Member marks the client that the other members' managers use. It may only send fail-safe
-	// requests; see [AskMembers] and ha.Settings.FailSafe. Give its credentials to no other client.
+	// requests; see [AskMembers] and ha.Settings.FailSafe. Do not share its credentials with other
+	// clients.
 	Member bool
 	// PledgeKey is the secret that a Member client signs with; see [Members.SignedWith]. The
 	// default is Token. Set PledgeKey if an older release has sent Token without TLS.

@@ -231,7 +231,7 @@ func evaluateReplica(s *member, l *limits, tags map[string]string) string {
 	return evaluateTags(l, tags)
 }
 
-// evaluateLag compares how far a standby is behind with the limit of a check.
+// evaluateLag checks a standby's lag against the limit in the health check.
 func evaluateLag(s *member, l *limits) string {
 	at := s.Applied
 	if l.written || at == 0 {

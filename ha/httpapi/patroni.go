@@ -26,7 +26,7 @@ const (
 	patroniISOTime = "2006-01-02T15:04:05.000000-07:00"
 )
 
-// jsonObject is a response in which, as in Patroni's, most keys are present only when they apply.
+// jsonObject is a JSON response. As in Patroni, most keys are omitted when they do not apply.
 type jsonObject map[string]any
 
 func (o jsonObject) setIf(applies bool, key string, value any) {
@@ -35,7 +35,8 @@ func (o jsonObject) setIf(applies bool, key string, value any) {
 	}
 }
 
-// detailCache limits the queries that HTTP clients cause to one at a time and two a second.
+// detailCache caches the server's details, so that HTTP requests cause at most two database queries
+// per second, and never concurrent ones.
 type detailCache struct {
 	mu      sync.Mutex
 	at      time.Time
@@ -50,13 +51,13 @@ func (c *detailCache) get(ctx context.Context, node *ha.Node) ha.ServerDetails {
 	if time.Since(c.at) > lifetime {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
-		c.details, _ = node.ServerDetails(ctx) // the response's state reports a server that is down
+		c.details, _ = node.ServerDetails(ctx) // if the server is down, the state field of the response says so
 		c.at = time.Now()
 	}
 	return c.details
 }
 
-// ofMember adapts a function that needs the local member to an endpoint.
+// ofMember wraps serve as an endpoint that requires a local member.
 func (h *Handler) ofMember(serve func(context.Context) (any, error)) endpoint {
 	return func(w http.ResponseWriter, r *http.Request, c caller) (any, error) {
 		if _, err := h.getMember(w, r, c); err != nil {

@@ -17,8 +17,9 @@ import (
 const (
 	samplesPerWindow = 120
 	keptEvents       = 300
-	// longestGap is the longest time between two observations for which the WAL written in between is
-	// counted. After a longer gap, that WAL would appear as a burst that never happened.
+	// longestGap limits the time between two observations: WAL written between them is counted only if
+	// they are at most this far apart. After a longer gap, that WAL would appear as a burst that never
+	// happened.
 	longestGap = 15 * time.Second
 )
 
@@ -52,8 +53,8 @@ type snapshot struct {
 	position ha.LSN // of the primary; 0 if unknown
 }
 
-// add records a status. If only is set, the store is unreachable, and the status is current only
-// for the member of that name.
+// add records a status. When the store is unreachable, the last argument names the one member whose
+// status is still current.
 func (r *recording) add(now time.Time, status *ha.ClusterStatus, only ha.MemberID) {
 	s := &snapshot{ClusterStatus: status, at: now, alarms: status.ActiveAlarms()}
 	_, s.blocked = status.WritesBlocked()
@@ -106,7 +107,7 @@ func addSample(list []ActivitySample, sample ActivitySample) []ActivitySample {
 // lastOf removes all but the last n elements.
 func lastOf[T any](list []T, n int) []T { return slices.Delete(list, 0, max(0, len(list)-n)) }
 
-// read returns the window that has the index scale in activityWindows.
+// read returns the activity for the period activityWindows[scale].
 func (r *recording) read(now time.Time, scale int) Activity {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -163,7 +164,7 @@ func (s *snapshot) changesSince(old *snapshot) (events []ActivityEvent) {
 		m := &s.Members[i]
 		at := slices.IndexFunc(old.Members, func(o ha.MemberReport) bool { return o.Name == m.Name })
 		if add(at < 0, "%s has joined", m.Name); at < 0 || !m.Alive {
-			continue // a missing manager has an alarm
+			continue // a missing manager is already reported by an alarm
 		}
 		was := &old.Members[at]
 		add(m.Status.State != was.Status.State, "%s: %s → %s", m.Name, was.Status.State, m.Status.State)

@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// pairAt returns a primary at a position, and a standby that has yet to receive lag bytes and to
-// replay 7 more.
+// pairAt returns the status of a primary at the given position and of one standby. The standby's
+// receive lag is lag bytes, and its replay lag is 7 bytes greater.
 func pairAt(position ha.LSN, lag ha.Bytes) *ha.ClusterStatus {
 	received := position - ha.LSN(lag)
 	return &ha.ClusterStatus{Primary: "m1", Writable: true, Term: 1, Members: []ha.MemberReport{

@@ -94,7 +94,8 @@ func (c *Config) upstreamBlocker(o *ha.Observation, st *ha.ClusterStatus) string
 	if wouldLead && o.Streaming && !o.Untaken {
 		return "the server is a standby of a primary that has no manager yet; start the primary's manager"
 	}
-	// Without a known parent it would follow the primary, for which openGauss must be restarted.
+	// Without a known parent, a cascade standby would switch to the primary, which requires a restart
+	// in openGauss.
 	isCascade := c.Tags.Cascade && o.Role == ha.RoleCascade && c.StandbyOf == nil
 	isParent := func(r ha.MemberReport) bool {
 		return r.Alive && r.Status.Streaming && r.Status.Upstream == st.Primary && !r.Status.Tags.Cascade

@@ -20,9 +20,10 @@ import (
 )
 
 // A cluster is handed back one member at a time, and the primary is last. HandBack creates a marker
-// file in the run directory. A manager that finds the marker, while it runs or at any later start,
-// only observes its server, and confirms that in the store. Once every standby has confirmed, no
-// manager can promote a server, so the primary's server is safe without a lease or a watchdog.
+// file in the run directory. Once the marker exists, the running manager and any later one only
+// observe the server. The manager confirms the hand-back in the store. Once every standby has
+// confirmed, no manager can promote a server, so the primary's server is safe without a lease or a
+// watchdog.
 
 // handBackMarker returns the path of the marker file. The file lists the replication slots that
 // Patroni's standbys need on this server.
@@ -60,7 +61,7 @@ func PlanHandBack(ctx context.Context, c *Config, store dcs.Store) (HandBackPlan
 	cluster, clusterErr := c.loadCluster(ctx, store)
 	confirmations, err := store.Load(ctx, c.handBackKey(""))
 	if err = cmp.Or(markerErr, clusterErr, err); err != nil {
-		return HandBackPlan{}, fmt.Errorf("member: plan the hand-back of %s: %w", c.Name, err)
+		return HandBackPlan{}, fmt.Errorf("member: cannot plan the hand-back of %s: %w", c.Name, err)
 	}
 	return c.planHandBack(cluster, confirmations, marked), nil
 }
@@ -123,7 +124,7 @@ func HandBack(ctx context.Context, c *Config, store dcs.Store) error {
 	if err != nil {
 		return err
 	}
-	failed := func(err error) error { return fmt.Errorf("member: hand back %s: %w", c.Name, err) }
+	failed := func(err error) error { return fmt.Errorf("member: cannot hand back %s: %w", c.Name, err) }
 	if p.Refused != "" {
 		return failed(fmt.Errorf("%w: %s", ha.ErrRefused, p.Refused))
 	}
@@ -139,7 +140,7 @@ func HandBack(ctx context.Context, c *Config, store dcs.Store) error {
 		switch p, err = PlanHandBack(ctx, c, store); {
 		case err != nil:
 		case !p.confirmed:
-			err = errors.New("the manager has not given up the server yet; read its log, and repeat the hand-back")
+			err = errors.New("the manager has not released the server yet; read the manager's log, and repeat the hand-back")
 		case p.last:
 			err = ha.NewAdmin(store, c.Cluster, string(c.Name)).Forget(ctx, c.Cluster)
 		}

@@ -51,7 +51,8 @@ func (m *Member) startObserver(ctx context.Context) (*ha.Node, error) {
 }
 
 // syncParameters applies the cluster's parameters until the member's node ends. After a hand-back,
-// the agent would change Patroni's server and restore the deleted records.
+// the parameter agent must not run, because it would change Patroni's server and restore the deleted
+// records.
 func (m *Member) syncParameters() {
 	if m.observer.Load() != nil {
 		return
@@ -93,7 +94,8 @@ func (m *Member) awaitHandBack(store dcs.Store) {
 	}
 }
 
-// giveUpServer carries out a hand-back. Each step can be repeated, also by the next manager.
+// giveUpServer carries out a hand-back. Each step is safe to repeat, even after the manager
+// restarts.
 func (m *Member) giveUpServer(engine *postgres.Engine, store dcs.Store, slots []string) error {
 	const timeout = 30 * time.Second
 	ctx, cancel := context.WithTimeout(m.life, timeout)

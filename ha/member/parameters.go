@@ -71,7 +71,7 @@ func (m *Member) newParameterAgent(store dcs.Store, adopts bool) (err error) {
 	return err
 }
 
-// reviewingEngine makes the member's engine a [params.Server].
+// reviewingEngine adapts the member's engine to the [params.Server] interface.
 type reviewingEngine struct {
 	Engine
 	member *Member
@@ -97,7 +97,7 @@ func (e reviewingEngine) Review(ctx context.Context, s params.Set, changed []str
 	return r
 }
 
-// contradictions reports keys that a member can start with, but that cannot work as intended.
+// contradictions reports configuration keys that do not prevent startup but cannot work as intended.
 func (k *checker) contradictions() {
 	host, _ := splitAddress(k.c.Address)
 	addr, err := netip.ParseAddr(host)
@@ -109,7 +109,8 @@ func (k *checker) contradictions() {
 	}
 }
 
-// postgresParameters has PostgreSQL validate the parameters, if it is installed.
+// postgresParameters uses PostgreSQL to validate the parameters. It does nothing if PostgreSQL is
+// not installed.
 func (k *checker) postgresParameters() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()

@@ -27,7 +27,8 @@ type fileState struct {
 
 const serverParameter = "server.parameters."
 
-// files returns, by key, the certificates and secrets that a running member uses.
+// files maps configuration keys to the paths of the certificates and secrets that a running member
+// uses.
 func (c *Config) files() map[string]string {
 	all := map[string]string{"http.cert": c.HTTP.Cert, "http.key": c.HTTP.Key, "http.ca": c.HTTP.CA, "http.clientCA": c.HTTP.ClientCA}
 	for key, s := range c.stores() {
@@ -158,7 +159,7 @@ func (c *Config) checkFile(key string) error {
 		_, err := readKeyPair(c.HTTP.Cert, c.HTTP.Key)
 		return err
 	case serverParameter + "ssl_cert_file", serverParameter + "ssl_key_file":
-		// The server also reads forms that Go does not, such as an encrypted key.
+		// The server accepts some formats that Go cannot read, such as an encrypted key.
 		_, err := readKeyPair(files[serverParameter+"ssl_cert_file"], files[serverParameter+"ssl_key_file"])
 		if err != nil && strings.Contains(err.Error(), "does not match") {
 			return err

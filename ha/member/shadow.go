@@ -43,7 +43,8 @@ func (m *Member) holdProbes(probes []ha.Probe) {
 
 // checkDottedName keeps a member with a dot in its name from joining managers of releases that
 // reject such names. Those managers could neither change the synchronous set nor promote their
-// servers. The same releases are the only ones that do not save the cluster's records.
+// servers. They can be recognized because, unlike later releases, they do not save the cluster's
+// records.
 func (c *Config) checkDottedName(ctx context.Context, store dcs.Store) error {
 	if !strings.Contains(string(c.Name), ".") {
 		return nil

@@ -19,7 +19,8 @@ import (
 const (
 	// announceInterval is how often an announcement is renewed, or retried after a failure.
 	announceInterval = time.Second
-	// primaryKeyTTL is how long the primary's key outlives a manager that stops renewing it.
+	// primaryKeyTTL is how long the primary's key remains in the store after the manager stops
+	// renewing it.
 	primaryKeyTTL = 5 * time.Second
 )
 
@@ -35,7 +36,7 @@ func announce(statuses <-chan ha.LocalStatus, leaving func() bool, to announcer,
 		again                           <-chan time.Time
 	)
 	// A manager announces nothing while it starts, or when it exits and leaves its server running.
-	// This way, replacing a manager does not move an address.
+	// This way, replacing a manager does not move a virtual IP address.
 	note := func(s ha.LocalStatus, open bool) (changed bool) {
 		if !open {
 			statuses = nil
@@ -104,7 +105,7 @@ func (m *Member) runWritesHook(ctx context.Context, takesWrites bool) error {
 	if len(c.Hooks.Writes.Run) == 0 {
 		return nil
 	}
-	// Status also notices that the role has expired while the manager was frozen.
+	// The node's status is correct even if the primary role expired while the manager was frozen.
 	return c.Hooks.Writes.run(ctx, DefaultHookLimit, nil, c.about(fmt.Sprintf("GAUSSKIT_TAKES_WRITES=%t", takesWrites && s.TakesWrites), fmt.Sprintf("GAUSSKIT_TERM=%d", cmp.Or(s.Term, s.Latest.Term)))...)
 }
 

@@ -23,7 +23,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 )
 
-// inCluster runs a test in virtual time against three members that have a primary.
+// inCluster runs a test in virtual time against a three-member cluster that has elected a primary.
 func inCluster(t *testing.T, test func(t *testing.T, admin *ha.Admin, nodes map[ha.MemberID]*ha.Node)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {

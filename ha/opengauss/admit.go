@@ -46,7 +46,7 @@ func (e *Engine) admit(ctx context.Context) error {
 		}
 		for _, host := range hosts {
 			for _, r := range e.rulesFor(host) {
-				if err := h.SetBefore(r, isOneOf(clients)); err != nil { // no rule for clients can lock a member out
+				if err := h.SetBefore(r, isOneOf(clients)); err != nil { // insert before the client rules, so that they cannot lock out a member
 					return err
 				}
 			}

@@ -21,7 +21,7 @@ import (
 // neither.
 type assumptions struct {
 	written   atomic.Pointer[string] // synchronous_standby_names as last written; initially nil
-	effective atomic.Pointer[string] // the value of written, once the server is known to use it
+	effective atomic.Pointer[string] // copy of the field above, set once the server is known to use it
 	gap       engine.SyncGap
 	admission engine.Admission
 }
@@ -36,7 +36,7 @@ func (a *assumptions) wrote(names string) {
 // value that assumptions.written had before the server was queried.
 func (e *Engine) checkAssumptions(pid int, before *string, o *ha.Observation) {
 	if e.cfg.DCF {
-		return // the group decides what is acknowledged, and replaces its leader
+		return // the DCF group handles commit confirmation and failover itself
 	}
 	a, now := &e.assumed, time.Now()
 	run := func(f func(context.Context)) {

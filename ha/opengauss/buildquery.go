@@ -168,7 +168,7 @@ func ParseSize(s string) (Size, error) {
 		}
 		return Size{int64(w*100 + f), uint8(u)}, nil
 	}
-	return Size{}, errors.New("want a number with two decimals and kB, MB, GB or TB")
+	return Size{}, errors.New("want a number with two decimals, followed by kB, MB, GB or TB")
 }
 
 // Bytes returns the amount, to the precision that was shown.

@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// addInspection extends an observation with missing files and with conditions that block commits or
-// prevent WAL removal.
+// addInspection adds two kinds of finding to an observation: missing files, and conditions that
+// block commits or prevent WAL removal.
 func (e *Engine) addInspection(pid int, o *ha.Observation) {
 	primary, end := o.Writable, o.LSN
 	run := func(f func(context.Context)) {

@@ -14,7 +14,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestInspection verifies that the observation includes a read-only default and the archive queue.
+// TestInspection verifies that the observation reports the archive queue and shows when transactions
+// are read-only by default.
 func TestInspection(t *testing.T) {
 	longtest.Skip(t, "it waits for an inspection")
 	ctx, m := t.Context(), newMembers(t, 2)[0]

@@ -37,8 +37,8 @@ func (e *Engine) noteLogicalSlots(ctx context.Context, slots []Slot) {
 	e.logical.Store(&found)
 }
 
-// report adds the slots to an observation. Without enable_slot_log, a standby's slots do not follow
-// their subscribers, so they only keep WAL.
+// report adds the slots to an observation. Without enable_slot_log, a standby's slots do not advance
+// with their subscribers, so they retain WAL without being usable.
 func (l *logicalSlots) report(o *ha.Observation) {
 	switch {
 	case l == nil || len(l.names) == 0:

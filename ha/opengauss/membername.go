@@ -9,9 +9,10 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// dottedPrefix precedes a member name with dots wherever the server sees that name. It keeps dots
-// out of the first seven characters, and distinguishes the member from another cluster's standby;
-// knownAs explains both needs. No member or cluster name begins with an underscore.
+// dottedPrefix is prepended to a member name that contains dots before the name is passed to the
+// server. It keeps dots out of the first seven characters, and distinguishes the member from another
+// cluster's standby; knownAs explains both needs. No member or cluster name begins with an
+// underscore.
 const dottedPrefix = "_member_"
 
 // serverName returns a member's application_name, which is also the name of its slot.
@@ -42,8 +43,9 @@ func listedNames(members []ha.MemberID) []string {
 }
 
 // observeUnmanaged completes the observation of a standby that no engine has configured yet. CM
-// locks a standby to its primary as the engine does, so the lock does not show who configured it.
-// Without an upstream name in the observation, the manager calls Follow.
+// locks a standby to its primary in the same way as the engine, so the lock does not show which of
+// the two configured the standby. Without an upstream name in the observation, the manager calls
+// Follow.
 func (e *Engine) observeUnmanaged(o *ha.Observation) {
 	if o.Untaken || e.keep.wanted() != "" || !e.IsUnmanaged() {
 		return

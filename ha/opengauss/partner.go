@@ -41,8 +41,8 @@ func (e *Engine) hasOwnCrossChannels() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Keys(e.parameters())), func(name string) bool { return strings.HasPrefix(name, crossPrefix) })
 }
 
-// admits returns ha.Observation.Admits. Revoked servers are included, because a new relation
-// between the clusters restores their access.
+// admits returns ha.Observation.Admits. Revoked servers are included, because pairing the clusters
+// again restores their access.
 func (e *Engine) admits() string {
 	if e.hasOwnCrossChannels() {
 		return ""
@@ -147,11 +147,11 @@ func (e *Engine) copiesOtherCluster(mode BuildMode) bool {
 	return behindMain || mode == BuildCrossClusterFull || mode == BuildCrossClusterStandbyFull
 }
 
-// takeNodeName sets a member's node name to the upstream's before the member is copied. If the
-// names differ, a relative tablespace makes a cross-cluster copy fail, and any tablespace prevents
-// a rewind. The name is left unchanged if Config.Parameters sets it. It is also left unchanged if
-// the member runs on the upstream's host, where only the name keeps the two servers' tablespaces
-// apart.
+// takeNodeName sets a member's node name to the upstream's before the member copies the upstream's
+// data. If the names differ, a relative tablespace makes a cross-cluster copy fail, and any
+// tablespace prevents a rewind. The name is left unchanged if Config.Parameters sets it. It is also
+// left unchanged if the member runs on the upstream's host, where only the name keeps the two
+// servers' tablespaces apart.
 func (e *Engine) takeNodeName(ctx context.Context, up ha.Upstream) error {
 	p, err := e.cfg.peerAt(up)
 	if _, configured := e.parameters()[nodeParameter]; err != nil || configured || p.Host == e.cfg.Host {
@@ -184,9 +184,9 @@ func (e *Engine) takeNodeName(ctx context.Context, up ha.Upstream) error {
 	})
 }
 
-// slotCluster extracts the cluster name from the name of a main standby's slot. The result ends
-// with a dot, which no member name does. It returns "" for a slot with another kind of name;
-// see knownAs.
+// slotCluster extracts the cluster name from the name of a main standby's slot. Unlike a member
+// name, the result ends with a dot. slotCluster returns "" for a slot with another kind of name; see
+// knownAs.
 func slotCluster(slot string) string {
 	parts := strings.Split(slot, ".")
 	if len(parts) > 2 && parts[0]+"." == standbyPrefix {

@@ -30,8 +30,8 @@ func (e *Engine) copy(ctx context.Context, spec ha.RejoinSpec, why error) error 
 }
 
 // buildMode returns the kind of build to use with an upstream. A cross-cluster build preserves this
-// member's pg_hba.conf. New data gets the other cluster's rules, because otherwise no client would
-// be admitted.
+// member's pg_hba.conf. A member without existing data gets the other cluster's rules, because
+// otherwise no client would be admitted.
 func (e *Engine) buildMode(ctx context.Context, up ha.Upstream, mode BuildMode) (BuildMode, error) {
 	ours, err := engine.Exists(e.path(hbaFile))
 	if err != nil {
@@ -98,8 +98,8 @@ func (e *Engine) build(ctx context.Context, up ha.Upstream, mode BuildMode) erro
 	return uncertain(e.launch(ctx, duty{upstream: up, sync: guardNames}, ha.StartStandby))
 }
 
-// buildLog, in the run directory, has the output of the last build. Without GAUSSLOG gs_ctl writes
-// no log of its own.
+// buildLog is a file in the run directory that holds the output of the last build. If GAUSSLOG is
+// not set, gs_ctl writes no log of its own.
 const buildLog = "last-build.log"
 
 func (e *Engine) runBuild(ctx context.Context, o BuildOptions) error {

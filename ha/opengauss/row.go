@@ -136,7 +136,7 @@ func percentColumn[T any](name string, at func(*T) *int) column[T] {
 		digits, ok := strings.CutSuffix(s, "%")
 		n, err := parseDecimal(digits)
 		if !ok || err != nil || int64(int32(n)) != n {
-			return errors.New("want a number and %")
+			return errors.New("want a number followed by a percent sign")
 		}
 		*at(v) = int(n)
 		return nil

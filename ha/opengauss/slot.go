@@ -106,7 +106,7 @@ func readAll[T any](ctx context.Context, c *Client, sql string, read func(Row) (
 func (c *Client) DropSlot(ctx context.Context, name string) error {
 	// The names that the server accepts (slot.cpp: ReplicationSlotValidateName).
 	if name == "" || len(name) > 63 || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789_?.-") != "" {
-		return fmt.Errorf("opengauss: drop slot %q: the name must have at most 63 characters from a-z, 0-9, _, ?, . and -", name)
+		return fmt.Errorf("opengauss: cannot drop slot %q: the name must have at most 63 characters from a-z, 0-9, _, ?, . and -", name)
 	}
 	fail := func(err error) error { return fmt.Errorf("opengauss: cannot drop slot %s: %w", name, err) }
 	slots, err := c.Slots(ctx)

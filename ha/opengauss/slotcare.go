@@ -21,9 +21,9 @@ import (
 
 var _ ha.SlotKeeper = (*Engine)(nil)
 
-// slotOwnersFile, in the run directory, lists every name that a member of the cluster has had. A
-// standby's slot is named after the standby, so only this list distinguishes a removed member's
-// slot from another program's. It also lists the other clusters; see slotCluster.
+// slotOwnersFile is a file in the run directory that lists the names of all current and former
+// members. A standby's slot is named after the standby, so only this list distinguishes a removed
+// member's slot from another program's. It also lists the other clusters; see slotCluster.
 const slotOwnersFile = "slot-owners"
 
 // KeepSlots implements [ha.SlotKeeper]. It drops an idle physical slot if the current or former

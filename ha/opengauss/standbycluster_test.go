@@ -23,8 +23,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// site is one of two clusters of servers with nodes. Both clusters use the same member names, like
-// two sites that were set up identically.
+// site is one of two clusters in which each server has a manager. Both clusters use the same member
+// names, like two sites that were set up identically.
 type site struct {
 	*testing.T
 	name    string

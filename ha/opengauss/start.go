@@ -275,7 +275,7 @@ func (e *Engine) awaitUp(ctx context.Context, logBegin int64, mode ha.StartMode)
 }
 
 // recovering reports whether the files show a recovery in progress. They must have been written by
-// the running server, because a killed server also leaves "in archive recovery".
+// the running server, because a killed server can also leave the state "in archive recovery" behind.
 func (e *Engine) recovering(ctx context.Context) bool {
 	srv, err := findServer(e.cfg.DataDir)
 	if err != nil || srv.pid == 0 || !e.wroteSince(controlFile) {

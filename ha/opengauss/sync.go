@@ -63,7 +63,7 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	if names != old {
 		e.log.Info("changing the synchronous set", zap.String("from", old), zap.String("to", names))
 	}
-	if e.assumed.written.Load() == nil { // an adopted server does not admit the members yet
+	if e.assumed.written.Load() == nil { // a server that was taken over has no pg_hba.conf rules for the members yet
 		if err := e.admit(ctx); err != nil {
 			return err
 		}

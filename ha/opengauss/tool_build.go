@@ -101,7 +101,7 @@ func (t *Tool) buildArguments(o BuildOptions) ([]string, error) {
 	case !ok:
 		return nil, fmt.Errorf("opengauss: build mode %v cannot be requested", o.Mode)
 	case o.As != ha.RoleStandby && o.As != ha.RoleCascade && o.As != ha.RoleMainStandby:
-		return nil, fmt.Errorf("opengauss: build as %v: want standby, cascade standby or main standby", o.As)
+		return nil, fmt.Errorf("opengauss: cannot build as %v: want standby, cascade standby or main standby", o.As)
 	}
 	for mode, needs := range map[BuildMode]release.Capability{
 		BuildCrossClusterFull: release.CrossClusterBuild, BuildCrossClusterIncremental: release.CrossClusterBuild,

@@ -50,7 +50,7 @@ type Note struct {
 	Harmless bool `json:"harmless,omitempty"`
 }
 
-// converter takes values out of Patroni's effective configuration and puts them into the result.
+// converter moves values from Patroni's effective configuration to the result.
 type converter struct {
 	Result
 	from tree

@@ -113,8 +113,8 @@ func TestWrite(t *testing.T) {
 	}
 }
 
-// TestNothingIsDroppedSilently checks that random parameters survive the member file, and that
-// random unknown keys are listed.
+// TestNothingIsDroppedSilently checks that random parameters are preserved in the member file, and
+// that random unknown keys are listed.
 func TestNothingIsDroppedSilently(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	pieces := []string{"on", "0700", "1e3", "null", "~", "'", `"`, "a: b", "x #y", "*", `\`, "ü", "[", "%p"}

@@ -54,7 +54,7 @@ func Load(path, dynamic string, env func(string) string) (Source, error) {
 	for _, name := range paths {
 		text, err := configfile.ReadFile(name, configfile.MaxSize)
 		if err != nil {
-			return Source{}, fmt.Errorf("patroni: read the configuration: %w", err)
+			return Source{}, fmt.Errorf("patroni: cannot read the configuration: %w", err)
 		}
 		s.Local = append(s.Local, File{name, text})
 	}
@@ -68,7 +68,7 @@ func Load(path, dynamic string, env func(string) string) (Source, error) {
 	}
 	s.Dynamic.Name = cmp.Or(dynamic, filepath.Join(dataDir, "patroni.dynamic.json"))
 	if s.Dynamic.Text, err = configfile.ReadFile(s.Dynamic.Name, configfile.MaxSize); err != nil {
-		return Source{}, fmt.Errorf("patroni: read the dynamic configuration (a file with the output of patronictl show-config also works): %w", err)
+		return Source{}, fmt.Errorf("patroni: cannot read the dynamic configuration (a file with the output of patronictl show-config also works): %w", err)
 	}
 	rules, _ := configfile.ReadFile(filepath.Join(dataDir, "pg_hba.conf"), configfile.MaxSize) // Convert reports missing rules
 	s.HBA = string(rules)
@@ -116,7 +116,7 @@ func (r *Result) YAML() ([]byte, error) { return yaml.Dump(r.Config, yaml.WithLi
 // root, the files get the owner of the data directory. Write changes nothing if one of the files
 // already exists with other content.
 func (r *Result) Write() error {
-	failed := func(err error) error { return fmt.Errorf("patroni: write the member file: %w", err) }
+	failed := func(err error) error { return fmt.Errorf("patroni: cannot write the member file: %w", err) }
 	text, err := r.YAML()
 	if err != nil {
 		return failed(err)

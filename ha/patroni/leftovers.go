@@ -10,7 +10,7 @@ const unneededKeys = `bootstrap namespace ctl pause loop_wait retry_timeout chec
 	watchdog.safety_margin postgresql.pgpass postgresql.use_unix_socket postgresql.use_unix_socket_repl postgresql.pg_ctl_timeout
 	postgresql.authentication.superuser postgresql.authentication.rewind`
 
-// advice pairs the keys that have no direct equivalent with what the operator should know.
+// advice holds a note to the operator for each Patroni key that has no direct equivalent.
 var advice = [...][2]string{ // read-only
 	{"postgresql.callbacks", "callbacks are not run; adapt them to hooks.changed or hooks.writes, which pass the role in environment variables"},
 	{"postgresql.create_replica_methods postgresql.create_replica_method postgresql.basebackup", "new members use pg_basebackup with gausskit's options, unless you set server.copy"},
@@ -22,7 +22,8 @@ var advice = [...][2]string{ // read-only
 	{"restapi.authentication restapi.auth restapi.allowlist restapi.allowlist_include_members", "operations over HTTP are disabled until you add a token or a certificate to http.clients"},
 }
 
-// alwaysOn pairs Patroni's options with the behaviour that gausskit has regardless of them.
+// alwaysOn lists Patroni options that are not configurable in gausskit, each with a description of
+// what gausskit always does.
 var alwaysOn = [...][2]string{ // read-only
 	{"postgresql.use_slots", "gausskit always uses replication slots"},
 	{"postgresql.use_pg_rewind", "gausskit always rewinds a diverged member, after saving the WAL that the rewind discards"},
@@ -30,7 +31,7 @@ var alwaysOn = [...][2]string{ // read-only
 	{"postgresql.remove_data_directory_on_diverged_timelines", "gausskit always copies the database again if a diverged member cannot be rewound"},
 }
 
-// has takes a key, and reports whether it had a value.
+// has removes a key from the configuration, and reports whether the key had a value.
 func (c *converter) has(key string) bool {
 	value := c.from.take(key)
 	return value != nil && len(tree{key: value}.paths("")) > 0

@@ -82,7 +82,7 @@ func (c *converter) parameters() {
 	c.Config.Server.Parameters = all
 }
 
-// managed reports whether the engine sets a parameter, or the server no longer has it.
+// managed reports whether a parameter is either set by the engine or obsolete.
 func managed(name string) bool {
 	const names = "data_directory config_file external_pid_file lc_messages primary_conninfo primary_slot_name promote_trigger_file trigger_file standby_mode"
 	return strings.HasPrefix(name, "recovery_target") || slices.Contains(strings.Fields(names), name)

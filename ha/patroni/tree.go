@@ -48,8 +48,8 @@ func parse(f File) (tree, error) {
 	return t, nil
 }
 
-// withoutJSONEscapes rewrites a JSON text without the escapes that the YAML parser rejects, such as
-// the surrogate pairs that Patroni writes. It returns any other text unchanged.
+// withoutJSONEscapes re-encodes JSON text to eliminate the escapes that the YAML parser rejects,
+// such as the surrogate pairs that Patroni writes. It returns any other text unchanged.
 func withoutJSONEscapes(text string) []byte {
 	var value any
 	decoder := json.NewDecoder(strings.NewReader(text))
@@ -62,7 +62,8 @@ func withoutJSONEscapes(text string) []byte {
 	return []byte(text)
 }
 
-// valueOf expands aliases and merge keys. The budget ends the expansion of circular aliases.
+// valueOf expands aliases and merge keys. The budget limits the expansion, so that circular aliases
+// cannot cause endless recursion.
 func valueOf(n *yaml.Node, budget *int) any {
 	switch *budget--; {
 	case *budget < 0:

@@ -76,8 +76,9 @@ type route struct {
 	sender bool
 }
 
-// The databases that the engine connects to. The first is optional, and administrators sometimes
-// drop it. Sessions must not stay open in the second, because it is the template for new databases.
+// The databases that the engine connects to. The default database may be missing, because
+// administrators sometimes drop it. Sessions must not stay open in template1, because it is the
+// template for new databases.
 const (
 	defaultDatabase  = "postgres"
 	fallbackDatabase = "template1"

@@ -31,10 +31,10 @@ SELECT current_setting('archive_mode') = 'always' OR (current_setting('archive_m
 FROM pg_stat_get_activity(NULL)`
 
 // refusalQuery finds out whether a primary rejects writes. The first column is true if new sessions
-// are read-only in every application database; "postgres" counts only if there is no other
-// database. reset_val is the server's default unless a setting for this session's role or database
-// hides it. The second column is true if transaction IDs have run out, which the server declares 3
-// million transactions before the wraparound (1 million before release 14).
+// are read-only in every application database; "postgres" counts only if there is no other database.
+// reset_val is the server's default unless a setting for this session's role or database hides it.
+// The second column is true if transaction IDs have run out, which happens 3 million transactions
+// before the wraparound (1 million before release 14).
 const refusalQuery = `SET LOCAL lock_timeout = '50ms';
 WITH s AS (SELECT setdatabase AS db, setrole AS role, split_part(c, '=', 2)::bool AS value
     FROM pg_db_role_setting, unnest(setconfig) c WHERE c LIKE 'default\_transaction\_read\_only=%'),

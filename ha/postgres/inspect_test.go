@@ -61,7 +61,7 @@ func TestWaitingCommitIsObserved(t *testing.T) {
 }
 
 // TestArchiveAndSlotWarnings verifies that the archive and slot warnings include their backlog, and
-// are cleared after the repair.
+// are cleared once the cause is fixed.
 func TestArchiveAndSlotWarnings(t *testing.T) {
 	longtest.Skip(t, "an archive must fail for 5 seconds")
 	needPostgres(t)

@@ -15,8 +15,9 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// waitSetting lists the physical slots whose standbys must have received a change before
-// the primary sends it to the subscribers of failover slots.
+// waitSetting names the parameter that lists the physical slots to wait for. The primary sends a
+// change to subscribers of failover slots only after the standbys on these physical slots have
+// received it.
 const waitSetting = "synchronized_standby_slots"
 
 // logicalSlots returns the logical slots that subscribers can use on this server when it is the
@@ -49,14 +50,15 @@ func (v *slotView) leftoverSlots(major int, start ha.LSN) []string {
 
 // standbySlots holds the names of a primary's physical slots that subscribers could wait for.
 type standbySlots struct {
-	streaming  []string // their standbys have caught up
-	successors []string // their standbys could be promoted
+	streaming  []string // slots of standbys that have caught up
+	successors []string // slots of standbys that could be promoted
 }
 
-// awaited chooses the value of waitSetting. Subscribers wait for every listed slot, so the value lists
-// only the successors and synchronous standbys that are streaming. If fewer than K synchronous standbys
-// are streaming, it lists all of them. A subscriber thus receives a change only when K synchronous
-// standbys have it, and an election preserves such a change like an acknowledged commit.
+// awaited chooses the value of waitSetting. Subscribers wait for every listed slot, so the value
+// lists only the successors and synchronous standbys that are streaming. If fewer than K synchronous
+// standbys are streaming, the value lists the whole synchronous set. A subscriber thus receives a
+// change only when K synchronous standbys have it, and an election preserves such a change like an
+// acknowledged commit.
 func (s standbySlots) awaited(set ha.SyncSet) string {
 	streaming := func(names []string) []string {
 		return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !slices.Contains(s.streaming, name) })
@@ -78,9 +80,9 @@ func slotNames(members []ha.MemberID) []string {
 	return names
 }
 
-// hastenCopies helps the standbys finish their copies of failover slots. A copy becomes usable only when
-// the primary's slot has passed the position at which the copy began. A slot advances that far only at
-// a record of the running transactions, which an idle server does not write.
+// hastenCopies helps the standbys finish their copies of failover slots. A copy becomes usable only
+// when the primary's slot has passed the position at which the copy began. A slot advances that far
+// only when it reaches a running-transactions WAL record, which an idle server does not write.
 func (k *slotKeeper) hastenCopies(ctx context.Context, v *slotView, spec ha.SlotSpec) error {
 	waiting := func(s slot) bool { return s.Failover && s.Active && len(spec.Uncopied[s.Name]) > 0 }
 	if !v.syncs || !slices.ContainsFunc(v.slots, waiting) {

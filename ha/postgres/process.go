@@ -49,10 +49,10 @@ type server struct {
 func (s server) runs() bool { return s.pid != 0 || len(s.others) > 0 }
 
 // find locates the processes of the data directory. The pid file is trusted only if its process
-// exists and works in this directory, because files go stale and PIDs are reused. Children that
-// outlive a killed postmaster, and a postmaster that has not yet written its file, are found by
-// their working directory. The two cannot be distinguished, because a child initially has its
-// parent's title.
+// exists and has the data directory as its working directory, because files go stale and PIDs are
+// reused. Children that outlive a killed postmaster, and a postmaster that has not yet written its
+// file, are found by their working directory. The two cannot be distinguished, because a child
+// initially has its parent's title.
 //
 // A server that has been seen before is also tracked by its process, because it keeps running if
 // its directory is moved or mounted over. If something cannot be inspected, find returns an error,
@@ -155,8 +155,8 @@ func (e *Engine) observeDisplaced(ctx context.Context, srv server, o *ha.Observa
 	}
 }
 
-// receiverIn returns the process ID of the server's WAL receiver, or 0 if there is none, and
-// whether its title shows that it is idle.
+// receiverIn returns the process ID of the server's WAL receiver, or 0 if there is none. It also
+// reports whether the process title shows the receiver as idle.
 func receiverIn(dir os.FileInfo) (pid int, idle bool, err error) {
 	pids, err := postmaster.ProcessesIn(dir, serverPrograms()...)
 	if err != nil {

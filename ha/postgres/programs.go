@@ -45,7 +45,7 @@ func (p *programs) install(b Binaries) error {
 	return err
 }
 
-// find selects the binaries, matching the major version of the data if there is any.
+// find selects the binaries. If a database exists, it looks for those of the same major version.
 func (p *programs) find(ctx context.Context) error {
 	major, err := pgdata.MajorOf(p.cfg.DataDir)
 	if err != nil {
@@ -66,8 +66,8 @@ func (p *programs) find(ctx context.Context) error {
 	return p.install(found)
 }
 
-// matchData switches to binaries of the data's major version, if they are in Config.UpgradeBinDir,
-// or if they are installed and Config.BinDir is not set.
+// matchData switches to binaries of the data's major version, if it finds them. It looks in
+// Config.UpgradeBinDir and, unless Config.BinDir is set, among the installed versions.
 func (p *programs) matchData(ctx context.Context, major int) error {
 	if major == p.bin().Major {
 		return nil

@@ -25,9 +25,9 @@ import (
 	"github.com/gausskit/gausskit/internal/spell"
 )
 
-// CheckParameters has the installed postgres program parse c.Parameters. It also reports values that
-// contradict each other, and libraries and certificates that this host lacks. It needs no database
-// and changes nothing. The error has one line per problem, like that of [Config.Validate].
+// CheckParameters validates c.Parameters with the installed postgres program. It also reports values
+// that contradict each other, and libraries and certificates that this host lacks. It needs no
+// database and changes nothing. The error has one line per problem, like that of [Config.Validate].
 //
 // If BinDir is empty and PostgreSQL is not installed, the error matches [ErrNoPostgres].
 func (c Config) CheckParameters(ctx context.Context) error {
@@ -57,8 +57,8 @@ var (
 	unknownParameter = regexp.MustCompile(`unrecognized configuration parameter "([^"]+)" in`) // read-only
 )
 
-// parse returns the objections of the postgres program to parameters. Each begins with the name of the
-// parameter, if the server mentions it.
+// parse returns the errors that the postgres program reports for the parameters. Each error begins
+// with the name of the parameter, if the server mentions it.
 func (p *programs) parse(ctx context.Context, parameters map[string]string) (found []string, err error) {
 	text, err := pgconf.Format(parameters)
 	if err != nil {
@@ -179,7 +179,7 @@ func (e *Engine) missingFiles() (found []string) {
 		path := cmp.Or(e.conf.Setting(f[0]), f[1])
 		if !filepath.IsAbs(path) {
 			if path == "" || noData != nil {
-				continue // a copy of the database may bring the file
+				continue // the file may arrive when the database is copied
 			}
 			path = e.dir.Path(path)
 		}
@@ -195,8 +195,8 @@ func (e *Engine) missingFiles() (found []string) {
 
 // Review validates parameters and pg_hba.conf rules as replacements for the current ones, without
 // applying them. Of the parameters named in changed, it returns those that need a restart, and those
-// that ALTER SYSTEM overrides. Rules and the names of an extension's parameters are checked in full
-// only while the server is running.
+// that ALTER SYSTEM overrides. Unless the server is running, Review cannot fully check the rules or
+// the names of extension parameters.
 func (e *Engine) Review(ctx context.Context, parameters map[string]string, rules, changed []string) (restart, overridden []string, err error) {
 	cfg := e.cfg
 	cfg.Parameters, cfg.Access, cfg.BinDir = parameters, rules, e.programs.bin().Dir
@@ -230,9 +230,10 @@ func (e *Engine) Review(ctx context.Context, parameters map[string]string, rules
 	return restart, overridden, errors.Join(append(v.list, err)...)
 }
 
-// checkRules has the running server parse rules. The server parses only its own pg_hba.conf, so the
-// rules are appended to that file for a moment, behind rules that reject every connection. They
-// cannot match even if the server reloads meanwhile. After a crash, the next start removes them.
+// checkRules uses the running server to validate rules. The server parses only its own pg_hba.conf,
+// so the rules are appended to that file for a moment, behind rules that reject every connection.
+// The appended rules therefore cannot match even if the server reloads meanwhile. After a crash, the
+// next start removes them.
 func (e *Engine) checkRules(ctx context.Context, v *problems, rules []string, enablesSSL bool) (err error) {
 	const file = "pg_hba.conf"
 	barrier := []string{"local all,replication all reject", "host all,replication all all reject"}

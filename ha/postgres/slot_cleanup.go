@@ -112,7 +112,7 @@ var memberSlot = regexp.MustCompile(`^` + slotPrefix + `(([a-z0-9]|__|_d|_p)+|[a
 var partnerSlot = regexp.MustCompile(`^` + slotPrefix + `_c[0-9a-f]{16}$`) // read-only
 
 // settled is false for a standby that is not streaming. Such a standby may be about to be promoted,
-// and then needs the slots that it has.
+// and would then need its existing slots.
 func (v *slotView) settled() bool { return !v.standby || v.receives }
 
 // unusedSlots returns the idle slots of members that are not listed in keep.

@@ -22,8 +22,8 @@ import (
 // them on the primary and keeps copies on the standbys, so the slots survive a change of primary.
 const PermanentSlots = "gausskit.permanent_slots"
 
-// permanentFile, in the run directory, lists the permanent slots that this member has maintained. A
-// slot that is listed there but is no longer configured is dropped.
+// permanentFile is a file in the run directory that lists the permanent slots that this member has
+// maintained. A slot that is listed there but is no longer configured is dropped.
 const permanentFile = "permanent-slots"
 
 // copyInterval is how often a standby reads the positions of its upstream's permanent slots.

@@ -222,7 +222,7 @@ func (k *slotKeeper) maintain(ctx context.Context, up ha.Upstream) {
 // watch maintains the slot in the background.
 func (k *slotKeeper) watch(up ha.Upstream, missing bool) {
 	const again = time.Second
-	const interval, whileStreaming = 5, 60 // rounds between slot checks: normally, and while streaming
+	const interval, whileStreaming = 5, 60 // check the slot every 5 rounds, or every 60 while streaming
 	limit := time.Second
 	k.stay(up.Address)
 	k.local.loginProblem.Store(nil) // the stored problem concerns another upstream or an earlier attempt
@@ -387,6 +387,6 @@ func (k *slotKeeper) nameAt(up ha.Upstream) string {
 	if up.As == "" {
 		return slotName(k.cfg.Member)
 	}
-	// No member's slot has a single '_' followed by this letter, see slotName.
+	// This name cannot collide with a member's slot, because slotName never uses "_c" as an escape.
 	return fmt.Sprintf("%s_c%016x", slotPrefix, postmaster.Hash(up.As))
 }

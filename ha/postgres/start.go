@@ -346,9 +346,9 @@ func (e *Engine) startFailure(exit error, logBegin int64) error {
 var errExited = errors.New("the server has exited")
 
 // awaitConnection waits until a new session can be opened. An existing session proves nothing,
-// because it briefly outlives a killed postmaster. A recovering standby that keeps rejecting
-// connections is accepted after a while. A server that is being killed refuses connections briefly
-// before it exits.
+// because it briefly outlives a killed postmaster. If a standby keeps rejecting connections because
+// it is in recovery, the wait succeeds after a while anyway. A server that is being killed refuses
+// connections briefly before it exits.
 func (e *Engine) awaitConnection(ctx context.Context, mode ha.StartMode) error {
 	began := time.Now()
 	return poll(ctx, "the server to answer", func() (bool, error) {

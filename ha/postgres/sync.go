@@ -85,7 +85,7 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	// The value that a session shows says nothing about the shared memory flag that commits check:
 	// an earlier change may have been interrupted before its checkpoint.
 	if set.K > 0 && (before.K == 0 || unknown || e.syncConfirmed.Load() != int64(srv.pid)) {
-		if err := e.local.checkpoint(ctx); err != nil { // over a new session: see reload
+		if err := e.local.checkpoint(ctx); err != nil { // this uses a new session; see reload
 			return uncertain(err)
 		}
 	}

@@ -30,7 +30,7 @@ const takeOverWait = 3 * time.Second
 func (e *Engine) admitStandbys(ctx context.Context, srv server, set ha.SyncSet) error {
 	e.slots.reserve(ctx, srv, set.Members)
 	if err := e.createOrRepairRole(ctx, false); err != nil {
-		return fmt.Errorf("create the replication role: %w", err)
+		return fmt.Errorf("cannot create the replication role: %w", err)
 	}
 	if err := e.conf.WriteAccess(); err != nil {
 		return err
@@ -91,9 +91,9 @@ func (e *Engine) HandBack(ctx context.Context, slots []string) error {
 			return nil
 		}
 		e.slots.stop()
-		e.inForce.Store(nil) // stops the repair of the files
+		e.inForce.Store(nil) // stop repairing the configuration files
 		e.roleCheck.Lock()
-		e.roleCheck.pid = 0 // stops the repair of the role
+		e.roleCheck.pid = 0 // stop repairing the replication role
 		e.roleCheck.Unlock()
 		srv, err := e.procs.find()
 		if err != nil {

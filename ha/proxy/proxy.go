@@ -56,7 +56,7 @@ type counters struct {
 // Close when done with it.
 func New(cfg Config) (*Proxy, error) {
 	if cfg.MaxConnections < 0 || cfg.Wait < 0 {
-		return nil, fmt.Errorf("proxy: the connection limit (%d) and the wait (%v) must not be negative", cfg.MaxConnections, cfg.Wait)
+		return nil, fmt.Errorf("proxy: the connection limit (%d) and the wait time (%v) must not be negative", cfg.MaxConnections, cfg.Wait)
 	}
 	cfg.MaxConnections, cfg.Wait = cmp.Or(cfg.MaxConnections, DefaultMaxConnections), cmp.Or(cfg.Wait, DefaultWait)
 	log := cmp.Or(cfg.Logger, zap.NewNop())
@@ -93,7 +93,7 @@ func (p *Proxy) Close() { p.router.Close() }
 func (p *Proxy) Serve(ctx context.Context, l net.Listener, purpose route.Purpose) error {
 	defer l.Close()
 	if int(purpose) >= len(p.ports) {
-		return fmt.Errorf("proxy: serve %s: unknown purpose %d", l.Addr(), purpose)
+		return fmt.Errorf("proxy: cannot serve %s: unknown purpose %d", l.Addr(), purpose)
 	}
 	var sessions sync.WaitGroup
 	defer sessions.Wait()

@@ -73,8 +73,8 @@ func relay(ctx context.Context, client, server net.Conn, early []byte, port *cou
 	sender.Wait()
 }
 
-// pump copies until the first error. io.Copy would splice, which needs four more file descriptors
-// for each connection and does not count bytes until the end.
+// pump copies until the first error. It avoids io.Copy, because that would use splice(2), which
+// needs four more file descriptors for each connection and does not count bytes until the end.
 func pump(to io.Writer, from io.Reader, total *atomic.Int64) {
 	buffer := make([]byte, bufferSize)
 	for {

@@ -27,7 +27,7 @@ type rawSocket struct {
 
 // fastIO returns the cheapest way for one goroutine to read or write c.
 func fastIO(c net.Conn) io.ReadWriter {
-	tcp, ok := c.(*net.TCPConn) // a wrapper, such as TLS, must see the data
+	tcp, ok := c.(*net.TCPConn) // raw I/O would bypass a wrapper such as TLS
 	if !ok {
 		return c
 	}

@@ -58,7 +58,7 @@ func (r records) ask(ctx context.Context, members []ha.MemberID, major int) ([]c
 			e, _ := s.entries.Get(r.checks(m) + id)
 			switch q := &answers[i]; {
 			case json.Unmarshal(e.Value, q) != nil:
-				return false, fmt.Errorf("the store has lost the check of %s; try again", m)
+				return false, fmt.Errorf("the store has lost the check request for %s; try again", m)
 			case q.Answered:
 			case !alive(s.cluster, m):
 				return false, refuse("the manager of %s stopped during the check", m)

@@ -79,7 +79,7 @@ func (r records) load(ctx context.Context) (s state, err error) {
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
 	if s.entries, err = r.store.Load(ctx, r.prefix()); err != nil {
-		return s, fmt.Errorf("cannot read the upgrade of %s: %w", r.cluster, err)
+		return s, fmt.Errorf("cannot read the upgrade record of %s: %w", r.cluster, err)
 	}
 	if e, ok := s.entries.Get(r.key()); ok {
 		s.revision = e.Modified

@@ -32,7 +32,7 @@ func ParseBytes(s string) (Bytes, error) {
 	digits := strings.TrimRight(s, "BGKMik")
 	n, err := strconv.ParseUint(strings.TrimSpace(digits), 10, 64)
 	if err != nil {
-		return 0, fmt.Errorf("ha: parse bytes %q: want a whole number and B, KiB, MiB or GiB", s)
+		return 0, fmt.Errorf("ha: parse bytes %q: want a whole number followed by B, KiB, MiB or GiB", s)
 	}
 	unit := Bytes(1)
 	switch s[len(digits):] {

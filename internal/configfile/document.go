@@ -20,7 +20,7 @@ const (
 	MaxSize = 1 << 20
 	// MaxProblems is the number of problems that are reported for one file.
 	MaxProblems = 100
-	// Missing is the text of a problem about a required key.
+	// Missing is the problem text for a required key that is not set.
 	Missing = "missing"
 )
 
@@ -134,7 +134,7 @@ func shorten(text string, limit int) string {
 
 // Parse reads the text into the given struct pointer. It returns a Problem if the text cannot be
 // parsed at all. Mistakes in individual keys are reported by [Document.Problems]. The name argument
-// is the file name that problems show.
+// is the file name to show in problem reports.
 func (f *Format) Parse(name string, text []byte, into any) (*Document, *Problem) {
 	fail := func(err error) (*Document, *Problem) {
 		var p *Problem

@@ -105,7 +105,8 @@ func (r *reader) value(n *yaml.Node, key string, v reflect.Value) {
 	}
 }
 
-// joinsList is false for the items of a list, so a list cannot contain itself.
+// joinsList reports whether the string at key may be written as a list. It returns false for list
+// items, to prevent endless recursion on a list that contains itself.
 func (r *reader) joinsList(key string) bool {
 	return r.format.JoinsList != nil && r.format.JoinsList(key) && !strings.HasSuffix(key, "]")
 }
@@ -119,7 +120,7 @@ func isScalar(v reflect.Value) bool {
 func (r *reader) json(n *yaml.Node, key string, v reflect.Value) {
 	var plain any
 	if n.Kind == yaml.ScalarNode {
-		plain = n.Value // a password of digits is still a string
+		plain = n.Value // an all-digit password is still a string
 	} else if !r.isSmall(n, new(maxSmall)) {
 		r.bad(n, key, "is too large, or contains itself")
 		return

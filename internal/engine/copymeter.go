@@ -16,7 +16,8 @@ const (
 	// copyWindow is the period over which the speed of a copy is averaged, and the interval between
 	// log entries about its progress.
 	copyWindow = 30 * time.Second
-	// firstCopyLog is when the first entry is logged, so that an operator gets an early estimate.
+	// firstCopyLog is the delay before the first progress message. It is short, so that an operator
+	// gets an early estimate.
 	firstCopyLog = 5 * time.Second
 )
 
@@ -64,7 +65,8 @@ func (m *CopyMeter) Reset() {
 	m.samples = nil
 }
 
-// Progress returns the current progress. A stalled copy has no remaining time.
+// Progress returns the current progress. If the copy has stalled, the remaining time is unknown and
+// is reported as 0.
 func (m *CopyMeter) Progress() ha.CopyProgress {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -22,9 +22,9 @@ const (
 	// inspectValid is how long the last successful result stays in use if later inspections fail.
 	inspectValid = time.Minute
 
-	// These constants limit how long one WAL file may stay at the head of the archive queue. The
-	// first limit applies if the server reports archiving failures, which it starts retrying within
-	// a second. The second limit applies otherwise.
+	// These constants limit how long one WAL file may stay at the head of the archive queue. The first
+	// limit applies if the server reports archiving failures; the server retries a failed attempt
+	// within a second. The second limit applies otherwise.
 	archiveFailsAfter  = 5 * time.Second
 	archiveStallsAfter = 2 * time.Minute
 
@@ -70,7 +70,7 @@ type Inspector struct {
 
 	version string // remains valid for as long as the server process runs
 
-	firstReady string // the oldest file that waits for the archive
+	firstReady string // the oldest file that is waiting to be archived
 	firstSince time.Time
 }
 

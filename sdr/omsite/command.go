@@ -164,7 +164,7 @@ func (s *Site) queryValue(ctx context.Context, n *Node, query string) (string, e
 		return "", err
 	}
 	if len(rows) != 1 || len(rows[0]) != 1 {
-		return "", fmt.Errorf("%s: gsql: unexpected result of %d rows for %s", n.Name, len(rows), query)
+		return "", fmt.Errorf("%s: gsql: unexpected number of rows (%d) for %s", n.Name, len(rows), query)
 	}
 	return rows[0][0], nil
 }

@@ -193,7 +193,7 @@ func (r HBARule) checkAddress() error {
 	}
 	if strings.Contains(text, "/") {
 		if _, err := netip.ParsePrefix(text); err != nil {
-			return fmt.Errorf("address %q: want IP/length", text)
+			return fmt.Errorf("address %q: want an IP address with a prefix length", text)
 		}
 	}
 	return nil

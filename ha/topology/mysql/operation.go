@@ -85,7 +85,7 @@ func (d *Driver) inspectAny(ctx context.Context, m topology.Member, f func(*oper
 		}
 		switch {
 		case r.channelsDenied:
-			return fmt.Errorf("a privilege is missing on %s: GRANT %s TO %s", m.Address, r.missing[0], s.account)
+			return fmt.Errorf("a privilege is missing on %s: run GRANT %s TO %s", m.Address, r.missing[0], s.account)
 		case len(r.channels) > 1:
 			return fmt.Errorf("%w: %s has %d replication sources", errors.ErrUnsupported, m.Address, len(r.channels))
 		case r.variables["group_replication_group_name"] != "" || m.Group != nil:

@@ -60,7 +60,8 @@ func (cf *Files) Disown(reload func() error) error {
 	return atomicfile.Remove(cf.dir.Path(pgdata.ManagedFile))
 }
 
-// disowned returns the settings of a managed file in a form that does not depend on a manager.
+// disowned returns the settings of a managed file in a form that lets the server run without a
+// manager.
 func disowned(managed string) (string, error) {
 	s, err := Parse(managed)
 	if err != nil {

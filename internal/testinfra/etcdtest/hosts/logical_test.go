@@ -93,7 +93,8 @@ func (l *lab) compareSubscriber(subscriber *pgx.ConnConfig, after string) {
 	l.note("%s: the subscriber has %d rows; none is missing, and the primary has all of them", after, len(received))
 }
 
-// failWithUnreplicatedRow makes the primary fail with a commit that only the subscriber could have received.
+// failWithUnreplicatedRow makes the primary fail after a commit that no standby has received, and
+// that only the subscriber could have received.
 func (l *lab) failWithUnreplicatedRow(primary *host) {
 	for _, h := range l.peersOf(primary) {
 		h.Unplug(l.T)

@@ -52,7 +52,7 @@ func (l *lab) expectSetting(name, want string) {
 	}
 }
 
-// TestClusterParameters follows docs/parameters.md, on openGauss if GAUSSHOME is set.
+// TestClusterParameters runs the steps in docs/parameters.md. It uses openGauss if GAUSSHOME is set.
 func TestClusterParameters(t *testing.T) {
 	const page = "parameters.md"
 	l := newLab(t)

@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// fill sets the value of a field, and notifies the page as a user's input does.
+// fill sets the value of a field, and notifies the page as if a user had typed it.
 func (b *browser) fill(selector, text string) {
 	b.Helper()
 	value[bool](b, fmt.Sprintf(`Object.assign(document.querySelector(%q), {value: %q}).dispatchEvent(new Event("input"))`, selector, text))

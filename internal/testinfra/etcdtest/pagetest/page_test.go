@@ -180,8 +180,8 @@ func (b *browser) picture(name string) {
 	}
 }
 
-// TestSwitchoverByAClick verifies that a switchover started from the page moves the primary of real
-// servers.
+// TestSwitchoverByAClick verifies that a switchover started from the page changes the primary in a
+// cluster of real servers.
 func TestSwitchoverByAClick(t *testing.T) {
 	c := newCluster(t)
 	b := open(t, serve(t, c))

@@ -90,9 +90,9 @@ func (s *stage) result() *result {
 	return r
 }
 
-// covered reports whether a period with two writable servers is acceptable. It always is in quorum
-// mode, where only one server can acknowledge writes. In lease mode, the manager of one of the
-// servers must have been dead or frozen for the whole period.
+// covered reports whether a period with two writable servers is acceptable. Such a period is always
+// acceptable in quorum mode, where only one server can acknowledge writes. In lease mode, the
+// manager of one of the servers must have been dead or frozen for the whole period.
 func (s *stage) covered(o testbed.Overlap) bool {
 	if s.quorum() {
 		return true
