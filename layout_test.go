@@ -125,7 +125,7 @@ func pure() []string { return []string{"replconn/*.go", "dcf/*.go", "dms/*.go"} 
 // operator's request. Everything that they can reach must be pure.
 func decisions() []string { return []string{"Decide", "MakePlan"} }
 
-// asked lists the methods that return a bool and may still have side effects.
+// asked lists the methods that are exempt from the rule that predicates have no side effects.
 func asked() []string {
 	return []string{
 		"decider.reached",            // checking a deadline schedules a wake-up for it
@@ -146,7 +146,7 @@ var parseTree = sync.OnceValue(func() (p parsed) {
 	return p
 })
 
-// tree is the repository, parsed once for all tests, which only read it.
+// tree returns the parsed repository. All tests share the result and must not modify it.
 func tree(t *testing.T) ([]*layout.File, []layout.Text) {
 	t.Helper()
 	p := parseTree()
@@ -228,7 +228,7 @@ func TestPagesNameWhatIsThere(t *testing.T) {
 	report(t, layout.References(tree(t)))
 }
 
-// packages sorts files by folder.
+// packages groups files by directory.
 func packages(files []*layout.File) map[string][]*layout.File {
 	byDir := map[string][]*layout.File{}
 	for _, f := range files {

@@ -87,7 +87,7 @@ type Config struct {
 	Logger *zap.Logger
 }
 
-// ErrConfig is wrapped by the error for an invalid configuration, which lists all violations.
+// ErrConfig indicates an invalid configuration. The error that wraps it lists all violations.
 var ErrConfig = errors.New("ha: invalid configuration")
 
 // Validate returns one error that joins all violations, or nil if the configuration is valid.
@@ -177,10 +177,10 @@ type Bound struct {
 	Switchover Phases `json:"switchover"`
 }
 
-// Phases breaks one of the worst-case times in a [Bound] down by phase.
+// Phases divides a worst-case time in a [Bound] into detection, decision and promotion.
 type Phases struct {
 	Detect  time.Duration `json:"detect"`  // until the fault is detected
-	Decide  time.Duration `json:"decide"`  // until the grant is taken and confirmed
+	Decide  time.Duration `json:"decide"`  // until the leader lock is acquired and confirmed
 	Promote time.Duration `json:"promote"` // until the server accepts writes
 }
 

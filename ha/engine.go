@@ -90,9 +90,10 @@ type (
 		Checkpoint(ctx context.Context) error
 	}
 
-	// RestartChecker checks, before a running server is stopped for a restart, whether it would
-	// start again. If not, it returns an [ErrWouldNotStart] that names the problem and its
-	// location. Any other error means that the check was inconclusive.
+	// RestartChecker checks whether a running server would start again. It is called before the
+	// server is stopped for a restart. If the start would fail, it returns an [ErrWouldNotStart]
+	// that names the problem and its location. Any other error means that the check was
+	// inconclusive.
 	RestartChecker interface {
 		CheckRestart(ctx context.Context) error
 	}
@@ -106,13 +107,13 @@ type (
 		AskPeer(ctx context.Context, peer Upstream) error
 	}
 
-	// RefusalAsker checks whether another member's server rejects this one, by logging in as the WAL
-	// receiver does. It returns nil only if that server rejected the login because of the role, the
-	// password or its access rules. Such a rejection shows that the server is neither starting nor
-	// stopping. In all other cases the check returns an error, even if the login succeeded. The shared
-	// result is true if the cause is in the replicated data, so that this member's own server would
-	// also reject the login. A standby in quorum mode runs this check when its stream has ended,
-	// because a rejection proves that the primary is running.
+	// RefusalAsker checks whether another member's server rejects logins from this member. The
+	// check logs in the same way as the WAL receiver. It returns nil only if the login was rejected
+	// because of the role, the password or the access rules, which shows that the server is neither
+	// starting nor stopping. In all other cases it returns an error, even if the login succeeded.
+	// The result named "shared" is true if the cause of the rejection is in the replicated data, so
+	// that this member's own server would also reject the login. A standby in quorum mode runs this
+	// check when its stream has ended, because a rejection proves that the primary is running.
 	RefusalAsker interface {
 		AskRefusal(ctx context.Context, peer Upstream) (shared bool, err error)
 	}
@@ -210,7 +211,7 @@ type Observation struct {
 	Data     DataState `json:"data"`
 	Running  bool      `json:"running"`            // a server process exists, whether or not it responds
 	Answers  bool      `json:"answers"`            // the server responded to a query
-	Role     Role      `json:"role"`               // the server's role or, if it is stopped, the role in which its data was left
+	Role     Role      `json:"role"`               // the server's current role, or its last role if it is stopped
 	Writable bool      `json:"writable"`           // the server could acknowledge a commit
 	Clean    bool      `json:"clean"`              // shut down cleanly; LSN is the exact end of its WAL
 	SystemID string    `json:"systemId,omitempty"` // identifies the database; the same on all members
@@ -220,7 +221,7 @@ type Observation struct {
 	Unserved bool `json:"unserved,omitempty"`
 	// Untaken is true if another tool, such as openGauss's gs_sdr, has configured the running
 	// server for a standby cluster. The server keeps that tool's upstream and must not be promoted
-	// until a [ServerTaker] is asked to follow with Upstream.TakeOver.
+	// until the manager passes Upstream.TakeOver to an engine that implements [ServerTaker].
 	Untaken bool `json:"untaken,omitempty"`
 
 	// LSN is the end of the WAL that would survive a crash: written by a primary, or received and
@@ -255,8 +256,8 @@ type Observation struct {
 	// Qualified says that a standby uses its qualified name; see [NameQualifier].
 	Qualified bool `json:"qualified,omitempty"`
 	// Patience is the Upstream.Patience value in effect on a standby, which may be the engine's
-	// default. It is 0 if unknown. If it exceeds Settings.SuspectAfter, the manager ignores the Silent
-	// field when it decides whether the upstream has failed. It also calls Follow again.
+	// default. It is 0 if unknown. If the value exceeds Settings.SuspectAfter, the manager calls
+	// Follow again and does not use the Silent field to detect an upstream failure.
 	Patience time.Duration `json:"patience,omitempty"`
 
 	Upstream  MemberID `json:"upstream,omitempty"` // configured upstream
@@ -276,9 +277,9 @@ type Observation struct {
 	Alarm     time.Duration `json:"alarm,omitempty"`
 	Sync      SyncSet       `json:"sync"` // synchronous set in effect on a primary
 	Receivers []Receiver    `json:"receivers,omitempty"`
-	// Hears is true if Receiver.Silent is never an underestimate, that is, if the standby really was
-	// connected and sent a message within the reported time. If an engine leaves Hears false, a new
-	// primary waits longer before it reports that it takes writes.
+	// Hears is true if the engine guarantees that each standby was connected and sent a message
+	// within the time reported in Receiver.Silent. Without this guarantee, a new primary waits
+	// longer before reporting that it accepts writes.
 	Hears bool `json:"hears,omitempty"`
 
 	PendingRestart bool `json:"pendingRestart,omitempty"` // a changed setting requires a restart
@@ -327,8 +328,8 @@ type Observation struct {
 	// does not respond.
 	ServerVersion string `json:"serverVersion,omitempty"`
 
-	// Group is the server's view of the group that elects its own leader. It is nil if the server
-	// does not respond or is not in a group.
+	// Group is the state of the server's consensus group, as the server reports it. It is nil if
+	// the server does not respond or is not in a group.
 	Group *Group `json:"group,omitempty"`
 
 	// Storage is the host's view of the shared storage, or nil if there is none.
@@ -339,7 +340,7 @@ type Observation struct {
 // it.
 type WALBacklog struct {
 	ArchiveFiles int   `json:"archiveFiles,omitempty"` // WAL files that wait for the archive
-	SlotBytes    Bytes `json:"slotBytes,omitempty"`    // held by the replication slot that is furthest behind
+	SlotBytes    Bytes `json:"slotBytes,omitempty"`    // WAL retained by the replication slot that is furthest behind
 }
 
 // Receiver is a standby as its upstream sees it.

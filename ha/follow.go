@@ -239,7 +239,7 @@ func (d sourceArbiter) nextMain() MemberID {
 	return ""
 }
 
-// seek queries the other cluster's servers when that is due.
+// seek queries the other cluster's servers if the next query is due.
 func (d *decider) seek(addresses []string) {
 	if !d.idle(LaneAsk) {
 		return

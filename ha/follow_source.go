@@ -17,8 +17,8 @@ import (
 type Source struct {
 	// Cluster is the name of the source cluster, for display. It has the syntax of a member name.
 	Cluster string `json:"cluster"`
-	// Addresses are the host:port addresses of all its servers, 1 to 16. This cluster
-	// replicates from whichever is the primary.
+	// Addresses lists all servers of the source cluster as host:port. It must have 1 to 16 entries.
+	// This cluster replicates from whichever server is the primary.
 	Addresses []string `json:"addresses"`
 }
 
@@ -73,8 +73,8 @@ type Following struct {
 	// PromoteCluster is called.
 	Rival Peer `json:"rival,omitzero"`
 
-	// Barrier is set on shared storage to stop managers of older releases: they decode it as Wall,
-	// which fails.
+	// Barrier is set on shared storage to keep managers of older releases from using this record.
+	// They try to decode the string into the numeric Wall field, and fail.
 	Barrier string `json:"Wall,omitempty"`
 }
 
@@ -155,7 +155,7 @@ type SourceMemory struct {
 
 	FollowedAt Instant `json:"followedAt,omitempty"` // when the server was told to follow; cleared once it responds again
 
-	FreeSince Instant `json:"freeSince,omitempty"` // since when there has been no main standby
+	FreeSince Instant `json:"freeSince,omitempty"` // when the role of main standby became vacant
 	FreeTerm  Term    `json:"freeTerm,omitempty"`
 
 	Superseded bool `json:"superseded,omitempty"` // the server was stopped because the partner was promoted
@@ -176,12 +176,12 @@ type SourceStatus struct {
 	Writable bool   `json:"writable,omitempty"`
 	Timeline uint32 `json:"timeline,omitempty"`
 	LSN      LSN    `json:"lsn,omitempty"` // end of that server's WAL at the last query
-	// LagTime is how long this member has been behind that position, rounded down to seconds, or 0
-	// if it has caught up.
+	// LagTime is how long this member has been behind LSN, rounded down to seconds, or 0 if it has
+	// caught up.
 	LagTime time.Duration `json:"lagTime,omitempty"`
-	// Lost is the time at which the source's primary stopped responding or, for a partner, at which
-	// the last server stopped responding. It is in Unix nanoseconds by the member's clock, and is 0
-	// while such a server responds.
+	// Lost is when contact with the other cluster was lost, in Unix nanoseconds on the member's
+	// clock, or 0 while there is contact. Contact with a source is lost when its primary stops
+	// responding. Contact with a partner is lost when all its servers stop responding.
 	Lost int64 `json:"lost,omitempty"`
 }
 
@@ -197,7 +197,7 @@ type SourceReport struct {
 	// LagTime is the replication lag as a duration, copied from Status.LagTime.
 	LagTime Duration `json:"lagTime,omitempty"`
 	// Has is the end of the main standby's WAL. After a planned stop of the source, the main standby
-	// has all data once Has reaches the source's final WAL position.
+	// has all data once this value reaches the source's final WAL position.
 	Has LSN `json:"has"`
 	// Streams is true while the main standby receives WAL.
 	Streams bool `json:"streams"`

@@ -144,7 +144,7 @@ func (d groupArbiter) status(st *MemberStatus) {
 	st.Group = d.groupStatus()
 }
 
-// status adds this member's part in a switch between primary and standby cluster.
+// status adds this member's state while the cluster switches between the primary and standby roles.
 func (d storageArbiter) status(st *MemberStatus) {
 	d.databaseArbiter.status(st)
 	st.CanFollow = d.in.Self.CanFollow && st.Storage.Dual

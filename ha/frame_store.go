@@ -98,7 +98,7 @@ func (d *decider) sessionCond() dcs.Cond {
 	return dcs.Cond{Key: d.keys().session(d.in.Self.Name), Modified: d.m.SessionRev}
 }
 
-// answer answers the current request.
+// answer records the response to the current request.
 func (d *decider) answer(code AnswerCode, why string) {
 	d.finishRequest(dcs.Cond{Key: d.keys().request(), Modified: d.c.RequestRev}, d.verdict(d.c.Request.ID, code, why))
 }
@@ -212,8 +212,8 @@ func (d *decider) publish() {
 		d.m.WritesFor = c // the store may hold this value from now on, even if the write gets no response
 	}
 	k := d.keys()
-	// The write is conditional on this member's last status. An earlier, unanswered write must not
-	// arrive after this one, especially if it contains a promise that has since been withdrawn.
+	// Write only if this member's status is unchanged in the store. Otherwise an earlier, delayed
+	// write could overwrite this one and restore a promise that has since been withdrawn.
 	last := d.m.PublishedRev
 	if d.c.Revision >= last {
 		last = 0

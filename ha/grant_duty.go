@@ -5,8 +5,8 @@ package ha
 
 import "time"
 
-// This file implements the duties of each state. Each duty can be called at any time, and starts
-// the next missing step.
+// This file implements the work that a node does in each state. Each duty method can be called at
+// any time, and starts the next step that is still needed.
 
 // maxHandOverLag is the maximum lag of a switchover target when the old primary is stopped. The remaining
 // WAL is sent during the shutdown.
@@ -51,7 +51,7 @@ func (d grantArbiter) dutyStarting() {
 		if id.By == "" || id.By == d.in.Self.Name {
 			d.identify(o.SystemID)
 		}
-	case o.Data == DataNone && d.in.Self.CanInit && !d.in.Self.Tags.NeverPromote && !d.in.Self.Tags.Cascade: // such a member could not lead the database that it created
+	case o.Data == DataNone && d.in.Self.CanInit && !d.in.Self.Tags.NeverPromote && !d.in.Self.Tags.Cascade: // create a database only if this member can be its primary
 		d.createDatabase()
 	}
 }
@@ -71,7 +71,7 @@ func (d *decider) createDatabase() {
 	}
 }
 
-// dutyStandby keeps the server running and following the holder.
+// dutyStandby keeps the server running and replicating from the grant holder.
 func (d grantArbiter) dutyStandby() {
 	o, lead := &d.in.View.Obs, d.leader()
 	if d.otherDatabase() {
@@ -89,7 +89,7 @@ func (d grantArbiter) dutyStandby() {
 		return
 	}
 	if o.Running && o.Role == RoleStandby && o.Upstream != "" {
-		d.m.EndLSN = 0 // it is an ordinary standby again
+		d.m.EndLSN = 0 // this member is an ordinary standby again
 	}
 	up := Upstream{}
 	switch {

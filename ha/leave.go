@@ -168,7 +168,7 @@ func (d *decider) leaving() Leaving {
 	}
 	switch m.State {
 	case StateShadow, StateFenced, StateLeading, StateMinority, StateHeld, StateJoining:
-		return LeaveNow // no lease protects the server's writes, or this node does not control it
+		return LeaveNow // writes do not depend on a lease, or this node does not control the server
 	case StateStandby, StateMainStandby:
 		if d.fresh() && !d.mayWrite() && (m.GrantRev == 0 || m.State == StateMainStandby) {
 			return LeaveNow

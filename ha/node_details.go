@@ -17,7 +17,7 @@ type DetailReporter interface {
 	Details(ctx context.Context) (ServerDetails, error)
 }
 
-// ServerDetails describes a running server in the server's own terms.
+// ServerDetails holds information that a running server reports about itself.
 type ServerDetails struct {
 	Started      time.Time // when the server process started
 	Version      int       // server_version_num, such as 150004

@@ -15,8 +15,8 @@ import (
 )
 
 // Events are callbacks that a node calls in order, one at a time, on a separate goroutine. A slow
-// callback delays later events but never the node. If it falls too far behind, events are dropped
-// and counted. Nil fields have no cost.
+// callback delays later events but never the node. If the callbacks fall too far behind, events are
+// dropped and counted. Nil fields have no cost.
 type Events struct {
 	// StateChanged is called when the node changes state.
 	StateChanged func(StateChange)
@@ -232,7 +232,7 @@ type lastingCondition struct {
 	told  bool
 }
 
-// news is what to log about a lastingCondition.
+// news says which change in a lastingCondition should be logged, if any.
 type news uint8
 
 const (

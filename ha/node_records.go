@@ -34,7 +34,8 @@ type savedFile struct {
 	Format  int      `json:"format"`
 	Cluster string   `json:"cluster"`
 	Records *Cluster `json:"records"`
-	// History has the newest terms as they were in the store at HistoryAt.
+	// History holds the most recent terms. HistoryAt identifies the state of the store when they
+	// were read.
 	History   []TermEntry   `json:"history,omitempty"`
 	HistoryAt historyOrigin `json:"historyAt,omitzero"`
 }
@@ -207,7 +208,7 @@ func (n *Node) exchangeHistory(file *savedFile) error {
 	var terms []TermEntry
 	for _, e := range stored.Entries {
 		var entry TermEntry
-		if json.Unmarshal(e.Value, &entry) == nil { // a newer release may have written it
+		if json.Unmarshal(e.Value, &entry) == nil { // skip unreadable entries, which a newer release may have written
 			terms = append(terms, entry)
 		}
 	}

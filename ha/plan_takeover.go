@@ -123,7 +123,8 @@ func (p *Plan) takesOverAsynchronous(c *Cluster, lead *Member) bool {
 	}
 }
 
-// takeOverTxn submits the take-over request, on condition that the previous one is unchanged.
+// takeOverTxn returns the transaction that submits the take-over request. It commits only if the
+// previous request is unchanged.
 func (p *Plan) takeOverTxn(k Keys, c *Cluster, by Issue, guard []dcs.Cond) dcs.Txn {
 	guard = append(guard, dcs.Cond{Key: k.takeOver(), Modified: c.TakeOverRev}, dcs.Cond{Key: k.identity(), Modified: c.IdentityRev})
 	return dcs.Txn{If: guard, Then: []dcs.Op{{Key: k.takeOver(), Value: encode(TakeOver{

@@ -39,9 +39,9 @@ type Reign struct {
 	// Received is set if the parent timeline had an incomplete record after position Start, and marks
 	// where that record ends. A member whose WAL ends at or before this position has not diverged.
 	Received LSN `json:"received,omitempty"`
-	// Void is an abandoned timeline, newer than Timeline, that may exist because a member was promoted
-	// with too little WAL. A member on that timeline lacks acknowledged writes, although the
-	// timeline's number is higher.
+	// Void identifies an abandoned timeline that is newer than Timeline. Such a timeline can exist
+	// if a member was promoted with too little WAL. A member on it lacks acknowledged writes,
+	// despite the higher timeline number.
 	Void uint32 `json:"void,omitempty"`
 	// Adopted is true if another HA tool created the timeline. The timeline's ancestors and branch
 	// points are then unknown, so a member is known to have this term's WAL only if it is on the same
@@ -50,8 +50,9 @@ type Reign struct {
 	// Loss is the election's assessment of the data that the promotion loses.
 	Loss Loss `json:"loss,omitzero"`
 	// Quorum is true if the holder keeps running when its lease expires. An expired session then
-	// does not prove that the holder has stopped. The reign ends only when enough of its synchronous
-	// standbys have given a promise. The flag is stored before the holder relies on it.
+	// does not prove that the holder has stopped. The term ends only when enough synchronous
+	// standbys have promised to accept no more WAL from the holder. The flag is stored before the
+	// holder relies on it.
 	Quorum bool `json:"quorum,omitempty"`
 
 	// These fields are set when the grant was released, which happens only after the server has
@@ -172,9 +173,9 @@ type Identity struct {
 }
 
 // SyncRule is a synchronous set that was in effect under a primary, and that an election must
-// honour: every acknowledged write is on the primary and on K of Members. K is 0 if replication was
-// asynchronous for a while, so writes may exist only on the primary. If there are no rules,
-// replication was asynchronous throughout.
+// honour: every acknowledged write is stored on the primary and on at least K of the listed
+// members. K is 0 if replication was asynchronous for a while, so writes may exist only on the
+// primary. If there are no rules, replication was asynchronous throughout.
 type SyncRule struct {
 	Primary MemberID   `json:"primary"`
 	K       int        `json:"k"`
@@ -328,9 +329,9 @@ type MemberStatus struct {
 	// duration from its own settings, because an isolated primary may still be using older settings
 	// with a longer duration.
 	SignLasts time.Duration `json:"signLasts,omitempty"`
-	// ShortSign is how long a successor waits, instead of SignLasts, if the failover was not forced.
-	// It is published together with WritesFor. A manager that does not know this field waits for the
-	// longer SignLasts.
+	// ShortSign replaces SignLasts as the time that a new primary waits, unless the failover was
+	// forced. It is published together with WritesFor. Older managers ignore this field and wait
+	// for the longer SignLasts.
 	ShortSign time.Duration `json:"shortSign,omitempty"`
 	// Parent is the standby that a cascade standby has chosen to stream from. The fields after it
 	// record why and when it was chosen (Unix nanoseconds by the member's clock). Upstream is the
@@ -364,8 +365,8 @@ type MemberStatus struct {
 	Halted    string `json:"halted,omitempty"`
 	// Group is the member's status in its DCF group (ArbitrationDCF).
 	Group GroupStatus `json:"group,omitzero"`
-	// Saves is true if the manager keeps a copy of the records on disk; see [RecordSaver]. Forked is
-	// true if that copy belongs to the [Fork] that a recovery has found.
+	// Saves is true if the manager keeps a copy of the records on disk; see [RecordSaver]. Forked
+	// is true if a store recovery has found diverged histories and this copy is on the [Fork].
 	Saves  bool `json:"saves,omitempty"`
 	Forked bool `json:"forked,omitempty"`
 	// Untaken is true if the server still has another tool's configuration for a standby cluster; see

@@ -11,9 +11,9 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Before a starting manager publishes or does anything else, it compares the store with the records
-// that it saved (Self.Saved). If the store lacks those records, the manager writes them back. A
-// manager starts a new run when it sees that the store has reverted to older records or was
+// At startup, a manager first compares the store with the records that it saved on disk
+// (Self.Saved). If the store lacks those records, the manager writes them back. This is called a
+// refill. A running manager goes through startup again if the store reverts to older records or is
 // refilled.
 
 // SaveMemory is the part of a [Machine] that says which records were last saved to disk.
@@ -124,7 +124,7 @@ func (c *Cluster) lacks(saved *Cluster, me MemberID) (lacks, forked bool) {
 	case c.recovering():
 		return c.refilledFromOlder(saved), false
 	case c.Settings.Arbitration != ArbitrationGrant:
-		return false, false // the database has chosen its primary, and the records follow it
+		return false, false // the database chooses its own primary; the records only reflect that choice
 	}
 	// Revisions can be compared only within one store and its snapshots.
 	sameStore := c.IdentityRev == saved.IdentityRev && c.RecoveryRev == saved.RecoveryRev
@@ -177,7 +177,7 @@ func (c *Cluster) recoveries() int {
 	return c.Recovery.Count + 1
 }
 
-// onFork reports whether saved records are those of the recovery's [Fork].
+// onFork reports whether the saved records belong to the [Fork] that the store recovery detected.
 func (c *Cluster) onFork(saved *Cluster) bool {
 	f := &c.Recovery.Fork
 	if saved == nil || f.Primary == "" || !c.recovering() {
@@ -382,7 +382,8 @@ func (d *decider) refillMembers(txn *dcs.Txn, forked bool) []dcs.Op {
 	return ops
 }
 
-// timesForgotten returns the number of times that a cluster with this database was forgotten.
+// timesForgotten returns how many times Admin.Forget has deleted a cluster with this system
+// identifier.
 func (c *Cluster) timesForgotten(systemID string) int {
 	n := 0
 	for _, id := range c.Forgotten {
@@ -404,13 +405,13 @@ func (c *Cluster) mergeForgotten(saved *Cluster) []string {
 	return all.Forgotten
 }
 
-// hasStandbyData reports whether the data is a copy of another server's database, left by a
-// standby.
+// hasStandbyData reports whether the data directory was last used by a standby, and so holds a copy
+// of another server's database.
 func (o *Observation) hasStandbyData() bool {
 	return !o.Unserved && (o.Role == RoleStandby || o.Role == RoleCascade || o.Role == RoleMainStandby)
 }
 
-// ownIdentity is the identity of a cluster that has this member's database.
+// ownIdentity builds the cluster's Identity record from this member's database.
 func (d *decider) ownIdentity() Identity {
 	o := &d.in.View.Obs
 	used := d.set.Arbitration == ArbitrationGrant && !o.Unserved && !o.hasStandbyData()
@@ -466,7 +467,8 @@ func (d *decider) replaceStandbyIdentity() {
 	d.commit(ActIdentify, txn)
 }
 
-// endRecovery completes the transaction that takes the grant for the next reign.
+// endRecovery ends a store recovery as part of the transaction that takes the grant for the next
+// term. The recovery ends only if an election was held or all members have reported.
 func (d *decider) endRecovery(txn *dcs.Txn, next *Reign) {
 	c, k := d.c, d.keys()
 	if !c.recovering() {

@@ -36,7 +36,8 @@ type Settings struct {
 	// their WAL position. Default 500 ms.
 	ElectionWait time.Duration
 	// PromoteLimit is how long a promotion may make no progress before another member is promoted
-	// instead. Replaying received WAL counts as progress. Default 60 s, StoreLimit if longer.
+	// instead. Replaying received WAL counts as progress. Default 60 s or StoreLimit, whichever is
+	// longer.
 	PromoteLimit time.Duration
 	// RestartLimit is how long a crashed primary may take to restart in place before another member
 	// is promoted. The value -1ns fails over as soon as the crash is detected. Default 10 s.
@@ -47,15 +48,16 @@ type Settings struct {
 	// promoted. Default 10 s.
 	HangLimit time.Duration
 	// SwitchoverLimit is the timeout for a switchover, from the request until the old primary has
-	// stopped. Default 30 s, StoreLimit if longer.
+	// stopped. Default 30 s or StoreLimit, whichever is longer.
 	SwitchoverLimit time.Duration
 	// RejoinAfter is how long a standby may fail to stream from a healthy primary before
 	// its data is rewound or copied. Default 15 s.
 	RejoinAfter time.Duration
 
-	// ParentSettle is how long a better upstream must be healthy before a cascade standby switches
-	// to it. A better upstream is the one in its parent tag, or a standby instead of the primary. A
-	// lost upstream is replaced immediately; one that may recover is replaced after this time or
+	// ParentSettle is how long a preferred upstream must be healthy before a cascade standby
+	// switches to it. A cascade standby prefers the member named in its parent tag, and prefers a
+	// standby to the primary. If the current upstream is lost, the switch is immediate. If the
+	// current upstream is unavailable but may recover, the cascade standby waits for this time or
 	// RejoinAfter/4, whichever is shorter. Default 10 s.
 	ParentSettle time.Duration
 	// CascadeWaits makes cascade standbys wait, instead of streaming from the primary, when no
@@ -64,14 +66,15 @@ type Settings struct {
 	// false.
 	CascadeWaits bool
 
-	// SuspectAfter is how long, in quorum mode, a standby may receive nothing from the primary's
-	// server before it suspects a failure. Default 1 s.
+	// SuspectAfter is how long a standby waits for a message from the primary's server before
+	// suspecting a failure. It applies in quorum mode. Default 1 s.
 	SuspectAfter time.Duration
 
 	// AskPrimary makes a standby in quorum mode also probe the primary with a query after half of
 	// SuspectAfter without contact. The standby suspects the primary only if that probe also goes
-	// unanswered for SuspectAfter. A server that answers but sends no WAL is still suspected
-	// HangLimit later. Failover after a lost server or host is not delayed. Default false.
+	// unanswered for SuspectAfter. If the primary answers but sends no WAL, the standby suspects it
+	// after an additional HangLimit. The probe does not delay failover when the server or its host
+	// is down. Default false.
 	//
 	// The engine must implement [PeerAsker].
 	AskPrimary bool
@@ -81,9 +84,9 @@ type Settings struct {
 	// or its manager is down; see docs/modes.md. It is not allowed in quorum mode. Default false.
 	FailSafe bool
 
-	// Arbitration is what decides which member accepts writes: the leader lock in the store
-	// (grant), the database's own DCF group, or the lock on shared storage. It cannot be changed
-	// while the cluster runs. Default ArbitrationGrant.
+	// Arbitration selects the mechanism that decides which member accepts writes: the leader lock
+	// in the store (grant), the database's own DCF group, or the lock on shared storage. It cannot
+	// be changed while the cluster runs. Default ArbitrationGrant.
 	Arbitration Arbitration
 	// Durability says when a write is acknowledged. Default asynchronous.
 	Durability Durability
@@ -99,20 +102,20 @@ type Settings struct {
 	// most this far behind the primary's last known position. A synchronous standby that stays further
 	// behind is removed from the synchronous set, provided that enough others keep up. Default 16 MiB.
 	MaxLag Bytes
-	// MaxLagTime is the longest that a member may have been behind and still be promoted with
-	// asynchronous replication. It is measured from when the member last had all WAL that the
-	// primary had reported, to the primary's last report. The primary reports once per Heartbeat,
-	// so lost writes can be older by that interval plus the store's latency. A member that is
-	// behind, and whose manager started after the primary failed, is never promoted. 0 means no
-	// limit. Default 0.
+	// MaxLagTime is the maximum time by which a member may lag and still be promoted with
+	// asynchronous replication. The primary reports its WAL position once per Heartbeat. The lag is
+	// the time between the moment the member last reached the reported position and the primary's
+	// final report. The writes lost in a failover can therefore span this limit plus one Heartbeat
+	// and the store's latency. A lagging member is never promoted if its manager started after the
+	// primary failed. 0 means no limit. Default 0.
 	MaxLagTime time.Duration
 	// FailBack controls whether members tagged Preferred get the primary role back. Default never.
 	FailBack FailBack
 
-	// FailoverLimit is the maximum number of automatic failovers within FailoverWindow. When one
-	// more is needed, the cluster pauses itself until the oldest failover leaves the window or an
-	// operator resumes it. Requested and approved changes do not count. -1 means no limit. Default
-	// 3.
+	// FailoverLimit is the maximum number of automatic failovers within FailoverWindow. If another
+	// failover would exceed the limit, the cluster pauses until the oldest failover leaves the
+	// window or an operator resumes the cluster. Role changes that an operator requested or
+	// approved do not count. -1 means no limit. Default 3.
 	FailoverLimit int
 	// FailoverWindow is the period over which failovers, and repeated failures of one member, are
 	// counted. Default 1 h.
@@ -120,15 +123,17 @@ type Settings struct {
 	// PromoteCoolDown is the period after a failed promotion during which that member is promoted
 	// only as a last resort. Default 2 min.
 	PromoteCoolDown time.Duration
-	// CrashCoolDown applies to a member whose server, twice within FailoverWindow, has crashed as
-	// primary and failed to restart in place. For this period, the member is promoted only as a last
-	// resort. Default 10 min.
+	// CrashCoolDown is the period after repeated crashes during which a member is promoted only as
+	// a last resort. Two crashes within FailoverWindow start the period. A crash counts only if the
+	// server was the primary and failed to restart in place. Default 10 min.
 	CrashCoolDown time.Duration
-	// HangCoolDown applies to a member whose server has hung as primary twice within FailoverWindow.
-	// For this period, the member is promoted only as a last resort. Default 10 min.
+	// HangCoolDown is the period after repeated hangs during which a member is promoted only as a
+	// last resort. Two hangs within FailoverWindow start the period. A hang counts only if the
+	// server was the primary. Default 10 min.
 	HangCoolDown time.Duration
 	// Approve makes each automatic failover wait for an operator's approval (gausskit approve).
-	// Requested changes and the return of the last primary need no approval. Default false.
+	// No approval is needed when an operator requests the role change, or when the last primary
+	// resumes its role. Default false.
 	//
 	// In Go, call [Admin.Approve].
 	Approve bool
@@ -148,8 +153,8 @@ type Durability struct {
 	Quorum bool
 	// Degrade is how long commits may block for lack of standbys before they are acknowledged with
 	// fewer confirmations, or with none. The required number is restored automatically as standbys
-	// return. Nothing is degraded during a store outage. With 0, commits wait indefinitely. Default
-	// 0.
+	// return. The number is never lowered during a store outage. With 0, commits wait indefinitely.
+	// Default 0.
 	//
 	// A standby counts when its manager is running and its server is streaming, within MaxLag. A
 	// later failover does not lose writes that standbys confirmed. Writes that were acknowledged
@@ -159,8 +164,9 @@ type Durability struct {
 	// the lease during that time, as in lease mode.
 	Degrade time.Duration
 	// Spread requires commits to be confirmed by standbys in a different zone (tags.zone) than the
-	// primary's. While too few members in other known zones are streaming, the remaining standbys
-	// also count, so that commits continue, and the primary's status reports this. Default false.
+	// primary's. If too few streaming standbys are known to be in other zones, the remaining
+	// standbys may also confirm commits, so that writes continue. The primary's status reports this
+	// fallback. Default false.
 	//
 	// See [MemberStatus].Narrow.
 	Spread bool

@@ -117,7 +117,7 @@ func inheritedRules(p MemberID, r *ShadowRecord) []SyncRule {
 // ShadowRecord lists what could not be translated.
 func translated(o *Observation, c *Cluster) (Observation, ShadowRecord) {
 	out := *o
-	out.NeedsSetUp = false // it would be set for every server that another HA tool runs
+	out.NeedsSetUp = false // ignore the flag, which is always set for a server that another HA tool runs
 	rec := ShadowRecord{Alias: o.Alias}
 	if out.Upstream == "" && out.Address != "" {
 		for i := range c.Members {
@@ -155,7 +155,8 @@ func translated(o *Observation, c *Cluster) (Observation, ShadowRecord) {
 	return out, rec
 }
 
-// named finds the member that uses an alias. It fails if several do.
+// named finds the member that uses the given alias. It returns false unless exactly one member
+// does.
 func named(c *Cluster, alias MemberID) (MemberID, bool) {
 	found := MemberID("")
 	for i := range c.Members {

@@ -181,7 +181,7 @@ func (d grantArbiter) renaming(want SyncSet) bool {
 	return n < want.K && !over
 }
 
-// takingCause returns the new term's cause, as recorded by a transaction that takes the grant.
+// takingCause extracts the cause of the new term from a transaction that takes the grant.
 func takingCause(a *Action) string {
 	for _, op := range a.Txn.Then {
 		var r Reign

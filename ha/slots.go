@@ -32,7 +32,8 @@ type SlotSpec struct {
 	Keep []MemberID
 	// Successors lists the members in Keep that could replace this primary.
 	Successors []MemberID
-	// Uncopied maps each logical slot of this primary to the streaming successors that lack it.
+	// Uncopied lists, for each logical slot on this primary, the members of Successors that are
+	// streaming but have no copy of the slot.
 	Uncopied map[string][]MemberID
 	// Start is where the current primary's timeline begins.
 	Start LSN
@@ -76,7 +77,8 @@ func slotSpec(c *Cluster, self MemberID, state State) (SlotSpec, bool) {
 	return spec, true
 }
 
-// needsSlotOn reports whether m streams from a member's server, or will when it returns.
+// needsSlotOn reports whether m streams from the named member, or will do so once m is running
+// again.
 func (m *Member) needsSlotOn(name MemberID, leads bool) bool {
 	s := &m.Status
 	switch {

@@ -52,8 +52,8 @@ type LocalStatus struct {
 	// expires, so its deadline does not apply.
 	Quorum bool `json:"quorum,omitempty"`
 	// ByPledges is true if the primary keeps running after its lease has expired, because all other
-	// members have pledged not to become primary (Settings.FailSafe). On a standby it is true while
-	// the standby's own pledge is valid and it sees no lease for the primary.
+	// members have pledged not to become primary (Settings.FailSafe). On a standby, ByPledges is
+	// true while the standby's own pledge is valid and the primary has no known lease.
 	ByPledges bool `json:"byPledges,omitempty"`
 	// Would describes the action that a manager in shadow mode would take if it were in charge. It is
 	// empty if there is no such action.
@@ -122,7 +122,7 @@ func (n *Node) Status() LocalStatus {
 }
 
 // Pulse returns the time since the manager's last decision. A healthy manager decides several times
-// per Settings.TTL. The hangs result is true if the last decision is at least two TTLs old or the
+// per Settings.TTL. The second result is true if the last decision is at least two TTLs old or the
 // manager has exited; its status may then be wrong.
 func (n *Node) Pulse() (ago time.Duration, hangs bool) {
 	n.mu.Lock()

@@ -88,7 +88,7 @@ func (p *program) memberNames(ctx context.Context, store dcs.Store) ([]string, e
 	return out, err
 }
 
-// settingNames are the names of the cluster's settings, as --set takes them.
+// settingNames returns the names of the cluster settings in the form that --set accepts.
 func settingNames() []string {
 	var out []string
 	settings := reflect.TypeFor[ha.Settings]()

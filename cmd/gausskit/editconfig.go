@@ -149,8 +149,8 @@ type settingsEdit struct {
 	next   func(ha.Settings) (ha.Settings, error)
 }
 
-// plan reads the settings before and after planning, to ensure that the plan is based on the
-// settings that were passed to the callback e.next. A later change makes the plan stale.
+// plan computes the plan for the edit. It reads the settings before and after planning, to verify
+// that the plan and the callback e.next saw the same settings. A later change makes the plan stale.
 func (e *settingsEdit) plan(ctx context.Context) (ha.Plan, error) {
 	now, err := e.p.settings(ctx, e.store)
 	for err == nil {

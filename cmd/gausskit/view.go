@@ -64,7 +64,7 @@ func alarmLine(a ha.Alarm) string {
 	return words(fmt.Sprintf("%s [%s%s]", a.Text, a.Code, since(a, ", ")))
 }
 
-// shownEntries is the number of shadow mode journal entries that status shows.
+// shownEntries is how many entries the status command prints from the shadow mode journal.
 const shownEntries = 10
 
 // writeDetails prints the durability mode and the operations in progress.

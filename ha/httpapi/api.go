@@ -123,8 +123,8 @@ func (h *Handler) status(ctx context.Context, admin *ha.Admin) (Status, error) {
 	return statusOfCluster(s, ""), nil
 }
 
-// readProblem returns a node's problem with the store if it affects reads. A full store still
-// serves reads, and has an alarm of its own.
+// readProblem returns the given store problem only if it affects reads. A store that is out of
+// space still serves reads, and is reported by a separate alarm.
 func readProblem(problem string) string {
 	if strings.Contains(problem, dcs.ErrFull.Error()) {
 		return ""

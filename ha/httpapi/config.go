@@ -24,7 +24,8 @@ type Config struct {
 	// Store makes the API also serve every cluster in that store.
 	Store dcs.Store
 
-	// Clients may use the API under /api/. Health checks need no authentication.
+	// Clients lists the clients that may use the API under /api/. Health checks need no
+	// authentication.
 	Clients []Client
 	// OpenRead allows reading the API without authentication. Operations still require authentication.
 	OpenRead bool
@@ -44,8 +45,8 @@ type Config struct {
 	// [sdr.Monitor.Watch], or false if there is none yet. Leave it nil if the cluster has no partner.
 	Sites func() (sdr.Status, bool)
 	// Page serves "/" to browsers. Other clients get the /primary check at that path, and so do
-	// browsers if Page is nil. If Page and Node are both set, the handler keeps recording the
-	// cluster's [Activity] for the page until it is closed.
+	// browsers if Page is nil. If Page and Node are both set, the cluster's [Activity] is recorded
+	// for the page until [Handler.Close] is called.
 	Page http.Handler
 	// Logger records each operation: the client, its address, the request and the outcome. Nil
 	// disables logging.
@@ -90,7 +91,7 @@ func (s Secret) GoString() string { return strconv.Quote(s.String()) }
 // MarshalText returns asterisks.
 func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// ErrConfig is wrapped by the error for an invalid configuration, which lists all violations.
+// ErrConfig indicates an invalid configuration. The error that wraps it lists all violations.
 var ErrConfig = errors.New("httpapi: invalid configuration")
 
 // Validate checks the configuration. It returns one error that joins all violations, or nil if

@@ -142,7 +142,7 @@ func canonicalCheck(r *http.Request) *http.Request {
 	return r
 }
 
-// member is a node's local status and its age.
+// member holds a node's local status and the age of that status.
 type member struct {
 	ha.LocalStatus
 	ago   time.Duration

@@ -129,7 +129,7 @@ func TestResponsesMatchTheDescription(t *testing.T) {
 				url, body, token := strings.ReplaceAll(path, "{cluster}", "orders"), "", operatorToken
 				switch {
 				case method == http.MethodOptions, strings.HasSuffix(path, "/events"), strings.HasSuffix(path, "{id}"), path == "/metrics":
-					continue // respectively: no body, endless stream, needs a request ID, not JSON
+					continue // skip responses that have no body, never end, need a request ID or are not JSON
 				case strings.HasSuffix(path, "/pledge"):
 					body, token = `{"cluster": "orders"}`, memberToken
 				case strings.HasSuffix(path, "/plans"):

@@ -16,8 +16,8 @@ type PageInfo struct {
 	// ReadOnly is true if the caller may not start operations. For a caller without credentials, it
 	// is true if no configured client may start them.
 	ReadOnly bool `json:"readOnly"`
-	// Reasons maps each reason for which a member cannot become primary, as it appears in a status or
-	// a plan, to a text for people.
+	// Reasons maps reason codes to readable descriptions. A status or plan uses these codes to say
+	// why a member cannot become primary.
 	Reasons map[string]string `json:"reasons"`
 }
 

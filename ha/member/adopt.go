@@ -18,10 +18,10 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// A node stops a writable server if it cannot query that server or the store, because another
-// member may be promoted in the meantime. There is no such risk for a server that no manager has
-// ever run. The node therefore starts only once it can adopt such a server, and the server is left
-// alone until then.
+// A node stops a writable server if it cannot query the server or the store, because another member
+// may be promoted in the meantime. That precaution is unnecessary for a server that has never been
+// managed. To avoid stopping such a server, the member delays starting its node until the server
+// can be adopted.
 
 // adoptable is implemented by both engines.
 type adoptable interface{ IsUnmanaged() bool }
@@ -51,7 +51,7 @@ func (m *Member) awaitAdoption(ctx context.Context, store dcs.Store) error {
 	}
 }
 
-// adoptionBlocker returns the reason to wait, or "".
+// adoptionBlocker returns why the server cannot be adopted yet, or "" if it can.
 func (m *Member) adoptionBlocker(ctx context.Context, store dcs.Store) string {
 	if e, ok := m.engine.(adoptable); !ok || !e.IsUnmanaged() {
 		return ""
@@ -87,9 +87,11 @@ func (m *Member) adoptionBlocker(ctx context.Context, store dcs.Store) string {
 	return c.upstreamBlocker(&o, &st)
 }
 
-// upstreamBlocker returns the reason to wait for the manager of a standby's upstream, or "".
+// upstreamBlocker returns why a standby must wait for its upstream's manager, or "" if it need not
+// wait.
 func (c *Config) upstreamBlocker(o *ha.Observation, st *ha.ClusterStatus) string {
-	// The first member of a new cluster is promoted, which would give the database two primaries.
+	// As the first member of a new cluster, this standby would be promoted, leaving the database
+	// with two primaries.
 	wouldLead := st.Term == 0 && c.StandbyOf == nil && c.Settings.Arbitration == ha.ArbitrationGrant
 	if wouldLead && o.Streaming && !o.Untaken {
 		return "the server is a standby of a primary that has no manager yet; start the primary's manager"

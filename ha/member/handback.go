@@ -51,7 +51,7 @@ type HandBackPlan struct {
 	Refused string   `json:"refused,omitempty"` // why the member cannot be handed back now
 
 	slots     []string // for the marker file
-	confirmed bool     // the member's manager has given the server up
+	confirmed bool     // the member's manager no longer controls the server
 	last      bool     // no other member remains, so the cluster's records can be deleted
 }
 

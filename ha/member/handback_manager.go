@@ -17,10 +17,12 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// errHandedBack rejects a reload of a member that only answers health checks.
+// errHandedBack is returned for a reload after a hand-back, when the member only answers health
+// checks.
 var errHandedBack = errors.New("member: cannot reload: the server was handed back to Patroni")
 
-// startNode starts the member's node. If the server was handed back, that node is the observer.
+// startNode starts the member's node. If the server was handed back, it starts a node that only
+// observes.
 func (m *Member) startNode(ctx context.Context, cfg ha.Config) (*ha.Node, error) {
 	_, marked, err := m.Config().readHandBackMarker()
 	switch {
@@ -37,7 +39,7 @@ func (m *Member) startNode(ctx context.Context, cfg ha.Config) (*ha.Node, error)
 // node is in shadow mode and has a private store, so no command can put it in charge.
 func (m *Member) startObserver(ctx context.Context) (*ha.Node, error) {
 	c := m.Config()
-	basic := struct{ ha.Engine }{m.engine} // hides the lock on the data directory, the note and the saved records
+	basic := struct{ ha.Engine }{m.engine} // hide the optional interfaces for the directory lock, the note and saved records
 	node, err := ha.Start(ctx, ha.Config{Cluster: c.Cluster, Name: c.Name, Address: c.Address, Engine: basic, Store: memory.New(), Shadow: true})
 	if err != nil {
 		return nil, err

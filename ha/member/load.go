@@ -66,7 +66,8 @@ func Load(path string) (Config, error) {
 	return Parse(path, text)
 }
 
-// Parse is like [Load], for text in memory. name appears in errors.
+// Parse is like [Load], but reads the configuration from text. The name argument is used as the
+// file name in errors.
 func Parse(name string, text []byte) (Config, error) {
 	format := configfile.Format{
 		MaxNodes:    50_000,

@@ -119,7 +119,7 @@ func (m *Member) renewFiles(c *Config, done *Reloaded) []error {
 			states[key] = old
 		case c.readAtStart(key):
 			done.Restart = append(done.Restart, key)
-			states[key] = old // reported again until the restart
+			states[key] = old // keep the old state, so that every reload reports the change until a restart
 		case ofServer && c.Engine == OpenGauss:
 			done.Waiting = append(done.Waiting, name)
 		default:
@@ -130,15 +130,14 @@ func (m *Member) renewFiles(c *Config, done *Reloaded) []error {
 	return errs
 }
 
-// readAtStart reports whether the file that a configuration key names is read only when the manager
-// starts.
+// readAtStart reports whether the file for a configuration key is read only at manager startup.
 func (c *Config) readAtStart(key string) bool {
 	store, isCA := strings.CutSuffix(key, ".tls.ca")
 	embeddedCA := isCA && c.stores()[store].Embedded != nil
 	return embeddedCA || key == "replication.password" || strings.HasSuffix(key, ".embedded.secret")
 }
 
-// checkFile returns an error if the file that a configuration key names cannot be used.
+// checkFile returns an error if the file for a configuration key is unusable.
 func (c *Config) checkFile(key string) error {
 	if secret, ok := c.secrets()[key]; ok {
 		_, err := secret.Read()

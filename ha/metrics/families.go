@@ -22,7 +22,7 @@ type family struct {
 
 type adder = func(value float64, labels ...string)
 
-// families are all metrics of a member. docs/http.md has this table.
+// families returns all metrics that a member exports. They are also listed in docs/http.md.
 func families() []family {
 	all := []family{
 		flag("takes_writes", "Whether load balancers send writes to this member. At most one member of a cluster reports 1.", func(s *sample) bool { return s.local.TakesWrites }),
@@ -134,7 +134,7 @@ func several(kind prometheus.ValueType, name, help, label string, tell func(*sam
 	return family{name: name, help: help, kind: kind, labels: []string{label}, collect: tell}
 }
 
-// ofCluster omits a metric until the node has read the records.
+// ofCluster wraps a metric so that it is omitted until the node has read the cluster's records.
 func ofCluster(f family) family {
 	tell := f.collect
 	f.collect = func(s *sample, add adder) {

@@ -72,8 +72,8 @@ func (e *Engine) rulesFor(host netip.Addr) []conf.HBARule {
 }
 
 // dismiss removes the rules and channels that an engine wrote for hosts that are not listed in
-// keep. It recognizes the rules as a pair, so it also finds rules that an earlier release wrote or
-// that came with a copy of the data.
+// keep. It looks for the pair of rules that admit writes for each host, so it also finds rules
+// written by an earlier release or copied along with the data.
 func (e *Engine) dismiss(ctx context.Context, h *conf.HBA, keep []netip.Addr) error {
 	rules := h.Rules()
 	has := func(want conf.HBARule) bool {

@@ -70,9 +70,8 @@ func (e *Engine) checkAssumptions(pid int, before *string, o *ha.Observation) {
 	a.gap.Observe(now, pid, cause, o, e.log)
 }
 
-// nameClash describes two hosts that confirm commits under the name of one member of the
-// synchronous set. It returns "" if there is no such clash. One host can have two senders while it
-// reconnects.
+// nameClash returns a message if two different hosts confirm commits under the same synchronous
+// standby name, and "" otherwise. Two WAL senders for the same host are normal during a reconnect.
 func nameClash(senders []Downstream, set ha.SyncSet) string {
 	hosts := map[ha.MemberID]string{}
 	for _, s := range senders {

@@ -82,8 +82,8 @@ func flagChannels(own, cross channelSet, use standbyUse) map[string]string {
 			rest = append(rest, next)
 		}
 	}
-	// Adding the flag disconnects the channel's standby, so channels that may be in use are the first
-	// to be left unflagged.
+	// Setting iscascade on a channel disconnects its standby, so prefer to set it on unused
+	// channels.
 	rank := func(c channel) int {
 		switch {
 		case c.fixed && !c.IsCascade:
@@ -114,7 +114,7 @@ func (e *Engine) keepChannelFlags(ctx context.Context, keep []ha.MemberID, slots
 	use := e.standbyUse(keep, slots, senders)
 	changesIn := func(f *conf.File) map[string]string {
 		if strings.Contains(fmt.Sprint(channelsInFile(f, ownChannel)), replconn.KeyIsCrossRegion) {
-			return nil // for gs_sdr the flag has another meaning
+			return nil // gs_sdr uses iscascade for a different purpose
 		}
 		return flagChannels(channelsInFile(f, ownChannel), channelsInFile(f, crossPrefix), use)
 	}

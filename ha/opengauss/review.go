@@ -15,9 +15,9 @@ import (
 )
 
 // Review validates parameters and pg_hba.conf rules as replacements for the current ones, without
-// applying them. Of the parameters named in changed, it returns those that need a restart. A running
-// server supplies the types and ranges of its parameters. For a stopped server, only the tables of
-// package conf are used.
+// applying them. It returns the changed parameters that need a restart. A running server supplies
+// the types and ranges of its parameters. For a stopped server, only the tables of package conf are
+// used.
 func (e *Engine) Review(ctx context.Context, parameters map[string]string, rules, changed []string) (restart []string, err error) {
 	v, next := &problems{}, e.cfg
 	next.Parameters = parameters

@@ -105,8 +105,9 @@ func (e *Engine) crossChannels(d duty) (map[string]string, error) {
 		peers = []Peer{up}
 	}
 	channels, err := e.channelsTo(peers, crossPrefix)
-	// A primary retains WAL unless it has a sender for each channel that is not marked as a cascade
-	// (walsender.cpp: WalSndAllInProgress), and only one server of the other cluster streams.
+	// Mark all channels except the first as cascade channels, because only one server of the other
+	// cluster streams. A primary retains extra WAL while any unmarked channel lacks a sender
+	// (walsender.cpp: WalSndAllInProgress).
 	for name, value := range channels {
 		if value != "" && name != crossPrefix+"1" {
 			channels[name] = value + " " + replconn.KeyIsCascade + "=true"

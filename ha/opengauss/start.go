@@ -255,8 +255,8 @@ func (e *Engine) prepare(ctx context.Context, d duty, mode ha.StartMode) error {
 	return e.lint()
 }
 
-// recoveryGrace is how long Start waits for a standby to accept connections. After that time, it is
-// enough that recovery is in progress.
+// recoveryGrace is how long Start waits for a standby to accept connections. After that time, Start
+// also succeeds if the standby is still in recovery.
 const recoveryGrace = time.Second
 
 // awaitUp waits until the newly started server responds.

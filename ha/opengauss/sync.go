@@ -88,8 +88,8 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	}); err != nil {
 		return err
 	}
-	// The value that a session shows may differ from the state in shared memory, which commits use,
-	// because an earlier change may have been interrupted before its checkpoint.
+	// Commits use the state in shared memory. If an earlier change was interrupted before its
+	// checkpoint, that state may differ from the value that a session shows.
 	if loose || set.K > 0 && e.syncSure.Load() != int64(srv.pid) {
 		if err := e.client.Checkpoint(ctx); err != nil {
 			return uncertain(err)

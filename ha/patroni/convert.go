@@ -19,7 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha/member"
 )
 
-// Options are the choices that Patroni's configuration does not determine.
+// Options holds the conversion settings that cannot be derived from Patroni's configuration.
 type Options struct {
 	// Path is the absolute path of the member file. The secret files go into the same directory.
 	// Default [member.DefaultFile].
@@ -39,7 +39,7 @@ type Result struct {
 	Notes []Note `json:"notes"`
 
 	path    string
-	secrets map[string]*string // by file; pointers keep the values out of formatted output
+	secrets map[string]*string // keyed by file name; pointers keep fmt from printing the secrets
 }
 
 // Note says what happened to a key of Patroni's configuration.
@@ -120,7 +120,7 @@ func (c *converter) combine(local, dynamic tree) {
 			c.note(key, "the value in patroni.yml is not used, because Patroni also reads this key only from the dynamic configuration")
 		}
 	}
-	if local.child("postgresql")["recovery_conf"] != nil { // replaced as a whole
+	if local.child("postgresql")["recovery_conf"] != nil { // the local section replaces the dynamic one entirely
 		dynamic.take("postgresql.recovery_conf")
 	}
 	dynamic.merge(local)
@@ -160,7 +160,7 @@ func (c *converter) list(key string) (list []string) {
 	return list
 }
 
-// flag reads a boolean. The alsoTrue arguments are further words that enable the option.
+// flag reads a boolean option. Any value listed in alsoTrue is also treated as true.
 func (c *converter) flag(key string, alsoTrue ...string) bool {
 	word := strings.ToLower(c.text(key))
 	on := slices.Contains(append(alsoTrue, "true", "on", "yes", "1"), word)
@@ -338,7 +338,8 @@ func (c *converter) http() {
 
 // daemon converts the keys that concern the manager's own process.
 func (c *converter) daemon() {
-	// Without a device, gausskit still has its guard process, so Patroni's mode "off" needs no key.
+	// Patroni's watchdog mode "off" needs no setting in the member file. If no device is
+	// configured, gausskit uses only its guard process.
 	w, device := &c.Config.Watchdog, c.text("watchdog.device")
 	switch strings.ToLower(c.text("watchdog.mode")) {
 	case "required", "require":

@@ -109,7 +109,7 @@ func (s *Source) local() (tree, error) {
 	return all, nil
 }
 
-// YAML returns the text of the member file. Passwords of roles and of etcd are not in it.
+// YAML returns the text of the member file. It contains no database or etcd passwords.
 func (r *Result) YAML() ([]byte, error) { return yaml.Dump(r.Config, yaml.WithLineWidth(-1)) }
 
 // Write saves the member file and its secret files, readable only by their owner. If the caller is

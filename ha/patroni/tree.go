@@ -20,7 +20,7 @@ import (
 // keep their spelling, so that a server parameter such as 0700 keeps its meaning.
 type tree map[string]any
 
-// parse reads YAML or JSON. An error quotes nothing from the file, which contains passwords.
+// parse reads YAML or JSON. Its errors never quote the file, because the file contains passwords.
 func parse(f File) (tree, error) {
 	text, err := configfile.Decode(f.Text)
 	if err != nil {

@@ -27,8 +27,8 @@ var engineSettings = [...]struct { // read-only
 	since       int // the first major version with the setting; 0 for all
 	super       bool
 }{
-	// Otherwise a user who can create functions in another schema could make the engine call them
-	// as superuser.
+	// Pin search_path. Otherwise a user could create functions in another schema and make the
+	// engine call them as superuser.
 	{name: "search_path", value: "pg_catalog"},
 	{name: "role", value: "none"},
 	{name: "event_triggers", value: "off", since: 17, super: true}, // disables login triggers
@@ -67,8 +67,8 @@ func parseConfig(params []param) (*pgx.ConnConfig, error) {
 	return cfg, nil
 }
 
-// route is one way to connect to the local server. The usual way can fail even if the server is
-// healthy.
+// route is one way to connect to the local server. There are several, because the default route can
+// fail even if the server is healthy.
 type route struct {
 	database string
 	// sender selects a WAL sender connection. These have their own connection slots

@@ -14,11 +14,11 @@
 // # Running as root
 //
 // PostgreSQL refuses to run as root. If the program runs as root, the engine runs the server and
-// all tools as Config.OSUser (postgres, or nobody if that user does not exist) with that user's
-// groups, and makes that user the owner of every file that it writes. The user must be able to
-// traverse the parents of the data directory. A directory that root creates with os.MkdirTemp has
-// mode 0700, so change it to 0755. If the program is not root, the server runs as the program's
-// user. New checks the path and names any inaccessible directory in its error.
+// all tools as Config.OSUser (by default "postgres", or "nobody" if there is no such user) with
+// that user's groups, and makes that user the owner of every file that it writes. The user must be
+// able to traverse the parents of the data directory. A directory that root creates with
+// os.MkdirTemp has mode 0700, so change it to 0755. If the program is not root, the server runs as
+// the program's user. New checks the path and names any inaccessible directory in its error.
 //
 // # Version selection
 //
@@ -162,14 +162,14 @@
 //
 // # Archiving and restores
 //
-// A hung archive blocks neither a promotion nor a planned stop. After ten seconds the standby
-// continues without restore_command, and after two seconds a stop defers the files that
-// archive_command has not processed.
+// A hung archive blocks neither a promotion nor a planned stop. A standby waits ten seconds for
+// restore_command and then continues without it. A stop waits two seconds for archive_command and
+// leaves the remaining files to be archived later.
 //
 // With archive_mode on, one base backup and the archive can restore the database to any later point
-// in time, across all changes of primary. WAL that a failed primary had not archived is archived
-// before its data follows another server, is rewound or is replaced. An unavailable archive does
-// not prevent the member from rejoining; the files are archived later. If the members have a
+// in time, across all changes of primary. The engine archives a failed primary's remaining WAL
+// before it makes that server a standby, rewinds it or replaces its data. An unavailable archive
+// does not prevent the member from rejoining; the files are archived later. If the members have a
 // restore_command, a new primary also determines what the archive lacks and supplies it from its
 // own WAL, so the failed machine need not return. archive_command must refuse to overwrite a file,
 // as the PostgreSQL manual requires.

@@ -30,8 +30,8 @@ func ExampleConfig_Validate() {
 	// postgres: config: Parameters: primary_conninfo is managed by the engine
 }
 
-// A primary and its standby. The primary fails, the standby takes over, and the old primary rejoins
-// as a standby. An ha.Node does this automatically.
+// This example runs a primary and a standby. The primary fails, the standby takes over, and the old
+// primary rejoins as a standby. An ha.Node does this automatically.
 func Example() {
 	ctx := context.Background()
 	password := postgres.NewPassword()

@@ -115,8 +115,8 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 }
 
 // checkReconnect returns an error if the standby is streaming but the upstream would reject its next
-// connection. The current connection may use another manager's role, or may have logged in long
-// ago.
+// connection. A working connection does not rule this out, because it may use another manager's
+// role or may have been opened long ago.
 func (e *Engine) checkReconnect(ctx context.Context, srv server, up ha.Upstream) error {
 	streams := false
 	if e.local.streaming.Load() {
@@ -167,7 +167,7 @@ func (e *Engine) repoint(ctx context.Context, srv server, up ha.Upstream, refusi
 		}
 		var args []string
 		if up.Address == "" { // the upstream may have announced a timeline that the data has diverged from
-			args = []string{"-c", "recovery_target_timeline=current"} // keep the archive, which a promotion searches for timelines
+			args = []string{"-c", "recovery_target_timeline=current"} // leave the archive enabled: a promotion checks it for used timeline IDs
 		}
 		return e.retryWithLimits(ctx, func() error { return e.launch(ctx, d, ha.StartStandby, args...) })
 	}

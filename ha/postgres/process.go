@@ -40,7 +40,7 @@ type processes struct {
 type server struct {
 	pid       int            // process ID of the postmaster, or 0
 	file      pgdata.PidFile // content of postmaster.pid, if it refers to this postmaster
-	others    []int          // processes found when the pid file names no running postmaster
+	others    []int          // server processes found if postmaster.pid does not identify a running postmaster
 	displaced bool           // the postmaster's directory is no longer at the data directory's path
 	dirErr    error          // why the data directory is inaccessible; nil if it is accessible
 }

@@ -70,7 +70,8 @@ func (e *Engine) checkRestart(ctx context.Context) error {
 	return fmt.Errorf("%w: %s", ha.ErrWouldNotStart, strings.Join(wrong, "; "))
 }
 
-// restartFaults holds the problems that a running server predicts for its next start.
+// restartFaults holds the configuration errors that would make the running server fail at its next
+// start.
 type restartFaults struct{ settings, rules, libDir, libPath string }
 
 // restartFaultsQuery queries restartFaults. A value that merely requires a restart is not an error.

@@ -153,7 +153,7 @@ func (k *slotKeeper) dropNamed(ctx context.Context, v *slotView, names []string,
 func (k *slotKeeper) report(o *ha.Observation) {
 	k.state.Lock()
 	defer k.state.Unlock()
-	if o.Writable || !k.state.primary { // a former primary has to copy the slots first
+	if o.Writable || !k.state.primary { // a former primary reports no slots until it has synchronized them as a standby
 		o.LogicalSlots = k.state.logical
 	}
 	if names := k.state.leftover; len(names) > 0 && o.Role == ha.RoleStandby {

@@ -121,10 +121,10 @@ func (k *slotKeeper) recordLogin(up ha.Upstream, err error) {
 	}
 }
 
-// reserve creates the slots of the members that commits will wait for. Members create their
-// own slots when they follow this server, but a receiver that connects before its slot exists is
-// rejected, and the first write would wait for its retry. Receivers connect as soon as the grant is
-// taken, so this is the first step of a promotion.
+// reserve creates the slots for the synchronous standbys. Members create their own slots when they
+// follow this server, but a receiver that connects before its slot exists is rejected, and the
+// first write would wait for its retry. Receivers connect as soon as the grant is taken, so this is
+// the first step of a promotion.
 func (k *slotKeeper) reserve(ctx context.Context, srv server, members []ha.MemberID) {
 	names := make([]string, len(members))
 	for i, m := range members {
@@ -275,7 +275,7 @@ func nextTimeout(try context.Context, limit time.Duration) time.Duration {
 // upstream returns after the last retry, max_slot_wal_keep_size limits the retained WAL.
 func (k *slotKeeper) dropOnFormer(old, now ha.Upstream) {
 	if old.Address == "" || now.Address == "" || old.Address == now.Address {
-		return // a detached standby may return
+		return // a detached standby may reconnect to the same upstream
 	}
 	const again, within = time.Second, 10 * time.Minute
 	limit := 2 * time.Second

@@ -51,7 +51,7 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 		return err
 	}
 	if srv.displaced {
-		return errDisplaced // the current directory may lack commits that the running server has acknowledged
+		return errDisplaced // the directory now at this path may lack commits that the server has acknowledged
 	}
 	if srv.pid != 0 {
 		e.recordServer(srv.pid)
@@ -218,7 +218,7 @@ func (e *Engine) demote(ctx context.Context, left ha.Role, up ha.Upstream) error
 		return nil
 	}
 	if err := e.slots.dropIdle(ctx); err != nil {
-		e.log.Info("cannot drop idle slots", zap.Error(err)) // the WAL that they retain is limited
+		e.log.Info("cannot drop idle slots", zap.Error(err)) // not fatal: the slots retain only a limited amount of WAL
 	}
 	return nil
 }
@@ -236,7 +236,7 @@ func (e *Engine) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.Star
 		return err
 	}
 	if mode == ha.StartStandby {
-		if c, err := e.control.Read(ctx); err == nil { // otherwise the server reports the problem
+		if c, err := e.control.Read(ctx); err == nil { // if the control file is unreadable, the server reports that
 			if _, err := e.dir.DropPartial(c, false); err != nil {
 				return err
 			}

@@ -67,7 +67,7 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 		between := fmt.Sprintf("FIRST %d (%s)", set.K, strings.Join(list, ","))
 		if err := e.applySync(ctx, srv, between, func(name string) int {
 			if i := pgconf.IndexIn(set, name); i >= 0 {
-				return i + 2 // after the guard, which is first
+				return i + 2 // the guard name is first in the list and has priority 1
 			}
 			return 0
 		}); err != nil {

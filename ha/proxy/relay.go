@@ -61,7 +61,8 @@ func relay(ctx context.Context, client, server net.Conn, early []byte, port *cou
 	var sender sync.WaitGroup
 	sender.Go(func() {
 		pump(fastIO(socket), io.MultiReader(bytes.NewReader(early), fastIO(client)), &port.sent)
-		// The server's last message may explain why it closed the connection.
+		// Close only the write side, so that the client still receives the server's last message,
+		// which may explain the disconnect.
 		if half, ok := server.(interface{ CloseWrite() error }); ok {
 			_ = half.CloseWrite() // the deadlines end the connection in any case
 		}

@@ -165,8 +165,8 @@ func (f *Format) Parse(name string, text []byte, into any) (*Document, *Problem)
 	return doc, nil
 }
 
-// Problems returns the mistakes that Parse found together with those that validate returns, in
-// the order of the file.
+// Problems returns the errors found by Parse and by the validate function, sorted by position in
+// the file.
 func (o *Document) Problems(validate func() []*Problem) []*Problem {
 	found := slices.Clone(o.found)
 	if len(found) > MaxProblems {

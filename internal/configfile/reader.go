@@ -28,7 +28,7 @@ type reader struct {
 	origin *Document
 	root   reflect.Type
 	found  []*Problem
-	meant  []string // keys for which a misspelling was found
+	meant  []string // correct names of the keys that the file misspells
 	left   int      // remaining node budget; one alias can expand to many nodes
 }
 
@@ -193,7 +193,7 @@ func (r *reader) merge(n *yaml.Node, key string, outer []*yaml.Node, taken map[s
 			merged = append(merged, n.Content[i+1])
 		case name.Kind != yaml.ScalarNode:
 			r.bad(name, key, "want a name, not %s", kindOf(name))
-		case len(outer) == 0 || !taken[loose(name.Value)]: // the caller reports its own duplicates
+		case len(outer) == 0 || !taken[loose(name.Value)]: // pass on duplicates in the outermost mapping, so that the caller can report them
 			taken[loose(name.Value)] = true
 			take(name, n.Content[i+1])
 		}

@@ -28,7 +28,8 @@ const (
 	archiveFailsAfter  = 5 * time.Second
 	archiveStallsAfter = 2 * time.Minute
 
-	// activeSlotFactor multiplies the limit on retained WAL for a slot that is being read.
+	// activeSlotFactor is how many times more WAL an active slot may retain than an idle slot
+	// before it causes a warning.
 	activeSlotFactor = 4
 )
 
@@ -46,7 +47,7 @@ type Inspection struct {
 
 	Connections, MaxConnections int // see [ha.ServerUsage]
 
-	Version string // the server's version; empty if the observation itself has it
+	Version string // the server's version; empty if Observe already reports it
 
 	Warnings ha.Warnings // warnings that are specific to one engine
 }

@@ -125,10 +125,11 @@ func (d *Dir) RestoreSignal() (signal string, err error) {
 	return StandbySignal, nil
 }
 
-// InitMark is the marker text during an initialization.
+// InitMark is the text of IncompleteMarker while a database is being initialized.
 const InitMark = "initialisation"
 
-// CopyMark is the prefix of the marker text for an in-place copy.
+// CopyMark begins the text of IncompleteMarker while data is copied directly into the data
+// directory.
 const CopyMark = "copy of "
 
 // InitInterrupted reports whether an initialization was interrupted, in which case its files can be

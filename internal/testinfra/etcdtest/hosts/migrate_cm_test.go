@@ -103,7 +103,7 @@ func (m *migration) configureAsOM(i int, h *host, home string) {
 			h.name, h.Addr, h.dir, home, managerPort, strings.Join(peers, ", "), m.step("shadow: true")),
 	} {
 		path := filepath.Join(h.dir, name)
-		old, _ := os.ReadFile(path) // the member file is new
+		old, _ := os.ReadFile(path) // the member file does not exist yet
 		must(m, os.WriteFile(path, append(old, text...), 0o644))
 	}
 }

@@ -96,7 +96,8 @@ func TestClusterParameters(t *testing.T) {
 	app.verify()
 }
 
-// changeLimitsAndMembers checks the order of restarts, a member that joins later, and a lost store.
+// changeLimitsAndMembers checks the restart order after a server limit changes. It also checks the
+// parameters after a new member joins and after the store is lost.
 func (l *lab) changeLimitsAndMembers(edit func(int, string, ...string)) {
 	const page = "parameters.md"
 	primary := l.primary()

@@ -56,7 +56,7 @@ func TestDashboard(t *testing.T) {
 	at := time.Now().Add(2 * time.Hour).Truncate(time.Minute)
 	b.fill("#time", at.Format("2006-01-02T15:04"))
 	b.press("Schedule")
-	b.do(chromedp.SendKeys(chromedp.CSS("#token"), token+"\r")) // the choices must survive the login
+	b.do(chromedp.SendKeys(chromedp.CSS("#token"), token+"\r")) // logging in must not reset the form
 	b.press("Schedule")
 	b.shows("dialog .ok", "Scheduled for")
 	b.press("Close")

@@ -37,7 +37,7 @@ const (
 	cluster   = "orders"
 	token     = "token-of-the-test"
 	readToken = "read-only-token-of-the-test"
-	limit     = 2 * time.Minute // expires only on failure
+	limit     = 2 * time.Minute // timeout that only a failing test reaches
 )
 
 func TestMain(m *testing.M) {

@@ -32,7 +32,7 @@ type calm struct {
 	pause  time.Duration // duration of each pause
 	losses time.Duration // duration of each period of packet loss; 0 disables packet loss
 	rest   time.Duration // maximum time between two pauses
-	once   bool          // run each pause once, for only one standby, and then finish
+	once   bool          // pause each component once, covering only one of the standbys, and then finish
 
 	term   ha.Term // the term at the start
 	pauses int

@@ -61,7 +61,7 @@ func settingsOf(quorum bool) ha.Settings {
 	return ha.Settings{Durability: ha.Durability{K: 1, Quorum: quorum}, FailoverLimit: -1, AskPrimary: quorum}
 }
 
-// run runs the whole program, and returns after it has cleaned up.
+// run implements main. It cleans up before it returns the exit status.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	fs := flag.NewFlagSet("torture", flag.ContinueOnError)
 	fs.SetOutput(stderr)
