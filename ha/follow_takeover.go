@@ -13,8 +13,8 @@ package ha
 // other tool or gausskit, even if only some members have a manager or a manager exits during the
 // take-over.
 //
-// An engine that is not a [ServerTaker] never gets this permission. If it still reports such a
-// server, as a wrapper that forwards only Observe does, the server is left unchanged.
+// An engine that is not a [ServerTaker] never gets this permission. Its server is left unchanged,
+// even if the engine reports that another tool has configured the server.
 
 // takesOver reports whether the records allow a take-over and the engine supports it.
 func (d *decider) takesOver() bool {

@@ -282,7 +282,7 @@ func (d groupArbiter) recordElected() {
 	case own && d.grantMine():
 		return
 	case !own && r.Elected >= g.Term && !d.restored():
-		d.setProblem(fmt.Sprintf("leads the group in term %d, but %s was elected in term %d; waiting for a majority to confirm that it follows this member", g.Term, r.Holder, r.Elected))
+		d.setProblem(fmt.Sprintf("leads the group in term %d, but %s was elected in term %d; waiting for a majority to confirm this member as the leader", g.Term, r.Holder, r.Elected))
 		return
 	}
 	if !d.storeReady() || !d.leaseSure() {

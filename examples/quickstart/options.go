@@ -28,7 +28,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	f := flag.NewFlagSet("quickstart", flag.ContinueOnError)
 	f.SetOutput(io.Discard) // errors are printed once, by the caller
 	f.StringVar(&o.engine, "engine", "", "database engine: `postgres, opengauss or sim` (default: postgres if installed, otherwise sim); opengauss uses $GAUSSHOME, or a simulator if that is unset")
-	f.StringVar(&mode, "mode", "", "how the primary is chosen, `quorum or lease`: by the synchronous standbys or by a lease in etcd (default: quorum, or lease with -durability async)")
+	f.StringVar(&mode, "mode", "", "election mode, `quorum or lease`. In quorum mode the synchronous standbys choose the primary; in lease mode a lease in etcd decides. The default is quorum, except with -durability async")
 	f.StringVar(&durability, "durability", "sync", "`sync or async`: whether a write waits for one standby before it is acknowledged")
 	f.DurationVar(&o.settings.TTL, "ttl", ha.DefaultTTL, "time to live of the primary's lease, 1s to 20s")
 	f.BoolVar(&o.keep, "keep", false, "keep data and logs, and print their location")

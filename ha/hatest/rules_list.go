@@ -128,7 +128,7 @@ var rules = [...]Rule{ // read-only
 	{"F6", "a cluster stops accepting writes when it detects that its partner was promoted to replace it, and is never marked as superseded for another reason; its data is kept until an operator decides which cluster's data to use"},
 	{"F7", "two clusters accept writes at the same time only if an operator has accepted that risk"},
 	{"F8", "while a cluster on shared storage follows another, none of its servers is started in primary cluster mode"},
-	{"F9", "if another tool has configured a server for a standby cluster, the manager does not take it over or promote it until the store shows that this cluster is a standby cluster or was promoted to replace its partner"},
+	{"F9", "if another tool has configured a server to replicate from another site, the manager leaves that server alone until the store records that the manager's cluster follows that site or has replaced it"},
 
 	// Data.
 	{"identity", "a manager never touches the server or data of a different database; the only exception is a newly created database that no client can have written to, which may be replaced by a copy"},

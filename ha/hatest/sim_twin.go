@@ -252,7 +252,7 @@ func (j *judge) twinCheck() {
 		case follows && m.db.role == ha.RolePrimary:
 			j.fail("F1: the server of %s accepts writes in a standby cluster", m.name)
 		case t.writes && !t.split && m.db.role == ha.RolePrimary && j.c.volume.knows[m.i] && (!t.array || t.near):
-			j.fail("F7: %s and the other site accept writes, but no operator has accepted that risk", m.name)
+			j.fail("F7: %s and the other site both accept writes, but no operator has acknowledged the risk of split brain", m.name)
 		}
 	}
 }

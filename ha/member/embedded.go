@@ -182,7 +182,7 @@ func (c *Config) launchStore(ctx context.Context, log *zap.Logger) (control.Proc
 		return nil, nil
 	}
 	if c.StoreLauncher == nil {
-		return nil, c.origin.problem("store.endpoints", "missing: this program was built without the embedded store")
+		return nil, c.origin.problem("store.endpoints", "must be set, because this program was built without the embedded store")
 	}
 	if c.hasNoStore() && isEmpty(c.storeDir()) && !isEmpty(c.DataDir) {
 		// The store section may have been deleted from the file by mistake. With a separate store, this

@@ -47,7 +47,7 @@ func families() []family {
 		gauge("primary_wal_position_bytes", "Latest WAL position of the primary that is known to this member.", func(s *sample) float64 { return float64(s.local.Newest) }),
 		gauge("lag_bytes", "How far a standby's WAL is behind the primary's last reported position.", func(s *sample) float64 { return float64(s.local.Lag) }),
 		{
-			name: "lag_seconds", help: "Time from when a standby last had all WAL to the primary's last report. Absent if it has not caught up since its manager started.",
+			name: "lag_seconds", help: "How long a standby has been behind the primary, as of the primary's last report. Absent if the standby has not caught up since its manager started.",
 			kind: prometheus.GaugeValue, collect: func(s *sample, add adder) {
 				if s.local.LagTime < ha.Duration(ha.MaxLimit) {
 					add(time.Duration(s.local.LagTime).Seconds())

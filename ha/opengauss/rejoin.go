@@ -24,10 +24,10 @@ import (
 // channel is configured.
 //
 // Data that belongs to a database other than the upstream's is never replaced (ErrForeignData),
-// unless Init created it and it was never written to. An attempt to follow shows whether both
-// servers have the same database, so the member makes one even if a copy was requested. Data on
-// which no server can start is overwritten only if a copy was requested and an earlier check showed
-// that the data belongs to the same database as an upstream.
+// unless Init created it and it was never written to. The member tries to follow even if a copy was
+// requested, because that shows whether both servers have the same database. If the server cannot
+// start, its data is overwritten only when a copy was requested and an earlier check has matched the
+// data to an upstream's database.
 func (e *Engine) Rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	if e.cfg.RejoinHook != nil {
 		e.cfg.RejoinHook(ctx)

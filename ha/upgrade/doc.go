@@ -8,9 +8,9 @@
 // plan, which [Run] executes. Each member runs an [Agent] next to its manager, which package
 // ha/member does automatically.
 //
-// The plans keep no progress of their own. A minor upgrade is derived from the versions that the
-// servers run. A major upgrade is a [Record] in the store that the agents act on, so writes are never
-// blocked for longer because the client has exited. To resume either, ask for the plan again.
+// The progress of a minor upgrade is derived from the versions that the servers run. A major upgrade
+// is tracked in a [Record] in the store. The agents act on that record, so a client that exits does
+// not prolong the outage. To resume either kind of upgrade, request the plan again.
 //
 // docs/upgrade-database.md#why-no-write-is-lost explains why a major upgrade is safe.
 package upgrade

@@ -60,7 +60,7 @@ func families() []family {
 		{"member_downtime", member, "Whether the member or its cluster is in downtime."},
 		{"member_lag_seconds", member, "Age of the oldest change that is not applied. Absent unless the server is replicating."},
 		{"member_lag_bytes", member, "WAL of the primary that is not applied. Absent when unknown, and for MySQL."},
-		{"member_lag_transactions", member, "Transactions of the primary that are not applied. Absent when unknown, and for databases other than MySQL."},
+		{"member_lag_transactions", member, "Number of the primary's transactions that the member has not applied yet. Absent when unknown, and for databases other than MySQL."},
 	}
 }
 

@@ -135,7 +135,7 @@ func (s *Service) openStore(ctx context.Context, c *Config, launcher control.Lau
 	}
 	if m.UsesEmbeddedStore() {
 		if launcher == nil {
-			return nil, c.problem("store.endpoints", errors.New("missing: this program was built without the embedded store"))
+			return nil, c.problem("store.endpoints", errors.New("must be set, because this program was built without the embedded store"))
 		}
 		node, err := m.EmbeddedConfig()
 		if err != nil {

@@ -261,7 +261,7 @@ func (l *upgradeLab) undoneUpgrades() {
 	unchanged("the manager was killed during pg_upgrade")
 }
 
-// refillFromOldMember loses the store, and lets a member that missed the upgrade refill it first.
+// refillFromOldMember deletes the store, and lets a member that missed the upgrade refill it first.
 func (l *upgradeLab) refillFromOldMember(old *host) {
 	rest := l.allBut(old)
 	l.powerOff(rest...)
