@@ -215,7 +215,7 @@ func TestProblemsPage(t *testing.T) {
 			}
 		}
 	}
-	b.WriteString("\n## Codes of Orchestrator and Ham4DB\n\nIn JSON, the field `orchestrator` of a problem has the name for the exact case.\n\n| gausskit | Orchestrator, Ham4DB |\n|---|---|\n")
+	b.WriteString("\n## Codes of Orchestrator and Ham4DB\n\nIn JSON output, each problem's `orchestrator` field contains the Orchestrator code that matches the specific situation.\n\n| gausskit | Orchestrator, Ham4DB |\n|---|---|\n")
 	for _, r := range Rules() {
 		if len(r.Orchestrator) > 0 {
 			fmt.Fprintf(&b, "| `%s` | %s |\n", r.Code, strings.Join(slices.Sorted(slices.Values(r.Orchestrator)), ", "))
