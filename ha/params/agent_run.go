@@ -100,8 +100,11 @@ func (a *Agent) step(ctx context.Context, m Manager, s dcs.Snapshot) error {
 			}
 			return err
 		}
-		kept := a.cfg.File + ".previous"
-		if err := atomicfile.Write(kept, encode(a.state.Record.Current), 0o600, atomicfile.Owner{}); err != nil {
+		kept, old := a.cfg.File+".previous", a.state.Record.Current
+		parameters := map[string]string{} // edit-config requires both keys, even if they are empty
+		maps.Copy(parameters, old.Parameters)
+		text := encode(map[string]any{"parameters": parameters, "access": append([]string{}, old.Access...)})
+		if err := atomicfile.Write(kept, text, 0o600, atomicfile.Owner{}); err != nil {
 			return err
 		}
 		a.cfg.Logger.Warn("the cluster has a new database, so the previous database's parameters and rules no longer apply; to keep them, run gausskit edit-config --server --file " + kept)

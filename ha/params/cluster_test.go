@@ -334,7 +334,7 @@ func TestValuesBelongToTheirDatabase(t *testing.T) {
 				c.Fatalf("%+v: %+v, %v", step, r, err)
 			}
 		}
-		if text, err := os.ReadFile(filepath.Join(c.dir, "m1.previous")); !strings.Contains(string(text), `"a"`) {
+		if text, err := os.ReadFile(filepath.Join(c.dir, "m1.previous")); !strings.Contains(string(text), `{"access":[],"parameters":{"a":"1"}}`) {
 			c.Errorf("the values were not kept: %s, %v", text, err)
 		}
 	})
