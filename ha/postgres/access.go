@@ -329,7 +329,7 @@ func (e *Engine) setAccess(ctx context.Context, next []string) error {
 	// The view parses the current file, whereas the server uses the rules that it last loaded.
 	wrong, err := e.local.value(ctx, "SELECT coalesce(string_agg('line ' || line_number || ': ' || error, '; '), '') FROM pg_hba_file_rules WHERE error IS NOT NULL")
 	if notAcceptingConnections(err) {
-		return e.reloadAll(ctx, srv)
+		return e.local.reloadAll(ctx, srv)
 	}
 	if err == nil && wrong != "" {
 		err = fmt.Errorf("the server cannot read %s: %s", file, wrong)
@@ -338,7 +338,7 @@ func (e *Engine) setAccess(ctx context.Context, next []string) error {
 		return undo(err)
 	}
 	e.log.Info("changed pg_hba.conf", zap.Int("rules", len(next)))
-	return e.reloadAll(ctx, srv)
+	return e.local.reloadAll(ctx, srv)
 }
 
 // memberRules returns the pg_hba.conf rules for the manager and the members.

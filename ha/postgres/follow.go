@@ -102,7 +102,7 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 			return err
 		}
 	}
-	if e.attached(ctx, srv, up) {
+	if e.local.attached(ctx, srv, up) {
 		e.slots.watch(up, false)
 	} else {
 		e.slots.maintain(ctx, up)
@@ -141,7 +141,7 @@ func (e *Engine) checkReconnect(ctx context.Context, srv server, up ha.Upstream)
 // already created the slots (see reserve) and is too busy to handle a request from every standby. A
 // WAL receiver reports "streaming" before it has requested its slot; until the upstream responds,
 // all the receiver's timestamps equal its start time (WalReceiverMain in walreceiver.c).
-func (e *Engine) attached(ctx context.Context, srv server, up ha.Upstream) bool {
+func (s *localServer) attached(ctx context.Context, srv server, up ha.Upstream) bool {
 	host, port, err := splitAddress(up.Address)
 	if err != nil {
 		return false
@@ -150,7 +150,7 @@ func (e *Engine) attached(ctx context.Context, srv server, up ha.Upstream) bool 
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return pollEach(ctx, every, "the WAL receiver to start streaming", func() (streams bool, err error) {
-		err = e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
+		err = s.onSession(ctx, srv, func(conn *pgx.Conn) error {
 			return conn.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_stat_wal_receiver
 				WHERE status = 'streaming' AND sender_host = $1 AND sender_port = $2 AND last_msg_send_time <> last_msg_receipt_time)`, host, int(port)).Scan(&streams)
 		})

@@ -65,7 +65,7 @@ func (e *Engine) addInspection(srv server, o *ha.Observation) {
 			return found, err
 		})
 		if err == nil && found.WritesRefused == engine.ReadOnlyDefault {
-			e.confirmReadOnly(ctx, &found)
+			e.local.confirmReadOnly(ctx, &found)
 		}
 		return found, err
 	})
@@ -73,15 +73,15 @@ func (e *Engine) addInspection(srv server, o *ha.Observation) {
 
 // confirmReadOnly repeats the query in a new session, because the persistent session keeps the role
 // and database settings from the time it was opened.
-func (e *Engine) confirmReadOnly(ctx context.Context, found *engine.Inspection) {
+func (s *localServer) confirmReadOnly(ctx context.Context, found *engine.Inspection) {
 	var again string
-	err := e.local.withSession(ctx, func(conn *pgx.Conn) (err error) {
+	err := s.withSession(ctx, func(conn *pgx.Conn) (err error) {
 		again, err = readRefusal(ctx, conn)
 		return err
 	})
 	if err == nil && again != found.WritesRefused {
 		found.WritesRefused = again
-		e.local.close()
+		s.close()
 	}
 }
 

@@ -80,10 +80,10 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 	if srv.pid == 0 {
 		return nil, nil
 	}
-	if err := e.reloadAll(ctx, srv); err != nil {
+	if err := e.local.reloadAll(ctx, srv); err != nil {
 		return nil, err
 	}
-	return e.waitingSettings(ctx)
+	return e.local.waitingSettings(ctx)
 }
 
 // writeParameters rewrites the managed configuration file with the new parameters, and preserves
@@ -185,9 +185,9 @@ func (p *programs) checkParameters(ctx context.Context, next map[string]string) 
 
 // reloadAll reloads the configuration and waits until every process has been signaled. A new
 // session that shows the new load time must have been forked after the signals were sent.
-func (e *Engine) reloadAll(ctx context.Context, srv server) error {
+func (s *localServer) reloadAll(ctx context.Context, srv server) error {
 	const read = "SELECT pg_conf_load_time()::text"
-	before, err := e.local.value(ctx, read)
+	before, err := s.value(ctx, read)
 	if notAcceptingConnections(err) {
 		return postmaster.Signal(srv.pid, sigReload) // a standby accepts no sessions until it is consistent
 	}
@@ -198,7 +198,7 @@ func (e *Engine) reloadAll(ctx context.Context, srv server) error {
 		return err
 	}
 	return poll(ctx, "the server to read its configuration", func() (bool, error) {
-		now, err := e.local.value(ctx, read)
+		now, err := s.value(ctx, read)
 		if notAcceptingConnections(err) || err != nil && ctx.Err() != nil {
 			return false, nil
 		}
@@ -207,8 +207,8 @@ func (e *Engine) reloadAll(ctx context.Context, srv server) error {
 }
 
 // waitingSettings returns the names of the settings whose value changes at the next restart.
-func (e *Engine) waitingSettings(ctx context.Context) (names []string, err error) {
-	err = e.local.withSession(ctx, func(conn *pgx.Conn) error {
+func (s *localServer) waitingSettings(ctx context.Context) (names []string, err error) {
+	err = s.withSession(ctx, func(conn *pgx.Conn) error {
 		rows, err := conn.Query(ctx, "SELECT name FROM pg_settings WHERE pending_restart ORDER BY name COLLATE \"C\"")
 		if err != nil {
 			return err

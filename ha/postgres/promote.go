@@ -113,7 +113,7 @@ func (e *Engine) promoteOnce(ctx context.Context, spec ha.PromoteSpec, restore *
 	told = true
 	e.log.Info("promoting the server", zap.String("synchronous_standby_names", names))
 	e.slots.stop()
-	if err = e.awaitPromotion(ctx, srv, end, restore); err == nil && end.pending() {
+	if err = e.local.awaitPromotion(ctx, srv, end, restore); err == nil && end.pending() {
 		err = e.setSync(ctx, set)
 	}
 	if err != nil {
@@ -138,11 +138,11 @@ func (e *Engine) promoteOnce(ctx context.Context, spec ha.PromoteSpec, restore *
 }
 
 // awaitPromotion waits for recovery to end and verifies the position at which it ended.
-func (e *Engine) awaitPromotion(ctx context.Context, srv server, end replayEnd, restore *restoreMonitor) error {
+func (s *localServer) awaitPromotion(ctx context.Context, srv server, end replayEnd, restore *restoreMonitor) error {
 	const query = `SELECT CASE WHEN pg_is_in_recovery() THEN '' ELSE coalesce(pg_last_wal_replay_lsn(), '0/0')::text END`
 	return poll(ctx, "the promotion", func() (bool, error) {
 		var replayed string
-		err := e.local.onSession(ctx, srv, func(conn *pgx.Conn) error { return conn.QueryRow(ctx, query).Scan(&replayed) })
+		err := s.onSession(ctx, srv, func(conn *pgx.Conn) error { return conn.QueryRow(ctx, query).Scan(&replayed) })
 		switch {
 		case err != nil && ctx.Err() == nil:
 			return false, uncertain(err)

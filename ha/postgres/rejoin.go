@@ -79,7 +79,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 		return e.copyAll(ctx, spec, errors.New("a copy was requested"))
 	}
 	if o, err := e.Observe(ctx); err == nil && o.Streaming && o.Upstream == spec.Upstream.Member && o.Address == spec.Upstream.Address && o.Timeline == log.TLI && !o.NeedsRestart {
-		if srv, err := e.procs.running(); err == nil && e.attached(ctx, srv, spec.Upstream) {
+		if srv, err := e.procs.running(); err == nil && e.local.attached(ctx, srv, spec.Upstream) {
 			return nil // already in the requested state
 		}
 	}

@@ -28,10 +28,10 @@ func (e *Engine) restoreDatabase(ctx context.Context, password string) error {
 		if err := e.recoverBackup(ctx); err != nil {
 			return err
 		}
-		if err := e.renewSystemID(ctx); err != nil {
+		if err := e.programs.renewSystemID(ctx); err != nil {
 			return err
 		}
-		if err := e.adoptRestored(ctx, password); err != nil {
+		if err := e.programs.adoptRestored(ctx, password); err != nil {
 			return err
 		}
 		return e.control.MarkUnserved(ctx)
@@ -78,9 +78,9 @@ func (e *Engine) recoverBackup(ctx context.Context) error {
 // Members and backup tools then cannot confuse it with the source, or with another restore of the
 // same backup. pg_resetwal replaces the WAL, whose headers contain the old identifier. Without
 // --force, it refuses to run unless the server was shut down cleanly.
-func (e *Engine) renewSystemID(ctx context.Context) error {
+func (p *programs) renewSystemID(ctx context.Context) error {
 	const file = "global/pg_control"
-	control, err := e.dir.ReadFile(e.dir.Path(file))
+	control, err := p.dir.ReadFile(p.dir.Path(file))
 	if err != nil {
 		return err
 	}
@@ -88,25 +88,25 @@ func (e *Engine) renewSystemID(ctx context.Context) error {
 	if control, err = pgdata.WithSystemID(control, uint64(time.Now().Unix())<<32|uint64(rand.Uint32())); err != nil {
 		return err
 	}
-	if err := e.dir.Write(file, string(control)); err != nil {
+	if err := p.dir.Write(file, string(control)); err != nil {
 		return err
 	}
-	_, err = e.programs.run(ctx, "pg_resetwal", nil, "-D", e.cfg.DataDir)
+	_, err = p.run(ctx, "pg_resetwal", nil, "-D", p.cfg.DataDir)
 	return err
 }
 
 // adoptRestored makes sure that the manager and the other members can log in to a restored database.
 // It also disables subscriptions, which would consume the changes that their publishers keep for the
 // source cluster.
-func (e *Engine) adoptRestored(ctx context.Context, password string) error {
+func (p *programs) adoptRestored(ctx context.Context, password string) error {
 	verifier, err := pgconf.NewVerifier(password)
 	if err != nil {
 		return err
 	}
 	const create = "DO $$BEGIN IF to_regrole('%s') IS NULL THEN CREATE ROLE %[1]s LOGIN %s; END IF; END$$;\n"
-	statements := fmt.Sprintf(create, e.cfg.Superuser, "SUPERUSER") + fmt.Sprintf(create, e.cfg.Replication.User, "REPLICATION") +
-		fmt.Sprintf("ALTER ROLE %s PASSWORD '%s';\nUPDATE pg_catalog.pg_subscription SET subenabled = false;\n", e.cfg.Replication.User, verifier)
-	_, err = e.programs.run(ctx, "postgres", []byte(statements), "--single", "-D", e.cfg.DataDir, "-c", "exit_on_error=on",
+	statements := fmt.Sprintf(create, p.cfg.Superuser, "SUPERUSER") + fmt.Sprintf(create, p.cfg.Replication.User, "REPLICATION") +
+		fmt.Sprintf("ALTER ROLE %s PASSWORD '%s';\nUPDATE pg_catalog.pg_subscription SET subenabled = false;\n", p.cfg.Replication.User, verifier)
+	_, err = p.run(ctx, "postgres", []byte(statements), "--single", "-D", p.cfg.DataDir, "-c", "exit_on_error=on",
 		"-c", "synchronous_standby_names=", "-c", "default_transaction_read_only=off", "-c", "search_path=pg_catalog", fallbackDatabase)
 	return err
 }

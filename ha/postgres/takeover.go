@@ -35,7 +35,7 @@ func (e *Engine) admitStandbys(ctx context.Context, srv server, set ha.SyncSet) 
 	if err := e.conf.WriteAccess(); err != nil {
 		return err
 	}
-	if err := e.reloadAll(ctx, srv); err != nil {
+	if err := e.local.reloadAll(ctx, srv); err != nil {
 		return err
 	}
 	const interval = 10 * time.Millisecond
@@ -103,7 +103,7 @@ func (e *Engine) HandBack(ctx context.Context, slots []string) error {
 			if srv.pid == 0 {
 				return nil
 			}
-			if err := e.reloadAll(ctx, srv); err != nil {
+			if err := e.local.reloadAll(ctx, srv); err != nil {
 				return err
 			}
 			_, err := e.local.value(ctx, `SELECT count(pg_create_physical_replication_slot(name, true))::text FROM unnest($1::text[]) name

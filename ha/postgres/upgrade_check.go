@@ -43,7 +43,7 @@ func (e *Engine) PrepareUpgrade(ctx context.Context, major int) (notes []string,
 	if err != nil {
 		return nil, err
 	}
-	old, err := e.takeInventory(ctx)
+	old, err := e.local.takeInventory(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("cannot inspect the databases: %w", err)
 	}
@@ -99,10 +99,10 @@ const extensionsQuery = `SELECT
 	(SELECT jsonb_agg(jsonb_build_object('database', current_database(), 'name', extname, 'version', extversion)) FROM pg_extension),
 	ARRAY(SELECT DISTINCT probin FROM pg_proc WHERE probin IS NOT NULL AND oid >= 16384)`
 
-func (e *Engine) takeInventory(ctx context.Context) (*inventory, error) {
+func (s *localServer) takeInventory(ctx context.Context) (*inventory, error) {
 	v := new(inventory)
 	var databases []string
-	err := e.local.withSession(ctx, func(conn *pgx.Conn) error {
+	err := s.withSession(ctx, func(conn *pgx.Conn) error {
 		return conn.QueryRow(ctx, inventoryQuery).Scan(&v.standby, &v.archives, &v.encoding, &v.collate, &v.ctype, &v.settings,
 			&v.logicalSlots, &v.otherSlots, &v.subscriptions, &databases)
 	})
@@ -110,7 +110,7 @@ func (e *Engine) takeInventory(ctx context.Context) (*inventory, error) {
 		return nil, err
 	}
 	for _, name := range databases {
-		cfg, err := e.local.config(route{database: name}, applicationName)
+		cfg, err := s.config(route{database: name}, applicationName)
 		if err != nil {
 			return nil, err
 		}
