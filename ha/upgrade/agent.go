@@ -77,6 +77,9 @@ func (cfg Agent) Run(ctx context.Context) {
 				a.Logger.Warn("a step of the upgrade failed; retrying", zap.Error(err))
 			}
 		}
+		if delay == 0 {
+			continue
+		}
 		select {
 		case <-time.After(delay):
 		case <-ctx.Done():
