@@ -247,8 +247,8 @@ type Server struct {
 	// detected automatically, unless programs is set.
 	UpgradePrograms string `json:"upgradePrograms,omitempty" yaml:"upgradePrograms,omitempty"`
 	// RunDir is the directory for files that must survive a replacement of the data directory: the
-	// server's log, its Unix socket and copies in progress. Default: dataDir with the suffix
-	// ".run".
+	// server's log, its Unix socket, copies in progress and the manager's saved state. The directory
+	// must also survive a reboot. Default: dataDir with the suffix ".run".
 	RunDir string `json:"runDir,omitempty" yaml:"runDir,omitempty"`
 	// Superuser is the name of the database's superuser. PostgreSQL only. Default postgres.
 	Superuser string `json:"superuser,omitempty" yaml:"superuser,omitempty"`

@@ -72,7 +72,7 @@ func (d DSN) options() []string {
 // password, and works for the server's operating system user. With PostgreSQL it also works for root.
 func (c *Config) LocalDSN() DSN {
 	_, port := splitAddress(c.Address)
-	dir := cmp.Or(c.Server.RunDir, filepath.Clean(c.DataDir)+".run")
+	dir := c.runDir()
 	d := DSN{Addresses: []string{net.JoinHostPort(dir, strconv.Itoa(port))}, Database: "postgres", User: cmp.Or(c.Server.Superuser, "postgres")}
 	if c.Engine == OpenGauss {
 		as, _ := c.account() // without a name, the client uses that of the current user

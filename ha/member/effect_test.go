@@ -111,3 +111,19 @@ func TestReloadReportsRenewedFiles(t *testing.T) {
 		t.Errorf("a truncated authority: %v", err)
 	}
 }
+
+func TestVolatileRunDirGetsAWarning(t *testing.T) {
+	for dir, want := range map[string]bool{"/run": true, "/run/postgresql": true, "/var/run/postgresql/": true, "/runtime": false, "/var/lib/run": false} {
+		cfg, err := member.Parse("m", []byte(minimal+"server: {runDir: "+dir+"}"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := false
+		for _, w := range cfg.Warnings() {
+			got = got || w.Key == "server.runDir"
+		}
+		if got != want {
+			t.Errorf("%s: warned %v, want %v", dir, got, want)
+		}
+	}
+}

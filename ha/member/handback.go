@@ -28,7 +28,7 @@ import (
 // handBackMarker returns the path of the marker file. The file lists the replication slots that
 // Patroni's standbys need on this server.
 func (c *Config) handBackMarker() string {
-	return filepath.Join(cmp.Or(c.Server.RunDir, filepath.Clean(c.DataDir)+".run"), "handed-back")
+	return filepath.Join(c.runDir(), "handed-back")
 }
 
 func (c *Config) readHandBackMarker() (slots []string, found bool, err error) {

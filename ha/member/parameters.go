@@ -4,7 +4,6 @@
 package member
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"net/netip"
@@ -21,7 +20,7 @@ import (
 
 // parametersFile returns the file in which the member saves the cluster's parameters and rules.
 func (c *Config) parametersFile() string {
-	return filepath.Join(cmp.Or(c.Server.RunDir, filepath.Clean(c.DataDir)+".run"), "cluster-parameters.json")
+	return filepath.Join(c.runDir(), "cluster-parameters.json")
 }
 
 func (c *Config) ownValues() params.Set {

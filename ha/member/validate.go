@@ -36,6 +36,7 @@ func (c *Config) Warnings() []*Problem {
 		list = append(list, c.durabilityWarnings()...)
 		list = append(list, c.gaussWarnings()...)
 		list = append(list, c.storageWarnings()...)
+		list = append(list, c.runDirWarnings()...)
 	}
 	if c.origin != nil {
 		list = append(list, exported(c.origin.Warnings)...)
