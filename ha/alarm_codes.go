@@ -55,6 +55,7 @@ const (
 	AlarmMemberProblem    AlarmCode = "member-problem"
 	AlarmServerDown       AlarmCode = "server-down"
 	AlarmNotStreaming     AlarmCode = "not-streaming"
+	AlarmOtherManager     AlarmCode = "other-manager"
 	AlarmRejoinHeld       AlarmCode = "rejoin-held"
 )
 
@@ -139,6 +140,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmNoSource, severity: SeverityCritical},
 	{code: AlarmPartnerWritable, severity: SeverityCritical},
 	{code: AlarmRejoinHeld, severity: SeverityCritical},
+	{code: AlarmOtherManager, severity: SeverityCritical},
 	{code: AlarmFilesMissing, severity: SeverityCritical},
 	{code: AlarmCertificateExpired, severity: SeverityCritical},
 

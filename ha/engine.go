@@ -301,6 +301,10 @@ type Observation struct {
 	// archive. It is 0 if there is none, or if that timeline is lower than this server's.
 	ForeignTimeline uint32 `json:"foreignTimeline,omitempty"`
 
+	// OtherManager names another HA tool that has a session on the server, such as "Patroni". It
+	// prevents a take-over, and otherwise raises [AlarmOtherManager].
+	OtherManager string `json:"otherManager,omitempty"`
+
 	Problem string `json:"problem,omitempty"` // what could not be determined, and why
 	// Warnings are conditions of the server that need an operator but do not make the
 	// member unfit. A warning is cleared when an observation no longer has it.

@@ -23,7 +23,7 @@ func (p *Plan) planTakeOver(c *Cluster) {
 		return
 	}
 	if p.Order.Manager == "" {
-		p.block(ObstacleManager, "", "name the other HA tool that you have permanently stopped (Manager); gausskit cannot verify that it is stopped")
+		p.block(ObstacleManager, "", "name the other HA tool that you have permanently stopped (Manager); gausskit can detect only the sessions of Patroni and CM")
 	}
 	if s := p.Order.Settings; s != nil && s.Validate() != nil {
 		p.block(ObstacleSettings, "", "%v", s.Validate())
@@ -101,6 +101,12 @@ func (p *Plan) takeOverSteps(c *Cluster, lead *Member) {
 	if lead.Shadow.Sync.K > 0 && p.takesOverAsynchronous(c, lead) {
 		p.risk("replication becomes asynchronous: a failover may lose writes from then on; set Durability.K to keep it synchronous")
 	}
+	// The records can be older than the tool's exit. The managers look again, and refuse if it remains.
+	for i := range c.Members {
+		if m := &c.Members[i]; m.Alive() && m.Shadow.OtherManager != "" {
+			p.risk("%s was connected to the server of %s at the last check; the take-over is refused while it is", m.Shadow.OtherManager, m.Name)
+		}
+	}
 	if lead.Status.Tags.NeverPromote {
 		p.risk("%s is tagged never to be promoted, but stays primary", lead.Name)
 	}
@@ -147,8 +153,8 @@ func (p *Plan) planShadowed(c *Cluster) {
 // TakeOverSpec holds the parameters for taking over a cluster in shadow mode.
 type TakeOverSpec struct {
 	// Manager names the HA tool that was permanently stopped or paused. By setting it, the operator
-	// confirms that the tool will not act again. It is required, because the managers cannot verify
-	// this themselves. The name is stored in the record.
+	// confirms that the tool will not act again. It is required, because the managers can detect
+	// only the sessions of Patroni and CM. The name is stored in the record.
 	Manager string
 	// Without lists members that the take-over may skip because their managers are not running. By
 	// listing a member, the operator confirms that its server accepts no writes.

@@ -168,6 +168,8 @@ type ShadowRecord struct {
 	// or is frozen and would accept them on resuming.
 	Saw    string `json:"saw,omitempty"`
 	Writes bool   `json:"writes,omitempty"`
+	// OtherManager names the HA tool that has a session on the server, if there is one.
+	OtherManager string `json:"otherManager,omitempty"`
 
 	Would   Would         `json:"would,omitzero"`
 	Since   int64         `json:"since,omitempty"`   // when Would last changed, in Unix nanoseconds
@@ -183,7 +185,7 @@ func (r *ShadowRecord) same(o *ShadowRecord) bool {
 	if !sameVote || !sameRelease || !sameStandbys || !sameServer {
 		return false
 	}
-	return r.Would == o.Would && r.Since == o.Since && slices.EqualFunc(r.Entries, o.Entries, func(x, y ShadowEntry) bool {
+	return r.OtherManager == o.OtherManager && r.Would == o.Would && r.Since == o.Since && slices.EqualFunc(r.Entries, o.Entries, func(x, y ShadowEntry) bool {
 		samePeriod := x.Wall == y.Wall && x.End == y.End
 		return samePeriod && x.Kind == y.Kind && x.Would == y.Would && x.To == y.To
 	})

@@ -90,6 +90,7 @@ func (d shadowArbiter) witness(s *Shadow) {
 		// An unresponsive server may be a frozen primary, unless its data directory shows that it is a
 		// standby.
 		s.Record.Saw, s.Record.Writes = s.Order, o.Writable || (o.Running && !o.Answers && o.Role != RoleStandby)
+		s.Record.OtherManager = o.OtherManager
 	}
 }
 
@@ -171,6 +172,7 @@ func (d shadowArbiter) pretend(s *Shadow) {
 		rec.Start = s.LedStart
 	}
 	rec.Would, rec.Since, rec.Saw, rec.Writes = s.Record.Would, s.Record.Since, s.Record.Saw, s.Record.Writes
+	rec.OtherManager = d.in.View.Obs.OtherManager
 	s.Record = rec
 	d.reportIntent(s, would, &because)
 }

@@ -75,6 +75,8 @@ func (d grantArbiter) notNow() string {
 		return "the database of the primary cannot be identified"
 	case !o.Writable:
 		return fmt.Sprintf("%s does not accept writes", d.in.Self.Name)
+	case o.OtherManager != "":
+		return stillManaged(d.in.Self.Name, o.OtherManager)
 	case set.Validate() != nil:
 		return set.Validate().Error()
 	case set.Durability.K > 0 && !d.in.Self.CanSetSync:
@@ -90,11 +92,27 @@ func (d grantArbiter) notNow() string {
 		case m.Name == d.in.Self.Name:
 		case leads(m), m.Alive() && m.Shadow.Saw == t.ID && m.Shadow.Writes:
 			return fmt.Sprintf("split brain: %s accepts writes, too, or is hung and would accept them when it resumes", m.Name)
+		case m.Alive() && m.Shadow.Saw == t.ID && m.Shadow.OtherManager != "":
+			return stillManaged(m.Name, m.Shadow.OtherManager)
 		case !m.Alive() && !slices.Contains(t.Without, m.Name):
 			return refusal(m.Name, ReasonDead)
 		}
 	}
 	return ""
+}
+
+func stillManaged(m MemberID, tool string) string {
+	return fmt.Sprintf("%s is still connected to the server of %s; stop it on every host, and repeat the request", tool, m)
+}
+
+// checkOtherManager raises an alarm if another HA tool is connected to a server that is no longer
+// in its charge.
+func (d *decider) checkOtherManager() {
+	text := ""
+	if tool := d.in.View.Obs.OtherManager; tool != "" && d.m.State != StateShadow && d.m.Loaded && !d.c.Shadowed() {
+		text = tool + " is connected to this server, and can stop or promote it; pause that tool, then stop it and disable its automatic start"
+	}
+	d.warn(AlarmOtherManager, text)
 }
 
 // adoptedSettings returns the settings that the cluster will use after the take-over.

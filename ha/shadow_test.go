@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -404,5 +405,54 @@ func TestShadowStore(t *testing.T) {
 		if (err == nil) != allowed {
 			t.Errorf("%s: %v", key, err)
 		}
+	}
+}
+
+// managedEngine reports a session of another HA tool on one member's server.
+type managedEngine struct {
+	*engine
+	connected func() bool
+}
+
+func (e managedEngine) Observe(ctx context.Context) (ha.Observation, error) {
+	o, err := e.engine.Observe(ctx)
+	if e.connected() {
+		o.OtherManager = "Patroni"
+	}
+	return o, err
+}
+
+// TestOtherManagerPreventsTakeOver checks that the take-over depends on the sessions at the time of
+// the request, and that an alarm is raised if the other tool returns.
+func TestOtherManagerPreventsTakeOver(t *testing.T) {
+	for _, on := range []ha.MemberID{"m1", "m3"} {
+		inLab(t, func(l *lab) {
+			var connected atomic.Bool
+			l.shadowed(func(c *ha.Config) {
+				if c.Name == on {
+					c.Engine = managedEngine{l.engines[on], connected.Load}
+				}
+			})
+			alarmed := func() bool { return slices.Contains(alarmCodes(l.status()), ha.AlarmOtherManager) }
+			spec := ha.TakeOverSpec{Manager: "patroni"}
+			connected.Store(true)
+			var refused *ha.RefusedError
+			if _, err := l.admin.TakeOver(l.Context(), spec); !errors.As(err, &refused) || !strings.Contains(refused.Why, "server of "+string(on)) {
+				l.Fatalf("take-over with a session on %s: %v, want a refusal that names it", on, err)
+			}
+			l.pass(10 * time.Second)
+			if plan, err := l.admin.Plan(l.Context(), spec.Order()); err != nil || !strings.Contains(plan.Risk, "Patroni") || alarmed() {
+				l.Errorf("in shadow mode: risk %q, error %v, alarm %v; want only a risk that names Patroni", plan.Risk, err, alarmed())
+			}
+			connected.Store(false)
+			if _, err := l.admin.TakeOver(l.Context(), spec); err != nil {
+				l.Fatalf("take-over directly after the tool has stopped: %v", err)
+			}
+			l.settled(3)
+			connected.Store(true)
+			l.eventually(time.Minute, "the alarm is raised", alarmed)
+			connected.Store(false)
+			l.eventually(time.Minute, "the alarm is cleared", func() bool { return !alarmed() })
+		})
 	}
 }

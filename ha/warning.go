@@ -170,6 +170,7 @@ func (d *decider) mergeWarnings() {
 	if d.in.Self.Monitors {
 		d.checkWrites()
 		d.checkForgotten()
+		d.checkOtherManager()
 	}
 	m, v := &d.m.Warnings, &d.in.View
 	all := Warnings{lines: v.Obs.Warnings.lines + v.Warnings.lines + m.Own.lines}

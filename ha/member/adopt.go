@@ -76,6 +76,9 @@ func (m *Member) adoptionBlocker(ctx context.Context, store dcs.Store) string {
 	if m.Config().Shadow {
 		return "" // the node changes nothing until the take-over
 	}
+	if o.OtherManager != "" {
+		return o.OtherManager + " is still connected to the server; pause it, and then stop it on every host"
+	}
 	const timeout = 5 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

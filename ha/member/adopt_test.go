@@ -45,6 +45,7 @@ func TestAdoptionWaitsUntilItIsSafe(t *testing.T) {
 		"a managed primary":          {server: foundServer{seen: primary, managed: true}, store: unreachableStore{}},
 		"a standby of another site":  {server: foundServer{seen: standby}, store: memory.New(), standbyOf: &ha.Source{}},
 		"no store":                   {server: foundServer{seen: primary}, store: unreachableStore{}, want: "the store is unreachable"},
+		"a running CM":               {server: foundServer{seen: ha.Observation{Running: true, Answers: true, Writable: true, OtherManager: "CM"}}, store: memory.New(), want: "CM is still connected"},
 		"no login":                   {server: foundServer{seen: ha.Observation{Running: true, Problem: "rejected"}}, store: memory.New(), want: "rejected"},
 		"a standby before a primary": {server: foundServer{seen: standby}, store: memory.New(), want: "start the primary's manager"},
 	} {

@@ -58,6 +58,7 @@ type Engine struct {
 	server    engine.Seen
 	seen      lastSeen
 	inspector engine.Inspector
+	other     otherManager
 	copied    engine.CopyMeter
 	control   controlCache
 	kind      kindCheck

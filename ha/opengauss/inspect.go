@@ -52,6 +52,9 @@ func (e *Engine) inspect(ctx context.Context, primary bool, end ha.LSN) (found e
 		}
 		found.Warnings = found.Warnings.With(ha.AlarmWALRetention, text)
 	}
+	if e.other.managed.Load() {
+		e.findOtherManager(ctx)
+	}
 	// The installed programs may be newer than the running server, so ask the server.
 	rows, err := e.watch.look(ctx, "SELECT opengauss_version()")
 	if err != nil {

@@ -47,3 +47,22 @@ func TestInspection(t *testing.T) {
 		}
 	}
 }
+
+func TestSessionOfCMIsReported(t *testing.T) {
+	longtest.Skip(t, "it waits for inspections")
+	ctx, m := t.Context(), newMembers(t, 2)[0]
+	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
+		t.Fatal(err)
+	}
+	conn, err := m.connect(ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close(ctx)
+	if _, err := conn.Exec(ctx, "SET application_name = 'cm_agent'"); err != nil {
+		t.Fatal(err)
+	}
+	m.observeUntil(t, "CM is reported", func(o ha.Observation) bool { return o.OtherManager == "CM" })
+	conn.Close(ctx)
+	m.observeUntil(t, "CM is no longer reported", func(o ha.Observation) bool { return o.OtherManager == "" })
+}

@@ -59,6 +59,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 			seen.Unserved = state == ha.DataPresent && !seen.Writable && e.unserved(ctx)
 			e.checkAssumptions(srv.pid, written, &seen)
 			e.addInspection(srv.pid, &seen)
+			e.observeOtherManager(ctx, &seen)
 			e.seen.keep(srv.pid, seen)
 			return seen, nil
 		}

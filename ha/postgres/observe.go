@@ -18,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/othermanager"
 )
 
 // observeTimeout is the timeout for an observation whose context has no earlier deadline.
@@ -185,7 +186,8 @@ SELECT r.standby,
     WHERE w.flush_lsn IS NOT NULL OR w.state = 'streaming')::text, '[]'),
   coalesce((SELECT json_object_agg(slot_name, coalesce(active_pid, 0)) FROM pg_get_replication_slots())::text, '{}'),
   pg_conf_load_time()::text,
-  NOT current_setting('fsync')::bool, current_setting('wal_receiver_timeout')::interval
+  NOT current_setting('fsync')::bool, current_setting('wal_receiver_timeout')::interval,
+  ARRAY(SELECT DISTINCT application_name FROM pg_stat_get_activity(NULL) WHERE ` + othermanager.Sessions + `)
 FROM (SELECT pg_is_in_recovery() AS standby) r LEFT JOIN pg_stat_wal_receiver w ON true,
   (SELECT coalesce(bool_or(pending_restart AND source <> 'command line' AND NOT room), false) AS pending,
       coalesce(bool_or((pending_restart OR source = 'command line') AND room), false) AS room
@@ -219,6 +221,7 @@ type observationRow struct {
 	loaded            string         // time of the last reload
 	receiverTimeout   time.Duration
 	noFsync           bool
+	managers          []string      // application names of other HA tools
 	inForce           *appliedNames // the value that was in effect before the query
 	routeErr          error         // why the usual connection failed
 }
@@ -230,7 +233,7 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 	}
 	o.Answers, o.SystemID, o.Timeline = true, a.systemID, uint32(a.timeline)
 	o.ServerProduct, o.ServerVersion = "PostgreSQL", a.version
-	o.PendingRestart = a.pendingRestart
+	o.PendingRestart, o.OtherManager = a.pendingRestart, othermanager.Of(a.managers...)
 	e.reportLimits(ctx, srv, a, o)
 	if a.routeErr != nil {
 		o.Problem = "using a fallback connection to the server, because the normal one failed: " + a.routeErr.Error()
@@ -310,7 +313,7 @@ func (e *Engine) queryServer(ctx context.Context, srv server) (observationRow, e
 		var slots string
 		err = conn.QueryRow(ctx, observationQuery).Scan(&a.standby, &a.systemID, &a.timeline, &a.lsn, &a.applied,
 			&a.receiver, &a.streaming, &a.recovering, &a.silent, &a.upstream, &a.address, &a.wantedTimeout, &a.conninfo, &a.cluster, &a.sync, &a.pendingRestart, &a.limitsChanged,
-			&a.paused, &a.delay, &a.limits, &a.receivers, &slots, &a.loaded, &a.noFsync, &a.receiverTimeout)
+			&a.paused, &a.delay, &a.limits, &a.receivers, &slots, &a.loaded, &a.noFsync, &a.receiverTimeout, &a.managers)
 		if err == nil {
 			err = json.Unmarshal([]byte(slots), &a.slots)
 		}

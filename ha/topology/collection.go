@@ -174,7 +174,9 @@ func (c *collection) assemble() Snapshot {
 	}
 	for _, m := range members {
 		s.Members = append(s.Members, *m)
-		s.Manager = cmp.Or(s.Manager, m.Manager)
+		if s.Manager == "" || s.Manager == Gausskit { // beside another tool, gausskit only observes
+			s.Manager = cmp.Or(m.Manager, s.Manager)
+		}
 	}
 	return s
 }

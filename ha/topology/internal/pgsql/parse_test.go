@@ -64,6 +64,16 @@ func FuzzSync(f *testing.F) {
 	})
 }
 
+func TestManagerInChargeIsReported(t *testing.T) {
+	for other, want := range map[string]topology.Manager{
+		"Patroni": topology.Patroni, "Patroni heartbeat": topology.Patroni, "cm_agent": topology.CM, "Patroni ctl": topology.Gausskit,
+	} {
+		if got := ManagerOf(Rows{{"application_name": "gausskit:manager"}, {"application_name": other}}); got != want {
+			t.Errorf("beside a session of %q, the manager is %q, want %q", other, got, want)
+		}
+	}
+}
+
 func TestPromotedSync(t *testing.T) {
 	for setting, want := range map[string]string{
 		"": "", "*": "*", "ANY 1 (a, b)": `ANY 1 ("b", "p:1")`, "A": `FIRST 1 ("b", "p:1")`, "3 (a, b, c)": `FIRST 3 ("b", "c", "p:1")`,

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/topology"
+	"github.com/gausskit/gausskit/internal/othermanager"
 )
 
 var syncToken = regexp.MustCompile(`"(?:[^"]|"")*"|[(),]|[^\s(),"]+`) // read-only
@@ -132,17 +133,20 @@ func PromotedSync(m topology.Member, p topology.Promotion) string {
 
 // ManagersQuery lists the database sessions that reveal the presence of a cluster manager.
 const ManagersQuery = `SELECT DISTINCT application_name FROM pg_stat_activity
-WHERE application_name IN ('gausskit:manager', 'cm_agent') OR application_name LIKE 'Patroni%'`
+WHERE application_name = 'gausskit:manager' OR ` + othermanager.Sessions
 
-// ManagerOf identifies the cluster manager from the result of ManagersQuery.
-func ManagerOf(sessions Rows) topology.Manager {
-	switch name := sessions.First()["application_name"]; name {
-	case "":
-		return ""
-	case "gausskit:manager":
-		return topology.Gausskit
-	case "cm_agent":
-		return topology.CM
+// ManagerOf identifies the cluster manager from the result of ManagersQuery. If gausskit is
+// connected beside another tool, it is in shadow mode, and the other tool is in charge.
+func ManagerOf(sessions Rows) (manager topology.Manager) {
+	for _, session := range sessions {
+		switch name := session["application_name"]; {
+		case othermanager.Of(name) == othermanager.CM:
+			return topology.CM
+		case othermanager.Of(name) == othermanager.Patroni:
+			return topology.Patroni
+		case name == "gausskit:manager":
+			manager = topology.Gausskit
+		}
 	}
-	return topology.Patroni
+	return manager
 }

@@ -1,0 +1,48 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package opengauss
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/othermanager"
+)
+
+// otherManager remembers which other HA tool has a session on the server.
+type otherManager struct {
+	name    atomic.Pointer[string]
+	managed atomic.Bool // the engine has run the server
+}
+
+// observeOtherManager reports a session of CM. An adoption or take-over needs a current answer, so
+// the server is queried each time until it is managed. Afterwards the inspection's result suffices.
+func (e *Engine) observeOtherManager(ctx context.Context, o *ha.Observation) {
+	if !e.other.managed.Load() {
+		if e.IsUnmanaged() {
+			e.findOtherManager(ctx)
+		} else {
+			e.other.managed.Store(true)
+		}
+	}
+	if name := e.other.name.Load(); name != nil {
+		o.OtherManager = *name
+	}
+}
+
+// findOtherManager updates e.other. If the query fails, the previous result remains.
+func (e *Engine) findOtherManager(ctx context.Context) {
+	rows, err := e.watch.look(ctx, "SELECT application_name FROM pg_stat_activity WHERE application_name = 'cm_agent'")
+	if err != nil {
+		return
+	}
+	var applications []string
+	for _, row := range slices.Concat(rows...) {
+		applications = append(applications, row.Field("application_name"))
+	}
+	name := othermanager.Of(applications...)
+	e.other.name.Store(&name)
+}
