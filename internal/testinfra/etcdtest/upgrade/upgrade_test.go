@@ -24,6 +24,7 @@ import (
 const (
 	firstRelease  = "e896375"
 	secondRelease = "c33d067b"
+	thirdRelease  = "762e55ce"
 )
 
 func TestMain(m *testing.M) {
@@ -41,11 +42,14 @@ func buildReleased(t *testing.T, released string) string {
 		t.Skipf("a clone without the history of %s: %v: %s", released, err, out)
 	}
 	dir := t.TempDir()
-	archive := filepath.Join(dir, "src.tar")
+	archive, module := filepath.Join(dir, "src.tar"), "internal/testinfra/etcdtest"
+	if released == firstRelease || released == secondRelease {
+		module = "internal/etcdtest"
+	}
 	for _, cmd := range []*exec.Cmd{
 		exec.CommandContext(t.Context(), "git", "-C", root, "archive", "--format=tar", "-o", archive, released),
 		exec.CommandContext(t.Context(), "tar", "-x", "-C", dir, "-f", archive),
-		exec.CommandContext(t.Context(), "go", "build", "-C", filepath.Join(dir, "internal/etcdtest"), "-o", filepath.Join(dir, "released"), "./torture"),
+		exec.CommandContext(t.Context(), "go", "build", "-C", filepath.Join(dir, module), "-o", filepath.Join(dir, "released"), "./torture"),
 	} {
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("%v: %v: %s", cmd, err, out)
@@ -63,7 +67,7 @@ func TestRollingUpgrade(t *testing.T) {
 	if err != nil {
 		t.Skip(err)
 	}
-	for _, released := range []string{firstRelease, secondRelease} {
+	for _, released := range []string{firstRelease, secondRelease, thirdRelease} {
 		t.Run(released, func(t *testing.T) { upgradeAndDowngrade(t, bin, buildReleased(t, released)) })
 	}
 }
