@@ -361,7 +361,8 @@ func (a *Admin) Apply(ctx context.Context, p Plan) (Answer, error) {
 		return a.awaitNormal(ctx, c.Minority.ID)
 	}
 	by := Issue{ID: rand.Text(), Actor: a.actor, Wall: time.Now().UnixNano()}
-	if _, err := a.commit(ctx, p.Txn(a.keys, c, by)); err != nil {
+	revision, err := a.commit(ctx, p.Txn(a.keys, c, by))
+	if err != nil {
 		if errors.Is(err, dcs.ErrConflict) {
 			return Answer{}, fmt.Errorf("ha: cannot apply %s to %s: %w", p.Order.Kind, a.cluster, ErrPlanStale)
 		}
@@ -372,6 +373,8 @@ func (a *Admin) Apply(ctx context.Context, p Plan) (Answer, error) {
 	}
 	switch p.Order.Kind {
 	case OrderSwitchover, OrderFailover, OrderReinit, OrderRestart, OrderTakeOver, OrderGroup, OrderPromoteCluster:
+	case OrderStop, OrderStart:
+		return a.awaitStopOrStart(ctx, p.Order.Kind, revision)
 	case OrderFollowCluster:
 		if p.atOnce(c) {
 			return Answer{ID: by.ID, Code: AnswerDone, Term: c.Reign.Term, Primary: c.Grant.Holder}, nil

@@ -61,6 +61,10 @@ func (s ClusterStatus) Alarms() []string {
 // Alarms about a member in downtime are left out.
 func (s ClusterStatus) ActiveAlarms() []Alarm {
 	var list alarmList
+	if s.Pause != nil && s.Pause.Stopped {
+		s.stoppedAlarms(&list)
+		return list.sorted()
+	}
 	s.writeAlarms(&list)
 	s.clusterAlarms(&list)
 	s.Group.alarms(&list)
@@ -77,12 +81,17 @@ func (s ClusterStatus) ActiveAlarms() []Alarm {
 		}
 	}
 	s.candidateAlarm(&list)
-	slices.SortStableFunc(list, func(a, b Alarm) int { return a.Code.compare(b.Code) })
-	return list
+	return list.sorted()
 }
 
 // alarmList collects alarms.
 type alarmList []Alarm
+
+// sorted sorts the alarms, worst first, and returns them.
+func (l *alarmList) sorted() []Alarm {
+	slices.SortStableFunc(*l, func(a, b Alarm) int { return a.Code.compare(b.Code) })
+	return *l
+}
 
 // add appends an alarm about the cluster and returns it.
 func (l *alarmList) add(code AlarmCode, format string, args ...any) *Alarm {
@@ -218,7 +227,7 @@ func (s *ClusterStatus) candidateAlarm(l *alarmList) {
 		default:
 			why = append(why, fmt.Sprintf("%s: %s", m.Name, m.Against.Description()))
 		}
-		waiting = waiting && slices.ContainsFunc(*l, func(a Alarm) bool { return a.Code == AlarmRejoining && a.Member == m.Name })
+		waiting = waiting && slices.ContainsFunc(*l, func(a Alarm) bool { return oneOf(a.Code, AlarmRejoining, AlarmDataChecking) && a.Member == m.Name })
 	}
 	if len(why) > 0 && (!waiting || s.Term > 1) { // waiting for the first data copy is normal in a new cluster
 		l.add(AlarmNoCandidate, "no member could take over from %s: %s", s.Primary, strings.Join(why, "; "))

@@ -26,6 +26,7 @@ const (
 	AlarmLongPause      AlarmCode = "long-pause"
 	AlarmLongDowntime   AlarmCode = "long-downtime"
 	AlarmAutoPaused     AlarmCode = "auto-paused"
+	AlarmClusterStopped AlarmCode = "cluster-stopped"
 )
 
 // Alarms about the store.
@@ -79,6 +80,19 @@ const (
 	AlarmCertificateExpired  AlarmCode = "certificate-expired"
 )
 
+// Alarms about the free space on a member's volumes.
+const (
+	AlarmDiskLow  AlarmCode = "disk-low"
+	AlarmDiskFull AlarmCode = "disk-full"
+)
+
+// Alarms about the check of a member's data; see [DataCheck].
+const (
+	AlarmDataChecking  AlarmCode = "data-checking"
+	AlarmDataUnchecked AlarmCode = "data-unchecked"
+	AlarmDataDamaged   AlarmCode = "data-damaged"
+)
+
 // Alarms about timelines and replication slots.
 const (
 	AlarmForeignTimeline AlarmCode = "foreign-timeline"
@@ -123,6 +137,7 @@ type alarmKind struct {
 
 // alarmKinds has one row for each code. Alarms of equal severity are listed in this order.
 var alarmKinds = [...]alarmKind{ // read-only
+	{code: AlarmClusterStopped, severity: SeverityCritical, blocks: true},
 	{code: AlarmWritesBlocked, severity: SeverityCritical, blocks: true, derived: true},
 	{code: AlarmMajorityLost, severity: SeverityCritical, blocks: true},
 	{code: AlarmApprovalNeeded, severity: SeverityCritical, blocks: true},
@@ -142,6 +157,8 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmRejoinHeld, severity: SeverityCritical},
 	{code: AlarmOtherManager, severity: SeverityCritical},
 	{code: AlarmFilesMissing, severity: SeverityCritical},
+	{code: AlarmDataDamaged, severity: SeverityCritical},
+	{code: AlarmDiskFull, severity: SeverityCritical},
 	{code: AlarmCertificateExpired, severity: SeverityCritical},
 
 	{code: AlarmFailSafeActive, severity: SeverityWarning},
@@ -164,6 +181,8 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmServerDown, severity: SeverityWarning},
 	{code: AlarmNotStreaming, severity: SeverityWarning},
 	{code: AlarmNoCandidate, severity: SeverityWarning},
+	{code: AlarmDiskLow, severity: SeverityWarning},
+	{code: AlarmDataUnchecked, severity: SeverityWarning},
 	{code: AlarmArchiveFailing, severity: SeverityWarning},
 	{code: AlarmSlotRetention, severity: SeverityWarning},
 	{code: AlarmWALRetention, severity: SeverityWarning},
@@ -185,6 +204,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmGroupCopying, severity: SeverityInfo},
 	{code: AlarmStarting, severity: SeverityInfo, blocks: true},
 	{code: AlarmRejoining, severity: SeverityInfo},
+	{code: AlarmDataChecking, severity: SeverityInfo},
 	{code: AlarmRestoring, severity: SeverityInfo},
 }
 

@@ -21,7 +21,7 @@ func (d *decider) checkForgotten() {
 		return until == 0 && began != 0 && time.Duration(d.in.View.Wall-began) >= after
 	}
 	pause := Warning{Code: AlarmLongPause}
-	if p := &d.c.Pause; d.c.Paused() && !p.Automatic && forgotten(p.Wall, p.Until, longPause) {
+	if p := &d.c.Pause; d.c.Paused() && !p.Automatic && !p.Stopped && forgotten(p.Wall, p.Until, longPause) {
 		pause.Since = time.Unix(0, p.Wall)
 		pause.Text = fmt.Sprintf("automatic failover has been paused for more than an hour (by %s: %s); run gausskit resume", oneLine(p.By, 60), oneLine(p.Reason, 200))
 	}

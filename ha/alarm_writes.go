@@ -96,7 +96,7 @@ func (d *decider) primaryLostAt() Instant {
 // lacksPrimary reports whether current records show that the cluster has lost its primary.
 func (d *decider) lacksPrimary() bool {
 	c := d.c
-	if d.in.View.StoreProblem != "" || c.FollowingRev != 0 || c.Reign.lastPrimary() == "" {
+	if d.in.View.StoreProblem != "" || c.FollowingRev != 0 || c.Reign.lastPrimary() == "" || c.Pause.Stopped {
 		return false
 	}
 	if needsPromises(c) && c.Reign.Promoted {
@@ -372,6 +372,8 @@ func (s *ClusterStatus) noPrimaryCause() string {
 		return last + "; no manager is running"
 	case s.Request != nil:
 		return fmt.Sprintf("%s; a %s is in progress%s", last, s.Request.Kind, s.electionProblem())
+	case s.Pause != nil && s.Pause.Starting:
+		return last + s.startingCause()
 	case s.Pause != nil:
 		return last + "; automatic failover is paused: run gausskit resume or gausskit failover"
 	}

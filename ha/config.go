@@ -68,6 +68,9 @@ type Config struct {
 	Fencer Fencer
 	// Probes are custom health checks, at most MaxProbes.
 	Probes []Probe
+	// CheckData, if not nil, is called after each observation and returns what is known about the
+	// integrity of the data. It must not wait for a check. Package ha/member sets it.
+	CheckData func(Observation) DataCheck
 
 	// Pledges is used to request fail-safe pledges from the other managers while the store is
 	// unreachable. ManagerAddress is this manager's address, in the format that the other managers'

@@ -147,7 +147,7 @@ func TestDecideKeepsItsRules(t *testing.T) {
 	sources, safes := rand.New(rand.NewPCG(13, 14)), rand.New(rand.NewPCG(15, 16))
 	seen := map[ha.ActionKind]int{}
 	rows := map[[2]uint8]bool{}
-	typical := []*ha.Input{idlePrimary(), idleStandby(), election(), deadline(), switchover(), foreign(), preparing(), founding(), promoting(), flapping(), expired(), due(), shadowing()}
+	typical := []*ha.Input{idlePrimary(), idleStandby(), election(), deadline(), switchover(), foreign(), preparing(), founding(), promoting(), flapping(), expired(), due(), shadowing(), stoppingCluster()}
 	for i := range 80_000 {
 		in := randomInput(r)
 		if i%3 == 0 {

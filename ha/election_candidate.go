@@ -23,7 +23,7 @@ type Candidate struct {
 	// Cooling is true during the cool-down after repeated failures as primary or a failed
 	// promotion. Such a member is ranked last, regardless of the policy.
 	Cooling bool
-	Weak    bool // one of its probes is suspect or dead
+	Weak    bool // one of its probes is suspect or dead, or its data is damaged
 	// Cascade is true for a promotable cascade standby. Such a member is ranked last, regardless of
 	// the policy.
 	Cascade bool
@@ -74,7 +74,7 @@ func cmpBool(a, b bool) int {
 func (m *Member) candidate(c *Cluster) Candidate {
 	s := &m.Status
 	return Candidate{
-		Member: m.Name, Tags: s.Tags, Timeline: s.Timeline, LSN: s.LSN, Weak: s.Health.Weak,
+		Member: m.Name, Tags: s.Tags, Timeline: s.Timeline, LSN: s.LSN, Weak: s.Health.Weak || s.DataCheck.State == DataCheckFailed,
 		Cascade:   s.Tags.Cascade && c.Reign.lastPrimary() != m.Name, // includes a cascade standby that still has a vote
 		Preferred: s.Tags.Preferred && c.Settings.FailBack.Mode != FailBackNever,
 

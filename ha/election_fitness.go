@@ -3,7 +3,10 @@
 
 package ha
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // This file is the only place that decides whether a member could be primary now. The requirements
 // differ for an election, a switchover and a standby cluster, so the caller passes a purpose. The
@@ -83,6 +86,8 @@ func (f fitness) judge(c *Cluster, m *Member) Reason {
 		return ReasonObjected
 	case need.server && s.Untaken: // its engine would refuse the promotion, and the server would then be stopped
 		return ReasonServerUnfit
+	case need.server && s.awaitsDataCheck() && !f.force:
+		return ReasonChecking
 	case need.server && s.Unfit != "" && !f.force:
 		return ReasonServerUnfit
 	}
@@ -132,7 +137,7 @@ func (d *decider) myself() *Member {
 		m = *me
 	}
 	s := &m.Status
-	s.Tags, s.State, s.Health, s.Unfit = d.in.Self.Tags, d.m.State, d.in.View.Health, o.Unfit
+	s.Tags, s.State, s.Health, s.Unfit = d.in.Self.Tags, d.m.State, d.in.View.Health, cmp.Or(o.Unfit, o.DataCheck.Unfit)
 	s.Data, s.Running, s.LSN, s.Timeline, s.Untaken = o.Data, o.Running, o.LSN, o.Timeline, o.Untaken
 	return &m
 }
@@ -142,7 +147,7 @@ func (m *Member) why(r Reason) string {
 	switch r {
 	case ReasonUnfit:
 		return m.Status.Health.Unfit
-	case ReasonServerUnfit:
+	case ReasonServerUnfit, ReasonChecking:
 		return m.Status.Unfit
 	case ReasonUnlisted:
 		return r.String()
@@ -244,6 +249,7 @@ const (
 	ReasonServerUnfit                    // its server reports that it could not become primary
 	ReasonNotJoined                      // the server has not yet joined the shared-storage cluster (in a reform); see ArbitrationStorage
 	ReasonUnlisted                       // the member joined after the last primary listed its successors; see Settings.FailSafe
+	ReasonChecking                       // its data is being checked after a copy, a rewind or an upgrade; see DataCheck
 )
 
 var reasonTexts = [...]string{ // read-only
@@ -262,6 +268,7 @@ var reasonTexts = [...]string{ // read-only
 	ReasonNotRunning: "its server does not run", ReasonServerUnfit: "its server could not become primary now",
 	ReasonNotJoined: "its server has not come together with the others yet",
 	ReasonUnlisted:  "the last primary has not named it as a successor",
+	ReasonChecking:  "its data is being checked",
 }
 
 // String returns a short description of the reason.
@@ -287,7 +294,7 @@ type Verdict struct {
 // recorded prepares verdicts for saving in the store. It replaces newer Reason values with ones
 // that managers of earlier releases can read.
 func recorded(verdicts []Verdict) []Verdict {
-	newer := func(v Verdict) bool { return v.Reason == ReasonServerUnfit || v.Reason == ReasonUnlisted }
+	newer := func(v Verdict) bool { return oneOf(v.Reason, ReasonServerUnfit, ReasonUnlisted, ReasonChecking) }
 	if !slices.ContainsFunc(verdicts, newer) {
 		return verdicts
 	}

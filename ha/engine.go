@@ -332,6 +332,9 @@ type Observation struct {
 	// does not respond.
 	ServerVersion string `json:"serverVersion,omitempty"`
 
+	// DataCheck is set by the manager, from Config.CheckData.
+	DataCheck DataCheck `json:"dataCheck,omitzero"`
+
 	// Group is the state of the server's consensus group, as the server reports it. It is nil if
 	// the server does not respond or is not in a group.
 	Group *Group `json:"group,omitempty"`

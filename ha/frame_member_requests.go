@@ -135,7 +135,7 @@ func (d *decider) jobReinit(me *Member) {
 		d.reply(me, AnswerRefused, ReasonIsPrimary.String())
 	case m.Job.Step == JobDone && m.State == StateStandby:
 		if d.fresh() && o.Streaming {
-			d.reply(me, AnswerDone, "")
+			d.finishReinit(me)
 		}
 	case m.Job.Why != "":
 		d.reply(me, AnswerFailed, m.Job.Why)

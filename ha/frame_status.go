@@ -19,6 +19,7 @@ func (d *decider) status() MemberStatus {
 	}
 	st.QualifiedNames = s.CanQualify
 	st.ManagerVersion = s.Version
+	st.CanHalt, st.DataCheck = s.CanHalt, d.in.View.Obs.DataCheck
 	st.Saves, st.Forked = s.CanSave, d.c.onFork(d.saved())
 	if !d.in.View.ObsKnown {
 		d.statusOwn(&st)
@@ -55,6 +56,7 @@ func (d *decider) addServerStatus(st *MemberStatus) {
 	if st.Problem == "" && st.Unfit != "" {
 		st.Problem = cannotLead + st.Unfit
 	}
+	st.Unfit = cmp.Or(st.Unfit, o.DataCheck.Unfit) // not a Problem, because the check has its own alarms
 	if d.m.State == StateStandby && !s.Tags.Cascade {
 		st.Lags = d.lags()
 	}
@@ -70,6 +72,7 @@ func (d grantArbiter) status(st *MemberStatus) {
 	if !d.in.View.ObsKnown {
 		return
 	}
+	d.addStopStatus(st)
 	d.addReplicationStatus(st)
 	if d.positionIsFinal() {
 		st.Final = d.m.FreeTerm

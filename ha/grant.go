@@ -68,6 +68,10 @@ func (d grantArbiter) enter(s State, why Trigger) {
 }
 
 func (d grantArbiter) duty() {
+	if d.keepsStopped() {
+		d.dutyStopped()
+		return
+	}
 	switch d.m.State {
 	case StateStarting:
 		d.considerReinit()
@@ -147,9 +151,9 @@ func (d grantArbiter) electionOpen() bool {
 
 // pausedOut reports whether a pause keeps this member out of an election. The last holder may take
 // the grant back, because that changes no role. A request submitted during the pause needs the
-// positions of all members.
+// positions of all members. A stopped cluster holds no election.
 func (d grantArbiter) pausedOut() bool {
-	return d.c.Paused() && !d.ordered() && d.c.Reign.Holder != d.in.Self.Name
+	return d.c.Pause.Stopped || (d.c.Paused() && !d.ordered() && d.c.Reign.Holder != d.in.Self.Name)
 }
 
 // ordered reports whether an operator's request to change the primary is pending, or was pending
@@ -297,6 +301,8 @@ func (d grantArbiter) inPrimary() Trigger {
 		return TriggerClosing
 	case d.serverLost():
 		return TriggerServerLost
+	case d.stopsWithCluster():
+		return TriggerHeld
 	case d.unfit():
 		return TriggerUnfit
 	case d.rival() && !d.c.Paused():

@@ -118,7 +118,7 @@ func (d grantArbiter) dutyStandby() {
 		return // this node stopped the server and requested the first term; the result decides its role
 	case stoppedAsPrimary && lead != nil && !d.follows() && !d.endedBeforeFork():
 		return // any rejoin must wait until the grant holder is promoted
-	case !o.Running && o.Clean && d.choosing():
+	case !o.Running && o.Clean && d.choosing(), d.resumesAfterStop():
 		return
 	case !o.Running:
 		d.order(Action{Kind: ActStart, Mode: StartStandby, Upstream: up, Limit: d.set.PromoteLimit})
@@ -151,7 +151,7 @@ func (d grantArbiter) choosing() bool {
 // server may still be started if this node stopped it to carry out a request during the pause, or if
 // the previous manager process stopped it at shutdown.
 func (d *decider) mustNotStartServer() bool {
-	suspended := (d.c.Paused() && !d.m.Returns) || d.inDowntime()
+	suspended := (d.c.Paused() && !d.m.Returns && !d.c.Pause.Starting) || d.inDowntime()
 	return suspended && d.m.EndLSN == 0 && d.m.Job.Step == JobSeen
 }
 
@@ -175,7 +175,7 @@ func (d grantArbiter) dutyPrimary() {
 			d.resume()
 			return
 		}
-		mayStart := !d.c.Paused() || d.restarting() || d.upgradeNeedsServer()
+		mayStart := !d.c.Paused() || d.restarting() || d.upgradeNeedsServer() || d.c.Pause.Starting
 		if mayStart && d.engineReady() && d.guarded() {
 			if d.settleRules(); d.rulesSure() {
 				d.restartInPlace()
@@ -196,6 +196,7 @@ func (d grantArbiter) dutyPrimary() {
 	d.failBack()
 	d.considerRequest()
 	d.considerScheduled()
+	d.finishStart()
 }
 
 // restartInPlace restarts a primary's server with a recorded synchronous set. In quorum mode, a

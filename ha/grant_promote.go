@@ -65,7 +65,8 @@ func (d grantArbiter) mustStartForElection() bool {
 	if o.Data != DataPresent || o.Running || d.inDowntime() {
 		return false
 	}
-	return !o.Clean || !d.isDetached() || (d.m.GaveRev != 0 && !d.choosing())
+	releasedLongAgo := d.m.GaveRev != 0 && !d.resumesAfterStop() && !d.choosing()
+	return !o.Clean || !d.isDetached() || releasedLongAgo
 }
 
 // mustDetachForElection reports whether the server must detach before its position is final.
@@ -118,6 +119,8 @@ func (d grantArbiter) cause() string {
 		return "first primary"
 	case d.election.Loss.Kind != LossSafe:
 		return causeFailover
+	case d.c.Pause.Starting && !d.ordered():
+		return "cluster started"
 	case d.c.RequestRev != 0 && d.c.Request.Cause != "" && r.To == d.in.Self.Name:
 		return d.c.Request.Cause
 	case d.c.RequestRev != 0 && (r.To == d.in.Self.Name || d.c.Request.Kind == RequestFailover):

@@ -32,6 +32,8 @@ func (d grantArbiter) enterDemoting(why Trigger) {
 		m.TakeAt = d.now.Add(min(d.set.Heartbeat<<min(m.Vetoes, 10), d.set.PromoteCoolDown))
 	case why == TriggerPromotionFailed:
 		m.TakeAt = d.now.Add(d.set.Heartbeat) // an immediate retry would fail the same way
+	case why == TriggerHeld:
+		m.handTo("")
 	case why == TriggerDeadline:
 		// Lease renewals may be reaching the store although no response arrives. Stop renewing;
 		// otherwise the lease would never expire and no other member could take the grant.
@@ -135,6 +137,9 @@ func (d *decider) stop(orderly bool) {
 	planned := orderly || d.becomesStandbyCluster() || m.Source.Superseded || shuttingDown
 	if planned && m.StopMode == StopFast {
 		limit = d.set.SwitchoverLimit
+	}
+	if d.c.Pause.Stopped && m.StopMode == StopFast && m.Failure == FailureNone {
+		limit = clusterStopLimit
 	}
 	if d.set.Arbitration == ArbitrationStorage && d.c.turning() && m.StopMode == StopFast {
 		limit = max(limit, d.set.PromoteLimit) // the last server may create many GB of WAL files as it shuts down

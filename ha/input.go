@@ -76,6 +76,8 @@ type Self struct {
 	// sets it. It is false in records from earlier releases, so they replay unchanged.
 	Monitors bool `json:"monitors,omitempty"`
 
+	CanHalt bool `json:"canHalt,omitempty"` // the manager supports OrderStop; false in records from earlier releases
+
 	CanSave   bool     `json:"canSave,omitempty"`   // engine is a RecordSaver
 	Saved     *Cluster `json:"saved,omitempty"`     // the records most recently saved by an earlier run; never modified
 	Continues bool     `json:"continues,omitempty"` // the previous run ended because the store reverted to older records

@@ -28,6 +28,9 @@ func (n *Node) act(ctx context.Context, a Action, began Instant, known *Cluster,
 	case LaneObserve:
 		msg.obs, err = with.eyes.Observe(ctx)
 		msg.observed, msg.obsKnown = true, err == nil
+		if n.cfg.CheckData != nil {
+			msg.obs.setDataCheck(n.cfg.CheckData(msg.obs))
+		}
 	case LaneEngine, LaneStop:
 		err = n.drive(ctx, a, with)
 	case LaneGuard:

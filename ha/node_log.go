@@ -343,6 +343,8 @@ func (t *transitionText) demotion() (zapcore.Level, string) {
 	switch t.d.Trigger {
 	case TriggerClosing:
 		return zapcore.InfoLevel, action + "the manager is shutting down"
+	case TriggerHeld:
+		return zapcore.InfoLevel, action + "the whole cluster is being stopped"
 	case TriggerHandOver:
 		if m.HandTo == "" {
 			return zapcore.InfoLevel, action + "an operator's request requires it"

@@ -39,11 +39,14 @@ const (
 	OrderPromoteCluster // turn a standby cluster into an independent one
 	OrderForget         // delete all of the cluster's records
 	OrderPartner        // record which cluster follows this one
+
+	OrderStop  // stop all servers, and keep them stopped
+	OrderStart // start the servers of a stopped cluster, with the same primary
 )
 
 var orderNames = [...]string{ // read-only
 	"", "switchover", "failover", "pause", "resume", "config", "reinit", "restart", "cancel", "approve", "remove", "downtime", "end downtime", "take over", "run mode", "change of the group",
-	"follow cluster", "promote cluster", "forget", "set partner",
+	"follow cluster", "promote cluster", "forget", "set partner", "stop", "start",
 }
 
 // String returns the kind in lower case.
@@ -141,6 +144,7 @@ func MakePlan(name string, c *Cluster, o Order, policy Policy) Plan {
 		p.planConfig(c)
 	case OrderReinit, OrderRestart:
 		p.planMember(c)
+		p.planCopyOfDamage(c)
 	case OrderCancel:
 		p.planCancel(c)
 	case OrderApprove:
@@ -163,10 +167,15 @@ func MakePlan(name string, c *Cluster, o Order, policy Policy) Plan {
 		p.planForget(c)
 	case OrderPartner:
 		p.planPartner(c)
+	case OrderStop:
+		p.planStop(c)
+	case OrderStart:
+		p.planStart(c)
 	default:
 		p.refuse("%v is not a valid request", o.Kind)
 	}
 	p.planShadowed(c)
+	p.planWhileStopped(c)
 	p.checkFields()
 	needsRequestKey := o.Kind <= OrderFailover || o.Kind == OrderFollowCluster || o.Kind == OrderPromoteCluster
 	if needsRequestKey && p.Refused == "" && c.RequestRev != 0 && o.At.IsZero() {
@@ -425,6 +434,8 @@ func (p *Plan) Txn(k Keys, c *Cluster, by Issue) dcs.Txn {
 	switch p.Order.Kind {
 	case OrderTakeOver:
 		return p.takeOverTxn(k, c, by, guard)
+	case OrderStop, OrderStart:
+		return p.stopTxn(k, c, by, guard)
 	case OrderRunMode:
 		return p.runModeTxn(k, c, by, guard)
 	case OrderGroup:

@@ -142,7 +142,7 @@ func (s syncMembers) has(m *Member) bool {
 	}
 	t := &m.Status
 	excludedByTag := t.Tags.NeverSync || t.Tags.Cascade
-	outOfService := t.Reinit || t.State == StateFenced || m.Down()
+	outOfService := t.Reinit || t.State == StateFenced || m.Down() || t.DataCheck.NoSync
 	if m.Name == s.me || !m.Known || excludedByTag || outOfService {
 		return false
 	}

@@ -199,6 +199,12 @@ type Pause struct {
 	Automatic bool `json:"automatic,omitempty"`
 	// Upgrade is true if a major upgrade paused the cluster. The upgrade also ends the pause.
 	Upgrade bool `json:"upgrade,omitempty"`
+	// Stopped is true while the managers must keep all servers stopped; see [OrderStop]. Starting
+	// replaces it after an [OrderStart], until the primary ends the pause. If Kept is true, the
+	// cluster was paused before the stop, and stays paused after the start.
+	Stopped  bool `json:"stopped,omitempty"`
+	Starting bool `json:"starting,omitempty"`
+	Kept     bool `json:"kept,omitempty"`
 }
 
 // Session binds a member's name to one run of its manager.
@@ -363,6 +369,10 @@ type MemberStatus struct {
 	// finished.
 	CanFollow bool   `json:"canFollow,omitempty"`
 	Halted    string `json:"halted,omitempty"`
+	// CanHalt is true if the manager supports [OrderStop]. It confirms that request in Halted.
+	CanHalt bool `json:"canHalt,omitempty"`
+	// DataCheck is the result of the latest check of the member's data.
+	DataCheck DataCheck `json:"dataCheck,omitzero"`
 	// Group is the member's status in its DCF group (ArbitrationDCF).
 	Group GroupStatus `json:"group,omitzero"`
 	// Saves is true if the manager keeps a copy of the records on disk; see [RecordSaver]. Forked

@@ -66,7 +66,7 @@ func (d grantArbiter) prepareHandOver(q *Request) {
 
 // waits reports whether the obstacle is temporary, so that waiting may resolve it.
 func (r Reason) waits() bool {
-	return oneOf(r, ReasonLag, ReasonNotStreaming, ReasonDead, ReasonNoData, ReasonLeaving, ReasonNotRunning, ReasonNotJoined)
+	return oneOf(r, ReasonLag, ReasonNotStreaming, ReasonDead, ReasonNoData, ReasonLeaving, ReasonNotRunning, ReasonNotJoined, ReasonChecking)
 }
 
 // transienceRank ranks a reason by how soon it is likely to go away. When no member is eligible,

@@ -126,6 +126,7 @@ var transitions = [numStates]struct { // read-only; long: one block per state
 		{TriggerForeign, StateDemoting, "the data directory was replaced while the manager was running"},
 		{TriggerClosing, StateDemoting, "the manager is shutting down"},
 		{TriggerServerLost, StateDemoting, "the server did not come back in time"},
+		{TriggerHeld, StateDemoting, "the whole cluster is being stopped"},
 		{TriggerUnfit, StateDemoting, "its watchdog failed, or a probe reports a disk failure"},
 		{TriggerSuperseded, StateDemoting, "the partner was promoted to replace this cluster"},
 		{TriggerHandOver, StateDemoting, "a change of primary was requested"},

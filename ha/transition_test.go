@@ -239,6 +239,7 @@ func ExampleMermaid() {
 	//     primary --> demoting: hand over
 	//     primary --> demoting: foreign data
 	//     primary --> demoting: closing
+	//     primary --> demoting: held
 	//     primary --> demoting: superseded
 	//     demoting --> standby: released
 	//     rebuilding --> electing: grant free

@@ -99,7 +99,7 @@ func TestEnumTextsRoundTrip(t *testing.T) {
 		"cascade standby, the others come first",
 		"not known to have the log of the primary that was taken over", "its group cannot elect it",
 		"one member of its group decides alone", "its server does not run", "its server could not become primary now",
-		"its server has not come together with the others yet", "the last primary has not named it as a successor")
+		"its server has not come together with the others yet", "the last primary has not named it as a successor", "its data is being checked")
 	roundTrip(t, ha.ParentNone, "none", "will do", "preferred", "best standby", "no standby is fit", "about to take over", "no standby is fit, waits for one")
 	roundTrip(t, ha.ParentFit, "fit", "there is no such member", "is the member itself", "no node lives under its name", "is the primary",
 		"is a cascade standby itself", "in downtime", "its node is ending or its data is being replaced", "streams from the member itself", "nothing comes from it",
@@ -108,7 +108,7 @@ func TestEnumTextsRoundTrip(t *testing.T) {
 		"waiting for members to fix their position", "too few members of the synchronous set were seen",
 		"no member may be promoted", "a better member goes first", "waiting for an operator's approval", "the store has older records than the databases, and not all members are there")
 	roundTrip(t, ha.OrderSwitchover, "switchover", "failover", "pause", "resume", "config", "reinit", "restart", "cancel", "approve", "remove",
-		"downtime", "end downtime", "take over", "run mode", "change of the group", "follow cluster", "promote cluster", "forget", "set partner")
+		"downtime", "end downtime", "take over", "run mode", "change of the group", "follow cluster", "promote cluster", "forget", "set partner", "stop", "start")
 	roundTrip(t, ha.WouldNothing, "nothing", "sync", "follow", "start", "rejoin", "stop", "wait", "promote")
 	roundTrip(t, ha.ShadowWould, "would", "changed", "back", "split")
 	roundTrip(t, ha.ObstacleNotShadowed, "not shadowed", "no primary", "split brain", "member missing", "member not ready", "foreign data",

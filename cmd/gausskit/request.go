@@ -200,7 +200,9 @@ func (p *program) report(plan *ha.Plan, answer ha.Answer, err error) error {
 	switch {
 	case answer.Code == ha.AnswerScheduled:
 		text = fmt.Sprintf("scheduled for %s; to cancel it, run gausskit cancel", plan.Order.At.Local().Format(time.DateTime))
-	case plan.Order.Kind == ha.OrderSwitchover || plan.Order.Kind == ha.OrderFailover || plan.Order.Kind == ha.OrderTakeOver:
+	case plan.Order.Kind == ha.OrderStop:
+		text = stoppedText(answer)
+	case plan.Order.Kind == ha.OrderSwitchover, plan.Order.Kind == ha.OrderFailover, plan.Order.Kind == ha.OrderTakeOver, plan.Order.Kind == ha.OrderStart:
 		text = fmt.Sprintf("%s is the primary, term %s", answer.Primary, answer.Term)
 	case answer.End != 0:
 		text = fmt.Sprintf("done; no server accepts writes now. On the other site: gausskit promote-cluster --source-stopped --up-to %s", answer.End)

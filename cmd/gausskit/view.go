@@ -23,6 +23,8 @@ func (p *program) writeHeading(w io.Writer, s *ha.ClusterStatus) {
 	switch {
 	case alarm.Code == ha.AlarmStarting:
 		state = p.paint(yellow, "starting")
+	case alarm.Code == ha.AlarmClusterStopped:
+		state = p.paint(yellow, "stopped"+since(alarm, " "))
 	case blocked && s.Primary != "":
 		state = fmt.Sprintf("primary %s, %s", s.Primary, p.paint(red, "writes are blocked"+since(alarm, " ")))
 	case blocked:
@@ -40,7 +42,7 @@ func (p *program) writeHeading(w io.Writer, s *ha.ClusterStatus) {
 	if s.Term != 0 {
 		term = ", term " + s.Term.String()
 	}
-	if s.Pause != nil {
+	if s.Pause != nil && !s.Pause.Stopped {
 		term += ", " + p.paint(yellow, "paused")
 	}
 	fmt.Fprintf(w, "%s: %s%s\n", p.paint(bold, s.Cluster), state, term)
@@ -78,7 +80,7 @@ func (p *program) writeDetails(w io.Writer, s *ha.ClusterStatus) {
 	if s.Term != 0 && s.Settings.Arbitration != ha.ArbitrationStorage && s.Source == nil {
 		say("writes", "%s", durability(s))
 	}
-	if q := s.Pause; q != nil {
+	if q := s.Pause; q != nil && !q.Stopped {
 		say("paused", "%s", pauseText(q))
 	}
 	if q := s.Request; q != nil {

@@ -171,7 +171,7 @@ func (m *member) boot() {
 		HasHook: m.c.opt.hooked(), HasWatchdog: m.c.opt.Device || m.c.opt.DeviceRequired, NeedsWatchdog: m.c.opt.DeviceRequired, Defaults: m.c.opt.Settings,
 		Shadow: m.c.opt.Shadow, CanSeek: true, Source: m.c.other.source(), CanFollow: m.c.opt.Source && m.c.opt.Storage, CanTake: m.c.opt.Untaken || mix(m.c.opt.Seed^0x7a4e)%2 == 0,
 		CanAskRefusal: m.asksRefusal(), CanCheck: m.c.opt.Seed%4 != 3, Note: m.note,
-		CanSave: !m.c.opt.NoSaved, Saved: m.saved,
+		CanHalt: true, CanSave: !m.c.opt.NoSaved, Saved: m.saved,
 	}
 	m.saving = m.saved
 	if m.self.CanFollow {

@@ -254,7 +254,7 @@ func (j *judge) operated(r *ha.Cluster) {
 	if old.PauseRev != 0 && r.PauseRev == 0 && j.ops.ordering == 0 {
 		j.c.tell("the pause ends")
 		early("expiry: the pause ended", old.Pause.Until)
-		if old.Pause.Until == 0 {
+		if old.Pause.Until == 0 && !old.Pause.Starting {
 			j.fail("expiry: an indefinite pause expired")
 		}
 	}

@@ -1,0 +1,77 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+// DataCheckState is the result of the latest check of a member's data.
+type DataCheckState string
+
+// The states of a [DataCheck].
+const (
+	DataCheckPassed       DataCheckState = "passed"       // no check is due, and no damage is known
+	DataCheckPending      DataCheckState = "pending"      // an operation has changed the data, and the check has not finished
+	DataCheckInconclusive DataCheckState = "inconclusive" // the check could not run; this is no evidence of damage
+	DataCheckFailed       DataCheckState = "failed"       // the data is damaged
+)
+
+// DataCheck reports whether a member's data was found intact after the last copy, rewind, restore or
+// upgrade; see Config.CheckData. It is zero if the member has no data or its manager runs no checks.
+//
+// A member keeps its vote in elections whatever the result, because it may have confirmed commits.
+type DataCheck struct {
+	State DataCheckState `json:"state,omitempty"`
+	// Detail is the text of the alarm: what was found, and how to fix it.
+	Detail string `json:"detail,omitempty"`
+	// Unfit, if set, is why the member must not be promoted. Like any unfit member, it then confirms
+	// commits only while too few other standbys are available.
+	Unfit string `json:"unfit,omitempty"`
+	// NoSync excludes the member from the synchronous standbys, even if commits block without it.
+	NoSync bool `json:"noSync,omitempty"`
+}
+
+// setDataCheck adds the state of the data check, and its alarm, to an observation.
+func (o *Observation) setDataCheck(check DataCheck) {
+	check.Detail = oneLine(check.Detail, maxWarningText)
+	o.DataCheck = check
+	switch check.State {
+	case DataCheckPending:
+		o.Warnings = o.Warnings.With(AlarmDataChecking, check.Detail)
+	case DataCheckInconclusive:
+		o.Warnings = o.Warnings.With(AlarmDataUnchecked, check.Detail)
+	case DataCheckFailed:
+		o.Warnings = o.Warnings.With(AlarmDataDamaged, check.Detail)
+	}
+}
+
+// awaitsDataCheck reports whether only a pending check keeps the member from being promoted.
+func (s *MemberStatus) awaitsDataCheck() bool {
+	return s.DataCheck.State == DataCheckPending && s.Unfit != "" && s.Unfit == s.DataCheck.Unfit
+}
+
+// finishReinit answers a reinit once the copy has been checked.
+func (d *decider) finishReinit(me *Member) {
+	switch check := &d.in.View.Obs.DataCheck; check.State {
+	case DataCheckPending:
+	case DataCheckInconclusive, DataCheckFailed:
+		d.reply(me, AnswerFailed, "the data was copied, but "+check.Detail)
+	default:
+		if d.m.Published.DataCheck == *check { // the requester may ask for a switchover next
+			d.reply(me, AnswerDone, "")
+		}
+	}
+}
+
+// planCopyOfDamage protects a member's data from being replaced by a copy of a damaged primary.
+func (p *Plan) planCopyOfDamage(c *Cluster) {
+	primary, m := c.Member(c.Grant.Holder), c.Member(p.Order.Member)
+	if p.Order.Kind != OrderReinit || p.Refused != "" || primary == nil || m == nil {
+		return
+	}
+	switch {
+	case primary.Status.DataCheck.State != DataCheckFailed:
+	case p.Order.Force || m.Status.Data != DataPresent:
+		p.risk("the data of %s is damaged, and the copy will have the same damage", primary.Name)
+	default:
+		p.refuse("the data of %s is damaged, and %s may have the only intact copy; switch over to an intact member first, or force the reinit", primary.Name, m.Name)
+	}
+}
