@@ -83,6 +83,8 @@ type Config struct {
 	// CertificateWarning is how far in advance an alarm warns that a certificate will expire.
 	// Shorten it for short-lived certificates that are renewed automatically. Default 14 days.
 	CertificateWarning ha.Duration `json:"certificateWarning,omitempty" yaml:"certificateWarning,omitempty"`
+	// Disk sets when an alarm warns that the data, WAL, tablespace or store volume is filling up.
+	Disk Disk `json:"disk,omitzero" yaml:"disk,omitempty"`
 
 	// Guard starts a second instance of this program as the guard process. Get it from [guard.Helper]
 	// at the start of main. Without it there is no guard.

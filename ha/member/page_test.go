@@ -99,7 +99,7 @@ func (k key) value() string {
 // TestPage verifies that the table and the example in docs/member.md match the code.
 func TestPage(t *testing.T) {
 	comments := map[string]string{}
-	for _, pattern := range []string{"config.go", "backup.go", "../record.go", "../follow_source.go"} {
+	for _, pattern := range []string{"config.go", "disk.go", "backup.go", "../record.go", "../follow_source.go"} {
 		readComments(t, pattern, comments)
 	}
 	theDefault := regexp.MustCompile(`(?:^| )(?:Default:? ([^;]*?)|(Required))\.(?: |$)`)

@@ -87,6 +87,8 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 			keep.Log.Level, keep.Log.File = next.Log.Level, next.Log.File
 		case part[0] == "http":
 			keep.HTTP = next.HTTP
+		case part[0] == "disk":
+			keep.Disk = next.Disk
 		case key == "certificateWarning":
 			keep.CertificateWarning = next.CertificateWarning
 		case part[0] == "backup":
@@ -116,7 +118,7 @@ func (m *Member) canServe(ctx context.Context, c *Config) error {
 	if c.HTTP.Listen == off {
 		return nil
 	}
-	handler, _, err := c.handler(m.node, m.partner, m.log.Logger)
+	handler, _, err := c.handler(m.node, m.partner, m.disks, m.log.Logger)
 	if err != nil {
 		return err
 	}

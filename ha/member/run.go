@@ -18,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/diskspace"
 )
 
 // Member is a running member.
@@ -49,6 +50,7 @@ type Member struct {
 	files       map[string]fileState // as of the last reload
 	address     string               // the manager's URL, as published to the other members
 	partner     *sites               // nil without a partner
+	disks       *diskspace.Monitor
 }
 
 type closer interface{ Close() error }
@@ -70,7 +72,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	if cfg.Witness {
 		return nil, cfg.origin.problem("witness", "a witness has no node and no engine: use Run instead of Start")
 	}
-	m := &Member{}
+	m := &Member{disks: cfg.diskMonitor()}
 	m.cfg.Store(&cfg)
 	m.life, m.end = context.WithCancel(context.Background())
 	defer func() {
@@ -142,6 +144,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	m.announceWrites(store)
 	m.workers.Go(func() { m.awaitHandBack(store) })
 	m.workers.Go(m.watchCertificates)
+	m.workers.Go(m.watchDisks)
 	m.workers.Go(func() { m.serveUpgrades(store) })
 	if oerr == nil && found.Running {
 		m.workers.Go(m.adopt)
@@ -160,7 +163,7 @@ func (m *Member) serve(c *Config) {
 	}
 	ctx, end := context.WithCancel(m.life)
 	over := make(chan struct{})
-	next := &site{node: m.node, log: m.log.Logger, listener: &m.listener, cfg: c, partner: m.partner}
+	next := &site{node: m.node, log: m.log.Logger, listener: &m.listener, cfg: c, partner: m.partner, disks: m.disks}
 	m.workers.Go(func() {
 		defer close(over)
 		next.serve(ctx)

@@ -21,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha/httpapi"
 	"github.com/gausskit/gausskit/ha/httpapi/page"
 	"github.com/gausskit/gausskit/ha/metrics"
+	"github.com/gausskit/gausskit/internal/diskspace"
 )
 
 // Serve serves a node's health checks, metrics and API until ctx is done. It logs failures and
@@ -44,6 +45,7 @@ type site struct {
 	// partner holds the status of this cluster and of its partner cluster at the other site. It is
 	// nil if no partner is configured.
 	partner *sites
+	disks   *diskspace.Monitor
 
 	mu      sync.Mutex
 	cfg     *Config          // the latest configuration
@@ -103,7 +105,7 @@ func (s *site) serveOnce(ctx context.Context) error {
 func (s *site) begin(ctx context.Context) (*httpapi.Handler, *tls.Config, net.Listener, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	handler, secure, err := s.cfg.handler(s.node, s.partner, s.log)
+	handler, secure, err := s.cfg.handler(s.node, s.partner, s.disks, s.log)
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -121,7 +123,7 @@ func (s *site) show(c *Config) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.handler != nil {
-		next, secure, err := c.handler(s.node, s.partner, s.log)
+		next, secure, err := c.handler(s.node, s.partner, s.disks, s.log)
 		if err != nil {
 			return err
 		}
@@ -143,7 +145,7 @@ func (s *site) takes(c *Config) bool {
 func (h *HTTP) address() string { return cmp.Or(h.Listen, DefaultHTTP) }
 
 // handler builds the HTTP handler and its TLS configuration.
-func (c *Config) handler(node *ha.Node, partner *sites, log *zap.Logger) (*httpapi.Handler, *tls.Config, error) {
+func (c *Config) handler(node *ha.Node, partner *sites, disks *diskspace.Monitor, log *zap.Logger) (*httpapi.Handler, *tls.Config, error) {
 	secure, err := c.HTTP.TLSConfig()
 	if err != nil {
 		return nil, nil, c.origin.problem("http", "%v", err)
@@ -152,8 +154,9 @@ func (c *Config) handler(node *ha.Node, partner *sites, log *zap.Logger) (*httpa
 	if err != nil {
 		return nil, nil, err
 	}
+	cfg.Metrics = metrics.Handler(node, disks)
 	if partner != nil {
-		cfg.Sites, cfg.Metrics = partner.status, metrics.Handler(node, metrics.NewSites(partner.status))
+		cfg.Sites, cfg.Metrics = partner.status, metrics.Handler(node, disks, metrics.NewSites(partner.status))
 	}
 	h, err := httpapi.New(cfg)
 	if err != nil {

@@ -296,6 +296,7 @@ var levels = []string{"", "debug", "info", "warn", "error"} // read-only
 
 func (k *checker) rest() {
 	c := k.c
+	k.disk()
 	k.add(c.CertificateWarning < 0, "certificateWarning", "%v: must not be negative", c.CertificateWarning)
 	k.add(c.StopLimit < 0 || time.Duration(c.StopLimit) > ha.MaxLimit, "stopLimit", "%v: want 0 to %v", c.StopLimit, ha.MaxLimit)
 	k.add(c.Watchdog.Device != "" && !filepath.IsAbs(c.Watchdog.Device), "watchdog.device", "%q: want an absolute path such as /dev/watchdog", c.Watchdog.Device)

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"sync"
 	"syscall"
 
 	"github.com/coreos/go-systemd/v22/daemon"
@@ -52,6 +53,11 @@ func runWitness(ctx context.Context, cfg Config, path string, signals <-chan os.
 	if err != nil {
 		return err
 	}
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+	watching, endWatch := context.WithCancel(ctx)
+	defer endWatch()
+	watcher.Go(func() { cfg.logDiskAlarms(watching, log.Logger) })
 	log.Info("running as a witness", zap.String("cluster", cfg.Cluster), zap.String("member", string(cfg.Name)))
 	if signals != nil {
 		notify(log.Logger, daemon.SdNotifyReady)

@@ -124,3 +124,4 @@ log:
 
 stopLimit: 1m
 certificateWarning: 14d
+disk: {warning: 15%, critical: 5%}

@@ -48,6 +48,7 @@ func New(t *testing.T, n int) *LAN {
 		again(t)
 		return nil
 	}
+	t.Setenv("GAUSSKIT_DISK_ALARMS", "off") // the hosts share this machine's disk, however full it is
 	lan := &LAN{}
 	configure(t, "link set lo up", "link add lan type bridge", "addr add 10.77.0.254/24 dev lan", "link set lan up")
 	for i := 1; i <= n; i++ {

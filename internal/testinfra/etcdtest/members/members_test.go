@@ -134,7 +134,7 @@ func (s *site) start(name ha.MemberID) {
 	s.Helper()
 	p := s.members[name]
 	p.cmd = exec.Command(s.program, "member", "-c", p.file)
-	p.cmd.Env = append(append(os.Environ(), "APP_PASSWORD=of the app"), p.env...)
+	p.cmd.Env = append(append(os.Environ(), "APP_PASSWORD=of the app", "GAUSSKIT_DISK_ALARMS=off"), p.env...)
 	p.cmd.Stderr = &p.said
 	must(s, p.cmd.Start())
 }
