@@ -1,0 +1,62 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package verify
+
+import (
+	"context"
+)
+
+// amcheck holds the qualified names of amcheck's functions. A name is empty if the function is not
+// available.
+type amcheck struct{ heap, btree string }
+
+// findAmcheck looks for amcheck's functions in the given temporary schema, or in an installed
+// extension if the schema is empty. Only a superuser can define a function of a C library, so a user
+// cannot substitute other code.
+func (s *session) findAmcheck(ctx context.Context, temporary string) error {
+	rows, err := s.send(ctx, `SELECT proname, quote_ident(nspname) || '.' || proname FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace
+WHERE (proname = 'verify_heapam' OR proname = 'bt_index_check' AND pronargs = 2) AND prosrc = proname
+AND prolang = (SELECT oid FROM pg_language WHERE lanname = 'c') AND probin IN ('$libdir/amcheck', 'amcheck')
+AND (nspname = `+literal(temporary)+` OR nspname !~ '^pg_temp_') ORDER BY nspname ~ '^pg_temp_'`)
+	s.tools = amcheck{}
+	for _, r := range rows {
+		if r[0] == "verify_heapam" {
+			s.tools.heap = r[1]
+		} else {
+			s.tools.btree = r[1]
+		}
+	}
+	return err
+}
+
+// checkHeap runs verify_heapam, which also follows the pointers into the TOAST table.
+func (s *session) checkHeap(ctx context.Context, r *relation, spans []span) error {
+	if s.tools.heap == "" || r.isSequence() {
+		return nil
+	}
+	var first, last []int64
+	for _, sp := range spans {
+		if sp.From < r.blocks {
+			first, last = append(first, sp.From), append(last, min(sp.To, r.blocks)-1)
+		}
+	}
+	rows, err := s.query(ctx, `SELECT v.blkno, v.offnum, v.msg FROM unnest(%s, %s) b(lo, hi),
+%s('%d'::oid::regclass, true, true, 'none'::text, b.lo, b.hi) v LIMIT 1`, arrayOf(first), arrayOf(last), s.tools.heap, r.OID)
+	if err != nil || len(rows) == 0 {
+		return err
+	}
+	return faultf(CorruptHeap, "row (%s,%s): %s", rows[0][0], rows[0][1], rows[0][2])
+}
+
+// checkBtree runs bt_index_check, which takes the same lock as a SELECT.
+func (s *session) checkBtree(ctx context.Context, r *relation, allIndexed bool) error {
+	if s.tools.btree == "" || r.method != "btree" {
+		return nil
+	}
+	_, err := s.query(ctx, "SELECT %s('%d'::oid::regclass, %t)", s.tools.btree, r.OID, allIndexed)
+	if s.kindOf(err) == Unreadable {
+		return faultf(CorruptIndex, "%s", describe(err))
+	}
+	return err
+}

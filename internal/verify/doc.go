@@ -1,0 +1,12 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+// Package verify checks that a database server can read its data, and that the members of a cluster
+// hold the same data.
+//
+// [Quick] samples every relation of one server. It works on a primary or a hot standby, of PostgreSQL
+// or openGauss, and needs only a superuser connection.
+//
+// A [Finding] is either damage or a relation that could not be checked. Damage is reported only after
+// it has been seen twice in the same file, so concurrent DDL and writes cause no false report.
+package verify

@@ -1,0 +1,169 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package verify
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// SQLSTATE codes, from appendix A of the PostgreSQL manual.
+const (
+	codeInvalidParameter = "22023"
+	codeReadOnly         = "25006"
+	codeNoDatabase       = "3D000"
+	codeConflict         = "40001"
+	codeDeadlock         = "40P01"
+	codeNoColumn         = "42703"
+	codeNoFunction       = "42883"
+	codeNoTable          = "42P01"
+	codeNoSchema         = "3F000"
+	codeLocked           = "55P03"
+	codeCanceled         = "57014"
+	codeIO               = "58030"
+	codeNoFile           = "58P01"
+	codeInternal         = "XX000"
+	codeDataCorrupted    = "XX001"
+	codeIndexCorrupted   = "XX002"
+)
+
+const (
+	fixRepeat   = "Run the check again."
+	fixConflict = "Run the check again with fewer writes, or set hot_standby_feedback = on while it runs."
+	fixLock     = "Run the check again after the transaction that holds the lock has ended."
+	fixTable    = "Keep a copy of the data directory. Then copy the data from a member that passes the check, or restore a backup."
+)
+
+// fault is a result of this package's own checks.
+type fault struct {
+	kind   Kind
+	detail string
+}
+
+func (f *fault) Error() string { return f.detail }
+
+func faultf(kind Kind, format string, args ...any) error {
+	return &fault{kind, fmt.Sprintf(format, args...)}
+}
+
+func hasCode(err error, codes ...string) bool {
+	e, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && slices.Contains(codes, e.Code)
+}
+
+// kindOf classifies the error of a check.
+func (s *session) kindOf(err error) Kind {
+	if f, ok := errors.AsType[*fault](err); ok {
+		return f.kind
+	}
+	switch {
+	case hasCode(err, codeNoFile):
+		return MissingFile
+	case hasCode(err, codeIndexCorrupted):
+		return CorruptIndex
+	case hasCode(err, codeDataCorrupted, codeIO):
+		return Unreadable
+	case hasCode(err, codeInternal) && !s.gauss: // openGauss also uses this code for harmless errors
+		return Unreadable
+	}
+	return Unchecked
+}
+
+// isTransient reports whether a concurrent change or WAL replay can have caused the error.
+func isTransient(err error) bool {
+	return hasCode(err, codeConflict, codeDeadlock, codeNoTable, codeNoSchema, codeNoColumn, codeNoFunction, codeInvalidParameter)
+}
+
+// describe returns the text of an error, with the server's detail.
+func describe(err error) string {
+	text := err.Error()
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
+		if text = e.Message; e.Detail != "" {
+			text += " (" + e.Detail + ")"
+		}
+	}
+	const limit = 500
+	return strings.ToValidUTF8(text[:min(len(text), limit)], "?")
+}
+
+// finding describes the error of a check of a relation, or of the database if e is zero.
+func (s *session) finding(e entry, kind Kind, err error) *Finding {
+	f := &Finding{Database: s.database, Relation: e.Table, Kind: kind, Detail: describe(err), Fix: fixTable}
+	if e.Name != e.Table {
+		f.Part = e.Name
+	}
+	_, throughIndex := errors.AsType[*tableFault](err)
+	switch {
+	case kind == Unchecked && hasCode(err, codeLocked):
+		f.Fix = fixLock
+	case kind == Unchecked && hasCode(err, codeConflict, codeDeadlock):
+		f.Fix = fixConflict
+	case kind == Unchecked:
+		f.Fix = fixRepeat
+	case throughIndex:
+		// REINDEX would silently remove the only trace of rows that the table has lost.
+		f.Detail = "cannot fetch rows through the index: " + f.Detail
+	case e.Kind == kindIndex && !s.standby:
+		f.Fix = "Run REINDEX INDEX " + e.Name + " on the primary."
+	case kind == Unreadable || kind == MissingFile:
+		f.Fix = "If an index of this table is also reported, repair the index first. " + fixTable
+	}
+	return f
+}
+
+// attempt runs a check of one relation, and returns nil if it passes or the relation was dropped.
+// No lock is held between statements, so an error counts as damage only if it occurs twice and the
+// relation still has the same file afterwards.
+func (s *session) attempt(ctx context.Context, e entry, check func(*relation) error) *Finding {
+	const tries, confirmations, firstDelay = 6, 2, 20 * time.Millisecond
+	var (
+		failure error
+		path    string
+		seen    int
+	)
+	for try := range tries {
+		r, err := s.lookup(ctx, e)
+		if err == nil && r == nil {
+			return nil
+		}
+		if err == nil && r.path != path {
+			path, seen = r.path, 0
+		}
+		if seen >= confirmations && (err == nil || s.kindOf(err) != Unchecked) {
+			return s.finding(e, s.kindOf(failure), failure)
+		}
+		if err == nil {
+			err = check(r)
+		}
+		switch failure = err; {
+		case err == nil:
+			return nil
+		case s.kindOf(err) != Unchecked:
+			seen++
+		case isTransient(err):
+			seen = 0
+		default:
+			return s.finding(e, Unchecked, err)
+		}
+		if sleep(ctx, firstDelay<<try) != nil {
+			break
+		}
+	}
+	return s.finding(e, Unchecked, failure)
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
