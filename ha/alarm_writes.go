@@ -222,7 +222,7 @@ func (d *decider) missingStandbys() string {
 	var states []string
 	fix := "start or repair a standby"
 	for i := range d.c.Members {
-		if m := &d.c.Members[i]; m.Name != d.in.Self.Name && !streams(o, m.Name) {
+		if m := &d.c.Members[i]; m.Name != d.in.Self.Name && (!streams(o, m.Name) || m.Status.DataCheck.NoSync) {
 			states = append(states, string(m.Name)+" "+m.standbyState())
 			if m.standbyState() == gettingData {
 				fix = "wait for the copy"
@@ -246,6 +246,8 @@ func (m *Member) standbyState() string {
 		return "is down"
 	case m.Status.State == StateRebuilding, m.Status.Data == DataNone:
 		return gettingData
+	case m.Status.DataCheck.NoSync:
+		return "has damaged data"
 	case !m.Status.Running:
 		return "is stopped"
 	}

@@ -31,7 +31,10 @@ func (p *Plan) planStop(c *Cluster) {
 	if c.Paused() && !keepsPause(c) && !c.Pause.Starting {
 		p.step("replace the pause by %s: %s", c.Pause.By, c.Pause.Reason)
 	}
-	p.Risk = joinRisk("all clients are disconnected", unmanagedServers(c))
+	p.risk("all clients are disconnected")
+	if servers := unmanagedServers(c); servers != "" {
+		p.risk("%s", servers)
+	}
 }
 
 // stopObstacle returns why the cluster cannot be stopped now, or "".
@@ -212,5 +215,8 @@ func (s *ClusterStatus) startingCause() string {
 	if m := s.member(s.Reign.Holder); m == nil || !m.Alive {
 		return fmt.Sprintf("; the cluster is starting and waits for %s: start its manager, or run gausskit failover", s.Reign.Holder)
 	}
-	return "; the cluster is starting" + s.electionProblem()
+	if problem := s.electionProblem(); problem != "" {
+		return "; the cluster is starting" + problem + "; run gausskit resume to let any member be elected"
+	}
+	return "; the cluster is starting"
 }

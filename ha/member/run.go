@@ -127,6 +127,8 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	m.asker, _ = node.Pledges.(*asker)
 	m.address = node.ManagerAddress
 	node.Hook = hook(m.Config) // picks up reloads
+	checker := m.newDataChecker(store)
+	node.CheckData = checker.State
 	if m.node, err = m.startNode(ctx, node); err != nil {
 		return nil, err
 	}
@@ -145,6 +147,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	m.workers.Go(func() { m.awaitHandBack(store) })
 	m.workers.Go(m.watchCertificates)
 	m.workers.Go(m.watchDisks)
+	m.workers.Go(func() { checker.Run(m.life, m.lastPrimary) })
 	m.workers.Go(func() { m.serveUpgrades(store) })
 	if oerr == nil && found.Running {
 		m.workers.Go(m.adopt)

@@ -19,6 +19,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/datacheck"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/growth"
 )
@@ -89,6 +90,9 @@ func (e *Engine) init(ctx context.Context) error {
 // fill creates the database in the empty data directory.
 func (e *Engine) fill(ctx context.Context) error {
 	if e.restore.Wanted() {
+		if err := datacheck.Mark(e.cfg.RunDir, e.owner, datacheck.Restore); err != nil {
+			return err
+		}
 		return e.restore.Do(ctx, e.recoverBackup)
 	}
 	password := e.cfg.Password

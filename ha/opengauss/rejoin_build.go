@@ -13,6 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/datacheck"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/replconn"
 )
@@ -87,10 +88,15 @@ func (e *Engine) build(ctx context.Context, up ha.Upstream, mode BuildMode) erro
 	if err := e.runBuild(ctx, o); err != nil {
 		return err
 	}
+	op := datacheck.Rewind
 	if mode != BuildIncremental && mode != BuildCrossClusterIncremental {
+		op = datacheck.Copy
 		if err := e.unmark(missingMarker); err != nil {
 			return uncertain(err)
 		}
+	}
+	if err := datacheck.Mark(e.cfg.RunDir, e.owner, op); err != nil {
+		return uncertain(err)
 	}
 	if err := errors.Join(e.rememberSystem(ctx), e.mark(builtMarker, mode.String()), e.unmark(brokenMarker)); err != nil {
 		return uncertain(err)

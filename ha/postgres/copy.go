@@ -18,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/datacheck"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/growth"
 )
@@ -94,10 +95,15 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 	if err != nil {
 		return err
 	}
-	if err := e.dir.ReleaseTablespaces(); err != nil {
+	if err := errors.Join(e.dir.ReleaseTablespaces(), e.markUnchecked(datacheck.Copy)); err != nil {
 		return err
 	}
 	return e.startCopied(ctx, up)
+}
+
+// markUnchecked records that the data must be checked when the server runs again.
+func (e *Engine) markUnchecked(op datacheck.Operation) error {
+	return datacheck.Mark(e.cfg.RunDir, e.dir.Owner, op)
 }
 
 // startCopied starts the server on data and configuration copied from an upstream.

@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/datacheck"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/growth"
 )
@@ -35,6 +36,9 @@ const initIdleTimeout = 10 * time.Minute
 // marker is treated as user data.
 func (e *Engine) createDatabase(ctx context.Context, password string) error {
 	if e.restore.Wanted() {
+		if err := e.markUnchecked(datacheck.Restore); err != nil {
+			return err
+		}
 		return e.restoreDatabase(ctx, password)
 	}
 	if err := e.runInitdb(ctx, password); err != nil {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/datacheck"
 )
 
 // Rejoin first determines exactly where this member's WAL ends. For a cleanly stopped primary it
@@ -213,7 +214,7 @@ func (e *Engine) rewind(ctx context.Context, up ha.Upstream, log pgdata.Upstream
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(e.dir.ChownAll(), e.conf.SaveCertificate()); err != nil {
+	if err := errors.Join(e.dir.ChownAll(), e.conf.SaveCertificate(), e.markUnchecked(datacheck.Rewind)); err != nil {
 		return err
 	}
 	if err := e.dir.MarkIncomplete("rewind to " + up.Address); err != nil {

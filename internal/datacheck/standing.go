@@ -66,7 +66,7 @@ func (s standing) failed(me ha.MemberID, findings []Finding) ha.DataCheck {
 		advice = fmt.Sprintf("it is not promoted and confirms no commits; run gausskit reinit %s", me)
 	case doubtful:
 		check.Unfit = unfit
-		advice = "it is not promoted, and the primary is not known to be intact; run gausskit verify to compare the members"
+		advice = fmt.Sprintf("it is not promoted, and the primary is not known to be intact; run gausskit verify, and reinit %s if the primary passes", me)
 	case shared:
 		advice = "the primary has the same damage, so a new copy would not help; switch over to an intact member if there is one, or " + repair
 	case leading:

@@ -86,7 +86,8 @@ http: {listen: off}
 
 // TestOpenGauss runs three openGauss members, with a role and a database from the configuration
 // file. The servers are real if GAUSSHOME is set, and simulated otherwise. An application writes
-// before and after the primary's server is killed.
+// before and after the primary's server is killed. Then a standby is copied again, and the whole
+// cluster is stopped and started.
 func TestOpenGauss(t *testing.T) {
 	if testing.Short() {
 		t.Skip("servers take their time")
@@ -151,7 +152,8 @@ func TestOpenGauss(t *testing.T) {
 	do("INSERT INTO t VALUES (1)")
 	must(t, syscall.Kill(s.serverPID(first), syscall.SIGKILL))
 	do("INSERT INTO t VALUES (2)")
-	s.primary("", 2)
+	s.damageAndReinit()
+	s.stopAndStart()
 	conn, err := gausspgx.Connect(t.Context(), at)
 	must(t, err)
 	defer conn.Close(t.Context())

@@ -70,7 +70,9 @@ func lookup(name string, isCall bool) (view, bool) {
 	case globalConfig: // used until the table has been created
 		return view{fieldsOf("name value"), 0, func(*env, []any) ([][]any, error) { return nil, nil }}, true
 	case "pg_database":
-		return view{fieldsOf("oid:oid datname"), 0, one(func(*Server) []any { return []any{int64(15000), "postgres"} })}, true
+		return databaseCatalog(), true
+	case "pg_class":
+		return classCatalog(), true
 	case "pg_tables":
 		return view{fieldsOf("schemaname tablename"), 0, tables}, true
 	case "dbe_perf.node_name":

@@ -1,0 +1,65 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"context"
+	"errors"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/datacheck"
+	"github.com/gausskit/gausskit/internal/verify"
+)
+
+// databaseConnector is an engine that opens sessions in any database of its server.
+type databaseConnector interface {
+	ConnectDatabase(ctx context.Context, database string) (*pgx.Conn, error)
+}
+
+// newDataChecker returns the agent that checks the data after a copy, a rewind, a restore or an upgrade.
+func (m *Member) newDataChecker(store dcs.Store) *datacheck.Agent {
+	c := m.Config()
+	return datacheck.New(datacheck.Config{Cluster: c.Cluster, Member: c.Name, RunDir: c.runDir(), Store: store, Check: m.checkData, Logger: m.log.Logger})
+}
+
+func (m *Member) lastPrimary() ha.MemberID { return m.node.Status().Latest.Holder }
+
+// checkData implements [datacheck.Check].
+func (m *Member) checkData(ctx context.Context, only []datacheck.Object) (datacheck.Report, error) {
+	engine, ok := m.engine.(databaseConnector)
+	if !ok {
+		return datacheck.Report{}, errors.New("the engine cannot open a session")
+	}
+	if len(only) == 0 {
+		return checkReport(verify.Quick(ctx, engine.ConnectDatabase))
+	}
+	tables := make([]verify.Table, len(only))
+	for i, o := range only {
+		tables[i] = verify.Table(o)
+	}
+	return checkReport(verify.Tables(ctx, engine.ConnectDatabase, tables))
+}
+
+// checkReport converts a report. A whole database that was not checked counts as an error.
+func checkReport(found verify.Report, err error) (datacheck.Report, error) {
+	var report datacheck.Report
+	for _, f := range found.Findings {
+		finding := datacheck.Finding{Object: datacheck.Object{Database: f.Database, Relation: f.Relation}, Cause: f.Detail}
+		if f.Part != "" {
+			finding.Cause = f.Part + ": " + f.Detail
+		}
+		switch {
+		case f.Damaged():
+			report.Findings = append(report.Findings, finding)
+		case f.Relation != "":
+			report.Skipped = append(report.Skipped, finding)
+		case err == nil:
+			err = errors.New(finding.String())
+		}
+	}
+	return report, err
+}

@@ -1,0 +1,85 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package hosts
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// damagePage overwrites the first page of a relation's file.
+func (l *lab) damagePage(h *host, file string) {
+	f, err := os.OpenFile(filepath.Join(h.dir, "data", file), os.O_WRONLY, 0)
+	must(l, err)
+	defer f.Close()
+	_, err = f.Write(bytes.Repeat([]byte("damaged."), 1024))
+	must(l, err)
+}
+
+// TestOperationsCheckTheirResult follows docs/data-check.md: first a rewound member is damaged, and
+// then the primary from which a member is copied.
+func TestOperationsCheckTheirResult(t *testing.T) {
+	l := newLab(t)
+	if l == nil {
+		return
+	}
+	l.create()
+	old := l.whole()
+	l.onSocket(old, `CREATE TABLE "Old Orders" AS SELECT generate_series(1, 1000) n`)
+	l.onSocket(old, `VACUUM FREEZE "Old Orders"`)
+	file := l.onSocket(old, `CHECKPOINT; SELECT pg_relation_filepath('"Old Orders"')`)
+	l.onSocket(old, "CHECKPOINT") // so that neither recovery nor pg_rewind rewrites the table
+	l.verify("the table was created")
+
+	old.Unplug(t)
+	l.onSocket(old, "SET synchronous_commit = local; CREATE TABLE diverged ()")
+	l.powerOff(old)
+	l.damagePage(old, file)
+	l.verify("a failover")
+	l.boot(old)
+	other := l.allBut(old)[0]
+	l.await(other, 7, "confirms no commits", "status", "--check")
+	l.expect(other, 7, `"Old Orders"`, "status", "--check")
+	l.expect(other, 3, "could not become primary", "switchover", old.name, "-y")
+	l.restartManager(old)
+
+	primary := l.whole()
+	standby := l.allBut(old)[0]
+	if standby == primary {
+		standby = l.allBut(old)[1]
+	}
+	l.powerOff(standby)
+	l.await(primary, 7, "[writes-blocked", "status", "--check")
+	if names := l.onSocket(primary, "SHOW synchronous_standby_names"); strings.Contains(names, old.name) {
+		t.Fatalf("synchronous_standby_names is %q, want it without the damaged %s", names, old.name)
+	}
+	l.expect(primary, 7, "[data-damaged", "status", "--check")
+	l.boot(standby)
+	l.verify("the intact standby returned")
+	l.await(primary, 0, "done", "reinit", old.name, "-y")
+	l.replicating(l.hosts...)
+
+	l.damagePage(primary, file)
+	l.expect(primary, 4, "the data was copied, but its data is damaged", "reinit", old.name, "-y")
+	l.await(primary, 7, "the primary has the same damage", "status", "--check")
+	l.expect(primary, 3, "only intact copy", "reinit", standby.name, "-y")
+	l.powerOff(standby)
+	l.verify("only members with the same damage are left")
+	l.boot(standby)
+	l.await(primary, 0, standby.name+" is the primary", "switchover", standby.name, "-y")
+	l.await(primary, 0, "done", "reinit", primary.name, "-y", "--force")
+	l.await(primary, 0, "done", "reinit", old.name, "-y")
+	l.replicating(l.hosts...)
+	l.verify("the damaged members were copied from the intact one")
+	for _, h := range l.hosts {
+		if rows := l.onSocket(h, `SELECT count(*) FROM "Old Orders"`); rows != "1000" {
+			t.Errorf("%s has %s rows, want 1000", h.name, rows)
+		}
+	}
+}
