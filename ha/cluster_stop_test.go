@@ -4,6 +4,7 @@
 package ha_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -61,5 +62,15 @@ func TestStoppedClusterHasOneAlarm(t *testing.T) {
 	}
 	if got := ha.StatusOf("c1", c).ActiveAlarms(); len(got) != 1 || got[0].Code != ha.AlarmClusterStopped {
 		t.Errorf("the alarms are %+v, want only %s", got, ha.AlarmClusterStopped)
+	}
+}
+
+// A timeline that the records lack makes an election wait for all members, which a pause keeps out.
+func TestPrimaryRecordsTheTimelineOfARestart(t *testing.T) {
+	in := idlePrimary()
+	in.View.Obs.Timeline = in.View.Cluster.Reign.Timeline + 1
+	actions := ha.Decide(in).Actions
+	if !slices.ContainsFunc(actions, func(a ha.Action) bool { return a.Kind == ha.ActReign }) {
+		t.Errorf("the actions are %+v, want one that records the term", actions)
 	}
 }

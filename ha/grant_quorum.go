@@ -289,6 +289,10 @@ func (d grantArbiter) keepReign() {
 		d.resume()
 	case m.ReignRev == 0, d.c.Reign.Quorum && !want && !m.Quorum, rely && !m.Quorum, d.listChanges(), d.c.Reign.Hush != 0 && d.now >= m.Hush && rely == m.Quorum:
 		d.recordReign(rely)
+	case d.c.Reign.Promoted && d.in.View.Obs.Timeline > d.c.Reign.Timeline:
+		// An openGauss server that crashes just after its promotion is promoted again when it restarts.
+		// An unrecorded timeline would look like a restored store, and block the next election.
+		d.recordReign(rely)
 	}
 }
 
