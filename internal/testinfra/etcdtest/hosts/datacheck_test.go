@@ -8,8 +8,10 @@ package hosts
 import (
 	"bytes"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 )
 
@@ -82,4 +84,45 @@ func TestOperationsCheckTheirResult(t *testing.T) {
 			t.Errorf("%s has %s rows, want 1000", h.name, rows)
 		}
 	}
+}
+
+// TestUpgradeAndRestoreAreChecked damages a stopped database. The damage must be found when the
+// database starts with a newer minor release, and when a copy of it is restored.
+func TestUpgradeAndRestoreAreChecked(t *testing.T) {
+	older := os.Getenv("OLDPGBIN")
+	if older == "" {
+		t.Skip("OLDPGBIN is not set to an older minor release")
+	}
+	l := newLab(t)
+	if l == nil {
+		return
+	}
+	h, backup := l.hosts[0], filepath.Join(l.dir, "backup")
+	configure := func(oldNew ...string) {
+		l.write(h, l.memberFile(), append(oldNew, l.storeLine(), "store: {embedded: {}}", "{k: 1, quorum: true}", "{k: 0}")...)
+	}
+	configure("server: {", "server: {programs: "+older+", ")
+	l.boot(h)
+	l.await(h, 0, `"serverVersion"`, "status", "--check", "-o", "json")
+	l.onSocket(h, "CREATE TABLE items AS SELECT generate_series(1, 1000) n")
+	file := l.onSocket(h, "SELECT pg_relation_filepath('items')")
+	l.expect(h, 0, "the cluster is stopped", "stop", "-y")
+	must(t, h.end(syscall.SIGTERM))
+	l.damagePage(h, file)
+	must(t, exec.Command("cp", "-a", filepath.Join(h.dir, "data"), backup).Run())
+
+	configure()
+	l.boot(h)
+	l.await(h, 0, "m1 is the primary", "start", "-y")
+	l.await(h, 7, "public.items", "status", "--check")
+	l.expect(h, 0, "the cluster is stopped", "stop", "-y")
+	l.expect(h, 0, "m1 is the primary", "start", "-y") // damage does not keep the last primary from resuming
+	l.expect(h, 7, "[data-damaged", "status", "--check")
+
+	l.powerOff(h)
+	l.replaceDisk(h)
+	configure("setup:\n", "setup:\n  restore: {run: [/bin/cp, -a, "+backup+"/., .], walCommand: 'cp "+backup+"/pg_wal/%f %p'}\n",
+		"  roles: [", "  #roles: [", "  databases: [", "  #databases: [")
+	l.boot(h)
+	l.await(h, 7, "public.items", "status", "--check")
 }
