@@ -55,6 +55,7 @@ const (
 	AlarmProbeFailed      AlarmCode = "probe-failed"
 	AlarmMemberProblem    AlarmCode = "member-problem"
 	AlarmServerDown       AlarmCode = "server-down"
+	AlarmCrashLoop        AlarmCode = "crash-loop"
 	AlarmNotStreaming     AlarmCode = "not-streaming"
 	AlarmOtherManager     AlarmCode = "other-manager"
 	AlarmRejoinHeld       AlarmCode = "rejoin-held"
@@ -178,6 +179,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmManagerDown, severity: SeverityWarning},
 	{code: AlarmMemberProblem, severity: SeverityWarning},
 	{code: AlarmProbeFailed, severity: SeverityWarning},
+	{code: AlarmCrashLoop, severity: SeverityWarning},
 	{code: AlarmServerDown, severity: SeverityWarning},
 	{code: AlarmNotStreaming, severity: SeverityWarning},
 	{code: AlarmNoCandidate, severity: SeverityWarning},

@@ -207,8 +207,13 @@ type Replication struct {
 	// samenet. PostgreSQL only. Default samehost and samenet.
 	Networks []string `json:"networks,omitempty" yaml:"networks,omitempty"`
 	// Params are additional libpq parameters for replication connections, such as sslmode,
-	// sslrootcert, sslcert and sslkey. PostgreSQL only. Default sslmode: prefer.
+	// sslrootcert, sslcert and sslkey. If sslmode is require or stricter, the members' pg_hba.conf rule
+	// matches only TLS connections. PostgreSQL only. Default sslmode: prefer.
 	Params map[string]string `json:"params,omitempty" yaml:"params,omitempty"`
+	// ClientCert is verify-ca or verify-full to require a client certificate from the replication user,
+	// in addition to its password. The member presents sslcert and sslkey from params. PostgreSQL only.
+	// Default: no certificate is required.
+	ClientCert string `json:"clientCert,omitempty" yaml:"clientCert,omitempty"`
 	// Peers are the other members of the cluster. openGauss requires this list; PostgreSQL does not
 	// use it.
 	Peers []Peer `json:"peers,omitempty" yaml:"peers,omitempty"`

@@ -114,7 +114,8 @@ func (k *checker) postgresParameters() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	cfg := k.c.postgres()
-	cfg.Parameters = k.c.ServerValues().Parameters
+	values := k.c.ServerValues()
+	cfg.Parameters, cfg.Access = values.Parameters, values.Access
 	if err := cfg.CheckParameters(ctx); cfg.BinDir != "" || !errors.Is(err, postgres.ErrNoPostgres) {
 		k.take(err, engineKeys)
 	}

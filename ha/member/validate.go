@@ -194,7 +194,7 @@ func (k *checker) engine() {
 		for key, is := range map[string]bool{
 			"replication.networks": len(c.Replication.Networks) > 0, "replication.params": len(c.Replication.Params) > 0,
 			"server.superuser": c.Server.Superuser != "", "server.upgradePrograms": c.Server.UpgradePrograms != "", "server.copyInPlace": c.Server.CopyInPlace, "server.copy": len(c.Server.Copy.Run) > 0,
-			"setup.program": len(c.Setup.Program.Run) > 0,
+			"setup.program": len(c.Setup.Program.Run) > 0, "replication.clientCert": c.Replication.ClientCert != "",
 		} {
 			k.add(is, key, "has no effect with openGauss")
 		}

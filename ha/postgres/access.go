@@ -315,6 +315,11 @@ func (e *Engine) setAccess(ctx context.Context, next []string) error {
 	if err != nil {
 		return fmt.Errorf("configuration: %w", err)
 	}
+	if srv.pid == 0 { // a running server checks the rules itself, below
+		if err := e.checkStart(ctx, e.conf.Parameters(), next); err != nil {
+			return err
+		}
+	}
 	old := e.conf.SwapAccess(next)
 	undo := func(err error) error {
 		e.conf.SwapAccess(old)
@@ -339,15 +344,4 @@ func (e *Engine) setAccess(ctx context.Context, next []string) error {
 	}
 	e.log.Info("changed pg_hba.conf", zap.Int("rules", len(next)))
 	return e.local.reloadAll(ctx, srv)
-}
-
-// memberRules returns the pg_hba.conf rules for the manager and the members.
-func (c Config) memberRules() []string {
-	lines := []string{fmt.Sprintf("local all %s peer map=gausskit", c.Superuser)}
-	for _, n := range c.Replication.Networks {
-		// Queries and pg_rewind use database postgres, or template1 if that is missing. All other
-		// connections are replication connections.
-		lines = append(lines, fmt.Sprintf("host replication,%s,%s %s %s scram-sha-256", defaultDatabase, fallbackDatabase, c.Replication.User, n))
-	}
-	return lines
 }

@@ -127,8 +127,13 @@ type Replication struct {
 	// all, samehost or samenet. Default samehost and samenet.
 	Networks []string
 	// Params holds additional libpq parameters for these connections: sslmode, sslrootcert, sslcert
-	// and sslkey. Default sslmode=prefer.
+	// and sslkey. Default sslmode=prefer. If sslmode is require or stricter and the server has ssl on,
+	// the members' pg_hba.conf rule matches only TLS connections.
 	Params map[string]string
+	// ClientCert is verify-ca or verify-full to require a client certificate from User, in addition to
+	// the password. It needs sslcert and sslkey in Params, and the server setting ssl_ca_file. With
+	// verify-full, the certificate's common name must be User. Default: no certificate is required.
+	ClientCert string
 }
 
 // Secret is a string that is masked when printed.
@@ -266,6 +271,7 @@ func (r Replication) validate(v *problems, superuser string) {
 		v.add("Replication.User", "%q is the superuser; use a separate role for replication", r.User)
 	}
 	v.path("Replication.PassFile", r.PassFile)
+	r.validateClientCert(v)
 	if strings.ContainsAny(string(r.Password), "\x00\n\r") {
 		v.add("Replication.Password", "contains a newline or NUL byte")
 	}

@@ -64,6 +64,8 @@ type Engine struct {
 	asker            *asker
 	replies          replies
 
+	crashes engine.CrashLoop
+
 	storedTimeline atomic.Uint32 // ha.StartSpec.Timeline of the last start
 	logs           sync.Once     // starts limitLogSize
 	supervisor     sync.Once     // runs checkSupervisor
@@ -120,7 +122,7 @@ func assemble(cfg Config) *Engine {
 	e.stream = postmaster.NewStream(e.tasks.ctx, &e.tasks.workers)
 
 	e.dir = &pgdata.Dir{DataDir: cfg.DataDir, RunDir: cfg.RunDir, Log: log}
-	e.conf = pgconf.New(e.dir, pgconf.Options{Superuser: cfg.Superuser, MemberRules: cfg.memberRules(), Access: cfg.Access, Parameters: cfg.Parameters})
+	e.conf = pgconf.New(e.dir, pgconf.Options{Superuser: cfg.Superuser, MemberRules: cfg.memberRules, Access: cfg.Access, Parameters: cfg.Parameters})
 	e.passFile = pgconf.NewPassFile(e.dir, cfg.Replication.PassFile, cfg.Replication.User, string(cfg.Replication.Password))
 	e.programs = &programs{cfg: &e.cfg, dir: e.dir, log: log}
 	e.control = pgdata.NewControlFile(e.dir, e.programs.controlData)

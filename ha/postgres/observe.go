@@ -47,6 +47,8 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 		srv.dirErr, srv.displaced = derr, srv.pid != 0
 	}
 	o.Running = srv.runs()
+	e.noteExit()
+	defer e.crashes.Report(&o)
 	defer e.restore.Report(&o, e.conf.Parameters())
 	defer func() {
 		e.local.streaming.Store(o.Streaming)

@@ -32,9 +32,9 @@ var ErrNotManaged = errors.New("the server's configuration is not managed yet")
 // effect when it returns, and no session is interrupted. It returns the sorted names of all
 // settings that are waiting for a restart ([ha.Admin.Restart]).
 //
-// The parameters are validated as in [New], and also by the postgres program. If one is unknown or
-// invalid, SetParameters returns an error and changes nothing. A stopped server gets the parameters
-// at its next start.
+// The parameters are validated as in [New], and by a trial start of the postgres program. If one is
+// unknown or invalid, or the running server does not take it, SetParameters returns an error and
+// changes nothing. A stopped server gets the parameters at its next start.
 //
 // The change lasts only as long as this engine. When your program restarts, it must pass the
 // parameters in its Config and, if the server kept running, call SetParameters with them too. That
@@ -74,13 +74,16 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 	if err := e.programs.checkParameters(ctx, next); err != nil {
 		return nil, err
 	}
-	if err := e.writeParameters(next); err != nil {
+	if err := e.checkStart(ctx, next, e.conf.Access()); err != nil {
 		return nil, err
 	}
-	if srv.pid == 0 {
-		return nil, nil
+	if !maps.Equal(next, e.conf.Parameters()) {
+		e.crashes.Reconfigured()
 	}
-	if err := e.local.reloadAll(ctx, srv); err != nil {
+	if srv.pid == 0 {
+		return nil, e.writeParameters(next)
+	}
+	if err := e.applyParameters(ctx, srv, next); err != nil {
 		return nil, err
 	}
 	return e.local.waitingSettings(ctx)
@@ -114,6 +117,10 @@ func (e *Engine) writeParameters(next map[string]string) error {
 	if err := e.writeRole(d); err != nil {
 		e.conf.SwapParameters(old)
 		return err
+	}
+	if err := e.conf.WriteRules(); err != nil { // the members' rules depend on ssl
+		e.conf.SwapParameters(old)
+		return errors.Join(err, e.writeRole(d))
 	}
 	e.log.Info("changed the server's parameters", zap.Strings("settings", differing(old, next)))
 	return nil
@@ -216,7 +223,7 @@ func (s *localServer) waitingSettings(ctx context.Context) (names []string, err 
 		names, err = pgx.CollectRows(rows, pgx.RowTo[string])
 		return err
 	})
-	if notAcceptingConnections(err) {
+	if notAcceptingConnections(err) || transient(err) {
 		return nil, nil
 	}
 	return names, uncertain(err)

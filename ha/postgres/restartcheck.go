@@ -23,8 +23,8 @@ import (
 
 // CheckRestart implements ha.RestartChecker. The postgres program parses the settings as it would
 // at startup, and the running server identifies the invalid lines and parses pg_hba.conf again.
-// Problems that appear only during startup, such as insufficient memory or an unreadable
-// certificate, are not detected.
+// A trial start then finds errors in the TLS files, the log directory and pg_ident.conf. Insufficient
+// memory and a library that fails to load are not detected.
 func (e *Engine) CheckRestart(ctx context.Context) error {
 	return e.do(ctx, "check restart", e.checkRestart)
 }
@@ -65,7 +65,11 @@ func (e *Engine) checkRestart(ctx context.Context) error {
 		wrong = append(wrong, missingLibraries("shared_preload_libraries", told.libDir, libraries)...)
 	}
 	if len(wrong) == 0 {
-		return nil
+		fault := e.nextStartFault(ctx)
+		if fault == "" {
+			return nil
+		}
+		wrong = []string{fault}
 	}
 	return fmt.Errorf("%w: %s", ha.ErrWouldNotStart, strings.Join(wrong, "; "))
 }

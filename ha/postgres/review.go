@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
@@ -27,7 +28,8 @@ import (
 
 // CheckParameters validates c.Parameters with the installed postgres program. It also reports values
 // that contradict each other, and libraries and certificates that this host lacks. It needs no
-// database and changes nothing. The error has one line per problem, like that of [Config.Validate].
+// database and changes nothing. If there is a database, it also tests whether the server would start
+// with c.Parameters and c.Access. The error has one line per problem, like that of [Config.Validate].
 //
 // If BinDir is empty and PostgreSQL is not installed, the error matches [ErrNoPostgres].
 func (c Config) CheckParameters(ctx context.Context) error {
@@ -45,7 +47,13 @@ func (c Config) CheckParameters(ctx context.Context) error {
 	if err != nil {
 		return e.failed("check parameters", err)
 	}
-	for _, problem := range slices.Concat(found, contradictions(e.conf.Parameters(), e.conf.Setting), e.missingFiles()) {
+	found = slices.Concat(found, contradictions(e.conf.Parameters(), e.conf.Setting), e.missingFiles())
+	if len(found) == 0 {
+		if found, err = e.startProblems(ctx, c.Parameters, c.Access); err != nil {
+			return e.failed("check parameters", err)
+		}
+	}
+	for _, problem := range found {
 		v.add("Parameters", "%s", problem)
 	}
 	return errors.Join(v.list...)
@@ -138,7 +146,6 @@ func contradictions(parameters map[string]string, setting func(string) string) (
 		}
 		return standard
 	}
-	isOn := func(text string) bool { on, _ := guc.Bool(text); return on }
 	reserved := number(setting("superuser_reserved_connections"), 3) + number(setting("reserved_connections"), 0)
 	add(number(setting("max_connections"), 100) <= reserved, "max_connections must exceed the %d reserved connections, or the server does not start", reserved)
 	add(number(parameters["max_wal_senders"], 2) < 2, "max_wal_senders must be at least 2, or no standby can copy the database")
@@ -221,6 +228,10 @@ func (e *Engine) Review(ctx context.Context, parameters map[string]string, rules
 			overridden = append(overridden, name)
 		case contexts[name] == "postmaster":
 			restart = append(restart, name)
+		case given && answers && isTriedInSession(name, contexts[name]):
+			if err := e.local.trySession(ctx, name, parameters[name]); err != nil {
+				v.add("Parameters", "%s is rejected by a new session: %s", name, serverMessage(err))
+			}
 		}
 	}
 	if answers && !slices.Equal(rules, e.conf.Access()) {
@@ -228,6 +239,14 @@ func (e *Engine) Review(ctx context.Context, parameters map[string]string, rules
 		err = e.do(ctx, "check rules", func(ctx context.Context) error { return e.checkRules(ctx, v, rules, ssl) })
 	}
 	return restart, overridden, errors.Join(append(v.list, err)...)
+}
+
+// serverMessage returns the server's part of an error, which is the same on all members.
+func serverMessage(err error) string {
+	if answer, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return answer.Message
+	}
+	return err.Error()
 }
 
 // checkRules uses the running server to validate rules. The server parses only its own pg_hba.conf,

@@ -21,6 +21,11 @@ import (
 // settings returns the content of the managed file. The user's Parameters override the engine's
 // defaults; New has already rejected those that may not be overridden.
 func (e *Engine) settings(d pgconf.RoleSettings) (map[string]string, error) {
+	return e.settingsWith(e.conf.Parameters(), d)
+}
+
+// settingsWith is like settings for other Parameters.
+func (e *Engine) settingsWith(parameters map[string]string, d pgconf.RoleSettings) (map[string]string, error) {
 	s := map[string]string{
 		"wal_level":             "replica",
 		"max_wal_senders":       "10",
@@ -54,7 +59,7 @@ func (e *Engine) settings(d pgconf.RoleSettings) (map[string]string, error) {
 	} else {
 		s["wal_keep_segments"] = "16"
 	}
-	maps.Copy(s, e.conf.Parameters())
+	maps.Copy(s, parameters)
 	maps.Copy(s, map[string]string{
 		"port":                      strconv.Itoa(e.cfg.Port),
 		"listen_addresses":          e.cfg.Listen,

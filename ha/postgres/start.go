@@ -32,6 +32,10 @@ import (
 // standby and then promotes it. Otherwise the server would write WAL on a timeline that its old
 // primary may have extended.
 func (e *Engine) Start(ctx context.Context, spec ha.StartSpec) error {
+	e.noteExit()
+	if err := e.crashes.Wait(ctx); err != nil {
+		return e.failed("start", err)
+	}
 	start := func() error {
 		return e.do(ctx, "start", func(ctx context.Context) error { return e.start(ctx, spec) })
 	}
@@ -280,6 +284,7 @@ func (e *Engine) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.Star
 	if err != nil {
 		return fmt.Errorf("postgres: %w", err)
 	}
+	e.noteExit()
 	e.procs.child.Started(pid)
 	e.recordServer(pid)
 	e.archive.FlushBacklog()
@@ -296,6 +301,7 @@ func (e *Engine) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.Star
 	if err := e.explainExit(e.awaitConnection(ctx, mode), begin); err != nil {
 		return err
 	}
+	e.crashes.Started(begin)
 	e.log.Info("started the server", zap.Int("pid", pid), zap.Bool("standby", mode == ha.StartStandby), zap.String("upstream", string(d.Upstream.Member)))
 	return nil
 }

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // A full copy discards the data directory and may take hours, so it is used only for unrecoverable
@@ -67,4 +69,15 @@ func (e *Engine) explainExit(err error, begin int64) error {
 		return err
 	}
 	return fmt.Errorf("%w: %w", errExited, e.startFailure(nil, begin))
+}
+
+// noteExit records whether the server that this engine started has crashed.
+func (e *Engine) noteExit() {
+	ended, exit := e.procs.child.Reap(serverPrograms()[0])
+	e.crashes.Update(ended, exit, func(from int64) string {
+		if log := e.dir.ReadServerLog(from); strings.Contains(log, "redirecting log output") {
+			return log // includes the end of the collector's file
+		}
+		return engine.ReadLogEnd(e.LogFile(), from)
+	})
 }

@@ -108,6 +108,18 @@ func OpenLog(path string, owner atomicfile.Owner) (*os.File, int64, error) {
 	return f, info.Size(), nil
 }
 
+// ReadLogEnd returns up to the last 64 KiB of a log after the given offset, or "" if it is unreadable.
+func ReadLogEnd(path string, begin int64) string {
+	info, err := os.Stat(path)
+	if err != nil {
+		return ""
+	}
+	text, _ := ReadLog(path, max(begin, info.Size()-maxLogRead)) // a partial text is still useful
+	return text
+}
+
+const maxLogRead = 64 << 10
+
 // ReadLog returns up to 64 KiB of a log, starting at the given offset.
 func ReadLog(path string, begin int64) (string, error) {
 	f, err := os.Open(path)
@@ -115,7 +127,6 @@ func ReadLog(path string, begin int64) (string, error) {
 		return "", err
 	}
 	defer f.Close()
-	const limit = 64 << 10
-	text, err := io.ReadAll(io.NewSectionReader(f, begin, limit))
+	text, err := io.ReadAll(io.NewSectionReader(f, begin, maxLogRead))
 	return string(text), err
 }

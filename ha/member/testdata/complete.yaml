@@ -28,7 +28,8 @@ replication:
   user: gausskit
   password: {file: /etc/gausskit/replication-password}
   networks: [10.0.0.0/24]
-  params: {sslmode: verify-full, sslrootcert: /etc/gausskit/db-ca.pem}
+  params: {sslmode: verify-full, sslrootcert: /etc/gausskit/db-ca.pem, sslcert: /etc/gausskit/replication.pem, sslkey: /etc/gausskit/replication.key}
+  clientCert: verify-full
 
 server:
   listen: "*"
@@ -36,6 +37,7 @@ server:
     shared_buffers: 8GB
     max_connections: 300
     ssl: on
+    ssl_ca_file: /etc/gausskit/db-ca.pem
   access:
     - hostssl orders app 10.0.0.0/8 scram-sha-256
     - hostssl all admins 10.1.0.0/16 scram-sha-256

@@ -4,6 +4,7 @@
 package pgconf
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/guc"
 )
 
 // IncludeLine makes postgresql.conf include the managed file.
@@ -105,7 +107,10 @@ func (cf *Files) WriteRules() error {
 }
 
 // hbaLines returns the pg_hba.conf rules for the manager, the members and clients.
-func (cf *Files) hbaLines() []string { return slices.Concat(cf.memberRules, cf.Access()) }
+func (cf *Files) hbaLines() []string {
+	tls, _ := guc.Bool(cmp.Or(cf.AutoSetting("ssl"), cf.Setting("ssl")))
+	return slices.Concat(cf.memberRules(tls), cf.Access())
+}
 
 // identLines returns the pg_ident.conf lines that map root and the server's user to the superuser
 // on the Unix socket.

@@ -14,9 +14,9 @@ import (
 // Options holds the part of the engine's configuration that is written to the files.
 type Options struct {
 	Superuser   string
-	MemberRules []string          // pg_hba.conf rules for the manager and the members
-	Access      []string          // pg_hba.conf rules for clients
-	Parameters  map[string]string // settings that override the user's files
+	MemberRules func(tls bool) []string // pg_hba.conf rules for the manager and the members, with ssl on or off
+	Access      []string                // pg_hba.conf rules for clients
+	Parameters  map[string]string       // settings that override the user's files
 }
 
 // Files is the set of configuration files in a data directory.
@@ -24,7 +24,7 @@ type Files struct {
 	dir         *pgdata.Dir
 	log         *zap.Logger
 	superuser   string
-	memberRules []string
+	memberRules func(tls bool) []string
 	params      atomic.Pointer[map[string]string]
 	access      atomic.Pointer[[]string]
 }

@@ -4,6 +4,7 @@
 package pgconf
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -38,6 +39,31 @@ func (cf *Files) settingIn(name string, files ...string) string {
 
 // readSetting is like settingIn but ignores Parameters.
 func (cf *Files) readSetting(name string, files ...string) (value string) {
+	cf.eachSetting(files, func(n, v string) {
+		if n == name {
+			value = v
+		}
+	})
+	return value
+}
+
+// Effective returns the settings that a server would read if the managed file held the given ones.
+func (cf *Files) Effective(managed map[string]string) map[string]string {
+	all := map[string]string{}
+	set := func(name, value string) {
+		if !strings.HasPrefix(name, "include") {
+			all[name] = value
+		}
+	}
+	cf.eachSetting([]string{MainFile}, set)
+	maps.Copy(all, managed)
+	cf.eachSetting([]string{AutoFile}, set)
+	return all
+}
+
+// eachSetting visits the settings and directives of the user's files, in the order in which the server
+// reads them.
+func (cf *Files) eachSetting(files []string, visit func(name, value string)) {
 	var read func(path string, above []string)
 	read = func(path string, above []string) {
 		// Skip the managed file, which holds the Parameters of the last start.
@@ -50,8 +76,8 @@ func (cf *Files) readSetting(name string, files ...string) (value string) {
 		}
 		for line := range strings.Lines(string(text)) {
 			n, v, err := parseLine(strings.TrimRight(line, "\n"))
-			if err == nil && n == name {
-				value = v
+			if err == nil && n != "" {
+				visit(n, v)
 			}
 			for _, file := range included(path, n, v) {
 				read(file, append(above, path))
@@ -61,7 +87,6 @@ func (cf *Files) readSetting(name string, files ...string) (value string) {
 	for _, file := range files {
 		read(cf.dir.Path(file), nil)
 	}
-	return value
 }
 
 // AutoSetting returns the value of a setting in postgresql.auto.conf.
