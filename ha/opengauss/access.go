@@ -58,14 +58,18 @@ func (e *Engine) admitClients(h *conf.HBA, before []string) error {
 			return err
 		}
 		for _, rule := range old {
-			h.Unset(rule)
+			h.Remove(rule)
+			h.Unset(rule) // in case the engine's line was edited
 		}
+		restoreRules(h)
 	}
+	replaceRules(h, next)
 	for i, rule := range slices.Backward(next) { // in reverse, because each rule is inserted before the later ones
 		if err := h.SetBefore(rule, isOneOf(next[i+1:])); err != nil {
 			return err
 		}
 	}
+	e.lowerDefaultRules(h, next)
 	return nil
 }
 

@@ -55,6 +55,7 @@ type Engine struct {
 	note      engine.Note
 	records   engine.Note
 	child     postmaster.Child
+	crashes   engine.CrashLoop
 	server    engine.Seen
 	seen      lastSeen
 	inspector engine.Inspector

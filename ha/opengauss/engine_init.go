@@ -70,7 +70,7 @@ func (e *Engine) init(ctx context.Context) error {
 	if err := os.Chmod(e.cfg.DataDir, 0o700); err != nil {
 		return err
 	}
-	if err := errors.Join(e.mark(brokenMarker, initMark), e.aboutToServe()); err != nil {
+	if err := errors.Join(e.mark(brokenMarker, initMark), e.aboutToServe(), e.recordParameters(nil)); err != nil {
 		return err
 	}
 	e.log.Info("initializing a new database", zap.String("data", e.cfg.DataDir)) // it can take minutes, with no other log output

@@ -40,7 +40,7 @@ func (e *Engine) inherit(ctx context.Context, up ha.Upstream) error {
 	f, sampled := e.sampleConf()
 	theirs, err := e.settingsOf(ctx, up)
 	if err == nil {
-		err = e.adopt(f, theirs)
+		err = errors.Join(e.adopt(f, theirs), e.adoptOriginals(ctx, up, f))
 		e.adoptExtensionSettings(ctx, up, f, sampled)
 	}
 	switch {
@@ -53,6 +53,9 @@ func (e *Engine) inherit(ctx context.Context, up ha.Upstream) error {
 			zap.String("upstream", string(up.Member)), zap.Error(err))
 		f = conf.Parse(confFile, "pgxc_node_name = '"+nodeName+"'\n")
 	}
+	if err := e.recordParameters(nil); err != nil { // the record describes the former file
+		return err
+	}
 	return atomicfile.Write(e.path(confFile), []byte(f.String()), 0o600, e.owner)
 }
 
@@ -63,7 +66,11 @@ func (e *Engine) isBare(f *conf.File) bool {
 		return false
 	}
 	for s := range f.Settings() {
-		if _, ours := written[s.Name]; !ours && !isManaged(s.Name) && s.Name != nodeParameter && s.Name != pruneParameter {
+		_, ours := written[s.Name]
+		if ours || isManaged(s.Name) || strings.HasPrefix(s.Name, originalPrefix) {
+			continue
+		}
+		if s.Name != nodeParameter && s.Name != pruneParameter {
 			return false
 		}
 	}
@@ -159,7 +166,7 @@ func (e *Engine) settingsOf(ctx context.Context, up ha.Upstream) ([]Guc, error) 
 // server of this release from starting.
 func (e *Engine) adopt(f *conf.File, theirs []Guc) error {
 	for _, s := range theirs {
-		if belongsToMember(s) || isManaged(s.Name) || !e.knows(s.Name) {
+		if belongsToMember(s) || isManaged(s.Name) || !e.knows(s.Name) || strings.HasPrefix(s.Name, originalPrefix) {
 			continue
 		}
 		if err := f.Set(s.Name, s.Value); err != nil {

@@ -35,7 +35,8 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	if derr != nil && srv.blind == nil { // responses from memory do not prove that the server can write
 		srv.blind, srv.astray = derr, srv.pid != 0
 	}
-	e.reap()
+	e.noteExit()
+	defer e.crashes.Report(&o)
 	o.Running = srv.runs()
 	if srv.astray {
 		e.observeAstray(ctx, srv, &o)

@@ -11,6 +11,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"go.uber.org/zap"
@@ -18,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
 // parameters returns the values last passed to SetParameters, or Config.Parameters if it has not
@@ -26,11 +28,12 @@ func (e *Engine) parameters() map[string]string { return *e.params.Load() }
 
 // SetParameters replaces all of [Config].Parameters while the server is running. Reloadable
 // settings take effect before the call returns, and no session is interrupted. Omitted parameters
-// revert to the server's defaults. It returns the names of all settings whose new value requires a
-// restart ([ha.Admin.Restart]).
+// revert to the lines that postgresql.conf had before. It returns the names of all settings whose
+// new value requires a restart ([ha.Admin.Restart]).
 //
-// The parameters are validated as in [New], and against the server's release. After an error
-// nothing has changed. A stopped server gets the parameters when it starts.
+// The parameters are validated as in [New], and by the gaussdb program. A value that the running
+// server does not take is an error too. After an error nothing has changed. A server that is stopped
+// or accepts no sessions gets the parameters when it starts.
 //
 // The parameters apply only to this Engine. A restarted program must pass them in its Config and,
 // if the server kept running, also call SetParameters, which does nothing if they are already in
@@ -69,108 +72,133 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 	if srv.astray {
 		return nil, errAstray
 	}
-	want, err := e.isolatedValues(next)
+	change, err := e.planParameters(ctx, next)
 	if err != nil {
 		return nil, err
 	}
-	dropped, err := e.droppedParameters(want)
+	var before map[string]Row
+	if srv.pid != 0 && len(change.values) > 0 {
+		before, _ = e.runningSettings(ctx) // nil if the server does not answer
+	}
+	undo, err := e.writeParameters(ctx, next)
 	if err != nil {
 		return nil, err
 	}
-	old := ownValues(e.parameters())
-	for _, name := range dropped {
-		old[name] = ""
-	}
-	changed, err := e.writeParameters(ctx, old, want)
-	if err != nil {
-		return nil, err
-	}
-	e.params.Store(&next)
-	if err := e.recordParameters(next); err != nil {
-		return nil, uncertain(err)
+	if len(change.values) > 0 {
+		e.crashes.Reconfigured()
+		e.log.Info("changed the server's parameters", zap.Strings("settings", slices.Sorted(maps.Keys(change.values))))
 	}
 	if srv.pid == 0 {
 		return nil, nil
 	}
-	if len(changed) > 0 {
-		e.log.Info("changed the server's parameters", zap.Strings("settings", changed))
-		// This session never sees the new value if a user or database setting overrides it.
-		const limit = 10 * time.Second
-		ctx, cancel := context.WithTimeout(ctx, limit)
-		defer cancel()
-		set := slices.DeleteFunc(slices.Clone(changed), func(name string) bool { _, ok := want[name]; return !ok })
-		if err := e.reload(ctx, want, set); err != nil {
-			return nil, err
+	if len(change.values) > 0 {
+		if before == nil { // the server may be crashing, and these values may be the remedy
+			return nil, postmaster.Signal(srv.pid, syscall.SIGHUP)
+		}
+		if err := e.proveReload(ctx, srv.pid, change, before); err != nil {
+			return nil, errors.Join(err, undo(), postmaster.Signal(srv.pid, syscall.SIGHUP))
 		}
 	}
-	return e.pendingRestart(ctx, srv.pid)
+	waiting, err := e.pendingRestart(ctx, srv.pid)
+	if err != nil && ctx.Err() == nil {
+		if _, down := e.client.State(ctx); down != nil {
+			return nil, nil // like a stopped server, it gets the parameters at its next start
+		}
+	}
+	return waiting, err
 }
 
 // parametersRecord is a file in the run directory. It lists the parameters that the engine has
 // written, so that the next engine can remove those that are no longer configured.
 const parametersRecord = "parameters"
 
-// droppedParameters returns the parameters that the engine wrote earlier but that are no longer
-// configured. It never includes the node name, because tablespaces depend on that name.
-func (e *Engine) droppedParameters(want map[string]string) ([]string, error) {
+// writtenParameters returns the names in parametersRecord.
+func (e *Engine) writtenParameters() ([]string, error) {
 	text, err := os.ReadFile(e.runPath(parametersRecord))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	kept := append(slices.Collect(maps.Keys(want)), "pgxc_node_name")
-	return slices.DeleteFunc(strings.Fields(string(text)), func(name string) bool {
-		return slices.ContainsFunc(kept, func(k string) bool { return strings.EqualFold(k, name) })
-	}), nil
+	return strings.Fields(string(text)), nil
 }
 
 func (e *Engine) recordParameters(parameters map[string]string) error {
-	if len(parameters) == 0 {
+	return e.recordNames(slices.Sorted(maps.Keys(parameters)))
+}
+
+func (e *Engine) recordNames(names []string) error {
+	if len(names) == 0 {
 		return atomicfile.Remove(e.runPath(parametersRecord))
 	}
-	text := strings.Join(slices.Sorted(maps.Keys(parameters)), "\n") + "\n"
+	if err := e.makeDir(e.cfg.RunDir); err != nil {
+		return err
+	}
+	text := strings.Join(names, "\n") + "\n"
 	return atomicfile.Write(e.runPath(parametersRecord), []byte(text), 0o600, e.owner)
 }
 
-// writeParameters replaces the old values in the file with the new ones, and returns the names
-// whose values changed. It rejects values that would prevent the server from starting.
-func (e *Engine) writeParameters(ctx context.Context, old, next map[string]string) (changed []string, err error) {
-	names := slices.Collect(maps.Keys(next))
-	for name := range old {
-		if _, ok := next[name]; !ok {
-			names = append(names, name)
-		}
+// writeParameters writes the parameters to the file and makes them the engine's. It returns a function
+// that reverses this.
+func (e *Engine) writeParameters(ctx context.Context, next map[string]string) (undo func() error, err error) {
+	written, err := e.writtenParameters()
+	if err != nil {
+		return nil, err
 	}
-	slices.Sort(names)
+	var before string
 	err = conf.Edit(ctx, e.path(confFile), func(f *conf.File) error {
-		changed = nil
-		set := func(name, value string) error {
-			f.Spell(name)
-			if is, ok := f.Get(name); ok && sameSetting(name, is.Value, value) {
-				return nil
-			}
-			changed = append(changed, name)
-			return f.Set(name, value)
+		before = f.String()
+		return e.editParameters(f, next, written)
+	})
+	if err != nil {
+		return nil, err
+	}
+	old := e.params.Swap(&next)
+	undo = func() error {
+		const timeout = 5 * time.Second // the change may have failed because ctx is done
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
+		defer cancel()
+		e.params.Store(old)
+		return errors.Join(e.recordNames(written), conf.Edit(ctx, e.path(confFile), func(f *conf.File) error {
+			*f = *conf.Parse(f.Name(), before)
+			return nil
+		}))
+	}
+	if err := e.recordParameters(next); err != nil {
+		return nil, errors.Join(err, undo())
+	}
+	return undo, nil
+}
+
+// editParameters sets the parameters in a file, and restores the lines of those that are no longer
+// configured. It rejects values that package conf knows to prevent the server from starting.
+func (e *Engine) editParameters(f *conf.File, next map[string]string, written []string) error {
+	want, err := e.isolatedValues(next)
+	if err != nil {
+		return err
+	}
+	endOverrides(f, want, written)
+	beginOverrides(f, next, written)
+	for _, name := range slices.Sorted(maps.Keys(want)) {
+		f.Spell(name)
+		if is, ok := f.Get(name); ok && sameSetting(name, is.Value, want[name]) {
+			continue
 		}
-		for _, name := range names {
-			value, ok := next[name]
-			if ok {
-				if err := set(name, value); err != nil {
-					return err
-				}
-			} else if f.Unset(name) > 0 {
-				changed = append(changed, name)
-			}
-		}
-		c, err := conf.LoadFunc(f.Name(), func(path string) ([]byte, error) {
-			if path == f.Name() {
-				return []byte(f.String()), nil
-			}
-			return os.ReadFile(path)
-		})
-		if err != nil {
+		if err := f.Set(name, want[name]); err != nil {
 			return err
 		}
-		return e.judge(c)
+	}
+	c, err := withIncludes(f)
+	if err != nil {
+		return err
+	}
+	return e.judge(c)
+}
+
+// withIncludes loads the configuration that would result if the file were saved.
+func withIncludes(f *conf.File) (*conf.Config, error) {
+	return conf.LoadFunc(f.Name(), func(path string) ([]byte, error) {
+		if path == f.Name() {
+			return []byte(f.String()), nil
+		}
+		return os.ReadFile(path)
 	})
-	return changed, err
 }

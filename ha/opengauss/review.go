@@ -11,13 +11,14 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
 // Review validates parameters and pg_hba.conf rules as replacements for the current ones, without
 // applying them. It returns the changed parameters that need a restart. A running server supplies
-// the types and ranges of its parameters. For a stopped server, only the tables of package conf are
-// used.
+// the types and ranges of its parameters. If there is a database, the gaussdb program parses the
+// resulting file.
 func (e *Engine) Review(ctx context.Context, parameters map[string]string, rules, changed []string) (restart []string, err error) {
 	v, next := &problems{}, e.cfg
 	next.Parameters = parameters
@@ -29,6 +30,11 @@ func (e *Engine) Review(ctx context.Context, parameters map[string]string, rules
 	}
 	if err := e.lintParameters(parameters); err != nil || len(changed) == 0 {
 		return nil, err
+	}
+	if state, _ := e.dataState(); state == ha.DataPresent { // otherwise the file is yet to be written
+		if _, err := e.planParameters(ctx, parameters); err != nil {
+			v.add("Parameters", "%w", err)
+		}
 	}
 	rows := map[string]Row{}
 	if all, err := e.client.look(ctx, "SELECT name, context, unit, vartype, min_val, max_val FROM pg_settings"); err == nil {

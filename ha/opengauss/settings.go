@@ -170,11 +170,9 @@ func (e *Engine) configure(ctx context.Context, d duty) (changed map[string]stri
 	if err != nil {
 		return nil, err
 	}
-	var dropped []string // on a running server, SetParameters removes dropped parameters and reloads
-	if d.starts {
-		if dropped, err = e.droppedParameters(want); err != nil {
-			return nil, err
-		}
+	written, err := e.writtenParameters()
+	if err != nil {
+		return nil, err
 	}
 	if name := e.tablespaceNodeName(); d.starts && name != "" && want[nodeParameter] == "" {
 		want[nodeParameter] = name
@@ -182,9 +180,10 @@ func (e *Engine) configure(ctx context.Context, d duty) (changed map[string]stri
 	var timeout string
 	edit := func(f *conf.File) error {
 		changed = map[string]string{}
-		for _, name := range dropped {
-			f.Unset(name)
+		if d.starts { // on a running server, SetParameters removes dropped parameters and reloads
+			endOverrides(f, want, written)
 		}
+		beginOverrides(f, e.parameters(), written)
 		want := maps.Clone(want)
 		placeChannels(f, want, d)
 		if own, _ := channelsInMap(want, ownChannel); own.hasHeartbeat() {
@@ -234,10 +233,10 @@ func (e *Engine) lint() error {
 }
 
 // CheckRestart implements ha.RestartChecker. It runs the same checks on postgresql.conf as Start,
-// but skips the settings that Start rewrites. It cannot find problems that appear only when the
-// server starts.
+// but skips the settings that Start rewrites. The gaussdb program then parses the file. Problems that
+// appear only later in a start, such as insufficient memory, are not found.
 func (e *Engine) CheckRestart(ctx context.Context) error {
-	return e.do(ctx, "check restart", func(context.Context) error {
+	return e.do(ctx, "check restart", func(ctx context.Context) error {
 		c, err := conf.Load(e.path(confFile))
 		if c == nil || err != nil {
 			return err
@@ -254,7 +253,7 @@ func (e *Engine) CheckRestart(ctx context.Context) error {
 		if err := e.judge(c); err != nil {
 			return fmt.Errorf("%w: %w", ha.ErrWouldNotStart, err)
 		}
-		return nil
+		return e.checkNextStart(ctx)
 	})
 }
 

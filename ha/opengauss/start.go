@@ -30,6 +30,10 @@ import (
 // To start a standby's data as a primary, Start starts it as a standby and promotes it with the
 // next term.
 func (e *Engine) Start(ctx context.Context, spec ha.StartSpec) error {
+	e.noteExit()
+	if err := e.crashes.Wait(ctx); err != nil {
+		return e.failed("start", err)
+	}
 	start := func() error {
 		return e.do(ctx, "start", func(ctx context.Context) error { return e.start(ctx, spec) })
 	}
@@ -197,12 +201,16 @@ func (e *Engine) launch(ctx context.Context, d duty, mode ha.StartMode) error {
 	if err != nil {
 		return fmt.Errorf("opengauss: %w", err)
 	}
+	e.noteExit()
 	e.child.Started(pid)
 	e.remember(pid)
 	e.kind.forget()
 	e.log.Info("started the server", zap.Int("pid", pid), zap.Stringer("as", role), zap.String("upstream", string(d.upstream.Member)))
 	if err := e.awaitUp(ctx, begin, mode); err != nil {
 		return err
+	}
+	if !e.cfg.DCF { // a DCF node exits by design when it loses the majority
+		e.crashes.Started(begin)
 	}
 	e.relock(ctx, d.upstream, mode)
 	return errors.Join(e.unmark(builtMarker), e.unmark(promotionMarker))

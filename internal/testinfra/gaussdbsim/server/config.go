@@ -6,7 +6,9 @@ package server
 import (
 	"errors"
 	"fmt"
+	"io"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,7 +26,7 @@ var errConfig = errors.New("configuration file contains errors")
 // defaults holds the default values of parameters that package conf does not define.
 var defaults = map[string]string{
 	"server_version": "9.2.4", "server_version_num": "90204", "server_encoding": "UTF8", "client_encoding": "UTF8",
-	"datestyle": "ISO, MDY", "intervalstyle": "postgres", "timezone": "UTC", "standard_conforming_strings": "on",
+	"datestyle": "ISO, MDY", "intervalstyle": "postgres", "timezone": "UTC", "log_timezone": "UTC", "standard_conforming_strings": "on",
 	"integer_datetimes": "on", "search_path": "\"$user\",public", "default_transaction_isolation": "read committed",
 	"transaction_isolation": "read committed", "transaction_read_only": "off", "default_transaction_read_only": "off",
 	"statement_timeout": "0", "lock_timeout": "0", "application_name": "", "extra_float_digits": "0", "client_min_messages": "notice",
@@ -74,6 +76,16 @@ func (c *config) read(starting bool) (conf.Settings, error) {
 			return nil, fmt.Errorf("%w: %s", errConfig, p)
 		}
 	}
+	for _, name := range []string{"timezone", "log_timezone"} {
+		if zone, set := s[name]; set && !isTimeZone(zone) {
+			if starting {
+				return nil, fmt.Errorf("invalid value for parameter %q: %q", name, zone)
+			}
+			if s[name] = c.now[name]; s[name] == "" {
+				delete(s, name)
+			}
+		}
+	}
 	if _, err := parseSyncNames(s["synchronous_standby_names"]); err != nil {
 		if starting {
 			return nil, fmt.Errorf("%w: %w", errConfig, err)
@@ -81,6 +93,23 @@ func (c *config) read(starting bool) (conf.Settings, error) {
 		s["synchronous_standby_names"] = c.now["synchronous_standby_names"]
 	}
 	return s, nil
+}
+
+// isTimeZone stands for the checks of strings that only the server can do. It knows no cities.
+func isTimeZone(name string) bool {
+	region, _, _ := strings.Cut(strings.ToLower(name), "/")
+	return slices.Contains([]string{"utc", "gmt", "prc", "etc", "africa", "america", "asia", "australia", "europe", "pacific"}, region)
+}
+
+// Show is "gaussdb -C name". It reads the configuration as a start does, and prints one value.
+func Show(o Options, name string, stdout, stderr io.Writer) int {
+	c, err := loadConfig(filepath.Join(o.Dir, "postgresql.conf"))
+	if err != nil {
+		fmt.Fprintf(stderr, " 0 [BACKEND] FATAL:  %v\n", err)
+		return 1
+	}
+	fmt.Fprintln(stdout, c.text(name))
+	return 0
 }
 
 // reload rereads postgresql.conf. If the file has an error, the current settings stay in effect.

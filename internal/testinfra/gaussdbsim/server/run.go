@@ -61,6 +61,7 @@ func Run(o Options, stderr io.Writer) int {
 		s.stop(errShutdown)
 		return 1
 	}
+	s.replayPrepared()
 	err = s.postmaster(signals)
 	if errors.Is(err, errShutdown) {
 		s.stopStatistics()

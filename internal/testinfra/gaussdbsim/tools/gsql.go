@@ -4,6 +4,7 @@
 package tools
 
 import (
+	"bufio"
 	"context"
 	"fmt"
 	"io"
@@ -16,12 +17,17 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 )
 
-// gsql is the client. It supports -p port, -d, -h, -U, -W, and -c for a statement; without -c it
+// gsql is the client. It supports -p port, -d, -h, -U, -W, --pipeline, and -c for a statement; without -c it
 // runs the statements on standard input. It prints only rows, as with -t -A.
 func gsql(argv []string, stdout, stderr io.Writer) int {
 	o := map[string]string{"h": os.Getenv("PGHOST"), "p": "5432"}
 	for i := 1; i < len(argv); i++ {
 		a := strings.TrimLeft(argv[i], "-")
+		if a == "pipeline" {
+			password, _ := bufio.NewReader(os.Stdin).ReadString('\n') // an empty password is rejected
+			o["W"] = strings.TrimSuffix(password, "\n")
+			continue
+		}
 		if !strings.Contains("hpdUWcfvP", a[:1]) {
 			continue
 		}

@@ -58,6 +58,7 @@ func gaussdb(argv []string, stdout, stderr io.Writer) int {
 	if exe, err := absolute(argv[0]); err == nil {
 		o.Argv[0] = exe
 	}
+	show := ""
 	single := len(argv) > 1 && argv[1] == "--single"
 	for i := 1; i < len(argv); i++ {
 		flag := argv[i]
@@ -86,6 +87,8 @@ func gaussdb(argv []string, stdout, stderr io.Writer) int {
 			if _, err := fmt.Sscan(argv[i], &o.Port); err != nil {
 				return fatal("invalid argument for option -p: %q", argv[i])
 			}
+		case "-C":
+			show = argv[i]
 		case "-c":
 			name, value, ok := strings.Cut(argv[i], "=")
 			if !ok {
@@ -101,6 +104,9 @@ func gaussdb(argv []string, stdout, stderr io.Writer) int {
 	}
 	if err := os.Chdir(o.Dir); err != nil {
 		return fatal("could not access directory %q: %v", o.Dir, err)
+	}
+	if show != "" {
+		return server.Show(o, show, stdout, stderr)
 	}
 	if single {
 		return server.Single(o, os.Stdin, stdout, stderr)
