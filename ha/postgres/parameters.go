@@ -83,6 +83,15 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 	if srv.pid == 0 {
 		return nil, e.writeParameters(next)
 	}
+	if !e.local.admitsSession(ctx) { // the server may be crashing, and these values may be the remedy
+		if ctx.Err() != nil {
+			return nil, ended(ctx, "the server to answer")
+		}
+		if err := e.writeParameters(next); err != nil {
+			return nil, err
+		}
+		return nil, postmaster.Signal(srv.pid, sigReload)
+	}
 	if err := e.applyParameters(ctx, srv, next); err != nil {
 		return nil, err
 	}

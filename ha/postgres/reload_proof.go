@@ -26,13 +26,8 @@ func (e *Engine) applyParameters(ctx context.Context, srv server, next map[strin
 	changed := differing(old, next)
 	changesTLS := slices.ContainsFunc(changed, func(name string) bool { return strings.HasPrefix(name, "ssl") })
 	admitted := changesTLS && e.loginAsMember(ctx) == nil
-	_, refusal := e.local.value(ctx, "SELECT 'ok'")
 	if err := e.writeParameters(next); err != nil {
 		return err
-	}
-	if refusal != nil && ctx.Err() == nil {
-		// The server is starting, crashing or rejects sessions, and these values may be the remedy.
-		return postmaster.Signal(srv.pid, sigReload)
 	}
 	err := e.reloadAndCheck(ctx, srv, changed)
 	if err == nil && admitted {
@@ -69,6 +64,13 @@ func (e *Engine) reloadAndCheck(ctx context.Context, srv server, changed []strin
 		err = fmt.Errorf("the server rejects the new value of %s; its log has the reason", rejected)
 	}
 	return err
+}
+
+// admitsSession reports whether the server opens a new session for the engine.
+func (s *localServer) admitsSession(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, observeTimeout)
+	defer cancel()
+	return s.withSession(ctx, func(*pgx.Conn) error { return nil }) == nil
 }
 
 // loginAsMember connects to this member's own server in the same way as the other members.
