@@ -55,7 +55,7 @@ func (p *program) checkMember(path string) error {
 	if err != nil {
 		return err
 	}
-	for _, w := range cfg.Warnings() {
+	for _, w := range append(cfg.Warnings(), cfg.HostWarnings()...) {
 		fmt.Fprintln(p.errOut, "warning:", w)
 	}
 	if p.options.output == outputJSON {

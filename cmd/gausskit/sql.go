@@ -123,7 +123,8 @@ func (p *program) sqlCommand() *cobra.Command {
 		Long: "Run a statement, or start an interactive session, with psql (gsql for openGauss). Options after -- go to that program.\n\n" +
 			"By default the command connects to this host's server as the superuser. This needs no password and no store, but you\n" +
 			"must be root or the server's user. On a standby the session is read-only.\n\n" +
-			"With --user it connects to the primary over the network. psql gets the password from setup.roles in the member file.",
+			"With --user it connects to the primary over the network. The client gets the password from setup.roles in the member file.\n" +
+			"gsql gets it only for a statement or a file (-f), and otherwise asks for it.",
 		Example: "  gausskit sql\n  gausskit sql -U app -d orders 'SELECT count(*) FROM items'\n  gausskit sql -d orders -- -f schema.sql",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			statements := len(args)
@@ -181,7 +182,9 @@ func (p *program) runClient(ctx context.Context, cfg *member.Config, to member.D
 	interrupts := make(chan os.Signal, 1)
 	signal.Notify(interrupts, os.Interrupt)
 	defer signal.Stop(interrupts)
-	client.Stdin, client.Stdout, client.Stderr = p.in, p.out, p.errOut
+	if client.Stdout, client.Stderr = p.out, p.errOut; client.Stdin == nil { // gsql may read its password there
+		client.Stdin = p.in
+	}
 	if err := client.Run(); err != nil {
 		return fmt.Errorf("%s: %w", client.Path, err)
 	}

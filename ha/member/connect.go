@@ -126,7 +126,8 @@ func (c *Config) localServer(ctx context.Context) (s localServer, err error) {
 
 // SQLClient returns the command that runs psql, or gsql for openGauss, with the given connection and
 // further arguments. The caller connects its input and output, and runs it. If the connection's user
-// is listed in setup.roles, psql gets that role's password unless PGPASSWORD is set; gsql asks for it.
+// is listed in setup.roles, psql gets that role's password unless PGPASSWORD is set. gsql gets it
+// if the arguments give a statement or a file. The command's Stdin is then set, and must be kept.
 func (c *Config) SQLClient(ctx context.Context, to DSN, args ...string) (*exec.Cmd, error) {
 	local, err := c.localServer(ctx)
 	if err != nil {
@@ -134,7 +135,14 @@ func (c *Config) SQLClient(ctx context.Context, to DSN, args ...string) (*exec.C
 	}
 	if c.Engine == OpenGauss {
 		host, port := splitAddress(first(to.Addresses))
-		cmd := exec.CommandContext(ctx, filepath.Join(local.bin, "gsql"), append([]string{"-h", host, "-p", strconv.Itoa(port), "-d", to.Database, "-U", to.User}, args...)...)
+		cmd := exec.CommandContext(ctx, filepath.Join(local.bin, "gsql"), "-h", host, "-p", strconv.Itoa(port), "-d", to.Database, "-U", to.User)
+		if takesPipedPassword(args) {
+			// A user that cannot read the secret can still type the password.
+			if password, _ := c.rolePassword(to.User); password != "" {
+				cmd.Args, cmd.Stdin = append(cmd.Args, "--pipeline"), strings.NewReader(password+"\n")
+			}
+		}
+		cmd.Args = append(cmd.Args, args...)
 		cmd.Env = slices.Concat(os.Environ(), local.env, c.home())
 		if as := local.account.User; as != nil { // the initial user needs no password only if the client runs as the server's user
 			cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: as.UID, Gid: as.GID, Groups: as.Groups}}
@@ -142,12 +150,39 @@ func (c *Config) SQLClient(ctx context.Context, to DSN, args ...string) (*exec.C
 		return cmd, nil
 	}
 	cmd := exec.CommandContext(ctx, filepath.Join(local.bin, "psql"), append([]string{"-d", to.String()}, args...)...)
-	if i := slices.IndexFunc(c.Setup.Roles, func(r Role) bool { return r.Name == to.User }); i >= 0 && os.Getenv("PGPASSWORD") == "" {
-		password, err := c.Setup.Roles[i].Password.Read()
+	if c.roleIndex(to.User) >= 0 && os.Getenv("PGPASSWORD") == "" {
+		password, err := c.rolePassword(to.User)
 		if err != nil {
-			return nil, c.origin.problem(fmt.Sprintf("setup.roles[%d].password", i), "%v", err)
+			return nil, err
 		}
 		cmd.Env = append(os.Environ(), "PGPASSWORD="+password)
 	}
 	return cmd, nil
+}
+
+func (c *Config) roleIndex(name string) int {
+	return slices.IndexFunc(c.Setup.Roles, func(r Role) bool { return r.Name == name })
+}
+
+// rolePassword returns the password of a role in setup.roles, or "" if it is not listed.
+func (c *Config) rolePassword(name string) (string, error) {
+	i := c.roleIndex(name)
+	if i < 0 {
+		return "", nil
+	}
+	password, err := c.Setup.Roles[i].Password.Read()
+	if err != nil {
+		return "", c.origin.problem(fmt.Sprintf("setup.roles[%d].password", i), "%v", err)
+	}
+	return password, nil
+}
+
+// takesPipedPassword reports whether gsql can read a password from its standard input. It needs -c or
+// -f for that, and the caller must not use the input or pass a password itself.
+func takesPipedPassword(args []string) bool {
+	conflicts := func(arg string) bool {
+		passesPassword := strings.HasPrefix(arg, "-W") || strings.HasPrefix(arg, "--password")
+		return passesPassword || slices.Contains([]string{"-", "-2", "--pipeline"}, arg) || strings.Contains(strings.ToLower(arg), "stdin")
+	}
+	return (slices.Contains(args, "-c") || slices.Contains(args, "-f")) && !slices.ContainsFunc(args, conflicts)
 }

@@ -83,7 +83,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	if m.log, err = NewLogger(cfg.Log); err != nil {
 		return nil, err
 	}
-	m.logWarnings(cfg.Warnings())
+	m.logWarnings(append(cfg.Warnings(), cfg.HostWarnings()...))
 	m.files = cfg.fileStates()
 	if keys, err := cfg.memberKeys(); err == nil { // NewEngine reports the error
 		cfg.keys = &keys

@@ -46,7 +46,7 @@ func runWitness(ctx context.Context, cfg Config, path string, signals <-chan os.
 		return err
 	}
 	defer func() { err = errors.Join(err, log.Close()) }()
-	for _, w := range cfg.Warnings() {
+	for _, w := range append(cfg.Warnings(), cfg.HostWarnings()...) {
 		log.Warn("the configuration may contain a mistake", zap.Error(w))
 	}
 	node, err := cfg.launchStore(ctx, log.Logger)

@@ -1,0 +1,55 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"cmp"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+)
+
+// HostWarnings reports what suggests that the configuration belongs to another host: the member would
+// have to listen on an IP address that this host lacks. Host names are not resolved.
+func (c *Config) HostWarnings() []*Problem {
+	own, err := net.InterfaceAddrs()
+	if err != nil {
+		return nil
+	}
+	isForeign := func(host string) bool {
+		addr, err := netip.ParseAddr(strings.TrimSpace(host))
+		if err != nil || addr.IsLoopback() || addr.IsUnspecified() {
+			return false
+		}
+		return !slices.ContainsFunc(own, func(a net.Addr) bool {
+			network, ok := a.(*net.IPNet)
+			return ok && network.IP.Equal(addr.AsSlice())
+		})
+	}
+	for _, b := range c.boundHosts() {
+		if isForeign(b.host) {
+			return []*Problem{c.origin.problem(b.key, "%s is not an address of this host, so member %s cannot start here; if this file is a copy of another host's, give it this host's name and address", b.host, c.Name)}
+		}
+	}
+	return nil
+}
+
+// boundHost is an address that a member listens on, and the key that sets it.
+type boundHost struct{ key, host string }
+
+func (c *Config) boundHosts() (list []boundHost) {
+	if host, _ := splitAddress(c.Address); c.Server.Listen == "" {
+		list = append(list, boundHost{"address", host})
+	}
+	if embedded := c.Store.Embedded; embedded != nil && embedded.Listen == "" {
+		for _, peer := range embedded.Peers {
+			if address, isOwn := strings.CutPrefix(peer, string(c.Name)+"="); isOwn {
+				host, _ := splitAddress(address)
+				list = append(list, boundHost{"store.embedded.peers", cmp.Or(host, strings.Trim(address, "[]"))})
+			}
+		}
+	}
+	return list
+}
