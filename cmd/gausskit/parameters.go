@@ -211,7 +211,7 @@ func (p *program) applyParameters(ctx context.Context, editor *params.Editor, pl
 func parametersText(cluster string, r *params.Record) (string, error) {
 	head := fmt.Sprintf("# Server parameters and pg_hba.conf rules of cluster %s. A member's file overrides them.\n", cluster)
 	if r.Trial != nil {
-		head += fmt.Sprintf("# The latest change is waiting for a restart of %s: run gausskit edit-config --restart.\n", plain(string(r.Trial.Member)))
+		head += fmt.Sprintf("# Some parameters are waiting for a restart of %s: run gausskit edit-config --restart.\n", plain(string(r.Trial.Member)))
 	}
 	text, err := yaml.Marshal(r.Latest())
 	return head + string(text), err

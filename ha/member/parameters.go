@@ -4,11 +4,16 @@
 package member
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/netip"
+	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
@@ -16,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/params"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/hba"
 )
 
 // parametersFile returns the file in which the member saves the cluster's parameters and rules.
@@ -89,11 +95,50 @@ func (e reviewingEngine) Review(ctx context.Context, s params.Set, changed []str
 		r.Restart, r.Overridden, err = engine.Review(ctx, s.Parameters, s.Access, changed)
 	case *opengauss.Engine:
 		r.Restart, err = engine.Review(ctx, s.Parameters, s.Access, changed)
+		r.Hidden = e.member.Config().hiddenByFile(s.Access)
 	}
 	for _, line := range lines(err) {
 		r.Problems = append(r.Problems, configPrefix.ReplaceAllString(line, ""))
 	}
 	return r
+}
+
+// hiddenByFile describes the lines of an openGauss pg_hba.conf that stay above a new rule and match some
+// of its connections. The engine inserts a rule above the first line that matches all of them.
+func (c *Config) hiddenByFile(rules []string) (found []string) {
+	text, err := os.ReadFile(filepath.Join(c.DataDir, "pg_hba.conf"))
+	if err != nil {
+		return nil // the member has no data yet
+	}
+	current := c.ServerValues().Access
+	managed := map[string]bool{}
+	for _, rule := range current {
+		r, _ := hba.Parse(rule)
+		managed[r.String()] = true
+	}
+	account, _ := c.account() // the engine has already found it
+	for _, rule := range rules {
+		added, ok := hba.Parse(rule)
+		if !ok || slices.Contains(current, rule) {
+			continue
+		}
+		for line := range strings.Lines(string(text)) {
+			first, ok := hba.Parse(line)
+			if !ok || first.IsInitdbDefault() || first.IsOnlyFor(account.Name, cmp.Or(c.Replication.User, "gausskit")) {
+				continue
+			}
+			if managed[first.String()] {
+				continue
+			}
+			if first.Covers(added) {
+				break
+			}
+			if first.Hides(added) {
+				found = append(found, fmt.Sprintf("%q may not apply to connections that match %q, which is already in pg_hba.conf", added, first))
+			}
+		}
+	}
+	return found
 }
 
 // contradictions reports configuration keys that do not prevent startup but cannot work as intended.

@@ -14,6 +14,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -68,6 +69,9 @@ type Agent struct {
 	ready context.Context // done when a start no longer has to wait for the store's values
 	start context.CancelFunc
 
+	// The cluster's parameters in the server's files, and those of its last successful start.
+	applied, started atomic.Pointer[map[string]string]
+
 	busy     chan struct{} // holding the token protects cfg.Own and the following fields
 	state    savedState
 	written  string    // the content of the file
@@ -85,6 +89,9 @@ type savedState struct {
 	Applied  Set    `json:"applied"` // the cluster's values in the server's files
 	// Proven holds the cluster's parameters at the last time that the server needed no restart.
 	Proven map[string]string `json:"proven,omitempty"`
+	// Started holds the cluster's parameters at the server's last successful start. It is nil in the
+	// file of an earlier release.
+	Started map[string]string `json:"started"`
 }
 
 func readState(file string) (s savedState, err error) {
@@ -115,7 +122,12 @@ func NewAgent(cfg AgentConfig) (*Agent, error) {
 	if err != nil {
 		cfg.Logger.Warn("ignoring the saved copy of the cluster's parameters; they are read from the store instead", zap.Error(err))
 	}
+	if state.Started == nil {
+		state.Started = Set{Parameters: state.Proven}.clone().Parameters
+	}
 	a := &Agent{cfg: cfg, keys: keysOf(cfg.Cluster), busy: make(chan struct{}, 1), state: state, written: string(encode(state))}
+	a.applied.Store(&state.Applied.Parameters)
+	a.started.Store(&state.Started)
 	a.ready, a.start = context.WithCancel(context.Background())
 	return a, nil
 }
@@ -166,38 +178,6 @@ func (a *Agent) AwaitValues(ctx context.Context) {
 	a.start()
 }
 
-// Start calls start, which starts the server. If that fails while the cluster has parameters that
-// the server has never run with, Start tries again with the earlier ones. The new parameters count
-// as the cause only if the second attempt succeeds. Use Start as the engine's StartHook.
-func (a *Agent) Start(ctx context.Context, start func() error) error {
-	failure := start()
-	if failure == nil || ctx.Err() != nil || errors.Is(failure, ha.ErrNeedsRejoin) || errors.Is(failure, ha.ErrWrongMode) {
-		return failure
-	}
-	return a.locked(ctx, func() error {
-		failed, proven := a.state.Applied, Set{Parameters: a.state.Proven, Access: a.state.Applied.Access}
-		names := changedNames(proven.Under(a.cfg.Own), failed.Under(a.cfg.Own))
-		if len(names) == 0 {
-			return failure
-		}
-		if o, err := a.cfg.Server.Observe(ctx); err != nil || o.Running {
-			return failure
-		}
-		a.cfg.Logger.Warn("the server did not start; trying the cluster's earlier parameters", zap.Strings("parameters", names), zap.Error(failure))
-		if a.configure(ctx, proven) != nil {
-			return failure
-		}
-		if err := start(); err != nil && ctx.Err() == nil {
-			return errors.Join(failure, a.configure(ctx, failed))
-		} else if err != nil {
-			return err
-		}
-		a.failure = fmt.Sprintf("the server did not start after the change of %s, and runs with the earlier values: %v", strings.Join(names, ", "), failure)
-		a.retryAt, a.rejected = time.Time{}, true
-		return nil
-	})
-}
-
 // configure gives the server a set of the cluster's values. After an error, it restores the old ones.
 func (a *Agent) configure(ctx context.Context, next Set) error {
 	write := func(s Set) error {
@@ -214,6 +194,7 @@ func (a *Agent) configure(ctx context.Context, next Set) error {
 		return err
 	}
 	a.state.Applied = next
+	a.applied.Store(&next.Parameters)
 	return nil
 }
 
@@ -239,11 +220,13 @@ func (a *Agent) review(ctx context.Context, base, next Set) Review {
 			r.Overridden = append(r.Overridden, name)
 		}
 	}
+	r.Hidden = append(hiddenByOwn(own.Access, base.Access, next.Access), r.Hidden...)
 	return r
 }
 
 // save writes the agent's state to its file if the state has changed.
 func (a *Agent) save() error {
+	a.state.Started = Set{Parameters: *a.started.Load()}.clone().Parameters // never nil
 	text := encode(a.state)
 	if string(text) == a.written {
 		return nil

@@ -34,6 +34,7 @@ type server struct {
 	mu         sync.Mutex
 	agent      *params.Agent
 	configured params.Set
+	stalled    bool     // the server does not stream
 	running    string   // the value of "memory" at the last start
 	seen       []string // every value of "memory" that was configured
 }
@@ -43,9 +44,12 @@ func (s *server) Start(ctx context.Context, spec ha.StartSpec) error {
 	agent := s.agent
 	s.mu.Unlock()
 	return agent.Start(ctx, func() error {
+		if o, err := s.Server.Observe(ctx); err == nil && o.Running {
+			return s.Server.Start(ctx, spec)
+		}
 		s.mu.Lock()
 		s.running = s.configured.Parameters["memory"]
-		fails := strings.Contains(s.running, string(s.name))
+		fails := strings.Contains(s.running, string(s.name)) || s.configured.Parameters["ciphers"] == "bad"
 		s.mu.Unlock()
 		if fails {
 			return errors.New("out of memory")
@@ -58,6 +62,7 @@ func (s *server) Observe(ctx context.Context) (ha.Observation, error) {
 	o, err := s.Server.Observe(ctx)
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	o.Streaming = o.Streaming && !s.stalled
 	o.PendingRestart = o.Running && s.running != s.configured.Parameters["memory"]
 	return o, err
 }
@@ -69,11 +74,19 @@ func (s *server) SetParameters(_ context.Context, p map[string]string) ([]string
 	return nil, nil
 }
 
-func (s *server) SetAccess(context.Context, []string) error { return nil }
+func (s *server) SetAccess(_ context.Context, rules []string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.configured.Access = rules
+	return nil
+}
 
 func (s *server) Review(_ context.Context, set params.Set, changed []string) (r params.Review) {
 	if set.Parameters["rejected_by"] == string(s.name) {
 		r.Problems = []string{"not on this host"}
+	}
+	if need := set.Parameters["needs_memory"]; need != "" && need != set.Parameters["memory"] {
+		r.Problems = []string{"needs other memory"}
 	}
 	if slices.Contains(changed, "memory") {
 		r.Restart = []string{"memory"}
@@ -176,6 +189,8 @@ func (c *cluster) expect(name string, want ...string) {
 		value := s.configured.Parameters[name]
 		if name == "memory" {
 			value = s.running
+		} else if name == "rules" {
+			value = strings.Join(s.configured.Access, "; ")
 		}
 		s.mu.Unlock()
 		if _, raised := s.node.Status().Warnings.Get(ha.AlarmParametersNotApplied); raised {

@@ -11,6 +11,7 @@
 // A change that needs a restart goes to one member first, in a [Trial]. That member's agent releases
 // the change to the others when its server runs with the new values, and rolls the change back if
 // the server does not start. The program that made the change can therefore exit at any time.
+// Rules and parameters that need only a reload do not wait for a restart that was not requested.
 //
 // The keys are under <cluster>/parameters/, where managers without an agent do not read or write.
 package params

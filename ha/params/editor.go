@@ -109,11 +109,35 @@ func (e *Editor) Plan(ctx context.Context, q Request) (Plan, error) {
 	}
 	p.After = after
 	status, err := e.collectReviews(ctx, &p)
+	if err == nil && !p.Restart && p.objections(&status) == "" {
+		p.Meanwhile, err = e.meanwhile(ctx, &p, v.record.Current)
+	}
 	if err != nil {
 		return Plan{}, fmt.Errorf("params: cannot ask the members of %s to validate the change: %w", p.Cluster, err)
 	}
 	p.complete(&v.record, &status)
 	return p, nil
+}
+
+// meanwhile returns the part of a plan that does not have to wait for a restart, or nil if all or
+// none of it must wait. The members validate that part too, because a parameter may depend on one
+// that needs the restart. In that case only the rules go ahead.
+func (e *Editor) meanwhile(ctx context.Context, p *Plan, current Set) (*Set, error) {
+	reloadable := p.withoutRestarts(current)
+	if reloadable.Equal(p.After) {
+		return nil, nil
+	}
+	for _, part := range []Set{reloadable, {Parameters: current.Parameters, Access: p.After.Access}} {
+		if part.Equal(current) {
+			break
+		}
+		trial := Plan{After: part}
+		status, err := e.collectReviews(ctx, &trial)
+		if err != nil || trial.objections(&status) == "" {
+			return &part, err
+		}
+	}
+	return nil, nil
 }
 
 // collectReviews proposes the plan's values to the members, and records their answers in the plan.
@@ -167,13 +191,13 @@ type Result struct {
 // [ha.ErrFailed] if the change was rolled back, a member could not apply it, or a restart failed. If
 // ctx is done first, the stored change remains; plan and apply the same request again to continue.
 func (e *Editor) Apply(ctx context.Context, p Plan, restarting func(ha.MemberID)) (Result, error) {
-	change, err := e.commit(ctx, &p)
+	stored, err := e.commit(ctx, &p)
 	if err != nil {
 		return Result{}, err
 	}
-	result := Result{Change: change.ID}
+	result := Result{Change: stored.lastChange().ID}
 	for {
-		v, err := e.settle(ctx, change)
+		v, err := e.settle(ctx, &stored)
 		if result.Pending, result.Trial = v.status.RestartOrder(), ""; v.record.Trial != nil {
 			result.Trial = v.record.Trial.Member
 			result.Pending = []ha.MemberID{result.Trial}
@@ -203,19 +227,25 @@ func failed(format string, args ...any) error {
 	return &ha.RefusedError{Order: ha.OrderConfig, Failed: true, Why: fmt.Sprintf(format, args...)}
 }
 
-// commit stores a plan's values, and returns the latest change.
-func (e *Editor) commit(ctx context.Context, p *Plan) (Change, error) {
+// commit stores a plan's values, and returns the new record.
+func (e *Editor) commit(ctx context.Context, p *Plan) (Record, error) {
 	if p.Cluster != e.admin.Cluster() {
 		p.Refused = fmt.Sprintf("the plan is for cluster %s, not %s", p.Cluster, e.admin.Cluster())
 	}
 	if err := errors.Join(p.Err(), p.After.Validate()); err != nil {
-		return Change{}, err
+		return Record{}, err
 	}
 	v, err := e.load(ctx)
 	if err != nil {
-		return Change{}, err
+		return Record{}, err
 	}
 	next := v.record.withChange(Change{By: e.actor, Why: p.Reason, Time: time.Now().UTC(), After: p.After}, p.First)
+	if p.First != "" && p.Meanwhile != nil {
+		if err := p.Meanwhile.Validate(); err != nil {
+			return Record{}, err
+		}
+		next.Current = *p.Meanwhile
+	}
 	if err = dcs.ErrConflict; v.record.Version == p.Version {
 		err = replace(ctx, e.store, e.keys.record(), v.rev, next, 0)
 	}
@@ -223,9 +253,9 @@ func (e *Editor) commit(ctx context.Context, p *Plan) (Change, error) {
 		err = ha.ErrPlanStale
 	}
 	if err != nil {
-		return Change{}, fmt.Errorf("params: cannot change the parameters of %s: %w", p.Cluster, err)
+		return Record{}, fmt.Errorf("params: cannot change the parameters of %s: %w", p.Cluster, err)
 	}
-	return next.lastChange(), nil
+	return next, nil
 }
 
 // Settle waits until the running members have processed the latest record. The cluster's status then
@@ -236,11 +266,11 @@ func (e *Editor) Settle(ctx context.Context, before Record) error {
 	if before.Version == 0 {
 		return nil
 	}
-	_, err := e.settle(ctx, before.lastChange())
+	_, err := e.settle(ctx, &before)
 	return err
 }
 
-func (e *Editor) settle(ctx context.Context, change Change) (view, error) {
+func (e *Editor) settle(ctx context.Context, before *Record) (view, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*stepTimeout)
 	defer cancel()
 	var failures []string
@@ -261,13 +291,14 @@ func (e *Editor) settle(ctx context.Context, change Change) (view, error) {
 		}
 		return missing
 	})
+	undone := v.record.rolledBackSince(before)
 	switch last := v.record.lastChange(); {
 	case err != nil:
 		return v, err
-	case last.ID != change.ID:
+	case last.ID != before.lastChange().ID:
 		return v, failed("%s has made change %d in the meantime, so no further server is restarted", last.By, last.ID)
-	case last.Failure != change.Failure:
-		return v, failed("change %d was rolled back, and no other member received it. %s", last.ID, last.Failure)
+	case undone.ID != 0:
+		return v, failed("change %d was rolled back, and no other member received the values that failed. %s", undone.ID, undone.Failure)
 	case len(failures) > 0:
 		return v, failed("not every member could apply change %d. Override the value in that member's file, or run gausskit edit-config --server --undo %[1]d\n%s", last.ID, strings.Join(failures, "\n"))
 	}

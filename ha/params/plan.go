@@ -39,6 +39,9 @@ type Plan struct {
 	Reviews map[ha.MemberID]Review `json:"reviews,omitempty"`
 	// First is the member that tries the change. It is empty if the change needs no restart.
 	First ha.MemberID `json:"first,omitempty"`
+	// Meanwhile holds the values of the other members until First has restarted: After, without the
+	// changes that need the restart. If it is nil, those members keep their values.
+	Meanwhile *Set `json:"meanwhile,omitempty"`
 	// Order lists the expected restarts. A member can appear twice; see [ha.ClusterStatus.RestartOrder].
 	Order   []ha.MemberID `json:"order,omitempty"`
 	Steps   []string      `json:"steps,omitempty"`
@@ -91,7 +94,13 @@ func (p *Plan) complete(r *Record, s *ha.ClusterStatus) {
 		return
 	}
 	step := func(format string, args ...any) { p.Steps = append(p.Steps, fmt.Sprintf(format, args...)) }
+	waits := "the change waits"
 	switch {
+	case p.First != "" && p.Meanwhile != nil:
+		waits = "that part waits"
+		step("all members apply %s at once, with a reload", strings.Join(changedKeys(r.Current, *p.Meanwhile), ", "))
+		step("%s receives the rest first; a restart is needed for %s", p.First, strings.Join(p.Reviews[p.First].Restart, ", "))
+		step("if the server of %s does not start, that part is rolled back; otherwise all members receive it", p.First)
 	case p.First != "":
 		step("%s receives the change first; a restart is needed for %s", p.First, strings.Join(p.Reviews[p.First].Restart, ", "))
 		step("if the server of %s does not start, the change is rolled back; otherwise all members receive it", p.First)
@@ -101,9 +110,24 @@ func (p *Plan) complete(r *Record, s *ha.ClusterStatus) {
 	if p.Restart && len(p.Order) > 0 {
 		step("restart the servers one at a time: %s", join(p.Order))
 	} else if p.First != "" {
-		step("the change waits until you run gausskit edit-config --restart, which restarts in this order: %s", join(p.Order))
+		step("%s until you run gausskit edit-config --restart, which restarts in this order: %s", waits, join(p.Order))
 	}
 	p.addRisks(r, s)
+}
+
+// withoutRestarts returns After with the current values of the parameters that need a restart.
+func (p *Plan) withoutRestarts(current Set) Set {
+	s := p.After.clone()
+	for _, review := range p.Reviews {
+		for _, name := range review.Restart {
+			if value, set := current.Parameters[name]; set {
+				s.Parameters[name] = value
+			} else {
+				delete(s.Parameters, name)
+			}
+		}
+	}
+	return s
 }
 
 // objections returns the members' reasons to reject the change, with each reason listed once.
@@ -134,8 +158,8 @@ func (p *Plan) objections(s *ha.ClusterStatus) string {
 	return strings.Join(lines, "\n")
 }
 
-// chooseFirst picks the member for a trial. It prefers a running server, then a standby, and then
-// the member on which the most parameters need a restart.
+// chooseFirst picks the member for a trial. It prefers a streaming standby, then the primary, and
+// then the member on which the most parameters need a restart.
 func (p *Plan) chooseFirst(s *ha.ClusterStatus) ha.MemberID {
 	candidates := slices.DeleteFunc(participants(s), func(m ha.MemberID) bool { return len(p.Reviews[m].Restart) == 0 })
 	if len(candidates) == 0 {
@@ -147,6 +171,8 @@ func (p *Plan) chooseFirst(s *ha.ClusterStatus) ha.MemberID {
 			return 2
 		case name == s.Primary:
 			return 1
+		case !m.Status.Streaming: // it may be crashing for another reason
+			return 2
 		}
 		return 0
 	}
@@ -207,16 +233,23 @@ func (p *Plan) addRisks(r *Record, s *ha.ClusterStatus) {
 			p.Risks = append(p.Risks, fmt.Sprintf(format, args...))
 		}
 	}
-	streaming := 0
+	streaming, hiddenOn := 0, map[string][]ha.MemberID{}
 	for i := range s.Members {
 		m := &s.Members[i]
 		review, answered := p.Reviews[m.Name]
 		risk(!answered, "%s is down or copying the database; it validates and applies the values when it is back", m.Name)
 		risk(len(review.Overridden) > 0, "%s keeps its own value of %s, from its member file or ALTER SYSTEM", m.Name, strings.Join(review.Overridden, ", "))
+		for _, text := range review.Hidden {
+			hiddenOn[text] = append(hiddenOn[text], m.Name)
+		}
 		if m.Status.Streaming && !m.Status.Tags.Cascade && !m.Status.Tags.NeverSync {
 			streaming++
 		}
 	}
+	for _, text := range slices.Sorted(maps.Keys(hiddenOn)) {
+		risk(true, "on %s, %s", join(hiddenOn[text]), text)
+	}
+	p.Risks = append(p.Risks, hiddenInCluster(r.Current.Access, p.After.Access)...)
 	if p.Restart && len(p.Order) > 0 {
 		risk(slices.Contains(p.Order, s.Primary), "writes are blocked while the primary, %s, restarts", s.Primary)
 		risk(streaming > 0 && streaming <= s.Settings.Durability.K, "writes are blocked while a standby restarts, because too few other standbys can confirm them")

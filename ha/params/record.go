@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
@@ -27,7 +28,7 @@ type Record struct {
 	Changes []Change `json:"changes,omitempty"`
 }
 
-// Trial is a change that only one member has received, because it needs a restart.
+// Trial holds values that only one member has received, because they need a restart.
 type Trial struct {
 	Member ha.MemberID `json:"member"`
 	Set    Set         `json:"set"`
@@ -88,11 +89,44 @@ func (r Record) withChange(c Change, first ha.MemberID) Record {
 func (r Record) afterTrial(failure string) Record {
 	if failure == "" {
 		r.Current = r.Trial.Set
-	} else if r.Changes = slices.Clone(r.Changes); len(r.Changes) > 0 {
-		r.Changes[len(r.Changes)-1].Failure = fmt.Sprintf("%s: %s", r.Trial.Member, failure)
+	} else {
+		r.Changes = r.withFailure(fmt.Sprintf("%s: %s", r.Trial.Member, failure))
 	}
 	r.Version, r.Trial = r.Version+1, nil
 	return r
+}
+
+// withFailure returns the changes with a failure recorded in those that the trial consists of. Later
+// changes that needed no restart have reached all members, and stay.
+func (r *Record) withFailure(failure string) []Change {
+	changes, lost := slices.Clone(r.Changes), changedKeys(r.Current, r.Trial.Set)
+	marked := false
+	for i, c := range slices.Backward(changes) {
+		keys := changedKeys(c.Before, c.After)
+		kept := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return slices.Contains(lost, key) })
+		if len(kept) == len(keys) {
+			continue
+		}
+		if changes[i].Failure, marked = failure, true; len(kept) > 0 {
+			changes[i].Failure += "; this does not affect " + strings.Join(kept, ", ")
+		}
+		lost = slices.DeleteFunc(lost, func(key string) bool { return slices.Contains(keys, key) })
+	}
+	if !marked && len(changes) > 0 { // the history no longer has the trial's change
+		changes[len(changes)-1].Failure = failure
+	}
+	return changes
+}
+
+// rolledBackSince returns the latest change that was rolled back after an earlier version of the
+// record, or the zero value.
+func (r *Record) rolledBackSince(earlier *Record) Change {
+	for _, c := range slices.Backward(r.Changes) {
+		if slices.ContainsFunc(earlier.Changes, func(e Change) bool { return e.ID == c.ID && e.Failure != c.Failure }) {
+			return c
+		}
+	}
+	return Change{}
 }
 
 // Review is one member's answer to a proposed change.
@@ -103,6 +137,8 @@ type Review struct {
 	Restart []string `json:"restart,omitempty"`
 	// Overridden lists the changed parameters for which the member has a value of its own.
 	Overridden []string `json:"overridden,omitempty"`
+	// Hidden describes the changed rules that an earlier rule on this member may keep from applying.
+	Hidden []string `json:"hidden,omitempty"`
 }
 
 // report says which version of the record a member has processed, and with what result.

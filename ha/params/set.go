@@ -162,6 +162,14 @@ func changedNames(a, b Set) []string {
 	})
 }
 
+// changedKeys is like changedNames, but adds "the rules" if they differ.
+func changedKeys(a, b Set) []string {
+	if slices.Equal(a.Access, b.Access) {
+		return changedNames(a, b)
+	}
+	return append(changedNames(a, b), "the rules")
+}
+
 // Diff describes the differences between two sets, with one line for each parameter or rule.
 func Diff(before, after Set) []string {
 	var lines []string

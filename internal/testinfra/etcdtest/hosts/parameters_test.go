@@ -82,7 +82,13 @@ func TestClusterParameters(t *testing.T) {
 	edit(0, "done", "--add-rule", "host all all 10.77.0.0/24 reject", "--add-rule", "host all all 0.0.0.0/0 reject")
 	l.runBlock(page, "gausskit edit-config -p shared_buffers")
 	l.expectSetting("shared_buffers", "256MB")
-	edit(4, "rolled back", "-p", "shared_buffers=200MB", "-p", "unix_socket_group=no_such_group", "--restart")
+	if openGauss {
+		edit(3, "would not start", "-p", "log_timezone=Mars/Base")
+		edit(4, "rolled back", "-p", "shared_buffers=200MB", "-p", "unix_socket_group=no_such_group", "--restart")
+	} else {
+		edit(3, "would not start", "-p", "unix_socket_group=no_such_group")
+		edit(4, "rolled back", "-p", "shared_buffers=8000GB", "--restart")
+	}
 	l.expectSetting("shared_buffers", "256MB")
 	l.healthy(l.hosts...)
 	app.verify()

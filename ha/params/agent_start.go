@@ -1,0 +1,81 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package params
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+// Start calls start, which starts the server. If that fails while the cluster has parameters that
+// the server has never started with, Start tries again with earlier ones: first those from before the
+// changes that need a restart, and then those of the last successful start. The new parameters count
+// as the cause only if such an attempt succeeds. Use Start as the engine's StartHook.
+func (a *Agent) Start(ctx context.Context, start func() error) error {
+	failure := a.recordStart(ctx, start)
+	if failure == nil || ctx.Err() != nil || errors.Is(failure, ha.ErrNeedsRejoin) || errors.Is(failure, ha.ErrWrongMode) {
+		return failure
+	}
+	return a.locked(ctx, func() error { return a.fallBack(ctx, start, failure) })
+}
+
+// recordStart calls start, and remembers the parameters if it has started a stopped server. It does not
+// take the agent's lock, whose holder may be waiting for the engine.
+func (a *Agent) recordStart(ctx context.Context, start func() error) error {
+	applied, untested := a.applied.Load(), false
+	if !maps.Equal(*applied, *a.started.Load()) {
+		o, err := a.cfg.Server.Observe(ctx)
+		untested = err == nil && !o.Running // adopting a running server proves nothing
+	}
+	err := start()
+	if err == nil && untested {
+		a.started.Store(applied)
+	}
+	return err
+}
+
+// fallBack tries to start the server with earlier parameters. The rules stay, so that a revoked rule
+// does not return.
+func (a *Agent) fallBack(ctx context.Context, start func() error, failure error) error {
+	failed := a.state.Applied
+	for i, parameters := range []map[string]string{a.state.Proven, *a.started.Load()} {
+		earlier := Set{Parameters: parameters, Access: failed.Access}
+		names := changedNames(earlier.Under(a.cfg.Own), failed.Under(a.cfg.Own))
+		if len(names) == 0 || maps.Equal(parameters, a.state.Applied.Parameters) {
+			continue
+		}
+		if o, err := a.cfg.Server.Observe(ctx); err != nil || o.Running {
+			break
+		}
+		a.cfg.Logger.Warn("the server did not start; trying the cluster's earlier parameters", zap.Strings("parameters", names), zap.Error(failure))
+		if a.configure(ctx, earlier) != nil {
+			continue
+		}
+		if err := a.recordStart(ctx, start); err != nil && ctx.Err() != nil {
+			return err
+		} else if err != nil {
+			continue
+		}
+		a.failure = fmt.Sprintf("the server did not start after the change of %s, and runs with the earlier values: %v", strings.Join(names, ", "), failure)
+		a.retryAt, a.rejected = time.Time{}, true
+		if i > 0 {
+			// The server has run with these values, so the failure may have had another cause. They
+			// return if they pass the review.
+			a.retryAt = time.Now().Add(retryInterval)
+		}
+		return nil
+	}
+	if a.state.Applied.Equal(failed) {
+		return failure
+	}
+	return errors.Join(failure, a.configure(ctx, failed))
+}

@@ -1,0 +1,105 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package params_test
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/params"
+)
+
+func (c *cluster) planAll(restart bool, parameters map[string]string, rules ...string) params.Plan {
+	p, err := c.Plan(c.Context(), params.Request{Restart: restart, Edit: func(s *params.Set) error {
+		maps.Copy(s.Parameters, parameters)
+		s.Access = rules
+		return nil
+	}})
+	c.must(err)
+	return p
+}
+
+// The server takes the value "bad" at a reload, and does not start with it.
+func TestFallbackToTheLastStart(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		c.apply(c.planAll(true, map[string]string{"memory": "1", "ciphers": "good"}), nil, "")
+		c.apply(c.plan("ciphers", "bad", false), nil, "")
+		m2 := c.servers[1]
+		m2.stopAgent()
+		c.startAgent(m2)
+		c.must(m2.Start(c.Context(), ha.StartSpec{Mode: ha.StartStandby, Upstream: ha.Upstream{Member: "m1", Address: c.servers[0].Address()}}))
+		m2.Kill()
+		c.expect("ciphers", "bad", "good!", "bad")
+		if o, err := m2.Observe(c.Context()); err != nil || !o.Running {
+			c.Errorf("m2 is not running after the fallback: %v", err)
+		}
+		c.apply(c.plan("ciphers", "better", false), nil, "")
+		c.expect("ciphers", "better", "better", "better")
+	})
+}
+
+func TestPendingRestartHoldsBackNothingElse(t *testing.T) {
+	const rule = "host all all all reject"
+	withCluster(t, func(c *cluster) {
+		c.apply(c.planAll(false, map[string]string{"memory": "m2", "a": "1"}), nil, "")
+		c.expect("a", "1", "1", "1")
+		c.apply(c.planAll(false, map[string]string{"a": "2"}, rule), nil, "")
+		c.expect("a", "2", "2", "2")
+		c.expect("rules", rule, rule, rule)
+
+		c.apply(c.planAll(true, nil, rule), ha.ErrFailed, "change 1 was rolled back")
+		c.expect("memory", "", "", "")
+		c.expect("a", "2", "2", "2")
+		c.expect("rules", rule, rule, rule)
+		if r, err := c.Record(c.Context()); err != nil || !strings.HasSuffix(r.Changes[0].Failure, "does not affect a") || r.Changes[1].Failure != "" {
+			c.Errorf("the history is %+v, want a failure in the first change only: %v", r.Changes, err)
+		}
+
+		// A change with its restart is rolled back as a whole.
+		c.apply(c.planAll(true, map[string]string{"memory": "m2", "a": "3"}), ha.ErrFailed, "change 3 was rolled back")
+		c.expect("a", "2", "2", "2")
+		c.expect("rules", rule, rule, rule)
+
+		// A parameter that depends on the restart waits with it.
+		c.apply(c.planAll(false, map[string]string{"memory": "1", "needs_memory": "1"}), nil, "")
+		c.expect("needs_memory", "", "1", "")
+		c.expect("rules", "", "", "")
+	})
+}
+
+func TestPlanNamesHiddenRules(t *testing.T) {
+	const own, reject = "host all app samenet scram-sha-256", "host all all all reject"
+	withCluster(t, func(c *cluster) {
+		for _, s := range c.servers[:2] {
+			c.must(s.agent.SetAccess(c.Context(), []string{own}))
+		}
+		expectRisk := func(p params.Plan, want string) {
+			c.Helper()
+			if got := strings.Join(p.Risks, "\n"); !strings.Contains(got, want) || (want == "") != (got == "") {
+				c.Errorf("the risks are %q, want %q", got, want)
+			}
+		}
+		expectRisk(c.planAll(false, nil, reject), fmt.Sprintf("on m1, m2, %q does not apply to connections that match %q", reject, own))
+		expectRisk(c.planAll(false, nil, "host all bob all md5", "host orders bob 10.0.0.0/8 reject"), "never applies")
+		same := c.planAll(false, nil, own)
+		expectRisk(same, "")
+		c.apply(same, nil, "")
+		expectRisk(c.planAll(false, nil), "has no effect")
+	})
+}
+
+func TestStandbyThatDoesNotStreamIsNotFirst(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		c.servers[1].mu.Lock()
+		c.servers[1].stalled = true
+		c.servers[1].mu.Unlock()
+		c.rest()
+		if p := c.plan("memory", "1", false); p.First != "m3" {
+			c.Errorf("%s tries the change first, want m3", p.First)
+		}
+	})
+}
