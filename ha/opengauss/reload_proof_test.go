@@ -136,7 +136,7 @@ func TestCrashingServerIsReported(t *testing.T) {
 	if !shared.simulated {
 		t.Skip("needs the simulator's planted fault")
 	}
-	succeed(t, os.WriteFile(m.path("simulated_prepared_transactions"), []byte("15"), 0o600))
+	succeed(t, os.WriteFile(m.path("simulated_prepared_transactions"), []byte("15"), 0o644))
 	m.setParameters(map[string]string{"max_prepared_transactions": "10"})
 	var alarm ha.Warning
 	await(t, "the alarm", func() bool {

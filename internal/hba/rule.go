@@ -102,7 +102,7 @@ func mayShare(a, b []string, apart string) bool {
 	for _, x := range a {
 		for _, y := range b {
 			ordinary := x != apart && y != apart
-			if x == y || ordinary && (isWide(x) || isWide(y)) {
+			if x == y || (ordinary && (isWide(x) || isWide(y))) {
 				return true
 			}
 		}
