@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
 )
 
 // fileState is the path and the checksum of a file that the configuration refers to. The checksum
@@ -179,6 +181,7 @@ func (m *Member) reloadServer(ctx context.Context, c *Config, done *Reloaded) er
 	waiting, err := m.parameters.SetParameters(ctx, c.Server.Parameters)
 	if err == nil {
 		done.Waiting = waiting
+		m.checkNextStart(ctx)
 		return nil
 	}
 	ofServer := func(key string) bool { return strings.HasPrefix(key, serverParameter) }
@@ -188,4 +191,14 @@ func (m *Member) reloadServer(ctx context.Context, c *Config, done *Reloaded) er
 	}
 	done.Changed = slices.DeleteFunc(done.Changed, ofServer)
 	return fmt.Errorf("cannot reload the server, which keeps its old certificates: %w", err)
+}
+
+// checkNextStart logs an error if the running server would not start again. After a reload, the
+// server itself only logs that a renewed certificate does not match its key, and keeps the old pair.
+func (m *Member) checkNextStart(ctx context.Context) {
+	if checker, ok := m.engine.(ha.RestartChecker); ok {
+		if err := checker.CheckRestart(ctx); errors.Is(err, ha.ErrWouldNotStart) {
+			m.log.Error("the server keeps its earlier settings and certificates; fix the cause and reload again", zap.Error(err))
+		}
+	}
 }

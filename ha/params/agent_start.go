@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -47,12 +48,14 @@ func (a *Agent) recordStart(ctx context.Context, start func() error) error {
 // does not return.
 func (a *Agent) fallBack(ctx context.Context, start func() error, failure error) error {
 	failed := a.state.Applied
-	for i, parameters := range []map[string]string{a.state.Proven, *a.started.Load()} {
+	started, tried := *a.started.Load(), []map[string]string{failed.Parameters}
+	for i, parameters := range []map[string]string{a.state.Proven, revertMentioned(failed.Parameters, started, failure.Error()), started} {
 		earlier := Set{Parameters: parameters, Access: failed.Access}
 		names := changedNames(earlier.Under(a.cfg.Own), failed.Under(a.cfg.Own))
-		if len(names) == 0 || maps.Equal(parameters, a.state.Applied.Parameters) {
+		if len(names) == 0 || slices.ContainsFunc(tried, func(t map[string]string) bool { return maps.Equal(t, parameters) }) {
 			continue
 		}
+		tried = append(tried, parameters)
 		if o, err := a.cfg.Server.Observe(ctx); err != nil || o.Running {
 			break
 		}
@@ -78,4 +81,21 @@ func (a *Agent) fallBack(ctx context.Context, start func() error, failure error)
 		return failure
 	}
 	return errors.Join(failure, a.configure(ctx, failed))
+}
+
+// revertMentioned returns the failed parameters with the earlier value of each one that the server's
+// error mentions, by its name or its quoted value. The other changes since the last start then stay.
+func revertMentioned(failed, earlier map[string]string, message string) map[string]string {
+	s := Set{Parameters: failed}.clone()
+	for _, name := range changedNames(s, Set{Parameters: earlier}) {
+		if !strings.Contains(message, `"`+name+`"`) && (failed[name] == "" || !strings.Contains(message, failed[name]+`"`)) {
+			continue
+		}
+		if value, set := earlier[name]; set {
+			s.Parameters[name] = value
+		} else {
+			delete(s.Parameters, name)
+		}
+	}
+	return s.Parameters
 }

@@ -50,7 +50,11 @@ func (s *server) Start(ctx context.Context, spec ha.StartSpec) error {
 		s.mu.Lock()
 		s.running = s.configured.Parameters["memory"]
 		fails := strings.Contains(s.running, string(s.name)) || s.configured.Parameters["ciphers"] == "bad"
+		file := s.configured.Parameters["file"]
 		s.mu.Unlock()
+		if file == "/gone" {
+			return fmt.Errorf("could not load %q", file)
+		}
 		if fails {
 			return errors.New("out of memory")
 		}

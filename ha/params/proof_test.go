@@ -39,6 +39,11 @@ func TestFallbackToTheLastStart(t *testing.T) {
 		}
 		c.apply(c.plan("ciphers", "better", false), nil, "")
 		c.expect("ciphers", "better", "better", "better")
+
+		// If the error names the cause, the other changes stay.
+		c.apply(c.plan("file", "/gone", false), nil, "")
+		m2.Kill()
+		c.expect("ciphers", "better", "better!", "better")
 	})
 }
 
