@@ -16,6 +16,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/metrics"
+	"github.com/gausskit/gausskit/internal/diskspace"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
@@ -133,6 +134,7 @@ func TestMetricsOnPages(t *testing.T) {
 	inCluster(t, func(t *testing.T, _ *ha.Admin, nodes map[ha.MemberID]*ha.Node) {
 		known := map[string]bool{}
 		page := onPage(t, "docs/http.md", metrics.New(nodes["m1"]), known)
+		onPage(t, "docs/http.md", diskspace.NewMonitor("c", "m1", diskspace.Directories{}), known)
 		sites := onPage(t, "docs/sdr.md", metrics.NewSites(nil), known)
 		rules, err := os.ReadFile(alerts)
 		if err != nil {
