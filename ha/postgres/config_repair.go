@@ -12,9 +12,9 @@ import (
 )
 
 // badLinesQuery makes a running server parse its files again and lists the lines that prevent a
-// reload.
+// reload. A removed parameter that needs a restart is listed as an error too, but prevents nothing.
 const badLinesQuery = `SELECT coalesce(sourcefile, ''), coalesce(sourceline, 0), error FROM pg_file_settings
-	WHERE error NOT IN ('setting could not be applied', 'parameter cannot be changed without restarting the server') ORDER BY seqno`
+	WHERE error <> 'setting could not be applied' AND error NOT LIKE '%cannot be changed without restarting the server' ORDER BY seqno`
 
 // repairRunning comments out the lines that prevent a running server from reloading. It reports
 // whether it fixed the problem; the error names any line that an operator must fix.

@@ -81,7 +81,7 @@ type restartFaults struct{ settings, rules, libDir, libPath string }
 // restartFaultsQuery queries restartFaults. A value that merely requires a restart is not an error.
 const restartFaultsQuery = `SELECT
 	coalesce((SELECT string_agg(format('%s, line %s: %s = %L: %s', sourcefile, sourceline, name, setting, error), '; ' ORDER BY seqno)
-		FROM pg_file_settings WHERE error IS NOT NULL AND error <> 'parameter cannot be changed without restarting the server'), ''),
+		FROM pg_file_settings WHERE error IS NOT NULL AND error NOT LIKE '%cannot be changed without restarting the server'), ''),
 	coalesce((SELECT string_agg(format('%s, line %s: %s', current_setting('hba_file'), line_number, error), '; ' ORDER BY line_number)
 		FROM pg_hba_file_rules WHERE error IS NOT NULL), ''),
 	(SELECT setting FROM pg_config WHERE name = 'PKGLIBDIR'), current_setting('dynamic_library_path')`

@@ -155,6 +155,10 @@ func TestReloadIsProven(t *testing.T) {
 	if got := m.ask(ctx, t, "SHOW work_mem"); err != nil || got != "9MB" {
 		t.Errorf("beside a misspelled line, work_mem is %s, want 9MB: %v", got, err)
 	}
+	waiting, err := m.engine.SetParameters(ctx, m.with(map[string]string{"shared_preload_libraries": ""}))
+	if err != nil || !slices.Equal(waiting, []string{"shared_preload_libraries"}) {
+		t.Errorf("after removing a parameter that needs a restart, %q wait: %v", waiting, err)
+	}
 }
 
 // loginAsMember connects as the replication role, with additional libpq parameters.
