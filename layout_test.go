@@ -59,7 +59,7 @@ func arrows() []layout.Arrow {
 		{Package: "ha/dcs/embedded/control", May: []string{"ha/dcs", "ha/dcs/etcd", internal, zap}},
 		{Package: "ha/wal"},
 		{Package: "ha", May: []string{"ha/dcs", "ha/wal", internal, zap, backoff, xsync}},
-		{Package: "ha/upgrade", May: []string{"ha", "ha/dcs", "plan", zap}},
+		{Package: "ha/upgrade", May: []string{"ha", "ha/dcs", "plan", internal, zap}},
 		{Package: "ha/watchdog"},
 		{Package: "ha/guard", May: []string{internal}},
 		{Package: "ha/cmagent", May: []string{"ha", "ha/dcs", internal, zap, xsync}},

@@ -75,6 +75,7 @@ const (
 	AlarmArchiveFailing      AlarmCode = "archive-failing"
 	AlarmSlotRetention       AlarmCode = "slot-retention"
 	AlarmWALRetention        AlarmCode = "wal-retention"
+	AlarmChecksumsDiffer     AlarmCode = "checksums-differ"
 	AlarmFilesMissing        AlarmCode = "files-missing"
 	AlarmConnectionsFull     AlarmCode = "connections-full"
 	AlarmCertificateExpiring AlarmCode = "certificate-expiring"
@@ -203,6 +204,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmLeftoverSlots, severity: SeverityWarning},
 
 	{code: AlarmSyncRestored, severity: SeverityInfo},
+	{code: AlarmChecksumsDiffer, severity: SeverityInfo},
 	{code: AlarmGroupCopying, severity: SeverityInfo},
 	{code: AlarmStarting, severity: SeverityInfo, blocks: true},
 	{code: AlarmRejoining, severity: SeverityInfo},

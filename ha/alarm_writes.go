@@ -177,6 +177,8 @@ func (d *decider) blockedCause() string {
 	switch {
 	case !v.ObsKnown:
 		return "the state of its server cannot be read; check its host"
+	case !o.Writable && d.c.Pause.Upgrade:
+		return upgradeStopsServer
 	case !o.Writable:
 		return serverCause(o.Running, d.restarting(), cmp.Or(d.m.Problem, o.Problem))
 	case o.Closed:
@@ -185,6 +187,8 @@ func (d *decider) blockedCause() string {
 		return o.WritesRefused
 	case v.Health.Unwritable != "":
 		return "its server cannot write (" + v.Health.Unwritable + "); check for a full or failed disk, or run gausskit switchover"
+	case streamingStandbys(o) < o.Sync.K && d.c.standbysConvert():
+		return upgradeAwaitsStandby
 	case streamingStandbys(o) < o.Sync.K:
 		return d.missingStandbys()
 	case d.m.Warnings.Commits.UnconfirmedSince == 0 || v.ObsBegan.Sub(d.m.Warnings.Commits.UnconfirmedSince) < blockedAfter:
@@ -310,6 +314,8 @@ func (s *ClusterStatus) primaryAlarms(l *alarmList, m *MemberReport) {
 		text, since = fmt.Sprintf("%s: %s is being promoted", writesBlocked, m.Name), s.noPrimarySince()
 	case m.Status.State == StateDemoting:
 		text = fmt.Sprintf("%s: %s is stepping down as primary", writesBlocked, m.Name)
+	case s.Pause != nil && s.Pause.Upgrade:
+		text = fmt.Sprintf("%s on %s: %s", writesBlocked, m.Name, upgradeStopsServer)
 	default:
 		text = fmt.Sprintf("%s on %s: %s", writesBlocked, m.Name, serverCause(m.Status.Running, m.Status.Restarting, m.Status.Problem))
 	}

@@ -6,6 +6,7 @@ package ha
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/gausskit/gausskit/ha/dcs"
 )
@@ -62,6 +63,33 @@ func (k Keys) CommitConversion(c *Cluster, primary MemberID, v Conversion, wall 
 	}, nil
 }
 
+// RevertConversion returns the transaction that makes the database from before the latest major upgrade
+// the cluster's database again. Members with the new database then keep their data and stay out of the
+// cluster. The transaction fails if the identity or the primary has changed since c was read.
+func (k Keys) RevertConversion(c *Cluster) dcs.Txn {
+	id := c.Identity
+	id.SystemID, id.GivenUp = id.GivenUp, "" // Upgraded stays, so that no member restores the upgrade from its saved records
+	return dcs.Txn{
+		If:   []dcs.Cond{{Key: k.identity(), Modified: c.IdentityRev}, {Key: k.reign(), Modified: c.ReignRev}},
+		Then: []dcs.Op{{Key: k.identity(), Value: encode(id)}, {Key: k.reign(), Value: encode(c.Reign)}},
+	}
+}
+
+// The causes of blocked writes that a major upgrade plans for.
+const (
+	upgradeStopsServer   = "its server is stopped for a major upgrade, as planned; gausskit upgrade --status shows the progress"
+	upgradeAwaitsStandby = "the standbys are restarting with the new major version, as planned; gausskit upgrade --status shows the progress"
+)
+
+// standbysConvert reports whether the upgraded primary is waiting for running standbys that still have
+// the old database and report no problem.
+func (c *Cluster) standbysConvert() bool {
+	hasOld := func(m Member) bool {
+		return m.Alive() && m.Status.SystemID == c.Identity.GivenUp && m.Status.Problem == ""
+	}
+	return c.Identity.Upgraded != 0 && c.Identity.GivenUp != "" && slices.ContainsFunc(c.Members, hasOld)
+}
+
 // upgradeNeedsServer reports whether the primary's server must be started in spite of the pause.
 // An upgrade gives its pause an end time when the conversion is committed or undone.
 func (d *decider) upgradeNeedsServer() bool {
@@ -76,9 +104,10 @@ func (d *decider) storeMissedUpgrade() bool {
 }
 
 // predatesUpgrade reports whether these records are from before a major upgrade that the saved
-// records know of. It returns false if the old database has had a primary since the upgrade, because
-// only an operator can choose between two databases that may both have acknowledged writes.
+// records know of. It returns false if an operator has reverted that upgrade. It also does if the old
+// database has had a primary since the upgrade, because only an operator can choose between two
+// databases that may both have acknowledged writes.
 func (c *Cluster) predatesUpgrade(saved *Cluster) bool {
 	id := &saved.Identity
-	return id.Upgraded != 0 && id.GivenUp == c.Identity.SystemID && c.Reign.Wall < id.Upgraded
+	return id.Upgraded != 0 && id.Upgraded != c.Identity.Upgraded && id.GivenUp == c.Identity.SystemID && c.Reign.Wall < id.Upgraded
 }

@@ -168,7 +168,8 @@ type Identity struct {
 	// replace it.
 	GivenUp string `json:"givenUp,omitempty"`
 	// Upgraded is the time of the major upgrade that converted the database in GivenUp to this one, in
-	// Unix nanoseconds. It is 0 if this database was not created by an upgrade.
+	// Unix nanoseconds. It is 0 if this database was not created by an upgrade. If it is set and GivenUp
+	// is empty, that upgrade was reverted.
 	Upgraded int64 `json:"upgraded,omitempty"`
 }
 

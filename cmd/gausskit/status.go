@@ -41,8 +41,8 @@ func (p *program) statusCommand() *cobra.Command {
 				if len(alarms) > 0 && p.screen.out && err == nil {
 					fmt.Fprintln(p.errOut, p.paint(faint, "Run gausskit explain for advice."))
 				}
-				// Ignore sync-restored: it describes a past period, and no data is at risk any more.
-				alarms = slices.DeleteFunc(alarms, func(a ha.Alarm) bool { return a.Code == ha.AlarmSyncRestored })
+				// Ignore the alarms that put no data at risk and do not clear by themselves soon.
+				alarms = slices.DeleteFunc(alarms, func(a ha.Alarm) bool { return a.Code == ha.AlarmSyncRestored || a.Code == ha.AlarmChecksumsDiffer })
 				if check && len(alarms) > 0 && err == nil {
 					err = &codedError{exitFound, fmt.Errorf("%s: alarms: %d, worst: %s", status.Cluster, len(alarms), alarms[0].Code)}
 				}

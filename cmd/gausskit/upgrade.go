@@ -18,7 +18,7 @@ import (
 )
 
 func (p *program) upgradeCommand() *cobra.Command {
-	to, undo, status := 0, false, false
+	to, undo, force, status := 0, false, false, false
 	var f orderFlags
 	cmd := &cobra.Command{
 		Use:   "upgrade",
@@ -32,8 +32,12 @@ func (p *program) upgradeCommand() *cobra.Command {
 			switch major := cmd.Flags().Changed("to"); {
 			case major && to <= 0:
 				return usage(errors.New("--to needs a major version, such as 18"))
-			case undo && (major || status || f.dryRun):
-				return usage(errors.New("--undo cannot be combined with --to, --status or --dry-run"))
+			case force && !undo:
+				return usage(errors.New("--force needs --undo"))
+			case undo && (major || status):
+				return usage(errors.New("--undo cannot be combined with --to or --status"))
+			case undo && f.dryRun && !force:
+				return usage(errors.New("--undo cannot be combined with --dry-run, except with --force"))
 			}
 			if err := p.find(cmd); err != nil {
 				return err
@@ -50,6 +54,9 @@ func (p *program) upgradeCommand() *cobra.Command {
 				if !undo && !status {
 					return p.upgrade(ctx, client, to, f)
 				}
+				if force {
+					return p.abandonUpgrade(ctx, client, f)
+				}
 				if undo {
 					if err := awaitUpgrade(ctx, f.limit, "gausskit upgrade --status shows whether the upgrade was undone", client.Undo); err != nil {
 						return err
@@ -61,6 +68,7 @@ func (p *program) upgradeCommand() *cobra.Command {
 	}
 	cmd.Flags().IntVar(&to, "to", 0, "upgrade PostgreSQL to this major `version`, such as 18")
 	cmd.Flags().BoolVar(&undo, "undo", false, "cancel a major upgrade at once, if pg_upgrade has not finished yet")
+	cmd.Flags().BoolVar(&force, "force", false, "with --undo: return to the old version after the commit, if the primary was lost before any standby had the new one")
 	cmd.Flags().BoolVar(&status, "status", false, "show the latest major upgrade, and whether it can be undone")
 	f.add(cmd, 0)
 	return cmd
@@ -83,7 +91,11 @@ func (p *program) upgrade(ctx context.Context, client upgrade.Client, to int, f 
 	}
 	runs := !f.dryRun && len(todo.Steps) > 0
 	if runs {
-		if err := p.runUpgrade(ctx, todo, to != 0, f); err != nil {
+		advice := "run the command again to upgrade the remaining servers"
+		if to != 0 {
+			advice = "the members continue the upgrade; run the command again to follow it, or gausskit upgrade --undo to cancel it"
+		}
+		if err := p.runUpgrade(ctx, todo, advice, f); err != nil {
 			return err
 		}
 	}
@@ -100,16 +112,31 @@ func (p *program) upgrade(ctx context.Context, client upgrade.Client, to int, f 
 	return nil
 }
 
-func (p *program) runUpgrade(ctx context.Context, todo plan.Plan, major bool, f orderFlags) error {
+// abandonUpgrade plans, confirms and runs the return to the old version after the commit.
+func (p *program) abandonUpgrade(ctx context.Context, client upgrade.Client, f orderFlags) error {
+	todo, err := client.Abandon(ctx)
+	switch {
+	case err != nil:
+		return fmt.Errorf("cannot undo the upgrade: %w", err)
+	case f.dryRun && p.options.output == outputJSON:
+		return p.writeJSON(map[string]any{"name": todo.Name, "steps": stepTexts(todo), "notes": todo.Notes, "done": false})
+	case f.dryRun:
+		p.writeUpgradePlan(p.out, todo)
+		return nil
+	}
+	if err := p.runUpgrade(ctx, todo, "see gausskit upgrade --status and gausskit status", f); err != nil {
+		return err
+	}
+	return p.showUpgrade(ctx, client)
+}
+
+// runUpgrade confirms and runs a plan. The advice is shown if the command stops waiting.
+func (p *program) runUpgrade(ctx context.Context, todo plan.Plan, advice string, f orderFlags) error {
 	p.writeUpgradePlan(p.errOut, todo)
 	if !f.yes {
 		if err := p.confirm("Go ahead?"); err != nil {
 			return err
 		}
-	}
-	advice := "run the command again to upgrade the remaining servers"
-	if major {
-		advice = "the members continue the upgrade; run the command again to follow it, or gausskit upgrade --undo to cancel it"
 	}
 	began := time.Now()
 	return awaitUpgrade(ctx, f.limit, advice, func(ctx context.Context) error {

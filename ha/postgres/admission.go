@@ -27,6 +27,8 @@ type loginInfo struct {
 	pinned    bool   // replication was already synchronous, so synchronous_commit should wait for standbys
 	source    string // where the clients' synchronous_commit value was set
 	overrides string // roles and databases whose synchronous_commit does not wait for standbys
+
+	subscriptions string // warning about subscriptions that do not wait for standbys
 }
 
 const loginQuery = `
@@ -75,9 +77,14 @@ func (e *Engine) tryLogin(ctx context.Context, srv server, second bool) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	f := loginInfo{server: srv.pid, pinned: names != nil && names.value != ""}
-	if conn.QueryRow(ctx, loginQuery, e.cfg.Replication.User, pgconf.WaitingLevels()).Scan(&f.role, &f.commit, &f.source, &f.overrides) == nil {
-		e.login.Store(&f)
+	if conn.QueryRow(ctx, loginQuery, e.cfg.Replication.User, pgconf.WaitingLevels()).Scan(&f.role, &f.commit, &f.source, &f.overrides) != nil {
+		return nil
 	}
+	// This is a separate query, because DROP SUBSCRIPTION locks the catalog while it waits for the publisher.
+	if f.subscriptions, err = unsafeSubscriptions(ctx, conn); err != nil {
+		f.subscriptions = e.loginInfoOf(srv).subscriptions
+	}
+	e.login.Store(&f)
 	return nil
 }
 

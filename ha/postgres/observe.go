@@ -247,7 +247,7 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 	if err != nil {
 		return err
 	}
-	defer e.warnOfSettings(&a, o)
+	defer e.warnOfSettings(srv, &a, o)
 	if !a.standby {
 		o.Role, o.Writable = ha.RolePrimary, true
 		o.TimelineStart = pgdata.TimelineStart(e.dir.Path("pg_wal"), o.Timeline)
@@ -280,6 +280,7 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 		if o.Streaming {
 			o.Silent = max(0, time.Duration(a.silent)*time.Microsecond)
 			e.watchStream(srv, &a, o)
+			e.warnOfChecksums(a.receiver, o)
 			o.Silent -= a.unprobed(o.Silent)
 		}
 		if o.Address == "" { // another program wrote primary_conninfo

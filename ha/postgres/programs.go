@@ -67,7 +67,7 @@ func (p *programs) find(ctx context.Context) error {
 }
 
 // matchData switches to binaries of the data's major version, if it finds them. It looks in
-// Config.UpgradeBinDir and, unless Config.BinDir is set, among the installed versions.
+// Config.UpgradeBinDir, and then in Config.BinDir or, if that is not set, among the installed versions.
 func (p *programs) matchData(ctx context.Context, major int) error {
 	if major == p.bin().Major {
 		return nil
@@ -84,6 +84,8 @@ func (p *programs) matchData(ctx context.Context, major int) error {
 			p.log.Info("using the binaries that match the data directory's major version", zap.String("programs", b.Dir), zap.Int("release", major))
 			return p.install(b)
 		}
+	} else if b, err := binariesIn(ctx, p.cfg.BinDir); err == nil && b.Major == major { // an upgrade was reverted
+		return p.install(b)
 	}
 	return p.versionError("the data", major)
 }

@@ -204,6 +204,9 @@ func (e *Engine) rewind(ctx context.Context, up ha.Upstream, log pgdata.Upstream
 	if err != nil {
 		return err
 	}
+	if err := e.checkRewindChecksums(ctx, up); err != nil {
+		return err
+	}
 	if err := e.stop(ctx, ha.StopFast); err != nil {
 		return err
 	}

@@ -136,7 +136,7 @@ func receiversOf(senders []receiver) (list []ha.Receiver) {
 
 // warnOfSettings reports settings that contradict synchronous replication. Outside quorum mode, a
 // standby cannot tell whether replication is synchronous.
-func (e *Engine) warnOfSettings(a *observationRow, o *ha.Observation) {
+func (e *Engine) warnOfSettings(srv server, a *observationRow, o *ha.Observation) {
 	if o.Sync.K == 0 && a.wantedTimeout == "" {
 		return
 	}
@@ -149,6 +149,9 @@ func (e *Engine) warnOfSettings(a *observationRow, o *ha.Observation) {
 	}
 	if level := e.conf.Parameters()[pgconf.SyncCommit]; pgconf.WeakLevel(level) && !a.standby {
 		found = append(found, "parameter synchronous_commit = "+level+" is overridden with on, because replication is synchronous")
+	}
+	if warning := e.loginInfoOf(srv).subscriptions; warning != "" && o.Sync.K > 0 {
+		found = append(found, warning)
 	}
 	o.Warnings = o.Warnings.With(ha.AlarmUnsafeSetting, strings.Join(found, "; "))
 }

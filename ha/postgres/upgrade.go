@@ -76,7 +76,10 @@ func (p *programs) newer(ctx context.Context, major int) (*programs, error) {
 }
 
 // Convert stops a primary's server and builds a database of a newer major version from its data, with
-// "pg_upgrade --link". Call [Engine.PrepareUpgrade] first. Once the server has stopped, the engine
+// "pg_upgrade --link". Subscriptions keep their state. It fails if anything writes to the data after
+// the shutdown.
+//
+// Call [Engine.PrepareUpgrade] first. Once the server has stopped, the engine
 // refuses to start it and reports its data as unknown, even after an error or a restart of the
 // manager, until [Engine.FinishUpgrade] or [Engine.DiscardUpgrade] is called.
 func (e *Engine) Convert(ctx context.Context, major int) error {
@@ -103,16 +106,7 @@ func (e *Engine) Convert(ctx context.Context, major int) error {
 	if err != nil {
 		return err
 	}
-	// pg_upgrade runs the old server, whose WAL must not reach the standbys through the archive. With
-	// an empty command the files stay marked for archiving, in case the upgrade is undone.
-	noArchive := "--old-options=-c archive_command="
-	if e.programs.caps().archiveLibrary {
-		noArchive += " -c archive_library="
-	}
-	if err := e.runPgUpgrade(ctx, next, noArchive, "--old-port="+strconv.Itoa(e.upgradePort())); err != nil {
-		return err
-	}
-	if v.To, err = next.continueTimeline(ctx, v.Timeline); err != nil {
+	if v.To, err = e.buildNewDatabase(ctx, next, v); err != nil {
 		return err
 	}
 	for _, name := range []string{pgconf.MainFile, pgconf.AutoFile, "pg_hba.conf", "pg_ident.conf", "postmaster.opts", "pg_upgrade_output.d"} {
@@ -124,6 +118,31 @@ func (e *Engine) Convert(ctx context.Context, major int) error {
 		return err
 	}
 	return e.dir.RecordConversion(v)
+}
+
+// buildNewDatabase converts the stopped database, and returns the new system identifier.
+func (e *Engine) buildNewDatabase(ctx context.Context, next *programs, v ha.Conversion) (string, error) {
+	stopped, err := e.recordStopped(ctx, v)
+	if err != nil {
+		return "", err
+	}
+	subscriber, err := e.readFinalState(ctx)
+	if err != nil {
+		return "", err
+	}
+	if err := e.runPgUpgrade(ctx, next, "--old-port="+strconv.Itoa(e.upgradePort())); err != nil {
+		return "", err
+	}
+	if !subscriber.empty() {
+		if err := e.withTemporaryServer(ctx, next, "", func(in inDatabase) error { return subscriber.restore(ctx, in) }); err != nil {
+			return "", err
+		}
+	}
+	systemID, err := next.continueTimeline(ctx, v.Timeline)
+	if err != nil {
+		return "", err
+	}
+	return systemID, e.checkUnchanged(ctx, v, stopped)
 }
 
 // continueTimeline moves a database that pg_upgrade has left on timeline 1 to the old database's
@@ -147,6 +166,7 @@ func (e *Engine) runPgUpgrade(ctx context.Context, next *programs, args ...strin
 	const maxJobs = 8
 	dir := e.dir.Path(pgdata.UpgradeDir)
 	args = append(args, "--link", "--username="+e.cfg.Superuser, "--socketdir="+e.cfg.RunDir, "--jobs="+strconv.Itoa(min(runtime.NumCPU(), maxJobs)),
+		"--old-options="+e.programs.quietOptions(), "--new-options="+next.quietOptions(),
 		"--old-bindir="+e.programs.bin().Dir, "--old-datadir="+e.cfg.DataDir,
 		"--new-bindir="+next.bin().Dir, "--new-datadir="+next.cfg.DataDir, "--new-port="+strconv.Itoa(e.upgradePort()))
 	out, err := command.Cmd{Path: filepath.Join(next.bin().Dir, "pg_upgrade"), Args: args, Dir: dir, Env: environment(), User: e.dir.User}.Run(ctx)

@@ -47,7 +47,7 @@ func (e *Engine) PrepareUpgrade(ctx context.Context, major int) (notes []string,
 	if err != nil {
 		return nil, fmt.Errorf("cannot inspect the databases: %w", err)
 	}
-	if err := errors.Join(old.obstacles(), e.checkTablespacesFree(major), e.DiscardUpgrade(ctx)); err != nil {
+	if err := errors.Join(e.checkRunningObstacles(ctx, old.standby), e.checkTablespacesFree(major), e.DiscardUpgrade(ctx)); err != nil {
 		return nil, err
 	}
 	if err := e.createNewDatabase(ctx, next, old); err != nil {
@@ -75,8 +75,10 @@ type inventory struct {
 	standby, archives        bool
 	encoding, collate, ctype string
 	settings                 map[string]string // from the configuration files
-	logicalSlots, otherSlots string
-	subscriptions            string
+	otherSlots               string
+	origins                  int      // replication origins; each subscription has one
+	icuVersion               string   // of the ICU collation rules; empty if the server has no ICU
+	icuDatabases             []string // databases with indexes that depend on those rules
 	extensions               []extension
 	libraries                []string
 }
@@ -87,42 +89,43 @@ const inventoryQuery = `SELECT pg_is_in_recovery(), current_setting('archive_mod
 	pg_encoding_to_char(encoding)::text, datcollate::text, datctype::text,
 	(SELECT jsonb_object_agg(lower(name), setting ORDER BY seqno) FROM pg_file_settings
 		WHERE name IS NOT NULL AND NOT (name = 'wal_keep_segments' AND sourcefile LIKE '%/` + pgdata.ManagedFile + `')),
-	(SELECT coalesce(string_agg(slot_name, ', '), '') FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT temporary),
 	(SELECT coalesce(string_agg(slot_name, ', '), '') FROM pg_replication_slots WHERE slot_name NOT LIKE 'gausskit\_%' AND NOT temporary),
-	(SELECT coalesce(string_agg(subname, ', '), '') FROM pg_subscription),
+	(SELECT count(*) FROM pg_replication_origin), ` + icuVersionQuery + `,
 	ARRAY(SELECT datname::text FROM pg_database WHERE datallowconn AND datconnlimit <> -2 ORDER BY 1)
 FROM pg_database WHERE datname = 'template0'`
 
-// extensionsQuery lists one database's extensions, and the libraries of its C functions. Objects that
-// initdb created have OIDs below 16384.
+const icuVersionQuery = `coalesce((SELECT pg_collation_actual_version(oid) FROM pg_collation WHERE collname = 'und-x-icu' LIMIT 1), '')`
+
+// extensionsQuery lists one database's extensions and the libraries of its C functions, and finds out
+// whether an index uses ICU. Objects that initdb created have OIDs below 16384.
 const extensionsQuery = `SELECT
 	(SELECT jsonb_agg(jsonb_build_object('database', current_database(), 'name', extname, 'version', extversion)) FROM pg_extension),
-	ARRAY(SELECT DISTINCT probin FROM pg_proc WHERE probin IS NOT NULL AND oid >= 16384)`
+	ARRAY(SELECT DISTINCT probin FROM pg_proc WHERE probin IS NOT NULL AND oid >= 16384),
+	EXISTS (SELECT FROM pg_index JOIN pg_collation c ON c.oid = ANY (indcollation::oid[]) WHERE indexrelid >= 16384 AND 'i' = CASE collprovider
+		WHEN 'd' THEN (SELECT to_jsonb(d) ->> 'datlocprovider' FROM pg_database d WHERE datname = current_database()) ELSE collprovider::text END)`
 
 func (s *localServer) takeInventory(ctx context.Context) (*inventory, error) {
 	v := new(inventory)
 	var databases []string
 	err := s.withSession(ctx, func(conn *pgx.Conn) error {
 		return conn.QueryRow(ctx, inventoryQuery).Scan(&v.standby, &v.archives, &v.encoding, &v.collate, &v.ctype, &v.settings,
-			&v.logicalSlots, &v.otherSlots, &v.subscriptions, &databases)
+			&v.otherSlots, &v.origins, &v.icuVersion, &databases)
 	})
 	if err != nil {
 		return nil, err
 	}
 	for _, name := range databases {
-		cfg, err := s.config(route{database: name}, applicationName)
-		if err != nil {
-			return nil, err
-		}
-		conn, err := pgx.ConnectConfig(ctx, cfg)
-		if err != nil {
-			return nil, err
-		}
 		var extensions []extension
 		var libraries []string
-		err = conn.QueryRow(ctx, extensionsQuery).Scan(&extensions, &libraries)
-		if closeSession(conn); err != nil {
+		var icu bool
+		err := s.sessions(ctx)(name, func(conn *pgx.Conn) error {
+			return conn.QueryRow(ctx, extensionsQuery).Scan(&extensions, &libraries, &icu)
+		})
+		if err != nil {
 			return nil, err
+		}
+		if icu {
+			v.icuDatabases = append(v.icuDatabases, name)
 		}
 		v.extensions, v.libraries = append(v.extensions, extensions...), append(v.libraries, libraries...)
 	}
@@ -131,19 +134,44 @@ func (s *localServer) takeInventory(ctx context.Context) (*inventory, error) {
 	return v, nil
 }
 
-func (v *inventory) obstacles() error {
-	if v.logicalSlots != "" {
-		return fmt.Errorf("the upgrade cannot keep logical replication slots (%s); drop them first, and create them again afterwards", v.logicalSlots)
+func (s *localServer) sessions(ctx context.Context) inDatabase {
+	return sessionsOf(ctx, func(database string) (*pgx.ConnConfig, error) {
+		return s.config(route{database: database}, applicationName)
+	})
+}
+
+// checkRunningObstacles returns an error if the running server has state that an upgrade cannot keep.
+func (e *Engine) checkRunningObstacles(ctx context.Context, standby bool) error {
+	err := e.local.withSession(ctx, func(conn *pgx.Conn) error { return checkObstacles(ctx, conn) })
+	if standby {
+		return err
 	}
-	return nil
+	_, unfinished := readSubscriberState(ctx, e.local.sessions(ctx))
+	return errors.Join(err, unfinished)
+}
+
+const obstaclesQuery = `SELECT
+	(SELECT coalesce(string_agg(slot_name, ', '), '') FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT temporary),
+	(SELECT coalesce(string_agg(format('%L in database %I', gid, database), ', '), '')
+		FROM (SELECT * FROM pg_prepared_xacts WHERE NOT pg_is_in_recovery() ORDER BY prepared LIMIT 10) oldest)`
+
+func checkObstacles(ctx context.Context, conn *pgx.Conn) (err error) {
+	var slots, prepared string
+	if err := conn.QueryRow(ctx, obstaclesQuery).Scan(&slots, &prepared); err != nil {
+		return err
+	}
+	if slots != "" {
+		err = fmt.Errorf("the upgrade cannot keep logical replication slots (%s); to remove them without losing changes, see docs/upgrade-database.md#logical-replication", slots)
+	}
+	if prepared != "" {
+		err = errors.Join(err, fmt.Errorf("the upgrade cannot keep prepared transactions (%s); let their transaction manager finish them first", prepared))
+	}
+	return err
 }
 
 func (v *inventory) notes() (notes []string) {
 	if v.otherSlots != "" {
 		notes = append(notes, "Afterwards, create these physical replication slots again, unless they are configured as permanent: "+v.otherSlots+".")
-	}
-	if v.subscriptions != "" {
-		notes = append(notes, "pg_upgrade disables the subscriptions of PostgreSQL 16 and older. Afterwards, check these subscriptions: "+v.subscriptions+".")
 	}
 	if v.archives {
 		notes = append(notes, "Afterwards, take a full backup, because older backups cannot be recovered past the upgrade. With pgBackRest, run stanza-upgrade first.")
@@ -225,29 +253,47 @@ func (e *Engine) createNewDatabase(ctx context.Context, next *programs, old *inv
 
 // tryNewServer starts the empty database, and checks that it has what the old databases use.
 func (e *Engine) tryNewServer(ctx context.Context, next *programs, old *inventory) (notes []string, err error) {
-	major, log := next.bin().Major, e.dir.Path(pgdata.UpgradeDir+"/trial")
-	defer func() { err = errors.Join(err, stopTemporaryServer(ctx, next.dir)) }()
-	// In binary upgrade mode (-b), the server starts no background workers.
-	if _, err := next.run(ctx, "pg_ctl", nil, "start", "-D", next.cfg.DataDir, "-l", log, "-o", "-b -F"); err != nil {
-		if text, _ := e.dir.ReadFile(log); len(text) > 0 {
-			err = errors.New(startProblems(string(text)))
-		}
-		return nil, fmt.Errorf("the server of PostgreSQL %d does not start with this member's configuration: %w", major, err)
-	}
-	cfg, err := parseConfig(e.local.socketParams(e.cfg.RunDir, e.upgradePort(), fallbackDatabase))
-	if err != nil {
+	major, icu := next.bin().Major, ""
+	err = e.withTemporaryServer(ctx, next, "-F", func(in inDatabase) error {
+		return in(fallbackDatabase, func(conn *pgx.Conn) (err error) {
+			var origins int
+			if err := conn.QueryRow(ctx, newServerQuery).Scan(&icu, &origins); err != nil {
+				return err
+			}
+			notes, err = old.checkExtensions(ctx, conn, major)
+			if old.origins > origins {
+				err = errors.Join(err, fmt.Errorf("the databases have %d subscriptions and other replication origins, but PostgreSQL %d would start with room for %d; "+
+					"see docs/upgrade-database.md#logical-replication", old.origins, major, origins))
+			}
+			return err
+		})
+	})
+	switch databases := strings.Join(old.icuDatabases, ", "); {
+	case err != nil:
 		return nil, err
+	case databases == "":
+		icu = ""
+	case icu == "":
+		return nil, fmt.Errorf("indexes in these databases use ICU collations, but PostgreSQL %d was built without ICU: %s", major, databases)
+	case icu != old.icuVersion:
+		notes = append(notes, fmt.Sprintf("The version of the ICU collation rules changes from %s to %s, so indexes can return wrong results. "+
+			"Afterwards, run REINDEX DATABASE CONCURRENTLY in these databases at once: %s.", old.icuVersion, icu, databases))
 	}
-	conn, err := pgx.ConnectConfig(ctx, cfg)
-	if err != nil {
-		return nil, err
-	}
-	defer closeSession(conn)
+	return notes, e.recordBuild(ctx, next, icu)
+}
+
+// newServerQuery also returns how many replication origins the server can track. That has its own
+// parameter from version 18 on.
+const newServerQuery = `SELECT ` + icuVersionQuery + `,
+	coalesce(current_setting('max_active_replication_origins', true), current_setting('max_replication_slots'))::int`
+
+// checkExtensions checks that the server of conn has the extensions and libraries of the inventory.
+func (v *inventory) checkExtensions(ctx context.Context, conn *pgx.Conn, major int) (notes []string, err error) {
 	var available map[string]string
 	if err := conn.QueryRow(ctx, "SELECT jsonb_object_agg(name, default_version) FROM pg_available_extensions").Scan(&available); err != nil {
 		return nil, err
 	}
-	for _, x := range old.extensions {
+	for _, x := range v.extensions {
 		if version, ok := available[x.Name]; !ok {
 			err = errors.Join(err, fmt.Errorf("database %s uses extension %s, which is not installed for PostgreSQL %d; install or drop the extension", x.Database, x.Name, major))
 		} else if version != x.Version {
@@ -257,7 +303,7 @@ func (e *Engine) tryNewServer(ctx context.Context, next *programs, old *inventor
 	if err != nil {
 		return nil, err
 	}
-	for _, library := range old.libraries {
+	for _, library := range v.libraries {
 		if _, failed := conn.Exec(ctx, "LOAD '"+strings.ReplaceAll(library, "'", "''")+"'"); failed != nil {
 			err = errors.Join(err, fmt.Errorf("a function uses library %s, which PostgreSQL %d cannot load: %w", library, major, failed))
 		}

@@ -21,7 +21,7 @@ import (
 
 // rejoinUpgraded makes a member with data of an older major version a standby of the upgraded primary.
 // A standby that has replayed all of the old primary's WAL keeps its table files and fetches only the
-// new catalogs. Any other member makes a full copy.
+// new catalogs, unless it lacks the primary's data checksums. Any other member makes a full copy.
 func (e *Engine) rejoinUpgraded(ctx context.Context, spec ha.RejoinSpec, upstream pgdata.UpstreamWAL) error {
 	next, err := e.programs.newer(ctx, upstream.Major)
 	if err != nil {
@@ -86,6 +86,13 @@ func (e *Engine) unpackBundle(ctx context.Context, next *programs, conn *pgx.Con
 	}
 	if err := e.dir.Unpack(b, c); err != nil {
 		return none, err
+	}
+	upgraded, err := next.controlData(ctx)
+	if err != nil {
+		return none, err
+	}
+	if upgraded.Checksums && !c.Checksums {
+		return none, errors.Join(errNoChecksums, e.dir.RemoveMajor(b.ToMajor), os.RemoveAll(e.dir.Path(pgdata.UpgradeDir)))
 	}
 	_, err = next.run(ctx, "initdb", nil, "--sync-only", "-D", next.cfg.DataDir)
 	return b.Conversion, err

@@ -28,6 +28,8 @@ type check struct {
 	Installed string   `json:"installed,omitempty"`
 	Notes     []string `json:"notes,omitempty"`
 	Problem   string   `json:"problem,omitempty"`
+
+	Properties *properties `json:"properties,omitempty"` // nil unless the engine is a describer
 }
 
 const (
@@ -121,6 +123,10 @@ func (a *agent) answer(ctx context.Context, e dcs.Entry, q check) (err error) {
 			err = errors.New("major upgrades are supported only for PostgreSQL")
 		default:
 			q.Notes, err = a.converter.PrepareUpgrade(ctx, q.Major)
+			if d, ok := a.Engine.(describer); ok && err == nil {
+				q.Properties = new(properties)
+				q.Properties.Build, q.Properties.Checksums, err = d.UpgradeProperties(ctx)
+			}
 			err = errors.Join(err, a.converter.DiscardUpgrade(ctx))
 		}
 		return err

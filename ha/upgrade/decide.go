@@ -50,7 +50,7 @@ func decide(me ha.MemberID, r Record, c *ha.Cluster, local *ha.Conversion) (acti
 	case c.Grant.Holder != me:
 	case r.Phase == Committed && takesWrites(c):
 		return actAnalyze, ""
-	case r.Phase == Analyzed && unsettled(c) == "":
+	case r.Phase == Analyzed && unsettled(c) == "" && dataPassed(c):
 		return actComplete, ""
 	}
 	return actWait, ""
@@ -70,17 +70,19 @@ func decideUncommitted(me ha.MemberID, r Record, c *ha.Cluster, local *ha.Conver
 		return actConvert, ""
 	case local == nil || local.To == "":
 		return actUndo, fmt.Sprintf("the manager of %s was restarted during the conversion", me)
-	case caughtUp(c, local.Checkpoint) < c.Settings.Durability.K:
+	case caughtUp(c, r, local.Checkpoint) < c.Settings.Durability.K:
 		return actUndo, "too few standbys have all of the primary's WAL, so commits on the new version would wait for a full copy"
 	}
 	return actCommit, ""
 }
 
-// caughtUp counts the standbys that have received the primary's shutdown checkpoint and are allowed to
-// confirm commits. Such a standby keeps its table files during the upgrade.
-func caughtUp(c *ha.Cluster, checkpoint ha.LSN) (n int) {
+// caughtUp counts the standbys that are allowed to confirm commits and keep their table files during
+// the upgrade. Such a standby has received the primary's shutdown checkpoint.
+func caughtUp(c *ha.Cluster, r Record, checkpoint ha.LSN) (n int) {
 	for i := range c.Members {
-		if m := &c.Members[i]; mayConfirm(c, m) && m.Name != c.Reign.Holder && m.Status.LSN > checkpoint {
+		m := &c.Members[i]
+		keepsFiles := m.Status.LSN > checkpoint && !slices.Contains(r.Copies, m.Name)
+		if mayConfirm(c, m) && m.Name != c.Reign.Holder && keepsFiles {
 			n++
 		}
 	}
@@ -157,6 +159,8 @@ func majorObstacle(c *ha.Cluster) string {
 		return "this is a standby cluster; upgrade the cluster that it follows, and then create this one again"
 	case c.PartnerRev != 0:
 		return "the partner cluster could not follow the new version; run gausskit partner --none first, and create the standby cluster again afterwards"
+	case knownDamage(c) != nil:
+		return knownDamage(c).Error()
 	case c.Paused():
 		return "the cluster is paused; run gausskit resume first"
 	case c.RequestRev != 0:

@@ -15,6 +15,11 @@ import (
 // Status returns the cluster's latest major upgrade.
 func (c Client) Status(ctx context.Context) (Record, error) {
 	s, err := c.records().load(ctx)
+	if err == nil && s.Phase == Analyzed {
+		if _, failed := dataChecks(s.cluster); failed != nil {
+			s.Problem = failed.Error()
+		}
+	}
 	return s.Record, err
 }
 
@@ -49,6 +54,9 @@ func (c Client) Major(ctx context.Context, to int) (plan.Plan, error) {
 		return plan.Plan{Name: fmt.Sprintf("%s already runs %s", c.Cluster, answers[0].Running)}, nil
 	}
 	if answers, err = c.records().ask(ctx, members, to); err != nil {
+		return plan.Plan{}, err
+	}
+	if err := compareMembers(&r, s.cluster, answers); err != nil {
 		return plan.Plan{}, err
 	}
 	for _, q := range answers {
@@ -86,7 +94,7 @@ func (c Client) majorPlan(r Record) plan.Plan {
 				func(s state) bool { return past(s, Converting) }),
 			step("start", fmt.Sprintf("%s starts version %d; the standbys fetch the new catalogs, keep their table files and restart", r.Primary, r.To),
 				func(s state) bool { return past(s, Committed) || takesWrites(s.cluster) }),
-			step("finish", "the primary collects planner statistics, and waits until all running standbys stream",
+			step("finish", "the primary collects planner statistics, and waits until all running standbys stream and every member has checked its data",
 				func(s state) bool { return s.Phase == Done }),
 		},
 	}
@@ -126,10 +134,21 @@ func (c Client) follow(ctx context.Context, r Record, say func(string), done fun
 		case s.Phase == Undone:
 			say("undoing the upgrade")
 			return false, nil
-		case !s.Phase.Undoable() && !s.cluster.Pause.Upgrade:
-			say(unsettled(s.cluster))
+		case done(s):
+			return true, nil
+		case s.Phase.Undoable() || s.cluster.Pause.Upgrade:
+			return false, nil
 		}
-		return done(s), nil
+		pending, failed := dataChecks(s.cluster)
+		why := unsettled(s.cluster)
+		switch {
+		case s.Phase == Analyzed && failed != nil:
+			return false, fail("the cluster runs PostgreSQL %d, but %v; the upgrade is done when every running member has passed", s.To, failed)
+		case why == "" && pending != "":
+			why = fmt.Sprintf("%s is checking its data", pending)
+		}
+		say(why)
+		return false, nil
 	})
 }
 
@@ -142,6 +161,8 @@ func (c Client) Undo(ctx context.Context) error {
 			return false, refuse("no major upgrade is in progress")
 		case s.Phase == Undone:
 			return !s.cluster.Pause.Upgrade && writable(s.cluster), nil
+		case abandonObstacle(s.Record, s.cluster) == "":
+			return false, refuse("the upgrade to PostgreSQL %d is committed and continues when %s returns; if that host is lost for good, add --force", s.To, s.Primary)
 		case !s.Phase.Undoable():
 			return false, refuse("the upgrade to PostgreSQL %d is committed and cannot be undone; to return to version %d, restore a backup", s.To, s.From)
 		}

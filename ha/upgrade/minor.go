@@ -94,6 +94,8 @@ func (c Client) Minor(ctx context.Context) (plan.Plan, error) {
 		return plan.Plan{}, inProgress(s.Record)
 	case unsettled(s.cluster) != "":
 		return plan.Plan{}, refuse("%s", unsettled(s.cluster))
+	case knownDamage(s.cluster) != nil:
+		return plan.Plan{}, refuse("%v", knownDamage(s.cluster))
 	}
 	members, absent := participants(s.cluster)
 	answers, err := c.records().ask(ctx, members, 0)
@@ -157,8 +159,10 @@ func (c Client) upgradeMember(ctx context.Context, m ha.MemberID, o ha.Order, sa
 		}
 		answers, err := c.records().ask(ctx, []ha.MemberID{m}, 0)
 		switch {
-		case err != nil || answers[0].Running == answers[0].Installed:
+		case err != nil:
 			return err
+		case answers[0].Running == answers[0].Installed:
+			return c.awaitDataCheck(ctx, m, answers[0].Running, say)
 		case len(orders) == 0:
 			return fail("%s still runs %s after its restart", m, answers[0].Running)
 		case orders[0].Kind == ha.OrderSwitchover && primary != m:

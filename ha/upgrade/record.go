@@ -22,7 +22,7 @@ const (
 	Preparing  Phase = "preparing"  // the primary creates the new, empty database while it serves clients
 	Converting Phase = "converting" // the primary's server is stopped, and pg_upgrade runs
 	Committed  Phase = "committed"  // the new database is the cluster's; the servers are starting on it
-	Analyzed   Phase = "analyzed"   // the planner has statistics; some standbys may not be streaming yet
+	Analyzed   Phase = "analyzed"   // the planner has statistics; some members may not be streaming, or have not passed their data check
 	Done       Phase = "done"
 	Undone     Phase = "undone" // the cluster stays on the old version
 )
@@ -35,15 +35,16 @@ func (p Phase) Active() bool { return p.Undoable() || p == Committed || p == Ana
 
 // Record describes a cluster's latest major upgrade. It is zero if there has been none.
 type Record struct {
-	Phase   Phase       `json:"phase,omitempty"`
-	From    int         `json:"from,omitempty"` // major version
-	To      int         `json:"to,omitempty"`
-	Primary ha.MemberID `json:"primary,omitempty"` // the member that runs pg_upgrade
-	By      string      `json:"by,omitempty"`
-	Why     string      `json:"why,omitempty"`
-	Began   time.Time   `json:"began,omitzero"`
-	Notes   []string    `json:"notes,omitempty"`   // work that is left to the operator
-	Problem string      `json:"problem,omitempty"` // why the upgrade was undone, or why statistics are missing
+	Phase   Phase         `json:"phase,omitempty"`
+	From    int           `json:"from,omitempty"` // major version
+	To      int           `json:"to,omitempty"`
+	Primary ha.MemberID   `json:"primary,omitempty"` // the member that runs pg_upgrade
+	By      string        `json:"by,omitempty"`
+	Why     string        `json:"why,omitempty"`
+	Began   time.Time     `json:"began,omitzero"`
+	Copies  []ha.MemberID `json:"copies,omitempty"`  // standbys that cannot keep their table files
+	Notes   []string      `json:"notes,omitempty"`   // work that is left to the operator
+	Problem string        `json:"problem,omitempty"` // why the upgrade was undone, or why statistics are missing
 }
 
 const (

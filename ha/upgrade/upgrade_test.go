@@ -26,6 +26,7 @@ type world struct {
 	*testing.T
 	upgrade.Client
 	engines map[ha.MemberID]*engine
+	checks  map[ha.MemberID]ha.DataCheck // the data checks that publish reports
 }
 
 type engine struct {
@@ -34,6 +35,7 @@ type engine struct {
 	stop               func() // stops the agent; the fields below may be read afterwards
 	conversion         *ha.Conversion
 	finished           bool
+	properties         func() (map[string]string, bool)
 }
 
 func wait(ctx context.Context, d time.Duration) error {
@@ -52,6 +54,13 @@ func (e *engine) Analyze(ctx context.Context) error   { return wait(ctx, time.Se
 
 func (e *engine) PrepareUpgrade(ctx context.Context, _ int) ([]string, error) {
 	return nil, wait(ctx, time.Second)
+}
+
+func (e *engine) UpgradeProperties(context.Context) (build map[string]string, checksums bool, err error) {
+	if e.properties != nil {
+		build, checksums = e.properties()
+	}
+	return build, checksums, nil
 }
 
 func (e *engine) Convert(ctx context.Context, _ int) error {
@@ -90,10 +99,14 @@ func (w *world) put(name string, value any) {
 
 func (w *world) publish(systemID string) {
 	s := ha.MemberStatus{State: ha.StateStandby, Role: ha.RoleStandby, Data: ha.DataPresent, Running: true, Streaming: true, Upstream: "m1", SystemID: systemID, Timeline: 2, LSN: 1}
-	w.put("members/m2", s)
-	w.put("members/m3", s)
+	put := func(name ha.MemberID) {
+		s.DataCheck, s.ServerVersion = w.checks[name], "any"
+		w.put("members/"+string(name), s)
+	}
+	put("m2")
+	put("m3")
 	s.State, s.Role, s.Writable, s.Streaming, s.Upstream = ha.StatePrimary, ha.RolePrimary, true, false, ""
-	w.put("members/m1", s)
+	put("m1")
 }
 
 func (w *world) status() (ha.ClusterStatus, bool) {
@@ -118,7 +131,7 @@ func (w *world) start(name ha.MemberID, store dcs.Store) {
 // inWorld runs a test with the primary m1 and the standbys m2 and m3.
 func inWorld(t *testing.T, running, installed string, test func(*world)) {
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t, upgrade.Client{Store: memory.New(), Cluster: "orders", Actor: "test"}, map[ha.MemberID]*engine{}}
+		w := &world{t, upgrade.Client{Store: memory.New(), Cluster: "orders", Actor: "test"}, map[ha.MemberID]*engine{}, nil}
 		w.put("config", ha.Settings{Durability: ha.Durability{K: 1}})
 		w.put("identity", ha.Identity{SystemID: "old"})
 		w.put("grant", ha.Grant{Holder: "m1", Term: 1})

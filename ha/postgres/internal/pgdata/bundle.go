@@ -68,15 +68,9 @@ func walkDatabase(root, dir string, major int, visit func(name string, link bool
 
 // WriteBundle writes the database in NewDir to BundleFile.
 func (d *Dir) WriteBundle(v ha.Conversion) (err error) {
-	old := map[fileID]string{}
-	for _, dir := range []string{"base", "pg_tblspc"} {
-		err := walkDatabase(d.DataDir, dir, v.FromMajor, func(name string, _ bool, info fs.FileInfo) error {
-			old[idOf(info)] = name
-			return nil
-		})
-		if err != nil {
-			return err
-		}
+	old, err := d.oldNames(v.FromMajor)
+	if err != nil {
+		return err
 	}
 	file, err := os.OpenFile(d.Path(BundleFile), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {

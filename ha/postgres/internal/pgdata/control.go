@@ -41,13 +41,7 @@ func ParseControl(out string) (Control, error) {
 	if damaged(out) {
 		return Control{}, fmt.Errorf("pg_controldata: %w", ErrDamaged)
 	}
-	facts := map[string]string{}
-	for _, line := range strings.Split(out, "\n") {
-		if k, v, ok := strings.Cut(line, ":"); ok {
-			facts[k] = strings.TrimSpace(v)
-		}
-	}
-	p := fieldReader{fields: facts}
+	p := fieldReader{fields: ControlFields(out)}
 	c := Control{
 		SystemID:   p.text("Database system identifier"),
 		State:      p.text("Database cluster state"),

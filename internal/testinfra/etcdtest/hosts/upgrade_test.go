@@ -6,6 +6,7 @@
 package hosts
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -18,6 +19,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
+	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 )
 
 const (
@@ -45,6 +47,7 @@ func findReleases(t *testing.T) releases {
 type upgradeLab struct {
 	*lab
 	releases
+	db *untidy.Database // nil until fill is called
 }
 
 func (l *upgradeLab) command(s *site, h *host) *exec.Cmd {
@@ -58,7 +61,7 @@ func newUpgradeLab(t *testing.T) *upgradeLab {
 	if base == nil {
 		return nil
 	}
-	l := &upgradeLab{base, r}
+	l := &upgradeLab{lab: base, releases: r}
 	l.system = l
 	// Version 18 gets a pg_upgrade that ends by running the script "afterwards".
 	l.shell(`mkdir bin && ln -s "$0"/* bin && rm bin/pg_upgrade && touch afterwards`, r.newest)
@@ -81,6 +84,48 @@ func (l *upgradeLab) shell(script string, args ...string) string {
 func (l *upgradeLab) psql(h *host, statements string) string {
 	l.Helper()
 	return l.shell(`echo "$1" | psql -XqAt -v ON_ERROR_STOP=1 -h "$0" -U postgres orders`, h.dir+"/data.run", statements)
+}
+
+// untidyServer begins the server section of a member file for the untidy database.
+const untidyServer = "server: {parameters: {" + untidy.Parameters + "}, "
+
+func untidyServers(hosts ...*host) (servers []untidy.Server) {
+	for _, h := range hosts {
+		servers = append(servers, untidy.Server{Name: h.name, DSN: "host=" + h.dir + "/data.run user=postgres dbname=orders"})
+	}
+	return servers
+}
+
+// fill creates the untidy database, whose workload and publisher then run until the test ends.
+func (l *upgradeLab) fill() {
+	l.Helper()
+	cfg := untidy.Config{Servers: untidyServers(l.hosts...), Tablespace: l.dir + "/space", Publisher: untidy.NewPublisher(l.T, "10.77.0.254")}
+	var err error
+	l.db, err = untidy.Create(l.Context(), cfg, untidyServers(l.whole())[0])
+	must(l, err)
+	l.Cleanup(l.db.Start(l.Context()))
+}
+
+// finishPrepared ends the workload's use of prepared transactions, which prevent a major upgrade.
+func (l *upgradeLab) finishPrepared() {
+	l.Helper()
+	resume, err := l.db.FinishPrepared(l.Context(), untidyServers(l.whole())[0])
+	l.Cleanup(resume)
+	must(l, err)
+}
+
+// compare checks that each of the hosts has exactly the rows that the clients and the publisher wrote.
+func (l *upgradeLab) compare(after string, hosts ...*host) {
+	l.Helper()
+	l.verify(after)
+	primary := (&site{T: l.T, hosts: hosts}).whole()
+	standbys := slices.DeleteFunc(slices.Clone(hosts), func(h *host) bool { return h == primary })
+	ctx, cancel := context.WithTimeout(l.Context(), patience)
+	defer cancel()
+	if err := l.db.Check(ctx, untidyServers(primary)[0], untidyServers(standbys...)...); err != nil {
+		l.Fatalf("%s: %v", after, err)
+	}
+	l.note("%s: %d members have the same rows (%+v)", after, len(hosts), l.db.Counts())
 }
 
 // documented returns the arguments of the page's command that starts with begin.
@@ -137,11 +182,11 @@ func TestUpgrade(t *testing.T) {
 	if l == nil {
 		return
 	}
-	l.create("server: {", "server: {programs: "+l.older+", ")
+	l.create("server: {", untidyServer+"programs: "+l.older+", ")
 	l.minorUpgrade()
-	l.psql(l.whole(), `CREATE TABLESPACE space LOCATION '`+l.dir+`/space';
-		CREATE TABLE spaced TABLESPACE space AS SELECT generate_series(1, 50000) n; CREATE INDEX ON spaced (n); VACUUM spaced;
-		CREATE UNLOGGED TABLE scratch AS SELECT 1 n; SELECT lo_from_bytea(77, 'large'); CREATE EXTENSION amcheck`)
+	l.fill() // not earlier, because the older release may lack ICU
+	l.psql(l.whole(), `CREATE TABLE spaced TABLESPACE untidy AS SELECT generate_series(1, 50000) n; CREATE INDEX ON spaced (n); VACUUM spaced;
+		CREATE UNLOGGED TABLE scratch AS SELECT 1 n; SELECT lo_from_bytea(77, 'large'); CREATE EXTENSION IF NOT EXISTS amcheck`)
 	l.refusedUpgrades()
 	l.undoneUpgrades()
 
@@ -150,7 +195,7 @@ func TestUpgrade(t *testing.T) {
 	l.beginMajor(lost)
 	l.awaitFile(lost.dir + upgradeDir + "/linked")
 	l.powerOff(lost)
-	l.verify("the primary's host failed before the commit")
+	l.compare("the primary's host failed before the commit", rest...)
 	l.runsRelease(l.installed, rest...)
 
 	primary, standby := (&site{T: t, hosts: rest}).whole(), rest[0]
@@ -166,11 +211,12 @@ func TestUpgrade(t *testing.T) {
 	l.awaitFile(primary.dir + upgradeDir + "/linked")
 	l.expect(standby, 3, "in progress", l.documented(minorCommand)...)
 	l.expect(standby, 5, "the members continue", append(l.documented(majorCommand), "--timeout=5s")...)
-	l.expect(standby, 0, "stopped for a major upgrade", "status")
+	l.await(standby, 0, "as planned", "status")
 	l.restartManager(standby)
 	l.shell("rm afterwards")
 	l.verify("the members finished the upgrade without the command")
 	l.expect(standby, 0, "PostgreSQL", l.documented(majorCommand)...)
+	l.compare("the major upgrade", rest...)
 	l.expect(standby, 0, `ALTER EXTENSION "amcheck"`, l.documented("gausskit upgrade --status")...)
 	l.expect(standby, 3, "cannot be undone", l.documented(undoCommand)...)
 	l.expect(standby, 0, settings, "show-config")
@@ -181,7 +227,7 @@ func TestUpgrade(t *testing.T) {
 		t.Errorf("the standby copied its table: inode %s, was %s", got, inode)
 	}
 	l.expect(standby, 0, "is the primary", "switchover", "--yes")
-	l.verify("the upgraded standby took over")
+	l.compare("the upgraded standby took over", rest...)
 	if got := l.psql(standby, "SHOW work_mem; SHOW data_checksums; INSERT INTO scratch VALUES (2) RETURNING n"); got != "7MB\non\n2" {
 		t.Errorf("the former standby answers %q", got)
 	}
@@ -189,6 +235,7 @@ func TestUpgrade(t *testing.T) {
 
 	l.refillFromOldMember(lost)
 	l.runsRelease(l.newest, l.hosts...)
+	l.compare("the member that missed the upgrade returned", l.hosts...)
 	for _, h := range l.hosts {
 		if got := l.psql(h, "SELECT sum(n), encode(lo_get(77), 'escape') FROM spaced"); got != "1250025000|large" {
 			t.Errorf("%s has %s", h.name, got)
@@ -202,7 +249,7 @@ func (l *upgradeLab) minorUpgrade() {
 	l.expect(m1, 0, "already runs", l.documented(minorCommand)...)
 	l.expect(m1, 3, "server.upgradePrograms", l.documented(checkCommand)...)
 	for _, h := range l.hosts {
-		l.write(h, l.memberFile(), "server: {", "server: {programs: "+l.installed+", upgradePrograms: "+l.dir+"/bin, ")
+		l.write(h, l.memberFile(), "server: {", untidyServer+"programs: "+l.installed+", upgradePrograms: "+l.dir+"/bin, ")
 		l.restartManager(h)
 		if l.replicating(l.hosts...); h == m1 {
 			l.expect(m1, 3, "install the same release", l.documented(minorCommand)...)
@@ -222,6 +269,8 @@ func (l *upgradeLab) refusedUpgrades() {
 	standby := l.allBut(primary)[0]
 	l.expect(standby, 3, "is not newer", "upgrade", "--to", "12")
 	l.expect(standby, 3, "no major upgrade", l.documented(undoCommand)...)
+	l.await(standby, 3, "prepared transactions", l.documented(checkCommand)...)
+	l.finishPrepared()
 	l.psql(primary, "CREATE EXTENSION adminpack")
 	l.psql(standby, "ALTER SYSTEM SET vacuum_defer_cleanup_age = 1")
 	out, code := l.run(standby, l.documented(majorCommand)...)
@@ -237,7 +286,7 @@ func (l *upgradeLab) refusedUpgrades() {
 func (l *upgradeLab) undoneUpgrades() {
 	primary := l.whole()
 	unchanged := func(after string) {
-		l.verify(after)
+		l.compare(after, l.hosts...)
 		l.replicating(l.hosts...)
 		l.runsRelease(l.installed, l.hosts...)
 		if got := l.psql(primary, "TABLE scratch"); got != "1" { // a failover or a crash empties the table
@@ -282,27 +331,71 @@ func (l *upgradeLab) refillFromOldMember(old *host) {
 	l.replicating(l.hosts...)
 }
 
-// TestUpgradeSurvivesPowerLoss cuts the primary's power just after the commit, in lease mode.
-// No standby may be promoted with the old database.
+// losePrimaryAfterCommit starts a major upgrade, and cuts the primary's power just after the commit.
+func (l *upgradeLab) losePrimaryAfterCommit() (primary *host, rest []*host) {
+	l.fill()
+	l.finishPrepared()
+	primary = l.whole()
+	rest = l.allBut(primary)
+	l.beginMajor(primary)
+	l.awaitFile(primary.dir + upgradeDir + "/linked")
+	l.shell(`rm afterwards; timeout 240 sh -c 'until grep -qs 18 "$0"; do sleep 0.01; done' "$0"`, primary.dir+"/data/PG_VERSION")
+	l.powerOff(primary)
+	l.await(rest[0], 3, "add --force", l.documented(undoCommand)...)
+	l.expect(rest[0], 0, "writes are blocked", "status")
+	l.expect(rest[0], 3, "refused", "failover", "--force", "--yes")
+	return primary, rest
+}
+
+// TestUpgradeSurvivesPowerLoss runs in lease mode. No standby may be promoted with the old database. One
+// standby has no data checksums.
 func TestUpgradeSurvivesPowerLoss(t *testing.T) {
 	l := newUpgradeLab(t)
 	if l == nil {
 		return
 	}
-	l.create("server: {", "server: {upgradePrograms: "+l.dir+"/bin, ", "k: 1, quorum: true", "k: 1")
-	primary := l.whole()
-	rest := l.allBut(primary)
-	l.beginMajor(primary)
-	l.awaitFile(primary.dir + upgradeDir + "/linked")
-	l.shell(`rm afterwards; timeout 240 sh -c 'until grep -qs 18 "$0"; do sleep 0.01; done' "$0"`, primary.dir+"/data/PG_VERSION")
-	l.powerOff(primary)
-	l.await(rest[0], 0, "no primary", "status")
-	l.expect(rest[0], 3, "refused", "failover", "--force", "--yes")
+	l.create("server: {", untidyServer+"upgradePrograms: "+l.dir+"/bin, ", "k: 1, quorum: true", "k: 1")
+	odd := l.allBut(l.whole())[1]
+	must(t, odd.end(syscall.SIGTERM))
+	l.shell(`"$0" "$@"`, untidy.ChecksumsCommand(l.installed, odd.dir+"/data", false)...)
+	l.boot(odd)
+	l.await(odd, 0, "checksums-differ", "status")
+	l.replicating(l.hosts...)
+
+	primary, _ := l.losePrimaryAfterCommit()
 	l.boot(primary)
 	l.verify("the primary's host returned")
 	l.expect(primary, 0, "PostgreSQL", l.documented(majorCommand)...)
+	l.expect(primary, 0, odd.name+" has no data checksums", "upgrade", "--status")
 	l.replicating(l.hosts...)
 	l.runsRelease(l.newest, l.hosts...)
+	l.compare("the upgrade continued", l.hosts...)
+}
+
+// TestUpgradeLosesItsPrimary returns to the old version after the primary was lost for good.
+func TestUpgradeLosesItsPrimary(t *testing.T) {
+	for mode, durability := range map[string]string{"quorum": "k: 1, quorum: true", "lease": "k: 1"} {
+		t.Run(mode, func(t *testing.T) {
+			l := newUpgradeLab(t)
+			if l == nil {
+				return
+			}
+			l.create("server: {", untidyServer+"programs: "+l.installed+", upgradePrograms: "+l.dir+"/bin, ", "k: 1, quorum: true", durability)
+			lost, rest := l.losePrimaryAfterCommit()
+			l.expect(rest[0], 0, ": undone", append(l.documented(undoCommand+" --force"), "--timeout=1m")...)
+			l.compare("the return to the old version", rest...)
+			l.runsRelease(l.installed, rest...)
+
+			l.boot(lost)
+			l.await(rest[0], 3, "--force", "reinit", lost.name, "--dry-run")
+			l.expect(rest[0], 0, "", "status")
+			l.expect(rest[0], 0, "", "reinit", lost.name, "--force", "--yes", "--timeout=1m")
+			l.compare("the lost host returned", l.hosts...)
+			l.expect(rest[0], 0, ": done", l.documented(majorCommand)...)
+			l.runsRelease(l.newest, l.hosts...)
+			l.compare("the second upgrade", l.hosts...)
+		})
+	}
 }
 
 // TestUpgradeOfAdoptedDatabase upgrades a single server in lease mode. Its database has no checksums,

@@ -1,0 +1,45 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres_test
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+// disableChecksums stops the server and turns its data checksums off.
+func (m *member) disableChecksums(ctx context.Context, t testing.TB) {
+	t.Helper()
+	must(t, m.engine.Stop(ctx, ha.StopFast))
+	if out, err := m.command(ctx, t, "pg_checksums", "--disable", "--no-sync", "-D", m.cfg.DataDir).CombinedOutput(); err != nil {
+		t.Fatalf("pg_checksums: %v: %s", err, out)
+	}
+}
+
+// pg_rewind copies the upstream's control file, which would turn verification on for pages that have no
+// valid checksum.
+func TestRewindOfMemberWithoutChecksums(t *testing.T) {
+	ctx, old, heir := newPair(t)
+	old.disableChecksums(ctx, t)
+	old.start(ctx, t)
+	old.exec(ctx, t, "CREATE TABLE untouched AS SELECT generate_series(1, 1000) n", "VACUUM FREEZE untouched", "CHECKPOINT", "INSERT INTO rows VALUES ('a')")
+	heir.has(ctx, t, "a")
+	eventually(ctx, t, func() bool {
+		w, _ := heir.observe(ctx, t).Warnings.Get("checksums-differ")
+		return strings.Contains(w.Text, "m2 has data checksums, but m1 has none")
+	})
+	must(t, heir.engine.Detach(ctx))
+	must(t, old.Write(ctx, "lost"))
+	must(t, old.engine.Stop(ctx, ha.StopFast))
+	must(t, heir.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+	must(t, heir.Write(ctx, "new"))
+	must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: heir.Upstream()}))
+	old.has(ctx, t, "new")
+	if got := old.ask(ctx, t, "SELECT count(*)::text FROM untouched"); got != "1000" {
+		t.Errorf("the rejoined member has %s rows, want 1000", got)
+	}
+}

@@ -1,0 +1,37 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+)
+
+// A subscription's workers, including those that copy tables, ignore the server's synchronous_commit
+// and use the subscription's own value, which is off by default. They then confirm a change to the
+// publisher once it is flushed locally (get_flush_position in worker.c). The publisher never sends it
+// again, so a failover loses it.
+
+// unsafeSubscriptionsQuery returns, for each such subscription, the statement that makes it wait.
+const unsafeSubscriptionsQuery = `SELECT ARRAY(SELECT format('ALTER SUBSCRIPTION %I SET (synchronous_commit = on) in database %I', subname, datname)
+	FROM pg_subscription JOIN pg_database d ON d.oid = subdbid WHERE subenabled AND lower(subsynccommit) <> ALL ($1) ORDER BY datname, subname)`
+
+// unsafeSubscriptions returns a warning about the enabled subscriptions that do not wait for standbys,
+// or "" if there are none.
+func unsafeSubscriptions(ctx context.Context, conn *pgx.Conn) (string, error) {
+	const maxNamed = 3
+	var fixes []string
+	if err := conn.QueryRow(ctx, unsafeSubscriptionsQuery, pgconf.WaitingLevels()).Scan(&fixes); err != nil || len(fixes) == 0 {
+		return "", err
+	}
+	if len(fixes) > maxNamed {
+		fixes = append(fixes[:maxNamed:maxNamed], fmt.Sprintf("and likewise for %d more", len(fixes)-maxNamed))
+	}
+	return "a failover can lose changes that subscriptions have received, because they do not wait for synchronous standbys; run " + strings.Join(fixes, ", "), nil
+}

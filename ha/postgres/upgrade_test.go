@@ -1,0 +1,208 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+const newMajor = 18
+
+// upgradePair is a primary and its standby that can be upgraded to the programs in PGBIN.
+type upgradePair struct {
+	*testing.T
+	ctx              context.Context
+	primary, standby *member
+	hook             string // shell script that runs just before pg_upgrade converts the data
+}
+
+func newUpgradePair(t *testing.T, parameters ...string) *upgradePair {
+	t.Helper()
+	needPostgres(t)
+	programs := os.Getenv("PGBIN")
+	if programs == "" || release() >= newMajor {
+		t.Skip("make upgrades runs it: it needs PostgreSQL 18 in PGBIN, and an older version installed")
+	}
+	base := tempDir(t)
+	p := &upgradePair{T: t, ctx: testContext(t), hook: filepath.Join(base, "hook")}
+	bin := filepath.Join(base, "bin")
+	entries, err := os.ReadDir(programs)
+	must(t, errors.Join(err, os.Mkdir(bin, 0o755), os.WriteFile(p.hook, nil, 0o644)))
+	for _, entry := range entries {
+		if entry.Name() != "pg_upgrade" {
+			must(t, os.Symlink(filepath.Join(programs, entry.Name()), filepath.Join(bin, entry.Name())))
+		}
+	}
+	script := fmt.Sprintf("#!/bin/sh -e\n[ \"$1\" = --check ] || . %s\nexec %s/pg_upgrade \"$@\"\n", p.hook, programs)
+	must(t, os.WriteFile(filepath.Join(bin, "pg_upgrade"), []byte(script), 0o755))
+	p.primary, p.standby = newCopy(t, base, "m1"), newCopy(t, base, "m2")
+	for _, m := range []*member{p.primary, p.standby} {
+		for i := 0; i < len(parameters); i += 2 {
+			m.cfg.Parameters[parameters[i]] = parameters[i+1]
+		}
+		m.cfg.UpgradeBinDir = bin
+		m.engine = m.newEngine()
+	}
+	p.primary.start(p.ctx, t)
+	p.standby.follow(p.ctx, t, p.primary)
+	return p
+}
+
+// convert prepares and converts the primary, and returns the error of the conversion.
+func (p *upgradePair) convert() error {
+	p.Helper()
+	_, err := p.primary.engine.PrepareUpgrade(p.ctx, newMajor)
+	must(p, err)
+	return p.primary.engine.Convert(p.ctx, newMajor)
+}
+
+// finish starts both members on the converted database.
+func (p *upgradePair) finish() {
+	p.Helper()
+	v, err := p.primary.engine.Conversion()
+	must(p, errors.Join(err, p.primary.engine.FinishUpgrade(p.ctx)))
+	p.primary.start(p.ctx, p)
+	must(p, p.standby.engine.Rejoin(p.ctx, ha.RejoinSpec{Upstream: p.primary.Upstream(), GivenUp: v.From}))
+	p.standby.streams(p.ctx, p)
+}
+
+// The publisher writes throughout the upgrade. The table has no key, so a change that is applied twice
+// shows as an extra row.
+func TestUpgradeKeepsSubscriptions(t *testing.T) {
+	p := newUpgradePair(t)
+	ctx, publisher := p.ctx, newPublisher(p.ctx, t)
+	const (
+		tables  = `CREATE TABLE "Feed 'é'" (n bigserial); CREATE TABLE later (n int)`
+		insert  = `INSERT INTO "Feed 'é'" DEFAULT VALUES`
+		summary = `SELECT count(*) || ' rows, sum ' || coalesce(sum(n), 0) || ', later ' || (SELECT count(*) FROM later) FROM "Feed 'é'"`
+	)
+	publisher.exec(ctx, t, tables, `CREATE PUBLICATION feed FOR TABLE "Feed 'é'"`, "CREATE PUBLICATION later FOR TABLE later")
+	p.primary.exec(ctx, t, tables, "CREATE EXTENSION amcheck", "SELECT pg_replication_origin_create('other tool')", "SELECT pg_replication_origin_advance('other tool', '7/7')")
+	p.primary.subscribe(ctx, t, publisher, `"My feed"`, "PUBLICATION feed WITH (slot_name = feed)")
+	p.primary.subscribe(ctx, t, publisher, "paused", "PUBLICATION later")
+	p.primary.exec(ctx, t, "ALTER SUBSCRIPTION paused DISABLE")
+	eventually(ctx, t, func() bool {
+		return publisher.ask(ctx, t, "SELECT active::text FROM pg_replication_slots WHERE slot_name = 'paused'") == "false"
+	})
+	publisher.exec(ctx, t, "INSERT INTO later VALUES (1)")
+
+	conn, err := publisher.connect(ctx)
+	must(t, err)
+	writing, stop := context.WithCancel(ctx)
+	var writer sync.WaitGroup
+	defer writer.Wait()
+	defer stop()
+	writer.Go(func() {
+		defer conn.Close(ctx)
+		for writing.Err() == nil {
+			if _, err := conn.Exec(ctx, insert+"; SELECT pg_sleep(0.01)"); err != nil {
+				t.Error(err)
+				return
+			}
+		}
+	})
+	must(t, p.convert())
+	p.finish()
+	stop()
+	writer.Wait()
+
+	if got := p.primary.ask(ctx, t, "SELECT string_agg(subname || ' ' || subenabled, ', ' ORDER BY subname) FROM pg_subscription"); got != "My feed true, paused false" {
+		t.Errorf("the subscriptions and whether they are enabled: got %q, want only the first one enabled", got)
+	}
+	if got := p.primary.ask(ctx, t, "SELECT coalesce(max(remote_lsn::text), '') FROM pg_replication_origin_status WHERE external_id = 'other tool'"); got != "7/7" {
+		t.Errorf("the position of another program's origin is %q, want 7/7", got)
+	}
+	// After a plain pg_upgrade, these statements discard the backlog.
+	p.primary.exec(ctx, t, `ALTER SUBSCRIPTION "My feed" ENABLE`, "ALTER SUBSCRIPTION paused ENABLE")
+	publisher.awaitConfirmed(ctx, t)
+	p.primary.exec(ctx, t, `ALTER SUBSCRIPTION "My feed" REFRESH PUBLICATION WITH (copy_data = false)`, "ALTER SUBSCRIPTION paused REFRESH PUBLICATION")
+	must(t, p.primary.Write(ctx, "last"))
+	p.standby.has(ctx, t, "last")
+	want := publisher.ask(ctx, t, summary)
+	for _, m := range []*member{p.primary, p.standby} {
+		if got := m.ask(ctx, t, summary); got != want {
+			t.Errorf("%s has %s; the publisher has %s", m.cfg.Member, got, want)
+		}
+		if got := m.ask(ctx, t, `SELECT count(*)::text FROM verify_heapam('"Feed ''é''"')`); got != "0" {
+			t.Errorf("verify_heapam finds %s damaged rows on %s", got, m.cfg.Member)
+		}
+	}
+}
+
+// A write that no standby receives must fail the conversion, and leave the old version usable.
+func TestWriteAfterShutdownFailsTheUpgrade(t *testing.T) {
+	p := newUpgradePair(t)
+	must(t, p.primary.Write(p.ctx, "a"))
+	for _, c := range []struct{ statement, want string }{
+		{"VACUUM FREEZE rows", "table file base/"}, // uses no transaction ID
+		{"CREATE ROLE late", "next transaction ID"},
+	} {
+		script := fmt.Sprintf("echo '%s' | %s/postgres --single -D %s postgres\n", c.statement, p.primary.engine.Binaries().Dir, p.primary.cfg.DataDir)
+		must(t, os.WriteFile(p.hook, []byte(script), 0o644))
+		if err := p.convert(); err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Fatalf("conversion after %q: got %v, want an error with %q", c.statement, err, c.want)
+		}
+		must(t, p.primary.engine.DiscardUpgrade(p.ctx))
+		p.primary.start(p.ctx, t)
+		must(t, p.primary.Write(p.ctx, c.statement))
+		p.standby.has(p.ctx, t, c.statement)
+	}
+}
+
+// The worker of pg_prewarm writes autoprewarm.blocks whenever it exits.
+func TestUpgradeStartsNoBackgroundWorkers(t *testing.T) {
+	p := newUpgradePair(t, "shared_preload_libraries", "pg_prewarm")
+	old := filepath.Join(p.primary.cfg.DataDir, "autoprewarm.blocks")
+	must(t, os.WriteFile(p.hook, []byte("rm -f "+old+"\n"), 0o644))
+	must(t, p.convert())
+	for _, file := range []string{old, filepath.Join(p.primary.cfg.DataDir, "pgsql_tmp.upgrade/new/autoprewarm.blocks")} {
+		if _, err := os.Stat(file); !errors.Is(err, fs.ErrNotExist) {
+			t.Errorf("a background worker ran during the upgrade and wrote %s (%v)", file, err)
+		}
+	}
+	p.finish()
+}
+
+func TestUpgradeOfStandbyWithoutChecksums(t *testing.T) {
+	p := newUpgradePair(t)
+	p.standby.disableChecksums(p.ctx, t)
+	p.standby.follow(p.ctx, t, p.primary)
+	must(t, p.primary.Write(p.ctx, "a"))
+	p.standby.has(p.ctx, t, "a")
+	must(t, p.convert())
+	p.finish()
+	p.standby.has(p.ctx, t, "a")
+}
+
+func TestUpgradeRefusesUnfinishedWork(t *testing.T) {
+	p := newUpgradePair(t, "max_prepared_transactions", "2")
+	ctx, publisher := p.ctx, newPublisher(p.ctx, t)
+	publisher.exec(ctx, t, "CREATE PUBLICATION feed FOR TABLE rows", "INSERT INTO rows VALUES ('conflict')")
+	p.primary.exec(ctx, t, "INSERT INTO rows VALUES ('conflict')", "BEGIN; CREATE TABLE pending (); PREPARE TRANSACTION 'pay 7'",
+		fmt.Sprintf("CREATE SUBSCRIPTION stuck CONNECTION $$%s$$ PUBLICATION feed", publisher.engine.ConnString("postgres")),
+		"SELECT pg_replication_origin_create('tool ' || n) FROM generate_series(1, 11) n")
+	eventually(ctx, t, func() bool { return p.primary.ask(ctx, t, "SELECT srsubstate::text FROM pg_subscription_rel") == "d" })
+	refused := func(reasons ...string) {
+		t.Helper()
+		_, err := p.primary.engine.PrepareUpgrade(ctx, newMajor)
+		for _, want := range reasons {
+			if err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("got %v, want a refusal with %q", err, want)
+			}
+		}
+	}
+	refused("'pay 7' in database postgres", "subscription stuck in database postgres is still synchronizing table public.rows")
+	p.primary.exec(ctx, t, "ROLLBACK PREPARED 'pay 7'", "DROP SUBSCRIPTION stuck")
+	refused("11 subscriptions and other replication origins")
+}
