@@ -93,6 +93,7 @@ outages: ## measure the outages that applications see through the Go client, the
 	@bash -o pipefail -c "$(GO) test -C internal/testinfra/etcdtest -count=1 -v -timeout 3h ./hosts -run 'TestOutages|TestThroughput' -rounds 9 | grep -oE '(RESULT|--- FAIL|--- SKIP|^FAIL).*'"
 
 upgrades: ## test upgrades from an older PostgreSQL 15 in OLDPGBIN to the installed 15, and then to 18 in PGBIN; includes openGauss with GAUSSHOME; needs root
+	$(GO) test -count=1 -v ./ha/postgres -run '^(TestUpgrade|TestWriteAfterShutdown)'
 	$(GO) test -C internal/testinfra/etcdtest -count=1 -v -timeout 1h ./hosts -run '^TestUpgrade'
 
 transfers: ## inject faults for DURATION while the Go client transfers money, and check that each transfer took effect as reported; needs root
