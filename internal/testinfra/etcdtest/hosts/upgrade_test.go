@@ -387,8 +387,8 @@ func TestUpgradeLosesItsPrimary(t *testing.T) {
 			l.runsRelease(l.installed, rest...)
 
 			l.boot(lost)
-			l.await(rest[0], 3, "--force", "reinit", lost.name, "--dry-run")
-			l.expect(rest[0], 0, "", "status")
+			l.await(rest[0], 0, "fenced", "status")
+			l.shell(`timeout 240 sh -c 'while [ -e "$0" ]; do sleep 0.1; done' "$0"/data/pgsql_tmp.conversion.json; mv "$0"/space/PG_18_* "$0"`, lost.dir)
 			l.expect(rest[0], 0, "", "reinit", lost.name, "--force", "--yes", "--timeout=1m")
 			l.compare("the lost host returned", l.hosts...)
 			l.expect(rest[0], 0, ": done", l.documented(majorCommand)...)
