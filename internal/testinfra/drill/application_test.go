@@ -18,12 +18,15 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 )
 
 // application writes to every host that accepts writes, without asking which one is the primary.
-// A second writable server therefore shows up as lost rows.
+// A second writable server therefore shows up as lost rows. Its table "acked" works on every engine,
+// and shows the drill where and when writes succeed. On PostgreSQL it also uses the untidy database.
 type application struct {
 	c      *cluster
+	db     *untidy.Database // nil with openGauss
 	nextID atomic.Int64
 	gate   sync.RWMutex // held exclusively while tables are compared
 
@@ -36,13 +39,15 @@ type ack struct {
 	id   int64
 	host *host
 	at   time.Time
+	void bool // the operator has accepted its loss
 }
 
 func newApplication(c *cluster) *application {
 	var conn *pgx.Conn
+	var primary *host
 	c.await("a writable server", func() (err error) {
-		for _, h := range c.members() {
-			if conn, err = connect(c.Context(), h, "read-write"); err == nil {
+		for _, primary = range c.members() {
+			if conn, err = connect(c.Context(), primary, "read-write"); err == nil {
 				break
 			}
 		}
@@ -53,27 +58,55 @@ func newApplication(c *cluster) *application {
 		_, err := conn.Exec(c.Context(), statement)
 		c.must(err)
 	}
-	return &application{c: c, since: time.Now()}
+	a := &application{c: c}
+	if c.engine.isPostgres() {
+		cfg := untidy.Config{Tablespace: c.path("tablespace/untidy"), Publisher: untidy.NewPublisher(c, "10.77.0.254"), Interval: 200 * time.Millisecond}
+		for _, h := range c.hosts {
+			cfg.Servers = append(cfg.Servers, h.server())
+		}
+		c.must(c.withTimeout(func(ctx context.Context) (err error) {
+			a.db, err = untidy.Create(ctx, cfg, primary.server())
+			return err
+		}))
+	}
+	a.since = time.Now()
+	return a
 }
 
 func connect(ctx context.Context, h *host, attrs string) (*pgx.Conn, error) {
-	return gausspgx.Connect(ctx, fmt.Sprintf("host=%s user=dba password=%s dbname=orders sslmode=disable connect_timeout=3 "+
-		"default_query_exec_mode=exec target_session_attrs=%s", h.Addr, password, attrs))
+	return gausspgx.Connect(ctx, h.dsn+" connect_timeout=3 default_query_exec_mode=exec target_session_attrs="+attrs)
 }
 
-// write inserts 20 rows a second on one host. It reconnects every two seconds to detect a server
-// that still serves existing sessions but accepts no new ones.
+// rowsPerSecond is the rate of writes to the table "acked".
+const rowsPerSecond = 10
+
+// write inserts rows on one host. It reconnects every three seconds to detect a primary that still
+// serves existing sessions but accepts no new ones.
 func (a *application) write(ctx context.Context, h *host) {
-	retry, pace := time.NewTicker(time.Second), time.NewTicker(50*time.Millisecond)
+	retry, pace := time.NewTicker(time.Second), time.NewTicker(time.Second/rowsPerSecond)
 	for next(ctx, retry) {
-		conn, err := connect(ctx, h, "read-write")
+		conn, err := connect(ctx, h, "any")
 		if err != nil {
 			continue
 		}
-		for i := 0; i < 40 && err == nil && next(ctx, pace); i++ {
+		err = awaitWritable(ctx, conn, retry)
+		for i := 0; i < 3*rowsPerSecond && err == nil && next(ctx, pace); i++ {
 			err = a.insert(ctx, conn, h)
 		}
 		_ = conn.Close(ctx) // the host may be gone
+	}
+}
+
+// awaitWritable keeps its connection to a standby, because a login costs far more than a query.
+func awaitWritable(ctx context.Context, conn *pgx.Conn, retry *time.Ticker) error {
+	for {
+		var readOnly string
+		limited, cancel := context.WithTimeout(ctx, 3*time.Second)
+		err := conn.QueryRow(limited, "show transaction_read_only").Scan(&readOnly)
+		cancel()
+		if err != nil || readOnly == "off" || !next(ctx, retry) {
+			return err
+		}
 	}
 }
 
@@ -98,7 +131,7 @@ func (a *application) insert(ctx context.Context, conn *pgx.Conn, h *host) error
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.since = time.Now()
-	a.acks = append(a.acks, ack{id, h, a.since})
+	a.acks = append(a.acks, ack{id: id, host: h, at: a.since})
 	return nil
 }
 
@@ -106,7 +139,7 @@ func (a *application) insert(ctx context.Context, conn *pgx.Conn, h *host) error
 // are expected while a fault is active.
 func (a *application) churn(ctx context.Context) {
 	statements := a.c.engine.churn
-	for i, tick := 0, time.NewTicker(time.Second); len(statements) > 0 && next(ctx, tick); i++ {
+	for i, tick := 0, time.NewTicker(1500*time.Millisecond); len(statements) > 0 && next(ctx, tick); i++ {
 		a.gate.RLock()
 		if h := a.lastHost(); h != nil {
 			_ = execute(ctx, h, statements[i%len(statements)])
@@ -135,9 +168,45 @@ func (a *application) pause() (resume func()) {
 	}
 	a.gate.Lock()
 	set(time.Time{})
-	return func() {
+	resumeDB := func() {}
+	if a.db != nil {
+		resumeDB = a.db.Pause()
+	}
+	return sync.OnceFunc(func() {
+		resumeDB()
 		set(time.Now())
 		a.gate.Unlock()
+	})
+}
+
+// mark is a position in the history of writes.
+type mark struct {
+	acks int
+	db   untidy.Mark
+}
+
+func (a *application) mark() mark {
+	m := mark{acks: a.acknowledged()}
+	if a.db != nil {
+		m.db = a.db.Mark()
+	}
+	return m
+}
+
+// giveUp records that the operator has accepted the loss of the writes between two marks. If exact
+// is set, they must all be gone.
+func (a *application) giveUp(from, to mark, exact bool) {
+	switch {
+	case a.db == nil:
+	case exact:
+		a.db.Discard(from.db, to.db)
+	default:
+		a.db.Doubt(from.db, to.db)
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for i := from.acks; i < to.acks; i++ {
+		a.acks[i].void = true
 	}
 }
 

@@ -24,15 +24,13 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
+	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 )
 
 const (
 	memberHosts = 4
 	password    = "Drill_pw_1"
 	ttl         = 10 * time.Second // must match the TTL in memberFile
-	// timeout limits every wait. It is generous, so that a test fails only if the cluster does not
-	// recover at all.
-	timeout = 3 * time.Minute
 )
 
 // cluster is the system under test, with the application that writes to it.
@@ -46,7 +44,13 @@ type cluster struct {
 	spare   *host   // runs servers that gausskit does not manage
 	store   *store
 	app     *application
+	tls     untidy.TLS
+	archive string  // directory of the WAL archive
+	setup   string  // further keys of the setup section
+	pending *fault  // the fault that awaits the next command of the current operation
+	faults  []fault // those that the next operations get, in order
 
+	played        int
 	unchanged     *primaryIdentity // the expected primary, if the current scenario must not affect it
 	blockedChecks atomic.Int64
 	cause         atomic.Pointer[string] // pattern that status must match while writes are blocked
@@ -56,17 +60,21 @@ type cluster struct {
 type host struct {
 	*hostlab.Host
 	name, dir string
+	programs  string // server.programs
+	dsn       string // of the application
 	member    bool
 	cascade   bool
 	manager   *exec.Cmd
 	exited    chan struct{} // closed when manager has exited
 }
 
+func (h *host) server() untidy.Server { return untidy.Server{Name: h.name, DSN: h.dsn} }
+
 func (h *host) file() string    { return filepath.Join(h.dir, "member.yaml") }
 func (h *host) disk() string    { return filepath.Join(h.dir, "disk") }
 func (h *host) dataDir() string { return filepath.Join(h.disk(), "data") }
 
-func newCluster(t *testing.T, lan *hostlab.LAN, random *rand.Rand) *cluster {
+func newCluster(t *testing.T, lan *hostlab.LAN, random *rand.Rand, embedded bool) *cluster {
 	dir, err := os.MkdirTemp("", "drill") // Unix sockets need a short path
 	c := &cluster{T: t, rand: random, dir: dir, program: *programFlag}
 	c.must(errors.Join(err, os.Chmod(dir, 0o755)))
@@ -84,19 +92,25 @@ func newCluster(t *testing.T, lan *hostlab.LAN, random *rand.Rand) *cluster {
 		c.program = c.path("gausskit")
 		c.run(exec.Command("go", "build", "-o", c.program, "../../../cmd/gausskit"))
 	}
-	c.engine = c.chooseEngine()
+	c.engine = c.chooseEngine(lan)
 	c.createDir(c.path("tablespace"))
-	c.createArchive()
+	c.createArchive("archive")
+	c.write(c.path("replication-password"), password, 0o600)
+	c.write(c.path("store-secret"), "the secret of the store", 0o600)
 	c.write(c.path("password"), password, 0o600)
 	for i, machine := range lan.Hosts[:memberHosts+1] {
 		name := "m" + strconv.Itoa(i+1)
 		h := &host{Host: machine, name: name, dir: c.path(name), member: i < cmp.Or(fixedSize(), 3), cascade: *cascadeFlag && i == memberHosts-1}
+		h.dsn = fmt.Sprintf("host=%s user=dba password=%s dbname=orders %s", h.Addr, password, c.engine.ssl)
+		if h.programs = c.engine.programs; i == 1 {
+			h.programs = c.engine.olderMinor
+		}
 		c.formatDisk(h)
 		c.hosts = append(c.hosts, h)
 	}
 	c.hosts, c.spare = c.hosts[:memberHosts], c.hosts[memberHosts]
 	c.store = &store{c: c, host: lan.Hosts[memberHosts+1]}
-	c.store.create()
+	c.store.choose(embedded)
 	for i, h := range c.members() {
 		c.configure(h)
 		c.boot(h)
@@ -114,6 +128,11 @@ func newCluster(t *testing.T, lan *hostlab.LAN, random *rand.Rand) *cluster {
 		group.Go(func() { c.app.write(ctx, h) })
 	}
 	group.Go(func() { c.app.churn(ctx) })
+	if c.app.db != nil {
+		t.Cleanup(c.app.db.Start(ctx))
+		c.awaitWrites()
+		c.setChecksums(c.others(c.primary())[0], false)
+	}
 	group.Go(func() { c.watchStatus(ctx) })
 	c.verify()
 	c.store.snapshot()
@@ -126,30 +145,43 @@ engine: %[2]s
 address: %[3]s:5432
 dataDir: %[4]s
 tags: {cascade: %[13]t}
-store: {endpoints: [%[5]q]}
-replication: {password: {file: %[6]s}, peers: [%[7]s]}
+store: %[5]s
+replication: {password: {file: %[6]s/replication-password}, %[7]s}
 server:
   programs: %[8]s
   parameters: {%[9]s}
-  access: [host all all 10.77.0.0/24 %[10]s, host replication dba 10.77.0.0/24 %[10]s]
+  access: [%[10]s]
+%[14]s
 setup:
   initOptions: [%[11]s]
-  roles: [{name: dba, password: {file: %[6]s}, options: [login, superuser, replication]}]
+  roles: [{name: dba, password: {file: %[6]s/password}, options: [login, superuser, replication]}]
   databases: [{name: orders, owner: dba}]
+%[15]s
 settings: {ttl: 10s, heartbeat: 2s, storeLimit: 1s, suspectAfter: 3s, failoverLimit: -1, durability: {k: 1, quorum: %[12]t}}
 `
 
 // configure writes the member file of a host.
-func (c *cluster) configure(h *host) {
-	var peers []string
-	for _, other := range c.others(h) {
-		if c.engine.name == "opengauss" {
+func (c *cluster) configure(h *host) { c.write(h.file(), c.memberText(h), 0o600) }
+
+func (c *cluster) memberText(h *host) string {
+	e := c.engine
+	var replication, parameters, more string
+	if e.isPostgres() {
+		replication = "params: " + c.tls.ReplicationParams("gausskit")
+		parameters = fmt.Sprintf(`archive_command: '%s %s %%p %%f', restore_command: 'cp %[2]s/%%f %%p 2>/dev/null', `, c.path("archive.sh"), c.archive)
+		if e.nextMajor != "" {
+			more = "  upgradePrograms: " + e.nextMajor + "\n"
+		}
+		more += fmt.Sprintf("backup: {run: [%s, %s, %s]}", c.path("backup.sh"), h.programs, c.archive)
+	} else {
+		var peers []string
+		for _, other := range c.others(h) {
 			peers = append(peers, fmt.Sprintf("{name: %s, address: '%s:5432'}", other.name, other.Addr))
 		}
+		replication = "peers: [" + strings.Join(peers, ", ") + "]"
 	}
-	e := c.engine
-	c.write(h.file(), fmt.Sprintf(memberFile, h.name, e.name, h.Addr, h.dataDir(), c.store.endpoint(), c.path("password"),
-		strings.Join(peers, ", "), e.programs, e.parameters, e.auth, e.initOptions, quorumMode(), h.cascade), 0o600)
+	return fmt.Sprintf(memberFile, h.name, e.name, h.Addr, h.dataDir(), c.store.section(), c.dir,
+		replication, h.programs, parameters+e.parameters, e.access, e.initOptions, quorumMode(), h.cascade, more, c.setup)
 }
 
 func quorumMode() bool { return *modeFlag == "quorum" }
@@ -170,6 +202,7 @@ func (c *cluster) onHost(h *host, args ...string) *exec.Cmd {
 func (c *cluster) boot(h *host) {
 	c.logf("start %s", h.name)
 	h.Plug(c.T)
+	c.store.mayElect()
 	program := c.program
 	if c.engine.simulated {
 		program, _ = os.Executable() // see TestMain; an empty name fails below
@@ -180,6 +213,7 @@ func (c *cluster) boot(h *host) {
 
 func (c *cluster) powerOff(h *host) {
 	c.logf("power off %s", h.name)
+	c.store.mayElect()
 	h.CutPower(c.T)
 }
 
@@ -189,7 +223,7 @@ func (c *cluster) stopManager(h *host, signal syscall.Signal) {
 	c.must(h.manager.Process.Signal(signal))
 	select {
 	case <-h.exited:
-	case <-time.After(timeout):
+	case <-time.After(*timeoutFlag):
 		c.Fatalf("the manager of %s does not exit", h.name)
 	}
 }
@@ -204,17 +238,25 @@ func (c *cluster) restartManager(h *host) {
 func (c *cluster) formatDisk(h *host) {
 	c.must(os.RemoveAll(h.disk()))
 	c.createDir(h.disk())
-	c.createDir(filepath.Join(h.disk(), "tablespace"))
+	for _, dir := range []string{"tablespace", "tablespace/cold", "tablespace/untidy"} {
+		c.createDir(filepath.Join(h.disk(), dir))
+	}
 }
 
 // serverPID reads the process ID of the postmaster.
 func (c *cluster) serverPID(h *host) int {
-	text, err := os.ReadFile(filepath.Join(h.dataDir(), "postmaster.pid"))
-	c.must(err)
-	line, _, _ := strings.Cut(string(text), "\n")
-	pid, err := strconv.Atoi(line)
+	pid, err := h.readPID()
 	c.must(err)
 	return pid
+}
+
+func (h *host) readPID() (int, error) {
+	text, err := os.ReadFile(filepath.Join(h.dataDir(), "postmaster.pid"))
+	if err != nil {
+		return 0, err
+	}
+	line, _, _ := strings.Cut(string(text), "\n")
+	return strconv.Atoi(line)
 }
 
 func (c *cluster) members() []*host {
@@ -231,39 +273,12 @@ func (c *cluster) others(except *host) []*host {
 // primary returns the host that acknowledged the newest write.
 func (c *cluster) primary() *host { return c.app.lastHost() }
 
-// gausskit runs the command as an operator on a workstation would.
-func (c *cluster) gausskit(args ...string) (output string, exitCode int) {
-	cmd := exec.CommandContext(c.Context(), c.program, append(args, "--cluster", "orders", "--etcd", c.store.endpoint())...)
-	out, err := cmd.CombinedOutput()
-	if cmd.ProcessState == nil {
-		return err.Error(), -1
-	}
-	return string(out), cmd.ProcessState.ExitCode()
-}
-
-// request runs a command that changes the cluster, and retries it for as long as the cluster
-// refuses it.
-func (c *cluster) request(args ...string) {
-	c.Helper()
-	c.logf("gausskit %s", strings.Join(args, " "))
-	c.await("gausskit "+args[0], func() error {
-		switch out, code := c.gausskit(append(args, "--yes")...); code {
-		case 0:
-		case 3:
-			return errors.New(out)
-		default:
-			c.Fatalf("gausskit %s: exit code %d: %s", args[0], code, out)
-		}
-		return nil
-	})
-}
-
 // await polls until check succeeds.
 func (c *cluster) await(what string, check func() error) {
 	c.Helper()
-	tick := time.NewTicker(500 * time.Millisecond)
+	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
-	for end := time.Now().Add(timeout); ; <-tick.C {
+	for end := time.Now().Add(*timeoutFlag); ; <-tick.C {
 		err := check()
 		if c.Failed() {
 			c.FailNow()
@@ -307,7 +322,7 @@ func (c *cluster) run(cmd *exec.Cmd) string {
 func (c *cluster) createDir(path string) {
 	c.must(os.MkdirAll(path, 0o755))
 	switch {
-	case c.engine.name == "postgresql":
+	case c.engine.isPostgres():
 		c.run(exec.Command("chown", "postgres:", path))
 	case !c.engine.simulated:
 		c.run(exec.Command("chown", "omm:", path))

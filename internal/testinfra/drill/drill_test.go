@@ -20,66 +20,21 @@ import (
 var (
 	engineFlag   = flag.String("engine", "postgres", "postgres, or opengauss (from GAUSSHOME, otherwise simulated)")
 	modeFlag     = flag.String("mode", "quorum", "quorum or lease")
+	storeFlag    = flag.String("store", "", "the store to begin with, external or embedded; default: by the seed")
 	programFlag  = flag.String("program", "", "gausskit binary to test; default: build this tree")
 	durationFlag = flag.Duration("duration", 2*time.Minute, "how long to draw scenarios")
+	coverFlag    = flag.Bool("cover", false, "continue after -duration until every scenario has run")
 	seedFlag     = flag.Uint64("seed", 0, "seed of the scenarios; default: a new one")
-	playFlag     = flag.String("play", "", "comma-separated scenarios to run in order instead of drawing them")
+	playFlag     = flag.String("play", "", "comma-separated scenarios to run in order instead of drawing them; OPERATION+FAULT mixes two")
+	// The timeout is generous, so that a test fails only if the cluster does not recover at all.
+	timeoutFlag = flag.Duration("patience", 3*time.Minute, "timeout of every wait")
 
+	pgbinFlag      = flag.String("pgbin", "", "directory of PostgreSQL's programs; default: the installed ones. One member runs an older minor release from OLDPGBIN")
+	nextMajorFlag  = flag.String("next-major", "", "directory of a later major version of PostgreSQL, to which the run upgrades at its end")
 	parametersFlag = flag.String("parameters", "", `more server parameters, as in a member file: "a: 1, b: on"`)
 	membersFlag    = flag.Int("members", 0, "keep the cluster at this size (2 to 4); default: start with 3, and add and remove members")
 	cascadeFlag    = flag.Bool("cascade", false, "keep the cluster at three members and a cascade standby")
 )
-
-// A scenario injects a fault, observes the cluster under it, and does what an operator would
-// do to remove the fault. The drill then waits for the cluster to recover by itself.
-type scenario struct {
-	name     string
-	min, max int  // range of cluster sizes that the scenario supports
-	postgres bool // needs PostgreSQL's programs
-	reloads  bool // needs the real gausskit binary, which can reload its configuration
-	resizes  bool // changes the number of members
-	run      func(*cluster)
-}
-
-func scenarios() []scenario {
-	return []scenario{
-		{name: "kill-server", min: 1, max: 4, run: killServer},
-		{name: "freeze-postmaster", min: 1, max: 4, postgres: true, run: freezePostmaster},
-		{name: "lose-host", min: 1, max: 4, run: loseHost},
-		{name: "lose-standbys", min: 2, max: 4, run: loseStandbys},
-		{name: "cut-off-primary", min: 2, max: 4, run: cutOffPrimary},
-		{name: "replace-disk", min: 2, max: 4, run: replaceDisk},
-		{name: "blackout", min: 1, max: 4, run: func(c *cluster) { blackout(c, func() {}) }},
-		{name: "blackout-empty-store", min: 1, max: 4, run: func(c *cluster) { blackout(c, c.store.erase) }},
-		{name: "blackout-restored-store", min: 1, max: 4, run: func(c *cluster) { blackout(c, c.store.restore) }},
-		{name: "wipe-store", min: 1, max: 4, run: wipeStore},
-		{name: "restore-store", min: 1, max: 4, run: restoreStore},
-		{name: "fill-store", min: 1, max: 4, run: fillStore},
-		{name: "replace-store", min: 1, max: 4, run: replaceStore},
-		{name: "foreign-standby", min: 3, max: 4, postgres: true, run: foreignStandby},
-		{name: "restore-into-archive", min: 1, max: 4, postgres: true, run: restoreIntoArchive},
-		{name: "break-archive", min: 1, max: 4, postgres: true, run: breakArchive},
-		{name: "overwrite-server-files", min: 1, max: 4, postgres: true, run: overwriteServerFiles},
-		{name: "overwrite-member-file", min: 1, max: 4, reloads: true, run: overwriteMemberFile},
-		{name: "switchover", min: 2, max: 4, run: switchover},
-		{name: "reinit", min: 3, max: 4, run: reinit},
-		{name: "add-member", min: 1, max: 3, resizes: true, run: addMember},
-		{name: "remove-member", min: 2, max: 4, resizes: true, run: removeMember},
-		{name: "shrink", min: 3, max: 4, resizes: true, run: shrink},
-		{name: "grow", min: 1, max: 2, resizes: true, run: grow},
-	}
-}
-
-func (s scenario) fits(c *cluster) bool {
-	if (s.postgres && c.engine.name != "postgresql") || (s.reloads && c.engine.simulated) {
-		return false
-	}
-	if s.resizes && fixedSize() > 0 {
-		return false
-	}
-	n := len(c.members())
-	return n >= s.min && n <= s.max
-}
 
 // fixedSize returns the number of members that the flags ask for, or 0.
 func fixedSize() int {
@@ -104,45 +59,115 @@ func TestDrill(t *testing.T) {
 		seed = uint64(rand.Uint32())
 	}
 	t.Logf("seed %d", seed)
-	c := newCluster(t, lan, rand.New(rand.NewPCG(seed, 0)))
-
-	count := 0
+	random := rand.New(rand.NewPCG(seed, 0))
+	embedded := random.IntN(2) == 0 && *playFlag == "" && canEmbed()
+	switch *storeFlag {
+	case "external", "embedded":
+		embedded = *storeFlag == "embedded"
+	case "":
+	default:
+		t.Fatalf("-store %q: want external or embedded", *storeFlag)
+	}
+	c := newCluster(t, lan, random, embedded)
 	if *playFlag != "" {
-		for name := range strings.SplitSeq(*playFlag, ",") {
-			all := scenarios()
-			i := slices.IndexFunc(all, func(s scenario) bool { return s.name == name })
-			if i < 0 || !all[i].fits(c) {
-				t.Fatalf("scenario %q does not exist, or does not fit this engine with %d members", name, len(c.members()))
-			}
-			c.play(all[i])
-			count++
-		}
+		c.playNamed(strings.Split(*playFlag, ","))
 	} else {
-		// Draw scenarios from a shuffled list without repetition, so that a long run covers all of
-		// them.
-		var deck []scenario
-		for end := time.Now().Add(*durationFlag); time.Now().Before(end); count++ {
-			fits := func(s scenario) bool { return s.fits(c) }
-			if !slices.ContainsFunc(deck, fits) {
-				more := scenarios()
-				c.rand.Shuffle(len(more), func(i, j int) { more[i], more[j] = more[j], more[i] })
-				deck = append(deck, more...)
-			}
-			i := slices.IndexFunc(deck, fits)
-			next := deck[i]
-			deck = slices.Delete(deck, i, i+1)
-			c.play(next)
-		}
+		c.draw(time.Now().Add(*durationFlag))
 	}
 	t.Logf("seed %d: %d scenarios, %d acknowledged rows, none lost; status was checked %d times while writes were blocked",
-		seed, count, c.app.acknowledged(), c.blockedChecks.Load())
+		seed, c.played, c.app.acknowledged(), c.blockedChecks.Load())
+	if c.app.db != nil {
+		t.Logf("writes to the untidy database: %+v; no difference found", c.app.db.Counts())
+	}
+}
+
+// canEmbed reports whether the flags allow the embedded store. The drill runs it on three members.
+func canEmbed() bool { return *engineFlag == "postgres" && (fixedSize() == 0 || fixedSize() == 3) }
+
+func (c *cluster) playNamed(names []string) {
+	for _, text := range names {
+		name, faultName, mixed := strings.Cut(text, "+")
+		s := c.scenario(name)
+		if !s.isPossible(c) {
+			c.Fatalf("scenario %s does not fit this engine, program or these flags", name)
+		}
+		c.arrange(s)
+		if mixed {
+			i := slices.IndexFunc(faults(), func(f fault) bool { return f.name == faultName })
+			if i < 0 || !s.mixes || !faults()[i].fits(c) {
+				c.Fatalf("%s: the fault does not exist, or cannot be mixed into this scenario", text)
+			}
+			c.pending = &faults()[i]
+		}
+		c.play(s)
+	}
+}
+
+// draw plays scenarios from shuffled lists without repetition, so that a long run covers all of them.
+// The major upgrade comes last, because the cluster cannot return to the old version.
+func (c *cluster) draw(end time.Time) {
+	major := c.scenario("major-upgrade")
+	for round := 1; round == 1 || time.Now().Before(end); round++ {
+		deck := slices.DeleteFunc(scenarios(), func(s scenario) bool { return s.name == major.name || !s.isPossible(c) })
+		c.rand.Shuffle(len(deck), func(i, j int) { deck[i], deck[j] = deck[j], deck[i] })
+		for mustFinish := round == 1 && *coverFlag; len(deck) > 0 && (mustFinish || time.Now().Before(end)); {
+			i := max(0, slices.IndexFunc(deck, func(s scenario) bool { return s.fits(c) }))
+			next := deck[i]
+			deck = slices.Delete(deck, i, i+1)
+			c.playMixed(next)
+		}
+		c.logf("round %d ends with %d scenarios left out", round, len(deck))
+	}
+	if major.isPossible(c) {
+		c.playMixed(major)
+	}
+}
+
+// playMixed plays a scenario. If it is an operation, it gets the next fault of a shuffled list.
+func (c *cluster) playMixed(s scenario) {
+	c.arrange(s)
+	for s.mixes && len(c.members()) > 2 && c.pending == nil {
+		if len(c.faults) == 0 {
+			c.faults = faults()
+			c.rand.Shuffle(len(c.faults), func(i, j int) { c.faults[i], c.faults[j] = c.faults[j], c.faults[i] })
+		}
+		if c.faults[0].fits(c) {
+			c.pending = &c.faults[0]
+		}
+		c.faults = c.faults[1:]
+	}
+	c.play(s)
+}
+
+// arrange changes the size of the cluster and its store until a scenario fits.
+func (c *cluster) arrange(s scenario) {
+	for !s.fits(c) {
+		low, high := s.min, s.max
+		if s.store == embeddedStore {
+			low, high = 3, 3
+		}
+		switch n := len(c.members()); {
+		case c.store.embedded || (n >= low && n <= high):
+			c.play(c.scenario("move-store"))
+		case n < low:
+			c.play(c.scenario("add-member"))
+		default:
+			c.play(c.scenario("remove-member"))
+		}
+	}
 }
 
 func (c *cluster) play(s scenario) {
-	c.logf("=== %s (%d members, primary %s)", s.name, len(c.members()), c.primary().name)
+	name, began := s.name, time.Now()
+	if c.pending != nil {
+		name += "+" + c.pending.name
+	}
+	c.logf("=== %s (%d members, primary %s, embedded store %t)", name, len(c.members()), c.primary().name, c.store.embedded)
 	s.run(c)
 	c.verify()
 	if c.rand.IntN(4) == 0 {
 		c.store.snapshot()
 	}
+	c.played++
+	c.logf("passed %s in %.0fs", name, time.Since(began).Seconds())
 }

@@ -24,14 +24,20 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
+	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
+	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 )
 
 // engine holds the settings and SQL statements that are specific to one database product.
 type engine struct {
 	name     string // engine name in the member file
 	programs string // server.programs
-	walDir   string
-	auth     string // method in pg_hba.conf
+	// olderMinor holds an older release of the same major version if there is one, and otherwise equals
+	// programs. nextMajor holds the version to upgrade to, or is empty.
+	olderMinor, nextMajor string
+	walDir                string
+	access                string // rules for pg_hba.conf
+	ssl                   string // libpq keywords of the application
 	// parameters sets low resource limits, so that the server recycles WAL during a single
 	// scenario.
 	parameters, initOptions string
@@ -44,6 +50,8 @@ type engine struct {
 	slowInit                bool // initialization is slow, so only one member should create a database
 }
 
+func (e engine) isPostgres() bool { return e.name == "postgresql" }
+
 const rowsTable = "CREATE TABLE acked (id bigint PRIMARY KEY)"
 
 // workload returns the schema and the background statements for a real server.
@@ -55,10 +63,10 @@ func workload(tablespace, switchWAL string) (schema, churn, recycle []string) {
 		"CREATE TABLE large (id int PRIMARY KEY, body text) TABLESPACE cold",
 		"CREATE TABLE rebuilt (id int, body text) TABLESPACE cold",
 		"CREATE UNLOGGED TABLE scratch (id int, body text)",
-		"INSERT INTO large SELECT i, " + text + " FROM generate_series(1, 20000) i",
+		"INSERT INTO large SELECT i, " + text + " FROM generate_series(1, 4000) i",
 	}
 	churn = []string{
-		"UPDATE large SET body = " + text + " WHERE id % 100 = (SELECT floor(random() * 100))",
+		"UPDATE large SET body = " + text + " WHERE id % 20 = (SELECT floor(random() * 20))",
 		"INSERT INTO scratch SELECT i, " + text + " FROM generate_series(1, 100) i",
 		"TRUNCATE rebuilt; INSERT INTO rebuilt SELECT i, " + text + " FROM generate_series(1, 200) i",
 		"DELETE FROM scratch WHERE id % 2 = 0",
@@ -74,26 +82,36 @@ func needPrograms(t *testing.T) {
 			t.Skipf("the drill needs %s (Debian: etcd-server, etcd-client, util-linux)", program)
 		}
 	}
-	if _, err := postgres.FindBinaries(t.Context()); err != nil && *engineFlag == "postgres" {
+	if _, err := postgres.FindBinaries(t.Context()); err != nil && *engineFlag == "postgres" && *pgbinFlag == "" {
 		t.Skip(err)
 	}
 }
 
-func (c *cluster) chooseEngine() engine {
+func (c *cluster) chooseEngine(lan *hostlab.LAN) engine {
 	e := engine{tables: []string{"acked", "large", "rebuilt"}}
 	switch *engineFlag {
 	case "postgres":
-		found, err := postgres.FindBinaries(c.Context())
-		c.must(err)
-		e.name, e.programs, e.walDir, e.auth, e.maxWAL = "postgresql", found.Dir, "pg_wal", "scram-sha-256", 64<<20
-		e.initOptions = "--wal-segsize=1, --data-checksums, --no-sync"
-		e.parameters = fmt.Sprintf("shared_buffers: 32MB, min_wal_size: 4MB, max_wal_size: 16MB, wal_keep_size: 8MB, archive_mode: on, "+
-			`archive_command: '%s %%p %%f', restore_command: 'cp %s/%%f %%p 2>/dev/null'`, c.path("archive.sh"), c.path("archive"))
-		e.schema, e.churn, e.recycle = workload(c.path("tablespace"), "pg_switch_wal()")
+		if e.programs = *pgbinFlag; e.programs == "" {
+			found, err := postgres.FindBinaries(c.Context())
+			c.must(err)
+			e.programs = found.Dir
+		}
+		var addresses []string
+		for _, h := range lan.Hosts {
+			addresses = append(addresses, h.Addr)
+		}
+		c.tls = untidy.NewTLS(c, c.dir, addresses, "dba", "gausskit")
+		e.name, e.walDir, e.maxWAL, e.nextMajor = "postgresql", "pg_wal", 64<<20, *nextMajorFlag
+		e.access, e.ssl = c.tls.Rule("all", "dba")+", "+c.tls.Rule("replication", "dba"), c.tls.DSN("dba")
+		e.initOptions = "--wal-segsize=1, --data-checksums, --no-sync, --encoding=UTF8"
+		e.parameters = "shared_buffers: 32MB, min_wal_size: 4MB, max_wal_size: 16MB, wal_keep_size: 8MB, archive_mode: on, " +
+			untidy.Parameters + ", " + c.tls.Parameters()
+		e.schema, e.churn, e.recycle = workload(c.path("tablespace/cold"), "pg_switch_wal()")
 	case "opengauss":
-		e.name, e.programs, e.walDir, e.auth, e.maxWAL = "opengauss", os.Getenv("GAUSSHOME"), "pg_xlog", "sha256", 512<<20
+		e.name, e.programs, e.walDir, e.maxWAL = "opengauss", os.Getenv("GAUSSHOME"), "pg_xlog", 512<<20
+		e.access, e.ssl = "host all all 10.77.0.0/24 sha256, host replication dba 10.77.0.0/24 sha256", "sslmode=disable"
 		e.parameters = "shared_buffers: 64MB, cstore_buffers: 16MB, wal_keep_segments: 4, checkpoint_segments: 4"
-		e.schema, e.churn, e.recycle = workload(c.path("tablespace"), "pg_switch_xlog()")
+		e.schema, e.churn, e.recycle = workload(c.path("tablespace/cold"), "pg_switch_xlog()")
 		e.schema = append(e.schema, "CREATE TABLESPACE near RELATIVE LOCATION 'near'", "ALTER TABLE acked SET TABLESPACE near")
 		e.churn = append(slices.Repeat(e.churn, 2), "SELECT pg_switch_xlog()") // each WAL segment is 16 MiB
 		if e.slowInit = e.programs != ""; e.programs == "" {
@@ -104,6 +122,9 @@ func (c *cluster) chooseEngine() engine {
 		}
 	default:
 		c.Fatalf("unknown engine %q", *engineFlag)
+	}
+	if e.olderMinor = e.programs; e.isPostgres() {
+		e.olderMinor = untidy.OlderMinor(e.programs)
 	}
 	e.parameters = strings.Trim(e.parameters+", "+*parametersFlag, ", ")
 	return e

@@ -7,7 +7,6 @@ package drill
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -17,18 +16,18 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 )
 
 const (
 	blockedAfter = 10 * time.Second
-	exitAlarm    = 7 // of "status --check"
-	exitNoStore  = 6
 )
 
 // watchStatus checks that "gausskit status --check" fails and names the cause whenever writes have
 // been blocked for ten seconds.
 func (c *cluster) watchStatus(ctx context.Context) {
-	effect := regexp.MustCompile(`(?i)blocked|no primary|(not|no|cannot) accept|the store has no cluster`)
+	effect := regexp.MustCompile(`(?i)blocked|no primary|(not|no|cannot) accept|the store has no (cluster|leader)|cluster-stopped`)
 	reported := ""
 	for tick := time.NewTicker(2 * time.Second); next(ctx, tick); {
 		before := c.app.acknowledged()
@@ -77,14 +76,14 @@ func alarmsOf(status string) string {
 	return strings.Join(strings.Fields(alarms), " ")
 }
 
-// observe lets the application run under the current fault: until 100 more rows are
-// acknowledged, or until writes are blocked and status has been checked a few times. If writes
+// observe lets the application run under the current fault: until it has written for four
+// seconds, or until writes are blocked and status has been checked a few times. If writes
 // are blocked, the alarms must match the pattern in the cause argument.
 func (c *cluster) observe(cause string) {
 	c.Helper()
 	c.cause.Store(&cause)
 	defer c.cause.Store(nil)
-	rows, checks := c.app.acknowledged()+100, c.blockedChecks.Load()+1+c.rand.Int64N(4)
+	rows, checks := c.app.acknowledged()+4*rowsPerSecond, c.blockedChecks.Load()+1+c.rand.Int64N(3)
 	c.await("writes, or a check of the status", func() error {
 		if c.app.acknowledged() < rows && c.blockedChecks.Load() < checks {
 			return errors.New("neither happened")
@@ -96,9 +95,14 @@ func (c *cluster) observe(cause string) {
 // awaitWrites waits until the cluster acknowledges writes although the fault persists.
 func (c *cluster) awaitWrites() {
 	c.Helper()
+	c.awaitRows(rowsPerSecond / 2)
+}
+
+func (c *cluster) awaitRows(count int) {
+	c.Helper()
 	rows := c.app.acknowledged()
 	c.await("writes", func() error {
-		if c.app.acknowledged() < rows+20 {
+		if c.app.acknowledged() < rows+count {
 			return fmt.Errorf("blocked for %v", c.app.blockedFor())
 		}
 		return nil
@@ -121,26 +125,28 @@ func (c *cluster) awaitAlarm(pattern string) {
 // awaitHealthy waits until all members replicate and "status --check" passes.
 func (c *cluster) awaitHealthy() {
 	c.Helper()
-	c.await("a healthy cluster", func() error {
-		out, code := c.gausskit("status", "--check", "-o", "json")
-		if code != 0 {
-			return fmt.Errorf("status --check exits with %d", code)
+	c.await("a healthy cluster", c.healthy)
+}
+
+func (c *cluster) healthy() error { return c.healthyExcept("") }
+
+// healthyExcept is like healthy, but tolerates one alarm.
+func (c *cluster) healthyExcept(alarm string) error {
+	s, code := c.status()
+	alarms := slices.DeleteFunc(s.ActiveAlarms, func(name string) bool { return name == "checksums-differ" || name == "sync-restored" })
+	if code != 0 && !slices.Equal(slices.Compact(alarms), []string{alarm}) {
+		return fmt.Errorf("status --check exits with %d", code)
+	}
+	streaming := 0
+	for _, m := range s.Members {
+		if m.Status.Streaming {
+			streaming++
 		}
-		var status struct {
-			Members []struct{ Status struct{ Streaming bool } }
-		}
-		c.must(json.Unmarshal([]byte(out), &status))
-		streaming := 0
-		for _, m := range status.Members {
-			if m.Status.Streaming {
-				streaming++
-			}
-		}
-		if want := len(c.members()); len(status.Members) != want || streaming != want-1 {
-			return fmt.Errorf("status --check passes with %d members of which %d stream; the cluster has %d", len(status.Members), streaming, want)
-		}
-		return nil
-	})
+	}
+	if want := len(c.members()); len(s.Members) != want || streaming != want-1 {
+		return fmt.Errorf("status --check passes with %d members of which %d stream; the cluster has %d", len(s.Members), streaming, want)
+	}
+	return nil
 }
 
 // primaryIdentity identifies the server that was primary at the start of a scenario.
@@ -184,7 +190,22 @@ func (c *cluster) checkData() {
 	c.Helper()
 	defer c.app.pause()()
 	c.checkRows()
+	if c.app.db != nil {
+		var standbys []untidy.Server
+		for _, h := range c.members() {
+			if h != c.primary() {
+				standbys = append(standbys, h.server())
+			}
+		}
+		c.must(c.withTimeout(func(ctx context.Context) error { return c.app.db.Check(ctx, c.primary().server(), standbys...) }))
+	}
 	c.checkTables()
+}
+
+func (c *cluster) withTimeout(f func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(c.Context(), *timeoutFlag)
+	defer cancel()
+	return f(ctx)
 }
 
 func (c *cluster) checkRows() {
@@ -197,7 +218,7 @@ func (c *cluster) checkRows() {
 		return scan(c.Context(), acks[len(acks)-1].host, "acked", func(columns [][]byte) { present[string(columns[0])] = true })
 	})
 	total := len(acks)
-	if lost := slices.DeleteFunc(acks, func(a ack) bool { return present[strconv.FormatInt(a.id, 10)] }); len(lost) > 0 {
+	if lost := slices.DeleteFunc(acks, func(a ack) bool { return a.void || present[strconv.FormatInt(a.id, 10)] }); len(lost) > 0 {
 		c.Fatalf("%d of %d acknowledged rows are missing on the primary %s; the first was acknowledged by %s at %s",
 			len(lost), total, c.primary().name, lost[0].host.name, lost[0].at.Format("15:04:05.000"))
 	}

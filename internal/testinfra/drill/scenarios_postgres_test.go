@@ -18,29 +18,42 @@ import (
 // archiveScript is an archive_command that follows the advice in PostgreSQL's manual: it never
 // overwrites a file, and succeeds if the same content is archived already.
 const archiveScript = `#!/bin/sh
-to=%s/$2
-[ -e "$to" ] || { cp "$1" "$to.$$" && mv "$to.$$" "$to"; }
-cmp -s "$1" "$to"
+to=$1/$3
+[ -e "$to" ] || { cp "$2" "$to.$$" && mv "$to.$$" "$to"; }
+cmp -s "$2" "$to"
 `
 
-func (c *cluster) createArchive() {
-	c.createDir(c.path("archive"))
-	c.write(c.path("archive.sh"), fmt.Sprintf(archiveScript, c.path("archive")), 0o755)
+// backupScript keeps the newest base backup next to the archive. The tar format leaves the directories of
+// the tablespaces alone.
+const backupScript = `#!/bin/sh -e
+"$1"/pg_basebackup --checkpoint=fast --format=tar --no-sync -D "$2/base.$$"
+rm -rf "$2/base"
+mv "$2/base.$$" "$2/base"
+`
+
+// createArchive creates an empty archive, which member files use from now on.
+func (c *cluster) createArchive(name string) {
+	if c.archive == "" {
+		c.write(c.path("archive.sh"), archiveScript, 0o755)
+		c.write(c.path("backup.sh"), backupScript, 0o755)
+	}
+	c.archive = c.path(name)
+	c.createDir(c.archive)
 }
 
 func breakArchive(c *cluster) {
 	c.primaryStays()
 	c.logf("make the archive read-only")
-	c.must(os.Chmod(c.path("archive"), 0o555))
+	c.must(os.Chmod(c.archive, 0o555))
 	c.awaitAlarm(`(?i)archiv`)
-	c.must(os.Chmod(c.path("archive"), 0o755))
+	c.must(os.Chmod(c.archive, 0o755))
 }
 
 // onSpare returns a command that runs one of PostgreSQL's programs on the spare host.
 func (c *cluster) onSpare(program string, args ...string) *exec.Cmd {
 	prefix := []string{"setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", filepath.Join(c.engine.programs, program)}
 	cmd := c.onHost(c.spare, append(prefix, args...)...)
-	cmd.Env = append(os.Environ(), "PGPASSWORD="+password)
+	cmd.Env = append(os.Environ(), "PGPASSWORD="+password, "PGSSLCERT="+c.path("user-dba.crt"), "PGSSLKEY="+c.path("user-dba.key"))
 	return cmd
 }
 
@@ -53,7 +66,7 @@ func (c *cluster) startCopy(signalFile string, options ...string) {
 	c.run(c.onSpare("pg_basebackup", "-h", c.primary().Addr, "-U", "dba", "-D", data, "--checkpoint=fast", "--no-sync"))
 	c.write(filepath.Join(data, signalFile), "", 0o644)
 	args := []string{"-D", data, "--listen_addresses=" + c.spare.Addr, "--unix_socket_directories=" + c.spare.disk(),
-		"--synchronous_standby_names=", "--primary_slot_name=", "--logging_collector=off"}
+		"--synchronous_standby_names=", "--primary_slot_name=", "--logging_collector=off", "--max_logical_replication_workers=0"}
 	c.start(c.onSpare("postgres", append(args, options...)...), "spare.log")
 }
 
@@ -77,7 +90,7 @@ func foreignStandby(c *cluster) {
 // foreign timeline into the cluster's archive. Then one or all members restart.
 func restoreIntoArchive(c *cluster) {
 	histories := func() []string {
-		names, err := filepath.Glob(c.path("archive/*.history"))
+		names, err := filepath.Glob(c.archive + "/*.history")
 		c.must(err)
 		return names
 	}

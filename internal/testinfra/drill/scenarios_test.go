@@ -56,7 +56,9 @@ func loseHost(c *cluster) {
 }
 
 func loseStandbys(c *cluster) {
-	c.primaryStays()
+	if !c.store.embedded || c.inQuorumMode() { // the embedded store loses its majority
+		c.primaryStays()
+	}
 	standbys := c.others(c.primary())
 	for _, h := range standbys {
 		c.powerOff(h)
@@ -75,6 +77,7 @@ func (c *cluster) isolate(h *host) (reconnect func()) {
 		addresses = append(addresses, other.Addr)
 	}
 	route := func(verb string) {
+		c.store.mayElect()
 		c.logf("%s blackhole routes on %s", verb, h.name)
 		for _, address := range addresses {
 			c.run(h.Command(c.Context(), "ip", "route", verb, "blackhole", address))
@@ -167,7 +170,7 @@ func replaceStore(c *cluster) {
 	c.primaryStaysInQuorumMode()
 	old := store{c: c, process: c.store.process, exited: c.store.exited}
 	oldDir := c.store.dir()
-	c.store.create()
+	c.store.choose(false)
 	for _, h := range c.others(nil) {
 		c.restartManager(h)
 		c.observe("")
@@ -201,16 +204,6 @@ func overwriteMemberFile(c *cluster) {
 	}
 	c.configure(h)
 	c.must(h.manager.Process.Signal(syscall.SIGHUP))
-}
-
-func switchover(c *cluster) {
-	targets := slices.DeleteFunc(c.others(c.primary()), func(h *host) bool { return h.cascade })
-	c.request("switchover", targets[0].name)
-}
-
-func reinit(c *cluster) {
-	c.primaryStays()
-	c.request("reinit", c.others(c.primary())[0].name)
 }
 
 // updatePeers applies a change of membership to openGauss members, whose files list their peers.

@@ -20,12 +20,14 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
 )
 
-// store is a single etcd server, operated with etcdctl.
+// store is the cluster's store: either the embedded one, or a single etcd server that is operated with
+// etcdctl.
 type store struct {
 	c          *cluster
 	host       *hostlab.Host
+	embedded   bool
 	generation atomic.Int32 // counts etcd replacements; each one gets its own ports and directory
-	started    atomic.Int64 // Unix nanoseconds of the last start with existing data
+	started    atomic.Int64 // Unix nanoseconds of the last event that made etcd extend its leases
 	process    *exec.Cmd
 	exited     chan struct{}
 }
@@ -42,13 +44,47 @@ func (s *store) identity() []string {
 	return []string{"--name=e", "--data-dir=" + s.dir(), "--initial-cluster=e=" + s.url(1), "--initial-advertise-peer-urls=" + s.url(1)}
 }
 
-// create starts an empty etcd at a new address. It does not stop the previous etcd.
-func (s *store) create() {
-	s.generation.Add(1)
-	s.start()
+// choose switches the operator and new member files to the embedded store, or to an empty etcd at a new
+// address. It does not stop the previous store.
+func (s *store) choose(embedded bool) {
+	if s.embedded = embedded; !embedded {
+		s.generation.Add(1)
+		s.start()
+	}
+	s.publish()
 }
 
+// section returns the value of the key "store" in a member file.
+func (s *store) section() string {
+	if !s.embedded {
+		return fmt.Sprintf("{endpoints: [%q]}", s.endpoint())
+	}
+	var peers []string
+	for _, h := range s.c.members() {
+		peers = append(peers, h.name+"="+h.Addr)
+	}
+	return fmt.Sprintf("{embedded: {peers: [%s], secret: {file: %s}, electionTimeout: 1s}}", strings.Join(peers, ", "), s.c.path("store-secret"))
+}
+
+// publish replaces the file with which the operator's commands find the store.
+func (s *store) publish() {
+	path := s.c.path(operatorFile)
+	s.c.write(path+".new", "cluster: orders\nstore: "+s.section()+"\n", 0o600)
+	s.c.must(os.Rename(path+".new", path))
+}
+
+// mayElect records an event after which the embedded store may elect a leader, which extends all leases.
+func (s *store) mayElect() {
+	if s.embedded {
+		s.started.Store(time.Now().UnixNano())
+	}
+}
+
+// start starts the external etcd. The embedded store starts with the members.
 func (s *store) start() {
+	if s.embedded {
+		return
+	}
 	s.c.logf("start etcd at %s", s.endpoint())
 	if _, err := os.Stat(s.dir()); err == nil {
 		s.started.Store(time.Now().UnixNano())
@@ -67,7 +103,11 @@ func (s *store) extendsLeases() bool {
 	return time.Since(time.Unix(0, s.started.Load())) < ttl+startup
 }
 
+// kill stops the external etcd. The embedded store stops with the hosts.
 func (s *store) kill() {
+	if s.embedded {
+		return
+	}
 	s.c.logf("kill etcd")
 	s.c.must(s.process.Process.Kill())
 	<-s.exited
@@ -79,6 +119,9 @@ func (s *store) erase() {
 }
 
 func (s *store) snapshot() {
+	if s.embedded {
+		return
+	}
 	s.c.logf("save a snapshot of etcd")
 	s.mustCtl("snapshot", "save", s.c.path("snapshot.db"))
 }

@@ -151,31 +151,38 @@ func (h *Host) Plug(t *testing.T) { configure(t, "link set "+h.link+" up") }
 func (h *Host) CutPower(t *testing.T) {
 	t.Helper()
 	h.Unplug(t)
+	for h.Signal(t, syscall.SIGKILL, nil) > 0 { // a process may start another just before it is killed
+	}
+}
+
+// Signal sends a signal to the host's processes that match, or to all of them if match is nil. It
+// returns the number of processes that received it.
+func (h *Host) Signal(t *testing.T, signal syscall.Signal, match func(pid int) bool) (count int) {
+	t.Helper()
 	network, err := os.Readlink(networkOf(h.pid))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for found := true; found; { // a process may start another just before it is killed
-		found = false
-		all, err := filepath.Glob("/proc/[0-9]*")
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, dir := range all {
-			pid, err := strconv.Atoi(filepath.Base(dir))
-			if err != nil || pid == h.pid {
-				continue
-			}
-			process, err := os.FindProcess(pid) // refers to this process even if its PID is reused
-			if err != nil {
-				continue
-			}
-			if at, err := os.Readlink(networkOf(pid)); err == nil && at == network {
-				found = process.Kill() == nil || found
-			}
-			_ = process.Release() // the process is not our child, so there is no need to wait for it
-		}
+	all, err := filepath.Glob("/proc/[0-9]*")
+	if err != nil {
+		t.Fatal(err)
 	}
+	for _, dir := range all {
+		pid, err := strconv.Atoi(filepath.Base(dir))
+		if err != nil || pid == h.pid {
+			continue
+		}
+		process, err := os.FindProcess(pid) // refers to this process even if its PID is reused
+		if err != nil {
+			continue
+		}
+		at, err := os.Readlink(networkOf(pid))
+		if onHost := err == nil && at == network; onHost && (match == nil || match(pid)) && process.Signal(signal) == nil {
+			count++
+		}
+		_ = process.Release() // the process is not our child, so there is no need to wait for it
+	}
+	return count
 }
 
 // networkOf returns the file that identifies a process's network namespace.

@@ -119,6 +119,18 @@ func (d *Database) Discard(from, to Mark) {
 	discard(d.ledger.writes[from:to])
 }
 
+// Doubt declares that the operator accepted the loss of any of the cluster's writes between two marks.
+// Their outcome becomes unknown, so the servers only have to agree with each other.
+func (d *Database) Doubt(from, to Mark) {
+	d.ledger.mu.Lock()
+	defer d.ledger.mu.Unlock()
+	for i := from; i < to; i++ {
+		if w := &d.ledger.writes[i]; w.kind != addFeed {
+			w.outcome = min(w.outcome, unknown)
+		}
+	}
+}
+
 func discard(writes []write) {
 	for i := range writes {
 		if writes[i].kind != addFeed {

@@ -1,0 +1,124 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package drill
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// restoreKeys returns the keys that fetch the newest backup and its WAL; see docs/backup.md#other-tools.
+func (c *cluster) restoreKeys() string {
+	return fmt.Sprintf(`run: [/bin/cp, -a, %s/base/., .], walCommand: 'cp %[1]s/%%f %%p'`, c.archive)
+}
+
+func (c *cluster) backUp() {
+	c.logf("gausskit backup")
+	c.run(c.commandOn(c.primary(), "backup", "--if-primary"))
+}
+
+// backUpAndVerify takes a backup and verifies it. A fault strikes one of the two commands, and both must work afterwards.
+func backUpAndVerify(c *cluster) {
+	h := c.others(nil)[0]
+	c.write(h.file(), c.memberText(h)+"backupVerify: {"+c.restoreKeys()+"}\n", 0o600)
+	defer c.configure(h)
+	if c.pending != nil {
+		cmd := c.commandOn(c.primary(), "backup", "--if-primary")
+		if c.rand.IntN(2) == 0 {
+			c.backUp()
+			cmd = c.commandOn(h, "backup", "verify")
+		}
+		c.logf("%s", cmd.Args[len(cmd.Args)-4:])
+		c.disturb(step{cmd: cmd, span: 2 * time.Second})
+		c.awaitWrites()
+		c.await("a primary whose standbys stream", func() error { return c.healthyExcept("backup-unusable") })
+		c.awaitWrites()
+	}
+	c.primaryStays()
+	c.backUp()
+	c.logf("gausskit backup verify: %s", lastLine(c.run(c.commandOn(h, "backup", "verify"))))
+}
+
+// restoreInPlace returns the cluster to a restore point on the same hosts, as docs/backup.md describes.
+func restoreInPlace(c *cluster) {
+	c.backUp()
+	c.awaitWrites()
+	resume := c.app.pause()
+	point, name := c.app.mark(), fmt.Sprint("drill-", c.played)
+	c.query(c.primary(), "SELECT pg_create_restore_point('"+name+"')")
+	resume()
+	c.awaitWrites()
+	resume = c.app.pause()
+	defer resume()
+	c.query(c.primary(), "DROP TABLE untidy.history CASCADE")
+	segment := c.query(c.primary(), "SELECT pg_walfile_name(pg_switch_wal())")
+	c.await("the archived WAL", func() error { _, err := os.Stat(filepath.Join(c.archive, segment)); return err })
+	c.app.giveUp(point, c.app.mark(), true)
+
+	for _, h := range c.primaryLast() {
+		c.stopManager(h, syscall.SIGTERM)
+	}
+	for _, h := range c.members() {
+		// A node of the embedded store stops only after the last member.
+		c.await("gausskit set-aside on "+h.name, func() error {
+			out, err := c.commandOn(h, "set-aside", "--yes").CombinedOutput()
+			if err != nil {
+				return fmt.Errorf("%w: %s", err, out)
+			}
+			return nil
+		})
+	}
+	if !c.store.embedded {
+		c.request("forget", "orders")
+	}
+	c.setup = fmt.Sprintf("  restore: {%s, name: %s}", c.restoreKeys(), name)
+	for _, h := range c.others(nil) {
+		c.configure(h)
+		c.boot(h)
+	}
+	c.await("the restored cluster", func() error { return c.healthyExcept("archive-disabled") })
+	resume()
+	c.awaitWrites()
+	c.resubscribe()
+	c.giveOwnArchive()
+	c.store.snapshot()
+	for _, h := range c.members() {
+		for _, pattern := range []string{"*.before-*", "tablespace/*.before-*"} {
+			old, err := filepath.Glob(filepath.Join(h.disk(), pattern))
+			c.must(err)
+			for _, dir := range old {
+				c.must(os.RemoveAll(dir))
+			}
+		}
+	}
+}
+
+// giveOwnArchive follows docs/backup.md#give-the-new-cluster-its-own-archive.
+func (c *cluster) giveOwnArchive() {
+	id, err := os.ReadFile(filepath.Join(c.primary().dataDir(), "gausskit.restored"))
+	c.must(err)
+	c.must(os.RemoveAll(c.archive))
+	c.createArchive("archive-" + strings.TrimSpace(string(id)))
+	c.setup = ""
+	for _, h := range c.members() {
+		c.configure(h)
+		c.must(h.manager.Process.Signal(syscall.SIGHUP))
+	}
+	c.await("restart pending on all members", func() error {
+		out, _ := c.gausskit("status", "-o", "json")
+		if n := strings.Count(out, `"pendingRestart": true`); n != len(c.members()) {
+			return fmt.Errorf("%d members", n)
+		}
+		return nil
+	})
+	c.request("restart", "--pending", "--primary")
+	c.awaitWrites()
+	c.backUp()
+}

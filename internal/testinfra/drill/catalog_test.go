@@ -1,0 +1,117 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package drill
+
+import "slices"
+
+// A scenario injects a fault or runs an operation, observes the cluster, and does what an operator
+// would do to finish. The drill then waits for the cluster to recover by itself.
+type scenario struct {
+	name     string
+	min, max int // range of cluster sizes that the scenario supports
+	store    storeKind
+	command  string // a command that an older program may lack
+	postgres bool   // needs PostgreSQL's programs
+	reloads  bool   // needs the real gausskit binary, which can reload its configuration
+	resizes  bool   // changes the members
+	mixes    bool   // is an operation, during which a fault can be injected
+	run      func(*cluster)
+}
+
+type storeKind int
+
+const (
+	anyStore storeKind = iota
+	externalStore
+	embeddedStore
+)
+
+func scenarios() []scenario {
+	return []scenario{
+		{name: "kill-server", min: 1, max: 4, run: killServer},
+		{name: "freeze-postmaster", min: 1, max: 4, postgres: true, run: freezePostmaster},
+		{name: "lose-host", min: 1, max: 4, run: loseHost},
+		{name: "lose-standbys", min: 2, max: 4, run: loseStandbys},
+		{name: "cut-off-primary", min: 2, max: 4, run: cutOffPrimary},
+		{name: "replace-disk", min: 2, max: 4, run: replaceDisk},
+		{name: "blackout", min: 1, max: 4, run: func(c *cluster) { blackout(c, func() {}) }},
+		{name: "restore-hosts", min: 3, max: 3, postgres: true, run: func(c *cluster) { restoreHosts(c, false) }},
+		{name: "restore-hosts-after-failover", min: 3, max: 3, store: embeddedStore, run: func(c *cluster) { restoreHosts(c, true) }},
+
+		{name: "blackout-empty-store", min: 1, max: 4, store: externalStore, run: func(c *cluster) { blackout(c, c.store.erase) }},
+		{name: "blackout-restored-store", min: 1, max: 4, store: externalStore, run: func(c *cluster) { blackout(c, c.store.restore) }},
+		{name: "wipe-store", min: 1, max: 4, store: externalStore, run: wipeStore},
+		{name: "restore-store", min: 1, max: 4, store: externalStore, run: restoreStore},
+		{name: "fill-store", min: 1, max: 4, store: externalStore, run: fillStore},
+		{name: "replace-store", min: 1, max: 4, store: externalStore, run: replaceStore},
+
+		{name: "foreign-standby", min: 3, max: 4, postgres: true, run: foreignStandby},
+		{name: "restore-into-archive", min: 1, max: 4, postgres: true, run: restoreIntoArchive},
+		{name: "break-archive", min: 1, max: 4, postgres: true, run: breakArchive},
+		{name: "overwrite-server-files", min: 1, max: 4, postgres: true, run: overwriteServerFiles},
+		{name: "overwrite-member-file", min: 1, max: 4, reloads: true, run: overwriteMemberFile},
+
+		{name: "switchover", min: 2, max: 4, mixes: true, run: switchover},
+		{name: "failover", min: 3, max: 4, mixes: true, run: failover},
+		{name: "schedule", min: 3, max: 4, mixes: true, run: schedule},
+		{name: "restart", min: 3, max: 4, mixes: true, run: restart},
+		{name: "reinit", min: 3, max: 4, mixes: true, run: reinit},
+		{name: "pause", min: 3, max: 4, mixes: true, run: pause},
+		{name: "downtime", min: 3, max: 4, mixes: true, run: downtime},
+		{name: "approve", min: 3, max: 4, mixes: true, run: approve},
+		{name: "stop-start", min: 3, max: 4, mixes: true, command: "stop", run: stopAndStart},
+		{name: "parameters", min: 3, max: 4, mixes: true, postgres: true, run: changeParameters},
+		{name: "verify", min: 3, max: 4, mixes: true, postgres: true, command: "verify", run: verifyData},
+		{name: "backup", min: 3, max: 4, mixes: true, postgres: true, command: "backup verify", run: backUpAndVerify},
+		{name: "minor-upgrade", min: 3, max: 4, mixes: true, postgres: true, run: minorUpgrade},
+		{name: "major-upgrade", min: 3, max: 4, mixes: true, postgres: true, run: majorUpgrade},
+
+		{name: "restore-in-place", min: 3, max: 3, postgres: true, command: "set-aside", run: restoreInPlace},
+		{name: "recover-store", min: 3, max: 3, store: embeddedStore, run: recoverStore},
+		{name: "move-store", min: 3, max: 3, run: moveStore},
+		{name: "replace-host", min: 3, max: 3, mixes: true, resizes: true, run: replaceHost},
+		{name: "change-password", min: 2, max: 4, postgres: true, run: changePassword},
+		{name: "rewind-without-checksums", min: 3, max: 4, postgres: true, run: rewindWithoutChecksums},
+		{name: "add-member", min: 1, max: 3, store: externalStore, resizes: true, run: addMember},
+		{name: "remove-member", min: 2, max: 4, store: externalStore, resizes: true, run: removeMember},
+		{name: "shrink", min: 3, max: 4, store: externalStore, resizes: true, run: shrink},
+		{name: "grow", min: 1, max: 2, store: externalStore, resizes: true, run: grow},
+	}
+}
+
+func (c *cluster) scenario(name string) scenario {
+	all := scenarios()
+	i := slices.IndexFunc(all, func(s scenario) bool { return s.name == name })
+	if i < 0 {
+		c.Fatalf("scenario %q does not exist", name)
+	}
+	return all[i]
+}
+
+// isPossible reports whether the engine, the program and the flags allow the scenario.
+func (s scenario) isPossible(c *cluster) bool {
+	size := fixedSize()
+	switch {
+	case s.postgres && !c.engine.isPostgres(), s.reloads && c.engine.simulated:
+		return false
+	case size > 0 && (s.resizes || size < s.min || size > s.max):
+		return false
+	case (s.store == embeddedStore || s.name == "move-store") && !canEmbed():
+		return false
+	case s.name == "major-upgrade":
+		return c.engine.nextMajor != ""
+	}
+	return s.command == "" || *programFlag == "" || c.hasCommand(s.command)
+}
+
+// fits reports whether the cluster has the size and the store that the scenario needs.
+func (s scenario) fits(c *cluster) bool {
+	if s.store != anyStore && (s.store == embeddedStore) != c.store.embedded {
+		return false
+	}
+	n := len(c.members())
+	return n >= s.min && n <= s.max
+}

@@ -1,0 +1,170 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package drill
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// quick is about how long a command takes that only writes to the store.
+const quick = 300 * time.Millisecond
+
+// candidate returns a random standby that can be promoted.
+func (c *cluster) candidate() *host {
+	return slices.DeleteFunc(c.others(c.primary()), func(h *host) bool { return h.cascade })[0]
+}
+
+func switchover(c *cluster) {
+	target := c.candidate()
+	c.operate(step{span: 2 * time.Second}, func(s status) bool { return s.Primary != target.name }, "switchover", target.name)
+}
+
+func failover(c *cluster) {
+	old := c.primary()
+	c.operate(step{span: 2 * time.Second}, func(s status) bool { return s.Primary == old.name }, "failover")
+}
+
+// schedule schedules a switchover, and cancels it.
+func schedule(c *cluster) {
+	isScheduled := func(s status) bool { return s.Scheduled != nil }
+	c.operate(step{span: quick}, func(s status) bool { return !isScheduled(s) }, "switchover", "--at", "2h")
+	c.insist(isScheduled, "cancel")
+}
+
+func restart(c *cluster) {
+	args := []string{"restart", "--primary"}
+	for _, h := range c.members() {
+		args = append(args, h.name)
+	}
+	c.operate(step{span: 5 * time.Second}, nil, args...)
+}
+
+func reinit(c *cluster) {
+	c.primaryStays()
+	h := c.others(c.primary())[0]
+	c.operate(step{span: 3 * time.Second, weak: h}, func(s status) bool { return s.Primary != h.name }, "reinit", h.name)
+}
+
+func isPaused(s status) bool { return s.Pause != nil }
+
+func pause(c *cluster) {
+	c.primaryStays()
+	c.operate(step{span: quick}, func(s status) bool { return !isPaused(s) }, "pause", "--reason", "drill")
+	c.insist(isPaused, "resume")
+}
+
+func downtime(c *cluster) {
+	c.primaryStays()
+	h := c.others(c.primary())[0]
+	isDown := func(s status) bool { return s.member(h).Downtime != nil }
+	c.operate(step{span: quick, weak: h}, func(s status) bool { return !isDown(s) && s.Primary != h.name }, "downtime", h.name, "--reason", "drill")
+	c.insist(isDown, "downtime", h.name, "--end")
+}
+
+// approve changes a setting, so that a failover needs the operator's approval.
+func approve(c *cluster) {
+	c.request("edit-config", "--set", "approve=true")
+	h := c.primary()
+	c.powerOff(h)
+	c.awaitAlarm("approval-needed")
+	c.request("approve")
+	c.boot(h)
+	c.awaitWrites()
+	c.awaitHealthy()
+	c.operate(step{span: quick}, nil, "edit-config", "--set", "approve=false")
+}
+
+// stopAndStart stops the whole cluster and starts it again. Without a fault, it must keep its primary.
+func stopAndStart(c *cluster) {
+	primary, disturbed := c.primary(), c.pending != nil
+	weak := c.others(primary)[0] // "start" waits for the primary's data
+	if disturbed && c.rand.IntN(2) == 0 {
+		c.request("stop")
+		c.operate(step{span: 3 * time.Second, weak: weak}, nil, "start")
+		return
+	}
+	c.operate(step{span: 2 * time.Second, weak: weak}, nil, "stop")
+	if disturbed {
+		c.insist(nil, "start")
+		return
+	}
+	for _, h := range c.members() {
+		if execute(c.Context(), h, "SELECT 1") == nil {
+			c.Fatalf("gausskit stop succeeded, but the server of %s is running", h.name)
+		}
+	}
+	cutAllPower(c, nil)()
+	c.insist(nil, "start")
+	if c.awaitWrites(); c.primary() != primary {
+		c.Fatalf("the cluster stopped with the primary %s, and started with %s", primary.name, c.primary().name)
+	}
+}
+
+// changeParameters follows docs/parameters.md: it raises a limit that the standbys must get first, adds an
+// access rule, and undoes both.
+func changeParameters(c *cluster) {
+	const state = `SELECT current_setting('max_locks_per_transaction') || ' ' || count(*) FROM pg_hba_file_rules WHERE user_name = '{retired}'`
+	var changes []struct{ ID int }
+	c.must(json.Unmarshal([]byte(c.run(c.command("history", "--server", "-o", "json"))), &changes))
+	first := 1
+	for _, change := range changes {
+		first = max(first, change.ID+1)
+	}
+	apply := func(want string, args ...string) {
+		c.operate(step{span: 8 * time.Second}, nil, append([]string{"edit-config", "--restart"}, args...)...)
+		c.awaitHealthy()
+		for _, h := range c.members() {
+			if got := c.query(h, state); got != want {
+				c.Fatalf("edit-config succeeded, but the limit and the number of rules on %s are %q, want %q", h.name, got, want)
+			}
+		}
+		c.awaitWrites()
+	}
+	var later *fault
+	if c.rand.IntN(2) == 0 {
+		later, c.pending = c.pending, nil
+	}
+	apply("80 1", "-p", "max_locks_per_transaction=80", "--add-rule", "host all retired all reject")
+	c.pending = later
+	apply("64 0", "--server", "--undo", fmt.Sprint(first))
+}
+
+// query returns the first value of a query's result. It waits for a server that is restarting.
+func (c *cluster) query(h *host, sql string) (value string) {
+	c.Helper()
+	c.await("a query on "+h.name, func() error {
+		return c.withTimeout(func(ctx context.Context) (err error) {
+			value, err = h.server().Query(ctx, sql)
+			return err
+		})
+	})
+	return value
+}
+
+// verifyData runs "gausskit verify" beside the workload. The oracle finds the data intact afterwards, so any
+// damage that the command reports is a false report.
+func verifyData(c *cluster) {
+	if c.pending != nil {
+		out, _ := c.disturb(step{cmd: c.command("verify", "--json"), span: 3 * time.Second})
+		var report struct{ Findings []struct{ Kind string } }
+		if i := strings.Index(out, "{"); i >= 0 && json.NewDecoder(strings.NewReader(out[i:])).Decode(&report) == nil {
+			for _, finding := range report.Findings {
+				if finding.Kind != "unchecked" {
+					c.verify()
+					c.Fatalf("gausskit verify reports damage that the oracle does not find:\n%s", out)
+				}
+			}
+		}
+		c.verify()
+	}
+	c.primaryStays()
+	c.logf("gausskit verify: %s", lastLine(c.run(c.command("verify"))))
+}

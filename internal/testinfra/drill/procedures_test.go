@@ -1,0 +1,174 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package drill
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/gausskit/gausskit/internal/testinfra/untidy"
+)
+
+func (h *host) storeDir() string { return h.dataDir() + ".store" }
+
+func isStoreNode(pid int) bool {
+	line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
+	return err == nil && bytes.HasPrefix(line, []byte("gausskit-store"))
+}
+
+// primaryLast returns the standbys in random order, followed by the primary.
+func (c *cluster) primaryLast() []*host { return append(c.others(c.primary()), c.primary()) }
+
+// moveStore follows docs/embedded-store.md#move-from-or-to-an-external-etcd.
+func moveStore(c *cluster) {
+	c.request("pause", "--reason", "moving to another etcd")
+	c.primaryStaysInQuorumMode()
+	old := store{c: c, embedded: c.store.embedded, process: c.store.process, exited: c.store.exited}
+	oldDir := c.store.dir()
+	c.store.choose(!old.embedded)
+	for _, h := range c.primaryLast() {
+		c.restartManager(h)
+		c.awaitManager(h)
+	}
+	c.insist(nil, "resume")
+	c.awaitHealthy()
+	if old.embedded {
+		for _, h := range c.members() {
+			c.await("the removal of the store directory", func() error { return os.RemoveAll(h.storeDir()) }) // the node may still write
+		}
+		c.store.snapshot()
+		return
+	}
+	old.kill()
+	c.must(os.RemoveAll(oldDir))
+}
+
+// awaitManager waits until a manager has started, as systemctl does.
+func (c *cluster) awaitManager(h *host) {
+	c.Helper()
+	c.await("the manager of "+h.name, func() error {
+		conn, err := net.DialTimeout("tcp", h.Addr+":8008", time.Second)
+		if err != nil {
+			return err
+		}
+		return conn.Close()
+	})
+}
+
+// recoverStore loses both standbys for good, and follows docs/embedded-store.md#the-majority-is-lost.
+func recoverStore(c *cluster) {
+	survivor, lost := c.primary(), c.others(c.primary())
+	args := []string{"store", "recover"}
+	if c.rand.IntN(2) == 0 {
+		file := c.path(fmt.Sprintf("store-%d.db", c.played))
+		c.run(c.command("store", "snapshot", file))
+		args = append(args, "--from", file)
+	}
+	for _, h := range lost {
+		c.powerOff(h)
+		c.formatDisk(h)
+	}
+	c.observe("")
+	c.store.mayElect()
+	c.request(args...)
+	c.await("a primary, or the advice to force a failover", func() error {
+		out, _ := c.gausskit("status")
+		switch {
+		case strings.Contains(out, "orders: primary "+survivor.name):
+		case strings.Contains(alarmsOf(out), "failover --force"):
+			c.insist(func(s status) bool { return s.Primary == "" }, "failover", "--force", survivor.name)
+		default:
+			return errors.New("neither")
+		}
+		return nil
+	})
+	for _, h := range lost {
+		c.boot(h)
+	}
+}
+
+// replaceHost loses a host for good, removes its member, and adds a member with another name and address. See
+// docs/embedded-store.md#add-and-remove-members.
+func replaceHost(c *cluster) {
+	mixed := c.pending
+	c.pending = nil
+	old, fresh := c.others(nil)[0], c.hosts[slices.IndexFunc(c.hosts, func(h *host) bool { return !h.member })]
+	c.powerOff(old)
+	c.survive(old)
+	old.member = false
+	if mixed != nil && !mixed.destroys { // two of the three copies would be gone
+		c.pending = mixed
+	}
+	c.operate(step{span: quick}, func(s status) bool { return s.member(old).Name != "" }, "remove", old.name)
+	c.awaitWrites()
+	fresh.member = true
+	c.store.publish()
+	c.updatePeers(fresh)
+	c.formatDisk(fresh)
+	c.configure(fresh)
+	c.boot(fresh)
+	for _, h := range c.others(fresh) {
+		c.configure(h)
+	}
+}
+
+// changePassword follows docs/member.md#change-the-replication-password.
+func changePassword(c *cluster) {
+	c.primaryStays()
+	c.request("pause", "--reason", "new password")
+	secret := fmt.Sprint(password, c.played)
+	c.must(execute(c.Context(), c.primary(), "ALTER ROLE gausskit PASSWORD '"+secret+"'"))
+	c.write(c.path("replication-password"), secret, 0o600)
+	for _, h := range c.others(nil) {
+		c.restartManager(h)
+		c.awaitManager(h)
+	}
+	c.insist(isPaused, "resume")
+}
+
+// setChecksums turns the data checksums of one standby on or off, as an operator does who converts a cluster one
+// host at a time.
+func (c *cluster) setChecksums(h *host, on bool) {
+	if (c.query(h, "SHOW data_checksums") == "on") == on {
+		return
+	}
+	c.stopManager(h, syscall.SIGTERM)
+	c.logf("set the data checksums of %s to %t", h.name, on)
+	c.run(c.onHost(h, untidy.ChecksumsCommand(h.programs, h.dataDir(), on)...))
+	c.boot(h)
+	c.awaitHealthy()
+}
+
+// rewindWithoutChecksums fails over from a primary without data checksums to a standby that has them. A rewind
+// would give the former primary a control file that does not match its pages.
+func rewindWithoutChecksums(c *cluster) {
+	h := c.candidate()
+	c.setChecksums(h, false)
+	c.request("switchover", h.name)
+	c.awaitHealthy()
+	for _, other := range c.others(h) {
+		c.setChecksums(other, true)
+	}
+	c.awaitWrites()
+	c.rewriteHistory()
+	cutOffPrimary(c)
+}
+
+// rewriteHistory gives every member pages that it has written under its present checksum setting, and that the
+// workload does not touch afterwards.
+func (c *cluster) rewriteHistory() {
+	c.query(c.primary(), "VACUUM FULL untidy.history")
+	c.query(c.primary(), "VACUUM FREEZE untidy.history")
+	c.query(c.primary(), "CHECKPOINT")
+	c.awaitWrites()
+}

@@ -1,0 +1,150 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package drill
+
+import (
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/gausskit/gausskit/internal/testinfra/untidy"
+)
+
+// recordedRows is the number of writes after which the members' saved records show that they have moved on. It
+// covers four heartbeats.
+const recordedRows = 8 * rowsPerSecond
+
+func (h *host) snapshotDir() string { return filepath.Join(h.dir, "snapshot") }
+
+// snapshotHosts copies the disks of hosts while they are suspended, as a hypervisor does.
+func (c *cluster) snapshotHosts(hosts ...*host) {
+	for _, h := range hosts {
+		c.must(os.RemoveAll(h.snapshotDir()))
+		thaw := c.freeze(h)
+		c.run(exec.Command("cp", "-a", h.disk(), h.snapshotDir()))
+		thaw()
+	}
+}
+
+// restoreHost returns the disk of a host that is powered off to its snapshot.
+func (c *cluster) restoreHost(h *host) {
+	c.logf("restore %s from its snapshot", h.name)
+	c.must(os.RemoveAll(h.disk()))
+	c.must(os.Rename(h.snapshotDir(), h.disk()))
+}
+
+// restoreHosts restores two of three hosts from snapshots, and starts them first. They cannot know that their data
+// is old. When the third host returns, no acknowledged write may be discarded unless the operator has chosen so.
+func restoreHosts(c *cluster, failOver bool) {
+	first, before := c.primary(), c.app.mark()
+	before.db = max(0, before.db-untidy.Mark(len(c.hosts))) // a write of each client may be in progress
+	c.snapshotHosts(c.members()...)
+	current := c.others(first)[0]
+	if failOver {
+		c.powerOff(first)
+		c.survive(first)
+		current = c.primary()
+		c.boot(first)
+	}
+	c.awaitHealthy()
+	// A store node recognizes its data as old only after half a minute.
+	c.awaitRows(recordedRows + c.rand.IntN(2)*25*rowsPerSecond)
+	c.powerOffAll()
+	resume := c.app.pause()
+	outage := c.app.mark()
+	resume()
+	restored := c.others(current)
+	for _, h := range restored {
+		c.restoreHost(h)
+		c.boot(h)
+	}
+	c.observe("")
+	c.boot(current)
+
+	if c.followAdvice() {
+		// The operator stops the application, and chooses a side.
+		resume = c.app.pause()
+		defer resume()
+		if c.rand.IntN(3) > 0 {
+			c.app.giveUp(outage, c.app.mark(), true)
+			c.insist(func(s status) bool { return s.Primary != current.name }, "failover", "--force", current.name)
+		} else {
+			c.app.giveUp(before, outage, false)
+			c.keepRestoredSide(current, restored)
+		}
+		c.emptyArchive()
+		resume()
+	}
+	c.awaitWrites()
+	c.checkRows()
+	c.resubscribe()
+}
+
+// followAdvice runs "store recover" when the store asks for it. It returns true when an alarm asks the operator to
+// choose between two histories, and false if the cluster has become healthy without asking.
+func (c *cluster) followAdvice() (mustChoose bool) {
+	advised := 0
+	c.await("a healthy cluster, or the request to choose a side", func() error {
+		out, code := c.gausskit("status", "--check")
+		alarms := alarmsOf(out)
+		if mustChoose = strings.Contains(alarms, "rejoin-held") || strings.Contains(alarms, "may have acknowledged"); mustChoose {
+			c.logf("alarm: %s", alarms)
+			return nil
+		}
+		if c.store.embedded && code != 0 {
+			// An election or a restart of a node takes a few seconds, so the advice has to persist.
+			if report, _ := c.gausskit("store", "status"); !strings.Contains(report, "store recover") {
+				advised = 0
+			} else if advised++; advised >= 3 {
+				c.store.mayElect()
+				report, code = c.gausskit("store", "recover", "--yes")
+				c.logf("gausskit store recover exits with %d: %s", code, lastLine(report))
+			}
+		}
+		if strings.Contains(alarms, "archive-failing") || strings.Contains(alarms, "foreign-timeline") {
+			c.emptyArchive()
+		}
+		return c.healthy()
+	})
+	return mustChoose
+}
+
+// keepRestoredSide discards the data of the host that was not restored.
+func (c *cluster) keepRestoredSide(current *host, restored []*host) {
+	if s := c.awaitStatus(); slices.Contains(s.ActiveAlarms, "rejoin-held") && s.Primary != "" && s.Primary != current.name {
+		c.insist(nil, "reinit", current.name)
+		return
+	}
+	keep := c.primary()
+	if keep == current {
+		keep = restored[0]
+	}
+	c.insist(func(s status) bool { return s.Primary != keep.name }, "failover", "--force", keep.name)
+}
+
+// emptyArchive removes the WAL of both histories, as docs/store-recovery.md advises after a divergence.
+func (c *cluster) emptyArchive() {
+	c.logf("empty the archive")
+	files, err := filepath.Glob(c.archive + "/*")
+	for _, file := range files {
+		err = errors.Join(err, os.RemoveAll(file))
+	}
+	c.must(err)
+}
+
+// resubscribe copies the publisher's table again. The publisher does not repeat the changes that a discarded
+// history has confirmed.
+func (c *cluster) resubscribe() {
+	c.Helper()
+	c.logf("create the subscription again")
+	c.await("a new subscription", func() error {
+		return c.withTimeout(func(ctx context.Context) error { return c.app.db.Resubscribe(ctx, c.primary().server()) })
+	})
+}
