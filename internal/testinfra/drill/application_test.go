@@ -61,6 +61,7 @@ func newApplication(c *cluster) *application {
 	a := &application{c: c}
 	if c.engine.isPostgres() {
 		cfg := untidy.Config{Tablespace: c.path("tablespace/untidy"), Publisher: untidy.NewPublisher(c, "10.77.0.254"), Interval: 200 * time.Millisecond}
+		cfg.Collation = untidy.CollationFor(c.engine.programs, c.engine.olderMinor)
 		for _, h := range c.hosts {
 			cfg.Servers = append(cfg.Servers, h.server())
 		}

@@ -114,7 +114,7 @@ func newCluster(t *testing.T, lan *hostlab.LAN, random *rand.Rand, embedded bool
 	for i, h := range c.members() {
 		c.configure(h)
 		c.boot(h)
-		if i == 0 && c.engine.slowInit {
+		if i == 0 && !c.engine.simulated && !embedded { // saves the other members from creating a database each
 			c.await("the first database", func() error { _, err := os.Stat(filepath.Join(h.dataDir(), "postmaster.opts")); return err })
 		}
 	}

@@ -47,7 +47,6 @@ type engine struct {
 	churn                   []string // statements that run in a loop, concurrently with the writers
 	recycle                 []string // statements that let the server remove old WAL
 	simulated               bool
-	slowInit                bool // initialization is slow, so only one member should create a database
 }
 
 func (e engine) isPostgres() bool { return e.name == "postgresql" }
@@ -114,7 +113,7 @@ func (c *cluster) chooseEngine(lan *hostlab.LAN) engine {
 		e.schema, e.churn, e.recycle = workload(c.path("tablespace/cold"), "pg_switch_xlog()")
 		e.schema = append(e.schema, "CREATE TABLESPACE near RELATIVE LOCATION 'near'", "ALTER TABLE acked SET TABLESPACE near")
 		e.churn = append(slices.Repeat(e.churn, 2), "SELECT pg_switch_xlog()") // each WAL segment is 16 MiB
-		if e.slowInit = e.programs != ""; e.programs == "" {
+		if e.programs == "" {
 			// The simulated server has no tablespaces and never removes WAL.
 			e.programs, e.simulated, e.parameters = c.path("opengauss"), true, ""
 			e.schema, e.tables, e.churn, e.recycle = []string{rowsTable}, []string{"acked"}, nil, nil

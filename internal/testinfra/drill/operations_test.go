@@ -15,7 +15,7 @@ import (
 )
 
 // quick is about how long a command takes that only writes to the store.
-const quick = 300 * time.Millisecond
+const quick = 150 * time.Millisecond
 
 // candidate returns a random standby that can be promoted.
 func (c *cluster) candidate() *host {
@@ -24,12 +24,12 @@ func (c *cluster) candidate() *host {
 
 func switchover(c *cluster) {
 	target := c.candidate()
-	c.operate(step{span: 2 * time.Second}, func(s status) bool { return s.Primary != target.name }, "switchover", target.name)
+	c.operate(step{span: 800 * time.Millisecond}, func(s status) bool { return s.Primary != target.name }, "switchover", target.name)
 }
 
 func failover(c *cluster) {
 	old := c.primary()
-	c.operate(step{span: 2 * time.Second}, func(s status) bool { return s.Primary == old.name }, "failover")
+	c.operate(step{span: 800 * time.Millisecond}, func(s status) bool { return s.Primary == old.name }, "failover")
 }
 
 // schedule schedules a switchover, and cancels it.

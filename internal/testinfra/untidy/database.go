@@ -6,6 +6,7 @@
 package untidy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,6 +31,8 @@ type Config struct {
 	// Tablespace is an empty directory that the server's user owns, under the same path on every
 	// host. If it is empty, the database has no tablespace.
 	Tablespace string
+	// Collation holds the options of CREATE COLLATION; see [CollationFor]. The default needs ICU.
+	Collation string
 	// Publisher is the server that the database subscribes to. If it is nil, there is no subscription.
 	Publisher *Publisher
 	// SubscriptionOptions is the WITH list of CREATE SUBSCRIPTION. The default is
@@ -61,7 +64,7 @@ func Create(ctx context.Context, cfg Config, primary Server) (*Database, error) 
 		cfg.SubscriptionOptions = "synchronous_commit = on"
 	}
 	d := &Database{cfg: cfg}
-	if _, err := primary.Query(ctx, schema(cfg.Tablespace)...); err != nil {
+	if _, err := primary.Query(ctx, schema(cfg.Tablespace, cmp.Or(cfg.Collation, icuCollation))...); err != nil {
 		return nil, fmt.Errorf("untidy: cannot create the schema: %w", err)
 	}
 	return d, d.Resubscribe(ctx, primary)

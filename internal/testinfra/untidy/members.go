@@ -6,6 +6,7 @@
 package untidy
 
 import (
+	"bytes"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,6 +20,18 @@ func OlderMinor(bin string) string {
 		return older
 	}
 	return bin
+}
+
+const icuCollation = "provider = icu, locale = 'de-u-co-phonebk'"
+
+// CollationFor returns a value for [Config.Collation] that the servers in all the directories support.
+func CollationFor(bins ...string) string {
+	for _, bin := range bins {
+		if program, err := os.ReadFile(filepath.Join(bin, "postgres")); err == nil && !bytes.Contains(program, []byte("ucol_open")) {
+			return "locale = 'C.utf8'"
+		}
+	}
+	return icuCollation
 }
 
 // Major returns the major version of the PostgreSQL programs in a directory, or "" if they do not run.

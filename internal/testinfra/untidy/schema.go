@@ -24,7 +24,7 @@ const (
 )
 
 // schema returns the statements that create the database's objects.
-func schema(tablespace string) []string {
+func schema(tablespace, collation string) []string {
 	space, statements := "pg_default", []string(nil)
 	if tablespace != "" {
 		space, statements = "untidy", []string{"CREATE TABLESPACE untidy LOCATION " + literal(tablespace)}
@@ -32,7 +32,7 @@ func schema(tablespace string) []string {
 	return append(statements, fmt.Sprintf(`
 		CREATE SCHEMA untidy;
 		CREATE EXTENSION IF NOT EXISTS pg_prewarm;
-		CREATE COLLATION untidy.phonebook (provider = icu, locale = 'de-u-co-phonebk');
+		CREATE COLLATION untidy.phonebook (%[6]s);
 		CREATE SEQUENCE untidy.serials;
 		CREATE TABLE untidy.accounts (id int PRIMARY KEY, orders bigint NOT NULL) WITH (fillfactor = 50);
 		INSERT INTO untidy.accounts SELECT i, 0 FROM generate_series(0, %[2]d - 1) i;
@@ -54,7 +54,7 @@ func schema(tablespace string) []string {
 		CREATE TABLE untidy.markers (id bigint PRIMARY KEY);
 		%[5]s;
 		CREATE PUBLICATION untidy FOR TABLE untidy.orders, %[4]s WITH (publish_via_partition_root)`,
-		space, accounts, historyRows, linesTable, feedTable),
+		space, accounts, historyRows, linesTable, feedTable, collation),
 		"VACUUM FREEZE ANALYZE untidy.history")
 }
 
