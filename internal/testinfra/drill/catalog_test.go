@@ -104,7 +104,11 @@ func (s scenario) isPossible(c *cluster) bool {
 	case s.name == "major-upgrade":
 		return c.engine.nextMajor != ""
 	}
-	return s.command == "" || *programFlag == "" || c.hasCommand(s.command)
+	if s.command != "" && *programFlag != "" && !c.hasCommand(s.command) {
+		c.logf("skip %s: the program has no command %q", s.name, s.command)
+		return false
+	}
+	return true
 }
 
 // fits reports whether the cluster has the size and the store that the scenario needs.
