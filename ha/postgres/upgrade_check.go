@@ -276,8 +276,8 @@ func (e *Engine) tryNewServer(ctx context.Context, next *programs, old *inventor
 	case icu == "":
 		return nil, fmt.Errorf("indexes in these databases use ICU collations, but PostgreSQL %d was built without ICU: %s", major, databases)
 	case icu != old.icuVersion:
-		notes = append(notes, fmt.Sprintf("The version of the ICU collation rules changes from %s to %s, so indexes can return wrong results. "+
-			"Afterwards, run REINDEX DATABASE CONCURRENTLY in these databases at once: %s.", old.icuVersion, icu, databases))
+		notes = append(notes, fmt.Sprintf("The new programs use other ICU collation rules (version %s), so indexes can return wrong results. "+
+			"Afterwards, run REINDEX DATABASE CONCURRENTLY in these databases at once: %s.", icu, databases))
 	}
 	return notes, e.recordBuild(ctx, next, icu)
 }

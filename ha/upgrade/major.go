@@ -85,7 +85,7 @@ func (c Client) majorPlan(r Record) plan.Plan {
 		Name: fmt.Sprintf("upgrade of %s from PostgreSQL %d to %d", c.Cluster, r.From, r.To),
 		Notes: append([]string{
 			"Writes are blocked during steps 2 and 3. No acknowledged write is lost.",
-			"The upgrade can be undone until step 2 ends. After that, only a backup can bring the old version back.",
+			"The upgrade can be undone until step 2 ends. Once a standby has the new version, only a backup can bring the old one back.",
 		}, r.Notes...),
 		Steps: []plan.Step{
 			step("prepare", fmt.Sprintf("%s creates an empty database of version %d and repeats its checks", r.Primary, r.To),

@@ -391,6 +391,7 @@ func TestUpgradeLosesItsPrimary(t *testing.T) {
 			l.shell(`timeout 240 sh -c 'while [ -e "$0" ]; do sleep 0.1; done' "$0"/data/pgsql_tmp.conversion.json; mv "$0"/space/PG_18_* "$0"`, lost.dir)
 			l.expect(rest[0], 0, "", "reinit", lost.name, "--force", "--yes", "--timeout=1m")
 			l.compare("the lost host returned", l.hosts...)
+			l.shell("touch afterwards")
 			l.expect(rest[0], 0, ": done", l.documented(majorCommand)...)
 			l.runsRelease(l.newest, l.hosts...)
 			l.compare("the second upgrade", l.hosts...)
