@@ -149,6 +149,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	m.workers.Go(m.watchDisks)
 	m.workers.Go(func() { checker.Run(m.life, m.lastPrimary) })
 	m.workers.Go(func() { m.serveUpgrades(store) })
+	m.workers.Go(func() { m.serveVerify(store) })
 	if oerr == nil && found.Running {
 		m.workers.Go(m.adopt)
 	}

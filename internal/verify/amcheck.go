@@ -11,15 +11,21 @@ import (
 // available.
 type amcheck struct{ heap, btree string }
 
-// findAmcheck looks for amcheck's functions in the given temporary schema, or in an installed
-// extension if the schema is empty. Only a superuser can define a function of a C library, so a user
+// findAmcheck looks for amcheck's functions in the session's temporary schema and in an installed
+// extension. Only a superuser can define a function of a C library, so a user
 // cannot substitute other code.
-func (s *session) findAmcheck(ctx context.Context, temporary string) error {
+func (s *session) findAmcheck(ctx context.Context) error {
 	rows, err := s.send(ctx, `SELECT proname, quote_ident(nspname) || '.' || proname FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace
 WHERE (proname = 'verify_heapam' OR proname = 'bt_index_check' AND pronargs = 2) AND prosrc = proname
 AND prolang = (SELECT oid FROM pg_language WHERE lanname = 'c') AND probin IN ('$libdir/amcheck', 'amcheck')
-AND (nspname = `+literal(temporary)+` OR nspname !~ '^pg_temp_') ORDER BY nspname ~ '^pg_temp_'`)
+AND (nspname = `+literal(s.temporary)+` OR nspname !~ '^pg_temp_') ORDER BY nspname ~ '^pg_temp_'`)
 	s.tools = amcheck{}
+	if len(rows) > 0 {
+		// A standby has the primary's definitions even if its host lacks the library.
+		if _, err := s.send(ctx, "LOAD '$libdir/amcheck'"); err != nil {
+			return nil
+		}
+	}
 	for _, r := range rows {
 		if r[0] == "verify_heapam" {
 			s.tools.heap = r[1]
@@ -28,6 +34,28 @@ AND (nspname = `+literal(temporary)+` OR nspname !~ '^pg_temp_') ORDER BY nspnam
 		}
 	}
 	return err
+}
+
+// defineAmcheck defines amcheck's functions in the session's temporary schema on a primary. The
+// definitions are replicated, so sessions on the standbys can call them too. Dumps omit them, and the
+// server drops them when the session ends.
+func (s *session) defineAmcheck(ctx context.Context) error {
+	const firstWithHeapCheck = 140000
+	definitions := `CREATE FUNCTION pg_temp.bt_index_check(regclass, boolean) RETURNS void
+  AS '$libdir/amcheck', 'bt_index_check' LANGUAGE c STRICT;`
+	if s.version >= firstWithHeapCheck {
+		definitions += `CREATE FUNCTION pg_temp.verify_heapam(regclass, boolean, boolean, text, int8, int8,
+  OUT blkno int8, OUT offnum int4, OUT attnum int4, OUT msg text) RETURNS SETOF record
+  AS '$libdir/amcheck', 'verify_heapam' LANGUAGE c;`
+	}
+	// The replica role keeps the user's event triggers from firing.
+	v, err := s.queryRow(ctx, `SET TRANSACTION READ WRITE; SET LOCAL session_replication_role = replica; %s
+SELECT nspname FROM pg_namespace WHERE oid = pg_my_temp_schema()`, definitions)
+	if err != nil {
+		return err
+	}
+	s.temporary = v[0]
+	return s.findAmcheck(ctx)
 }
 
 // checkHeap runs verify_heapam, which also follows the pointers into the TOAST table.

@@ -25,6 +25,7 @@ type entry struct {
 	Name     string `json:"name,omitempty"`  // quoted; only for display
 	Table    string `json:"table,omitempty"` // the owner of an index or TOAST table, otherwise Name
 	Unlogged bool   `json:"unlogged,omitempty"`
+	Estimate int64  `json:"estimate,omitempty"` // pg_class.relpages
 }
 
 func (e entry) isSequence() bool { return e.Kind == kindSequence || e.Kind == kindLargeSequence }
@@ -39,7 +40,6 @@ type relation struct {
 	path      string // of the first segment, relative to the data directory
 	bytes     int64
 	blocks    int64
-	estimate  int64 // pg_class.relpages
 }
 
 // hasRows reports whether the relation consists of heap pages.
@@ -66,10 +66,10 @@ func databases(ctx context.Context, connect Connect) ([]string, error) {
 }
 
 // listLimit is the number of relations that are listed at a time.
-const listLimit = 500
+const listLimit = 250
 
 // listQuery finds the table of an index in pg_index, and the owner of a TOAST table in pg_depend.
-const listQuery = `SELECT c.oid, c.relkind, c.oid::regclass, coalesce(d.refobjid, i.indrelid, c.oid)::regclass, c.relpersistence = 'u'
+const listQuery = `SELECT c.oid, c.relkind, c.oid::regclass, coalesce(d.refobjid, i.indrelid, c.oid)::regclass, c.relpersistence = 'u', c.relpages
 FROM pg_class c LEFT JOIN pg_index i ON i.indexrelid = c.oid
 LEFT JOIN pg_class t ON t.oid = coalesce(i.indrelid, c.oid) AND t.relkind = 't'
 LEFT JOIN pg_depend d ON d.classid = 'pg_class'::regclass AND d.objid = t.oid AND d.deptype = 'i'
@@ -77,7 +77,7 @@ WHERE c.oid > '%d'::oid AND c.relkind IN ('r', 'm', 't', 'S', 'i') AND c.relpers
 ORDER BY c.oid LIMIT %d`
 
 // gaussListQuery omits indexes and TOAST tables, which openGauss checks with their tables.
-const gaussListQuery = `SELECT oid, relkind, oid::regclass, oid::regclass, relpersistence = 'u' FROM pg_class
+const gaussListQuery = `SELECT oid, relkind, oid::regclass, oid::regclass, relpersistence = 'u', relpages FROM pg_class
 WHERE oid > '%d'::oid AND relkind IN ('r', 'm', 'S', 'L') AND relpersistence IN ('p', 'u') AND (%t OR NOT relisshared)
 ORDER BY oid LIMIT %d`
 
@@ -94,7 +94,7 @@ func (s *session) list(ctx context.Context, after int64, shared bool) ([]entry, 
 	rows, err := s.query(ctx, query, after, shared, listLimit)
 	entries := make([]entry, len(rows))
 	for i, r := range rows {
-		entries[i] = entry{r.int(0), r[1], strings.ToValidUTF8(r[2], "?"), strings.ToValidUTF8(r[3], "?"), r.bool(4)}
+		entries[i] = entry{r.int(0), r[1], strings.ToValidUTF8(r[2], "?"), strings.ToValidUTF8(r[3], "?"), r.bool(4), r.int(5)}
 	}
 	return entries, err
 }
@@ -125,8 +125,8 @@ func (s *session) lookup(ctx context.Context, e entry) (*relation, error) {
 	if v[2] == "" || v[3] == "" { // dropped while the query waited for its lock
 		return nil, nil
 	}
-	e.Unlogged = v.bool(1)
-	r := &relation{entry: e, sqlName: v[0], bytes: v.int(2), path: v[3], method: v[4], populated: v.bool(6), estimate: v.int(7)}
+	e.Unlogged, e.Estimate = v.bool(1), v.int(7)
+	r := &relation{entry: e, sqlName: v[0], bytes: v.int(2), path: v[3], method: v[4], populated: v.bool(6)}
 	r.blocks = r.bytes / s.blockSize
 	switch r.method {
 	case "heap", "btree", "hash", "gist", "gin", "spgist", "brin":

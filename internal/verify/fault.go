@@ -16,6 +16,7 @@ import (
 
 // SQLSTATE codes, from appendix A of the PostgreSQL manual.
 const (
+	codeUnsupported      = "0A000"
 	codeInvalidParameter = "22023"
 	codeReadOnly         = "25006"
 	codeNoDatabase       = "3D000"
@@ -36,7 +37,7 @@ const (
 
 const (
 	fixRepeat   = "Run the check again."
-	fixConflict = "Run the check again with fewer writes, or set hot_standby_feedback = on while it runs."
+	fixConflict = "Run the check again when there are fewer writes and no DDL on this table."
 	fixLock     = "Run the check again after the transaction that holds the lock has ended."
 	fixTable    = "Keep a copy of the data directory. Then copy the data from a member that passes the check, or restore a backup."
 )
@@ -103,6 +104,8 @@ func (s *session) finding(e entry, kind Kind, err error) *Finding {
 	switch {
 	case kind == Unchecked && hasCode(err, codeLocked):
 		f.Fix = fixLock
+	case kind == Unchecked && hasCode(err, codeCanceled) && s.yields:
+		f.Detail, f.Fix = "the check was canceled repeatedly, because it blocked a lock request or WAL replay", fixConflict
 	case kind == Unchecked && hasCode(err, codeConflict, codeDeadlock):
 		f.Fix = fixConflict
 	case kind == Unchecked:
@@ -110,8 +113,8 @@ func (s *session) finding(e entry, kind Kind, err error) *Finding {
 	case throughIndex:
 		// REINDEX would silently remove the only trace of rows that the table has lost.
 		f.Detail = "cannot fetch rows through the index: " + f.Detail
-	case e.Kind == kindIndex && !s.standby:
-		f.Fix = "Run REINDEX INDEX " + e.Name + " on the primary."
+	case e.Kind == kindIndex:
+		f.Fix, f.Rebuildable = "Run REINDEX INDEX "+e.Name+" on the primary. This also replaces the index on the standbys.", true
 	case kind == Unreadable || kind == MissingFile:
 		f.Fix = "If an index of this table is also reported, repair the index first. " + fixTable
 	}
@@ -147,7 +150,7 @@ func (s *session) attempt(ctx context.Context, e entry, check func(*relation) er
 			return nil
 		case s.kindOf(err) != Unchecked:
 			seen++
-		case isTransient(err):
+		case isTransient(err), s.yields && hasCode(err, codeCanceled):
 			seen = 0
 		default:
 			return s.finding(e, Unchecked, err)

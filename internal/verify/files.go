@@ -6,7 +6,11 @@ package verify
 import (
 	"bytes"
 	"context"
+	"encoding/hex"
 	"fmt"
+	"io"
+	"os"
+	"path/filepath"
 	"strconv"
 	"time"
 
@@ -38,7 +42,7 @@ func (s *session) checkFiles(ctx context.Context, r *relation) error {
 	if !continues && (r.Kind == kindIndex || r.isSequence()) {
 		return faultf(TruncatedFile, "file %s is empty", r.path)
 	}
-	if r.hasRows() && r.blocks < r.estimate {
+	if r.hasRows() && r.blocks < r.Estimate {
 		return s.checkVisibilityMap(ctx, r)
 	}
 	return nil
@@ -55,7 +59,7 @@ func (s *session) checkVisibilityMap(ctx context.Context, r *relation) error {
 	}
 	first := r.blocks % covered
 	if data[pageHeaderSize+first/blocksPerByte]>>(first%blocksPerByte*2) != 0 {
-		return faultf(TruncatedFile, "file %s has %d blocks, but the statistics and the visibility map record about %d", r.path, r.blocks, r.estimate)
+		return faultf(TruncatedFile, "file %s has %d blocks, but the statistics and the visibility map record about %d", r.path, r.blocks, r.Estimate)
 	}
 	return nil
 }
@@ -69,8 +73,40 @@ func (s *session) locate(r *relation, block int64) (path string, offset int64) {
 	return path, block % s.segmentBlocks * s.blockSize
 }
 
-// readFile reads part of a file through the server. The result is short if the file is.
+// findDataDir lets the session read files directly, which is faster, if the server's data directory
+// is visible to this process.
+func (s *session) findDataDir(ctx context.Context) {
+	v, err := s.queryRow(ctx, "SELECT current_setting('data_directory'), encode(pg_read_binary_file('postmaster.pid'), 'hex')")
+	if err != nil {
+		return
+	}
+	if text, err := os.ReadFile(filepath.Join(v[0], "postmaster.pid")); err == nil && hex.EncodeToString(text) == v[1] {
+		s.dataDir = v[0]
+	}
+}
+
+func readLocal(path string, offset, length int64) ([]byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	data := make([]byte, length)
+	n, err := f.ReadAt(data, offset)
+	if err == io.EOF {
+		err = nil
+	}
+	return data[:n], err
+}
+
+// readFile reads part of a file. The result is short if the file is.
 func (s *session) readFile(ctx context.Context, path string, offset, length int64) ([]byte, error) {
+	if s.dataDir != "" {
+		// After a failure, the server tries too and classifies the error.
+		if data, err := readLocal(filepath.Join(s.dataDir, path), offset, length); err == nil {
+			return data, nil
+		}
+	}
 	if err := s.open(ctx); err != nil {
 		return nil, err
 	}
@@ -118,7 +154,7 @@ func (s *session) checkPages(ctx context.Context, r *relation, spans []span) (do
 	scan := pageScan{baseXID: before.nextXID, xid: peak{value: -1}}
 	for _, sp := range spans {
 		for block := sp.From; block < min(sp.To, r.blocks); {
-			count := min(sp.To-block, blocksPerRead, s.segmentBlocks-block%s.segmentBlocks)
+			count := min(sp.To-block, r.blocks-block, blocksPerRead, s.segmentBlocks-block%s.segmentBlocks)
 			path, offset := s.locate(r, block)
 			data, err := s.readFile(ctx, path, offset, count*s.blockSize)
 			for i := int64(0); err == nil && (i+1)*s.blockSize <= int64(len(data)); i++ {

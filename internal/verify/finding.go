@@ -39,6 +39,10 @@ type Finding struct {
 	Kind     Kind   `json:"kind"`
 	Detail   string `json:"detail"`
 	Fix      string `json:"fix"`
+	// Rebuildable is true if the damage is in an index, which can be rebuilt from its table.
+	Rebuildable bool `json:"rebuildable,omitempty"`
+	// Undecided is true if Member differs from the primary, and no third member shows which is right.
+	Undecided bool `json:"undecided,omitempty"`
 }
 
 // Damaged reports whether the finding is damage.
@@ -102,14 +106,17 @@ func (r Report) Err() error {
 	return errors.New("the data is damaged: " + strings.Join(texts, "; "))
 }
 
-// add records a finding, unless the object already has one of the same kind.
+// add records a finding, unless the relation already has one of the same kind.
 func (r *Report) add(f Finding) {
 	similar := 0
 	for _, g := range r.Findings {
 		if g.Damaged() == f.Damaged() {
 			similar++
 		}
-		if g.Detail, g.Fix = f.Detail, f.Fix; g == f {
+		if f.Relation != "" {
+			g.Detail, g.Fix = f.Detail, f.Fix
+		}
+		if g == f {
 			return
 		}
 	}

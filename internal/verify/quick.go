@@ -13,7 +13,10 @@ import (
 //
 // An error means that the check could not run to its end, and never that the data is damaged. The
 // report then has the findings so far.
-func Quick(ctx context.Context, connect Connect) (Report, error) {
+func Quick(ctx context.Context, connect Connect) (Report, error) { return quick(ctx, connect, nil) }
+
+// quick checks the given databases, or all of them if the list is empty.
+func quick(ctx context.Context, connect Connect, only []string) (Report, error) {
 	var report Report
 	names, err := databases(ctx, connect)
 	if err != nil {
@@ -22,6 +25,9 @@ func Quick(ctx context.Context, connect Connect) (Report, error) {
 			return report, nil
 		}
 		return report, err
+	}
+	if len(only) > 0 {
+		names = only
 	}
 	for i, name := range names {
 		s := &session{connect: connect, database: name, timeout: sampleTimeout}

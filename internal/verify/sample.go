@@ -120,7 +120,7 @@ func (s *session) probeIndex(ctx context.Context, r *relation, limit int) error 
 		return err
 	}
 	v := rows[0]
-	if v.bool(4) || r.blocks < r.estimate {
+	if v.bool(4) || r.blocks < r.Estimate {
 		limit = searchRows
 	}
 	scan := func(backward bool) string {

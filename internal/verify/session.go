@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -39,7 +40,7 @@ SET bytea_output = hex; SET lc_monetary = 'C';`
 const postgresSettings = `SET default_transaction_read_only = on; SET lock_timeout = '1s';
 SET ignore_checksum_failure = off; SET row_security = off; SET quote_all_identifiers = off; SET jit = off;
 SET max_parallel_workers_per_gather = 0; SET enable_seqscan = off; SET enable_bitmapscan = off;
-SET enable_tidscan = on; SET enable_indexscan = on;`
+SET idle_in_transaction_session_timeout = 0; SET enable_tidscan = on; SET enable_indexscan = on;`
 
 // session is a connection to one database. It reconnects after the connection is lost, and is not
 // safe for concurrent use.
@@ -47,7 +48,12 @@ type session struct {
 	connect  Connect
 	database string
 	timeout  time.Duration // for one statement; 0 for none
+	yields   bool          // statements are canceled if they block other processes; see [worker.guard]
+	// temporary is the schema with temporary amcheck functions, and dataDir is the data directory if this
+	// process can read it. Both may be empty.
+	temporary, dataDir string
 
+	pid       atomic.Uint32 // of the backend; read by the guard
 	conn      *pgconn.PgConn
 	lockWaits int
 
@@ -73,6 +79,7 @@ func (s *session) open(ctx context.Context) error {
 		return err
 	}
 	s.conn, s.lockWaits = conn.PgConn(), 0
+	s.pid.Store(s.conn.PID())
 	if err = s.configure(ctx); err != nil {
 		s.close()
 	}
@@ -107,7 +114,7 @@ SELECT pg_is_in_recovery(), current_setting('server_version_num'), current_setti
 		return err
 	}
 	s.checksums, s.segmentBlocks = rows[0].bool(0), rows[0].int(1)
-	return s.findAmcheck(ctx, "")
+	return s.findAmcheck(ctx)
 }
 
 func (s *session) close() {
@@ -138,6 +145,9 @@ func (s *session) query(ctx context.Context, format string, args ...any) ([]row,
 	ctx, cancel := s.bounded(ctx)
 	defer cancel()
 	rows, err := s.send(ctx, fmt.Sprintf(format, args...))
+	if hasCode(err, codeNoFunction, codeNoSchema) {
+		s.close() // amcheck's functions may be gone; the next session looks for them again
+	}
 	if hasCode(err, codeLocked) && !s.gauss {
 		if s.lockWaits++; s.lockWaits == patientLocks {
 			_, _ = s.send(ctx, "SET lock_timeout = '10ms'") // a failure only keeps the longer timeout

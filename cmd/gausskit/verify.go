@@ -1,0 +1,220 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/wal"
+	"github.com/gausskit/gausskit/internal/datacheck"
+	"github.com/gausskit/gausskit/internal/verify"
+)
+
+func (p *program) verifyCommand() *cobra.Command {
+	var (
+		o       verify.Options
+		members []string
+		rate    string
+	)
+	cmd := &cobra.Command{
+		Use:   "verify",
+		Short: "Check that all members hold the same, readable data",
+		Long: "Check every page of every table and index on each member, and compare the rows and sequences of each standby with\n" +
+			"the primary's. The cluster keeps serving. A damaged member raises an alarm until it passes again. See docs/verify.md.",
+		Example: "  gausskit verify --quick\n  gausskit verify --max-rate 50MB\n  gausskit verify --database shop --table public.orders",
+		Args:    count(0, 0, "no arguments (use --member, --database or --table)"),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := completeVerifyOptions(cmd, &o, rate); err != nil {
+				return usage(err)
+			}
+			if err := p.find(cmd); err != nil {
+				return err
+			}
+			return p.withStore(cmd.Context(), func(ctx context.Context, store dcs.Store) error {
+				o.Store = store
+				return p.verify(ctx, o, members)
+			})
+		},
+	}
+	flags := cmd.Flags()
+	flags.BoolVar(&o.Quick, "quick", false, "only sample each relation on each member, and compare nothing")
+	flags.StringArrayVar(&members, "member", nil, "check only the primary and this `member` (repeatable)")
+	flags.StringArrayVar(&o.Databases, "database", nil, "check only this `database` (repeatable)")
+	flags.StringArrayVar(&o.Tables, "table", nil, "check only this `schema.table`, with its indexes (repeatable)")
+	flags.BoolVar(&o.AllIndexed, "heapallindexed", false, "also check that every row has its B-tree entries (slower)")
+	flags.StringVar(&rate, "max-rate", "", "check at most this `size` per second on each member, such as 50MB (default no limit)")
+	flags.DurationVar(&o.Wait, "max-wait", verify.DefaultWait, "how long a standby may take to replay the primary's WAL")
+	return cmd
+}
+
+func completeVerifyOptions(cmd *cobra.Command, o *verify.Options, rate string) error {
+	for _, name := range []string{"table", "heapallindexed", "max-rate", "max-wait"} {
+		if o.Quick && cmd.Flags().Changed(name) {
+			return fmt.Errorf("--quick cannot be combined with --%s", name)
+		}
+	}
+	if o.Wait < time.Second {
+		return fmt.Errorf("--max-wait %s: want at least 1s", o.Wait)
+	}
+	if !cmd.Flags().Changed("max-rate") {
+		return nil
+	}
+	bytes, err := wal.ParseBytes(rate)
+	if err != nil || bytes < wal.MiB || bytes > math.MaxInt64 {
+		return fmt.Errorf("--max-rate %q: want a whole number with a unit, such as 50MB, and at least 1MB", rate)
+	}
+	o.Rate = int64(bytes)
+	return nil
+}
+
+func (p *program) verify(ctx context.Context, o verify.Options, only []string) error {
+	admin, err := p.admin(o.Store)
+	if err != nil {
+		return err
+	}
+	status, err := p.statusOf(ctx, admin)
+	if err != nil {
+		return err
+	}
+	absent, err := chooseMembers(&o, status, only)
+	if err != nil {
+		return err
+	}
+	o.Cluster, o.Progress = admin.Cluster(), p.verifyProgress()
+	o.Unchanged = func(ctx context.Context) error {
+		now, err := p.statusOf(ctx, admin)
+		if err == nil && (now.Primary != status.Primary || now.Term != status.Term) {
+			return fmt.Errorf("%s is no longer the primary of term %d", status.Primary, status.Term)
+		}
+		return err
+	}
+	began := time.Now()
+	running, stop := interruptible(ctx)
+	result, err := verify.Cluster(running, o)
+	if running.Err() != nil {
+		err = errors.New("interrupted")
+	}
+	stop()
+	switch {
+	case errors.Is(err, verify.ErrBusy):
+		return &codedError{exitRefused, err}
+	case errors.Is(err, verify.ErrNotFound) && len(result.Damage()) == 0:
+		return usage(err)
+	case len(result.Members) == 0:
+		return err
+	}
+	elapsed := time.Since(began)
+	result.Notes = append(result.Notes, submitVerdicts(ctx, o, result)...)
+	for _, f := range absent {
+		result.Findings, result.Members = append(result.Findings, f), append(result.Members, verify.Member{Name: f.Member})
+	}
+	if err := p.writeVerifyResult(o, result, elapsed, err); err != nil {
+		return err
+	}
+	return verifyOutcome(result, err)
+}
+
+// chooseMembers fills in the members to check, and returns a finding for each that cannot be checked.
+func chooseMembers(o *verify.Options, status ha.ClusterStatus, only []string) (absent []verify.Finding, err error) {
+	for _, name := range only {
+		if !slices.ContainsFunc(status.Members, func(m ha.MemberReport) bool { return string(m.Name) == name }) {
+			return nil, usage(fmt.Errorf("--member: cluster %s has no member %q", status.Cluster, name))
+		}
+	}
+	if o.Primary = string(status.Primary); o.Primary == "" {
+		return nil, &codedError{exitRefused, errors.New("cannot verify: the cluster has no primary; gausskit status shows why")}
+	}
+	if status.Settings.Arbitration == ha.ArbitrationStorage {
+		return nil, nil // all members read the same files
+	}
+	for _, m := range status.Members {
+		name := string(m.Name)
+		f := verify.Finding{Member: name, Kind: verify.Unchecked, Fix: "Run the check again when the member is back, or select the other members with --member."}
+		switch {
+		case name == o.Primary, len(only) > 0 && !slices.Contains(only, name):
+		case !m.Alive:
+			f.Detail = "its manager is not running"
+		case !m.Status.Running:
+			f.Detail = "its server is not running"
+		case m.Status.Writable || m.Former:
+			f.Detail = "its server is not a standby yet"
+		default:
+			o.Standbys = append(o.Standbys, name)
+		}
+		if f.Detail != "" {
+			absent = append(absent, f)
+		}
+	}
+	return absent, nil
+}
+
+// submitVerdicts passes each member's result to its manager, which raises or clears the alarm. It
+// returns a note for each failure.
+func submitVerdicts(ctx context.Context, o verify.Options, result verify.Result) (notes []string) {
+	for _, m := range result.Members {
+		v := verdictOf(o, result, m)
+		if !v.Complete && len(v.Findings)+len(v.Intact) == 0 {
+			continue
+		}
+		ctx, cancel := context.WithTimeout(ctx, readTimeout)
+		if err := datacheck.Submit(ctx, o.Store, o.Cluster, ha.MemberID(m.Name), v); err != nil {
+			notes = append(notes, err.Error())
+		}
+		cancel()
+	}
+	return notes
+}
+
+// verdictOf returns what a check has proven about a member. Known damage is cleared only by a full
+// check that has no doubt about the member.
+func verdictOf(o verify.Options, result verify.Result, m verify.Member) (v datacheck.Verdict) {
+	certain := m.Complete && !o.Quick && result.Omitted == 0
+	for _, f := range result.Damage() {
+		switch {
+		case f.Undecided && (f.Member == m.Name || m.Name == o.Primary):
+			certain = false
+		case f.Member == m.Name:
+			cause := f.Detail
+			if f.Part != "" {
+				cause = f.Part + ": " + cause
+			}
+			v.Findings = append(v.Findings, datacheck.Finding{Object: datacheck.Object{Database: f.Database, Relation: f.Relation}, Cause: cause})
+		}
+	}
+	// A difference can be cleared only by a comparison, unless there is no other member to compare with.
+	certain = certain && (m.Name != o.Primary || len(result.Members) == 1 || slices.ContainsFunc(result.Members[1:], func(s verify.Member) bool { return s.Complete }))
+	v.Complete = certain && len(o.Databases)+len(o.Tables) == 0
+	for _, t := range result.Tables {
+		object := datacheck.Object{Database: t.Database, Relation: t.Relation}
+		if certain && !slices.ContainsFunc(v.Findings, func(f datacheck.Finding) bool { return f.Object == object }) {
+			v.Intact = append(v.Intact, object)
+		}
+	}
+	return v
+}
+
+// verifyOutcome determines the exit code. Damage takes precedence over an incomplete check.
+func verifyOutcome(result verify.Result, failure error) error {
+	if failure != nil {
+		failure = fmt.Errorf("the check did not finish: %w", failure)
+	}
+	switch {
+	case len(result.Damage()) > 0:
+		return &codedError{exitFound, errors.Join(errors.New("the data is damaged, or differs between members"), failure)}
+	case failure != nil:
+		return &codedError{exitFailed, failure}
+	case len(result.Findings) > 0:
+		return &codedError{exitFailed, errors.New("no damage was found, but not everything could be checked")}
+	}
+	return nil
+}

@@ -1,0 +1,58 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package verify
+
+import (
+	"fmt"
+	"slices"
+)
+
+// advise chooses the fix for each piece of damage, now that all members have been checked. It advises
+// discarding a member's data only if the copy that replaces it has passed the full check.
+func advise(r *Result, quick bool) {
+	for i, f := range r.Findings {
+		if f.Damaged() && !f.Rebuildable {
+			r.Findings[i].Fix = fixFor(r, f, quick)
+		}
+	}
+}
+
+func fixFor(r *Result, f Finding, quick bool) string {
+	primary := r.Members[0]
+	sameTable := func(member string, rebuildable bool) bool {
+		return slices.ContainsFunc(r.Findings, func(g Finding) bool {
+			same := g.Member == member && g.Database == f.Database && g.Relation == f.Relation
+			return same && g.Damaged() && g.Rebuildable == rebuildable
+		})
+	}
+	passed := func(m Member) bool { return m.Complete && !m.Damaged }
+	good := slices.IndexFunc(r.Members, passed)
+	spared := slices.IndexFunc(r.Members, func(m Member) bool { return !sameTable(m.Name, false) })
+	viaIndex := f.Kind == Unreadable || f.Kind == MissingFile
+	switch {
+	case viaIndex && sameTable(f.Member, true):
+		return "Repair the damaged index of this table first, and check again."
+	case f.Undecided:
+		return fmt.Sprintf("No third member shows which copy is right. Compare the data on %[1]s and %[2]s before you change anything. "+
+			"If %[1]s is right, run gausskit reinit %[2]s. Otherwise, copy the right values from %[2]s.", primary.Name, f.Member)
+	case spared < 0:
+		return "No member has an intact copy of this table. Keep a copy of the data directories, and restore the table from a backup."
+	case quick:
+		return "Run gausskit verify without --quick to find a member whose data is intact."
+	case f.Member != primary.Name && passed(primary):
+		return fmt.Sprintf("The data on %s has passed the check. Run gausskit reinit %s to copy it.", primary.Name, f.Member)
+	case f.Member == primary.Name && good > 0:
+		return fmt.Sprintf("The data on %[1]s has passed the check. Run gausskit switchover %[1]s, and then gausskit reinit %[2]s.", r.Members[good].Name, f.Member)
+	}
+	return fmt.Sprintf("Discard no member's data yet, because %s has not passed the check either. Resolve its findings first; no damage to this table was found on %s.",
+		otherThan(r.Members, f.Member), r.Members[spared].Name)
+}
+
+// otherThan names the member whose data would replace that of the given member.
+func otherThan(members []Member, name string) string {
+	if members[0].Name == name && len(members) > 1 {
+		return members[1].Name
+	}
+	return members[0].Name
+}

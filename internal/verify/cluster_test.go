@@ -1,0 +1,317 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build unix
+
+package verify_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/dcs/memory"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
+	"github.com/gausskit/gausskit/internal/verify"
+)
+
+// serve starts an agent for each server, and returns the options that check all of them.
+func serve(t testing.TB, c *pgtest.Cluster) verify.Options {
+	store := memory.New()
+	o := verify.Options{Store: store, Cluster: "c", Primary: c.Primary.Name}
+	var agents sync.WaitGroup
+	t.Cleanup(agents.Wait)
+	for _, s := range c.Servers {
+		agents.Go(func() {
+			verify.Agent{Store: store, Cluster: "c", Member: s.Name, Connect: connector(s)}.Run(t.Context())
+		})
+		if s != c.Primary {
+			o.Standbys = append(o.Standbys, s.Name)
+		}
+	}
+	return o
+}
+
+func check(t testing.TB, o verify.Options) verify.Result {
+	t.Helper()
+	result, err := verify.Cluster(t.Context(), o)
+	must(t, err)
+	return result
+}
+
+func changeValue(t testing.TB, path string) {
+	editBlock(t, path, 77, func(page []byte) { page[bytes.Index(page, []byte("value "))] = 'V' })
+}
+
+// silentDamage lists damage in pages with valid checksums, outside the sample of the quick check.
+func silentDamage() []damage {
+	return []damage{
+		{"changed_value", "", verify.RowsDiffer, changeValue},
+		{"lost_row", "", verify.RowsDiffer, func(t testing.TB, path string) {
+			editBlock(t, path, 77, func(page []byte) { binary.LittleEndian.PutUint32(page[20+4*9:], 3<<15) })
+		}},
+		{"zeroed_page", "", verify.RowsDiffer, func(t testing.TB, path string) {
+			edit(t, path, func(data []byte) []byte { clear(data[77*blockSize:][:blockSize]); return data })
+		}},
+		{"revived_row", "", verify.RowsDiffer, func(t testing.TB, path string) {
+			editBlock(t, path, 0, func(page []byte) {
+				row := tuple(page, 1)
+				clear(row[4:8])
+				row[21] = row[21]&^0x04 | 0x08 // xmax is invalid instead of committed
+			})
+		}},
+		{"bad_row_header", "", verify.CorruptHeap, func(t testing.TB, path string) {
+			editBlock(t, path, 77, func(page []byte) { tuple(page, 3)[22] = 200 })
+		}},
+		{"index_order", "_pkey", verify.CorruptIndex, func(t testing.TB, path string) {
+			editBlock(t, path, 5, func(page []byte) { binary.NativeEndian.PutUint32(tuple(page, 50)[8:], 1) })
+		}},
+		{"deep_bit", "", verify.InvalidPage, func(t testing.TB, path string) {
+			edit(t, path, func(data []byte) []byte { data[78*blockSize-20] ^= 1; return data })
+		}},
+	}
+}
+
+func TestClusterFindsEachKindOfDamage(t *testing.T) {
+	longtest.Skip(t, "it restarts real servers")
+	c := pgtest.New(t, "max_prepared_transactions = 2", "autovacuum = off")
+	p := c.Primary
+	p.SQL(untidy...)
+	all := append(physicalDamage(), silentDamage()...)
+	for _, d := range all {
+		p.SQL(filledTable(d.table))
+	}
+	p.SQL(filledTable("on_primary"), "CREATE SEQUENCE behind; SELECT setval('behind', 500)",
+		"CREATE TABLE toasted (v text); ALTER TABLE toasted ALTER v SET STORAGE EXTERNAL; INSERT INTO toasted VALUES (repeat('value ', 200000))",
+		"CREATE FUNCTION refuse() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''no DDL''; END'",
+		"CREATE EVENT TRIGGER refuse ON ddl_command_start WHEN TAG IN ('CREATE FUNCTION') EXECUTE FUNCTION refuse()")
+	// The open transaction keeps the deleted row from being removed.
+	p.SQL("DELETE FROM revived_row WHERE id = 1")
+	all = append(all, damage{"behind", "", verify.SequenceDiffers, func(t testing.TB, path string) {
+		editBlock(t, path, 0, func(page []byte) { binary.NativeEndian.PutUint64(tuple(page, 1)[24:], 499) })
+	}})
+	a, b := c.Standby("a", p), c.Standby("b", p)
+	o := serve(t, c)
+	if result := check(t, o); len(result.Findings) > 0 || result.Databases != 3 {
+		t.Fatalf("undamaged cluster: %d databases and findings %v, want 3 and none", result.Databases, result.Findings)
+	}
+	for _, s := range c.Servers {
+		s.Await("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'gausskit:verify'", "0")
+		s.Await("SELECT count(*) FROM pg_proc WHERE probin LIKE '%amcheck'", "0")
+	}
+
+	settle(c)
+	toast := fileOf(a, a.SQL("SELECT reltoastrelid::regclass FROM pg_class WHERE relname = 'toasted'"))
+	all = append(all, damage{"toasted", "", verify.RowsDiffer, func(t testing.TB, _ string) { changeValue(t, toast) }})
+	plant(t, a, all)
+	o.Databases = []string{"postgres"}
+	result := check(t, o)
+	wantDamage(t, result.Findings, "a", all)
+	for _, f := range result.Findings {
+		if f.Kind == verify.RowsDiffer && (f.Undecided || !strings.Contains(f.Fix, "reinit a")) {
+			t.Errorf("%s: fix %q, want the reinit of a", f, f.Fix)
+		}
+	}
+
+	t.Run("two members cannot tell which is right", func(t *testing.T) {
+		o := o
+		o.Standbys, o.Tables = []string{a.Name}, []string{"changed_value"}
+		if found := check(t, o).Findings; len(found) != 1 || !found[0].Undecided {
+			t.Errorf("findings %+v, want one that is undecided", found)
+		}
+	})
+	t.Run("the standbys outvote the primary", func(t *testing.T) {
+		onPrimary := []damage{{"on_primary", "", verify.RowsDiffer, changeValue}}
+		plant(t, p, onPrimary)
+		o := o
+		o.Tables = []string{"public.on_primary"}
+		wantDamage(t, check(t, o).Findings, "p", onPrimary)
+	})
+	t.Run("a standby that does not replay is not compared", func(t *testing.T) {
+		b.SQL("SELECT pg_wal_replay_pause()")
+		b.Await("SELECT pg_get_wal_replay_pause_state()", "paused")
+		p.SQL("DELETE FROM part1 WHERE id > 500 AND id < 600")
+		o := o
+		o.Standbys, o.Tables, o.Wait = []string{b.Name}, []string{"part1"}, time.Second
+		if result := check(t, o); len(result.Damage()) > 0 || result.Members[1].Complete {
+			t.Errorf("findings %v and members %v, want no damage and b incomplete", result.Findings, result.Members)
+		}
+	})
+	t.Run("a misspelled table is an error", func(t *testing.T) {
+		o := o
+		o.Standbys, o.Tables = nil, []string{"absent"}
+		if _, err := verify.Cluster(t.Context(), o); !errors.Is(err, verify.ErrNotFound) {
+			t.Errorf("error %v, want ErrNotFound", err)
+		}
+	})
+}
+
+// workload returns one random transaction, or a statement that cannot run in one.
+func workload() string {
+	id := rand.IntN(10000) + 1
+	statements := []string{
+		"UPDATE busy SET v = md5(random()::text) WHERE id = %d",
+		"UPDATE busy SET v = v WHERE id BETWEEN %[1]d AND %[1]d + 50",
+		"UPDATE counter SET n = %d",
+		"SET LOCAL synchronous_commit = off; UPDATE counter SET n = 1 - n %% 2 + 0 * %d",
+		"INSERT INTO queue (v) VALUES (repeat(md5('%d'), 200)); DELETE FROM queue WHERE id < currval('queue_id_seq') - 20",
+		"BEGIN; DELETE FROM busy WHERE id = %d; SELECT nextval('down'), nextval('ring'); ROLLBACK",
+		"BEGIN; SAVEPOINT s; SELECT FROM busy WHERE id = %[1]d FOR SHARE; SAVEPOINT t; UPDATE busy SET v = 'sub' WHERE id = %[1]d; COMMIT",
+		"SELECT lo_unlink(lo_from_bytea(0, '%d'))",
+	}
+	return fmt.Sprintf(statements[rand.IntN(len(statements))], id)
+}
+
+var maintenance = []string{
+	"VACUUM busy, queue, counter", "ANALYZE busy", "TRUNCATE churn; INSERT INTO churn SELECT generate_series(1, 3000)",
+	"CREATE TABLE brief AS SELECT generate_series(1, 1000) n; CREATE INDEX ON brief (n)", "ALTER TABLE brief ADD m serial", "VACUUM FULL churn",
+	"DELETE FROM churn WHERE id > 100", "VACUUM churn", "DROP TABLE brief", "REINDEX INDEX CONCURRENTLY churn_pkey", "REFRESH MATERIALIZED VIEW filled", "CHECKPOINT",
+}
+
+func TestNoFalseReportBesideAWorkload(t *testing.T) {
+	longtest.Skip(t, "it checks three real servers repeatedly")
+	c := pgtest.New(t, "max_prepared_transactions = 2", "autovacuum_naptime = 1", "synchronous_commit = remote_apply", "max_wal_size = 64MB")
+	p := c.Primary
+	p.SQL(untidy...)
+	p.SQL("COMMIT PREPARED 'pending'", filledTable("busy"), "CREATE TABLE counter (n int); INSERT INTO counter VALUES (0)",
+		"CREATE TABLE queue (id serial PRIMARY KEY, v text)", "CREATE TABLE churn (id int PRIMARY KEY)")
+	c.Standby("a", p)
+	c.Standby("b", p, "recovery_min_apply_delay = 30ms")
+	p.Set("synchronous_standby_names", "ANY 2 (a, b)") // a shows each commit well before the primary
+	o := serve(t, c)
+	o.Databases = []string{"postgres"}
+
+	ctx, stop := context.WithCancel(t.Context())
+	var clients sync.WaitGroup
+	defer clients.Wait()
+	defer stop()
+	var commits atomic.Int64
+	for client := range 4 {
+		clients.Go(func() {
+			conn, err := p.Connect(ctx)
+			for i := 0; err == nil; i++ {
+				sql := workload()
+				if client == 0 {
+					sql = maintenance[i%len(maintenance)]
+				}
+				if _, err = conn.Exec(ctx, sql); err != nil && strings.Contains(err.Error(), "40P01") {
+					_, err = conn.Exec(ctx, "ROLLBACK")
+				}
+				commits.Add(1)
+			}
+			if ctx.Err() == nil {
+				t.Errorf("client %d: %v", client, err)
+			}
+		})
+	}
+	hot := []string{"busy", "counter", "queue", "queue_id_seq", "churn", "down", "ring", "filled", "pg_class"}
+	for i, tables := range [][]string{nil, hot, hot, hot} {
+		o.Tables = tables
+		before := commits.Load()
+		result := check(t, o)
+		t.Logf("run %d: %d transactions, unchecked: %v", i, commits.Load()-before, result.Unchecked())
+		if len(result.Damage()) > 0 || commits.Load() == before {
+			t.Errorf("run %d: damage %v beside %d transactions, want no damage and some transactions", i, result.Damage(), commits.Load()-before)
+		}
+		withoutDDL := []string{"", "public.busy", "public.counter", "public.queue"}
+		if slices.ContainsFunc(result.Unchecked(), func(f verify.Finding) bool { return slices.Contains(withoutDDL, f.Relation) }) {
+			t.Errorf("run %d: unchecked %v, want at most tables with DDL", i, result.Unchecked())
+		}
+	}
+	o.Quick, o.Tables = true, nil
+	if damage := check(t, o).Damage(); len(damage) > 0 {
+		t.Errorf("quick check: damage %v, want none", damage)
+	}
+}
+
+func TestInterruptedCheckLeavesNothing(t *testing.T) {
+	longtest.Skip(t, "it starts real servers")
+	c := pgtest.New(t)
+	c.Standby("a", c.Primary)
+	o := serve(t, c)
+	o.Rate = 1 << 10
+	ctx, interrupt := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer interrupt()
+	running.Go(func() {
+		if result, err := verify.Cluster(ctx, o); err == nil || result.Members[0].Complete {
+			t.Errorf("interrupted check: error %v and members %v, want an error and no complete member", err, result.Members)
+		}
+	})
+	const sessions = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'gausskit:verify'"
+	c.Primary.Await(sessions+" AND state = 'idle in transaction' AND backend_xmin IS NOT NULL", "1")
+	if _, err := verify.Cluster(t.Context(), o); !errors.Is(err, verify.ErrBusy) {
+		t.Errorf("second check: error %v, want ErrBusy", err)
+	}
+	interrupt()
+	for _, s := range c.Servers {
+		s.Await(sessions, "0")
+	}
+}
+
+// BenchmarkAgainstAmcheck compares the full check of a primary and a standby with pg_amcheck followed
+// by a sequential read of the tables, also on both servers at once. GAUSSKIT_VERIFY_MIB sets the size.
+func BenchmarkAgainstAmcheck(b *testing.B) {
+	size := 64
+	if text := os.Getenv("GAUSSKIT_VERIFY_MIB"); text != "" {
+		_, err := fmt.Sscan(text, &size)
+		must(b, err)
+	}
+	c := pgtest.New(b, "shared_buffers = 128MB", "autovacuum = off", "max_parallel_workers_per_gather = 0", "max_wal_size = 256MB")
+	login := func(s *pgtest.Server, args ...string) []string {
+		return append([]string{"-h", "127.0.0.1", "-p", fmt.Sprint(s.Port), "-U", pgtest.User}, args...)
+	}
+	const mibPerScale = 15
+	c.Run("pgbench", login(c.Primary, "-i", "-q", "-s", fmt.Sprint(size/mibPerScale+1), "postgres")...)
+	c.Primary.SQL("CREATE EXTENSION amcheck")
+	c.Standby("a", c.Primary)
+	o := serve(b, c)
+	o.Databases = []string{"postgres"}
+	var peak uint64
+	o.Progress = func(verify.Progress) { peak = max(peak, memoryInUse()) }
+	var baseline, own time.Duration
+	var bytes int64
+	for b.Loop() {
+		began := time.Now()
+		var servers sync.WaitGroup
+		for _, s := range c.Servers {
+			servers.Go(func() {
+				c.Run("pg_amcheck", login(s, "postgres")...)
+				c.Run("psql", login(s, "-Xc", "SELECT count(filler) FROM pgbench_accounts", "postgres")...)
+			})
+		}
+		servers.Wait()
+		baseline += time.Since(began)
+		began = time.Now()
+		result := check(b, o)
+		own += time.Since(began)
+		if bytes = result.Bytes; len(result.Findings) > 0 {
+			b.Fatalf("findings %v, want none", result.Findings)
+		}
+	}
+	b.ReportMetric(float64(bytes)/(1<<20), "data-MiB")
+	b.ReportMetric(own.Seconds()/float64(b.N), "verify-s")
+	b.ReportMetric(baseline.Seconds()/float64(b.N), "amcheck+read-s")
+	b.ReportMetric(own.Seconds()/baseline.Seconds(), "ratio")
+	b.ReportMetric(float64(peak)/(1<<20), "peak-MiB")
+}
+
+// memoryInUse returns what the Go runtime holds for the command and both agents.
+func memoryInUse() uint64 {
+	var m runtime.MemStats
+	runtime.ReadMemStats(&m)
+	return m.Sys - m.HeapReleased
+}
