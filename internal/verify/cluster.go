@@ -224,7 +224,9 @@ func (r *run) absorb(m *member, q request, a *reply, failure error) (usable bool
 		r.skipDatabase(a.Report != nil)
 		return false, errSkipped
 	case a.Skipped:
-		m.skipped = true
+		if m.skipped = true; a.Report == nil {
+			r.report(m, Finding{Database: r.progress.Database, Kind: Unchecked, Detail: "the member does not have this database, or it was dropped during the check", Fix: fixRepeat})
+		}
 		return false, nil
 	case q.Op == opQuick:
 		return true, nil

@@ -97,7 +97,6 @@ func TestClusterFindsEachKindOfDamage(t *testing.T) {
 		"CREATE TABLE toasted (v text); ALTER TABLE toasted ALTER v SET STORAGE EXTERNAL; INSERT INTO toasted VALUES (repeat('value ', 200000))",
 		"CREATE FUNCTION refuse() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''no DDL''; END'",
 		"CREATE EVENT TRIGGER refuse ON ddl_command_start WHEN TAG IN ('CREATE FUNCTION') EXECUTE FUNCTION refuse()")
-	// The open transaction keeps the deleted row from being removed.
 	p.SQL("DELETE FROM revived_row WHERE id = 1")
 	all = append(all, damage{"behind", "", verify.SequenceDiffers, func(t testing.TB, path string) {
 		editBlock(t, path, 0, func(page []byte) { binary.NativeEndian.PutUint64(tuple(page, 1)[24:], 499) })
