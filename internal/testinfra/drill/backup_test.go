@@ -24,19 +24,24 @@ func (c *cluster) backUp() {
 	c.run(c.commandOn(c.primary(), "backup", "--if-primary"))
 }
 
-// backUpAndVerify takes a backup and verifies it. A fault strikes one of the two commands, and both must work afterwards.
+// takeBackup takes a backup, which must also work after a fault has struck the previous one.
+func takeBackup(c *cluster) {
+	if c.pending != nil {
+		c.disturb(step{cmd: c.commandOn(c.primary(), "backup", "--if-primary"), span: time.Second})
+		c.verify()
+	}
+	c.primaryStays()
+	c.backUp()
+}
+
+// backUpAndVerify verifies a new backup, which must also work after a fault has struck the previous attempt.
 func backUpAndVerify(c *cluster) {
 	h := c.others(nil)[0]
 	c.write(h.file(), c.memberText(h)+"backupVerify: {"+c.restoreKeys()+"}\n", 0o600)
 	defer c.configure(h)
 	if c.pending != nil {
-		cmd := c.commandOn(c.primary(), "backup", "--if-primary")
-		if c.rand.IntN(2) == 0 {
-			c.backUp()
-			cmd = c.commandOn(h, "backup", "verify")
-		}
-		c.logf("%s", cmd.Args[len(cmd.Args)-4:])
-		c.disturb(step{cmd: cmd, span: 2 * time.Second})
+		c.backUp()
+		c.disturb(step{cmd: c.commandOn(h, "backup", "verify"), span: 2 * time.Second})
 		c.awaitWrites()
 		c.await("a primary whose standbys stream", func() error { return c.healthyExcept("backup-unusable") })
 		c.awaitWrites()

@@ -65,7 +65,8 @@ func scenarios() []scenario {
 		{name: "stop-start", min: 3, max: 4, mixes: true, command: "stop", run: stopAndStart},
 		{name: "parameters", min: 3, max: 4, mixes: true, postgres: true, run: changeParameters},
 		{name: "verify", min: 3, max: 4, mixes: true, postgres: true, command: "verify", run: verifyData},
-		{name: "backup", min: 3, max: 4, mixes: true, postgres: true, command: "backup verify", run: backUpAndVerify},
+		{name: "backup", min: 3, max: 4, mixes: true, postgres: true, run: takeBackup},
+		{name: "backup-verify", min: 3, max: 4, mixes: true, postgres: true, command: "backup verify", run: backUpAndVerify},
 		{name: "minor-upgrade", min: 3, max: 4, mixes: true, postgres: true, run: minorUpgrade},
 		{name: "major-upgrade", min: 3, max: 4, mixes: true, postgres: true, run: majorUpgrade},
 
@@ -104,8 +105,8 @@ func (s scenario) isPossible(c *cluster) bool {
 	case s.name == "major-upgrade":
 		return c.engine.nextMajor != ""
 	}
-	if s.command != "" && *programFlag != "" && !c.hasCommand(s.command) {
-		c.logf("skip %s: the program has no command %q", s.name, s.command)
+	if s.command != "" && !c.hasCommand(s.command) {
+		c.logf("NOT COVERED: %s: the program has no command %q", s.name, s.command)
 		return false
 	}
 	return true

@@ -153,7 +153,7 @@ func (c *cluster) query(h *host, sql string) (value string) {
 // damage that the command reports is a false report.
 func verifyData(c *cluster) {
 	if c.pending != nil {
-		out, _ := c.disturb(step{cmd: c.command("verify", "--json"), span: 3 * time.Second})
+		out, _ := c.disturb(step{cmd: c.command("verify", "-o", "json"), span: 3 * time.Second})
 		var report struct{ Findings []struct{ Kind string } }
 		if i := strings.Index(out, "{"); i >= 0 && json.NewDecoder(strings.NewReader(out[i:])).Decode(&report) == nil {
 			for _, finding := range report.Findings {

@@ -108,7 +108,7 @@ type status struct {
 	Cluster, Primary string
 	Pause, Scheduled *struct{}
 	NeedsApproval    bool
-	ActiveAlarms     []string
+	ActiveAlarms     []struct{ Code string }
 	Members          []memberStatus
 }
 
@@ -116,6 +116,16 @@ type memberStatus struct {
 	Name     string
 	Downtime *struct{}
 	Status   struct{ Streaming bool }
+}
+
+// alarms returns the codes of the active alarms that fail "status --check".
+func (s status) alarms() (codes []string) {
+	for _, a := range s.ActiveAlarms {
+		if a.Code != "checksums-differ" && a.Code != "sync-restored" {
+			codes = append(codes, a.Code)
+		}
+	}
+	return slices.Compact(codes)
 }
 
 // member returns a member's status, whose name is empty if the cluster has no such member.

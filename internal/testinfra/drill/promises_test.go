@@ -133,8 +133,7 @@ func (c *cluster) healthy() error { return c.healthyExcept("") }
 // healthyExcept is like healthy, but tolerates one alarm.
 func (c *cluster) healthyExcept(alarm string) error {
 	s, code := c.status()
-	alarms := slices.DeleteFunc(s.ActiveAlarms, func(name string) bool { return name == "checksums-differ" || name == "sync-restored" })
-	if code != 0 && !slices.Equal(slices.Compact(alarms), []string{alarm}) {
+	if code != 0 && !slices.Equal(s.alarms(), []string{alarm}) {
 		return fmt.Errorf("status --check exits with %d", code)
 	}
 	streaming := 0

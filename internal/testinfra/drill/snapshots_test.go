@@ -118,7 +118,7 @@ func (c *cluster) followAdvice() (mustChoose bool) {
 
 // keepRestoredSide discards the data of the host that was not restored.
 func (c *cluster) keepRestoredSide(current *host, restored []*host) {
-	if s := c.awaitStatus(); slices.Contains(s.ActiveAlarms, "rejoin-held") && s.Primary != "" && s.Primary != current.name {
+	if s := c.awaitStatus(); slices.Contains(s.alarms(), "rejoin-held") && s.Primary != "" && s.Primary != current.name {
 		c.insist(nil, "reinit", current.name)
 		return
 	}
