@@ -76,7 +76,7 @@ func codeOf(err error) exitCode {
 // printError prints an error, followed by advice that depends on its exit code.
 func (p *program) printError(cmd *cobra.Command, err error) {
 	// Remove the package prefix, which matters only to programmers.
-	text := strings.ReplaceAll("\n"+err.Error(), "\nha: ", "\n")[1:]
+	text := strings.ReplaceAll("\n"+p.withoutTransportErrors(cmd.Context(), err).Error(), "\nha: ", "\n")[1:]
 	label := "gausskit: "
 	for line := range strings.SplitSeq(strings.ReplaceAll(text, ": ha: ", ": "), "\n") {
 		p.wrapped(p.errOut, label, words(strings.ReplaceAll(line, "\t", "    ")), plainStyle)

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
@@ -57,6 +58,34 @@ func (p *program) withNodes(cmd *cobra.Command, f func(context.Context, *control
 	return err
 }
 
+// withoutTransportErrors replaces an error about an embedded store that has no leader by what its
+// nodes report, one per line. It returns other errors unchanged.
+func (p *program) withoutTransportErrors(ctx context.Context, err error) error {
+	if p.embedded == nil || codeOf(err) != exitStore || !errors.Is(err, dcs.ErrUnavailable) {
+		return err
+	}
+	cfg, failed := p.embedded.EmbeddedConfig()
+	if failed != nil {
+		return err
+	}
+	client, failed := control.NewClient(cfg)
+	if failed != nil {
+		return err
+	}
+	defer client.Close()
+	r := client.Inspect(ctx)
+	if r.Leader != "" || ctx.Err() != nil {
+		return err
+	}
+	lines := []string{"store unavailable: " + r.Problems[0]}
+	for _, n := range r.Nodes {
+		if n.Problem != "" {
+			lines = append(lines, n.Name+": "+n.Problem)
+		}
+	}
+	return errors.New(strings.Join(lines, "\n"))
+}
+
 func refusedf(format string, args ...any) error {
 	return &codedError{exitRefused, fmt.Errorf(format, args...)}
 }
@@ -87,10 +116,13 @@ func (p *program) storeStatusCommand() *cobra.Command {
 
 func (p *program) writeStore(r *control.Report) {
 	fmt.Fprintf(p.out, "store of %s: ", p.paint(bold, p.embedded.Cluster))
-	if r.Leader == "" {
-		fmt.Fprintln(p.out, p.paint(red, "no leader"))
-	} else {
+	switch {
+	case r.Leader != "":
 		fmt.Fprintf(p.out, "%d of %d voters healthy, %d more can fail\n", r.Healthy, r.Voters, max(0, r.Healthy-r.Voters/2-1))
+	case r.Healthy > r.Voters/2:
+		fmt.Fprintln(p.out, p.paint(red, "its leader is unreachable from this host"))
+	default:
+		fmt.Fprintln(p.out, p.paint(red, "no leader"))
 	}
 	t := table{head: []string{"NODE", "ADDRESS", "ROLE", "ID", "REVISION", "SIZE", "SNAPSHOT", "PROBLEM"}, spare: []string{"SNAPSHOT", "ID", "SIZE"}}
 	for _, n := range r.Nodes {
@@ -244,6 +276,9 @@ func recoveryTarget(r *control.Report, named, local string, hasSnapshot bool) (*
 	if r.Leader != "" {
 		return nil, refusedf("the store still has a majority, with %s as its leader; to drop a lost member, run gausskit remove MEMBER", r.Leader)
 	}
+	if r.Healthy > r.Voters/2 {
+		return nil, refusedf("the store still has a majority, but this host cannot reach its leader; see gausskit store status")
+	}
 	if newest := r.Newest(); newest != nil {
 		named = cmp.Or(named, newest.Name)
 	}
@@ -269,7 +304,8 @@ func recoveryPlan(cluster string, r *control.Report, target *control.Node, snaps
 	plan := storePlan{
 		Title: fmt.Sprintf("recover the store of %s on %s", cluster, target.Name),
 		Steps: []string{fmt.Sprintf("%s becomes the only voter of a new store, created from %s", target.Name, source)},
-		Risk:  "Any changes to the store that are missing from this data are lost. The databases are not touched.",
+		Risk: "Any changes to the store that are missing from this data are lost. The command does not change the databases. " +
+			"If they hold different writes, the alarm store-recovery then asks you to choose.",
 	}
 	var unreachable []string
 	for _, n := range r.Nodes {

@@ -221,7 +221,12 @@ func (m *Member) superviseStore() {
 			return
 		}
 		m.storeNode.SetPrimary(roleOf(m.node.Status().State) == "primary")
-		text := strings.Join(m.storeNode.Status().Warnings, "; ")
+		// The alarm is published through the store, so a report from a node without a majority would be
+		// out of date when it arrives. The manager raises its own alarm about an unreachable store.
+		text := ""
+		if node := m.storeNode.Status(); node.Healthy {
+			text = strings.Join(node.Warnings, "; ")
+		}
 		if text == "" {
 			since = time.Now()
 		} else if since.IsZero() {

@@ -39,8 +39,12 @@ func nextStep(self control.Node, failures int, r *control.Report) (step, string)
 	switch member := r.Member(self.Name); {
 	case newest.Epoch > self.Epoch:
 		obsolete = "the store was recovered on " + newest.Name
-	case wasRestored(self, r.Nodes):
+	case wasRestored(&self, r):
 		obsolete = "the store directory was restored from an older copy"
+	case outvoted(&self, r):
+		obsolete = "other nodes were restored from older copies and have continued without this one"
+	case meetsRestored(&self, r):
+		return stepWait, "waiting for a node that was restored from an older copy to stop"
 	case !hasLeader || !sameStore:
 	case failures >= maxFailures:
 		obsolete = "the store directory is damaged"
@@ -51,17 +55,9 @@ func nextStep(self control.Node, failures int, r *control.Report) (step, string)
 		return stepRun, ""
 	}
 	if !hasLeader {
-		return stepWait, obsolete + "; waiting for the other nodes to elect a leader"
+		return stepWait, obsolete + "; it can rejoin only when the store has a leader"
 	}
 	return stepJoin, obsolete
-}
-
-// wasRestored reports whether this node's directory was restored from an older copy. That is the
-// case if another node has seen a higher generation number for this node. A restored node has
-// forgotten votes and log entries that the others rely on.
-func wasRestored(self control.Node, nodes []control.Node) bool {
-	later := func(m control.Member) bool { return m.ID == self.ID && m.Generation > self.Generation }
-	return slices.ContainsFunc(nodes, func(n control.Node) bool { return n.Name != self.Name && slices.ContainsFunc(n.Members, later) })
 }
 
 // stepWithoutData chooses the next step for a node without data. It creates a store only if it is

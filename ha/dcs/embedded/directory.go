@@ -45,6 +45,7 @@ type identity struct {
 	ID         string           `json:"id,omitempty"`
 	Epoch      int64            `json:"epoch,omitempty"`
 	Generation uint64           `json:"generation,omitempty"`
+	Skipped    [][2]uint64      `json:"skipped,omitempty"`
 	Members    []control.Member `json:"members,omitempty"`
 	// Tentative is set until a new node has been healthy once. Until then no other node has relied
 	// on it, so its data can be discarded.
@@ -71,6 +72,23 @@ func writeIdentity(dataDir string, id identity) error {
 		return err
 	}
 	return atomicfile.Write(filepath.Join(dataDir, identityFile), text, 0o600, atomicfile.Owner{})
+}
+
+// isFull reports whether etcd lacks the disk space to start. After failed starts it requires room for
+// etcd's preallocated log files, so that a full disk is not mistaken for damaged data.
+func (d directory) isFull(failures int) bool {
+	var disk syscall.Statfs_t
+	if err := syscall.Statfs(string(d), &disk); err != nil || disk.Blocks == 0 {
+		return false
+	}
+	free, needed := uint64(disk.Bavail), uint64(64<<10)
+	if os.Geteuid() == 0 {
+		free = disk.Bfree
+	}
+	if failures >= maxFailures {
+		needed = 2 * walSegment
+	}
+	return free*uint64(disk.Bsize) < needed
 }
 
 // setAside renames etcd's data directory to keep it as a backup. Data that is marked Tentative is

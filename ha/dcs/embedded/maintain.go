@@ -70,7 +70,7 @@ func (n *node) maintain(ctx context.Context, s *etcdserver.EtcdServer) {
 			return
 		}
 		n.mu.Lock()
-		n.warnings = report.Problems
+		n.warnings, n.leaderless = report.Problems, report.Leader == ""
 		n.mu.Unlock()
 		errs := []error{n.updateAddress(ctx, s)}
 		if time.Since(saved) >= saveInterval {
@@ -104,16 +104,19 @@ func awaitsPromotion(self *control.Node) bool {
 	return self.Role == control.RoleLeader && voters < min(len(self.Members), control.MaxVoters)
 }
 
-// checkpoint increments this node's generation counter and saves the counters of the other nodes.
+// checkpoint advances this node's generation counter and saves the counters of the other nodes.
 func (n *node) checkpoint(r *control.Report) error {
 	self := n.status()
 	members := slices.Clone(self.Members)
 	for i, m := range members {
-		if other := r.Node(m.Name); other != nil && other.ID == m.ID {
+		if other := r.Node(m.Name); other != nil && other.ID == m.ID && !sawRestore(&self, other) {
 			members[i].Generation = max(m.Generation, other.Generation)
 		}
 	}
-	return n.save(func(id *identity) { id.Generation, id.Members, id.Failures = id.Generation+1, members, 0 })
+	return n.save(func(id *identity) {
+		id.advance(time.Now(), false)
+		id.Members, id.Failures = members, 0
+	})
 }
 
 // updateAddress publishes an address that changed in the configuration.

@@ -60,6 +60,9 @@ type node struct {
 	server       *etcdserver.EtcdServer // nil until etcd runs
 	problem      string
 	warnings     []string
+	obsolete     bool // see control.Node
+	diskFull     bool
+	leaderless   bool // the warnings describe a store without a leader
 	lastRead     time.Time
 	lastSnapshot time.Time
 	requested    os.Signal // signalLeave, signalRestart or nil
@@ -145,12 +148,19 @@ func (n *node) start(ctx context.Context) (*embed.Etcd, error) {
 	began := time.Now()
 	for ; ctx.Err() == nil; pause(ctx, retryInterval) {
 		report := n.inspect(ctx)
-		failures := n.identity().Failures
-		next, reason := nextStep(n.status(), failures, &report)
+		self, failures := n.status(), n.identity().Failures
+		next, reason := nextStep(self, failures, &report)
 		if next == stepRun && failures >= maxFailures && time.Since(began) < requestTimeout {
 			// Delay the next start, so that a recovery request has time to reach the control port.
 			next, reason = stepWait, "etcd failed repeatedly; see "+n.dir.log()
 		}
+		obsolete, full := next == stepWait && self.HasData && !meetsRestored(&self, &report), n.dir.isFull(failures)
+		if full {
+			next, reason = stepWait, "no space left on the disk of "+string(n.dir)
+		}
+		n.mu.Lock()
+		n.obsolete, n.diskFull = obsolete && !full, full
+		n.mu.Unlock()
 		if next == stepWait {
 			n.setProblem(reason)
 			continue
@@ -197,7 +207,7 @@ func (n *node) startEtcd(ctx context.Context, how step, leader *control.Node) (*
 		cfg.ClusterState, cfg.InitialCluster = embed.ClusterStateFlagExisting, strings.Join(members, ",")
 	}
 	id.Failures++
-	id.Generation++
+	id.advance(time.Now(), true)
 	if err := n.save(func(stored *identity) { *stored = id }); err != nil {
 		return nil, err
 	}
@@ -303,8 +313,9 @@ func (n *node) status() control.Node {
 		Peer: n.self, Cluster: n.cfg.Cluster, Peers: n.cfg.Peers, Role: control.RoleWaiting, Problem: n.problem, Warnings: n.warnings,
 		HasData: n.hasData, StoreID: n.id.StoreID, ID: n.id.ID, Epoch: n.id.Epoch, Generation: n.id.Generation, Members: n.id.Members,
 		Leaving: n.requested == signalLeave, Stopping: n.stopping, LastSnapshot: n.lastSnapshot,
+		Skipped: n.id.Skipped, Obsolete: n.obsolete, DiskFull: n.diskFull,
 	}
-	s, lastRead := n.server, n.lastRead
+	s, lastRead, leaderless := n.server, n.lastRead, n.leaderless
 	n.mu.Unlock()
 	if s == nil {
 		return st
@@ -321,6 +332,9 @@ func (n *node) status() control.Node {
 	}
 	if st.Healthy = time.Since(lastRead) < healthyFor && s.Lead() != 0; st.Healthy {
 		st.Problem = ""
+	}
+	if st.Healthy && leaderless {
+		st.Warnings = nil // the store has a leader again
 	}
 	backend := s.Backend()
 	st.Revision, st.Size, st.SizeInUse, st.Quota = s.KV().Rev(), backend.Size(), backend.SizeInUse(), quota

@@ -6,6 +6,7 @@ package control
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -40,6 +41,10 @@ type Node struct {
 	Healthy bool `json:"healthy"`
 	// Problem says why the node is not healthy.
 	Problem string `json:"problem,omitempty"`
+	// DiskFull is true if the node waits for free space. Obsolete is true if it cannot vote with its
+	// data, which was restored from an older copy or keeps etcd from starting.
+	DiskFull bool `json:"diskFull,omitempty"`
+	Obsolete bool `json:"obsolete,omitempty"`
 	// Warnings holds [Report].Problems from this node's most recent check of the store.
 	Warnings []string `json:"warnings,omitempty"`
 
@@ -51,9 +56,10 @@ type Node struct {
 	Epoch int64 `json:"epoch,omitempty"`
 	// Generation is a counter in the node's directory that rises while the node runs. If it is
 	// lower than a value that the other nodes have seen, the directory was restored from an older
-	// copy.
-	Generation uint64   `json:"generation,omitempty"`
-	Members    []Member `json:"members,omitempty"`
+	// copy. The same applies if that value lies strictly within one of the Skipped ranges.
+	Generation uint64      `json:"generation,omitempty"`
+	Skipped    [][2]uint64 `json:"skipped,omitempty"`
+	Members    []Member    `json:"members,omitempty"`
 
 	Leaving  bool `json:"leaving,omitempty"`  // the node was asked to stop, but its vote is still needed for a majority
 	Stopping bool `json:"stopping,omitempty"` // the node is about to stop, so other nodes must not rely on its vote
@@ -143,9 +149,13 @@ func Assess(nodes []Node) Report {
 		if !m.Learner && works {
 			r.Healthy++
 		}
-		if !works && (n == nil || n.Role == RoleUnreachable) {
+		switch {
+		case works:
+		case n == nil || n.Role == RoleUnreachable:
 			add("store node %s is unreachable: start its member, or run gausskit remove %[1]s if it is gone for good", m.Name)
-		} else if !works && r.Leader != "" {
+		case !n.HasData && n.Host != m.Host && r.Leader == "" && newest.Healthy:
+			add("the store has its node %s at %s, but the peers of this host list it at %s: two hosts may have the same name", m.Name, m.Host, n.Host)
+		case r.Leader != "" || n.DiskFull:
 			add("store node %s is not healthy: %s", m.Name, n.Problem)
 		}
 	}
@@ -158,8 +168,36 @@ func Assess(nodes []Node) Report {
 		}
 	}
 	if r.Leader == "" {
-		r.Problems = slices.Insert(r.Problems, 0, fmt.Sprintf(
-			"the store has no leader and needs %d of its %d voters: start the missing members, or run gausskit store recover if they are gone for good", r.Voters/2+1, r.Voters))
+		r.Problems = slices.Insert(r.Problems, 0, r.leaderProblem())
 	}
 	return r
+}
+
+// leaderProblem explains why no leader was found. It suggests a recovery only if nothing shows that
+// the majority can return.
+func (r *Report) leaderProblem() string {
+	var full, obsolete []string
+	answering, majority := 0, r.Voters/2+1
+	for _, m := range r.Members {
+		switch n := r.Node(m.Name); {
+		case m.Learner || n == nil || !n.HasData:
+		case n.DiskFull:
+			full = append(full, m.Name)
+		case n.Obsolete || n.ID != m.ID:
+			obsolete = append(obsolete, m.Name)
+		default:
+			answering++
+		}
+	}
+	lacks := fmt.Sprintf("the store has no leader and needs %d of its %d voters: ", majority, r.Voters)
+	switch {
+	case r.Healthy >= majority:
+		return "the store has a majority, but this host cannot reach its leader: check the peers in the member file"
+	case len(full) > 0 && answering+len(full) >= majority:
+		return lacks + "free disk space on " + strings.Join(full, ", ")
+	case r.Voters-len(obsolete) < majority:
+		return lacks + fmt.Sprintf("the store directories of %s were restored from older copies or are damaged, "+
+			"so no leader can be elected; run gausskit store recover", strings.Join(obsolete, ", "))
+	}
+	return lacks + "start the missing members, or run gausskit store recover if they are gone for good"
 }
