@@ -176,6 +176,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmAutoPaused, severity: SeverityWarning},
 	{code: AlarmLongPause, severity: SeverityWarning, shared: true},
 	{code: AlarmFormerPrimary, severity: SeverityWarning},
+	{code: AlarmDuplicateName, severity: SeverityWarning},
 	{code: AlarmManagerSilent, severity: SeverityWarning},
 	{code: AlarmManagerDown, severity: SeverityWarning},
 	{code: AlarmMemberProblem, severity: SeverityWarning},

@@ -414,5 +414,8 @@ func (d *decider) holdProblem(h Hold) string {
 	if first && h == HoldNoCandidate && !d.reached(d.m.FreeSince.Add(d.set.RejoinAfter)) {
 		return ""
 	}
+	if h == HoldOutdated && d.c.contested() {
+		return noElection + "an operator must choose which data to keep; see the alarm " + string(AlarmStoreRecovery)
+	}
 	return h.problem()
 }

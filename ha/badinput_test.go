@@ -51,6 +51,9 @@ func TestSecondManagerUnderTheSameName(t *testing.T) {
 		if s := l.status(); s.Term != 1 || s.Primary != primary || !s.Writable {
 			l.Errorf("%+v", s)
 		}
+		if !l.raised("duplicate-name") {
+			l.Errorf("no alarm about the second manager:\n%s", l.picture())
+		}
 		if o, err := l.servers.Server("m4").Observe(l.Context()); err != nil || o.Data != ha.DataNone || o.Running {
 			l.Errorf("the second one has touched its server: %+v, %v", o, err)
 		}

@@ -225,7 +225,7 @@ func (d *decider) enter(s State, why Trigger) {
 		if me := d.c.Member(d.in.Self.Name); m.Doubt == 0 && me != nil && (me.Status.Suspect == d.c.Reign.Term || me.Status.Final == d.c.Reign.Term+1) {
 			m.Doubt = d.c.Reign.Term // this manager detached the standby before it was restarted
 		}
-		m.NeedsRejoin, m.Quorum, m.Cascade.Unfed = d.strandedByElection(), false, 0
+		m.NeedsRejoin, m.Quorum, m.Cascade.Unfed = false, false, 0
 		d.restartUpstreamTimers()
 	case StateRebuilding:
 		m.Rejoined = false

@@ -69,7 +69,8 @@ type elector struct {
 	policy   Policy
 	free     time.Duration // how long this node has seen that no member holds the grant
 	freeFrom Instant
-	last     LSN // last known position of the former primary
+	last     LSN      // last known position of the former primary
+	floor    position // how far the records confirm writes
 	wall     int64
 	force    bool // a forced failover
 	again    bool // the last holder may be re-elected despite its tags, because no other member is eligible
@@ -80,7 +81,7 @@ type elector struct {
 // grant.
 func (e elector) elect(me MemberID) *Election {
 	out := &Election{Term: e.c.nextTerm(e.force), Verdicts: make([]Verdict, 0, len(e.c.Members)), Forced: e.force}
-	e.last = lastKnown(e.c)
+	e.last, e.floor = lastKnown(e.c), e.c.confirmedFloor()
 	var able []Candidate
 	top := e.top()
 	for i := range e.c.Members {
@@ -207,6 +208,8 @@ func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 		return ReasonBehindSeen
 	case m.position().compare(confirmedEnd(e.c.Rules)) < 0:
 		return ReasonBehindSeen
+	case confirming(e.c.Rules) && m.position().compare(e.floor) < 0:
+		return ReasonBehindSeen // the member was restored from a snapshot
 	case behind == 0 && r.Released && r.Exact && r.Promoted: // the member has all WAL, whatever its earlier lag
 	case asynchronous(e.c.Rules) && (behind > e.set.MaxLag || (e.set.MaxLagTime > 0 && s.LagTime > e.set.MaxLagTime)):
 		return ReasonLag

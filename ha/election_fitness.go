@@ -62,6 +62,7 @@ func (f fitness) judge(c *Cluster, m *Member) Reason {
 	}
 	s, need := &m.Status, neededFor[f.purpose]
 	forcedByName := f.force && f.named
+	rebuilding := s.State == StateRebuilding && !(forcedByName && m.heldBack(c))
 	switch {
 	case need.tags && s.Tags.NeverPromote && !f.force && !f.last:
 		return ReasonNeverPromote
@@ -75,7 +76,7 @@ func (f fitness) judge(c *Cluster, m *Member) Reason {
 		return ReasonUnlisted
 	case s.State == StateFenced, need.data && c.Identity.SystemID != "" && s.SystemID != "" && s.SystemID != c.Identity.SystemID:
 		return ReasonForeign
-	case s.State == StateStopping, s.State == StateStopped, s.State == StateHeld && f.purpose == toLead, need.data && s.State == StateRebuilding,
+	case s.State == StateStopping, s.State == StateStopped, s.State == StateHeld && f.purpose == toLead, need.data && rebuilding,
 		need.states != 0 && need.states&(1<<s.State) == 0:
 		return ReasonLeaving
 	case !m.Known, need.data && s.Data != DataPresent:

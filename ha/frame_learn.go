@@ -266,6 +266,7 @@ func (d *decider) learnRecords() {
 	d.noteApplied()
 	d.noteReached()
 	d.learnHold()
+	d.warn(AlarmDuplicateName, d.duplicateAlarm())
 }
 
 // learnSession updates the session state from the store's records. The records take precedence over
@@ -347,16 +348,20 @@ type Taking struct {
 	Table  []Verdict  `json:"table,omitempty"`
 	Forced bool       `json:"forced,omitempty"`
 	Phases TermPhases `json:"phases,omitzero"`
+	// Stopped is true if the server was not running.
+	Stopped bool `json:"stopped,omitempty"`
 }
 
 // noteTaking records the facts on which this node based its decision to take the grant.
 func (d *decider) noteTaking() {
-	t := Taking{LSN: d.in.View.Obs.LSN}
+	t := Taking{LSN: d.in.View.Obs.LSN, Stopped: d.in.Self.CanSave && !d.in.View.Obs.Running}
 	if d.election != nil && d.m.FreeSince != 0 {
 		t.Free, t.Table, t.Forced = d.m.FreeSince, recorded(d.election.Verdicts), d.election.Forced
 		if d.m.Sign != 0 && d.c.Reign.Term != 0 {
 			t.Phases.Detected = max(t.Free.Sub(d.m.Sign), 0)
 		}
+		// A server that is shutting down still responds to its standbys, but not to clients.
+		t.Phases.Detected = max(t.Phases.Detected, d.c.Reign.Shutdown)
 	}
 	d.m.Took = t
 }
@@ -365,6 +370,7 @@ func (d *decider) noteTaking() {
 func (d *decider) termEntry(r Reign) TermEntry {
 	t := &d.m.Took
 	r.name(nil)
+	r.Lineage = ""
 	return TermEntry{Reign: r, LSN: max(t.LSN, d.m.Start), Candidates: t.Table, Forced: t.Forced, Phases: t.Phases}
 }
 

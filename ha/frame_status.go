@@ -20,6 +20,7 @@ func (d *decider) status() MemberStatus {
 	st.QualifiedNames = s.CanQualify
 	st.ManagerVersion = s.Version
 	st.CanHalt, st.DataCheck = s.CanHalt, d.in.View.Obs.DataCheck
+	st.Reached = d.unshownReached()
 	st.Saves, st.Forked = s.CanSave, d.c.onFork(d.saved())
 	if !d.in.View.ObsKnown {
 		d.statusOwn(&st)
@@ -106,8 +107,7 @@ func (d grantArbiter) positionIsFinal() bool {
 		return false
 	}
 	observedSinceVacancy := d.fresh() && d.in.View.ObsBegan >= d.m.FreeSince
-	endOfWALKnown := (o.responds() && !o.Recovering) || (!o.Running && o.Clean)
-	if !observedSinceVacancy || o.Writable || !endOfWALKnown {
+	if !observedSinceVacancy || o.Writable || !o.knowsEndOfWAL() {
 		return false
 	}
 	return d.isDetached() && !d.myself().abstains(d.c) && d.knowsWhatItConfirmed()

@@ -56,15 +56,18 @@ func (d *decider) openSession() {
 	cond := dcs.Cond{Key: d.keys().session(s.Name)}
 	if me := d.c.Member(s.Name); me != nil && me.Alive() {
 		if me.Session.Instance != s.Instance && (s.Claim == "" || me.Session.Claim != s.Claim) {
-			d.setProblem("another manager is running under this member's name")
+			d.awaitName(me)
 			return
 		}
 		cond.Modified = me.SessionRev
 	}
 	d.clearProblem()
-	d.commit(ActOpenSession, dcs.Txn{If: []dcs.Cond{cond}, Then: []dcs.Op{{
-		Key: cond.Key, Value: encode(Session{Instance: s.Instance, Claim: s.Claim}), Lease: d.m.Lease,
-	}}})
+	ops := []dcs.Op{{Key: cond.Key, Value: encode(Session{Instance: s.Instance, Claim: s.Claim}), Lease: d.m.Lease}}
+	if me := d.c.Member(s.Name); me != nil && me.DuplicateRev != 0 {
+		ops = append(ops, dcs.Op{Key: d.keys().duplicate(s.Name), Delete: true}) // a manager that still waits writes it again
+	}
+	d.m.NameTaken = 0
+	d.commit(ActOpenSession, dcs.Txn{If: []dcs.Cond{cond}, Then: ops})
 }
 
 // identify records systemID as the cluster's database. If systemID is empty, it claims the right to
@@ -142,10 +145,13 @@ func (d *decider) isDetached() bool {
 	if d.leftInCycle() || d.feedsItself() {
 		return false
 	}
+	hasNoUpstream := o.Upstream == "" && !o.Streaming
+	if d.c.contested() && o.Running && !hasNoUpstream {
+		return false // the next primary may be this upstream, with the other side's WAL
+	}
 	if !needsPromises(d.c) || d.c.Reign.Holder == d.in.Self.Name {
 		return true
 	}
-	hasNoUpstream := o.Upstream == "" && !o.Streaming
 	return d.m.Detached && o.Running && o.Role == RoleStandby && hasNoUpstream
 }
 

@@ -222,7 +222,7 @@ func (d grantArbiter) diverged() bool {
 	case d.cascades():
 		return d.notReceivingTooLong()
 	case o.Running && o.Answers && d.m.DrySince != 0:
-		return d.reached(d.notStreamingSince().Add(d.set.RejoinAfter))
+		return d.reached(d.rejoinDue())
 	}
 	return false
 }

@@ -43,7 +43,7 @@ func (d grantArbiter) dutyStarting() {
 	writableWithoutGrant := o.Writable && d.c.GrantRev == 0 && id.SystemID != ""
 	switch {
 	case d.ownFormerGrant(), writableWithoutGrant && !d.pausedOut() && !d.dataNewerThanRecords():
-		d.acquire("manager restarted", 0)
+		d.acquire(restartCause(o), 0)
 	case d.in.Self.Source != nil && id.SystemID == "":
 		d.createStandbyCluster()
 	case id.SystemID != "":
@@ -54,6 +54,14 @@ func (d grantArbiter) dutyStarting() {
 	case o.Data == DataNone && d.in.Self.CanInit && !d.in.Self.Tags.NeverPromote && !d.in.Self.Tags.Cascade: // create a database only if this member can be its primary
 		d.createDatabase()
 	}
+}
+
+// restartCause describes a term in which a new manager process continues with the same primary.
+func restartCause(o *Observation) string {
+	if !o.Running {
+		return "server was down" // as after a power loss
+	}
+	return "manager restarted"
 }
 
 // createDatabase creates a database once this member has claimed the right to do so. It first

@@ -129,6 +129,9 @@ func (d *decider) suspect() bool {
 		if !d.fresh() || o.Data != DataPresent {
 			return false
 		}
+		if d.m.Hold.Held && d.holderServes() {
+			return false // the member is not streaming because it refuses to
+		}
 	default:
 		return false
 	}
@@ -189,16 +192,6 @@ func (d grantArbiter) electionFailed() bool {
 		return false
 	}
 	return d.reached(d.m.FreeSince.Add(d.set.ElectionWait + 8*d.set.StoreLimit))
-}
-
-// strandedByElection reports whether this member's election against a working primary has timed
-// out, and the member has never received WAL of that primary's timeline. Its WAL may have diverged
-// at an earlier fork, so it must rejoin. Waiting for RejoinAfter is not enough: if this is the only
-// voting standby, it starts the next election first, and that resets the timer.
-func (d *decider) strandedByElection() bool {
-	o, r := &d.in.View.Obs, &d.c.Reign
-	timedOut := d.m.State == StateElecting && d.m.Doubt == r.Term && grantArbiter{d}.electionFailed()
-	return timedOut && d.holderServes() && o.Timeline != 0 && o.Timeline < r.Timeline
 }
 
 // mayAttach reports whether this member may receive WAL from the holder. Receiving is forbidden
@@ -322,15 +315,23 @@ func (d *decider) lastSeen() Instant {
 	switch {
 	case d.m.SeenTerm != d.c.Reign.Term, !d.set.AskPrimary && !d.holderServes():
 		return d.m.Heard
-	case d.m.Shared && !d.set.AskPrimary:
+	case d.m.Shared && !d.set.AskPrimary, d.rejectedForTimeline():
 		return max(d.m.Heard, d.m.Seen)
 	}
 	return max(d.m.Heard, min(d.m.Seen, d.m.Heard.Add(d.set.HangLimit)))
 }
 
-// refusedAt returns when the holder's server last rejected this member, or 0.
+// rejectedForTimeline reports whether the holder's server accepts this member's login, and the
+// member has still not reached its timeline. The server is then not silent; the member must rejoin.
+func (d *decider) rejectedForTimeline() bool {
+	o := &d.in.View.Obs
+	answers := d.m.SeenTerm == d.c.Reign.Term && d.m.Admitted
+	return answers && d.m.State == StateStandby && o.Timeline != 0 && o.Timeline < d.c.Reign.Timeline
+}
+
+// refusedAt returns when the holder's server last rejected this member's login, or 0.
 func (d *decider) refusedAt() Instant {
-	if d.set.AskPrimary || d.m.SeenTerm != d.c.Reign.Term {
+	if d.set.AskPrimary || d.m.Admitted || d.m.SeenTerm != d.c.Reign.Term {
 		return 0
 	}
 	return d.m.Seen
@@ -353,7 +354,7 @@ func (d *decider) holderServes() bool {
 func (d *decider) mayBeRefused() bool {
 	o := &d.in.View.Obs
 	cannotConnect := d.fresh() && o.Answers && !o.Streaming && o.Upstream == d.c.Reign.Holder
-	stillOpen := d.m.Shared || d.now < d.m.Heard.Add(d.set.HangLimit)
+	stillOpen := d.m.Shared || d.rejectedForTimeline() || d.now < d.m.Heard.Add(d.set.HangLimit)
 	return d.in.Self.CanAskRefusal && cannotConnect && stillOpen && d.holderServes()
 }
 

@@ -79,7 +79,10 @@ func (d grantArbiter) acquire(cause string, behind Bytes) {
 	resumed := r.Holder == s.Name && r.Promoted && d.in.View.Obs.Role == RolePrimary
 	next := d.nextReign(cause)
 	next.Timeline, next.Parent, next.Start, next.Adopted = r.Timeline, r.Parent, r.Start, r.Adopted
-	next.Received, next.Void = r.Received, r.Void
+	next.Received, next.Void, next.Lineage = r.Received, r.Void, r.Lineage
+	if r.Lineage != "" {
+		next.Confirmed = d.c.confirmed()
+	}
 	next.Last, next.Behind, next.Quorum = lastKnown(d.c), behind, d.quorumNext()
 	next.Fenced, next.ToFence = fenceDebt(d.c, s.Name)
 	switch {
@@ -163,6 +166,9 @@ func (d grantArbiter) release() {
 	r.Released, r.End, r.Exact = true, d.m.EndLSN, d.m.EndExact
 	r.To, r.Failed, r.Lost, r.Failure = d.namedSuccessor(d.m.HandTo), d.m.PromoFail, d.m.Lost, d.m.Failure
 	r.Problem = d.m.FailWhy
+	if d.m.State == StateDemoting && r.Promoted {
+		r.Shutdown = d.now.Sub(d.m.Since)
+	}
 	d.recordShortPromotion(&r)
 	r.Hush = max(d.m.Hush.Sub(d.now), 0)
 	if !r.Promoted && r.Term == d.m.Term {
@@ -219,6 +225,7 @@ func (d grantArbiter) recordReign(rely bool) {
 	if !r.Promoted {
 		d.noteFence(&r)
 	}
+	d.extendLineage(&r)
 	r.Promoted = true
 	r.Hush = max(d.m.Hush.Sub(d.now), 0)
 	d.putList(&r)

@@ -37,7 +37,8 @@ type TermEntry struct {
 type TermPhases struct {
 	// Detected is the time from when the former primary's server was last seen alive until an
 	// election was possible. It may be overestimated by up to one observation interval: a heartbeat,
-	// or a fifth of SuspectAfter in quorum mode.
+	// or a fifth of SuspectAfter in quorum mode. If that server was stopped, as in a switchover, the
+	// phase includes the whole shutdown.
 	Detected time.Duration `json:"detected"`
 	// Decided is the time from the end of the Detected phase until this manager held the grant.
 	Decided time.Duration `json:"decided"`
@@ -59,7 +60,21 @@ func (a *Admin) History(ctx context.Context) ([]TermEntry, error) {
 	if err != nil {
 		return nil, err
 	}
-	return a.keys.withSavedWAL(ctx, a.store, terms)
+	c, err := a.keys.loadState(ctx, a.store)
+	if err != nil {
+		return nil, fmt.Errorf("ha: cannot read history of %s: %w", a.cluster, err)
+	}
+	if terms, err = a.keys.withSavedWAL(ctx, a.store, c.Recovery.Fork.correct(terms)); err != nil {
+		return nil, err
+	}
+	for _, e := range terms {
+		for _, s := range e.SavedWAL {
+			if replaced, _ := replacing(terms, &s); refutation(terms, &s) != "" {
+				terms[slices.IndexFunc(terms, func(t TermEntry) bool { return t.Term == replaced[0].Term })].Loss.Kind = LossUnknown
+			}
+		}
+	}
+	return terms, nil
 }
 
 // loadTerms reads the terms of the history, oldest first.

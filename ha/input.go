@@ -248,6 +248,8 @@ type Machine struct {
 	RenewSent   Instant       `json:"renewSent,omitempty"`  // when the last renewal was sent, successful or not
 	SessionRev  dcs.Revision  `json:"sessionRev,omitempty"` // 0 if the member name is not bound to the lease
 
+	NameTaken Instant `json:"nameTaken,omitempty"` // when another manager was first seen to hold the member name
+
 	// The grant, while this member holds it.
 	GrantRev   dcs.Revision `json:"grantRev,omitempty"`
 	Term       Term         `json:"term,omitempty"`
@@ -372,6 +374,7 @@ type Machine struct {
 	PortClosed  Instant      `json:"portClosed,omitempty"` // send time of the latest ping; set only if the host refused the connection
 	SeenTerm    Term         `json:"seenTerm,omitempty"`   // term of the primary that Seen refers to
 	Shared      bool         `json:"shared,omitempty"`     // this member's login is rejected both by the primary and by the local server
+	Admitted    bool         `json:"admitted,omitempty"`   // the primary accepted the login of the latest successful ping
 	Sign        Instant      `json:"sign,omitempty"`       // last sign of life from the upstream's server
 	ToldRev     dcs.Revision `json:"toldRev,omitempty"`    // revision of the primary's latest status
 	ToldAt      Instant      `json:"toldAt,omitempty"`     // when ToldRev was seen

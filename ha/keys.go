@@ -149,6 +149,9 @@ func (c *Cluster) decode(name string, e dcs.Entry, prev *Cluster) error {
 	case "shadows":
 		m := c.at(MemberID(id))
 		return read(e, &m.Shadow, &m.ShadowRev, &old.Shadow, old.ShadowRev)
+	case "duplicates":
+		m := c.at(MemberID(id))
+		return read(e, &m.Duplicate, &m.DuplicateRev, &old.Duplicate, old.DuplicateRev)
 	case "downtimes":
 		m := c.at(MemberID(id))
 		return read(e, &m.Downtime, &m.DowntimeRev, &old.Downtime, old.DowntimeRev)

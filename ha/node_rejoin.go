@@ -33,10 +33,11 @@ type reviewer struct {
 	engine  Engine
 	term    Term // the term in which the rejoin began
 	protect bool
+	copy    bool // the data is replaced on request
 }
 
 func (n *Node) rejoin(ctx context.Context, a Action, with runResources) error {
-	r := &reviewer{keys: n.keys, member: n.cfg.Name, store: with.store, engine: with.hands, term: a.Term, protect: a.Protect}
+	r := &reviewer{keys: n.keys, member: n.cfg.Name, store: with.store, engine: with.hands, term: a.Term, protect: a.Protect, copy: a.Copy}
 	return with.hands.Rejoin(ctx, RejoinSpec{Upstream: a.Upstream, Term: a.Term, Copy: a.Copy, GivenUp: a.GivenUp, Reviewer: r})
 }
 
@@ -44,11 +45,7 @@ func (n *Node) rejoin(ctx context.Context, a Action, with runResources) error {
 func (r *reviewer) ForkPoint(ctx context.Context, timeline uint32) (LSN, error) {
 	ctx, cancel := context.WithTimeout(ctx, reviewTimeout)
 	defer cancel()
-	snapshot, err := r.store.Load(ctx, r.keys.State())
-	if err != nil {
-		return 0, fmt.Errorf("cannot read the cluster's state: %w", err)
-	}
-	c, err := r.keys.Decode(snapshot)
+	c, err := r.keys.loadState(ctx, r.store)
 	if err != nil {
 		return 0, err
 	}
@@ -74,10 +71,21 @@ func (r *reviewer) Review(ctx context.Context, saved SavedWAL) error {
 	if err := r.record(ctx, saved); err != nil {
 		return fmt.Errorf("cannot record the saved WAL in the history: %w", err)
 	}
-	if why := holdReason(history, &saved); r.protect && why != "" {
-		return &holdError{saved: saved, why: why}
+	c, err := r.keys.loadState(ctx, r.store)
+	if err != nil {
+		return err
 	}
-	return nil
+	why := ""
+	if c.elects() && !r.copy {
+		why = refutation(history, &saved)
+	}
+	if r.protect {
+		why = cmp.Or(why, holdReason(history, &saved))
+	}
+	if why == "" || c.choseSide(saved.Timeline) {
+		return nil
+	}
+	return &holdError{saved: saved, why: why, promotable: saved.Timeline != c.Reign.Timeline}
 }
 
 // record adds saved WAL to the member's record, and marks the entries whose files the engine no
@@ -109,14 +117,18 @@ func (r *reviewer) record(ctx context.Context, saved SavedWAL) error {
 // holdError is returned when a rejoin is refused because it might discard acknowledged commits. Its
 // text becomes the member's alarm.
 type holdError struct {
-	saved SavedWAL
-	why   string
+	saved      SavedWAL
+	why        string
+	promotable bool // see Member.heldBack
 }
 
 func (e *holdError) Error() string {
-	// The command comes before the path, because the text of an alarm is cut off when it is long.
-	return fmt.Sprintf("does not rejoin until an operator accepts a possible loss with \"gausskit reinit %s\": %s, and the primary lacks %s",
-		e.saved.Member, e.why, e.saved)
+	// The commands come before the path, because the text of an alarm is cut off when it is long.
+	choice := fmt.Sprintf(`accepts a possible loss with "gausskit reinit %s"`, e.saved.Member)
+	if e.promotable {
+		choice += fmt.Sprintf(`, or keeps its data instead of the primary's with "gausskit failover --force %s"`, e.saved.Member)
+	}
+	return fmt.Sprintf("does not rejoin until an operator %s: %s, and the primary lacks %s", choice, e.why, e.saved)
 }
 
 func (e *holdError) Unwrap() error { return ErrDataAtRisk }

@@ -47,6 +47,12 @@ type Reign struct {
 	// points are then unknown, so a member is known to have this term's WAL only if it is on the same
 	// timeline.
 	Adopted bool `json:"adopted,omitempty"`
+	// Lineage lists the latest points at which a primary began to write WAL. It shows whether one copy
+	// of the records descends from another. The format is internal. Older releases leave it empty.
+	Lineage string `json:"lineage,omitempty"`
+	// Confirmed is how far standbys had replayed the previous primary's WAL when the term began,
+	// counting as many standbys as a commit needed.
+	Confirmed LSN `json:"confirmed,omitempty"`
 	// Loss is the election's assessment of the data that the promotion loses.
 	Loss Loss `json:"loss,omitzero"`
 	// Quorum is true if the holder keeps running when its lease expires. An expired session then
@@ -65,6 +71,8 @@ type Reign struct {
 	Lost     bool     `json:"lost,omitempty"`    // the holder's server crashed or hung, so other candidates win a tie against it
 	Failure  Failure  `json:"failure,omitempty"` // why the grant was released, if the release was unplanned
 	Problem  string   `json:"problem,omitempty"` // details of the failure: the server's restart error, or the failed probe or watchdog
+	// Shutdown is the time from the request to stop the server until the release.
+	Shutdown time.Duration `json:"shutdown,omitempty"`
 	// Hush is the period during which an earlier primary may still report that it takes writes. It
 	// starts when this record is written.
 	Hush time.Duration `json:"hush,omitempty"`
@@ -266,6 +274,9 @@ type MemberStatus struct {
 	// before. Until the server is back at that position, the member withholds its final position from
 	// elections that must preserve confirmed writes.
 	Short LSN `json:"short,omitempty"`
+	// Reached is the furthest position that the member has replayed as a standby. It is set only
+	// while Applied does not show that position, as during a restart.
+	Reached Reached `json:"reached,omitzero"`
 	// ShortVotes is true if the member won an election with the position in Short but could not
 	// replay its WAL that far. The member then reports that position as LSN and votes with it, but
 	// cannot be promoted.
@@ -405,6 +416,10 @@ type Member struct {
 	OrderRev dcs.Revision `json:"orderRev,omitempty"`
 
 	Downtime Downtime `json:"downtime,omitzero"`
+
+	// Duplicate is the address of a second manager that has the member's name.
+	Duplicate    string       `json:"duplicate,omitempty"`
+	DuplicateRev dcs.Revision `json:"duplicateRev,omitempty"`
 
 	// Shadow is what the manager would do, if it is in shadow mode.
 	Shadow    ShadowRecord `json:"shadow,omitzero"`

@@ -26,7 +26,7 @@ func (c *Cluster) WentBack(known *Cluster) bool {
 	}
 	// A snapshot of an earlier etcd cluster can have higher revisions in every record.
 	termWentBack := c.ReignRev != 0 && c.Reign.Term < known.Reign.Term
-	return termWentBack || c.olderThan(known)
+	return termWentBack || c.olderThan(known) || (!c.recovering() && c.conflictWith(known).found)
 }
 
 // olderThan reports whether any record has a lower revision than its previously known version.

@@ -4,7 +4,6 @@
 package ha
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -55,6 +54,12 @@ type Fork struct {
 	// SameStart is true if the real primary and the wrongly chosen one began the same timeline at the
 	// same position. Their timeline histories are then identical.
 	SameStart bool `json:"sameStart,omitempty"`
+	// Acknowledged is true if the records show that this side confirmed writes that the other lacks.
+	Acknowledged bool `json:"acknowledged,omitempty"`
+	// Lineage is this side's [Reign].Lineage, and Rival is the other side's. Both are empty if the
+	// fork was detected without them.
+	Lineage string `json:"lineage,omitempty"`
+	Rival   string `json:"rival,omitempty"`
 }
 
 // forcedTermGap is the number of terms that a forced failover skips if absent members may have seen
@@ -156,7 +161,7 @@ func (c *Cluster) contested() bool {
 			return true
 		}
 	}
-	return f.Asynchronous
+	return f.Asynchronous || f.Acknowledged
 }
 
 // unproven reports whether a store recovery has yet to establish which member has all acknowledged
@@ -194,7 +199,7 @@ func (c *Cluster) nextTerm(force bool) Term {
 // may continue into the next term without a restart.
 func (d *decider) mayResume() bool {
 	c, o := d.c, &d.in.View.Obs
-	if !d.lastPrimaryRuns() || c.contested() {
+	if !d.lastPrimaryRuns() {
 		return false
 	}
 	if slices.ContainsFunc(c.Members, func(m Member) bool { return c.hasDatabase(&m) && m.Status.Timeline > o.Timeline && !c.forked(&m) }) {
@@ -212,6 +217,9 @@ func (d *decider) mayResume() bool {
 // server still accepts writes.
 func (d *decider) lastPrimaryRuns() bool {
 	r := &d.c.Reign
+	if d.c.contested() || (d.c.Recovery.Fork.Lineage != "" && d.c.onFork(d.saved())) {
+		return false // both sides of a fork can name the same member as their primary
+	}
 	return r.Holder == d.in.Self.Name && !r.Released && d.in.View.Obs.Writable && !d.c.forcedOn(d.c.Request.To)
 }
 
@@ -230,7 +238,7 @@ func (d *decider) keepsUpstream() bool {
 	if !d.c.recovering() {
 		return d.m.State != StateStandby || !d.mayHaveLostFork()
 	}
-	return d.in.View.Obs.Upstream == d.c.Reign.Holder
+	return d.in.View.Obs.Upstream == d.c.Reign.Holder && !d.c.contested()
 }
 
 // awaitsMembers reports whether a recovery is waiting for members. Meanwhile, a standby cluster does
@@ -249,14 +257,13 @@ func (c *Cluster) recoveryAlarm() string {
 		return ""
 	}
 	const force = `"gausskit failover --force MEMBER"`
-	r, f := &c.Reign, &c.Recovery.Fork
+	r := &c.Reign
 	switch {
 	case r.Term == 0:
 		return fmt.Sprintf("the store has no records of this cluster, and %s has a standby's data and no saved records: "+
 			"start the manager of the former primary. If that member is lost, run %s, which can lose writes", c.Recovery.By, force)
 	case c.contested():
-		return fmt.Sprintf("%s became primary on outdated records and lacks what %s wrote; both may have acknowledged writes. "+
-			"Choose whose data to keep with %s", f.Primary, cmp.Or(r.lastPrimary(), r.Holder), force)
+		return c.conflictAlarm()
 	}
 	awaited := c.awaited()
 	if len(awaited) == 0 {
@@ -294,6 +301,9 @@ func (p *Plan) planRecovery(c *Cluster) {
 	if c.contested() && p.Order.To == "" {
 		p.Refused = c.recoveryAlarm()
 		return
+	}
+	if c.contested() {
+		p.risk("acknowledged writes that %s lacks are discarded from the other members, which save their WAL first", p.Target)
 	}
 	p.risk("the store has lost its records, so it is unknown how many acknowledged writes %s lacks; "+
 		"make sure that no other member is primary, here or through another store", p.Target)

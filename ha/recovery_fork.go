@@ -50,5 +50,6 @@ func (d *decider) rejoinAfterFork(t Trigger) Trigger {
 // if both sides have identical timeline histories.
 func (d *decider) copiesAfterFork() bool {
 	f := &d.c.Recovery.Fork
-	return f.SameStart && d.in.View.Obs.Timeline == f.Timeline && d.mayHaveLostFork()
+	affected := d.in.View.Obs.Timeline == f.Timeline || f.Lineage != "" // later promotions can hide the shared timeline
+	return f.SameStart && affected && d.mayHaveLostFork()
 }

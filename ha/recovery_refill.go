@@ -35,8 +35,9 @@ func (d *decider) noteSave() {
 	was := d.m.Saved
 	now := SaveMemory{Mark: c.mark(), Status: me.StatusRev, State: me.Status.State, At: d.now}
 	// Save the revision of this member's own status from time to time. The member can then detect that
-	// the store was restored from a snapshot, even if no other record differs.
-	refresh := now.Status != was.Status && d.now >= was.At.Add(d.set.TTL)
+	// the store was restored from a snapshot, even if no other record differs. The saved statuses also
+	// show which writes were confirmed, if the other hosts are restored.
+	refresh := now.Status != was.Status && d.now >= was.At.Add(d.set.Heartbeat)
 	if now.Mark != was.Mark || now.State != was.State || refresh {
 		d.m.Saved = now
 	}
@@ -121,6 +122,8 @@ func (c *Cluster) lacks(saved *Cluster, me MemberID) (lacks, forked bool) {
 		return true, false
 	case c.Identity.SystemID != saved.Identity.SystemID, was.Term < c.Recovery.Settled:
 		return false, false
+	case c.opensConflict(saved):
+		return true, true
 	case c.recovering():
 		return c.refilledFromOlder(saved), false
 	case c.Settings.Arbitration != ArbitrationGrant:
@@ -184,6 +187,9 @@ func (c *Cluster) onFork(saved *Cluster) bool {
 		return false
 	}
 	r := &saved.Reign
+	if onFork, known := f.holds(r.Lineage); known {
+		return onFork
+	}
 	return r.Timeline == f.Timeline && r.Start == f.Start && (f.Timeline >= c.Reign.Timeline || r.Wall > c.Reign.Wall)
 }
 
@@ -268,6 +274,9 @@ func (d *decider) refill() {
 	reign := s.Reign
 	reign.Term, reign.Last = max(reign.Term, c.Reign.Term), lastKnown(s)
 	rec := d.nextRecovery(&reign)
+	if rec.Fork.Acknowledged {
+		reign.Loss = Loss{}
+	}
 
 	txn := dcs.Txn{If: append(d.grantConds(), d.sessionCond())}
 	restore := func(key string, is dcs.Revision, exists bool, value any) {
@@ -332,14 +341,12 @@ func (d *decider) nextRecovery(reign *Reign) Recovery {
 	if c.recovering() {
 		rec.Restored, rec.Fork = c.Recovery.Restored, c.Recovery.Fork
 		rec.Held = c.Recovery.Held && c.Reign.Term == s.Reign.Term
-		return rec
+	} else {
+		rec.Restored = c.Identity.SystemID != ""
+		rec.Held = c.GrantRev != 0 && c.Grant.Term == s.Reign.Term && c.Grant.Instance == s.Reign.Instance
 	}
-	rec.Restored = c.Identity.SystemID != ""
-	rec.Held = c.GrantRev != 0 && c.Grant.Term == s.Reign.Term && c.Grant.Instance == s.Reign.Instance
 	if _, forked := c.lacks(s, d.in.Self.Name); forked && c.Reign.Term != 0 {
-		r := &c.Reign
-		rec.Fork = Fork{Primary: cmp.Or(r.lastPrimary(), r.Holder), Timeline: r.Timeline, Start: r.Start, Asynchronous: asynchronous(c.Rules)}
-		rec.Fork.SameStart = r.Timeline == reign.Timeline && r.Start == reign.Start
+		rec.Fork = c.forkFrom(s)
 	}
 	return rec
 }

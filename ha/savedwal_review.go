@@ -122,6 +122,32 @@ func holdReason(history []TermEntry, s *SavedWAL) string {
 	return ""
 }
 
+// refutation returns how the saved WAL disproves the election that replaced its timeline, or "". A
+// standby receives only WAL that its primary has flushed. If it has a commit beyond the end that the
+// primary reported, the primary's data was restored or damaged, and its report proves nothing.
+func refutation(history []TermEntry, s *SavedWAL) string {
+	terms, _ := replacing(history, s)
+	if len(terms) == 0 || terms[0].lossAccepted() || s.FirstCommit == 0 || s.Timeline != s.ForkTimeline {
+		return ""
+	}
+	e := &terms[0]
+	for _, v := range e.Candidates {
+		final := oneOf(v.Reason, ReasonChosen, ReasonEligible, ReasonLag, ReasonBehindSeen, ReasonReserved, ReasonFailedBefore, ReasonCoolDown)
+		wrote := v.Member == e.predecessor() && v.Member != s.Member && v.Timeline == s.Timeline
+		if final && wrote && v.LSN < s.FirstCommit {
+			return fmt.Sprintf("%s had lost WAL before the election of term %d, as after a restore from a snapshot", v.Member, e.Term)
+		}
+	}
+	return ""
+}
+
+// heldBack reports whether a member keeps data that diverged from the primary's on another timeline.
+// A forced failover can choose that data, and the other members can then be rewound to it.
+func (m *Member) heldBack(c *Cluster) bool {
+	_, held := m.Status.Warnings.Get(AlarmRejoinHeld)
+	return held && m.Status.State == StateRebuilding && m.Status.Timeline != c.Reign.Timeline
+}
+
 // judged reports whether this term's election assessed data loss on the timeline where the saved
 // WAL diverged. It returns false for the first term in a new store, which has no information about
 // earlier terms. It also returns false if the primary merely continued from its previous term,

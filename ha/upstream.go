@@ -14,7 +14,29 @@ package ha
 //   - Back is when the primary's server came back, which makes the standby reconnect immediately.
 
 // restartUpstreamTimers resets the timers so that a new standby has the full timeout to connect.
-func (d *decider) restartUpstreamTimers() { d.m.DrySince, d.m.Heard = d.now, d.now }
+// A failed election does not restart the time without WAL. Otherwise a standby that starts one
+// election after another would never rejoin.
+func (d *decider) restartUpstreamTimers() {
+	if d.m.Heard = d.now; d.m.State != StateElecting || !d.electionLeftPrimary() {
+		d.m.DrySince = d.now
+	}
+}
+
+// electionLeftPrimary reports whether this member has received no WAL since it took part in an
+// election against a primary that still serves.
+func (d *decider) electionLeftPrimary() bool {
+	return d.m.DrySince != 0 && d.m.Doubt == d.c.Reign.Term && needsPromises(d.c) && d.holderServes()
+}
+
+// rejoinDue returns when a standby that receives no WAL rejoins. After an election it has until
+// its next suspicion to reconnect.
+func (d grantArbiter) rejoinDue() Instant {
+	due := d.notStreamingSince().Add(d.set.RejoinAfter)
+	if d.electionLeftPrimary() {
+		return max(due, d.m.Since.Add(d.set.SuspectAfter))
+	}
+	return due
+}
 
 // noteFollowBegun clears the pending reconnect request (Machine.Back) once the server has been told
 // to reconnect.
@@ -22,7 +44,11 @@ func (d *decider) noteFollowBegun() { d.m.Back = 0 }
 
 // noteFollowEnded restarts the timeout for receiving WAL after the server has switched to a new
 // upstream.
-func (d *decider) noteFollowEnded() { d.m.DrySince = d.now }
+func (d *decider) noteFollowEnded() {
+	if !d.electionLeftPrimary() {
+		d.m.DrySince = d.now
+	}
+}
 
 // learnStream tracks whether WAL arrives. It requires a fresh observation.
 func (d *decider) learnStream() {
@@ -150,10 +176,13 @@ func (d *decider) absorbAsk(o *Outcome) {
 	if d.m.SeenTerm != d.m.Asked {
 		d.m.Seen, d.m.SeenTerm = 0, d.m.Asked
 	}
+	if o.Admitted && d.m.DrySince != 0 {
+		d.m.DrySince = max(d.m.DrySince, d.refusedAt()) // keep excluding the time in which logins were rejected
+	}
 	if o.Admitted && d.m.Shared {
 		d.m.Heard = max(d.m.Heard, o.Began) // the primary accepts logins again; the receiver could not have connected earlier
 	}
-	d.m.Seen, d.m.Shared = max(d.m.Seen, o.Began), o.Shared
+	d.m.Seen, d.m.Shared, d.m.Admitted = max(d.m.Seen, o.Began), o.Shared, o.Admitted
 }
 
 // leadDown is the value of Machine.Back while the server of the primary is down.

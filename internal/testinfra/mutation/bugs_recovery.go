@@ -17,7 +17,10 @@ func recoveryBugs() []Mutation {
 		},
 		{
 			Name: "primary on a stale snapshot is accepted", Play: "stale-primary-in-a-restored-store-gives-way", Breaks: []string{"durability"},
-			Edits: []Edit{{"ha/recovery_refill.go", "	return forked, forked\n", "	return false, false\n"}},
+			Edits: []Edit{
+				{"ha/recovery_refill.go", "	return forked, forked\n", "	return false, false\n"},
+				{"ha/recovery_refill.go", "case c.opensConflict(saved):", "case false:"},
+			},
 		},
 		{
 			Name: "empty store is taken for news", Theme: every, Breaks: []string{"recovery", "durability", "R1", "R2", "Q1"},

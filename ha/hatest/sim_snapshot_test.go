@@ -1,0 +1,236 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package hatest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+// snapshotLab restores simulated hosts from snapshots. Restored hosts cannot avoid breaking the
+// simulator's rules, so the lab ignores the judge and compares rows itself.
+type snapshotLab struct {
+	*testing.T
+	*Cluster
+	disks   []database
+	records []*ha.Cluster
+}
+
+func (l *snapshotLab) do(commands ...string) {
+	l.Helper()
+	for _, command := range commands {
+		if err := l.Do(command); err != nil {
+			l.Fatal(err)
+		}
+	}
+}
+
+func (l *snapshotLab) pass(d time.Duration) {
+	for end := l.now + int64(d); l.now < end; {
+		l.judge.broken = ""
+		l.runUntil(end, nil)
+	}
+	l.judge.broken = ""
+}
+
+func (l *snapshotLab) snapshot() {
+	for _, m := range l.members {
+		disk := *m.db
+		disk.log, disk.waiting = slices.Clone(disk.log), nil
+		disk.crash()
+		l.disks, l.records = append(l.disks, disk), append(l.records, m.saved)
+	}
+	l.backUpStore()
+}
+
+func (l *snapshotLab) restore(m *member) {
+	served := m.db.served + 1
+	*m.db, m.saved = l.disks[m.i], l.records[m.i]
+	m.db.served = served
+}
+
+// rowsOf returns the acknowledged rows in a member's data.
+func (l *snapshotLab) rowsOf(m *member) map[int32]bool {
+	rows := map[int32]bool{}
+	for _, r := range m.db.log {
+		if l.writer.rows[r.row].acked {
+			rows[r.row] = true
+		}
+	}
+	return rows
+}
+
+func (l *snapshotLab) has(m *member, rows map[int32]bool, when string) {
+	l.Helper()
+	now, missing := l.rowsOf(m), 0
+	for row := range rows {
+		if !now[row] {
+			missing++
+		}
+	}
+	if missing > 0 {
+		l.failf("%s: %s lacks %d of %d acknowledged rows", when, m.name, missing, len(rows))
+	}
+}
+
+func (l *snapshotLab) failf(format string, args ...any) {
+	l.Helper()
+	story := slices.DeleteFunc(l.Trace(), func(line string) bool { return strings.Contains(line, "BROKEN") })
+	l.Fatalf("%s\n%s", fmt.Sprintf(format, args...), strings.Join(story[max(0, len(story)-45):], "\n"))
+}
+
+// loseTwoHosts cuts the power, restores all hosts but one from snapshots, and returns that one.
+func loseTwoHosts(t *testing.T, seed uint64, quorum bool, survivor string) (l *snapshotLab, current *member, restored []*member) {
+	set := ha.Settings{FailoverLimit: -1, Durability: ha.Durability{K: 1, Quorum: quorum}}
+	l = &snapshotLab{T: t, Cluster: NewCluster(Options{Seed: seed, Members: 3, Trace: true, Settings: set, NoClaim: seed%2 == 0, WriteEvery: 200 * time.Millisecond})}
+	l.do("settle 1m", "run 3s")
+	l.snapshot()
+	if survivor == "successor" {
+		l.do("crash primary", "run 10s", "restart all", "settle 1m")
+	}
+	l.do("run 10s")
+	current = l.member(l.inRole(survivor != "standby"))
+	l.do("crash all")
+	for _, m := range l.members {
+		if m != current {
+			l.restore(m)
+			restored = append(restored, m)
+		}
+	}
+	return l, current, restored
+}
+
+func eachSnapshotCase(t *testing.T, f func(t *testing.T, seed uint64, quorum bool, survivor string)) {
+	for _, survivor := range []string{"standby", "primary", "successor"} {
+		for seed := range uint64(4) {
+			quorum := seed < 2
+			if testing.Short() && seed%3 != 0 {
+				continue
+			}
+			t.Run(fmt.Sprintf("%s/quorum=%v/seed=%d", survivor, quorum, seed), func(t *testing.T) { f(t, seed, quorum, survivor) })
+		}
+	}
+}
+
+// TestRestoredHostsNeedAnOperator checks that neither side's writes are discarded before an operator
+// has chosen, whichever copy of the store survives, and that the chosen side keeps all of its rows.
+func TestRestoredHostsNeedAnOperator(t *testing.T) {
+	for _, store := range []string{"restored", "recovered", "recovered before the conflict", "empty"} {
+		for _, keep := range []string{"current", "restored"} {
+			t.Run(store+"/keep "+keep, func(t *testing.T) {
+				eachSnapshotCase(t, func(t *testing.T, seed uint64, quorum bool, survivor string) {
+					l, current, restored := loseTwoHosts(t, seed, quorum, survivor)
+					newest := l.store.tree.Backup()
+					l.do("restore-store", "restart "+string(restored[0].name), "restart "+string(restored[1].name))
+					l.pass(30 * time.Second)
+					other := l.member(l.Primary())
+					if other == nil {
+						l.failf("the restored hosts have no primary, so the test checks nothing")
+					}
+					rows := map[*member]map[int32]bool{current: l.rowsOf(current), other: l.rowsOf(other)}
+					if store != "recovered before the conflict" {
+						l.Restart(current.name)
+						l.pass(10 * time.Second)
+					}
+					if store != "restored" {
+						l.do("crash all")
+						if l.store.backup = newest; store == "empty" {
+							l.wipeStore()
+						} else {
+							l.restoreStore()
+						}
+						l.Restart(current.name)
+						l.pass(15 * time.Second)
+						l.do("restart all")
+					}
+					l.pass(45 * time.Second)
+					for m := range rows {
+						l.has(m, rows[m], "before the choice")
+					}
+					alarm, _ := l.Records().Member(current.name).Status.Warnings.Get(ha.AlarmStoreRecovery)
+					if l.Primary() != "" || strings.Count(alarm.Text, "failover --force m") != 2 || !strings.Contains(alarm.Text, "--force "+string(current.name)) {
+						l.failf("primary %q and alarm %q, want no primary and both choices", l.Primary(), alarm.Text)
+					}
+					chosen := map[string]*member{"current": current, "restored": other}[keep]
+					l.do("failover " + string(chosen.name) + " force")
+					l.pass(45 * time.Second)
+					for _, m := range l.members {
+						if l.Primary() != chosen.name || (m != chosen && m.stream.up != chosen) {
+							l.failf("after choosing %s: the primary is %q, and %s does not stream", chosen.name, l.Primary(), m.name)
+						}
+						l.has(m, rows[chosen], "after the choice")
+					}
+				})
+			})
+		}
+	}
+}
+
+// TestRestoredHostsAreNotElectedInACurrentStore checks a store that was not restored with the hosts.
+func TestRestoredHostsAreNotElectedInACurrentStore(t *testing.T) {
+	eachSnapshotCase(t, func(t *testing.T, seed uint64, quorum bool, survivor string) {
+		l, current, restored := loseTwoHosts(t, seed, quorum, survivor)
+		rows := l.rowsOf(current)
+		l.pass(20 * time.Second)
+		l.do("restart "+string(restored[0].name), "restart "+string(restored[1].name))
+		l.pass(time.Minute)
+		if l.Primary() != "" {
+			l.failf("%s is primary, although the store shows that it has lost WAL", l.Primary())
+		}
+		l.Restart(current.name)
+		l.pass(time.Minute)
+		if survivor == "standby" { // no member can vouch for the last writes
+			l.do("failover " + string(current.name) + " force")
+			l.pass(time.Minute)
+		}
+		if l.Primary() != current.name {
+			l.failf("the primary is %q, want %s", l.Primary(), current.name)
+		}
+		for _, m := range l.members {
+			l.has(m, rows, "at the end")
+		}
+	})
+}
+
+// TestElectionsDoNotPostponeARejoin blocks the WAL of the only voting standby, which cannot be
+// promoted. Its elections fail one after the other, and must leave time for a rejoin.
+func TestElectionsDoNotPostponeARejoin(t *testing.T) {
+	o := Options{Seed: 1, Members: 2, Trace: true, Tags: map[ha.MemberID]ha.Tags{"m2": {NeverPromote: true}}}
+	o.Settings.Durability = ha.Durability{K: 1, Quorum: true}
+	l := &snapshotLab{T: t, Cluster: NewCluster(o)}
+	l.do("settle 1m", "run 3s", "quiet-log m2 on")
+	if !l.runUntil(l.now+int64(3*ha.DefaultRejoinAfter), func() bool { return l.State("m2") == ha.StateRebuilding }) {
+		l.failf("m2 has not begun to rejoin after %v without WAL", 3*ha.DefaultRejoinAfter)
+	}
+}
+
+func TestCauseAfterAPowerLoss(t *testing.T) {
+	l := &snapshotLab{T: t, Cluster: NewCluster(Options{Seed: 1, Members: 3, Trace: true})}
+	l.do("settle 1m", "crash all", "restart all", "settle 1m")
+	if got, want := l.Records().Reign.Cause, "server was down"; got != want {
+		l.failf("the cause is %q, want %q", got, want)
+	}
+}
+
+// TestSwitchoverCountsTheShutdown checks that the time of a switchover includes a slow shutdown, in
+// which the standbys still hear from the primary.
+func TestSwitchoverCountsTheShutdown(t *testing.T) {
+	l := &snapshotLab{T: t, Cluster: NewCluster(Options{Seed: 1, Members: 3, Trace: true})}
+	l.do("settle 1m")
+	old := l.Primary()
+	l.do("switchover")
+	l.runUntil(l.now+int64(time.Minute), func() bool { return l.State(old) == ha.StateDemoting })
+	began := l.Now()
+	l.runUntil(l.now+int64(time.Minute), func() bool { return l.Records().Reign.Released })
+	shutdown := l.Now() - began - 50*time.Millisecond // less the time to release the leader lock
+	l.do("settle 1m")
+	if took := l.member(l.Primary()).machine.Took.Phases; took.Detected < shutdown {
+		l.failf("the phases are %+v, want at least %v for the shutdown", took, shutdown)
+	}
+}

@@ -1,0 +1,75 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+func FuzzLineage(f *testing.F) {
+	f.Add(lineage{{1, "m1", 17, 2, 100, true, 0}, {3, "m-2", -5, 4, 1 << 63, false, 99}}.String())
+	f.Add(";")
+	f.Fuzz(func(t *testing.T, text string) {
+		l := parseLineage(text)
+		if again := parseLineage(l.String()); !slices.Equal(l, again) {
+			t.Errorf("%q was read as %v, and as %v after it was written", text, l, again)
+		}
+	})
+}
+
+func TestStandbyWithWALBeyondItsPrimaryRefutesTheElection(t *testing.T) {
+	saved := SavedWAL{Member: "m1", Commits: 400, FirstCommit: 120, Timeline: 2, End: 900, ForkTimeline: 2, Fork: 100, NextTimeline: 3}
+	for name, c := range map[string]struct {
+		primary Verdict
+		forced  bool
+		want    bool
+	}{
+		"the primary reported less": {Verdict{Member: "m3", Reason: ReasonEligible, Timeline: 2, LSN: 100}, false, true},
+		"an operator accepted that": {Verdict{Member: "m3", Reason: ReasonEligible, Timeline: 2, LSN: 100}, true, false},
+		"the primary was down":      {Verdict{Member: "m3", Reason: ReasonDead, Timeline: 2, LSN: 100}, false, false},
+		"the primary had the WAL":   {Verdict{Member: "m3", Reason: ReasonEligible, Timeline: 2, LSN: 900}, false, false},
+	} {
+		second := promotion(2, 2, 3, 100, LossSafe)
+		second.Former, second.Forced, second.Candidates = "m3", c.forced, append(second.Candidates, c.primary)
+		if got := refutation([]TermEntry{promotion(1, 0, 2, 10, LossSafe), second}, &saved); (got != "") != c.want {
+			t.Errorf("%s: refutation %q, want one: %v", name, got, c.want)
+		}
+	}
+}
+
+func TestHistoryShowsBothSidesOfAFork(t *testing.T) {
+	first := span{term: 1, holder: "m2", wall: 1, timeline: 2}
+	one, other := span{term: 2, holder: "m1", wall: 2, timeline: 3}, span{term: 2, holder: "m2", wall: 3, timeline: 3}
+	f := Fork{Acknowledged: true, Lineage: lineage{first, one}.String(), Rival: lineage{first, other}.String()}
+	entry := func(s span) TermEntry {
+		return TermEntry{Reign: Reign{Term: s.term, Holder: s.holder, Wall: s.wall, Loss: Loss{Kind: LossSafe}}}
+	}
+	var got []string
+	for _, e := range f.correct([]TermEntry{entry(first), entry(one)}) {
+		got = append(got, string(e.Holder)+" "+e.Loss.String())
+	}
+	if want := "m2 safe, m1 unknown, m2 unknown"; strings.Join(got, ", ") != want {
+		t.Errorf("history %q, want %q", got, want)
+	}
+}
+
+func TestStandbyRejectedForItsTimelineDoesNotSuspectThePrimary(t *testing.T) {
+	c := &Cluster{
+		Reign:   Reign{Term: 2, Holder: "m1", Promoted: true, Quorum: true, Timeline: 3},
+		Members: []Member{{Name: "m1", SessionRev: 1, Status: MemberStatus{State: StatePrimary, Writable: true}}},
+	}
+	now := Instant(time.Minute)
+	for timeline, want := range map[uint32]bool{2: false, 3: true} {
+		obs := Observation{Data: DataPresent, Running: true, Answers: true, Role: RoleStandby, Timeline: timeline, Upstream: "m1"}
+		in := &Input{Self: &Self{Name: "m2"}, View: View{Obs: obs, ObsKnown: true, ObsBegan: now}}
+		d := decider{in: in, c: c, now: now, set: Settings{}.WithDefaults(), m: Machine{State: StateStandby, Heard: 1, Asked: 2}}
+		d.absorbAsk(&Outcome{Result: ResultDone, Began: now, Admitted: true})
+		if got := d.suspect(); got != want {
+			t.Errorf("on timeline %d, after a minute without WAL and a successful login: suspects %v, want %v", timeline, got, want)
+		}
+	}
+}

@@ -1,0 +1,122 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/gausskit/gausskit/ha/dcs"
+)
+
+// This file handles a [Fork] that a comparison of lineages has found (lineage.go). No member saves
+// records until an operator has chosen a side, so the members find the conflict again after a
+// restart, and in any store that replaces this one.
+
+// opensConflict reports whether the saved records conflict with the store's in a way that the store
+// does not show yet.
+func (c *Cluster) opensConflict(saved *Cluster) bool {
+	f := &c.Recovery.Fork
+	if !c.recovering() || f.Primary == "" {
+		return c.conflictWith(saved).found
+	}
+	// The store may have had older statuses than a member on the fork has saved.
+	return !f.Acknowledged && c.onFork(saved) && saved.conflictWith(c).acknowledged
+}
+
+// forkFrom describes the store's side of a fork, for a refill from the given saved records.
+func (c *Cluster) forkFrom(saved *Cluster) Fork {
+	r, kept := &c.Reign, &saved.Reign
+	f := Fork{Primary: cmp.Or(r.lastPrimary(), r.Holder), Timeline: r.Timeline, Start: r.Start, Asynchronous: asynchronous(c.Rules)}
+	f.SameStart = r.Timeline == kept.Timeline && r.Start == kept.Start
+	if found := c.conflictWith(saved); found.found {
+		second := c.recovering() && c.Recovery.Fork.Primary != ""
+		f.Acknowledged, f.SameStart = found.acknowledged || second, f.SameStart || found.sameTimeline
+		f.Lineage, f.Rival = r.Lineage, kept.Lineage
+	}
+	return f
+}
+
+// holds reports whether saved records with the given lineage belong to the fork's side. The second
+// result is false if the lineages do not tell.
+func (f *Fork) holds(text string) (onFork, known bool) {
+	l, own := parseLineage(text), parseLineage(f.Lineage)
+	if l == nil || own == nil {
+		return false, false
+	}
+	last := l[len(l)-1]
+	inOwn, inRival := slices.Contains(own, last), slices.Contains(parseLineage(f.Rival), last)
+	return inOwn && (!inRival || last == own[len(own)-1]), inOwn || inRival
+}
+
+// conflictAlarm names the two sides of a contested fork, and the command that keeps each.
+func (c *Cluster) conflictAlarm() string {
+	f := &c.Recovery.Fork
+	var forked, others []*Member
+	for i := range c.Members {
+		switch m := &c.Members[i]; {
+		case !c.reported(m) || !c.hasDatabase(m):
+		case m.Status.Forked, f.Lineage == "" && c.forked(m):
+			forked = append(forked, m)
+		default:
+			others = append(others, m)
+		}
+	}
+	return fmt.Sprintf("the members hold two different histories, because hosts or the store were restored from a snapshot; "+
+		"both may have acknowledged writes. No primary is chosen until you run either %s, or %s. The other side saves its WAL and is then overwritten",
+		describeSide(others), describeSide(forked))
+}
+
+// describeSide returns the command that keeps the data of the given members.
+func describeSide(members []*Member) string {
+	if len(members) == 0 {
+		return `"gausskit failover --force MEMBER" with a member that has not reported yet`
+	}
+	best := slices.MaxFunc(members, func(a, b *Member) int { return a.position().compare(b.position()) })
+	return fmt.Sprintf(`"gausskit failover --force %s" to keep its data (timeline %d, up to %s)`, best.Name, best.Status.Timeline, best.Status.LSN)
+}
+
+// choseSide reports whether an operator has resolved a fork that WAL on the given timeline may belong
+// to.
+func (c *Cluster) choseSide(timeline uint32) bool {
+	rec := &c.Recovery
+	forced := rec.Fork.Primary != "" && rec.Settled >= rec.Term+forcedTermGap
+	return forced && timeline != 0 && timeline < c.timelineOf(rec.Settled)
+}
+
+// correct returns the history with the terms that either side began after a fork. Each of those
+// terms was judged without the other side's writes, so its loss is unknown.
+func (f *Fork) correct(terms []TermEntry) []TermEntry {
+	own, rival := parseLineage(f.Lineage).since(parseLineage(f.Rival))
+	if own == nil {
+		return terms
+	}
+	doubted := own[1:]
+	if f.Acknowledged {
+		doubted = slices.Concat(doubted, rival[1:])
+	}
+	for _, s := range doubted {
+		i := slices.IndexFunc(terms, func(e TermEntry) bool { return e.Term == s.term && e.Wall == s.wall })
+		if i >= 0 {
+			terms[i].Loss.Kind = LossUnknown
+			continue
+		}
+		r := Reign{Term: s.term, Holder: s.holder, Promoted: true, Timeline: s.timeline, Start: s.start, Wall: s.wall}
+		r.Cause, r.Why = causeFailover, "recorded in another copy of the store"
+		terms = append(terms, TermEntry{Reign: r, LSN: s.start})
+	}
+	slices.SortStableFunc(terms, func(a, b TermEntry) int { return cmp.Compare(a.Term, b.Term) })
+	return terms
+}
+
+// loadState reads the cluster's current records.
+func (k Keys) loadState(ctx context.Context, store dcs.Store) (*Cluster, error) {
+	snapshot, err := store.Load(ctx, k.State())
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the cluster's state: %w", err)
+	}
+	return k.Decode(snapshot)
+}
