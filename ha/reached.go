@@ -35,7 +35,9 @@ func (d *decider) noteReached() {
 	if me := d.c.Member(d.in.Self.Name); *was == (Reached{}) && me != nil && me.Status.Instance != d.in.Self.Instance && me.Status.Short != 0 {
 		*was = Reached{Timeline: me.Status.Timeline, LSN: me.Status.Short, Short: true, Elected: me.Status.ShortVotes, Void: d.c.Reign.Void} // detected by an earlier run of this manager
 	}
-	d.recallReached()
+	if *was == (Reached{}) {
+		*was = d.publishedReached()
+	}
 	switch {
 	case !d.fresh(), was.Elected && d.m.State != StatePrimary && was.stillShort(o):
 	case d.m.State == StateRebuilding, o.Data != DataPresent, o.Role == RolePrimary && (o.Running || !d.recalls()):
@@ -60,17 +62,18 @@ func (d *decider) short() LSN {
 	return d.shortAsPrimary()
 }
 
-// recallReached starts from the position that an earlier run of this manager published. A host that
+// publishedReached returns the position that an earlier run of this manager published. A host that
 // was restored from a snapshot has no other memory of the WAL that it had.
-func (d *decider) recallReached() {
+func (d *decider) publishedReached() Reached {
 	me := d.c.Member(d.in.Self.Name)
-	if d.m.Reached != (Reached{}) || d.m.State != StateStarting || me == nil || !d.c.numbered() {
-		return
+	if d.m.State != StateStarting || me == nil || !d.c.numbered() {
+		return Reached{}
 	}
-	if s := &me.Status; s.State != StateRebuilding && !s.Reinit && s.Instance != d.in.Self.Instance {
-		at := d.c.replayed(me)
-		d.m.Reached = Reached{Timeline: at.timeline, LSN: at.lsn}
+	if s := &me.Status; s.State == StateRebuilding || s.Reinit || s.Instance == d.in.Self.Instance {
+		return Reached{}
 	}
+	at := d.c.replayed(me)
+	return Reached{Timeline: at.timeline, LSN: at.lsn}
 }
 
 // replayed returns the furthest position that a member's status shows it to have replayed as a

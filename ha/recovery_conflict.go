@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// This file handles a [Fork] that a comparison of lineages has found (lineage.go). No member saves
+// This file handles a [Fork] that a comparison of lineages has found (recovery_lineage.go). No member saves
 // records until an operator has chosen a side, so the members find the conflict again after a
 // restart, and in any store that replaces this one.
 
@@ -75,7 +75,12 @@ func describeSide(members []*Member) string {
 	if len(members) == 0 {
 		return `"gausskit failover --force MEMBER" with a member that has not reported yet`
 	}
-	best := slices.MaxFunc(members, func(a, b *Member) int { return a.position().compare(b.position()) })
+	best := members[0]
+	for _, m := range members {
+		if m.position().compare(best.position()) > 0 {
+			best = m
+		}
+	}
 	return fmt.Sprintf(`"gausskit failover --force %s" to keep its data (timeline %d, up to %s)`, best.Name, best.Status.Timeline, best.Status.LSN)
 }
 

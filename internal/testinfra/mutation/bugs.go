@@ -151,7 +151,7 @@ func roleBugs() []Mutation { // long: a table
 		},
 		{
 			Name: "position of a torn log believed", First: 277, Theme: sync, Mode: "lease", Breaks: []string{"recovery", "durability", "verdict", "asynchronous loss"},
-			Edits: []Edit{{"ha/frame_status.go",
+			Edits: []Edit{{"ha/reached.go",
 				"(o.responds() && !o.Recovering) || (!o.Running && o.Clean)",
 				"(o.responds() && !o.Recovering) || !o.Running"}, {"ha/grant_promote.go",
 				"\tif d.mustStartForElection() && d.engineReady() {",
@@ -217,7 +217,7 @@ func roleBugs() []Mutation { // long: a table
 		{
 			Name: "promise without having turned away", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q3", "durability"},
 			Edits: []Edit{{"ha/frame_store.go",
-				"\thasNoUpstream := o.Upstream == \"\" && !o.Streaming\n\treturn d.m.Detached && o.Running && o.Role == RoleStandby && hasNoUpstream",
+				"\treturn d.m.Detached && o.Running && o.Role == RoleStandby && hasNoUpstream",
 				`	return o.Running`}},
 		},
 		{
@@ -272,7 +272,7 @@ func roleBugs() []Mutation { // long: a table
 		},
 		{
 			Name: "position published before the own log is read", First: 458, Theme: sync, Mode: "lease", Breaks: []string{"durability", "asynchronous loss", "verdict"},
-			Edits: []Edit{{"ha/frame_status.go", "(o.responds() && !o.Recovering) ||", "o.responds() ||"}},
+			Edits: []Edit{{"ha/reached.go", "(o.responds() && !o.Recovering) ||", "o.responds() ||"}},
 		},
 		{
 			Name: "free grant taken for the end of a quorum reign", Theme: cut, Mode: "quorum", Breaks: []string{"N3", "Q1", "Q3", "Q5", "durability", "busy"},

@@ -72,7 +72,7 @@ func lateBugs() []Mutation {
 		},
 		{
 			Name: "server that came back with less log counted on", Play: "Q5-server-that-lost-log-is-not-counted-on", Breaks: []string{"durability"},
-			Edits: []Edit{{"ha/reached.go", "	return d.short() != 0 && confirming", "	return d.short() == 1 && confirming"}},
+			Edits: []Edit{{"ha/reached.go", "	return d.short() != 0 && matters", "	return d.short() == 1 && matters"}},
 		},
 		{
 			Name: "new run of a primary's manager does not wait for the one before", First: 6200007014, Theme: int(hatest.ThemeOf(6200007014)), Breaks: []string{"W3"},

@@ -199,6 +199,7 @@ func (c *Cluster) conflictWith(saved *Cluster) conflict {
 	}
 	resumes := func(l lineage) bool { return l[1].timeline == l[0].timeline }
 	twins := parted && stored[1].timeline == kept[1].timeline && (resumes(stored) || stored[1].start == kept[1].start)
-	out.sameTimeline = twins || (storeRefuted && resumes(stored)) || (savedRefuted && resumes(kept))
+	overwrites := (storeRefuted && resumes(stored)) || (savedRefuted && resumes(kept))
+	out.sameTimeline = twins || overwrites
 	return out
 }
