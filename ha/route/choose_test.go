@@ -105,6 +105,22 @@ func TestReadsRotateDrainAndFallBack(t *testing.T) {
 	})
 }
 
+func TestReadsOnThePrimaryOutliveTheFallback(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := offline(t, Config{ReadFromPrimary: true})
+		r.play("a1a+p b! c!")
+		primary, _ := r.pick(Read)
+		r.play("b1a+r")
+		<-time.After(2 * drainTime)
+		if r.play("b1a+r"); primary.Current() || primary.life.Err() != nil {
+			t.Errorf("with a standby, the primary is current: %v, and its sessions ended with %v; want false and nil", primary.Current(), primary.life.Err())
+		}
+		if r.play("b2b+p"); primary.life.Err() == nil {
+			t.Error("the sessions on the former primary are still open")
+		}
+	})
+}
+
 func TestMemberAddresses(t *testing.T) {
 	for given, want := range map[Member]Member{
 		{"db1", ""}:                      {"db1:5432", "http://db1:8008"},

@@ -38,8 +38,9 @@ type Config struct {
 	// ReadFromPrimary sends reads to the primary while no standby qualifies. Otherwise they wait.
 	ReadFromPrimary bool
 	// TCPTimeout closes a connection whose peer has acknowledged neither data nor keepalives for this
-	// long. A failover does not wait for this timeout. On Linux the timeout also expires when a
-	// server reads nothing for this long while the client has filled the socket's buffer.
+	// long. A failover does not wait for this timeout. A server that acknowledges packets keeps its
+	// connection, even if it reads nothing. If it then dies, Linux before 6.15 can take up to four
+	// minutes to detect that. Other systems apply the timeout only to keepalives.
 	TCPTimeout time.Duration
 	// Changed, if set, is called when the primary or the set of standbys changes. It must return
 	// quickly and must not call the router.

@@ -221,7 +221,8 @@ func (r *Router) retire() {
 			t.draining.Store(nil)
 		default:
 			t.draining.CompareAndSwap(nil, new(time.Now()))
-			expired = time.Since(*t.draining.Load()) >= drainTime
+			mayServeReads := r.cfg.ReadFromPrimary && key.member == r.choice.holder
+			expired = !mayServeReads && time.Since(*t.draining.Load()) >= drainTime
 		}
 		if expired {
 			t.end(ErrMoved)

@@ -14,7 +14,7 @@ import (
 
 // Target is a member that the router has chosen for either writes or reads. Write connections to it
 // are closed as soon as another member is elected. Read connections are closed 30 seconds after the
-// member stops being eligible for reads.
+// member stops being eligible for reads, unless it is the primary and [Config].ReadFromPrimary is set.
 type Target struct {
 	Address string // host:port of the database server
 
@@ -30,9 +30,9 @@ func (t *Target) Current() bool { return t.life.Err() == nil && t.draining.Load(
 // DialFunc opens a connection, like [net.Dialer.DialContext].
 type DialFunc func(ctx context.Context, network, address string) (net.Conn, error)
 
-// Dial makes one attempt to connect to the target. It enables keepalives and, on Linux,
-// TCP_USER_TIMEOUT. If the member loses its role before the connection is established, the error
-// matches [ErrMoved].
+// Dial makes one attempt to connect to the target. The connection is closed if the server stops
+// responding; see [Config].TCPTimeout. If the member loses its role, the error of Dial, or of a later
+// read or write, matches [ErrMoved].
 func (t *Target) Dial(ctx context.Context, dial DialFunc) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, t.timeout)
 	defer cancel()
@@ -47,48 +47,11 @@ func (t *Target) Dial(ctx context.Context, dial DialFunc) (net.Conn, error) {
 	case err != nil:
 		return nil, err
 	}
-	if tcp, ok := socket.(*net.TCPConn); ok {
-		// Keepalives detect a dead server while the client waits for a response. TCP_USER_TIMEOUT
-		// detects one while the client is sending.
-		const probes = 4
-		every := max(t.timeout/(probes+1), time.Second)
-		err := errors.Join(tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: every, Interval: every, Count: probes}), setUserTimeout(tcp, t.timeout))
-		if err != nil {
-			return nil, fmt.Errorf("route: cannot set the timeouts of the connection to %s: %w", t.Address, errors.Join(err, socket.Close()))
-		}
+	c, err := newConn(socket, t)
+	if err != nil {
+		return nil, fmt.Errorf("route: cannot set the timeouts of the connection to %s: %w", t.Address, errors.Join(err, socket.Close()))
 	}
-	return &conn{socket, context.AfterFunc(t.life, func() { abort(socket) })}, nil
-}
-
-// abort closes a connection and discards its unsent data, which must not reach the server later.
-func abort(socket net.Conn) {
-	if tcp, ok := socket.(*net.TCPConn); ok {
-		_ = tcp.SetLinger(0) // fails only if it is already closed
-	}
-	_ = socket.Close() // likewise
-}
-
-// conn is a connection that is closed when its target expires.
-type conn struct {
-	net.Conn
-	release func() bool
-}
-
-// Close closes the connection.
-func (c *conn) Close() error {
-	c.release()
-	return c.Conn.Close()
-}
-
-// NetConn returns the underlying connection.
-func (c *conn) NetConn() net.Conn { return c.Conn }
-
-// CloseWrite shuts down the sending side, if the underlying connection supports that.
-func (c *conn) CloseWrite() error {
-	if half, ok := c.Conn.(interface{ CloseWrite() error }); ok {
-		return half.CloseWrite()
-	}
-	return errors.ErrUnsupported
+	return c, nil
 }
 
 // Dial connects to a member for the given purpose. It waits until a suitable member is available,
