@@ -6,6 +6,7 @@ package client_test
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/jackc/pgx/v5/stdlib"
 
 	"github.com/gausskit/gausskit/ha/client"
@@ -48,8 +50,17 @@ type lossyConn struct {
 	commits chan fate
 }
 
+// isCommit reports whether a request ends with COMMIT: as text, or as the prepared statement whose
+// name pgx derives from that text.
+func isCommit(request []byte) bool {
+	digest := sha256.Sum256([]byte("commit"))
+	executes := bytes.HasSuffix(request, []byte("E\x00\x00\x00\x09\x00\x00\x00\x00\x00S\x00\x00\x00\x04"))
+	names := bytes.Contains(request, fmt.Appendf(nil, "%x", digest[:8])) || bytes.Contains(request, []byte("\x00commit\x00"))
+	return bytes.HasSuffix(request, []byte("commit\x00")) || executes && names
+}
+
 func (c lossyConn) Write(b []byte) (int, error) {
-	if !bytes.HasSuffix(b, []byte("commit\x00")) || len(c.commits) == 0 {
+	if !isCommit(b) || len(c.commits) == 0 {
 		return c.Conn.Write(b)
 	}
 	if <-c.commits == responseLost {
@@ -58,9 +69,9 @@ func (c lossyConn) Write(b []byte) (int, error) {
 	return len(b), c.Conn.Close()
 }
 
-func newLab(t *testing.T) *lab {
+func newLab(t *testing.T, settings ...string) *lab {
 	t.Parallel()
-	servers := pgtest.New(t)
+	servers := pgtest.New(t, settings...)
 	servers.Primary.SQL("CREATE TABLE t (n int)")
 	l := &lab{T: t, primary: servers.Primary, standby: servers.Standby("s", servers.Primary), commits: make(chan fate, 2)}
 	for i, name := range []string{"p", "s"} {
@@ -77,21 +88,29 @@ func (l *lab) must(err error) {
 	}
 }
 
-func (l *lab) open(opts client.Options) *client.Cluster { return l.openWith(pgtest.Password, opts) }
-
-func (l *lab) openWith(password string, opts client.Options) *client.Cluster {
+// open opens a client as the superuser, after applying the changes to its configuration.
+func (l *lab) open(opts client.Options, changes ...func(*pgxpool.Config)) *client.Cluster {
 	cfg, err := gausspgx.ParsePoolConfig(fmt.Sprintf("postgres://%s@%s,%s/postgres?target_session_attrs=read-write", pgtest.User, l.primary.Address, l.standby.Address))
 	l.must(err)
-	cfg.ConnConfig.Password = password
+	cfg.ConnConfig.Password = pgtest.Password
 	cfg.ConnConfig.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
 		c, err := new(net.Dialer).DialContext(ctx, network, address)
 		return lossyConn{c, l.commits}, err
 	}
-	opts.Managers = []string{l.managers[0].URL, l.managers[1].URL}
+	for _, change := range changes {
+		change(cfg)
+	}
+	if opts.Managers == nil {
+		opts.Managers = []string{l.managers[0].URL, l.managers[1].URL}
+	}
 	db, err := client.OpenConfig(cfg, opts)
 	l.must(err)
 	l.Cleanup(db.Close)
 	return db
+}
+
+func login(user, password string) func(*pgxpool.Config) {
+	return func(cfg *pgxpool.Config) { cfg.ConnConfig.User, cfg.ConnConfig.Password = user, password }
 }
 
 // insert inserts n in the background.
@@ -249,7 +268,7 @@ func TestOnlyTransientErrorsAreRetried(t *testing.T) {
 			t.Errorf("%s: %v after %d runs", name, err, runs)
 		}
 	}
-	err := <-l.insert(ctx, l.openWith("wrong", client.Options{Wait: time.Hour}), 1)
+	err := <-l.insert(ctx, l.open(client.Options{Wait: time.Hour}, login(pgtest.User, "wrong")), 1)
 	if server, ok := errors.AsType[*pgconn.PgError](err); !ok || server.Code != "28P01" {
 		t.Errorf("wrong password: %v", err)
 	}
@@ -262,6 +281,9 @@ func TestPoolsFollowTheRoles(t *testing.T) {
 	defer writes.Close()
 	defer reads.Close()
 	for term, roles := range []string{"ps", "sp"} {
+		if term == 1 {
+			l.standby.SQL("SELECT pg_promote()")
+		}
 		for _, m := range l.managers {
 			m.Set(uint64(term+1), roles[:1])
 		}

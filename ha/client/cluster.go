@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -49,6 +50,13 @@ type Options struct {
 	// Table is the table for the tokens of [Cluster.InTx], optionally with its schema. It is created
 	// on first use.
 	Table pgx.Identifier
+	// MaxAttempts limits how often one call of [Cluster.InTx] runs its function. 0 means that only
+	// Wait limits the attempts.
+	MaxAttempts int
+	// OnRetry, if set, is called before [Cluster.InTx] tries to run its function again. It receives the
+	// call's context, the number of the next attempt (2 for the first retry), and the error of the
+	// previous one. Concurrent calls of InTx call it concurrently.
+	OnRetry func(ctx context.Context, attempt int, cause error)
 }
 
 // Cluster holds the connection pools for one database. It is safe for concurrent use.
@@ -56,6 +64,10 @@ type Cluster struct {
 	router            *route.Router
 	primary, standbys *pgxpool.Pool
 	wait              time.Duration
+	maxAttempts       int
+	onRetry           func(context.Context, int, error)
+	members           []route.Member
+	mismatch          atomic.Pointer[mismatch] // set while the reported primary is known to be a standby
 	tokens            *tokens
 	close             func()
 }
@@ -81,7 +93,7 @@ func OpenConfig(cfg *pgxpool.Config, opts Options) (*Cluster, error) {
 	if err != nil {
 		return nil, fmt.Errorf("client: open: %w", err)
 	}
-	c := &Cluster{wait: cmp.Or(opts.Wait, DefaultWait)}
+	c := &Cluster{wait: cmp.Or(opts.Wait, DefaultWait), maxAttempts: opts.MaxAttempts, onRetry: opts.OnRetry, members: members}
 	c.router, err = route.New(route.Config{Members: members, TLS: opts.ManagerTLS, MaxLag: opts.MaxLag, ReadFromPrimary: opts.ReadFromPrimary, TCPTimeout: opts.TCPTimeout})
 	if err != nil {
 		return nil, fmt.Errorf("client: open: %w", err)
@@ -95,7 +107,7 @@ func OpenConfig(cfg *pgxpool.Config, opts Options) (*Cluster, error) {
 		c.router.Close()
 		return nil, fmt.Errorf("client: open: %w", err)
 	}
-	c.tokens = newTokens(c.primary, opts.Table)
+	c.tokens = newTokens(c.primary, opts.Table, c.wait)
 	c.close = sync.OnceFunc(func() {
 		c.tokens.close()
 		c.primary.Close()
@@ -117,6 +129,15 @@ func (o *Options) members(cfg *pgconn.Config) (members []route.Member, err error
 	}
 	if o.Wait < 0 {
 		err = fmt.Errorf("option Wait: %v is negative", o.Wait)
+	}
+	if o.MaxAttempts < 0 {
+		err = errors.Join(err, fmt.Errorf("option MaxAttempts: %d is negative", o.MaxAttempts))
+	}
+	// pgx would send these libpq options to the server, which rejects every connection.
+	for _, name := range []string{"keepalives", "keepalives_idle", "keepalives_interval", "keepalives_count"} {
+		if _, found := cfg.RuntimeParams[name]; found {
+			err = errors.Join(err, fmt.Errorf("connection parameter %s is specific to libpq; remove it, and use Options.TCPTimeout instead", name))
+		}
 	}
 	if len(o.Managers) != 0 && len(o.Managers) != len(members) {
 		return nil, errors.Join(err, fmt.Errorf("option Managers: got %d addresses for %d hosts", len(o.Managers), len(members)))
@@ -143,10 +164,17 @@ func address(host *pgconn.FallbackConfig) string {
 func (c *Cluster) Primary() *pgxpool.Pool { return c.primary }
 
 // Standbys returns the pool for reads. Its connections are spread over the standbys that qualify.
+// A standby may not have replayed the caller's latest commit yet; see [Cluster.AcquireCaughtUp].
 func (c *Cluster) Standbys() *pgxpool.Pool { return c.standbys }
 
 // Status returns the current primary and standbys, or the reason why there is no primary.
-func (c *Cluster) Status() route.Status { return c.router.Status() }
+func (c *Cluster) Status() route.Status {
+	s := c.router.Status()
+	if m := c.mismatch.Load(); m != nil && m.target.Current() && m.target.Address == s.Primary {
+		s.Primary, s.Problem = "", m.err.Error()
+	}
+	return s
+}
 
 // Close closes both pools. It waits until all acquired connections have been released.
 func (c *Cluster) Close() { c.close() }

@@ -17,10 +17,11 @@
 //
 // # Interrupted commits
 //
-// [Cluster.InTx] inserts a unique token into a table as part of each transaction. If COMMIT gets no
-// response, InTx inserts the token again on the current primary. That statement waits for the first
-// transaction if it is still running, and fails with a conflict only if the first transaction has
-// committed. In both cases InTx then makes another commit, so that the outcome has reached the
+// [Cluster.InTx] inserts a unique token into a table as the last statement of each transaction, in
+// the same round trip as COMMIT. If the response is missing or does not prove the outcome, InTx
+// inserts the token again on the current primary. That statement waits for the first transaction if it
+// has written the token, prevents its commit if it has not, and fails with a conflict only if it has
+// committed. In each case InTx then makes another commit, so that the outcome has reached the
 // synchronous standbys before it is reported. Transaction IDs cannot replace the token, because
 // servers reuse them after a crash or a failover.
 package client

@@ -7,13 +7,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"slices"
+	"strings"
 	"sync/atomic"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgconn/ctxwatch"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/gausskit/gausskit/ha/route"
@@ -24,6 +25,14 @@ type session struct {
 	target     *route.Target
 	committing atomic.Bool // COMMIT has been sent, and the response has not arrived yet
 	warned     atomic.Bool // the server has sent a warning since the last commit began
+	abandoned  atomic.Bool // a statement's context has ended since the transaction began
+	timedOut   atomic.Bool // the server has ended the session because its transaction took too long
+
+	// Only the current user of the connection accesses these fields.
+	postgres bool        // the server is PostgreSQL, not openGauss
+	prepares bool        // the connection uses named prepared statements
+	inspects bool        // commits skip the guard and inspect the transaction first
+	table    *tokenTable // nil until it has been looked up
 }
 
 // sessionKey is the key of the session in the connection's custom data.
@@ -51,7 +60,7 @@ func (c *Cluster) newPool(base *pgxpool.Config, purpose route.Purpose) (*pgxpool
 				return err
 			}
 		}
-		return c.connect(ctx, &conn.Config, purpose)
+		return c.connect(ctx, conn, purpose)
 	}
 	cfg.PrepareConn = func(ctx context.Context, conn *pgx.Conn) (bool, error) {
 		switch {
@@ -65,10 +74,11 @@ func (c *Cluster) newPool(base *pgxpool.Config, purpose route.Purpose) (*pgxpool
 	return pgxpool.NewWithConfig(context.Background(), cfg)
 }
 
-// connect opens the socket for a new connection, and configures cfg to use that socket. The chosen
+// connect opens the socket for a new connection, and configures pgx to use that socket. The chosen
 // member may change while connect waits, so connect must run before pgx chooses the host's TLS
 // settings.
-func (c *Cluster) connect(ctx context.Context, cfg *pgconn.Config, purpose route.Purpose) error {
+func (c *Cluster) connect(ctx context.Context, config *pgx.ConnConfig, purpose route.Purpose) error {
+	cfg := &config.Config
 	ctx, cancel := context.WithTimeout(ctx, c.wait)
 	defer cancel()
 	socket, target, err := c.router.Dial(ctx, purpose, route.DialFunc(cfg.DialFunc))
@@ -81,14 +91,29 @@ func (c *Cluster) connect(ctx context.Context, cfg *pgconn.Config, purpose route
 	}
 	cfg.Host, cfg.Port, cfg.TLSConfig, cfg.Fallbacks = attempts[0].Host, attempts[0].Port, attempts[0].TLSConfig, attempts[1:]
 	cfg.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
-	(&session{target: target}).attach(cfg, socket)
+	s, afterConnect := &session{target: target}, cfg.AfterConnect
+	s.attach(cfg, socket)
+	s.watchEnd(cfg)
+	cfg.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
+		conn.CustomData()[sessionKey] = s
+		s.describe(conn, config.DefaultQueryExecMode)
+		if purpose == route.Write {
+			if err := c.checkPrimary(ctx, conn, target); err != nil {
+				return err
+			}
+		}
+		if afterConnect != nil {
+			return afterConnect(ctx, conn)
+		}
+		return nil
+	}
 	return nil
 }
 
 // attach adds the session's hooks to the configuration of one connection. The first connection
 // attempt uses the given socket.
 func (s *session) attach(cfg *pgconn.Config, socket net.Conn) {
-	dial, afterConnect, onNotice := route.DialFunc(cfg.DialFunc), cfg.AfterConnect, cfg.OnNotice
+	dial, onNotice := route.DialFunc(cfg.DialFunc), cfg.OnNotice
 	var used atomic.Bool
 	cfg.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) {
 		if !used.Swap(true) {
@@ -101,12 +126,6 @@ func (s *session) attach(cfg *pgconn.Config, socket net.Conn) {
 		}
 		return s.target.Dial(ctx, dial)
 	}
-	cfg.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
-		if conn.CustomData()[sessionKey] = s; afterConnect != nil {
-			return afterConnect(ctx, conn)
-		}
-		return nil
-	}
 	cfg.OnNotice = func(conn *pgconn.PgConn, n *pgconn.Notice) {
 		if n.Code == codeWarning || n.Code == codeAdminShutdown || cmp.Or(n.SeverityUnlocalized, n.Severity) == "WARNING" {
 			s.warned.Store(true)
@@ -117,22 +136,49 @@ func (s *session) attach(cfg *pgconn.Config, socket net.Conn) {
 	}
 }
 
-// errUnconfirmed means that a commit has an unknown outcome: it may be kept or lost.
-var errUnconfirmed = errors.New("the commit was not confirmed")
+// watchEnd adds the hooks that record why the session ends.
+func (s *session) watchEnd(cfg *pgconn.Config) {
+	onError, buildHandler := cfg.OnPgError, cfg.BuildContextWatcherHandler
+	cfg.OnPgError = func(conn *pgconn.PgConn, err *pgconn.PgError) bool {
+		if err.Code == codeIdleInTransaction || err.Code == codeTransactionTimeout {
+			s.timedOut.Store(true)
+		}
+		return onError == nil || onError(conn, err)
+	}
+	cfg.BuildContextWatcherHandler = func(conn *pgconn.PgConn) ctxwatch.Handler {
+		return contextHandler{buildHandler(conn), s}
+	}
+}
 
-// commit commits a transaction. The error matches errUnconfirmed unless the outcome is certain.
-func commit(ctx context.Context, tx pgx.Tx) error {
-	conn := tx.Conn()
-	s := sessionOf(conn)
+// contextHandler records that a statement's context has ended.
+type contextHandler struct {
+	ctxwatch.Handler
+	session *session
+}
+
+// HandleCancel implements [ctxwatch.Handler].
+func (h contextHandler) HandleCancel(ctx context.Context) {
+	h.session.abandoned.Store(true)
+	h.Handler.HandleCancel(ctx)
+}
+
+// duringCommit calls a function that commits, and blocks cancel requests until the server responds.
+func (s *session) duringCommit(conn *pgx.Conn, commit func() error) error {
 	s.warned.Store(false)
 	s.committing.Store(true)
-	err := tx.Commit(ctx)
-	if err != nil && conn.IsClosed() {
-		return fmt.Errorf("%w: %w", errUnconfirmed, err)
-	}
-	s.committing.Store(false)
-	if err == nil && s.warned.Load() { // a canceled wait for the standbys is reported only as a warning
-		return fmt.Errorf("%w: the server sent a warning", errUnconfirmed)
+	err := commit()
+	if !conn.IsClosed() {
+		s.committing.Store(false)
 	}
 	return err
+}
+
+// describe records what the server supports and how the connection sends statements.
+func (s *session) describe(conn *pgconn.PgConn, mode pgx.QueryExecMode) {
+	// openGauss reports version 9.2.
+	s.postgres = !strings.HasPrefix(conn.ParameterStatus("server_version"), "9.")
+	s.prepares = mode == pgx.QueryExecModeCacheStatement
+	// In these modes the server analyzes the token's INSERT before the guard has run.
+	describesFirst := mode == pgx.QueryExecModeCacheDescribe || mode == pgx.QueryExecModeDescribeExec
+	s.inspects = describesFirst || !s.postgres
 }

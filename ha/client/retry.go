@@ -19,21 +19,31 @@ import (
 	"github.com/gausskit/gausskit/ha/route"
 )
 
-// SQLSTATE codes.
+// SQLSTATE codes and classes.
 const (
-	codeWarning         = "01000"
-	codeUniqueViolation = "23505"
-	codeReadOnly        = "25006"
-	codeSerialization   = "40001"
-	codeDeadlock        = "40P01"
-	codeDuplicateObject = "42710"
-	codeUndefinedTable  = "42P01"
-	codeDuplicateTable  = "42P07"
-	codeTooManyClients  = "53300"
-	codeAdminShutdown   = "57P01"
-	codeCrashShutdown   = "57P02"
-	codeCannotConnect   = "57P03"
-	codeIdleTimeout     = "57P05"
+	codeWarning            = "01000"
+	codeInvalidText        = "22P02"
+	codeNotNull            = "23502"
+	codeUniqueViolation    = "23505"
+	codeReadOnly           = "25006"
+	codeIdleInTransaction  = "25P03"
+	codeTransactionTimeout = "25P04"
+	codeSerialization      = "40001"
+	codeDeadlock           = "40P01"
+	codeNoPrivilege        = "42501"
+	codeDuplicateObject    = "42710"
+	codeUndefinedTable     = "42P01"
+	codeDuplicateTable     = "42P07"
+	codeTooManyClients     = "53300"
+	codeLockTimeout        = "55P03"
+	codeCanceled           = "57014"
+	codeAdminShutdown      = "57P01"
+	codeCrashShutdown      = "57P02"
+	codeCannotConnect      = "57P03"
+	codeIdleTimeout        = "57P05"
+
+	classConstraint = "23"
+	classProcedure  = "P0"
 )
 
 func hasCode(err error, codes ...string) bool {
@@ -47,6 +57,13 @@ type transient struct{ error }
 // Unwrap returns the error.
 func (t transient) Unwrap() error { return t.error }
 
+func transientIf(again bool, err error) error {
+	if again {
+		return transient{err}
+	}
+	return err
+}
+
 // classifyConnect marks the errors of an unreachable, starting or stopping server as transient. A
 // rejected login is final, because openGauss locks an account after repeated failures.
 func classifyConnect(err error) error {
@@ -58,7 +75,7 @@ func classifyConnect(err error) error {
 		return transient{err}
 	case rejected, is(route.ErrUnavailable), is(gausspgx.ErrWrongPassword):
 		return err
-	case network, slices.ContainsFunc([]error{route.ErrMoved, gausspgx.ErrCut, pgconn.ErrConnClosed, io.EOF, io.ErrUnexpectedEOF}, is):
+	case network, slices.ContainsFunc([]error{errStandby, route.ErrMoved, gausspgx.ErrCut, pgconn.ErrConnClosed, io.EOF, io.ErrUnexpectedEOF}, is):
 		return transient{err}
 	}
 	return err
@@ -79,14 +96,14 @@ func (c *Cluster) retry(ctx context.Context, attempt func() error) error {
 		}
 		failing := time.Since(first)
 		if failing >= c.wait {
-			return fmt.Errorf("client: the transaction still fails after %v: %w", c.wait, failure.error)
+			return fmt.Errorf("client: the operation still fails after %v: %w", c.wait, failure.error)
 		}
 		// The pause grows with the length of the outage, so it delays recovery only by a fraction of
 		// that length.
 		select {
 		case <-time.After(rand.N(min(2*time.Millisecond+failing/8, longestPause))):
 		case <-ctx.Done():
-			return fmt.Errorf("client: transaction: %w; last error: %w", ctx.Err(), failure.error)
+			return fmt.Errorf("client: %w; last error: %w", ctx.Err(), failure.error)
 		}
 	}
 }

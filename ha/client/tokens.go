@@ -4,10 +4,11 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -39,8 +40,8 @@ type token struct {
 	table int64
 }
 
-func newToken(now time.Time) *token {
-	return &token{id: now.UTC().Format(tokenTime) + "-" + rand.Text()[:tokenRandom]}
+func newToken(now time.Time, table int64) *token {
+	return &token{now.UTC().Format(tokenTime) + "-" + rand.Text()[:tokenRandom], table}
 }
 
 // String returns the text that parseToken reads.
@@ -54,6 +55,8 @@ func parseToken(text string, now time.Time) (*token, error) {
 	created, timeErr := time.Parse(tokenTime, stamp)
 	table, err := strconv.ParseInt(oid, 10, 64)
 	switch {
+	case text == "":
+		return nil, errors.New("the transaction has no token, so only the application's data can show its outcome")
 	case timeErr != nil || err != nil || table <= 0 || len(random) != tokenRandom:
 		return nil, fmt.Errorf("%.80q is not a transaction token", text)
 	case now.Sub(created) > resolvableFor:
@@ -66,21 +69,23 @@ func parseToken(text string, now time.Time) (*token, error) {
 // has been reported.
 type tokens struct {
 	pool    *pgxpool.Pool
-	table   string // quoted
+	table   pgx.Identifier
+	wait    time.Duration
 	stop    context.CancelFunc
 	sweeper sync.WaitGroup
-	expired time.Time // when old rows were last deleted; owned by the sweeper
+	expired map[string]time.Time // when old rows were last deleted from each table; owned by the sweeper
 
 	mu        sync.Mutex
-	discarded []string
+	discarded map[owner][]string
+	queued    int // the number of discarded tokens
 }
 
-func newTokens(pool *pgxpool.Pool, table pgx.Identifier) *tokens {
+func newTokens(pool *pgxpool.Pool, table pgx.Identifier, wait time.Duration) *tokens {
 	if len(table) == 0 {
 		table = pgx.Identifier{DefaultTable}
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	t := &tokens{pool: pool, table: table.Sanitize(), stop: stop}
+	t := &tokens{pool: pool, table: slices.Clone(table), wait: wait, stop: stop, expired: map[string]time.Time{}, discarded: map[owner][]string{}}
 	t.sweeper.Go(func() {
 		for tick := time.Tick(sweepInterval); ; t.sweep(ctx) {
 			select {
@@ -102,73 +107,41 @@ func (t *tokens) close() {
 	t.sweep(ctx)
 }
 
-func (t *tokens) create(ctx context.Context, tx pgx.Tx) error {
-	statement := "CREATE TABLE IF NOT EXISTS " + t.table + " (token varchar(64) PRIMARY KEY, applied boolean NOT NULL, created timestamptz NOT NULL DEFAULT now())"
-	if _, err := tx.Exec(ctx, statement); err != nil {
-		return fmt.Errorf("client: cannot create the table for transaction tokens (%s): %w", statement, err)
-	}
-	return nil
-}
-
-// insert adds a token. If applied is false, the row records that the transaction did not commit.
-func (t *tokens) insert(ctx context.Context, tx pgx.Tx, of *token, applied bool) error {
-	_, err := t.write(ctx, tx, of, fmt.Sprintf("INSERT INTO %s (token, applied) VALUES ($1, %t)", t.table, applied))
-	return err
-}
-
-// confirm returns the outcome stored in a token's row. It updates the row instead of just reading
-// it, so that committing tx waits until the standbys have the row.
-func (t *tokens) confirm(ctx context.Context, tx pgx.Tx, of *token) (applied bool, err error) {
-	return t.write(ctx, tx, of, "UPDATE "+t.table+" SET created = now() WHERE token = $1")
-}
-
-// write runs a statement on a token's row. It also enables warnings for the rest of the
-// transaction, because the server reports a canceled wait for the standbys only as a warning.
-func (t *tokens) write(ctx context.Context, tx pgx.Tx, of *token, statement string) (applied bool, err error) {
-	const returning = ` RETURNING applied, tableoid::bigint,
-		CASE WHEN current_setting('client_min_messages') = 'error' THEN set_config('client_min_messages', 'warning', true) END`
-	var table int64
-	if err := tx.QueryRow(ctx, statement+returning, of.id).Scan(&applied, &table, nil); err != nil {
-		return false, fmt.Errorf("client: cannot write a token to %s: %w", t.table, err)
-	}
-	if of.table = cmp.Or(of.table, table); of.table != table {
-		return false, fmt.Errorf("client: the transaction used the table with OID %d, but %s has OID %d in this session; use a schema-qualified name in Options.Table", of.table, t.table, table)
-	}
-	return applied, nil
-}
-
 // discard schedules tokens for deletion.
-func (t *tokens) discard(tokens ...string) {
+func (t *tokens) discard(in owner, tokens ...string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(t.discarded) < maxDiscarded {
-		t.discarded = append(t.discarded, tokens...)
+	if t.queued < maxDiscarded {
+		t.discarded[in] = append(t.discarded[in], tokens...)
+		t.queued += len(tokens)
 	}
 }
 
 // sweep deletes the discarded tokens, and occasionally the old ones that other clients left behind.
 func (t *tokens) sweep(ctx context.Context) {
 	t.mu.Lock()
-	batch := t.discarded
-	t.discarded = nil
+	batches := t.discarded
+	t.discarded, t.queued = map[owner][]string{}, 0
 	t.mu.Unlock()
-	if len(batch) == 0 {
-		return
-	}
-	condition, expired := "token = ANY($1)", t.expired
-	if time.Since(expired) > expiryPeriod {
-		condition, expired = condition+" OR created < now() - interval '"+retention+"'", time.Now()
-	}
 	// A lost deletion is harmless, so commit asynchronously instead of tying up a connection to wait
 	// for standbys.
-	opts := pgx.TxOptions{BeginQuery: "START TRANSACTION ISOLATION LEVEL READ COMMITTED; SET LOCAL synchronous_commit = off"}
-	err := pgx.BeginTxFunc(ctx, t.pool, opts, func(tx pgx.Tx) error {
-		_, err := tx.Exec(ctx, "DELETE FROM "+t.table+" WHERE "+condition, batch)
-		return err
-	})
-	if err != nil {
-		t.discard(batch...)
-		return
+	opts := pgx.TxOptions{BeginQuery: "START TRANSACTION ISOLATION LEVEL READ COMMITTED READ WRITE; SET LOCAL synchronous_commit = off"}
+	for in, batch := range batches {
+		condition, expired := "token = ANY($1)", t.expired[in.name]
+		if time.Since(expired) > expiryPeriod {
+			condition, expired = condition+" OR created < now() - interval '"+retention+"'", time.Now()
+		}
+		err := pgx.BeginTxFunc(ctx, t.pool, opts, func(tx pgx.Tx) error {
+			if err := in.assume(ctx, tx.Conn()); err != nil {
+				return err
+			}
+			_, err := tx.Exec(ctx, "DELETE FROM "+in.name+" WHERE "+condition, batch)
+			return err
+		})
+		if err == nil {
+			t.expired[in.name] = expired
+		} else if !hasCode(err, codeUndefinedTable) {
+			t.discard(in, batch...)
+		}
 	}
-	t.expired = expired
 }

@@ -7,15 +7,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// UnknownOutcomeError means that a transaction may or may not have committed, because no primary
+// UnknownOutcomeError means that a transaction may or may not have committed. Usually no primary
 // could confirm either outcome within [Options].Wait.
 type UnknownOutcomeError struct {
-	// Token identifies the transaction for [Cluster.Resolve].
+	// Token identifies the transaction for [Cluster.Resolve]. It is empty if the function sent COMMIT
+	// itself, or left the transaction in a state in which no token could be written. Only the
+	// application's own data can show the outcome then.
 	Token string
 	// Cause is the last error. It is hidden from errors.Is, because a caller that saw a timeout might
 	// assume that the transaction was rolled back.
@@ -24,16 +26,23 @@ type UnknownOutcomeError struct {
 
 // Error describes the transaction and the cause.
 func (e *UnknownOutcomeError) Error() string {
+	if e.Token == "" {
+		return fmt.Sprintf("client: the outcome of a transaction without a token is unknown: %v", e.Cause)
+	}
 	return fmt.Sprintf("client: the outcome of transaction %s is unknown: %v", e.Token, e.Cause)
 }
 
-// InTx runs fn in a transaction on the primary, and commits it if fn returns nil. After a lost
-// connection, a change of primary, a serialization failure or a deadlock it runs fn again, so fn must
-// have no effects outside the transaction, and must not end the transaction itself.
+// InTx runs fn in a transaction on the primary, and commits it if fn returns nil. The transaction
+// behaves as in [pgx.BeginFunc]: nothing runs in it before fn.
+//
+// After a lost connection, a change of primary, a serialization failure or a deadlock, InTx runs fn
+// again. So fn must have no effects outside the transaction, must not end the transaction itself,
+// and must not consume input that it cannot read again, such as a [pgx.CopyFromSource], an io.Reader
+// or a channel that was created outside fn.
 //
 // If InTx returns nil, the transaction has committed exactly once. After any error other than an
-// [*UnknownOutcomeError], it has not committed. With asynchronous replication a later failover can
-// still lose a committed transaction.
+// [*UnknownOutcomeError], it has not committed. With asynchronous replication, or if fn turns
+// synchronous_commit off, a later failover can still lose a committed transaction.
 //
 // Once COMMIT has been sent, InTx ignores ctx until the outcome is known, for at most twice
 // [Options].Wait.
@@ -41,123 +50,151 @@ func (c *Cluster) InTx(ctx context.Context, fn func(pgx.Tx) error) error {
 	return c.InTxOptions(ctx, pgx.TxOptions{}, fn)
 }
 
-// InTxOptions is like [Cluster.InTx] but also sets an isolation level and an access mode. fn cannot
-// use SET TRANSACTION for this, because the transaction has already run a statement, which inserts
-// its token.
+// InTxOptions is like [Cluster.InTx] but also sets an isolation level and an access mode.
 func (c *Cluster) InTxOptions(ctx context.Context, opts pgx.TxOptions, fn func(pgx.Tx) error) error {
-	if opts.AccessMode == pgx.ReadOnly {
-		return c.retry(ctx, func() error { return c.attempt(ctx, opts, fn) })
-	}
+	call := &call{Cluster: c, opts: opts, fn: fn}
+	var cause error // why the previous run of fn failed; nil once it has been reported
 	return c.retry(ctx, func() error {
-		token := newToken(time.Now())
-		var insertErr error
-		err := c.attempt(ctx, opts, func(tx pgx.Tx) error {
-			if insertErr = c.tokens.insert(ctx, tx, token, true); insertErr != nil {
-				return insertErr
-			}
-			return fn(tx)
-		})
-		switch {
-		case hasCode(insertErr, codeUndefinedTable):
-			return c.createTable(ctx, err)
-		case hasCode(insertErr, codeReadOnly): // a former primary has restarted as a standby
-			return transient{err}
-		case errors.Is(err, errUnconfirmed):
-			err = c.settle(ctx, token.String(), err)
+		if cause != nil && c.onRetry != nil {
+			c.onRetry(ctx, call.runs+1, cause)
 		}
-		if err == nil {
-			c.tokens.discard(token.id)
+		cause = nil
+		before := call.runs
+		err := call.attempt(ctx)
+		failure, again := err.(transient)
+		switch {
+		case !again || call.runs == before:
+		case call.runs == c.maxAttempts:
+			return fmt.Errorf("client: the transaction failed in attempt %d of %d: %w", call.runs, c.maxAttempts, failure.error)
+		default:
+			cause = failure.error
 		}
 		return err
 	})
 }
 
-// createTable creates the token table. If that succeeds, it returns cause as a transient error.
-func (c *Cluster) createTable(ctx context.Context, cause error) error {
-	err := c.attempt(ctx, pgx.TxOptions{}, func(tx pgx.Tx) error { return c.tokens.create(ctx, tx) })
-	if err == nil || hasCode(err, codeUniqueViolation, codeDuplicateTable, codeDuplicateObject) { // another client may have created the table
-		return transient{cause}
+// call is the state that the attempts of one call of InTx share.
+type call struct {
+	*Cluster
+	opts    pgx.TxOptions
+	fn      func(pgx.Tx) error
+	runs    int // how often fn has been started
+	sources copySources
+}
+
+// attempt runs the function in one transaction and determines the outcome. It marks an error as
+// transient if the transaction has not committed and another attempt may succeed.
+func (c *call) attempt(ctx context.Context) error {
+	t := &transaction{call: c}
+	err := t.run(ctx) // releases the connection, which settle may need
+	if doubt, ok := err.(unconfirmed); ok {
+		err = t.settle(ctx, doubt)
+	} else if err == nil && t.token != nil {
+		c.tokens.discard(t.table.owner, t.token.id)
+	}
+	if err != nil && t.escaped {
+		return &UnknownOutcomeError{Cause: fmt.Errorf("the function ended the transaction with its own SQL statement, and then the call failed: %w", err)}
 	}
 	return err
+}
+
+// transaction is one attempt of a call.
+type transaction struct {
+	*call
+	conn    *pgx.Conn
+	session *session
+	tx      pgx.Tx
+	table   *tokenTable // nil if the transaction was started as read-only
+	token   *token      // nil unless the token has been sent
+
+	finished   bool  // the function has returned
+	closed     bool  // the function has called Tx.Rollback
+	rolledBack bool  // the function has rolled the transaction back
+	escaped    bool  // the function may have committed something by itself
+	empty      bool  // the transaction is known to have written nothing
+	refused    error // a misuse that must fail the call, even if the function ignores the error
+}
+
+// run begins the transaction, calls the function, and commits or rolls back.
+func (t *transaction) run(ctx context.Context) error {
+	pooled, err := t.acquire(ctx)
+	if err != nil {
+		return classifyConnect(err)
+	}
+	defer pooled.Release() // closes a connection that is still in a transaction, as after a panic
+	t.conn, t.session = pooled.Conn(), sessionOf(pooled.Conn())
+	if t.opts.AccessMode != pgx.ReadOnly {
+		if t.table, err = t.tokens.locate(ctx, t.conn); err != nil {
+			return classifyConnect(err)
+		}
+	}
+	if t.tx, err = t.conn.BeginTx(ctx, t.opts); err != nil {
+		return classifyConnect(err)
+	}
+	if err := t.callFunction(ctx); err != nil {
+		return t.abort(ctx, err)
+	}
+	finish, cancel := context.WithTimeout(context.WithoutCancel(ctx), t.wait)
+	defer cancel()
+	return t.commit(finish)
+}
+
+// callFunction calls the function. It returns nil if the transaction should be committed.
+func (t *transaction) callFunction(ctx context.Context) error {
+	defer func() { t.finished = true }()
+	t.session.abandoned.Store(false)
+	t.runs++
+	err := t.fn(&managedTx{inner: t.tx, of: t})
+	wire := t.conn.PgConn()
+	if wire.TxStatus() == statusIdle && !t.rolledBack {
+		t.escaped = true // through Tx.Conn, which managedTx cannot observe
+	}
+	switch {
+	case err != nil:
+		return err
+	case t.refused != nil:
+		return t.refused
+	case t.closed:
+		return pgx.ErrTxClosed
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case wire.IsClosed():
+		return fmt.Errorf("client: cannot commit: the function ignored an error that closed the connection: %w", pgconn.ErrConnClosed)
+	case wire.IsBusy():
+		return errors.New("client: the transaction's function returned without closing its rows")
+	}
+	return nil
+}
+
+// lost reports whether the server or the network ended the session, as opposed to a deadline of the
+// application or a timeout that the function would exceed again.
+func (t *transaction) lost(err error) bool {
+	ownDeadline := t.session.abandoned.Load() || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)
+	return t.conn.IsClosed() && !ownDeadline && !t.session.timedOut.Load()
 }
 
 // settle determines the outcome of an unconfirmed commit. It returns nil if the transaction has
 // committed.
-func (c *Cluster) settle(ctx context.Context, token string, cause error) error {
-	committed, err := c.Resolve(context.WithoutCancel(ctx), token)
+func (t *transaction) settle(ctx context.Context, doubt unconfirmed) error {
 	switch {
-	case err != nil:
-		return &UnknownOutcomeError{Token: token, Cause: err}
+	case t.token == nil && t.empty:
+		return transientIf(doubt.again, doubt.error)
+	case t.token == nil:
+		return &UnknownOutcomeError{Cause: doubt.error}
+	}
+	committed, err := t.resolve(context.WithoutCancel(ctx), t.token, t.table.role)
+	if err != nil {
+		return &UnknownOutcomeError{Token: t.token.String(), Cause: err}
+	}
+	// Without a response, the COMMIT may still be on its way, and only the token's row keeps it out.
+	if committed || doubt.answered {
+		t.tokens.discard(t.table.owner, t.token.id)
+	}
+	switch {
 	case committed:
 		return nil
+	case doubt.again:
+		return transient{fmt.Errorf("the transaction was rolled back (%v)", doubt.error)}
 	}
-	return transient{fmt.Errorf("the transaction was rolled back (%v)", cause)}
-}
-
-// Resolve reports whether the transaction of an [UnknownOutcomeError] has committed. Any process with
-// the same [Options].Table can call it, any number of times, within seven days of the transaction.
-func (c *Cluster) Resolve(ctx context.Context, token string) (committed bool, err error) {
-	parsed, err := parseToken(token, time.Now())
-	if err != nil {
-		return false, fmt.Errorf("client: resolve: %w", err)
-	}
-	ctx, cancel := context.WithTimeout(ctx, c.wait)
-	defer cancel()
-	opts := pgx.TxOptions{IsoLevel: pgx.ReadCommitted}
-	err = c.retry(ctx, func() error {
-		committed = false
-		err := c.attempt(ctx, opts, func(tx pgx.Tx) error { return c.tokens.insert(ctx, tx, parsed, false) })
-		if hasCode(err, codeUniqueViolation) {
-			err = c.attempt(ctx, opts, func(tx pgx.Tx) (err error) {
-				committed, err = c.tokens.confirm(ctx, tx, parsed)
-				return err
-			})
-		}
-		if errors.Is(err, pgx.ErrNoRows) || hasCode(err, codeReadOnly) { // the primary has changed again
-			return transient{err}
-		}
-		return err
-	})
-	return committed && err == nil, err
-}
-
-// attempt runs fn in one transaction, and marks an error as transient if another attempt may succeed.
-func (c *Cluster) attempt(ctx context.Context, opts pgx.TxOptions, fn func(pgx.Tx) error) error {
-	conn, err := c.acquire(ctx)
-	if err != nil {
-		return classifyConnect(err)
-	}
-	defer conn.Release() // closes a connection that is still in a transaction, as after a panic
-	tx, err := conn.BeginTx(ctx, opts)
-	if err != nil {
-		return classifyConnect(err)
-	}
-	if err = fn(managedTx{tx}); err == nil {
-		err = ctx.Err()
-	}
-	if err == nil && conn.Conn().PgConn().IsBusy() {
-		return errors.New("client: the transaction's function returned without closing its rows")
-	}
-	finish, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.wait)
-	defer cancel()
-	// pgx also closes the connection when a statement's own context ends.
-	lost := conn.Conn().IsClosed() && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, context.Canceled)
-	if err == nil {
-		err = commit(finish, tx)
-	} else {
-		_ = tx.Rollback(ctx) // a failure closes the connection, which also rolls back
-	}
-	if err != nil && (lost || errors.Is(err, errUnconfirmed) || hasCode(err, codeSerialization, codeDeadlock)) {
-		return transient{err}
-	}
-	return err
-}
-
-// managedTx is the transaction that InTx passes to its callback. It rejects Commit, because InTx
-// must send the commit itself to track the outcome.
-type managedTx struct{ pgx.Tx }
-
-// Commit always fails.
-func (managedTx) Commit(context.Context) error {
-	return errors.New("client: InTx commits the transaction; return nil instead of calling Commit")
+	return doubt.error
 }

@@ -1,0 +1,320 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package client_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/gausskit/gausskit/ha/client"
+	"github.com/gausskit/gausskit/ha/route"
+	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
+	"github.com/gausskit/gausskit/internal/testinfra/routetest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
+)
+
+const terminate = "SELECT pg_terminate_backend(pg_backend_pid())"
+
+// TestCancelAfterTheCommitRecord cancels commits while they flush the WAL. The server then completes
+// the commit, and reports the cancellation when it logs the statement's duration.
+func TestCancelAfterTheCommitRecord(t *testing.T) {
+	l, ctx := newLab(t), t.Context()
+	l.primary.Stop()
+	l.primary.Configure("fsync = on", "commit_delay = 100000", "commit_siblings = 0", "log_min_duration_statement = 0")
+	l.primary.Start()
+	var canceled atomic.Int32
+	db := l.open(client.Options{}, func(cfg *pgxpool.Config) {
+		usual := cfg.ConnConfig.OnPgError
+		cfg.ConnConfig.OnPgError = func(conn *pgconn.PgConn, err *pgconn.PgError) bool {
+			if err.Code == "57014" {
+				canceled.Add(1)
+			}
+			return usual(conn, err)
+		}
+	})
+	l.must(<-l.insert(ctx, db, 0))
+	watchdog, err := l.primary.Connect(ctx)
+	l.must(err)
+	defer watchdog.Close(ctx)
+	for n, committed := 1, 0; committed < 3; n++ {
+		if n > 200 {
+			t.Fatalf("only %d of 200 commits completed and then reported a cancellation, want 3", committed)
+		}
+		canceled.Store(0)
+		done := l.insert(ctx, db, n)
+		for len(done) == 0 && canceled.Load() < 2 { // the second one interrupts the check of the outcome
+			_, err := watchdog.Exec(ctx, `SELECT pg_cancel_backend(pid), pg_sleep(0.01) FROM pg_stat_activity
+				WHERE query = 'commit' AND state = 'active' AND clock_timestamp() > query_start + '20 ms'`)
+			l.must(err)
+		}
+		err := <-done
+		rows := l.primary.SQL(fmt.Sprint("SELECT count(*) FROM t WHERE n = ", n))
+		if got := kind(err) + " " + rows; got != "<nil> 1" && got != "57014 0" {
+			t.Fatalf("InTx returned %v, and the row exists %s times", err, rows)
+		}
+		if rows == "1" && canceled.Load() > 0 {
+			committed++
+		}
+	}
+}
+
+func TestFunctionThatCommitsIsNotRepeated(t *testing.T) {
+	l, ctx := newLab(t), t.Context()
+	db := l.open(client.Options{Wait: 5 * time.Second})
+	exec := func(list ...string) func(pgx.Tx) error {
+		return func(tx pgx.Tx) error { return (&script{ctx: ctx, tx: tx}).run(list...) }
+	}
+	const insert = "INSERT INTO t VALUES (1)"
+	for name, fn := range map[string]func(pgx.Tx) error{
+		"then fails":                    exec(insert, "COMMIT", "SELECT 1/0"),
+		"begins again and fails":        exec(insert+"; end; begin", "SELECT 1/0"),
+		"chains and loses the session":  exec(insert, "COMMIT AND CHAIN", terminate),
+		"writes after a rollback":       exec("ROLLBACK", insert, "BEGIN", "SELECT 1/0"),
+		"loses the session in the text": exec(insert + "; COMMIT; " + terminate),
+		"uses the connection": func(tx pgx.Tx) error {
+			return errors.Join(tx.Conn().PgConn().Exec(ctx, insert+"; COMMIT").Close(), io.EOF)
+		},
+	} {
+		l.primary.SQL("DELETE FROM t")
+		err := db.InTx(ctx, fn)
+		unknown, ok := errors.AsType[*client.UnknownOutcomeError](err)
+		if rows := l.primary.SQL("SELECT count(*) FROM t"); !ok || rows != "1" {
+			t.Errorf("%s: got %v and %s rows, want an unknown outcome and 1 row", name, err, rows)
+		} else if _, err := db.Resolve(ctx, unknown.Token); err == nil {
+			t.Errorf("%s: Resolve reported an outcome that it cannot know", name)
+		}
+	}
+}
+
+func TestCopySourceIsNotReadTwice(t *testing.T) {
+	l, ctx := newLab(t), t.Context()
+	db, rows := l.open(client.Options{}), [][]any{{1}, {2}, {3}}
+	outside, nested := pgx.CopyFromRows(rows), pgx.CopyFromRows(rows)
+	load := func(tx pgx.Tx, source pgx.CopyFromSource) error {
+		_, err := tx.CopyFrom(ctx, pgx.Identifier{"t"}, []string{"n"}, source)
+		return err
+	}
+	for _, c := range []struct {
+		name, want string
+		fn         func(pgx.Tx) error
+	}{
+		{"created outside", "other error 0", func(tx pgx.Tx) error { return load(tx, outside) }},
+		{"in a savepoint, error ignored", "other error 0", func(tx pgx.Tx) error {
+			_ = pgx.BeginFunc(ctx, tx, func(tx pgx.Tx) error { return load(tx, nested) })
+			return nil
+		}},
+		{"created inside", "<nil> 3", func(tx pgx.Tx) error { return load(tx, pgx.CopyFromRows(rows)) }},
+	} {
+		runs := 0
+		err := db.InTx(ctx, func(tx pgx.Tx) error {
+			err := c.fn(tx)
+			if runs++; runs == 1 {
+				_, err = tx.Exec(ctx, terminate)
+			}
+			return err
+		})
+		if got := kind(err) + " " + l.primary.SQL("SELECT count(*) FROM t"); got != c.want || runs != 2 {
+			t.Errorf("%s: error and rows are %q after %d runs (%v), want %q after 2", c.name, got, runs, err, c.want)
+		}
+	}
+}
+
+func TestAttemptsAreLimitedAndReported(t *testing.T) {
+	l, ctx := newLab(t), t.Context()
+	var retries []string
+	db := l.open(client.Options{MaxAttempts: 3, OnRetry: func(_ context.Context, attempt int, cause error) {
+		retries = append(retries, fmt.Sprint(attempt, " ", kind(cause)))
+	}})
+	runs := 0
+	err := db.InTx(ctx, func(tx pgx.Tx) error { runs++; _, err := tx.Exec(ctx, terminate); return err })
+	if want := []string{"2 57P01", "3 57P01"}; kind(err) != "57P01" || runs != 3 || !slices.Equal(retries, want) {
+		t.Errorf("got %v after %d runs and the retries %q, want 57P01 after 3 runs and %q", err, runs, retries, want)
+	}
+}
+
+func TestReplacedTokenTable(t *testing.T) {
+	l, ctx := newLab(t), t.Context()
+	db := l.open(client.Options{}, func(cfg *pgxpool.Config) { cfg.MaxConns = 1 })
+	const create = "CREATE TABLE gausskit_commits (token varchar(64) PRIMARY KEY, applied boolean NOT NULL, created timestamptz NOT NULL DEFAULT now())"
+	for n, change := range []string{"SELECT 1", "ALTER TABLE gausskit_commits RENAME TO old; " + create, "DROP TABLE gausskit_commits"} {
+		l.primary.SQL(change)
+		l.must(<-l.insert(ctx, db, 2*n))
+		l.commits <- responseLost
+		l.must(<-l.insert(ctx, db, 2*n+1))
+	}
+	if got := l.primary.SQL("SELECT string_agg(n::text, '' ORDER BY n) FROM t"); got != "012345" {
+		t.Errorf("the rows are %s, want 012345", got)
+	}
+}
+
+func TestSecondRoleIsToldTheGrant(t *testing.T) {
+	l, ctx := newLab(t), t.Context()
+	l.primary.SQL(`CREATE ROLE "second role" LOGIN PASSWORD 'x'`, "GRANT ALL ON t TO PUBLIC")
+	l.must(<-l.insert(ctx, l.open(client.Options{}), 1))
+	db := l.open(client.Options{}, login("second role", "x"))
+	err := <-l.insert(ctx, db, 2)
+	_, advice, _ := strings.Cut(fmt.Sprint(err), "run ")
+	grant, _, found := strings.Cut(advice, ", or give")
+	if kind(err) != "42501" || !found || l.runs.Load() != 0 {
+		t.Fatalf("got %v after %d runs, want error 42501 with a GRANT before the first run", err, l.runs.Load())
+	}
+	l.primary.SQL(grant)
+	l.must(<-l.insert(ctx, db, 2))
+}
+
+func TestManagersInTheWrongOrder(t *testing.T) {
+	l := newLab(t)
+	db := l.open(client.Options{Wait: time.Second, Managers: []string{l.managers[1].URL, l.managers[0].URL}})
+	testkit.Eventually(t, func() error {
+		if err := <-l.insert(t.Context(), db, 1); !strings.Contains(fmt.Sprint(err), "Options.Managers") || !strings.Contains(err.Error(), l.managers[0].URL) {
+			return fmt.Errorf("got %v, want an error that names the manager and the option", err)
+		}
+		return nil
+	})
+	if s := db.Status(); s.Primary != "" || !strings.Contains(s.Problem, l.standby.Address) {
+		t.Errorf("the status is %+v, want no primary and a problem with %s", s, l.standby.Address)
+	}
+}
+
+func TestStatementNamesTheChangeOfPrimary(t *testing.T) {
+	l := newLab(t)
+	db, done := l.open(client.Options{}), make(chan error, 1)
+	// Without arguments, Exec reports only "conn closed", because pgx discards the socket's error.
+	go func() { _, err := db.Primary().Exec(t.Context(), "SELECT pg_sleep($1)", 600); done <- err }()
+	l.primary.Await("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'", "1")
+	l.managers[1].Set(2, "s")
+	if err := <-done; !errors.Is(err, route.ErrMoved) || !errors.Is(err, net.ErrClosed) {
+		t.Errorf("got %v, want an error that matches ErrMoved and net.ErrClosed", err)
+	}
+}
+
+func TestLibpqKeepalivesAreRejected(t *testing.T) {
+	db, err := client.Open("host=127.0.0.1 keepalives_idle=1", client.Options{Managers: []string{routetest.New(t, "p").URL}})
+	if err == nil {
+		db.Close()
+	}
+	if !strings.Contains(fmt.Sprint(err), "keepalives_idle") {
+		t.Errorf("got %v, want an error that names keepalives_idle", err)
+	}
+}
+
+func TestAcquireCaughtUp(t *testing.T) {
+	l, ctx := newLab(t), t.Context()
+	db := l.open(client.Options{})
+	l.standby.SQL("SELECT pg_wal_replay_pause()")
+	l.standby.Await("SELECT pg_get_wal_replay_pause_state()", "paused")
+	l.must(<-l.insert(ctx, db, 0))
+	if conn, err := l.open(client.Options{Wait: time.Second}).AcquireCaughtUp(ctx); err == nil {
+		conn.Release()
+		t.Error("got a connection to a standby whose replay is paused")
+	}
+	l.standby.SQL("SELECT pg_wal_replay_resume()")
+	for n := 1; n <= 50; n++ {
+		l.must(<-l.insert(ctx, db, n))
+		conn, err := db.AcquireCaughtUp(ctx)
+		l.must(err)
+		var latest int
+		err = conn.QueryRow(ctx, "SELECT max(n) FROM t WHERE pg_is_in_recovery()").Scan(&latest)
+		if conn.Release(); latest != n {
+			t.Fatalf("the standby has row %d (%v), want %d", latest, err, n)
+		}
+	}
+}
+
+// countingConn counts the requests on a connection.
+type countingConn struct {
+	net.Conn
+	writes *atomic.Int32
+}
+
+func (c countingConn) Write(b []byte) (int, error) {
+	c.writes.Add(1)
+	return c.Conn.Write(b)
+}
+
+func TestTokenCostsNoRoundTripOrTransactionID(t *testing.T) {
+	l, ctx := newLab(t, "autovacuum = off"), t.Context()
+	var writes atomic.Int32
+	db := l.open(client.Options{}, func(cfg *pgxpool.Config) {
+		cfg.MaxConns = 1
+		cfg.ConnConfig.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
+			c, err := new(net.Dialer).DialContext(ctx, network, address)
+			return countingConn{c, &writes}, err
+		}
+	})
+	// The sweeper adds to some of the samples, so the smallest one counts.
+	var trips, ids []int64
+	for previous := int64(0); len(trips) < 20; {
+		var id int64
+		writes.Store(0)
+		l.must(db.InTx(ctx, func(tx pgx.Tx) error { return tx.QueryRow(ctx, "SELECT txid_current()").Scan(&id) }))
+		trips, ids, previous = append(trips, int64(writes.Load())), append(ids, id-previous), id
+	}
+	if slices.Min(trips) != 3 || slices.Min(ids) != 1 {
+		t.Errorf("transactions with one statement took %v round trips and %v IDs, want 3 and 1", trips, ids)
+	}
+}
+
+// BenchmarkTransaction runs pgbench's transaction with pgx and with InTx, with a synchronous standby.
+// The two alternate, so that other load on the machine affects both.
+func BenchmarkTransaction(b *testing.B) {
+	servers, ctx := pgtest.New(b, "fsync = on", "shared_buffers = 64MB"), b.Context()
+	servers.Run("pgbench", "-iq", "-h", "127.0.0.1", "-p", fmt.Sprint(servers.Primary.Port), "-U", pgtest.User, "postgres")
+	servers.Standby("s", servers.Primary)
+	servers.Primary.Set("synchronous_standby_names", "s")
+	manager := routetest.New(b, "p")
+	manager.Set(1, "p")
+	cfg, err := pgxpool.ParseConfig("postgres://" + pgtest.User + "@" + servers.Primary.Address + "/postgres")
+	if err != nil {
+		b.Fatal(err)
+	}
+	cfg.ConnConfig.Password = pgtest.Password
+	db, err := client.OpenConfig(cfg, client.Options{Managers: []string{manager.URL}})
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer db.Close()
+	n := 0
+	transfer := func(tx pgx.Tx) (err error) {
+		n++
+		for _, sql := range []string{
+			"UPDATE pgbench_accounts SET abalance = abalance + 1 WHERE aid = $1::int * 97 % 100000 + 1",
+			"SELECT abalance FROM pgbench_accounts WHERE aid = $1::int * 97 % 100000 + 1",
+			"UPDATE pgbench_tellers SET tbalance = tbalance + 1 WHERE tid = $1::int % 10 + 1",
+			"UPDATE pgbench_branches SET bbalance = bbalance + $1::int % 2 WHERE bid = 1",
+			"INSERT INTO pgbench_history VALUES (1, 1, $1, 1, CURRENT_TIMESTAMP)",
+		} {
+			if _, err := tx.Exec(ctx, sql, n); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	var times [2][]time.Duration
+	for b.Loop() {
+		start := time.Now()
+		plainErr := pgx.BeginFunc(ctx, db.Primary(), transfer)
+		middle := time.Now()
+		if err := errors.Join(plainErr, db.InTx(ctx, transfer)); err != nil {
+			b.Fatal(err)
+		}
+		times[0], times[1] = append(times[0], middle.Sub(start)), append(times[1], time.Since(middle))
+	}
+	for i, unit := range []string{"median-µs/pgx", "median-µs/InTx"} {
+		slices.Sort(times[i])
+		b.ReportMetric(float64(times[i][len(times[i])/2].Microseconds()), unit)
+	}
+}
