@@ -65,6 +65,7 @@ func (p *program) proxyCommand() *cobra.Command {
 	f.StringVar(&o.http, "http", "off", "listen `address` for /metrics and /health, or off")
 	f.StringVar(&o.maxLag, "max-lag", "", "do not send reads to a standby that is not streaming or lags by more than this `size`")
 	f.BoolVar(&o.Route.ReadFromPrimary, "read-from-primary", false, "send reads to the primary while no standby qualifies")
+	f.BoolVar(&o.ReadAffinity, "read-affinity", false, "send all reads of a client host to one standby, so that encrypted cancel requests reach their session")
 	f.IntVar(&o.MaxConnections, "max-connections", proxy.DefaultMaxConnections, "maximum `number` of open and waiting connections per port")
 	f.DurationVar(&o.Wait, "wait", proxy.DefaultWait, "how long a new connection waits for a server")
 	f.DurationVar(&o.Route.TCPTimeout, "tcp-timeout", route.DefaultTCPTimeout, "close a connection if the server has not acknowledged any packet for this long")

@@ -5,6 +5,7 @@
 // command gausskit proxy runs it; docs/proxy.md is the manual.
 //
 // The proxy uses a [route.Router] to track the primary with the highest term. It closes the
-// connections to a former primary, and makes new connections wait until there is a primary. It does
-// not parse the protocol, so TLS and all authentication methods pass through.
+// connections to a former primary, and makes new connections wait until there is a primary. It reads
+// only a client's first packets, to recognize cancel requests, so TLS and all authentication methods
+// pass through.
 package proxy

@@ -30,8 +30,11 @@ type Config struct {
 	// Route lists the members, and selects the standbys for reads.
 	Route route.Config
 	// MaxConnections limits the open and waiting connections, separately for writes and for reads.
-	// Further connections are closed immediately.
+	// Further connections are closed, unless they carry a cancel request.
 	MaxConnections int
+	// ReadAffinity sends all read connections of a client host to the same standby, instead of to each
+	// standby in turn. Only then does an encrypted cancel request reliably reach its session.
+	ReadAffinity bool
 	// Wait is how long a new connection waits for a suitable member before it is closed.
 	Wait time.Duration
 	// Logger receives role changes and dropped connections. Nil disables logging.
@@ -43,13 +46,27 @@ type Proxy struct {
 	cfg    Config
 	router *route.Router
 	drops  *zap.Logger // sampled, because clients can cause any number of drops
-	ports  [2]counters // indexed by route.Purpose
+	ports  [2]port     // indexed by route.Purpose
 }
 
-type counters struct {
+// port is the state of the connections for one purpose.
+type port struct {
+	placement           placement
+	examined, encrypted atomic.Int64 // connections beyond the limit that may be cancel requests
+
 	open, waiting                 atomic.Int64
 	forwarded, rejected, timedOut atomic.Int64
 	sent, received                atomic.Int64
+}
+
+// take increments a counter unless it has reached the limit.
+func take(counter *atomic.Int64, limit int) bool {
+	for n := counter.Load(); n < int64(limit); n = counter.Load() {
+		if counter.CompareAndSwap(n, n+1) {
+			return true
+		}
+	}
+	return false
 }
 
 // New returns a proxy that immediately starts tracking the roles of the cluster's members. Call
@@ -79,7 +96,11 @@ func New(cfg Config) (*Proxy, error) {
 		return nil, err
 	}
 	sample := zap.WrapCore(func(c zapcore.Core) zapcore.Core { return zapcore.NewSamplerWithOptions(c, 10*time.Second, 1, 0) })
-	return &Proxy{cfg: cfg, router: router, drops: log.WithOptions(sample)}, nil
+	p := &Proxy{cfg: cfg, router: router, drops: log.WithOptions(sample)}
+	for i := range p.ports {
+		p.ports[i].placement = placement{sessions: map[string]int{}, pins: map[string]*pin{}}
+	}
+	return p, nil
 }
 
 // Status returns the current primary and standbys, or the reason why there is no primary.
@@ -123,10 +144,17 @@ func (p *Proxy) Serve(ctx context.Context, l net.Listener, purpose route.Purpose
 func (p *Proxy) forward(ctx context.Context, client net.Conn, purpose route.Purpose) {
 	defer client.Close()
 	port := &p.ports[purpose]
+	if !take(&port.open, p.cfg.MaxConnections) {
+		if !p.admitCancel(ctx, client, purpose) {
+			port.rejected.Add(1)
+			p.drops.Warn("closed a new connection because the connection limit was reached", zap.Stringer("port", purpose), zap.Int("limit", p.cfg.MaxConnections))
+		}
+		return
+	}
 	defer port.open.Add(-1)
-	if port.open.Add(1) > int64(p.cfg.MaxConnections) {
-		port.rejected.Add(1)
-		p.drops.Warn("closed a new connection because the connection limit was reached", zap.Stringer("port", purpose), zap.Int("limit", p.cfg.MaxConnections))
+	first := awaitOpening(client)
+	if first.cancels() {
+		p.broadcast(ctx, purpose, first)
 		return
 	}
 	port.waiting.Add(1)
@@ -139,6 +167,15 @@ func (p *Proxy) forward(ctx context.Context, client net.Conn, purpose route.Purp
 	if err != nil {
 		return
 	}
+	defer server.leave()
 	port.forwarded.Add(1)
-	relay(ctx, client, server, early, port)
+	cause := p.relay(ctx, client, server.Conn, append(first, early...), purpose)
+	if cause == nil || errors.Is(cause, route.ErrClosed) {
+		return
+	}
+	message := "closed a connection because the server does not respond"
+	if errors.Is(cause, route.ErrMoved) {
+		message = "closed a connection because the server no longer has its role"
+	}
+	p.drops.Warn(message, zap.Stringer("port", purpose), zap.String("server", server.address), zap.Stringer("client", client.RemoteAddr()), zap.Error(cause))
 }

@@ -12,6 +12,7 @@ import (
 	"os"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/route"
@@ -19,15 +20,25 @@ import (
 
 const (
 	bufferSize = 16 << 10
-	// lingerTime is how long a connection is still served after the client has closed its side. Some
-	// drivers send a cancel request and close at once.
+	// lingerTime is how long a connection is still served after the client has left, or has closed its
+	// side before the server has sent anything.
 	lingerTime = time.Second
+	// openingTime is how long the choice of a server waits for the client's first packet.
+	openingTime = time.Second
 )
+
+// awaitOpening returns what the client sends first, or as much of it as arrives in time.
+func awaitOpening(client net.Conn) opening {
+	_ = client.SetReadDeadline(time.Now().Add(openingTime)) // if the connection is broken, the read fails anyway
+	first, _ := readOpening(client)                         // the next read fails too, unless this one timed out
+	_ = client.SetReadDeadline(time.Time{})                 // as above
+	return first
+}
 
 // hold connects to a server on behalf of a client, and returns any data that the client sent while
 // waiting. It keeps reading from the client to detect a disconnect, so that clients that have left
 // do not count against the limit.
-func (p *Proxy) hold(ctx context.Context, client net.Conn, purpose route.Purpose) (server net.Conn, early []byte, err error) {
+func (p *Proxy) hold(ctx context.Context, client net.Conn, purpose route.Purpose) (server *upstream, early []byte, err error) {
 	ctx, cancel := context.WithTimeout(ctx, p.cfg.Wait)
 	var reader sync.WaitGroup
 	reader.Go(func() {
@@ -42,7 +53,7 @@ func (p *Proxy) hold(ctx context.Context, client net.Conn, purpose route.Purpose
 		case <-ctx.Done():
 		}
 	})
-	server, _, err = p.router.Dial(ctx, purpose, new(net.Dialer).DialContext)
+	server, err = p.dial(ctx, client, purpose)
 	cancel()
 	_ = client.SetReadDeadline(time.Unix(1, 0)) // if the connection is broken, the read fails anyway
 	reader.Wait()
@@ -50,44 +61,93 @@ func (p *Proxy) hold(ctx context.Context, client net.Conn, purpose route.Purpose
 	return server, early, err
 }
 
-// relay copies in both directions, and closes both connections when either ends or ctx is done.
-func relay(ctx context.Context, client, server net.Conn, early []byte, port *counters) {
+// relay copies in both directions, and closes both connections when the server's ends, the client's
+// fails, or ctx is done. It returns the cause if the router or a TCP timeout ended the session.
+func (p *Proxy) relay(ctx context.Context, client, server net.Conn, early []byte, purpose route.Purpose) (cause error) {
 	closeBoth := func() { _ = errors.Join(client.Close(), server.Close()) } // either may be closed already
 	defer context.AfterFunc(ctx, closeBoth)()
 	socket := server
-	if routed, ok := server.(interface{ NetConn() net.Conn }); ok { // the router's wrapper only tracks Close
+	if routed, ok := server.(interface{ NetConn() net.Conn }); ok { // the router's wrapper only explains errors
 		socket = routed.NetConn()
 	}
+	toServer, toClient := &stream{to: fastIO(socket), total: &p.ports[purpose].sent}, &stream{to: fastIO(client), total: &p.ports[purpose].received}
 	var sender sync.WaitGroup
+	ended := make(chan struct{})
 	sender.Go(func() {
-		pump(fastIO(socket), io.MultiReader(bytes.NewReader(early), fastIO(client)), &port.sent)
+		from := io.MultiReader(bytes.NewReader(early), fastIO(client))
+		if request := toServer.pumpOpenings(from); request != nil {
+			p.broadcast(ctx, purpose, request)
+			closeBoth()
+			return
+		}
+		toServer.pump(from)
 		// Close only the write side, so that the client still receives the server's last message,
 		// which may explain the disconnect.
 		if half, ok := server.(interface{ CloseWrite() error }); ok {
-			_ = half.CloseWrite() // the deadlines end the connection in any case
+			_ = half.CloseWrite() // if the connection is broken, the other direction ends too
 		}
-		deadline := time.Now().Add(lingerTime)
-		_ = errors.Join(server.SetDeadline(deadline), client.SetDeadline(deadline)) // fails only if closed
+		select {
+		case <-time.After(lingerTime):
+			// A client that has closed only its side still waits for the results of its statements.
+			if toServer.readErr != io.EOF || !toClient.started.Load() {
+				closeBoth()
+			}
+		case <-ended:
+		}
 	})
-	pump(fastIO(client), fastIO(socket), &port.received)
+	toClient.pump(fastIO(socket))
 	closeBoth()
+	close(ended)
 	sender.Wait()
+	if routed, ok := server.(interface{ Cause() error }); ok && routed.Cause() != nil {
+		return routed.Cause()
+	}
+	if err := errors.Join(toClient.readErr, toServer.writeErr); errors.Is(err, syscall.ETIMEDOUT) {
+		return err
+	}
+	return nil
+}
+
+// stream is one direction of a session. One goroutine pumps it until the first error.
+type stream struct {
+	to                io.Writer
+	total             *atomic.Int64
+	started           atomic.Bool // data has been forwarded
+	readErr, writeErr error
+}
+
+func (s *stream) write(b []byte) {
+	if len(b) > 0 {
+		s.started.Store(true)
+		s.total.Add(int64(len(b)))
+		_, s.writeErr = s.to.Write(b)
+	}
+}
+
+func (s *stream) healthy() bool { return s.readErr == nil && s.writeErr == nil }
+
+// pumpOpenings forwards the client's requests for encryption. If the server declines them, a cancel
+// request can follow in clear text. That request is returned instead of being forwarded.
+func (s *stream) pumpOpenings(from io.Reader) (request opening) {
+	for s.healthy() {
+		var o opening
+		if o, s.readErr = readOpening(from); o.cancels() {
+			return o
+		}
+		if s.write(o); !o.negotiates() {
+			break
+		}
+	}
+	return nil
 }
 
 // pump copies until the first error. It avoids io.Copy, because that would use splice(2), which
 // needs four more file descriptors for each connection and does not count bytes until the end.
-func pump(to io.Writer, from io.Reader, total *atomic.Int64) {
+func (s *stream) pump(from io.Reader) {
 	buffer := make([]byte, bufferSize)
-	for {
-		n, err := from.Read(buffer)
-		if n > 0 {
-			total.Add(int64(n))
-			if _, err := to.Write(buffer[:n]); err != nil {
-				return
-			}
-		}
-		if err != nil {
-			return
-		}
+	for s.healthy() {
+		var n int
+		n, s.readErr = from.Read(buffer)
+		s.write(buffer[:n])
 	}
 }
