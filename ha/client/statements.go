@@ -110,9 +110,9 @@ func (s *scanner) next() string {
 	return ""
 }
 
-func isLetter(c byte) bool { return c == '_' || c >= 0x80 || 'a' <= c|0x20 && c|0x20 <= 'z' }
+func isLetter(c byte) bool { return c == '_' || c >= 0x80 || ('a' <= c|0x20 && c|0x20 <= 'z') }
 
-func isLetterOrDigit(c byte) bool { return isLetter(c) || '0' <= c && c <= '9' }
+func isLetterOrDigit(c byte) bool { return isLetter(c) || ('0' <= c && c <= '9') }
 
 // commentLength returns the length of the block comment at the start of text. Such comments nest.
 func commentLength(text string) int {
@@ -133,7 +133,7 @@ func commentLength(text string) int {
 func quotedLength(text string, backslashes bool) int {
 	for i, quote := 1, text[0]; i < len(text); i++ {
 		doubled := text[i] == quote && i+1 < len(text) && text[i+1] == quote
-		if doubled || backslashes && text[i] == '\\' {
+		if doubled || (backslashes && text[i] == '\\') {
 			i++
 		} else if text[i] == quote {
 			return i + 1
@@ -146,7 +146,7 @@ func quotedLength(text string, backslashes bool) int {
 // the dollar sign does not start one.
 func dollarQuotedLength(text string) int {
 	n := 1
-	for n < len(text) && (isLetter(text[n]) || n > 1 && isLetterOrDigit(text[n])) {
+	for n < len(text) && (isLetter(text[n]) || (n > 1 && isLetterOrDigit(text[n]))) {
 		n++
 	}
 	if n == len(text) || text[n] != '$' {
