@@ -113,6 +113,8 @@ type ClusterStatus struct {
 	Members       []MemberReport `json:"members"`
 	// SystemID identifies the cluster's database. It is empty until one exists.
 	SystemID string `json:"systemId,omitempty"`
+	// Backups describes the latest backups of that database.
+	Backups Backups `json:"backups,omitzero"`
 	// Missing is set when no running member has the database that SystemID identifies.
 	Missing *MissingData `json:"missing,omitempty"`
 	// Shadow is what managers in shadow mode have observed. It remains after a take-over, and is nil
@@ -209,7 +211,7 @@ func StatusOf(name string, c *Cluster) ClusterStatus {
 	s := ClusterStatus{
 		Cluster: name, Revision: c.Revision, Primary: c.Grant.Holder, Term: c.Reign.Term,
 		Reign: c.Reign, Rules: c.Rules, Settings: c.Settings.WithDefaults(), Bound: c.Settings.Bound(),
-		SystemID: c.Identity.SystemID, Missing: missingData(c),
+		SystemID: c.Identity.SystemID, Missing: missingData(c), Backups: latestBackups(c),
 	}
 	if s.Reign.Barrier = ""; c.GrantRev != 0 && c.Reign.Promoted && c.Reign.FailSafe == nil {
 		_, s.NotFailSafe = c.successors()

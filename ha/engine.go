@@ -324,6 +324,8 @@ type Observation struct {
 	Backlog WALBacklog `json:"backlog,omitzero"`
 	// Usage describes the server's WAL archiving, replication slots and connections.
 	Usage ServerUsage `json:"usage,omitzero"`
+	// Backups describes the backups that were taken on this host.
+	Backups Backups `json:"backups,omitzero"`
 	// Copy is set while the data directory is being copied from another member.
 	Copy CopyProgress `json:"copy,omitzero"`
 	// ServerProduct is the database product that ServerVersion refers to: "PostgreSQL" or "openGauss".

@@ -45,6 +45,7 @@ func (d *decider) addServerStatus(st *MemberStatus) {
 	st.LogicalSlots, st.Admits, st.ForeignTimeline = o.LogicalSlots, o.Admits, o.ForeignTimeline
 	st.Timeline, st.LSN, st.Applied, st.Unfit = o.Timeline, o.LSN, o.Applied, o.Unfit
 	st.Untaken = o.Untaken
+	st.Backups = o.Backups
 	st.ServerProduct, st.ServerVersion = o.ServerProduct, o.ServerVersion
 	st.Backlog, st.Usage, st.Copy = o.Backlog, o.Usage, o.Copy
 	d.voteAsElected(st)

@@ -25,6 +25,9 @@ type Restore struct {
 	Time time.Time
 	// Name stops recovery at the restore point that pg_create_restore_point created with this name.
 	Name string
+	// AcceptEnd accepts a restore that ends at or after this position although the archive has later
+	// WAL, which is missing, unreadable or damaged. By default, such a restore fails.
+	AcceptEnd LSN
 }
 
 // Alarms about a cluster that starts from a backup.

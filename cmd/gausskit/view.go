@@ -80,6 +80,12 @@ func (p *program) writeDetails(w io.Writer, s *ha.ClusterStatus) {
 	if s.Term != 0 && s.Settings.Arbitration != ha.ArbitrationStorage && s.Source == nil {
 		say("writes", "%s", durability(s))
 	}
+	if end := s.Backups.Restored; end.LSN != 0 {
+		say("restored", "from a backup, up to %s", end)
+	}
+	if last := s.Backups.Last; !last.IsZero() {
+		say("backup", "%s, %v ago", moment(last.UnixNano()), time.Since(last).Round(time.Second))
+	}
 	if q := s.Pause; q != nil && !q.Stopped {
 		say("paused", "%s", pauseText(q))
 	}

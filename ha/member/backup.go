@@ -34,6 +34,9 @@ type Restore struct {
 	Time string `json:"time,omitempty" yaml:"time,omitempty"`
 	// Name is the restore point to recover to, instead of a time.
 	Name string `json:"name,omitempty" yaml:"name,omitempty"`
+	// AcceptEnd is the WAL position at or after which a restore may end although the archive goes on,
+	// such as 0/5000100. The error of such a restore gives the value. Default: the restore fails.
+	AcceptEnd string `json:"acceptEnd,omitempty" yaml:"acceptEnd,omitempty"`
 }
 
 // parseTargetTime parses a time in the formats that psql, server logs and RFC 3339 use. It requires
@@ -57,6 +60,7 @@ func (c *Config) restore() (out ha.Restore, err error) {
 	if len(r.Run) > 0 {
 		out.Limit, out.Env = cmp.Or(out.Limit, DefaultCopyLimit), c.about(c.home()...)
 	}
+	out.AcceptEnd, _ = ha.ParseLSN(r.AcceptEnd) // the checker reports an invalid position
 	if r.Time != "" {
 		out.Time, err = parseTargetTime(r.Time)
 	}
@@ -75,15 +79,17 @@ func (k *checker) restore() {
 	for key, value := range map[string]string{"setup.restore.time": k.c.Setup.Restore.Time, "setup.restore.name": r.Name} {
 		k.add(k.c.origin.has(key) && value == "", key, "is empty; set a target or remove the key")
 	}
+	accept := k.c.Setup.Restore.AcceptEnd
+	k.add(accept != "" && r.AcceptEnd == 0, "setup.restore.acceptEnd", "%q: want the WAL position from the error of the restore, such as 0/5000100", accept)
 	restore.Validate(r, func(field, format string, args ...any) {
-		key := strings.Replace(strings.ToLower(field), "walcommand", "walCommand", 1)
+		key := strings.NewReplacer("walcommand", "walCommand", "acceptend", "acceptEnd").Replace(strings.ToLower(field))
 		k.add(true, "setup."+key, format, args...)
 	})
 }
 
 // RunBackup runs the program in [Config].Backup on this host, as the server's user, and copies its
 // output to out. The args are appended to the configured arguments. PGHOST, PGPORT, PGUSER and PGDATA
-// refer to this member's server, whatever its role.
+// refer to this member's server, whatever its role. The member's status then shows the time of the backup.
 //
 // In a restored cluster, RunBackup refuses a command that lacks the restore ID, because such a
 // command may have been copied from the source cluster and would write to that cluster's backups.
@@ -115,7 +121,15 @@ func (c *Config) RunBackup(ctx context.Context, out io.Writer, args ...string) e
 	if _, err := cmd.Run(ctx); err != nil {
 		return fmt.Errorf("member: backup: %w", err)
 	}
+	if err := c.backupRecords(local).Update(ctx, func(b *ha.Backups, now time.Time) { b.Last = now }); err != nil {
+		_, err = fmt.Fprintf(out, "warning: the backup succeeded, but the status will not show it: %v\n", err)
+		return err
+	}
 	return nil
+}
+
+func (c *Config) backupRecords(local localServer) restore.Records {
+	return restore.Records{DataDir: c.DataDir, RunDir: c.runDir(), Owner: local.account.Owner}
 }
 
 // awaitsRestore reports whether the cluster's database has yet to be restored. Such a member has no

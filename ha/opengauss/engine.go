@@ -21,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/postmaster"
 	"github.com/gausskit/gausskit/internal/restore"
+	"github.com/gausskit/gausskit/internal/walfile"
 )
 
 // Engine runs the openGauss server of one member. Create it with New. It is safe for concurrent
@@ -166,7 +167,7 @@ func (e *Engine) connectTools() error {
 func (e *Engine) findUser() error {
 	a, err := engine.FindAccount(e.cfg.OSUser, "openGauss", "omm", "nobody")
 	e.userName, e.in.User, e.owner = a.Name, a.User, a.Owner
-	e.restore = restore.Job{Restore: e.cfg.Restore, DataDir: e.cfg.DataDir, RunDir: e.cfg.RunDir, Account: a, Log: e.log}
+	e.restore = restore.Job{Restore: e.cfg.Restore, DataDir: e.cfg.DataDir, RunDir: e.cfg.RunDir, Account: a, Log: e.log, Format: walfile.OpenGauss}
 	return err
 }
 

@@ -63,7 +63,7 @@ func (e *Engine) writeRecovery() (restore.Recovery, error) {
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	plan := restore.Plan(e.cfg.Restore, func(name string) string { return found[name] })
+	plan := e.restore.Plan(func(name string) string { return found[name] })
 	text, quote := []byte("pause_at_recovery_target = 'false'\n"), strings.NewReplacer(`\`, `\\`, `'`, `''`)
 	for _, name := range slices.Sorted(maps.Keys(plan)) {
 		text = fmt.Appendf(text, "%s = '%s'\n", name, quote.Replace(plan[name]))
@@ -103,6 +103,9 @@ func (e *Engine) discardInterruptedInit(ctx context.Context) error {
 		return nil
 	}
 	if err := e.restore.AwaitOrphans(ctx); err != nil {
+		return err
+	}
+	if err := e.restore.DiscardTablespaces(); err != nil {
 		return err
 	}
 	return emptyDir(e.cfg.DataDir)

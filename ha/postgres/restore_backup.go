@@ -16,7 +16,6 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/command"
-	"github.com/gausskit/gausskit/internal/restore"
 )
 
 // restoreDatabase is the counterpart of createDatabase for Config.Restore.
@@ -51,7 +50,7 @@ func (e *Engine) recoverBackup(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	plan := restore.Plan(e.cfg.Restore, func(name string) string {
+	plan := e.restore.Plan(func(name string) string {
 		if signal == "" && name != pgconf.RestoreSetting {
 			return "" // the tool has not set up recovery, so any target is left over from an earlier restore
 		}
@@ -68,6 +67,7 @@ func (e *Engine) recoverBackup(ctx context.Context) error {
 	}
 	args := append([]string{"-D", e.cfg.DataDir, "-c", "listen_addresses=", "-c", "hot_standby=off", "-c", "recovery_target_action=promote",
 		"-c", "recovery_min_apply_delay=0", "-c", "max_logical_replication_workers=0"}, e.limitArgs(ctx, ha.StartStandby)...)
+	args = append(args, "-c", "max_worker_processes=0") // the workers of extensions must not act for the source
 	if err := e.restore.Recover(ctx, command.Cmd{Path: filepath.Join(e.programs.bin().Dir, "postgres"), Args: args, Env: environment()}, plan); err != nil {
 		return err
 	}
@@ -111,13 +111,16 @@ func (p *programs) adoptRestored(ctx context.Context, password string) error {
 	return err
 }
 
-// discardInterruptedInit empties the data directory after an interrupted Init. It does not follow
-// tablespace links, because the links in a backup may point to the source cluster's directories.
+// discardInterruptedInit empties the data directory after an interrupted Init. It does not empty
+// every tablespace, because the links in a backup may point to the source cluster's directories.
 func (e *Engine) discardInterruptedInit(ctx context.Context) error {
 	if !e.dir.InitInterrupted() {
 		return nil
 	}
 	if err := e.restore.AwaitOrphans(ctx); err != nil {
+		return err
+	}
+	if err := e.restore.DiscardTablespaces(); err != nil {
 		return err
 	}
 	return pgdata.Clear(e.cfg.DataDir)

@@ -7,8 +7,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
 )
 
 // Replay collects what a program's output says about a restore. The server's log is the only
@@ -18,6 +22,14 @@ type Replay struct {
 	Ready      bool   // recovery has ended, and the server accepts connections
 	Segment    string // the last WAL segment that was fetched from the archive
 	LastCommit string // the time of the last transaction that was replayed
+	End        ha.LSN // the position of the last record that was replayed
+
+	first     string   // the first segment that was fetched
+	recent    []string // the last segments that were fetched
+	histories []string // the history files that were fetched
+	// unreadable is the last file for which restore_command reported an error other than its absence,
+	// and readError is that line.
+	unreadable, readError string
 
 	stopped, ended       bool
 	firstError, lastLine string
@@ -30,9 +42,17 @@ func (r *Replay) Scan(line string) {
 	r.lastLine = cmp.Or(line, r.lastLine)
 	_, file, _ := strings.Cut(line, `restored log file "`)
 	_, commit, _ := strings.Cut(line, "last completed transaction was at log time ")
+	_, end, _ := strings.Cut(line, "redo done at ")
+	file, _, _ = strings.Cut(file, `"`)
+	if slices.ContainsFunc([]string{"Permission denied", "Input/output error", "Stale file handle"}, has) && walName.MatchString(line) {
+		r.unreadable, r.readError = walName.FindString(line), line
+	}
 	switch {
-	case file != "" && !has(".history"):
-		r.Segment, _, _ = strings.Cut(file, `"`)
+	case file != "":
+		r.fetched(file)
+	case end != "":
+		position, _, _ := strings.Cut(end, " ")
+		r.End, _ = ha.ParseLSN(strings.TrimSuffix(position, ",")) // 0 stands for the start of the backup
 	case commit != "":
 		r.LastCommit = commit
 	case has("recovery stopping "):
@@ -45,6 +65,33 @@ func (r *Replay) Scan(line string) {
 	case slices.ContainsFunc([]string{"ERROR:", "FATAL:", "PANIC:", "error:"}, has):
 		r.firstError = cmp.Or(r.firstError, line)
 	}
+}
+
+var walName = regexp.MustCompile(`[0-9A-F]{24}|[0-9A-F]{8}\.history`) // read-only
+
+func (r *Replay) fetched(file string) {
+	const kept = 72 // more segments than the largest record spans
+	if file == r.unreadable {
+		r.unreadable = ""
+	}
+	if !IsSegment(file) {
+		r.histories = append(r.histories, file)
+		return
+	}
+	r.Segment, r.first = file, cmp.Or(r.first, file)
+	if !slices.Contains(r.recent, file) {
+		r.recent = append(r.recent[max(0, len(r.recent)-kept):], file)
+	}
+}
+
+// commitTime returns LastCommit in UTC, or the zero time.
+func (r *Replay) commitTime() time.Time {
+	for _, zone := range []string{"-07", "-07:00"} {
+		if t, err := time.Parse(time.DateTime+zone, r.LastCommit); err == nil {
+			return t.UTC()
+		}
+	}
+	return time.Time{}
 }
 
 // explain adds the most relevant line of output to a program's failure.

@@ -15,7 +15,7 @@ import (
 // Validate calls add for each invalid field.
 func Validate(r ha.Restore, add func(field, format string, args ...any)) {
 	const longestName = 63 // MAXFNAMELEN of the server, without the final zero
-	switch hasOptions := len(Target(r)) > 0 || r.WALCommand != "" || r.Limit != 0; {
+	switch hasOptions := len(Target(r)) > 0 || r.WALCommand != "" || r.Limit != 0 || r.AcceptEnd != 0; {
 	case len(r.Run) == 0 && hasOptions:
 		add("Restore.Run", "missing")
 	case len(r.Run) > 0 && !filepath.IsAbs(r.Run[0]):
@@ -28,6 +28,9 @@ func Validate(r ha.Restore, add func(field, format string, args ...any)) {
 	}
 	if r.Name != "" && !r.Time.IsZero() {
 		add("Restore.Name", "specify either a time or a name, not both")
+	}
+	if r.AcceptEnd != 0 && len(Target(r)) > 0 {
+		add("Restore.AcceptEnd", "cannot be combined with a time or a name")
 	}
 	if len(r.Name) > longestName || strings.ContainsAny(r.Name, "\x00\r\n") {
 		add("Restore.Name", "%q: want one line of at most %d bytes", r.Name, longestName)
@@ -80,13 +83,8 @@ func Plan(r ha.Restore, found func(name string) string) Recovery {
 	if r.WALCommand != "" {
 		plan["restore_command"] = r.WALCommand
 	}
-	switch command := plan["restore_command"]; {
-	case command == "", command == backupOnly:
+	if command := plan["restore_command"]; command == "" || command == backupOnly {
 		plan["restore_command"] = noArchive
-	case strings.Contains(command, "pgbackrest"):
-		// The server treats exit codes up to 125 as the end of the archive. pgBackRest exits with 1 for
-		// a missing file, so any higher code is an error that must not end recovery early.
-		plan["restore_command"] = `trap '[ $? -le 1 ] || exit 255' EXIT; ` + command
 	}
 	return plan
 }
@@ -115,10 +113,6 @@ func Arguments(r ha.Restore, dataDir string) []string {
 		args = append(args, "--type="+strings.TrimPrefix(name, "recovery_target_"), "--target="+value)
 	}
 	return args
-}
-
-func isPgBackRest(r ha.Restore) bool {
-	return len(r.Run) > 0 && filepath.Base(r.Run[0]) == "pgbackrest"
 }
 
 func hasOption(r ha.Restore, names ...string) bool {

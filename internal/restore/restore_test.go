@@ -110,8 +110,12 @@ func TestConfiguredTargetReplacesThatOfTheTool(t *testing.T) {
 
 func TestPgBackRestErrorsDoNotEndRecovery(t *testing.T) {
 	for code, want := range map[int]int{0: 0, 1: 1, 49: 255} {
-		plan := restore.Plan(ha.Restore{WALCommand: fmt.Sprintf("sh -c 'exit %d' # pgbackrest", code)}, func(string) string { return "" })
-		cmd := exec.Command("/bin/sh", "-c", plan["restore_command"])
+		j := newJob(t, "true")
+		j.WALCommand = fmt.Sprintf("sh -c 'exit %d' # pgbackrest", code)
+		plan := j.Plan(func(string) string { return "" })
+		wants(t, j.Recover(t.Context(), command.Cmd{Path: "/bin/false"}, plan), "exit status 1") // writes the files that the command needs
+		cmd := exec.Command("/bin/sh", "-c", strings.ReplaceAll(plan["restore_command"], "%f", "00000002.history"))
+		cmd.Dir = j.DataDir
 		if err := cmd.Run(); cmd.ProcessState.ExitCode() != want {
 			t.Errorf("exit code %d: got %v, want exit code %d", code, err, want)
 		}

@@ -1,0 +1,84 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+)
+
+// TestRestoreFailsIfTheArchiveGoesOn damages a copy of the archive, and restores from it with a
+// command whose directory can be listed and with one that hides its directory.
+func TestRestoreFailsIfTheArchiveGoesOn(t *testing.T) {
+	needPostgres(t)
+	longtest.Skip(t, "it restores a backup many times")
+	ctx, base := testContext(t), tempDir(t)
+	a, source := newArchive(t, base), newCopy(t, base, "m1")
+	a.use(source, true)
+	source.start(ctx, t)
+	backup := filepath.Join(base, "backup")
+	source.backup(ctx, t, backup)
+	var segments []string
+	for i := range 4 {
+		must(t, source.Write(ctx, fmt.Sprint("row", i)))
+		segments = append(segments, source.ask(ctx, t, "SELECT pg_walfile_name(pg_switch_wal())"))
+	}
+	eventually(ctx, t, func() bool { return len(source.waiting(t)) == 0 })
+
+	for i, c := range []struct {
+		name, damage string
+		hidden       bool
+	}{
+		{"intact", "true", false},
+		{"intact and hidden", "true", true},
+		{"unreadable", "chmod 0 " + segments[3], false},
+		{"missing", "rm " + segments[1] + " " + segments[2], false},
+		{"missing and hidden", "rm " + segments[1] + " " + segments[2], true},
+		{"damaged", "dd if=/dev/zero of=" + segments[3] + " bs=1 seek=60 count=8 conv=notrunc", false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			run := func(name string, accept ha.LSN) (*member, error) {
+				m := newMember(t, base, ha.MemberID(fmt.Sprint(name, i)))
+				wal := filepath.Join(m.cfg.DataDir, "archive")
+				m.cfg.Restore = ha.Restore{WALCommand: "cp " + wal + "/%f %p", AcceptEnd: accept,
+					Run: []string{"/bin/sh", "-ec", "cp -a " + backup + "/. .; cp -r " + a.dir + " archive; cd archive; " + c.damage}}
+				if c.hidden {
+					m.cfg.Restore.WALCommand = "cp archive/%f %p"
+				}
+				a.use(m, true)
+				return m, m.engine.Init(ctx)
+			}
+			m, err := run("r", 0)
+			intact := c.damage == "true"
+			if !intact {
+				end := regexp.MustCompile(`the archive goes on.*acceptEnd: (\S+)`).FindStringSubmatch(fmt.Sprint(err))
+				if left, _ := os.ReadDir(m.cfg.DataDir); end == nil || len(left) > 0 {
+					t.Fatalf("got the error %v and %d files, want an error that the archive goes on and no files", err, len(left))
+				}
+				accept, perr := ha.ParseLSN(strings.TrimSpace(end[1]))
+				must(t, perr)
+				m, err = run("s", accept)
+			}
+			must(t, err)
+			m.start(ctx, t)
+			for key, want := range map[string]bool{"row0": true, "row3": intact} {
+				if got, err := m.Has(ctx, key); err != nil || got != want {
+					t.Errorf("%s exists: got %v, %v, want %v", key, got, err, want)
+				}
+			}
+			o, err := m.engine.Observe(ctx)
+			if end := o.Backups.Restored; err != nil || end.LSN == 0 || end.LastCommit.IsZero() || end.Incomplete == intact {
+				t.Errorf("got the end %+v, %v, want a position, a time and Incomplete = %v", end, err, !intact)
+			}
+			must(t, m.engine.Stop(ctx, ha.StopImmediate))
+		})
+	}
+}

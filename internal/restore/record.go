@@ -1,0 +1,132 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package restore
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/filelock"
+)
+
+const (
+	// endFile is the file in the data directory that says where the restore ended. Standbys receive it
+	// with their copy of the database.
+	endFile = "gausskit.restored.json"
+	// recordFile is the file in the run directory with the results of the backup commands on this host.
+	// It is not in the store, because a backup must also work while the store is unavailable.
+	recordFile = "backups.json"
+)
+
+// backupInfo identifies the database in a data directory.
+type backupInfo struct {
+	systemID uint64
+	taken    time.Time // the last change of the control file, rounded up to a whole second
+	redo     ha.LSN    // where the replay of a backup begins; 0 if there is no backup label
+	label    string    // redo as the label spells it
+}
+
+// readControl reads the start of ControlFileData (pg_control.h), which is the same in PostgreSQL and
+// openGauss.
+func readControl(dataDir string) (backupInfo, error) {
+	const timeOffset = 24
+	control, err := os.ReadFile(filepath.Join(dataDir, "global", "pg_control"))
+	if err != nil {
+		return backupInfo{}, err
+	}
+	if len(control) < timeOffset+8 {
+		return backupInfo{}, io.ErrUnexpectedEOF
+	}
+	return backupInfo{systemID: binary.NativeEndian.Uint64(control), taken: time.Unix(int64(binary.NativeEndian.Uint64(control[timeOffset:]))+1, 0).UTC()}, nil
+}
+
+var labelStart = regexp.MustCompile(`START WAL LOCATION: (\S+)`) // read-only
+
+// readBackup is like readControl, and also reads the backup label.
+func readBackup(dataDir string) (backupInfo, error) {
+	b, err := readControl(dataDir)
+	text, _ := os.ReadFile(filepath.Join(dataDir, "backup_label")) // a snapshot of the file system has none
+	if m := labelStart.FindSubmatch(text); m != nil {
+		b.label = string(m[1])
+		b.redo, _ = ha.ParseLSN(b.label) // the server reports an invalid label
+	}
+	return b, err
+}
+
+func (j *Job) saveEnd() error {
+	text, err := json.Marshal(j.end)
+	if err != nil {
+		return err
+	}
+	return atomicfile.Write(filepath.Join(j.DataDir, endFile), append(text, '\n'), 0o600, j.Account.Owner)
+}
+
+// Records holds the results of the backup commands for the database of one member.
+type Records struct {
+	DataDir, RunDir string
+	Owner           atomicfile.Owner
+}
+
+// record is the content of recordFile. It names the database, because the backups of an earlier
+// database cannot restore one that was upgraded, restored or created anew.
+type record struct {
+	SystemID uint64 `json:"systemId,string"`
+	ha.Backups
+}
+
+// current returns the record of the member's database. A missing or damaged file counts as no backup.
+func (r Records) current() record {
+	var saved record
+	text, err := os.ReadFile(filepath.Join(r.RunDir, recordFile))
+	if err != nil || json.Unmarshal(text, &saved) != nil {
+		saved = record{}
+	}
+	if db, err := readControl(r.DataDir); err == nil && db.systemID != saved.SystemID {
+		return record{SystemID: db.systemID}
+	}
+	return saved
+}
+
+// Read returns what this host knows about the backups of its database, and about its restore.
+func (r Records) Read() ha.Backups {
+	b := r.current().Backups
+	if text, err := os.ReadFile(filepath.Join(r.DataDir, endFile)); err != nil || json.Unmarshal(text, &b.Restored) != nil {
+		b.Restored = ha.RestoreEnd{}
+	}
+	return b
+}
+
+// Update changes the record. The time that it passes to the change function is the current time.
+func (r Records) Update(ctx context.Context, change func(b *ha.Backups, now time.Time)) error {
+	fail := func(err error) error { return fmt.Errorf("cannot record the result in %s: %w", r.RunDir, err) }
+	if err := engine.MakeDir(r.RunDir, r.Owner); err != nil {
+		return fail(err)
+	}
+	lock, _, err := engine.OpenLog(filepath.Join(r.RunDir, recordFile+".lock"), r.Owner)
+	if err != nil {
+		return fail(err)
+	}
+	defer lock.Close()
+	if err := filelock.Wait(ctx, lock); err != nil {
+		return fail(err)
+	}
+	saved := r.current()
+	change(&saved.Backups, time.Now().UTC())
+	text, err := json.Marshal(saved)
+	if err = errors.Join(err, atomicfile.Write(filepath.Join(r.RunDir, recordFile), append(text, '\n'), 0o600, r.Owner)); err != nil {
+		return fail(err)
+	}
+	return nil
+}

@@ -1,0 +1,160 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package restore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/internal/walfile"
+)
+
+const pidFile = "postmaster.pid"
+
+// Recover runs a temporary server until it has replayed the archive, and then shuts it down. It fails
+// if the replay missed its target, or ended before the archive did. The caller must have written the
+// result of [Job.Plan] to the server's configuration. The server exits with this process.
+func (j *Job) Recover(ctx context.Context, server command.Cmd, plan Recovery) error {
+	if plan["restore_command"] == noArchive && plan.target() == "" && j.WALCommand != backupOnly {
+		return errors.New("the backup has no restore_command, so all changes after the backup would be missing; set walCommand to a command that reads the WAL archive, or to none")
+	}
+	step := "replaying WAL up to " + cmp.Or(plan.target(), "the end of the archive")
+	if j.begin(step); plan["restore_command"] == noArchive {
+		j.Log.Warn("no restore_command is configured for the restore, so only the WAL inside the backup is replayed")
+	}
+	for _, setting := range []string{"archive_mode=off", "synchronous_standby_names=", "ssl=off", "logging_collector=off", "log_destination=stderr", "log_min_messages=warning", "lc_messages=C"} {
+		server.Args = append(server.Args, "-c", setting)
+	}
+	if err := j.prepareFetch(ctx, filepath.Dir(server.Path)); err != nil {
+		return err
+	}
+	before := j.surveyArchive(ctx)
+	replay, err := j.runUntilReady(ctx, server, step)
+	if err := j.blockedTablespace(); err != nil {
+		return err
+	}
+	if err := replay.Verdict(plan, err); err != nil {
+		return j.explainFailure(err, plan, &replay, before)
+	}
+	if j.end, err = j.checkEnd(ctx, plan, &replay, before); err != nil {
+		return err
+	}
+	j.Log.Info("finished replaying the WAL", zap.Stringer("position", j.end.LSN), zap.String("lastTransaction", replay.LastCommit), zap.String("lastSegment", replay.Segment))
+	return errors.Join(os.RemoveAll(filepath.Join(j.DataDir, workDir)), j.saveEnd())
+}
+
+// explainFailure adds what is known about the archive to the error of a replay.
+func (j *Job) explainFailure(err error, plan Recovery, r *Replay, before survey) error {
+	if r.Segment == "" {
+		return err
+	}
+	e := j.newEnding(plan, r)
+	if j.exitCodeFor(e.nextName()) > 1 && j.failsOnErrors() && plan.target() == "" {
+		return fmt.Errorf("%w; %s", err, j.advice(max(e.next-e.size, 1)))
+	}
+	if why := e.listed(before); why != "" && r.ended {
+		return fmt.Errorf("%w. The archive goes on: %s", err, why)
+	}
+	return err
+}
+
+func (j *Job) advice(end ha.LSN) string {
+	return fmt.Sprintf("repair the archive, or accept the loss of the later changes with acceptEnd: %s in setup.restore", end)
+}
+
+// checkEnd returns the point that the replay has reached.
+func (j *Job) checkEnd(ctx context.Context, plan Recovery, r *Replay, before survey) (ha.RestoreEnd, error) {
+	end := ha.RestoreEnd{LSN: cmp.Or(r.End, j.backup.redo), LastCommit: r.commitTime()}
+	if end.LSN < j.AcceptEnd {
+		return end, fmt.Errorf("the restore ended at %s, which is before acceptEnd %s", end, j.AcceptEnd)
+	}
+	if plan.target() != "" || r.Segment == "" {
+		return end, nil
+	}
+	j.begin("checking that the archive has no WAL after " + end.String())
+	r.End = end.LSN
+	why, err := j.newEnding(plan, r).goesOn(ctx, before)
+	if err != nil || why == "" {
+		return end, err
+	}
+	if j.AcceptEnd == 0 {
+		return end, fmt.Errorf("the restore ended at %s, but the archive goes on: %s; %s", end, why, j.advice(end.LSN))
+	}
+	j.Log.Warn("the restore ended before the end of the archive, as acceptEnd allows", zap.Stringer("end", end), zap.String("archive", why))
+	end.Incomplete = true
+	return end, nil
+}
+
+// errShutdownHangs means that the temporary server did not finish a fast shutdown in time.
+var errShutdownHangs = errors.New("the temporary server did not shut down")
+
+// runUntilReady runs the server until its recovery has ended, and leaves it shut down cleanly. A
+// server whose shutdown hangs is killed and started again, which recovers it as after a crash.
+func (j *Job) runUntilReady(ctx context.Context, server command.Cmd, step string) (Replay, error) {
+	const attempts = 3
+	timeout := time.Minute
+	replay, err := j.runOnce(ctx, server, step, timeout)
+	for n := 1; errors.Is(err, errShutdownHangs) && n < attempts; n++ {
+		j.Log.Warn("starting the temporary server again for a clean shutdown", zap.Error(err))
+		timeout *= 4 // the shutdown may have been slow rather than stuck
+		var again Replay
+		if again, err = j.runOnce(ctx, server, "recovering the temporary server after its shutdown timed out", timeout); !again.Ready {
+			return replay, fmt.Errorf("cannot restart the temporary server: %w", again.explain(cmp.Or(err, errors.New("it exited"))))
+		}
+	}
+	return replay, err
+}
+
+func (j *Job) runOnce(ctx context.Context, server command.Cmd, step string, timeout time.Duration) (Replay, error) {
+	// openGauss reports that it is ready while it is still starting threads, and such a thread can miss
+	// the shutdown signal.
+	settle := time.Duration(0)
+	if j.Format == walfile.OpenGauss {
+		settle = 5 * time.Second
+	}
+	running, kill := context.WithCancelCause(ctx)
+	defer kill(nil)
+	var ready, signaled time.Time
+	j.step.Store(&step)
+	return j.follow(running, server, func(r *Replay) {
+		switch {
+		case !r.Ready && r.Segment != "":
+			j.step.Store(new(step + ", now at segment " + r.Segment))
+		case !r.Ready:
+		case ready.IsZero():
+			ready = time.Now()
+			j.begin("shutting down the temporary server")
+		case signaled.IsZero():
+			if time.Since(ready) >= settle && j.signal(syscall.SIGINT) == nil {
+				signaled = time.Now()
+			}
+		case time.Since(signaled) > timeout:
+			kill(fmt.Errorf("%w within %v", errShutdownHangs, timeout))
+		}
+	})
+}
+
+// signal sends a signal to the temporary server.
+func (j *Job) signal(sig syscall.Signal) error {
+	text, err := os.ReadFile(filepath.Join(j.DataDir, pidFile))
+	first, _, _ := strings.Cut(string(text), "\n")
+	pid, perr := strconv.ParseUint(first, 10, 31)
+	if err != nil || perr != nil {
+		return cmp.Or(err, perr)
+	}
+	return postmaster.Signal(int(pid), sig)
+}

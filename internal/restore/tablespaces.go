@@ -1,0 +1,158 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package restore
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"go.uber.org/zap"
+	"golang.org/x/sys/unix"
+)
+
+// tablespaceMap is the file from which the server creates the links in pg_tblspc.
+const tablespaceMap = "tablespace_map"
+
+// mappedTablespaces returns the directories in tablespaceMap, by tablespace ID.
+func (j *Job) mappedTablespaces() (map[string]string, error) {
+	text, err := os.ReadFile(filepath.Join(j.DataDir, tablespaceMap))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	dirs := map[string]string{}
+	for line := range strings.Lines(string(text)) {
+		id, dir, _ := strings.Cut(strings.TrimRight(line, "\r\n"), " ")
+		if id == "" || strings.Trim(id, "0123456789") != "" || !filepath.IsAbs(dir) {
+			return nil, fmt.Errorf("%s of the backup has the line %q; want a number and an absolute path", tablespaceMap, line)
+		}
+		dirs[id] = strings.ReplaceAll(dir, `\\`, `\`)
+	}
+	return dirs, nil
+}
+
+// linksIn returns the paths in a data directory that can be links to other directories.
+func linksIn(dataDir string) []string {
+	var all []string
+	entries, _ := os.ReadDir(filepath.Join(dataDir, "pg_tblspc")) // absent unless this is a data directory
+	for _, entry := range entries {
+		all = append(all, filepath.Join(dataDir, "pg_tblspc", entry.Name()))
+	}
+	for _, name := range []string{"pg_wal", "pg_xlog"} {
+		if _, err := os.Lstat(filepath.Join(dataDir, name)); err == nil {
+			all = append(all, filepath.Join(dataDir, name))
+		}
+	}
+	return all
+}
+
+// usedLinks returns the result of linksIn for the running servers on this host, except the server in
+// the given data directory.
+func usedLinks(except string) (all []string) {
+	processes, _ := filepath.Glob("/proc/[0-9]*/cwd") // fails only for a malformed pattern
+	for _, dir := range processes {
+		if !sameFile(dir, except) {
+			all = append(all, linksIn(dir)...)
+		}
+	}
+	return all
+}
+
+// usedTablespaces returns the tablespace directories of other running servers.
+func usedTablespaces(except string) (dirs []string) {
+	for _, link := range usedLinks(except) {
+		process, _, _ := strings.Cut(link, "/cwd/")
+		// A server in a container has its own directory under the same path.
+		if dir, err := os.Readlink(link); err == nil && sameFile(dir, filepath.Join(process, "root", dir)) {
+			dirs = append(dirs, dir)
+		}
+	}
+	slices.Sort(dirs)
+	return slices.Compact(dirs)
+}
+
+// InUse reports whether a running server, other than the one in dataDir, has its WAL or a tablespace
+// in dir.
+func InUse(dir, dataDir string) bool {
+	return slices.ContainsFunc(usedLinks(dataDir), func(link string) bool { return sameFile(dir, link) })
+}
+
+// checkLinks rejects a backup whose tablespace or WAL directory is used by a running server, which
+// happens when the backup is restored on a host of the source cluster. It also rejects a directory
+// that the tool has not filled, such as one inside the backup, because recovery would modify it.
+func (j *Job) checkLinks(began time.Time) error {
+	ours := linksIn(j.DataDir)
+	mapped, err := j.mappedTablespaces()
+	if err != nil {
+		return err
+	}
+	for _, dir := range mapped {
+		ours = append(ours, dir)
+	}
+	for _, link := range ours {
+		if InUse(link, j.DataDir) {
+			dir, _ := filepath.EvalSymlinks(link) // only for the message
+			return fmt.Errorf("the backup refers to the directory %s, which another server on this host is using; restore that directory to another path", dir)
+		}
+	}
+	for _, dir := range ours {
+		if file := fileChangedBefore(dir, began); file != "" {
+			return fmt.Errorf("the restored database would modify %s, which the tool has not written; copy tablespaces and WAL to empty directories, and link to the copies", file)
+		}
+	}
+	return nil
+}
+
+// fileChangedBefore returns a file below dir that was last changed before t, or "". It compares the
+// inode's change time, because copying tools preserve the modification time.
+func fileChangedBefore(dir string, t time.Time) (file string) {
+	const clockError = 5 * time.Second                                                // of a network file system
+	dir, _ = filepath.EvalSymlinks(dir)                                               // the server reports a missing directory
+	_ = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error { // the callback never fails
+		var st unix.Stat_t
+		regular := err == nil && entry.Type().IsRegular() && unix.Lstat(path, &st) == nil
+		if regular && t.Sub(time.Unix(st.Ctim.Unix())) > clockError {
+			file = path
+			return fs.SkipAll
+		}
+		return nil
+	})
+	return file
+}
+
+func sameFile(a, b string) bool {
+	x, err := os.Stat(a)
+	y, yerr := os.Stat(b)
+	return err == nil && yerr == nil && os.SameFile(x, y)
+}
+
+// beganFile is the file in the run directory that is created just before the backup tool runs.
+const beganFile = "restore.began"
+
+// DiscardTablespaces removes the tablespace files of a failed or interrupted restore, which would
+// block the next attempt. The links in a backup can point anywhere, so it removes only directories
+// that were created after the restore began. Call it before the data directory is emptied.
+func (j *Job) DiscardTablespaces() error {
+	began := birthTime(filepath.Join(j.RunDir, beganFile))
+	if began.IsZero() {
+		return nil
+	}
+	var errs []error
+	for _, link := range linksIn(j.DataDir) {
+		entries, _ := os.ReadDir(link) // the tool may not have created the directory
+		for _, entry := range entries {
+			path := filepath.Join(link, entry.Name())
+			if strings.HasPrefix(entry.Name(), "PG_") && !birthTime(path).Before(began) && !InUse(link, j.DataDir) {
+				j.Log.Info("removing the tablespace files of an unfinished restore", zap.String("directory", path))
+				errs = append(errs, os.RemoveAll(path))
+			}
+		}
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,96 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/engine"
+)
+
+// tarFile returns the tar file with the given base name in the data directory, or "".
+func (j *Job) tarFile(base string) string {
+	for _, suffix := range []string{".tar", ".tar.gz", ".tar.zst", ".tar.lz4"} {
+		path := filepath.Join(j.DataDir, base+suffix)
+		if _, err := os.Stat(path); err == nil {
+			return path
+		}
+	}
+	return ""
+}
+
+// unpack extracts the files of "pg_basebackup --format=tar", if the tool has copied such files. Only
+// that format can back up tablespaces on the server's own host without a mapping for each of them.
+func (j *Job) unpack(ctx context.Context) error {
+	base := j.tarFile("base")
+	if _, err := os.Stat(filepath.Join(j.DataDir, "global")); base == "" || err == nil {
+		return nil
+	}
+	j.begin("unpacking the backup")
+	if err := j.extract(ctx, base, j.DataDir); err != nil {
+		return err
+	}
+	if wal := j.tarFile("pg_wal"); wal != "" {
+		if err := j.extract(ctx, wal, j.walDir()); err != nil {
+			return err
+		}
+	}
+	mapped, err := j.mappedTablespaces()
+	if err != nil {
+		return err
+	}
+	for id, dir := range mapped {
+		if err := j.unpackTablespace(ctx, id, dir); err != nil {
+			return fmt.Errorf("cannot unpack tablespace %s: %w", id, err)
+		}
+	}
+	return nil
+}
+
+func (j *Job) unpackTablespace(ctx context.Context, id, dir string) error {
+	file := j.tarFile(id)
+	if file == "" {
+		return fmt.Errorf("the backup has no file %s.tar", id)
+	}
+	entries, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() != engine.LostFound }) {
+		return fmt.Errorf("%s is not empty; if no server uses its contents, move them away on every host", dir)
+	}
+	link := filepath.Join(j.DataDir, "pg_tblspc", id)
+	if err := errors.Join(engine.MakeDir(dir, j.Account.Owner), os.RemoveAll(link)); err != nil {
+		return err
+	}
+	if err := os.Symlink(dir, link); err != nil { // first, so that DiscardTablespaces finds the files
+		return err
+	}
+	return j.extract(ctx, file, dir)
+}
+
+// extract unpacks a tar file as the server's user, and removes it.
+func (j *Job) extract(ctx context.Context, file, dir string) error {
+	tar, err := exec.LookPath("tar")
+	if err != nil {
+		return err
+	}
+	args := []string{"-x", "-f", file, "-C", dir}
+	if strings.HasSuffix(file, ".lz4") { // tar recognizes the other formats
+		args = append(args, "--use-compress-program=lz4")
+	}
+	if output, err := j.follow(ctx, command.Cmd{Path: tar, Args: args, Env: j.Environment}, func(*Replay) {}); err != nil {
+		return fmt.Errorf("cannot unpack %s: %w", filepath.Base(file), output.explain(err))
+	}
+	return os.Remove(file)
+}
