@@ -80,7 +80,7 @@ func arrows() []layout.Arrow {
 		{Package: "ha/opengauss/gausspgx", May: []string{pgx}},
 		{Package: "ha/opengauss/release", May: leaves},
 		{Package: "ha/opengauss/conf", May: []string{"ha/wal", "replconn", "dcf", "ha/opengauss/release", internal}},
-		{Package: "ha/patroni", May: []string{"ha", "ha/member", internal, yaml}},
+		{Package: "ha/patroni", May: []string{"ha", "ha/member", "ha/watchdog", internal, yaml}},
 		{Package: "ha/member", May: []string{"ha", "ha/dcs", "ha/dcs/memory", "ha/dcs/etcd", "ha/dcs/embedded/control", "ha/upgrade", "ha/guard", "ha/watchdog", "ha/httpapi", "ha/httpapi/page", "ha/metrics", "ha/params", "ha/postgres", "ha/opengauss", "ha/cmagent", "dss", "sdr", "sdr/hasite", internal, pgx, zap, yaml,
 			"github.com/coreos/go-systemd/v22/daemon"}},
 		{Package: "ha/topology", May: []string{"ha/wal", "plan", internal}},

@@ -57,7 +57,8 @@ type converter struct {
 	errs []error
 }
 
-// Convert returns the member configuration that corresponds to a Patroni member. It reads no files.
+// Convert returns the member configuration that corresponds to a Patroni member. It reads no files,
+// but checks the permissions of the watchdog device if the source comes from [Load].
 // If gausskit cannot take over such a member, the error lists every reason.
 func Convert(s Source, o Options) (*Result, error) {
 	local, localErr := s.local()
@@ -78,7 +79,8 @@ func Convert(s Source, o Options) (*Result, error) {
 	c.parameters()
 	c.tags()
 	c.http()
-	c.daemon()
+	c.watchdog(s.canOpen)
+	c.log()
 	c.leftovers()
 	if len(c.errs) == 0 {
 		if err := c.Config.Validate(); err != nil {
@@ -100,6 +102,20 @@ const (
 		max_locks_per_transaction track_commit_timestamp max_replication_slots max_worker_processes`
 )
 
+// localKeys lists the keys that Patroni ignores in the dynamic configuration.
+const localKeys = `name scope namespace tags watchdog log ctl etcd etcd3 consul zookeeper exhibitor raft
+	postgresql.connect_address postgresql.proxy_address postgresql.listen postgresql.config_dir postgresql.data_dir
+	postgresql.pgpass postgresql.authentication`
+
+// minimums lists the parameters for which Patroni replaces a smaller value with its default.
+var minimums = [...]struct { // read-only
+	name             string
+	least, otherwise int
+}{
+	{"max_connections", 25, 100}, {"max_wal_senders", 3, 10}, {"max_prepared_transactions", 0, 0},
+	{"max_locks_per_transaction", 32, 64}, {"max_replication_slots", 4, 10}, {"max_worker_processes", 2, 8},
+}
+
 // combine builds the configuration that Patroni uses. The member's own file overrides the dynamic
 // configuration, except for the values that must be the same on all members.
 func (c *converter) combine(local, dynamic tree) {
@@ -118,6 +134,19 @@ func (c *converter) combine(local, dynamic tree) {
 	for _, key := range ignored {
 		if local.take(key) != nil {
 			c.note(key, "the value in patroni.yml is not used, because Patroni also reads this key only from the dynamic configuration")
+		}
+	}
+	for _, key := range strings.Fields(localKeys) {
+		if dynamic.take(key) != nil {
+			c.note(key, "the value in the dynamic configuration is not used, because Patroni ignores it too")
+		}
+	}
+	values := dynamic.child("postgresql").child("parameters")
+	for _, m := range minimums {
+		text, _ := values[m.name].(string)
+		if n, err := strconv.Atoi(text); err == nil && n < m.least {
+			values[m.name] = strconv.Itoa(m.otherwise)
+			c.note(parameters+m.name, "%d becomes %d, because Patroni also replaces a value below %d", n, m.otherwise, m.least)
 		}
 	}
 	if local.child("postgresql")["recovery_conf"] != nil { // the local section replaces the dynamic one entirely
@@ -286,12 +315,19 @@ func (c *converter) settings() {
 	}
 }
 
+// excluded reads a tag such as nofailover. If it is not set, a priority below 1 has the same effect.
+func (c *converter) excluded(tag string, priority int64) bool {
+	if c.from.child("tags")[tag] == nil {
+		return priority < 1
+	}
+	return c.flag("tags." + tag)
+}
+
 func (c *converter) tags() {
 	t, others := &c.Config.Tags, c.from.child("tags")
-	priority := c.number("tags.failover_priority", 1)
-	t.NeverPromote, t.Priority = c.flag("tags.nofailover") || priority < 1, int(max(priority, 1)-1)
-	syncPriority := c.number("tags.sync_priority", 1)
-	if t.NeverSync = c.flag("tags.nosync") || syncPriority < 1; syncPriority > 1 {
+	priority, syncPriority := c.number("tags.failover_priority", 1), c.number("tags.sync_priority", 1)
+	t.NeverPromote, t.Priority = c.excluded("nofailover", priority), int(max(priority, 1)-1)
+	if t.NeverSync = c.excluded("nosync", syncPriority); syncPriority > 1 {
 		c.note("tags.sync_priority", "synchronous standbys have no priorities: a commit waits for those that confirm it first")
 	}
 	if parent := others["replicatefrom"]; parent != nil && parent != "" {
@@ -336,17 +372,7 @@ func (c *converter) http() {
 	}
 }
 
-// daemon converts the keys that concern the manager's own process.
-func (c *converter) daemon() {
-	// Patroni's watchdog mode "off" needs no setting in the member file. If no device is
-	// configured, gausskit uses only its guard process.
-	w, device := &c.Config.Watchdog, c.text("watchdog.device")
-	switch strings.ToLower(c.text("watchdog.mode")) {
-	case "required", "require":
-		w.Mode, w.Device = ha.WatchdogRequired, cmp.Or(device, "/dev/watchdog")
-	case "", "automatic", "auto":
-		w.Device = device
-	}
+func (c *converter) log() {
 	levels := map[string]string{"DEBUG": "debug", "WARNING": "warn", "ERROR": "error", "CRITICAL": "error"}
 	c.Config.Log.Level = levels[strings.ToUpper(c.text("log.level"))]
 	if c.text("log.type") == "json" {

@@ -74,7 +74,11 @@ func TestVariations(t *testing.T) {
 		{local: "postgresql: {pg_hba: [local all all md5, local all postgres peer]}", want: "the manager cannot log in"},
 		{local: "postgresql: {pg_hba: [host replication all pg2 md5]}", want: "names the host pg2"},
 		{local: "tags: {replicatefrom: PG2.example.com}", want: "parent: pg2.example.com"},
-		{local: "tags: {failover_priority: 0}", want: "neverPromote: true"},
+		{local: "tags: {nofailover: false, failover_priority: 0}", want: "neverSync: true", not: "neverPromote"},
+		{dynamic: "tags: {replicatefrom: pg2}", want: "Patroni ignores it too", not: "cascade"},
+		{dynamic: "postgresql: {parameters: {max_connections: 20}}", want: "max_connections: '100'"},
+		{dynamic: "postgresql: {parameters: {max_wal_senders: 2}}", want: "max_wal_senders: '10'"},
+		{dynamic: "postgresql: {parameters: {max_wal_senders: 3}}", want: "max_wal_senders: '3'"},
 		{local: "etcd3: {hosts: []}", want: "--peers"},
 		{local: "etcd3: {url: 'https://u:secret-of-url@e1'}", want: "move the credentials"},
 		{local: "password: *secret-of-typo", want: "YAML"},
@@ -146,4 +150,89 @@ func FuzzConvert(f *testing.F) {
 			t.Errorf("the result is not a valid member in shadow mode: %+v", r)
 		}
 	})
+}
+
+const minimal = `scope: orders
+name: pg1
+etcd3: {hosts: "e1,e2"}
+postgresql:
+  listen: 10.0.0.11
+  data_dir: /data
+  authentication: {replication: {username: replicator, password: secret-of-replication}}
+`
+
+// overridden returns a minimal configuration, overridden by one more local file.
+func overridden(more string) patroni.Source {
+	return patroni.Source{Local: []patroni.File{{Text: []byte(minimal)}, {Text: []byte(more)}}, Dynamic: patroni.File{Text: []byte("ttl: 30")}}
+}
+
+func TestPriorityZeroPreventsPromotion(t *testing.T) {
+	if got := describe(t, overridden("tags: {failover_priority: 0}")); !strings.Contains(got, "neverPromote: true") {
+		t.Errorf("the member file lacks neverPromote:\n%s", got)
+	}
+}
+
+// TestReplicationStaysAsStrict checks that the members' rule requires what Patroni's rules did.
+func TestReplicationStaysAsStrict(t *testing.T) {
+	const certificate, admit = "sslcert: /c, sslkey: /k", "replication replicator 0.0.0.0/0 "
+	for _, tt := range []struct{ rules, login, sslmode, clientCert, user, note string }{
+		{rules: "host " + admit + "md5, host all all all reject"},
+		{rules: "hostssl " + admit + "md5", login: "sslmode: prefer", sslmode: "require"},
+		{rules: "hostssl " + admit + "md5", login: "sslmode: verify-full", sslmode: "verify-full"},
+		{rules: "hostnossl all all all reject, host " + admit + "md5", sslmode: "require"},
+		{rules: "hostssl " + admit + "md5 clientcert=1", login: certificate, sslmode: "require", clientCert: "verify-ca"},
+		{rules: "hostssl " + admit + "md5 clientcert=verify-full", login: certificate, sslmode: "require", clientCert: "verify-full", user: "replicator"},
+		{rules: "hostssl replication all 10.0.0.0 255.0.0.0 cert", login: certificate, sslmode: "require", clientCert: "verify-full", user: "replicator"},
+		{rules: "hostssl " + admit + "cert map=hosts", login: certificate, sslmode: "require", clientCert: "verify-ca", note: "not its name"},
+		{rules: "host replication all 10.9.0.0/16 reject, host " + admit + "md5", note: "rejects 10.9.0.0/16"},
+		{rules: "host " + admit + "gss", note: "instead of host gss"},
+	} {
+		s := overridden(fmt.Sprintf("postgresql: {pg_hba: [%s], authentication: {replication: {%s}}}", tt.rules, tt.login))
+		r, err := patroni.Convert(s, patroni.Options{})
+		must(t, err)
+		got := r.Config.Replication
+		if got.Params["sslmode"] != tt.sslmode || got.ClientCert != tt.clientCert || got.User != tt.user || !strings.Contains(describe(t, s), tt.note) {
+			t.Errorf("want %+v, got:\n%s", tt, describe(t, s))
+		}
+	}
+	if got := describe(t, overridden("postgresql: {pg_hba: [hostssl "+admit+"cert]}")); !strings.Contains(got, "set sslcert and sslkey") {
+		t.Errorf("without a certificate, want an error that names the keys, got:\n%s", got)
+	}
+}
+
+func TestEnvironment(t *testing.T) {
+	const both = "- http://a:2379\n  - http://b:2380\n"
+	for _, tt := range []struct{ name, value, want, not string }{
+		{name: "RESTAPI_VERIFY_CLIENT", value: "required", want: "set http.clientCA", not: "openRead"},
+		{name: "RESTAPI_USERNAME", value: "admin", want: "restapi.authentication"},
+		{name: "CITUS_DATABASE", value: "citus", want: "cannot take over"},
+		{name: "ETCD3_HOSTS", value: "[a:2379, b:2380]", want: both},
+		{name: "ETCD3_HOSTS", value: "- a\n- b:2380", want: both},
+		{name: "ETCD3_HOSTS", value: "'a:2379','b:2380'", want: both},
+		{name: "ETCD3_HOSTS", value: "[fd00::1]:2379,[fd00::2]", want: "http://[fd00::2]:2379"},
+		{name: "ETCD3_HOSTS", value: "[fd00::1]", want: "http://[fd00::1]:2379"},
+	} {
+		s := overridden("")
+		s.Env = func(name string) string { return map[string]string{"PATRONI_" + tt.name: tt.value}[name] }
+		if got := describe(t, s); !strings.Contains(got, tt.want) || (tt.not != "" && strings.Contains(got, tt.not)) {
+			t.Errorf("want %+v, got:\n%s", tt, got)
+		}
+	}
+}
+
+// TestAutomaticWatchdog checks that the device is used only if Patroni could have opened it.
+func TestAutomaticWatchdog(t *testing.T) {
+	dir := t.TempDir()
+	device, path := filepath.Join(dir, "watchdog"), filepath.Join(dir, "patroni.yml")
+	must(t, os.WriteFile(path, []byte(strings.Replace(minimal, "/data", dir, 1)+"watchdog: {device: "+device+"}"), 0o600))
+	for _, exists := range []bool{false, true} {
+		if exists {
+			must(t, os.WriteFile(device, nil, 0o600))
+		}
+		s, err := patroni.Load(path, "testdata/dynamic.json", nil)
+		must(t, err)
+		if got := describe(t, s); strings.Contains(got, "device: "+device) != exists || strings.Contains(got, "only the guard") == exists {
+			t.Errorf("the device exists: %v; want it in the file or in a note, got:\n%s", exists, got)
+		}
+	}
 }

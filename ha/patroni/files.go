@@ -12,7 +12,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"go.yaml.in/yaml/v4"
 
@@ -36,6 +35,8 @@ type Source struct {
 	HBA string
 	// Env returns the value of a variable in Patroni's environment. It may be nil.
 	Env func(name string) string
+
+	canOpen func(device string) bool // set by Load
 }
 
 // Load reads a member's configuration. As with Patroni, path is a file or a directory of YAML files.
@@ -71,14 +72,9 @@ func Load(path, dynamic string, env func(string) string) (Source, error) {
 		return Source{}, fmt.Errorf("patroni: cannot read the dynamic configuration (a file with the output of patronictl show-config also works): %w", err)
 	}
 	rules, _ := configfile.ReadFile(filepath.Join(dataDir, "pg_hba.conf"), configfile.MaxSize) // Convert reports missing rules
-	s.HBA = string(rules)
+	s.HBA, s.canOpen = string(rules), func(device string) bool { return writableBy(device, dataDir) }
 	return s, nil
 }
-
-// variableKeys lists the converted keys that Patroni also reads from its environment.
-const variableKeys = `name scope log.level restapi.listen restapi.connect_address restapi.certfile restapi.keyfile
-	postgresql.listen postgresql.connect_address postgresql.data_dir postgresql.config_dir postgresql.bin_dir
-	postgresql.authentication.replication.username postgresql.authentication.replication.password postgresql.authentication.superuser.username`
 
 // local merges the member's files and environment variables.
 func (s *Source) local() (tree, error) {
@@ -90,21 +86,8 @@ func (s *Source) local() (tree, error) {
 		}
 		all.merge(t)
 	}
-	if s.Env == nil {
-		return all, nil
-	}
-	keys := strings.Fields(variableKeys)
-	for _, key := range strings.Fields("host hosts url protocol username password cacert cert key") {
-		keys = append(keys, "etcd."+key, "etcd3."+key)
-	}
-	for _, key := range strings.Fields(libpqKeys) {
-		keys = append(keys, replication+key)
-	}
-	for _, key := range keys {
-		name := strings.ReplaceAll(strings.TrimPrefix(key, "postgresql.authentication."), ".", "_")
-		if value := s.Env("PATRONI_" + strings.ToUpper(name)); value != "" {
-			all.set(key, value)
-		}
+	if s.Env != nil {
+		all.merge(environment(s.Env))
 	}
 	return all, nil
 }

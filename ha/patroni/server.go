@@ -8,7 +8,6 @@ import (
 	"net"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -86,62 +85,4 @@ func (c *converter) parameters() {
 func managed(name string) bool {
 	const names = "data_directory config_file external_pid_file lc_messages primary_conninfo primary_slot_name promote_trigger_file trigger_file standby_mode"
 	return strings.HasPrefix(name, "recovery_target") || slices.Contains(strings.Fields(names), name)
-}
-
-// access derives the members' networks from the rules that admit Patroni's replication user. The
-// rules themselves stay in pg_hba.conf, below those that the manager adds.
-func (c *converter) access(file string) {
-	const key = "postgresql.pg_hba"
-	rules, user := c.list(key), c.text(replication+"username")
-	if len(rules) > 0 {
-		c.note(key, "the rules stay in pg_hba.conf and keep working; from now on, change them in that file or move them to server.access")
-	} else {
-		rules = strings.Split(file, "\n")
-	}
-	superuser, r := cmp.Or(c.Config.Server.Superuser, "postgres"), &c.Config.Replication
-	matches := func(list, name string) bool {
-		return slices.ContainsFunc(strings.Split(list, ","), func(item string) bool { return item == "all" || strings.Trim(item, `"`) == name })
-	}
-	login := "" // the method of the first rule that applies to the manager
-	for _, rule := range rules {
-		rule, _, _ = strings.Cut(rule, "#")
-		switch f := strings.Fields(rule); {
-		case len(f) >= 4 && f[0] == "local":
-			if matches(f[1], "postgres") && matches(f[2], superuser) {
-				login = cmp.Or(login, f[3])
-			}
-		case len(f) < 5, !slices.Contains(strings.Split(f[1], ","), "replication"), !matches(f[2], user), slices.Contains(f[4:], "reject"):
-		case network(f[3], f[4]) == "":
-			c.note(key, "a replication rule names the host %s; add that host's network to replication.networks", f[3])
-		default:
-			r.Networks = append(r.Networks, network(f[3], f[4]))
-			if f[0] == "hostssl" {
-				r.Params["sslmode"] = cmp.Or(r.Params["sslmode"], "require")
-			}
-		}
-	}
-	slices.Sort(r.Networks)
-	if r.Networks = slices.Compact(r.Networks); len(r.Networks) == 0 {
-		c.note(key, "no rule names a network for replication; set replication.networks unless all members are in one subnet")
-	}
-	if !slices.Contains([]string{"peer", "ident", "trust"}, login) {
-		c.note(key, "the manager cannot log in: make \"local all %s peer\" the first rule, and reload Patroni", superuser)
-	}
-}
-
-// network returns the address of a pg_hba.conf rule as a CIDR block or keyword, or "" for a host
-// name. The field after the address may be a netmask.
-func network(address, next string) string {
-	if mask := net.ParseIP(next); mask != nil {
-		if !strings.Contains(next, ":") {
-			mask = mask.To4()
-		}
-		if ones, bits := net.IPMask(mask).Size(); bits != 0 {
-			address += "/" + strconv.Itoa(ones)
-		}
-	}
-	if _, _, err := net.ParseCIDR(address); err != nil && !slices.Contains([]string{"all", "samehost", "samenet"}, address) {
-		return ""
-	}
-	return address
 }

@@ -75,9 +75,9 @@ func (m *migration) execute(lines string, hosts ...*host) {
 		for line := range strings.SplitSeq(lines, "\n") {
 			m.note("%s$ %s", h.name, line)
 			switch strings.TrimPrefix(line, "systemctl ") {
-			case "enable --now patroni":
+			case "enable --now patroni", "start patroni":
 				m.daemons[h] = m.daemon(h, "patroni /etc/patroni/patroni.yml", h.log+".patroni")
-			case "disable --now patroni":
+			case "disable --now patroni", "stop patroni":
 				must(m, m.daemons[h].Process.Signal(syscall.SIGTERM))
 				must(m, m.daemons[h].Wait())
 			case "restart gausskit-member":
@@ -245,13 +245,15 @@ func newMigration(t *testing.T, osUser string) *migration {
 	return &migration{lab: l, osUser: osUser, daemons: map[*host]*exec.Cmd{}}
 }
 
-func (m *migration) startPatroni(options string) {
+// startPatroni starts a cluster. The edits are pairs of old and new text in patroni.yml.
+func (m *migration) startPatroni(options string, edits ...string) {
 	for i, h := range m.hosts {
 		h.name = fmt.Sprintf("pg%d.example.com", i+1)
 		text := strings.NewReplacer(",10.77.0.2:2379,10.77.0.3:2379", "", "  pg_hba:\n", "  pg_hba:\n  - local all postgres peer\n",
 			"    synchronous_mode: true\n", "    synchronous_mode: true\n    "+options+"\n", "loop_wait: 1", "loop_wait: 2", "retry_timeout: 3", "retry_timeout: 9",
 			"rep-pass", "long-enough-for-the-store",
 		).Replace(fmt.Sprintf(patroniConfig, h.name, h.Addr, h.dir, `""`))
+		text = strings.ReplaceAll(strings.NewReplacer(edits...).Replace(text), "$HOME", h.dir)
 		must(m, os.WriteFile(filepath.Join(h.dir, "patroni.yml"), []byte(text), 0o644))
 		m.execute("systemctl enable --now patroni", h)
 		m.Cleanup(func() {
@@ -305,6 +307,42 @@ func TestMigrationFromPatroni(t *testing.T) {
 	}
 }
 
+// TestMigrationFromConfigDir starts with the configuration files outside the data directory, as on
+// Debian, and moves them as docs/migrate.md says.
+func TestMigrationFromConfigDir(t *testing.T) {
+	if _, err := exec.LookPath("patroni"); err != nil {
+		t.Skip(err)
+	}
+	m := newMigration(t, "postgres")
+	if m == nil {
+		return
+	}
+	m.execute("mkdir -p etc/conf.d\ntouch etc/pg_ident.conf etc/conf.d/site.conf", m.hosts...)
+	for _, h := range m.hosts {
+		text := fmt.Sprintf("data_directory = '%[1]s/data'\nhba_file = '%[1]s/etc/pg_hba.conf'\nident_file = '%[1]s/etc/pg_ident.conf'\ninclude_dir = 'conf.d'\n", h.dir)
+		must(t, os.WriteFile(filepath.Join(h.dir, "etc", "postgresql.conf"), []byte(text), 0o644))
+		must(t, os.WriteFile(filepath.Join(h.dir, "etc", "conf.d", "site.conf"), []byte("work_mem = 7MB\n"), 0o644))
+		must(t, exec.Command("chown", "-R", m.osUser, filepath.Join(h.dir, "etc")).Run())
+	}
+	m.startPatroni("", "  pgpass:", "  config_dir: $HOME/etc\n  pgpass:")
+	move := func(h *host) {
+		m.execute(strings.NewReplacer("$CONFIG_DIR", h.dir+"/etc", "$DATA_DIR", h.dir+"/data").Replace(m.step("systemctl stop patroni")), h)
+		m.execute("mv etc etc.unused", h)
+		m.roles(patroniPort)
+	}
+	hosts := m.roles(patroniPort)
+	move(hosts[2])
+	move(hosts[1])
+	former, _ := m.switchOverPatroni()
+	move(former)
+	m.startShadows()
+	m.undisturbed("take-over", m.takeOverPatroni)
+	m.execute("gausskit switchover --yes", m.hosts[0])
+	m.holds(allMembersStream)
+	m.holds("current_setting('work_mem') = '7MB'")
+	m.verify("the switchover")
+}
+
 const allMembersStream = "count(*) = 2 FROM pg_stat_replication WHERE application_name LIKE 'pg_.example.com@gausskit' AND sync_state = 'quorum'"
 
 func (m *migration) switchOverPatroni() (from, to *host) {
@@ -342,7 +380,10 @@ func (m *migration) takeOverPatroni() {
 	primary := m.roles(managerPort)[0]
 	m.balanced(primary, func() {
 		m.execute(m.step("patronictl -c /etc/patroni/patroni.yml pause"), primary)
-		m.execute(m.step("systemctl disable --now patroni"), m.hosts...)
+		others := slices.DeleteFunc(slices.Clone(m.hosts), func(h *host) bool { return h == primary })
+		m.execute(m.step("systemctl disable --now patroni"), others...)
+		m.expect(primary, exitRefusedCode, "Patroni is still connected", "take-over", "patroni", "--yes")
+		m.execute(m.step("systemctl disable --now patroni"), primary)
 		m.execute(m.step("gausskit take-over patroni"), m.hosts[0])
 		m.holds(allMembersStream)
 		m.ask(m.conn, func(conn *pgx.Conn) error {
