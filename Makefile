@@ -18,6 +18,9 @@ STATICCHECK := $(GO) tool -modfile=$(CURDIR)/tools/go.mod staticcheck
 RACE := GORACE=atexit_sleep_ms=50 $(GO) run ./internal/testinfra/cmd/testall -race
 ASAN := GAUSSKIT_STUB_CFLAGS="-fsanitize=address -fno-omit-frame-pointer" $(GO) test -asan -count=1 -timeout 10m
 
+# Tests that expect no alarm must not depend on the free space of this machine.
+export GAUSSKIT_DISK_ALARMS = off
+
 .DEFAULT_GOAL := help
 .PHONY: help test check ci shortrace drill newest compat lint cross packages race mutants fuzz sim holes explore torture calm outages journey transfers faults upgrades failbench bench clibbench cover asan
 
