@@ -105,9 +105,6 @@ func (e *Engine) discardInterruptedInit(ctx context.Context) error {
 	if err := e.restore.AwaitOrphans(ctx); err != nil {
 		return err
 	}
-	if err := e.restore.DiscardTablespaces(); err != nil {
-		return err
-	}
 	return emptyDir(e.cfg.DataDir)
 }
 

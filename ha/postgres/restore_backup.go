@@ -111,16 +111,13 @@ func (p *programs) adoptRestored(ctx context.Context, password string) error {
 	return err
 }
 
-// discardInterruptedInit empties the data directory after an interrupted Init. It does not empty
-// every tablespace, because the links in a backup may point to the source cluster's directories.
+// discardInterruptedInit empties the data directory after an interrupted Init. It does not follow
+// tablespace links, because the links in a backup may point to the source cluster's directories.
 func (e *Engine) discardInterruptedInit(ctx context.Context) error {
 	if !e.dir.InitInterrupted() {
 		return nil
 	}
 	if err := e.restore.AwaitOrphans(ctx); err != nil {
-		return err
-	}
-	if err := e.restore.DiscardTablespaces(); err != nil {
 		return err
 	}
 	return pgdata.Clear(e.cfg.DataDir)

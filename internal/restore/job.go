@@ -100,7 +100,7 @@ func (j *Job) Do(ctx context.Context, finish func(context.Context) error) error 
 	// The children of a killed server need a moment to exit, and the caller is about to delete their files.
 	brief, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer cancel()
-	if err = errors.Join(err, j.AwaitOrphans(brief), j.DiscardTablespaces()); ctx.Err() != nil {
+	if err = errors.Join(err, j.AwaitOrphans(brief)); ctx.Err() != nil {
 		return err
 	}
 	j.failed = fmt.Errorf("cannot restore the backup: %w. See %s. Any member can make the next attempt, so correct the cause on every host, and then restart the members", err, j.logFile())
@@ -116,7 +116,7 @@ func (j *Job) fetch(ctx context.Context) error {
 	}
 	began := time.Now()
 	id, target := began.UTC().Format(idLayout), Target(j.Restore)
-	if err := errors.Join(engine.MakeDir(j.RunDir, j.Account.Owner), atomicfile.Write(filepath.Join(j.RunDir, beganFile), nil, 0o600, j.Account.Owner)); err != nil {
+	if err := engine.MakeDir(j.RunDir, j.Account.Owner); err != nil {
 		return err
 	}
 	j.begin("running " + j.Run[0])

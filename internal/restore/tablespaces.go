@@ -13,7 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"go.uber.org/zap"
 	"golang.org/x/sys/unix"
 )
 
@@ -130,29 +129,4 @@ func sameFile(a, b string) bool {
 	x, err := os.Stat(a)
 	y, yerr := os.Stat(b)
 	return err == nil && yerr == nil && os.SameFile(x, y)
-}
-
-// beganFile is the file in the run directory that is created just before the backup tool runs.
-const beganFile = "restore.began"
-
-// DiscardTablespaces removes the tablespace files of a failed or interrupted restore, which would
-// block the next attempt. The links in a backup can point anywhere, so it removes only directories
-// that were created after the restore began. Call it before the data directory is emptied.
-func (j *Job) DiscardTablespaces() error {
-	began := birthTime(filepath.Join(j.RunDir, beganFile))
-	if began.IsZero() {
-		return nil
-	}
-	var errs []error
-	for _, link := range linksIn(j.DataDir) {
-		entries, _ := os.ReadDir(link) // the tool may not have created the directory
-		for _, entry := range entries {
-			path := filepath.Join(link, entry.Name())
-			if strings.HasPrefix(entry.Name(), "PG_") && !birthTime(path).Before(began) && !InUse(link, j.DataDir) {
-				j.Log.Info("removing the tablespace files of an unfinished restore", zap.String("directory", path))
-				errs = append(errs, os.RemoveAll(path))
-			}
-		}
-	}
-	return errors.Join(errs...)
 }

@@ -73,7 +73,7 @@ func (j *Job) unpackTablespace(ctx context.Context, id, dir string) error {
 	if err := errors.Join(engine.MakeDir(dir, j.Account.Owner), os.RemoveAll(link)); err != nil {
 		return err
 	}
-	if err := os.Symlink(dir, link); err != nil { // first, so that DiscardTablespaces finds the files
+	if err := os.Symlink(dir, link); err != nil {
 		return err
 	}
 	return j.extract(ctx, file, dir)
