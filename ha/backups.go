@@ -3,14 +3,12 @@
 
 package ha
 
-import "time"
-
 // Backups describes the backups of a cluster's database; see docs/backup.md. A member reports the
 // commands that ran on its own host, and [ClusterStatus] has the latest values of all members. No
-// decision depends on them. All times are in UTC.
+// decision depends on them. Times are in Unix nanoseconds.
 type Backups struct {
 	// Last is when "gausskit backup" last succeeded.
-	Last time.Time `json:"last,omitzero"`
+	Last int64 `json:"last,omitempty"`
 	// Restored is set if the database was created from a backup.
 	Restored RestoreEnd `json:"restored,omitzero"`
 }
@@ -19,18 +17,19 @@ type Backups struct {
 type RestoreEnd struct {
 	// LSN is the position of the last WAL record that was replayed.
 	LSN LSN `json:"lsn"`
-	// LastCommit is the time of the last transaction. It is zero if none ended after the backup began.
-	LastCommit time.Time `json:"lastCommit,omitzero"`
+	// LastCommit is the time of the last transaction, in Unix nanoseconds. It is 0 if none ended after
+	// the backup began.
+	LastCommit int64 `json:"lastCommit,omitempty"`
 	// Incomplete is true if the archive had later WAL, whose loss the operator accepted.
 	Incomplete bool `json:"incomplete,omitempty"`
 }
 
 // String returns the position and the time of the last transaction.
 func (e RestoreEnd) String() string {
-	if e.LastCommit.IsZero() {
+	if e.LastCommit == 0 {
 		return e.LSN.String() + " (no transaction after the backup)"
 	}
-	return e.LSN.String() + " (last transaction at " + e.LastCommit.Format("2006-01-02 15:04:05.999999-07") + ")"
+	return e.LSN.String() + " (last transaction at " + wallTime(e.LastCommit).Format("2006-01-02 15:04:05.999999-07") + ")"
 }
 
 // latestBackups combines the reports of the members that have the cluster's database.
@@ -41,9 +40,7 @@ func latestBackups(c *Cluster) (all Backups) {
 			continue
 		}
 		b := &s.Backups
-		if b.Last.After(all.Last) {
-			all.Last = b.Last
-		}
+		all.Last = max(all.Last, b.Last)
 		if b.Restored.LSN > all.Restored.LSN {
 			all.Restored = b.Restored
 		}

@@ -83,8 +83,8 @@ func (p *program) writeDetails(w io.Writer, s *ha.ClusterStatus) {
 	if end := s.Backups.Restored; end.LSN != 0 {
 		say("restored", "from a backup, up to %s", end)
 	}
-	if last := s.Backups.Last; !last.IsZero() {
-		say("backup", "%s, %v ago", moment(last.UnixNano()), time.Since(last).Round(time.Second))
+	if last := s.Backups.Last; last != 0 {
+		say("backup", "%s, %v ago", moment(last), time.Since(time.Unix(0, last)).Round(time.Second))
 	}
 	if q := s.Pause; q != nil && !q.Stopped {
 		say("paused", "%s", pauseText(q))

@@ -121,7 +121,7 @@ func (c *Config) RunBackup(ctx context.Context, out io.Writer, args ...string) e
 	if _, err := cmd.Run(ctx); err != nil {
 		return fmt.Errorf("member: backup: %w", err)
 	}
-	if err := c.backupRecords(local).Update(ctx, func(b *ha.Backups, now time.Time) { b.Last = now }); err != nil {
+	if err := c.backupRecords(local).Update(ctx, func(b *ha.Backups, now time.Time) { b.Last = now.UnixNano() }); err != nil {
 		_, err = fmt.Fprintf(out, "warning: the backup succeeded, but the status will not show it: %v\n", err)
 		return err
 	}

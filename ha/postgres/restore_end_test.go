@@ -75,7 +75,7 @@ func TestRestoreFailsIfTheArchiveGoesOn(t *testing.T) {
 				}
 			}
 			o, err := m.engine.Observe(ctx)
-			if end := o.Backups.Restored; err != nil || end.LSN == 0 || end.LastCommit.IsZero() || end.Incomplete == intact {
+			if end := o.Backups.Restored; err != nil || end.LSN == 0 || end.LastCommit == 0 || end.Incomplete == intact {
 				t.Errorf("got the end %+v, %v, want a position, a time and Incomplete = %v", end, err, !intact)
 			}
 			must(t, m.engine.Stop(ctx, ha.StopImmediate))

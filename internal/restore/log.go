@@ -84,14 +84,14 @@ func (r *Replay) fetched(file string) {
 	}
 }
 
-// commitTime returns LastCommit in UTC, or the zero time.
-func (r *Replay) commitTime() time.Time {
+// commitTime returns LastCommit in Unix nanoseconds, or 0.
+func (r *Replay) commitTime() int64 {
 	for _, zone := range []string{"-07", "-07:00"} {
 		if t, err := time.Parse(time.DateTime+zone, r.LastCommit); err == nil {
-			return t.UTC()
+			return t.UnixNano()
 		}
 	}
-	return time.Time{}
+	return 0
 }
 
 // explain adds the most relevant line of output to a program's failure.
