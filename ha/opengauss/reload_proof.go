@@ -69,11 +69,11 @@ func (e *Engine) checkNextStart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	anew, err := e.settings(duty{})
+	fresh, err := e.settings(duty{})
 	if err != nil {
 		return err
 	}
-	for name, value := range anew {
+	for name, value := range fresh {
 		if err := f.Set(name, value); err != nil {
 			return err
 		}

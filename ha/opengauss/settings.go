@@ -241,12 +241,12 @@ func (e *Engine) CheckRestart(ctx context.Context) error {
 		if c == nil || err != nil {
 			return err
 		}
-		anew, err := e.settings(duty{})
+		fresh, err := e.settings(duty{})
 		if err != nil {
 			return err
 		}
 		for f := range c.Files() {
-			for name := range anew {
+			for name := range fresh {
 				f.Unset(name)
 			}
 		}

@@ -80,7 +80,7 @@ type Records struct {
 }
 
 // record is the content of recordFile. It names the database, because the backups of an earlier
-// database cannot restore one that was upgraded, restored or created anew.
+// database cannot restore one that was upgraded, restored or recreated.
 type record struct {
 	SystemID uint64 `json:"systemId,string"`
 	ha.Backups
