@@ -139,7 +139,7 @@ func otherPairs(t *testing.T) (old, stream plan.Plan) {
 // call before, while or after the call takes effect. A new runner resumes each interrupted run and
 // must reach the same final state.
 func TestRunsAndResumes(t *testing.T) {
-	longtest.Skip(t, "each plan is cut at each call, and gone on with")
+	longtest.Skip(t, "interrupts and resumes each plan at each call")
 	t.Parallel()
 	for name, p := range plans(t, "/srv/x") {
 		t.Run(name, func(t *testing.T) {

@@ -24,9 +24,9 @@ const mainVariable = "GAUSSKIT_TEST_MAIN"
 
 // TestDemo runs the commands that the demo suggests, and checks that Ctrl-C leaves nothing behind.
 func TestDemo(t *testing.T) {
-	longtest.Skip(t, "three real servers take their time")
+	longtest.Skip(t, "starts three real servers")
 	if _, err := postgres.FindBinaries(t.Context()); err != nil {
-		t.Skipf("no real servers: %v", err)
+		longtest.Missing(t, "PostgreSQL: %v", err)
 	}
 	t.Setenv(mainVariable, "1")
 	t.Setenv("GAUSSHOME", "")

@@ -17,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/dcf/dcflog"
 	"github.com/gausskit/gausskit/internal/clib"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // valid returns a configuration that can be validated without the library.
@@ -116,6 +117,7 @@ func TestMissingLibrary(t *testing.T) {
 }
 
 func TestErrorTexts(t *testing.T) {
+	longtest.Skip(t, "waits for elections")
 	for want, err := range map[string]*dcflog.Error{
 		"dcflog: write: stream 1: this node is not the leader":                                 {Op: "write", Stream: 1, Err: dcflog.ErrNotLeader},
 		"dcflog: start: Tcp port conflict ::1:5 (506 ERR_TCP_PORT_CONFLICTED)":                 {Op: "start", Code: 506, Text: "Tcp port conflict ::1:5"},

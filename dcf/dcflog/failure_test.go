@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/dcf/dcflog"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -133,6 +134,7 @@ func (l *ledger) awaitCount(t testing.TB, n int) {
 // TestNoAcknowledgedWriteIsLost kills the leader and then its successor, runs the last node in
 // minority mode, restarts the others, and returns to normal mode, all under concurrent writes.
 func TestNoAcknowledgedWriteIsLost(t *testing.T) {
+	longtest.Skip(t, "waits for elections")
 	l := &ledger{acked: map[string]uint64{}, lost: map[string]bool{}}
 	all := processes(t, groupOf(t, 3))
 	launchAll(t, all)
@@ -238,6 +240,7 @@ func (p *process) awaitText(t testing.TB, text string) []dcflog.Entry {
 // ErrUncertain or ErrNotLeader. After ErrUncertain, the entry may be committed at most once. After
 // ErrNotLeader, it must never be committed.
 func TestFrozenFollowers(t *testing.T) {
+	longtest.Skip(t, "waits for elections")
 	all := processes(t, groupOf(t, 3))
 	launchAll(t, all)
 	first := writeSomewhere(t, all, "before")

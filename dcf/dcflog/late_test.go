@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/dcf/dcflog"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -19,6 +20,7 @@ import (
 // in the log must not be reported as lost, and Barrier must return an index that covers all
 // previously acknowledged entries.
 func TestLateAnswers(t *testing.T) {
+	longtest.Skip(t, "waits for elections")
 	list := processes(t, groupOf(t, 3))
 	launchAll(t, list)
 	old := leader(t, list)

@@ -15,7 +15,6 @@ import (
 	"github.com/gausskit/gausskit/internal/clib"
 	"github.com/gausskit/gausskit/internal/testinfra/cc"
 	"github.com/gausskit/gausskit/internal/testinfra/dcfstub"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // site is the test environment: the stub, or the real library named by GAUSSKIT_LIBDCF. A loaded
@@ -70,7 +69,6 @@ func library(t testing.TB, id int) string {
 	if shared.skip != "" {
 		t.Skip(shared.skip)
 	}
-	longtest.Skip(t, "groups take seconds for an election", "TestGroup", "TestWriteOutcomesMatchTheLog")
 	path := filepath.Join(shared.dir, fmt.Sprintf("libdcf-%d.so", id))
 	if _, err := os.Stat(path); err == nil {
 		return path

@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/dcf/dcflog"
 	"github.com/gausskit/gausskit/internal/testinfra/dcfstub"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // restart closes a node and starts it again with the same directories.
@@ -48,6 +49,7 @@ func (m *member) awaitWritable(t testing.TB) {
 // TestRestart restarts a node in the same process. Delivery must resume after the last index that
 // the application has applied.
 func TestRestart(t *testing.T) {
+	longtest.Skip(t, "waits for elections")
 	m := alone(t, configOf(t, groupOf(t, 1), 1))
 	var last uint64
 	for i := range 10 {
@@ -76,6 +78,7 @@ func TestRestart(t *testing.T) {
 
 // TestClosed verifies that closing a node unblocks all waiting calls and makes later calls fail.
 func TestClosed(t *testing.T) {
+	longtest.Skip(t, "waits for elections")
 	m := start(t, configOf(t, groupOf(t, 3), 1)) // without the other nodes, nothing is ever committed
 	ended := make(chan error, 3)
 	go func() { ended <- m.log().Await(context.Background(), 99) }()
@@ -104,6 +107,7 @@ func TestClosed(t *testing.T) {
 
 // TestStartRefused verifies that Start returns the library's error.
 func TestStartRefused(t *testing.T) {
+	longtest.Skip(t, "waits for elections")
 	cfg := configOf(t, groupOf(t, 1), 1)
 	m := start(t, cfg)
 	other := configOf(t, cfg.Group, 1)
@@ -130,6 +134,7 @@ func TestStartRefused(t *testing.T) {
 // TestNewNodeFromACopy adds a node to a group whose log was truncated. The node gets the
 // application state from another node, and receives the log entries after its Applied index.
 func TestNewNodeFromACopy(t *testing.T) {
+	longtest.Skip(t, "waits for elections")
 	ctx, stop := context.WithTimeout(t.Context(), 3*patience) // covers one group startup, two node starts and three membership changes
 	defer stop()
 	group := groupOf(t, 3)
@@ -209,6 +214,7 @@ func TestNewNodeFromACopy(t *testing.T) {
 
 // TestNewNodeLeaves verifies that a node that has just joined can leave without crashing any node.
 func TestNewNodeLeaves(t *testing.T) {
+	longtest.Skip(t, "waits for elections")
 	ctx, stop := context.WithTimeout(t.Context(), 2*patience)
 	defer stop()
 	group := groupOf(t, 3)
@@ -230,6 +236,7 @@ func TestNewNodeLeaves(t *testing.T) {
 // TestOldLibrary verifies that each function missing from the first library version fails with
 // ErrUnsupported, while the others work.
 func TestOldLibrary(t *testing.T) {
+	longtest.Skip(t, "waits for elections")
 	if library(t, 1); shared.real {
 		t.Skip("a real library is as old as it is")
 	}
@@ -261,6 +268,7 @@ func TestOldLibrary(t *testing.T) {
 // TestLogLines verifies that the library's log goes to Events.Log if it is set, and to files
 // otherwise.
 func TestLogLines(t *testing.T) {
+	longtest.Skip(t, "waits for elections")
 	for _, wanted := range []bool{true, false} {
 		cfg := configOf(t, groupOf(t, 1), 1)
 		cfg.Settings = dcf.Settings{"dcf_log_level": "RUN_ERR|RUN_WAR|RUN_INF"}

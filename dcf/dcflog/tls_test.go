@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/dcf/dcflog"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // certificate creates a self-signed certificate.
@@ -54,6 +55,7 @@ func certificate(t testing.TB) *dcflog.TLS {
 // TestTLS runs a group whose nodes encrypt their traffic. The stub library accepts the settings but
 // encrypts nothing.
 func TestTLS(t *testing.T) {
+	longtest.Skip(t, "waits for elections")
 	tls := certificate(t)
 	members := startGroup(t, groupOf(t, 3), func(c *dcflog.Config) { c.TLS = tls })
 	index, err := members[0].log().Write(t.Context(), []byte("secret"))

@@ -29,7 +29,7 @@ func TestMain(m *testing.M) {
 func needPostgres(t *testing.T) (dir string) {
 	t.Helper()
 	if _, err := postgres.FindBinaries(t.Context()); err != nil {
-		t.Skipf("no real servers: %v", err)
+		longtest.Missing(t, "PostgreSQL: %v", err)
 	}
 	return needProcesses(t)
 }
@@ -37,7 +37,7 @@ func needPostgres(t *testing.T) (dir string) {
 // needProcesses is like needPostgres, for tests whose servers can be simulated.
 func needProcesses(t *testing.T) (dir string) {
 	t.Helper()
-	longtest.Skip(t, "servers that are processes take their time")
+	longtest.Skip(t, "starts server processes")
 	dir, err := os.MkdirTemp("", "gkfb") // short, because it holds Unix sockets
 	if err != nil {
 		t.Fatal(err)
@@ -132,7 +132,7 @@ func TestInterruptLeavesNothing(t *testing.T) {
 
 func TestMissingPatroniIsSkipped(t *testing.T) {
 	if _, err := postgres.FindBinaries(t.Context()); err != nil {
-		t.Skipf("no real servers: %v", err)
+		longtest.Missing(t, "PostgreSQL: %v", err)
 	}
 	t.Setenv("PATH", t.TempDir())
 	r := runJSON(t, "-n=1", "-modes=patroni")

@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha/guard"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // programVariable is the environment variable that makes the test binary run as the member program.
@@ -52,11 +53,9 @@ func TestPageShowsTheProgram(t *testing.T) {
 // TestThreeMembers follows the steps in docs/embed.md: it starts three members, switches over, and
 // shuts down.
 func TestThreeMembers(t *testing.T) {
-	if testing.Short() {
-		t.Skip("real servers take their time")
-	}
+	longtest.Skip(t, "starts real servers")
 	if _, err := postgres.FindBinaries(t.Context()); err != nil {
-		t.Skipf("no real servers: %v", err)
+		longtest.Missing(t, "PostgreSQL: %v", err)
 	}
 	dir, err := os.MkdirTemp("", "gkm") // short, for Unix sockets
 	if err != nil {

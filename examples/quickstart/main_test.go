@@ -51,9 +51,9 @@ func shortTempDir(t *testing.T) string {
 
 func needPostgres(t *testing.T) {
 	t.Helper()
-	longtest.Skip(t, "real servers take their time")
+	longtest.Skip(t, "starts real servers")
 	if _, err := postgres.FindBinaries(t.Context()); err != nil {
-		t.Skipf("no real servers: %v", err)
+		longtest.Missing(t, "PostgreSQL: %v", err)
 	}
 }
 
@@ -249,7 +249,7 @@ func logSteps(t *testing.T, r result) {
 
 // TestWalkOpenGauss runs on the simulated gaussdb, or on the installation in GAUSSHOME.
 func TestWalkOpenGauss(t *testing.T) {
-	longtest.Skip(t, "servers that are processes take their time")
+	longtest.Skip(t, "starts server processes")
 	t.Parallel()
 	events, r := walkProcess(t, "-engine=opengauss", "-ttl=2s")
 	checkWalk(t, events, r)

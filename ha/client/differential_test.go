@@ -289,7 +289,7 @@ func allScenarios() (all []scenario) {
 func TestSameAsPlainTransaction(t *testing.T) {
 	l := newLab(t)
 	l.primary.SQL(differentialSchema)
-	for _, v := range []struct {
+	for i, v := range []struct {
 		level pgx.TxIsoLevel
 		mode  pgx.QueryExecMode
 	}{
@@ -301,7 +301,9 @@ func TestSameAsPlainTransaction(t *testing.T) {
 		{pgx.ReadCommitted, pgx.QueryExecModeCacheDescribe},
 	} {
 		t.Run(fmt.Sprint(v.level, ",", v.mode), func(t *testing.T) {
-			longtest.Skip(t, "repeats the scenarios with other options", "TestSameAsPlainTransaction/repeatable_read,cache_statement")
+			if i > 0 {
+				longtest.Skip(t, "repeats the scenarios with other options")
+			}
 			l := &lab{T: t, primary: l.primary, standby: l.standby, managers: l.managers, commits: l.commits}
 			for _, c := range allScenarios() {
 				c.opts.IsoLevel = v.level

@@ -87,7 +87,6 @@ type server struct {
 
 func newServer(t *testing.T) *server {
 	t.Helper()
-	longtest.Skip(t, "guards are waited for", "TestAbandonedServerIsKilledInTime", "TestLateCallsDoNothing")
 	s := &server{dir: filepath.Join(t.TempDir(), "data"), end: make(chan error, 1)}
 	program := filepath.Join(t.TempDir(), "postgres")
 	sleep, err := exec.LookPath("sleep")
@@ -205,6 +204,7 @@ func TestAbandonedServerIsKilledInTime(t *testing.T) {
 // TestFrozenManager checks that the guard kills the server when the manager freezes, even if the
 // data directory has been moved.
 func TestFrozenManager(t *testing.T) {
+	longtest.Skip(t, "waits for guards to expire")
 	s := newServer(t)
 	manager := s.manage(t)
 	for end := time.Now().Add(2 * span); time.Now().Before(end); <-time.After(span / 10) { // outlast the guard's timeout
@@ -232,6 +232,7 @@ func TestFrozenManager(t *testing.T) {
 // TestGuardIsDelayed delays the guard so that it reads the manager's feed request only after the
 // deadline. The guard must still stop the server, and the manager must get an error.
 func TestGuardIsDelayed(t *testing.T) {
+	longtest.Skip(t, "waits for guards to expire")
 	s := newServer(t)
 	g := s.open(t)
 	if _, _, err := arm(g); err != nil {
@@ -258,6 +259,7 @@ func TestGuardIsDelayed(t *testing.T) {
 }
 
 func TestNextManagerTakesTheGuardOver(t *testing.T) {
+	longtest.Skip(t, "waits for guards to expire")
 	s := newServer(t)
 	first := s.open(t)
 	if _, _, err := arm(first); err != nil {
@@ -283,6 +285,7 @@ func TestNextManagerTakesTheGuardOver(t *testing.T) {
 // TestDisarmedGuardExits verifies that the guard has exited when Disarm returns, even if it was
 // left behind by a killed manager.
 func TestDisarmedGuardExits(t *testing.T) {
+	longtest.Skip(t, "waits for guards to expire")
 	s := newServer(t)
 	for range 10 {
 		manager := s.manage(t)
@@ -305,6 +308,7 @@ func TestDisarmedGuardExits(t *testing.T) {
 // slowly and receives that request together with a request from the next manager. The newer request
 // must win.
 func TestLastManagerDecides(t *testing.T) {
+	longtest.Skip(t, "waits for guards to expire")
 	for range 10 {
 		s := newServer(t)
 		l, err := net.ListenUnix("unix", &net.UnixAddr{Name: s.dir + ".run/guard", Net: "unix"})

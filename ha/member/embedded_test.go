@@ -16,6 +16,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/member"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 const withoutStore = "cluster: orders\nname: m1\naddress: 10.0.0.11:5432\ndataDir: /data\nreplication: {password: short}\n"
@@ -92,7 +93,7 @@ func TestMissingStoreSectionCreatesNoCluster(t *testing.T) {
 			t.Fatal(err)
 		}
 		if engine, err := member.NewEngine(&cfg, nil); err != nil || engine.Close() != nil {
-			t.Skipf("no real servers: %v", err)
+			longtest.Missing(t, "PostgreSQL: %v", err)
 		}
 		cfg.StoreLauncher = c.launcher
 		if _, err := member.Start(t.Context(), cfg); err == nil || !strings.Contains(err.Error(), c.want) {

@@ -10,11 +10,12 @@ import (
 
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 func TestCheckOfPostgreSQL(t *testing.T) {
 	if _, err := postgres.FindBinaries(t.Context()); err != nil {
-		t.Skipf("no real server: %v", err)
+		longtest.Missing(t, "PostgreSQL: %v", err)
 	}
 	for _, tt := range []struct {
 		host, server string

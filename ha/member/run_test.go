@@ -50,7 +50,7 @@ func eventually(t testing.TB, what string, done func() bool) {
 func newConfig(t *testing.T) member.Config {
 	t.Helper()
 	if _, err := postgres.FindBinaries(t.Context()); err != nil {
-		t.Skipf("no real servers: %v", err)
+		longtest.Missing(t, "PostgreSQL: %v", err)
 	}
 	dir, err := os.MkdirTemp("", "gkm") // short, for Unix sockets
 	must(t, err)
@@ -102,7 +102,7 @@ func read(at, path string) string {
 // TestStartWithAnUnreachableStore verifies that a member can start, respond, reload its
 // configuration and stop while etcd is unreachable.
 func TestStartWithAnUnreachableStore(t *testing.T) {
-	longtest.Skip(t, "it waits for a store that is away")
+	longtest.Skip(t, "waits for an unreachable store")
 	cfg := newConfig(t)
 	cfg.HTTP.OpenRead = true
 	cfg.Partner = &member.Partner{Cluster: "south", Store: &member.Store{Endpoints: cfg.Store.Endpoints}, RPO: ha.Duration(30 * time.Second)}

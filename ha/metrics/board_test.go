@@ -33,7 +33,7 @@ func TestDashboardQueriesReturnData(t *testing.T) {
 	longtest.Skip(t, "Prometheus collects for some seconds")
 	program, err := exec.LookPath("prometheus")
 	if err != nil {
-		t.Skip("prometheus is not installed")
+		longtest.Missing(t, "prometheus is not installed")
 	}
 	store, servers, targets := memory.New(), hatest.NewServers(), []string{}
 	for _, name := range []ha.MemberID{"m1", "m2", "m3"} {

@@ -18,6 +18,8 @@ import (
 	"github.com/gausskit/gausskit/ha/metrics"
 	"github.com/gausskit/gausskit/internal/diskspace"
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 const (
@@ -31,7 +33,7 @@ func promtool(t *testing.T, args ...string) {
 	t.Helper()
 	program, err := exec.LookPath("promtool")
 	if err != nil {
-		t.Skip("promtool is not installed")
+		longtest.Missing(t, "promtool is not installed")
 	}
 	cmd := exec.CommandContext(t.Context(), program, args...)
 	var output bytes.Buffer

@@ -12,11 +12,13 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestAdoptedStandbyKeepsTimeForHeartbeats verifies that the receiver timeout is not lowered below
 // the heartbeat interval, which would disconnect the standby every few seconds.
 func TestAdoptedStandbyKeepsTimeForHeartbeats(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	ctx, c := t.Context(), newMembers(t, 2)
 	m, up := c[1], c[0].Upstream()
 	up.Patience = time.Second
@@ -37,6 +39,7 @@ func TestAdoptedStandbyKeepsTimeForHeartbeats(t *testing.T) {
 // which is part of the tablespace directory names. The name is not restored if those directories
 // were renamed too.
 func TestNodeNameSurvivesConfigurationSync(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	ctx, m := t.Context(), newMembers(t, 2)[0]
 	dir := filepath.Join(m.cfg.DataDir, "pg_tblspc", "20000", "PG_9.2_201611171_")
 	noError(t, m.engine.RememberNodeName("own"), os.MkdirAll(dir+"own", 0o755))

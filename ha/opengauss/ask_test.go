@@ -16,6 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -62,6 +63,7 @@ func (m *member) exec(t testing.TB, sql string) {
 
 // TestAskPeer verifies that AskPeer succeeds only for a primary that responds.
 func TestAskPeer(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 2)
 	m, s := c[0], c[1]
 	ctx := t.Context()
@@ -110,6 +112,7 @@ func TestAskPeer(t *testing.T) {
 // password both count as responses. A rejected password must not be sent again, because that would
 // lock the account.
 func TestAskPeerThatRefuses(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 2)
 	c.pair(t)
 	c[0].exec(t, "CREATE USER keeper SYSADMIN PASSWORD 'Keeper_12'")
@@ -156,6 +159,7 @@ func TestAskPeerThatRefuses(t *testing.T) {
 // TestAskPeerThatIsMute verifies that a server that accepts connections but never responds ties up
 // only one connection at a time, and only until the timeout.
 func TestAskPeerThatIsMute(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	m := newMembers(t, 1)[0]
 	mute := testkit.NewMute(t)
 	up := ha.Upstream{Member: "m-9", Address: mute.Address}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestServerOfAMovedDirectoryIsStopped covers a server whose data directory was moved while the
@@ -16,6 +17,7 @@ import (
 // stopped, even after a manager restart. The same applies if the directory cannot be read, as on a
 // failed disk.
 func TestServerOfAMovedDirectoryIsStopped(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	t.Run("nothing is there", func(t *testing.T) { stopsMovedServer(t, false) })
 	t.Run("nobody can look there", func(t *testing.T) { stopsMovedServer(t, true) })
 }

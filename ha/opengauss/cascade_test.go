@@ -10,12 +10,14 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestFollowersOfTheSwitchoverTarget covers a member that follows a standby just before that
 // standby is promoted. The member must become an ordinary standby of the new primary without a
 // restart.
 func TestFollowersOfTheSwitchoverTarget(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 3)
 	c.pair(t)
 	ctx := t.Context()
@@ -38,6 +40,7 @@ func TestFollowersOfTheSwitchoverTarget(t *testing.T) {
 // TestWrongKindOfStandbyShows covers a change of the upstream's role, which requires a restart of
 // the standby. The observation must show an empty address, so that the manager calls Follow again.
 func TestWrongKindOfStandbyShows(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 3)
 	ctx := t.Context()
 	parent, child := c[1].engine, c[2].engine
@@ -81,6 +84,7 @@ func TestWrongKindOfStandbyShows(t *testing.T) {
 // cluster. When asked to build from a standby, gs_ctl would use the other cluster if it found that
 // one first.
 func TestCopyOfACascadeStandbyStaysAtHome(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 4)
 	ctx := t.Context()
 	abroad, child := c[3], c[2]
@@ -107,6 +111,7 @@ func TestCopyOfACascadeStandbyStaysAtHome(t *testing.T) {
 // primary. It must not be mistaken for a promotion candidate. Its follower remains a cascade
 // standby and is not restarted.
 func TestSourceIsUnreachable(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 3)
 	ctx := t.Context()
 	abroad := c[2]

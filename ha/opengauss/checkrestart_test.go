@@ -10,12 +10,14 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestCheckRestart verifies that a setting that would prevent a restart is reported with its
 // location while the server runs. Settings that the engine rewrites at every start are not
 // reported.
 func TestCheckRestart(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	m := newMembers(t, 1)[0]
 	ctx := t.Context()
 	start := ha.StartSpec{Mode: ha.StartPrimary}

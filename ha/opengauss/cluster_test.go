@@ -89,19 +89,9 @@ func (s *template) install(ctx context.Context) error {
 	return gaussdbsim.InstallPlain(ctx, s.home)
 }
 
-// everyday lists the server tests that also run in "make test".
-func everyday() []string {
-	const law = "TestEngineKeepsTheContract/"
-	return []string{
-		law + "StandbyFollowsItsUpstream", law + "PromotionBringsTheSyncSet", law + "AcknowledgedSurvivesKill",
-		"TestPromotionCarriesTheTimeline", "TestPendingRestart", "TestConfigurationIsKept",
-	}
-}
-
 // prepare creates the template on first use.
 func (s *template) prepare(t testing.TB) string {
 	t.Helper()
-	longtest.Skip(t, "gs_ctl looks once a second", everyday()...)
 	s.once.Do(func() {
 		if s.base, s.err = makeDir(); s.err != nil {
 			return
@@ -405,7 +395,14 @@ func (m *member) Thaw() error {
 func (m *member) Wipe() error { return os.RemoveAll(m.cfg.DataDir) }
 
 func TestEngineKeepsTheContract(t *testing.T) {
-	hatest.TestEngine(t, newCluster)
+	hatest.TestEngine(t, func(t testing.TB) hatest.EngineCluster {
+		switch filepath.Base(t.Name()) {
+		case "StandbyFollowsItsUpstream", "PromotionBringsTheSyncSet", "AcknowledgedSurvivesKill":
+		default:
+			longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
+		}
+		return newCluster(t)
+	})
 }
 
 // ownerOf returns the owner of a file.

@@ -14,6 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 func validConfig() opengauss.Config {
@@ -77,6 +78,7 @@ func TestConfigNamesEveryProblem(t *testing.T) {
 // TestParametersFollowTheRelease verifies that a parameter unknown to the release is
 // rejected before anything is written, because the server would not start with it.
 func TestParametersFollowTheRelease(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	shared.prepare(t)
 	c := config("m-1", filepath.Join(shared.base, "nowhere"), 28000, nil)
 	c.Parameters = map[string]string{"no_such_parameter": "1", "shared_buffers": "1GB", "pg_stat_statements.max": "10", "cluster_run_mode": "cluster_primary"}

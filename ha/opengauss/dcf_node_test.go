@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // groupLimit is the timeout of every wait in these tests. A real server can take a minute to start
@@ -157,6 +158,7 @@ func (w *writer) more(t *testing.T, what string) {
 // mode and normal mode. A client writes throughout, and every acknowledged row must exist at the
 // end.
 func TestGroupUnderNodes(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	g := manage(t, newGroup(t, 3))
 	ctx := t.Context()
 	stop, cancel := context.WithCancel(ctx)

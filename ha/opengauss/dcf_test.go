@@ -20,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/datadir"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // newGroup starts a DCF group.
@@ -109,6 +110,7 @@ func (c cluster) elected(t *testing.T, among ...int) int {
 // TestDCFGroup verifies that the engine reports the leader that the database elects, that a failed
 // leader is replaced, and that leadership can be transferred on request.
 func TestDCFGroup(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newGroup(t, 3)
 	ctx := t.Context()
 	first := c.elected(t, 0, 1, 2)
@@ -149,6 +151,7 @@ func TestDCFGroup(t *testing.T) {
 // TestDCFMinority verifies that a survivor without a majority accepts no writes until it is set to
 // minority mode, and that it then continues the group's log.
 func TestDCFMinority(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newGroup(t, 3)
 	ctx := t.Context()
 	first := c.elected(t, 0, 1, 2)
@@ -199,6 +202,7 @@ func TestDCFMinority(t *testing.T) {
 // TestDCFMembers verifies that only the leader can add and remove nodes, and that the leader's own
 // role cannot be changed.
 func TestDCFMembers(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newGroup(t, 3)
 	ctx := t.Context()
 	first := c.elected(t, 0, 1, 2)
@@ -231,6 +235,7 @@ func TestDCFMembers(t *testing.T) {
 }
 
 func TestDCFIsAskedForByConfig(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	e := newMembers(t, 1)[0].engine
 	if _, err := e.Group(context.Background()); err == nil {
 		t.Error("a group without DCF")
@@ -243,6 +248,7 @@ func TestDCFIsAskedForByConfig(t *testing.T) {
 // TestDCFSingle verifies that the engine rejects a single-node group, both before and after a
 // database is created. openGauss never promotes the only node of a group.
 func TestDCFSingle(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	m := newGroup(t, 1)[0]
 	const why = "its DCF group has only one node"
 	awaitGroup(t, "the library to run", func() bool {

@@ -17,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestMainStandbyIsNotOurs verifies that the engine neither promotes a main standby nor changes its
@@ -40,6 +41,7 @@ func TestMainStandbyIsNotOurs(t *testing.T) {
 // neither started nor promoted. A member of the primary cluster keeps its channels to the other
 // cluster, even across a build.
 func TestStandbyClusterIsNotOurs(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 2)
 	channels := make([]string, len(c)) // each server listens on the port of its own channel
 	for i := range c {
@@ -118,6 +120,7 @@ func TestStandbyClusterIsNotOurs(t *testing.T) {
 // TestMainStandbyIsTakenOver verifies that a running gs_sdr main standby becomes an ordinary
 // standby of the same primary, provided that the primary has a channel to it.
 func TestMainStandbyIsTakenOver(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 3)
 	if !shared.simulated {
 		t.Skip("a real main standby wants a key and a user; internal/testinfra/etcdtest/sites tries that")
@@ -169,6 +172,7 @@ func TestMainStandbyIsTakenOver(t *testing.T) {
 // standby cluster, even on request, while their cluster has no recorded source. A request to follow
 // the other cluster resolves this state.
 func TestManagersWithoutASource(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	a, b := newSites(t, [2]string{"north", "south"}, [2]int{2, 2})
 	a.start("m-1")
 	a.primary()

@@ -15,11 +15,13 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestTheGuardHoldsWrites verifies that a standby that is promoted without the manager acknowledges
 // no writes.
 func TestTheGuardHoldsWrites(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 2)
 	c.pair(t)
 	if err := c[0].Kill(); err != nil {
@@ -78,6 +80,7 @@ func TestPromotionCarriesTheTimeline(t *testing.T) {
 
 // TestRejoinSparesForeignData verifies that the data of another database system is not replaced.
 func TestRejoinSparesForeignData(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 2)
 	ctx := t.Context()
 	if err := errors.Join(c[1].Wipe(), c[1].engine.Init(ctx),

@@ -14,12 +14,14 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestConfigurationSync covers a primary that was started without the manager and overwrites the
 // configuration files of its standbys. The standbys must keep their own synchronous_standby_names,
 // replication channels and ports. Their upstream settings must be restored.
 func TestConfigurationSync(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 3)
 	ctx := t.Context()
 	edit := func(m *member, change func(f *conf.File) error) {

@@ -13,10 +13,12 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestLocksKeepToolsOut verifies that gs_guc and gs_ctl respect the engine's locks.
 func TestLocksKeepToolsOut(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	m := newMembers(t, 1)[0]
 	ctx, tool := t.Context(), m.engine.Tool()
 	path := filepath.Join(m.cfg.DataDir, "postgresql.conf")
@@ -44,6 +46,7 @@ func TestLocksKeepToolsOut(t *testing.T) {
 // TestChangesBesideGsGuc verifies that no change is lost when the engine and gs_guc edit the file
 // concurrently.
 func TestChangesBesideGsGuc(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	m := newMembers(t, 1)[0]
 	ctx, tool := t.Context(), m.engine.Tool()
 	path := filepath.Join(m.cfg.DataDir, "postgresql.conf")

@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // hosts returns addresses that simulate one machine per member, because openGauss treats only
@@ -46,6 +47,7 @@ func newMachines(t testing.TB, change func(*opengauss.Config)) cluster {
 // TestMembersOnMachinesOfTheirOwn creates, copies, queries, promotes and rewinds members that have
 // separate addresses. The last member then follows a standby.
 func TestMembersOnMachinesOfTheirOwn(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMachines(t, nil)
 	ctx := t.Context()
 	first, second, third := c[0].engine, c[1].engine, c[2].engine
@@ -91,6 +93,7 @@ func TestMembersOnMachinesOfTheirOwn(t *testing.T) {
 // TestCopiesAreConfigured verifies that a member created by a copy inherits its upstream's
 // configuration, except for member-specific settings.
 func TestCopiesAreConfigured(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 2)
 	ctx := t.Context()
 	path := func(m *member) string { return filepath.Join(m.cfg.DataDir, "postgresql.conf") }
@@ -144,6 +147,7 @@ func inForce(ctx context.Context, m *member, name string) (value string, err err
 // TestFirstUserOfAnotherName covers a database whose initial user differs from the operating system
 // user, as created by earlier versions. The engine must run it with that user's password.
 func TestFirstUserOfAnotherName(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	m := newMembers(t, 1)[0]
 	ctx := t.Context()
 	info, err := os.Stat(m.cfg.DataDir)

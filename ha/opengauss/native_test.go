@@ -18,6 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // native returns the clients that send requests to a member's server.
@@ -87,6 +88,7 @@ func (m *member) requests() (left []string) {
 }
 
 func TestNativeFailover(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 2)
 	c.pair(t)
 	ctx := t.Context()
@@ -121,6 +123,7 @@ func TestNativeFailover(t *testing.T) {
 }
 
 func TestNativeSwitchover(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 2)
 	c.pair(t)
 	ctx := t.Context()
@@ -143,6 +146,7 @@ func TestNativeSwitchover(t *testing.T) {
 // TestNativeRefusesWhatTheServerDrops verifies that Native rejects a switchover on a standby
 // without an upstream. The server itself would silently ignore the request.
 func TestNativeRefusesWhatTheServerDrops(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 1)
 	ctx := t.Context()
 	n, _ := c[0].native()
@@ -196,6 +200,7 @@ func TestNativeRefusesWhatTheServerDrops(t *testing.T) {
 
 // TestToolOnAServer runs the real command lines against a server.
 func TestToolOnAServer(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 2)
 	c.pair(t)
 	ctx := t.Context()
@@ -278,6 +283,7 @@ func BenchmarkObserve(b *testing.B) {
 // TestNotifyOfAPendingServer covers a pending server. Such a server accepts no sessions, so its
 // role cannot be queried.
 func TestNotifyOfAPendingServer(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	m := newMembers(t, 1)[0]
 	ctx := t.Context()
 	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}); err != nil { // writes the configuration

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/server"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // logs returns the server's log output so far, from all of its log files.
@@ -56,6 +57,7 @@ func (m *member) streams(t testing.TB) {
 // receiver is starting, whether the upstream is running or down. If the lock terminates a starting
 // receiver, the standby cannot connect to any upstream for several seconds.
 func TestDetachMeetsNoStartingReceiver(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	const rounds = 10
 	c := newMembers(t, 2)
 	c.pair(t)
@@ -91,6 +93,7 @@ func TestDetachMeetsNoStartingReceiver(t *testing.T) {
 // TestVerdictsAreAboutTheirUpstream verifies that a standby that needs a build to follow one
 // upstream stops reporting that need after it switches to another upstream.
 func TestVerdictsAreAboutTheirUpstream(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 3)
 	c.pair(t)
 	ctx := t.Context()
@@ -119,6 +122,7 @@ func TestVerdictsAreAboutTheirUpstream(t *testing.T) {
 // TestHigherTermIsRewound verifies that a member whose promotion was abandoned can rejoin, although
 // its term is higher than the primary's.
 func TestHigherTermIsRewound(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 2)
 	c.pair(t)
 	ctx := t.Context()
@@ -144,6 +148,7 @@ func TestHigherTermIsRewound(t *testing.T) {
 // TestFailedPromotionIsForgotten verifies that a server whose promotion timed out can follow a
 // primary with a lower term again.
 func TestFailedPromotionIsForgotten(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 2)
 	c.pair(t)
 	if !shared.simulated {
@@ -167,6 +172,7 @@ func TestFailedPromotionIsForgotten(t *testing.T) {
 // TestEndOfTheStreamIsReported verifies that a listener is notified when the stream ends. The
 // standby must then report that its upstream was alive until just before the stream ended.
 func TestEndOfTheStreamIsReported(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 2)
 	c.pair(t)
 	standby := c[1].engine
@@ -207,10 +213,11 @@ func TestEndOfTheStreamIsReported(t *testing.T) {
 // TestRejoinOfADyingServerEnds verifies that Rejoin returns if the standby dies or hangs while it
 // waits for its upstream. The server cannot be restarted while Rejoin is blocked.
 func TestRejoinOfADyingServerEnds(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	for name, harm := range map[string]func(*member) error{"killed": (*member).Kill, "hung": (*member).Freeze} {
 		t.Run(name, func(t *testing.T) {
-			if name == "hung" && testing.Short() {
-				t.Skip("takes as long as a server may be silent")
+			if name == "hung" {
+				longtest.Skip(t, "waits for the timeout of an unresponsive server")
 			}
 			c := newMembers(t, 2)
 			c.pair(t)

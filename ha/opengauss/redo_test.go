@@ -14,6 +14,7 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // readKept parses every field of each slot and recovery row, and formats the row again.
@@ -89,6 +90,7 @@ func TestReadFollower(t *testing.T) {
 
 // TestKeepAndRedo queries running servers, and drops the slot of a standby that no longer exists.
 func TestKeepAndRedo(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 2)
 	c.pair(t)
 	ctx := t.Context()

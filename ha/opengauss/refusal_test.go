@@ -10,11 +10,13 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestRefusalIsAnAnswer makes a server reject its manager's connections. The server must still be
 // reported as responsive, with its previous role.
 func TestRefusalIsAnAnswer(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 2)
 	c.pair(t)
 	// Values from before the rejection must not be reported as current. This applies to a standby's

@@ -16,6 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestCopySecureFiles copies the keys from a member of one cluster to a member of another,
@@ -23,6 +24,7 @@ import (
 // server requires no password from its own machine or from the addresses in its channels. Other
 // addresses need a replication rule.
 func TestCopySecureFiles(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 2)
 	from, to := c[0], c[1]
 	from.cfg.Host, from.cfg.Peers = "127.0.0.21", nil

@@ -11,12 +11,14 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestSharedHostDies powers off the primary's host in a two-member shared-storage cluster. The
 // other member takes over automatically, the failed member returns, and a switchover moves the
 // primary role.
 func TestSharedHostDies(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := share(t, 2)
 	lead := c.status("a primary and a standby", whole).Primary
 	c.hosts[lead].writes("first")

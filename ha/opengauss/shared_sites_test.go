@@ -20,6 +20,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/replconn"
 	"github.com/gausskit/gausskit/respool"
 )
@@ -140,6 +141,7 @@ func endpoint(h *host) replconn.Endpoint {
 // Rows committed on one side must appear on the other. When the host of the main standby fails,
 // another member must replace it.
 func TestSharedSites(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	s := makeSites(t, 2)
 	lead := s.north.status("a primary of north", whole).Primary
 	s.north.hosts[lead].writes("first")
@@ -162,6 +164,7 @@ func TestSharedSites(t *testing.T) {
 // TestSharedCommitsWait verifies that the simulated servers behave like real ones under the default
 // synchronous_standby_names: if WAL is streamed to another cluster, commits wait for that cluster.
 func TestSharedCommitsWait(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	if realPrograms() {
 		t.Skip("it is about the simulated servers")
 	}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/disk"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // status waits until the cluster status satisfies a condition.
@@ -58,6 +59,7 @@ func whole(s ha.ClusterStatus) bool {
 // from two members must never interleave. With real servers, the volumes are plain files that
 // cannot fence a host, so the disconnected primary keeps running instead.
 func TestSharedStorage(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	members := 3
 	if realPrograms() {
 		members = 2

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestPatienceIsTheReceivers verifies that Patience maps to wal_receiver_timeout. The server pings
@@ -24,6 +25,7 @@ func TestPatienceIsTheReceivers(t *testing.T) {
 // TestImpatientStandbyStreams verifies that a standby with the minimum timeout stays connected to
 // an idle, healthy upstream.
 func TestImpatientStandbyStreams(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 2)
 	c.pair(t)
 	up := c[0].Upstream()

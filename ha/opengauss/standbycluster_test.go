@@ -21,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // site is one of two clusters in which each server has a manager. Both clusters use the same member
@@ -239,6 +240,7 @@ func TestNameForAnotherCluster(t *testing.T) {
 // standby, a switchover within the source, and a planned switchover between the clusters in both
 // directions.
 func TestStandbyCluster(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	a, b := newSites(t, [2]string{"north", "south"}, [2]int{2, 3})
 	a.start("m-1")
 	a.primary()
@@ -334,6 +336,7 @@ func move(t *testing.T, from, to *site) {
 // makes the source follow it. Builds from the other cluster must discard the source's diverged
 // writes and preserve its client authentication rules.
 func TestFormerSourceFollows(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	a, b := newSites(t, [2]string{"east", "west"}, [2]int{2, 2})
 	a.start("m-1")
 	a.primary()
@@ -374,6 +377,7 @@ func TestFormerSourceFollows(t *testing.T) {
 // has the last acknowledged rows. The main standby must fetch them before it is promoted, which
 // requires it to run as a cascade standby.
 func TestLogOfALostSource(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	a, b := newSites(t, [2]string{"up", "down"}, [2]int{2, 2})
 	a.start("m-1")
 	a.primary()

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/server"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // deafen makes a server wait for its sessions at the next shutdown, as a real server does for a
@@ -30,6 +31,7 @@ func (m *member) deafen(t *testing.T) {
 // TestOwnSessionsDoNotKeepTheServer verifies that a clean shutdown completes even if the server
 // waits for the sessions that the engine keeps open.
 func TestOwnSessionsDoNotKeepTheServer(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	m := newMembers(t, 2)[0]
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
@@ -47,6 +49,7 @@ func TestOwnSessionsDoNotKeepTheServer(t *testing.T) {
 // TestSessionDoesNotKeepAStandbyFromARestart verifies that an application's session does not block
 // a required restart of a standby.
 func TestSessionDoesNotKeepAStandbyFromARestart(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 2)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*limit)
 	defer cancel()

@@ -11,12 +11,14 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestMarkerOfNewDataIsNotBelievedAlone verifies that a stale unservedMarker file does not let the
 // engine discard a database that clients could have used. The marker can reappear if the machine
 // crashes before its removal is durable, or remain if the server is started manually.
 func TestMarkerOfNewDataIsNotBelievedAlone(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	for name, how := range map[string]ha.StopMode{"stopped in order": ha.StopFast, "killed": ha.StopKill} {
 		t.Run(name, func(t *testing.T) {
 			ctx := t.Context()
@@ -71,6 +73,7 @@ func TestMarkerOfNewDataIsNotBelievedAlone(t *testing.T) {
 // TestInterruptedInit verifies that Init and Rejoin treat a partially created database, left by a
 // killed manager, like an empty directory.
 func TestInterruptedInit(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	ctx := t.Context()
 	c := newMembers(t, 2)
 	if err := c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
@@ -113,6 +116,7 @@ func replaceByFile(dir string) error {
 // compare system identifiers with the upstream. The engine may replace the data only if the
 // identifiers were found to match earlier.
 func TestCopyOverDataThatDoesNotStart(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	ctx := t.Context()
 	c := newMembers(t, 2)
 	c.pair(t)

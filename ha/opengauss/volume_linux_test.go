@@ -13,11 +13,13 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestVolumeThatIsNotMounted covers a data directory that is empty after a reboot because its
 // volume is not mounted.
 func TestVolumeThatIsNotMounted(t *testing.T) {
+	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 1)
 	m, ctx := c[0], t.Context()
 	dir := m.cfg.DataDir

@@ -18,6 +18,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestClientsCanConnect verifies that the client rules, role and database exist at a cluster's
@@ -66,6 +67,7 @@ func TestClientsCanConnect(t *testing.T) {
 // TestAccessChangesUnderWrites verifies that a new client can connect while a session keeps
 // writing, and that invalid rules change nothing.
 func TestAccessChangesUnderWrites(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	m := newCopy(t, tempDir(t), "m1")
@@ -114,6 +116,7 @@ func TestAccessChangesUnderWrites(t *testing.T) {
 
 // TestFailingSetup verifies that a failed setup leaves no data behind.
 func TestFailingSetup(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	m := newMember(t, tempDir(t), "m1")
@@ -182,6 +185,7 @@ func TestAdoptedDatabaseAdmitsMembers(t *testing.T) {
 // TestReplicationRoleIsLocked covers the case in which the role is locked or expires while the
 // database runs. Existing streams continue, but no standby can reconnect.
 func TestReplicationRoleIsLocked(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, a, b := newPair(t)
 	for _, change := range []string{"VALID UNTIL '2020-01-01'", "NOLOGIN", "CONNECTION LIMIT 0"} {
 		a.exec(ctx, t, "ALTER ROLE gausskit "+change, "SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
@@ -209,6 +213,7 @@ func TestReplicationRoleIsLocked(t *testing.T) {
 // TestRejectedMemberGivesAdvice checks the advice given when the replication role is missing on a
 // server that another program manages.
 func TestRejectedMemberGivesAdvice(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -232,6 +237,9 @@ func TestPasswordsWithAnyCharacters(t *testing.T) {
 	base := tempDir(t)
 	for i, password := range []postgres.Secret{"x²", "ﬁsh", "a\u00a0b", "pa\u0308ss", "pässwörd", "🐘²", "soft\u00adhyphen"} {
 		t.Run(string(password), func(t *testing.T) {
+			if i > 0 {
+				longtest.Skip(t, "starts real servers")
+			}
 			needPostgres(t)
 			primary, standby := newCopy(t, base, ha.MemberID("a"+string(rune('0'+i)))), newCopy(t, base, ha.MemberID("b"+string(rune('0'+i))))
 			for _, m := range []*member{primary, standby} {

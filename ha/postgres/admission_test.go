@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 func shortHangLimit(c *ha.Config) { c.Settings.HangLimit = 3 * time.Second }
@@ -20,6 +21,7 @@ func shortHangLimit(c *ha.Config) { c.Settings.HangLimit = 3 * time.Second }
 // TestHungPostmaster covers a hung postmaster: open sessions and replication continue, but no
 // client can connect.
 func TestHungPostmaster(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	hang := func(t *testing.T, h *host) (replaced func() bool) {
 		pid := h.signalPostmaster(t, syscall.SIGSTOP)
 		t.Cleanup(func() {
@@ -55,6 +57,7 @@ func TestHungPostmaster(t *testing.T) {
 // TestLoginsThatDoNotCloseTheServer covers login problems that must not be mistaken for a server
 // that accepts no new sessions. Each problem lasts longer than the timeout for a hung login.
 func TestLoginsThatDoNotCloseTheServer(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	for name, trouble := range map[string]func(context.Context, *testing.T, *member){
 		"slow": func(ctx context.Context, t *testing.T, m *member) {
 			m.exec(ctx, t, "ALTER SYSTEM SET pre_auth_delay = 7", "SELECT pg_reload_conf()")
@@ -96,6 +99,7 @@ func TestLoginsThatDoNotCloseTheServer(t *testing.T) {
 // TestStalledStandbysRestartForAnElection covers the case in which max_connections was raised on
 // the primary only, and the primary is lost before the standbys are restarted.
 func TestStalledStandbysRestartForAnElection(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	if release() < 14 {
 		t.Skip("standbys before PostgreSQL 14 shut down instead of pausing")
 	}
@@ -116,6 +120,7 @@ func TestStalledStandbysRestartForAnElection(t *testing.T) {
 // TestRejoinOfAHungStandby covers a standby whose postmaster hangs and whose receiver has exited.
 // The manager starts a rejoin before it knows the cause.
 func TestRejoinOfAHungStandby(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, primary, standby := newPair(t)
 	pid := standby.signalPostmaster(t, syscall.SIGSTOP)
 	primary.exec(ctx, t, "SELECT pg_terminate_backend(pid) FROM pg_stat_replication")

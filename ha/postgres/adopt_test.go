@@ -12,11 +12,13 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestRunningServerIsSetUp verifies that a manually started server is adopted with asynchronous
 // replication, and that a member with an empty directory joins it.
 func TestRunningServerIsSetUp(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	for _, set := range []string{"", `"pg3.example"`, "*"} {
 		t.Run("set "+set, func(t *testing.T) {
@@ -58,6 +60,7 @@ func (m *member) runByHand(ctx context.Context, t testing.TB) {
 // replication user. The stream must be kept, because the primary does not accept the engine's
 // replication user yet.
 func TestStreamIsKeptIfAReconnectWouldFail(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	primary := newMember(t, tempDir(t), "m1")
@@ -81,6 +84,7 @@ func TestStreamIsKeptIfAReconnectWouldFail(t *testing.T) {
 // TestQuorumModeOnARunningCluster switches a running cluster from lease mode to quorum mode. The
 // standbys connected in lease mode, so they ping an idle primary too rarely for quorum mode.
 func TestQuorumModeOnARunningCluster(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	c := newQuorumCluster(t, func(c *ha.Config) {
 		c.Settings.Durability.Quorum, c.Settings.SuspectAfter = false, 1500*time.Millisecond
 	})

@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // archive is a WAL archive directory. It is used with the archive_command from PostgreSQL's manual,
@@ -88,6 +89,9 @@ func TestUnarchivedWALOfALostPrimary(t *testing.T) {
 	}{{name: "followed"}, {name: "rewound", diverged: true}, {name: "rewound, restore_command", diverged: true, fetch: true},
 		{name: "copied", copied: true}, {name: "followed, archive away", late: true}, {name: "copied, archive away", copied: true, late: true}} {
 		t.Run(c.name, func(t *testing.T) {
+			if c.name != "followed" {
+				longtest.Skip(t, "starts real servers")
+			}
 			needPostgres(t)
 			ctx := testContext(t)
 			base := tempDir(t)
@@ -131,6 +135,7 @@ func TestUnarchivedWALOfALostPrimary(t *testing.T) {
 // TestWALOfADestroyedPrimaryIsArchived covers a primary whose machine never returns. The successor
 // has the WAL and archives what is missing.
 func TestWALOfADestroyedPrimaryIsArchived(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx := testContext(t)
 	needPostgres(t)
 	base := tempDir(t)
@@ -158,6 +163,7 @@ func TestWALOfADestroyedPrimaryIsArchived(t *testing.T) {
 // engine did not archive. They are archived when the primary's manager is upgraded, and when a
 // standby that received them from such a primary is promoted.
 func TestPlaceholdersThatWereNeverArchived(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	for _, fetch := range []bool{true, false} {
 		t.Run(fmt.Sprintf("restore_command %v", fetch), func(t *testing.T) {
@@ -207,6 +213,7 @@ func TestPlaceholdersThatWereNeverArchived(t *testing.T) {
 // the server itself can archive the remaining WAL. The server must do so before it follows another
 // server, or later as a primary.
 func TestWALIsArchivedThroughALibrary(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	bin, err := postgres.FindBinaries(t.Context())
 	must(t, err)
@@ -250,6 +257,7 @@ func TestWALIsArchivedThroughALibrary(t *testing.T) {
 // a long archive outage, there may be no space for a second copy of the WAL. Segments that the
 // server still reads stay in place.
 func TestOldSegmentsAreMovedToTheBacklog(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	base := tempDir(t)
 	m := newMember(t, base, "m1")

@@ -11,12 +11,14 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestInterruptedWaitForStandbys verifies two claims in docs/modes.md about a commit that waits for
 // standbys. statement_timeout does not end the wait, and a canceled commit returns as if a standby
 // had confirmed it.
 func TestInterruptedWaitForStandbys(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	m := newCopy(t, tempDir(t), "m1")

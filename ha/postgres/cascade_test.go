@@ -15,6 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // family is a cluster of real servers, each with a node.
@@ -156,6 +157,7 @@ func (f *family) slot(on, of ha.MemberID) string {
 
 // TestCascadeStandby runs four real servers, of which one streams from a standby.
 func TestCascadeStandby(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	f := newFamily(t, 4)
 	tags := map[ha.MemberID]ha.Tags{"m-1": {}, "m-2": {}, "m-3": {NeverPromote: true}, "m-4": {Cascade: true, Parent: "m-2"}}
 	f.start("m-1", tags["m-1"])

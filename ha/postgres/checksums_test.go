@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // disableChecksums stops the server and turns its data checksums off.
@@ -23,6 +24,7 @@ func (m *member) disableChecksums(ctx context.Context, t testing.TB) {
 // pg_rewind copies the upstream's control file, which would turn verification on for pages that have no
 // valid checksum.
 func TestRewindOfMemberWithoutChecksums(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, old, heir := newPair(t)
 	old.disableChecksums(ctx, t)
 	old.start(ctx, t)

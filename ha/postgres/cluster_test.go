@@ -59,38 +59,12 @@ func TestMain(m *testing.M) {
 
 const testPassword = postgres.Secret(`p:a\ss'wo rd`)
 
-// everyday lists the tests with real servers that "make test" includes. They cover routine
-// operations, a failover and a new user's first steps. There is also one test for each known fault,
-// if that test takes at most a few seconds.
-func everyday() []string {
-	const law = "TestEngineConformance/"
-	return []string{
-		law + "StandbyFollowsItsUpstream", law + "PromotionBringsTheSyncSet", law + "AcknowledgedSurvivesKill", law + "RejoinLosesOnlyTheDivergedTail",
-		"TestManagerThatRestartsTakesOver", "TestOccupiedPort", "TestDataThatTheServerWouldReject", "TestServerExitReportsTheCause", "TestWriteProbe", "TestSecretsStaySecret",
-		// Processes and sessions.
-		"TestServerWhoseDirectoryMoved", "TestServerThatCannotBeInspected", "TestUserFunctionsAreNotCalled", "TestUserSettingsDoNotAffectTheEngine",
-		"TestFullServerCountsAsResponsive", "TestDatabasePostgresIsDropped/DROP_DATABASE_postgres_WITH_(FORCE)", "TestLibpqEnvironmentIsIgnored", "TestPasswordsWithAnyCharacters/x²",
-		// Promotions and the archive.
-		"TestInterruptedPromotionLeavesStartableData", "TestReadersDoNotDelayAPromotion/lock", "TestRestoreKeepsItsTarget",
-		"TestArchiveRestoresToAnyMoment/restore_command_false", "TestUnarchivedWALOfALostPrimary/followed",
-		// Members that come back.
-		"TestStandbyLimitsAreRaisedForItsWAL", "TestBlockedReplay", "TestRemovedWALCausesACopy", "TestSlotThatWasIdleForTooLong", "TestInterruptedCopyWithATablespace",
-		"TestDataDirectoryIsAMountPoint", "TestBinariesMatchTheDataVersion", "TestIdleSlotsAreBounded", "TestStandbyCanCopyLogicalSlots",
-		// Messages, defaults and files.
-		"TestFailedStartReportsTheCause", "TestMissingTablespaceDirectoryIsNamed", "TestDamagedControlFile", "TestArchiveIsNotPolledContinuously",
-		"TestGroupReadsAllFiles", "TestKeyIsNotGroupReadable",
-		"TestStandbysOfAPrimaryThatCannotBeAskedFallSilent", "TestCopySurvivesAStalledDisk", "TestStopDoesNotWaitForAClientThatHangs",
-		// A new user's first steps.
-		"TestClientsCanConnect", "TestAdoptedDatabaseAdmitsMembers", "TestDirectoryWithOtherFiles", "TestUnreachableUpstream",
-	}
-}
-
-// needPostgres skips the test where no server is installed.
+// needPostgres requires an installed server. Tests with servers are long, except for routine
+// operations, a failover, a new user's first steps, and known faults that take a few seconds.
 func needPostgres(t testing.TB) {
 	t.Helper()
-	longtest.Skip(t, "real servers take their time", everyday()...)
 	if _, err := postgres.FindBinaries(t.Context()); err != nil {
-		t.Skipf("no real servers: %v", err)
+		longtest.Missing(t, "PostgreSQL: %v", err)
 	}
 }
 

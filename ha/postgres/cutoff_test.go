@@ -17,6 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -123,6 +124,7 @@ func newHosts(ctx context.Context, t *testing.T, change func(*ha.Config)) (hosts
 // Clients can still connect, but their commits block. At most one member at a time may report
 // itself as writable to load balancers and jobs.
 func TestOneMemberAcceptsWrites(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx := testContext(t)
 	hosts, admin := newHosts(ctx, t, func(c *ha.Config) { c.Settings.Durability.Quorum = true })
 	before, err := admin.Status(ctx)
@@ -180,6 +182,7 @@ func TestOneMemberAcceptsWrites(t *testing.T) {
 // off from the store, and an operator forces a failover to the third member. The old primary's
 // commits are still confirmed, and it can reach its successor's server.
 func TestOneMemberAcceptsWritesAfterForce(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx := testContext(t)
 	hosts, admin := newHosts(ctx, t, func(c *ha.Config) { c.Settings.Durability.Quorum = true })
 	var before ha.ClusterStatus
@@ -220,6 +223,7 @@ func TestOneMemberAcceptsWritesAfterForce(t *testing.T) {
 // one standby lacks a row that the other has confirmed. The lagging standby is well within MaxLag,
 // but is not promoted.
 func TestConfirmedRowsOutliveSynchronousReplication(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx := testContext(t)
 	hosts, admin := newHosts(ctx, t, func(*ha.Config) {})
 	s, err := admin.Status(ctx)
@@ -252,6 +256,7 @@ func TestConfirmedRowsOutliveSynchronousReplication(t *testing.T) {
 // service is down. The standbys keep running, the status explains why there is no primary, and a
 // standby is promoted as soon as the service returns.
 func TestVetoLeavesStandbysAlone(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx := testContext(t)
 	var away atomic.Bool
 	hosts, admin := newHosts(ctx, t, func(c *ha.Config) {
@@ -305,6 +310,7 @@ func TestVetoLeavesStandbysAlone(t *testing.T) {
 // TestPausedStandbysAreElectedLast covers the case in which an operator has left a standby's replay
 // paused. Other standbys are preferred, but the paused standby is promoted if it is the only one.
 func TestPausedStandbysAreElectedLast(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	for _, all := range []bool{false, true} {
 		t.Run(fmt.Sprintf("all %v", all), func(t *testing.T) {
 			ctx := testContext(t)

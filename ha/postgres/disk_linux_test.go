@@ -18,11 +18,13 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/internal/growth"
 	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestStopOnAReadOnlyDisk covers a file system that the kernel has remounted read-only after a disk
 // failure. The server counts as stopped even if its files cannot be removed.
 func TestStopOnAReadOnlyDisk(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, m := newPrimary(t)
 	m.observe(ctx, t)
 	// Use a separate mount, so that the server has no files open for writing on it.
@@ -41,6 +43,7 @@ func TestStopOnAReadOnlyDisk(t *testing.T) {
 // TestPrimaryOnAHungDiskIsReplaced covers a primary whose data directory is inaccessible, but whose
 // server still responds from memory.
 func TestPrimaryOnAHungDiskIsReplaced(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base, store := tempDir(t), memory.New()
@@ -81,6 +84,7 @@ func TestPrimaryOnAHungDiskIsReplaced(t *testing.T) {
 // TestVolumeThatIsNotMounted covers a data directory that is empty after a reboot because its
 // volume is not mounted.
 func TestVolumeThatIsNotMounted(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -117,6 +121,7 @@ func TestVolumeThatIsNotMounted(t *testing.T) {
 // TestServerWhoseVolumeIsElsewhere covers the case in which the volume is unmounted or mounted over
 // while its server runs. The server keeps running, and no second one is started.
 func TestServerWhoseVolumeIsElsewhere(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	for _, how := range []string{"unmounted", "mounted over"} {
 		t.Run(how, func(t *testing.T) {
@@ -170,6 +175,7 @@ func TestServerWhoseVolumeIsElsewhere(t *testing.T) {
 // TestCopyWithoutSpaceForASecondOne covers the case in which the disk has space for only one copy
 // of the database.
 func TestCopyWithoutSpaceForASecondOne(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -189,6 +195,7 @@ func TestCopyWithoutSpaceForASecondOne(t *testing.T) {
 
 // TestUpstreamWithADamagedPage covers a damaged page that goes unnoticed until a copy reads it.
 func TestUpstreamWithADamagedPage(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)

@@ -11,6 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestServerWhoseDirectoryMoved renames the data directory of a server, which keeps running and
@@ -58,6 +59,7 @@ func TestServerWhoseDirectoryMoved(t *testing.T) {
 // TestPrimaryWhoseDirectoryMovedIsReplacedOnce verifies that the node releases the grant only after
 // the old server has exited, and the member rejoins with a full copy.
 func TestPrimaryWhoseDirectoryMovedIsReplacedOnce(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base, store := tempDir(t), memory.New()

@@ -17,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // background returns the pid of one of the server's own processes.
@@ -33,6 +34,7 @@ func (m *member) background(ctx context.Context, t testing.TB, kind string) int 
 // its session or times out. No engine may report the new setting as in effect until the
 // checkpointer responds.
 func TestSyncSetOfASessionIsNotTrusted(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, m := newPrimary(t)
 	checkpointer := m.background(ctx, t, "checkpointer")
 	must(t, syscall.Kill(checkpointer, syscall.SIGSTOP))
@@ -92,6 +94,7 @@ func TestSyncSetOfASessionIsNotTrusted(t *testing.T) {
 // stream again. The standby must stay detached after an abandoned Follow call, a manual start, a
 // reload or a manager restart.
 func TestStandbyIsDetachedManually(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, primary, standby := newPair(t)
 	must(t, primary.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
 	must(t, primary.Write(ctx, "heard"))
@@ -147,6 +150,7 @@ func TestStandbyIsDetachedManually(t *testing.T) {
 // another address for maintenance, and left it running. As primary it would have no clients and no
 // standbys.
 func TestServerOnTheWrongAddress(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, a, b := newPair(t)
 	for _, options := range [][]string{{"-p", strconv.Itoa(freePort(t))}, {"-c", "listen_addresses="}} {
 		must(t, b.engine.Stop(ctx, ha.StopFast))

@@ -19,6 +19,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 func testContext(t testing.TB) context.Context {
@@ -123,6 +124,7 @@ func crashedPair(ctx context.Context, t testing.TB) (old, heir *member) {
 // TestPromotedServerHasTheSlots verifies that a newly promoted primary already has a replication
 // slot for its synchronous standby, because the first commit waits for that standby.
 func TestPromotedServerHasTheSlots(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, a, b := newPair(t)
 	must(t, a.engine.Stop(ctx, ha.StopFast))
 	must(t, b.engine.Promote(ctx, ha.PromoteSpec{Term: 2, Sync: ha.SyncSet{K: 1, Members: []ha.MemberID{"m1", "m-3"}}}))
@@ -151,6 +153,7 @@ func TestManagerThatRestartsTakesOver(t *testing.T) {
 }
 
 func TestStalePidFileIsIgnored(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -187,6 +190,7 @@ func TestStalePidFileIsIgnored(t *testing.T) {
 }
 
 func TestOrphanedProcessesAreKilled(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, m := newPrimary(t)
 	busy := func() {
 		conn, err := m.connect(ctx)
@@ -225,6 +229,7 @@ func TestOrphanedProcessesAreKilled(t *testing.T) {
 }
 
 func TestManuallyPromotedStandbyAcknowledgesNothing(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, _, standby := newPair(t)
 	if got := standby.ask(ctx, t, "SELECT pg_promote()::text"); got != "true" {
 		t.Fatal(got)
@@ -239,6 +244,7 @@ func TestManuallyPromotedStandbyAcknowledgesNothing(t *testing.T) {
 }
 
 func TestRejoinCopiesWhatCannotBeRewound(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	for _, inPlace := range []bool{false, true} {
 		t.Run(fmt.Sprintf("in place %v", inPlace), func(t *testing.T) {
 			ctx := testContext(t)
@@ -270,6 +276,7 @@ func TestRejoinCopiesWhatCannotBeRewound(t *testing.T) {
 // TestInterruptedCopyLeavesAMarker cancels the context while pg_basebackup runs, without killing
 // any process.
 func TestInterruptedCopyLeavesAMarker(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -302,6 +309,7 @@ func TestInterruptedCopyLeavesAMarker(t *testing.T) {
 // TestOlderReleasesRestartToFollow tests the PostgreSQL 12 procedure, which restarts to change
 // primary_conninfo, on any server version.
 func TestOlderReleasesRestartToFollow(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -326,6 +334,7 @@ func TestOlderReleasesRestartToFollow(t *testing.T) {
 // write different WAL on the same timeline. Otherwise the second could follow the first, and the
 // divergence would go unnoticed.
 func TestSeparatePromotionsGetDistinctTimelines(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -364,6 +373,7 @@ func TestSeparatePromotionsGetDistinctTimelines(t *testing.T) {
 // timeline, but no WAL from that timeline. The next primary then starts another timeline at the
 // same position.
 func TestRejoinAfterAnAbandonedPromotion(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -398,6 +408,7 @@ func TestRejoinAfterAnAbandonedPromotion(t *testing.T) {
 }
 
 func TestSlotsAreCreatedAndDropped(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -438,6 +449,7 @@ func TestSlotsAreCreatedAndDropped(t *testing.T) {
 }
 
 func TestPendingRestartIsReported(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, m := newPrimary(t)
 	m.exec(ctx, t, "ALTER SYSTEM SET max_locks_per_transaction = 128", "SELECT pg_reload_conf()")
 	eventually(ctx, t, func() bool { return m.observe(ctx, t).PendingRestart })
@@ -446,6 +458,7 @@ func TestPendingRestartIsReported(t *testing.T) {
 // TestFrozenUpstreamDoesNotBlockOperations verifies that every request to an upstream is limited by
 // its context.
 func TestFrozenUpstreamDoesNotBlockOperations(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx := testContext(t)
 	old, heir := crashedPair(ctx, t)
 	must(t, heir.Freeze())
@@ -532,6 +545,7 @@ func TestServerExitReportsTheCause(t *testing.T) {
 // TestFastStopOfAFrozenServerIsUncertain verifies that a fast stop gives up when its context
 // expires, and reports an uncertain outcome.
 func TestFastStopOfAFrozenServerIsUncertain(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, m := newPrimary(t)
 	must(t, m.Freeze())
 	short, cancel := context.WithTimeout(ctx, 100*time.Millisecond)

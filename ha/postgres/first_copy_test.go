@@ -14,11 +14,13 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestFirstCopyFromABackup verifies that a member without data is created from a backup, and
 // fetches the newer WAL from its upstream. A backup of another database is discarded.
 func TestFirstCopyFromABackup(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	dir := tempDir(t)

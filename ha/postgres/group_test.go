@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // openToGroup gives the files of a stopped server the permissions that initdb --allow-group-access
@@ -30,6 +31,7 @@ func (m *member) openToGroup(t testing.TB) {
 // group-readable. They include the placeholder history files for skipped timelines and their
 // archive status files.
 func TestGroupReadsTheFilesOfAPromotion(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)

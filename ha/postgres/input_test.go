@@ -15,6 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 func TestConfigReportsAllProblemsAtOnce(t *testing.T) {
@@ -106,6 +107,7 @@ func TestOccupiedPort(t *testing.T) {
 }
 
 func TestForeignDirectoryIsNotTouched(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -139,6 +141,7 @@ func TestForeignDirectoryIsNotTouched(t *testing.T) {
 }
 
 func TestDataOfAnotherClusterIsNotReplaced(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -198,6 +201,7 @@ func TestDataThatTheServerWouldReject(t *testing.T) {
 }
 
 func TestMembersCannotFollowThemselves(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	m := newCopy(t, tempDir(t), "m1")
@@ -218,6 +222,7 @@ func TestMembersCannotFollowThemselves(t *testing.T) {
 
 // TestCopyNeedsThePassword verifies that a copy without a password fails with advice.
 func TestCopyNeedsThePassword(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -245,6 +250,7 @@ func TestCopyNeedsThePassword(t *testing.T) {
 
 // TestServerRunsAsTheConfiguredUser applies only if the tests run as root.
 func TestServerRunsAsTheConfiguredUser(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	cfg := config("m1", filepath.Join(tempDir(t), "m1"), freePort(t))
 	if os.Getuid() != 0 {

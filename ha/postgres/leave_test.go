@@ -11,12 +11,14 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/guard"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestManagerIsReplaced covers the case in which the managers of all three members are replaced in
 // turn while one session writes. The session is not affected, and all servers get the new managers'
 // parameters.
 func TestManagerIsReplaced(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	for name, durability := range map[string]ha.Durability{"lease": {K: 1}, "quorum": {K: 1, Quorum: true}} {
 		t.Run(name, func(t *testing.T) {

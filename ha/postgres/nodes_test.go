@@ -13,6 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // manage starts a node for a member's engine, and closes it when the test ends.
@@ -41,6 +42,7 @@ func (m *member) manageWith(ctx context.Context, t testing.TB, store dcs.Store, 
 // of confirmations. The cluster must elect a primary but acknowledge no write, even after a while
 // or after a server restart. The waiting write completes when the missing member joins.
 func TestWritesWaitForAbsentMembers(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	for _, quorum := range []bool{false, true} {
 		t.Run(fmt.Sprintf("quorum %v", quorum), func(t *testing.T) {
@@ -114,6 +116,7 @@ func TestWritesWaitForAbsentMembers(t *testing.T) {
 // reconnect. Any other primary would also reject the standbys, so the current primary keeps its
 // role until the password is fixed.
 func TestPrimaryThatRejectsStandbys(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base, store := tempDir(t), memory.New()

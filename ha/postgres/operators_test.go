@@ -18,6 +18,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // These tests cover running servers that are disturbed by an operator, a tool or the machine.
@@ -43,6 +44,7 @@ func (m *member) lock(ctx context.Context, t testing.TB, tables string) *pgx.Con
 // TestEnvironmentFaultDoesNotTriggerACopy covers the case in which a standby fails to start for a
 // reason unrelated to its data.
 func TestEnvironmentFaultDoesNotTriggerACopy(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, primary, standby := newPair(t)
 	must(t, standby.engine.Stop(ctx, ha.StopKill))
 	own := filepath.Join(standby.cfg.DataDir, "own")
@@ -64,6 +66,7 @@ func TestEnvironmentFaultDoesNotTriggerACopy(t *testing.T) {
 // once and pg_rewind competes with them for a connection. In addition, the database named postgres
 // does not exist.
 func TestRewindWaitsForAFreeConnection(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx := testContext(t)
 	old, heir := crashedPair(ctx, t)
 	own := filepath.Join(old.cfg.DataDir, "base", "own")
@@ -110,6 +113,7 @@ func TestRewindWaitsForAFreeConnection(t *testing.T) {
 // TestInvalidConfigurationLine covers a misspelled setting, which makes the server ignore all its
 // configuration files.
 func TestInvalidConfigurationLine(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, a, b := newPair(t)
 	for _, m := range []*member{a, b} {
 		m.addLine(t, "postgresql.conf", "max_conections = 300")
@@ -131,6 +135,7 @@ func TestInvalidConfigurationLine(t *testing.T) {
 
 // TestAlterSystemOnAStandby covers ALTER SYSTEM on a standby, which overrides the engine's files.
 func TestAlterSystemOnAStandby(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, a, b := newPair(t)
 	if release() < 13 {
 		t.Skip("primary_conninfo does not change while a server of PostgreSQL 12 runs")
@@ -150,6 +155,7 @@ func TestAlterSystemOnAStandby(t *testing.T) {
 // although the cluster requires it. The engine restores the synchronous set on the running server.
 // Starting the server also removes the operator's override.
 func TestAlterSystemOnAPrimary(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, m := newPrimary(t)
 	set := ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}
 	must(t, m.engine.SetSync(ctx, set))
@@ -168,6 +174,7 @@ func TestAlterSystemOnAPrimary(t *testing.T) {
 // TestServerThatWaitsForItsLastClient covers a server that receives SIGTERM from the kill command
 // or from a supervisor.
 func TestServerThatWaitsForItsLastClient(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, a, b := newPair(t)
 	for _, m := range []*member{a, b} {
 		m.observe(ctx, t)
@@ -191,6 +198,7 @@ func TestServerThatWaitsForItsLastClient(t *testing.T) {
 // TestHealthyServerThatSeemsToHang covers a server that rejects new sessions while its existing
 // sessions still work.
 func TestHealthyServerThatSeemsToHang(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, m := newPrimary(t)
 	m.observe(ctx, t)
 	conn := m.lock(ctx, t, "pg_catalog.pg_authid, pg_catalog.pg_database")
@@ -219,6 +227,7 @@ func TestHealthyServerThatSeemsToHang(t *testing.T) {
 // TestStopDoesNotWaitForTheArchive verifies that a planned stop completes when a hanging WAL
 // archiver is the only thing that delays it.
 func TestStopDoesNotWaitForTheArchive(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -246,6 +255,7 @@ func TestStopDoesNotWaitForTheArchive(t *testing.T) {
 // TestPromotionDoesNotWaitForTheArchive verifies that a standby is promoted even if the object
 // store that holds the WAL archive failed together with the primary.
 func TestPromotionDoesNotWaitForTheArchive(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -273,6 +283,7 @@ func TestPromotionDoesNotWaitForTheArchive(t *testing.T) {
 // the primary. The standby streams without a slot. Its data must not be discarded, because a new
 // copy would fail.
 func TestUpstreamWithoutAFreeSlot(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -295,6 +306,7 @@ func TestUpstreamWithoutAFreeSlot(t *testing.T) {
 // TestCopyPreservesTheMembersCertificate verifies that a member keeps its own certificate when its
 // data is copied again. If the data directory is a symbolic link, the link must keep its target.
 func TestCopyPreservesTheMembersCertificate(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -331,6 +343,7 @@ func (m *member) certified(t testing.TB) {
 // TestLogIsRotatedWhileItIsWritten verifies that the log is rotated while the server runs, because
 // a server may run for years.
 func TestLogIsRotatedWhileItIsWritten(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, m := newPrimary(t)
 	say := func(word string) {
 		m.exec(ctx, t, "DO $$ BEGIN RAISE WARNING '"+word+"'; END $$")
@@ -351,6 +364,7 @@ func TestLogIsRotatedWhileItIsWritten(t *testing.T) {
 // TestCollationVersionMismatch covers the case in which the operating system of one member was
 // upgraded.
 func TestCollationVersionMismatch(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	m := newCopy(t, tempDir(t), "m1")
@@ -369,6 +383,7 @@ func TestCollationVersionMismatch(t *testing.T) {
 // TestStandbyThatCouldNotReconnect covers the case in which the replication password was changed on
 // the primary. Existing streams continue until the next failover.
 func TestStandbyThatCouldNotReconnect(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, a, b := newPair(t)
 	a.exec(ctx, t, "ALTER ROLE gausskit PASSWORD 'changed'")
 	b.engine.Knock(ctx, a.Upstream())
@@ -390,6 +405,7 @@ func TestStandbyThatCouldNotReconnect(t *testing.T) {
 // TestMemberFromABackup covers the case in which an operator has restored a backup as a new
 // member's data. The backup contains no WAL. The member must join without copying the data again.
 func TestMemberFromABackup(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)

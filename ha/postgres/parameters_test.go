@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // with returns the member's parameters after applying the given overrides. An empty value removes a
@@ -66,6 +67,7 @@ func (w *writer) end() {
 // TestParametersChangeUnderWrites verifies that one session keeps writing while the server's
 // parameters change. Invalid parameters are rejected and change nothing.
 func TestParametersChangeUnderWrites(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, m := newPrimary(t)
 	set := ha.SyncSet{}
 	must(t, m.engine.SetSync(ctx, set))
@@ -129,6 +131,7 @@ func TestParametersChangeUnderWrites(t *testing.T) {
 // TestParametersPreserveTheRoleSettings verifies that a standby keeps its upstream and its receiver
 // timeout.
 func TestParametersPreserveTheRoleSettings(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -177,6 +180,7 @@ func TestParametersPreserveTheRoleSettings(t *testing.T) {
 // TestParametersOfAnotherManagersServer verifies that the engine does not change the parameters of
 // a server that another manager controls.
 func TestParametersOfAnotherManagersServer(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	m := newCopy(t, tempDir(t), "m1")
@@ -190,6 +194,7 @@ func TestParametersOfAnotherManagersServer(t *testing.T) {
 // the cluster's status recommends. No standby becomes unfit, no term ends, and no acknowledged
 // write is lost. The reverse order is rejected.
 func TestCapacityRisesAndFalls(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base, store := tempDir(t), memory.New()

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // hollow creates a standby with a partially received segment. The standby has all WAL of the first
@@ -63,6 +64,7 @@ func hollow(ctx context.Context, t testing.TB) (standby, next *member) {
 // TestOnlyPartialSegmentsAreRemoved truncates the first segment of a timeline at every position.
 // The segment is removed if it lacks WAL of the previous timeline, and kept otherwise.
 func TestOnlyPartialSegmentsAreRemoved(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx := testContext(t)
 	_, next := hollow(ctx, t)
 	segment := next.ask(ctx, t, "SELECT pg_walfile_name(pg_current_wal_insert_lsn())")
@@ -104,6 +106,7 @@ func TestOnlyPartialSegmentsAreRemoved(t *testing.T) {
 // TestPartiallyReceivedTimeline verifies that a standby that was disconnected at the start of a new
 // timeline loses none of its WAL, whatever happens next.
 func TestPartiallyReceivedTimeline(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	for name, happens := range map[string]func(ctx context.Context, t *testing.T, standby, next *member){
 		"it is promoted": func(ctx context.Context, t *testing.T, standby, _ *member) {
 			started, err := standby.pid()

@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
@@ -34,6 +35,7 @@ func asks(t testing.TB, e *postgres.Engine, up ha.Upstream, within time.Duration
 
 // TestAskPeer verifies that a server counts as running only if it responds.
 func TestAskPeer(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -83,6 +85,7 @@ func TestAskPeer(t *testing.T) {
 // TestAskPeerThatDoesNotRespond verifies that a query to a server that accepts connections but
 // never responds returns within its timeout, and that only one connection is open at a time.
 func TestAskPeerThatDoesNotRespond(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	m := newCopy(t, tempDir(t), "m1")
 	mute := testkit.NewMute(t)
@@ -103,6 +106,7 @@ func TestAskPeerThatDoesNotRespond(t *testing.T) {
 // the cause is in replicated data, such as the role's password, it is reported as shared by all
 // members.
 func TestAskRefusal(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)

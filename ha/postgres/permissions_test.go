@@ -14,6 +14,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 func wantMode(t testing.TB, path string, want fs.FileMode) {
@@ -27,6 +28,7 @@ func wantMode(t testing.TB, path string, want fs.FileMode) {
 // TestExcessPermissionsAreRemoved covers a volume that is group-writable or world-writable after it
 // is mounted again. For example, fsGroup in Kubernetes makes volumes group-writable.
 func TestExcessPermissionsAreRemoved(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)

@@ -8,12 +8,14 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestPromotionIsVerified promotes a standby that has not yet replayed up to the position it
 // reported in the election. Whether the promotion succeeds depends on the state of the remaining
 // WAL.
 func TestPromotionIsVerified(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)

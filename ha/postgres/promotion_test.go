@@ -18,6 +18,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // heirOf creates a standby that has applied a row, and whose primary has since been lost.
@@ -83,6 +84,9 @@ func TestReadersDoNotDelayAPromotion(t *testing.T) {
 		"snapshot": {"BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM rows", "DELETE FROM rows; VACUUM rows"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "lock" {
+				longtest.Skip(t, "starts real servers")
+			}
 			ctx := testContext(t)
 			old, heir := heirOf(ctx, t, map[string]string{"max_standby_streaming_delay": "-1"})
 			reader, err := heir.connect(ctx)
@@ -129,6 +133,7 @@ func run(ctx context.Context, conn *pgx.Conn, sql string) error {
 // copies only the newest, but a standby that was down for a long time asks its upstream for the
 // history of every later timeline.
 func TestCopyHasTheHistoryOfAllTimelines(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx := testContext(t)
 	old, heir := heirOf(ctx, t, nil)
 	must(t, old.engine.Stop(ctx, ha.StopKill))

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // plainEngine imitates an older release without qualified names.
@@ -22,6 +23,7 @@ func (plainEngine) QualifiesNames() bool { return false }
 // downgrade. After each step both standbys must count as synchronous, under a name that the old and
 // new releases both support.
 func TestQualifiedNamesInARollingUpgrade(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	upgraded := map[ha.MemberID]bool{}
 	c := newQuorumCluster(t, func(cfg *ha.Config) {
 		if e, ok := cfg.Engine.(hostEngine); ok && !upgraded[cfg.Name] {
@@ -56,6 +58,7 @@ func TestQualifiedNamesInARollingUpgrade(t *testing.T) {
 // can count a non-member client as a synchronous standby. The engine must not count that client,
 // and must report that commits are unconfirmed.
 func TestClientThatCountsAsAMemberIsReported(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)
 	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")

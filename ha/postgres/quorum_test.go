@@ -20,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // quorumCluster is a three-member cluster in quorum mode.
@@ -181,6 +182,7 @@ func (m *member) signalPostmaster(t testing.TB, sig syscall.Signal) int {
 // TestOnlyMembersConfirm disconnects a primary from the other members, while replication clients
 // that use a member's name stay connected. Those clients must not be able to confirm commits.
 func TestOnlyMembersConfirm(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	c := newQuorumCluster(t, nil)
 	ctx, primary, standby := c.ctx, c.primary, c.standbys[0]
 	name := string(standby.cfg.Member)
@@ -227,6 +229,7 @@ func TestOnlyMembersConfirm(t *testing.T) {
 // TestOverwrittenFilesKeepCommitsWaiting covers the case in which a configuration tool replaces a
 // file and reloads, while no manager is watching.
 func TestOverwrittenFilesKeepCommitsWaiting(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	const template = "shared_buffers = 16MB\nmax_connections = 20\n"
 	for name, change := range map[string]struct{ file, text string }{
 		"postgresql.conf":              {"postgresql.conf", template},
@@ -274,6 +277,7 @@ func TestOverwrittenFilesKeepCommitsWaiting(t *testing.T) {
 // TestAlterSystemIsRevertedAndReported verifies that commits wait again after the engine reverts
 // ALTER SYSTEM, and that the status shows the period in which they did not wait.
 func TestAlterSystemIsRevertedAndReported(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	c := newQuorumCluster(t, nil)
 	for _, x := range []struct{ setting, value, reported string }{
 		{"synchronous_commit", "local", "synchronous_commit"},
@@ -301,6 +305,7 @@ func TestAlterSystemIsRevertedAndReported(t *testing.T) {
 // TestFailoverAfterUnconfirmedCommitsIsNotSafe covers the case in which sessions of one database do
 // not wait for standbys.
 func TestFailoverAfterUnconfirmedCommitsIsNotSafe(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	c := newQuorumCluster(t, nil)
 	c.primary.exec(c.ctx, t, "ALTER DATABASE postgres SET synchronous_commit = local", "CREATE ROLE loader", "ALTER ROLE loader SET synchronous_commit = 'OFF'")
 	t.Run("alarm", func(t *testing.T) {
@@ -322,6 +327,7 @@ func TestFailoverAfterUnconfirmedCommitsIsNotSafe(t *testing.T) {
 // TestWeakCommitParameterIsOverridden sets synchronous_commit to a level that does not wait for
 // standbys to flush. The engine must override it only while replication is synchronous.
 func TestWeakCommitParameterIsOverridden(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	for level, want := range map[string]string{"off": "on", "local": "on", "remote_write": "on", "remote_apply": "remote_apply"} {
 		t.Run(level, func(t *testing.T) {
 			ctx, m := newPrimary(t)
@@ -352,6 +358,7 @@ func (c *quorumCluster) keepsPrimary(d time.Duration) {
 // TestFilesAreOverwrittenOnAllMembers overwrites the configuration files on all members, as a
 // configuration management tool would.
 func TestFilesAreOverwrittenOnAllMembers(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	c := newQuorumCluster(t, nil)
 	for _, file := range []string{"postgresql.conf", "gausskit.conf", "postgresql.auto.conf", "pg_hba.conf"} {
 		for _, h := range c.hosts {
@@ -374,6 +381,7 @@ func TestFilesAreOverwrittenOnAllMembers(t *testing.T) {
 // TestLongReceiverTimeout covers a long receiver timeout, with which the standbys ping an idle
 // primary less often than quorum mode expects.
 func TestLongReceiverTimeout(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	c := newQuorumCluster(t, nil)
 	for _, h := range c.standbys {
 		h.exec(c.ctx, t, "ALTER SYSTEM SET wal_receiver_timeout = '1min'", "SELECT pg_reload_conf()")

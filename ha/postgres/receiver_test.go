@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // forked returns a standby that has received more WAL than its newly promoted upstream. Its
@@ -34,6 +35,7 @@ func forked(ctx context.Context, t *testing.T) (old, standby *member) {
 }
 
 func TestDetachTerminatesAnIdleReceiver(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx := testContext(t)
 	_, standby := forked(ctx, t)
 	must(t, standby.engine.Detach(ctx))
@@ -43,6 +45,7 @@ func TestDetachTerminatesAnIdleReceiver(t *testing.T) {
 }
 
 func TestFollowLeavesAnIdleUpstream(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx := testContext(t)
 	old, standby := forked(ctx, t)
 	if release() < 13 {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // receive runs pg_receivewal to store the member's WAL in dir. The returned function stops it.
@@ -40,6 +41,7 @@ func (m *member) receive(ctx context.Context, t *testing.T, dir string) (pid int
 // history file of each timeline that it follows, but none for skipped timelines. The restore works
 // if the target timeline is specified or the missing files are supplied.
 func TestArchiveByStreaming(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -85,6 +87,7 @@ func TestArchiveByStreaming(t *testing.T) {
 // subscribers or archivers. Such a client may read nothing for several seconds, because of a slow
 // disk or a large transaction.
 func TestProgramsMayStall(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, primary, standby := newPair(t)
 	a := newArchive(t, filepath.Dir(primary.cfg.DataDir))
 	pid, end := primary.receive(ctx, t, a.dir)

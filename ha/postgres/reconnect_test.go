@@ -9,11 +9,13 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestLateReceiverDeposesNoPrimary verifies that a healthy primary keeps its role when its only
 // standby loses the replication connection and is configured to wait a minute before reconnecting.
 func TestLateReceiverDeposesNoPrimary(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	f := newFamily(t, 2)
 	a := newArchive(t, tempDir(t))
 	for _, m := range f.members {
@@ -39,6 +41,7 @@ func TestLateReceiverDeposesNoPrimary(t *testing.T) {
 // TestRefusedPartialSegmentDoesNotBlockTheArchive covers the case in which an earlier promotion in
 // the same segment has archived a partial segment with the same name but different content.
 func TestRefusedPartialSegmentDoesNotBlockTheArchive(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)
 	a, old, next := newArchive(t, base), newCopy(t, base, "m1"), newCopy(t, base, "m2")

@@ -15,12 +15,14 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestPrimaryThatRejectsItsManagerIsKept covers the case in which clients keep writing, but the
 // manager has lost its session and cannot open another. This causes no failover and stops no
 // server, even if the manager restarts meanwhile.
 func TestPrimaryThatRejectsItsManagerIsKept(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	const end = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'gausskit:manager'"
 	for name, refuse := range map[string]func(context.Context, *testing.T, *host){
 		"superusers have all places": func(ctx context.Context, t *testing.T, h *host) {

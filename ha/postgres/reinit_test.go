@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // damage stops a member, changes its data directory, and starts a new manager.
@@ -41,6 +42,7 @@ func spoilControl(dir string) error {
 // TestReinitReplacesDamagedData verifies that reinit succeeds even if the existing data directory
 // is damaged.
 func TestReinitReplacesDamagedData(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	f := newFamily(t, 3)
 	f.startAll()
 	remove := func(name string) func(string) error {
@@ -93,6 +95,7 @@ func TestReinitReplacesDamagedData(t *testing.T) {
 // then moves that data aside instead of deleting it. The data may be the only copy of another
 // database.
 func TestReinitKeepsForeignData(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	f := newFamily(t, 3)
 	f.startAll()
 	m := f.members["m-3"]

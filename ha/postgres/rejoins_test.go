@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // restart restarts a primary through the engine.
@@ -111,6 +112,7 @@ func TestBlockedReplay(t *testing.T) {
 // TestRejoinWaitsForTheReplay covers the case in which a former primary has crashed with much WAL
 // to replay. Partway through, its position looks like that of a member that has not diverged.
 func TestRejoinWaitsForTheReplay(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -211,6 +213,7 @@ func TestSlotThatWasIdleForTooLong(t *testing.T) {
 // TestRemovedWALAfterARewind covers the case in which the old primary must be rewound, but its
 // successor has removed the WAL from the point of divergence.
 func TestRemovedWALAfterARewind(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	if release() < 13 {
 		t.Skip("slots keep all log before PostgreSQL 13")

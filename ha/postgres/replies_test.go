@@ -8,12 +8,15 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestPrimaryKnowsHowLongStandbysAreSilent checks that the primary reports how long each standby
 // has been silent. The server itself shows a standby as streaming even after it has stopped
 // replying. Even with an idle primary, a standby replies once per second.
 func TestPrimaryKnowsHowLongStandbysAreSilent(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)

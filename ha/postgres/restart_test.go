@@ -12,12 +12,14 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestRequestedRestartWaitsForTheCheckpoint covers the case in which a standby's shutdown
 // checkpoint takes many times StopLimit, because its checkpointer is suspended. The server is still
 // stopped cleanly, as the next start confirms.
 func TestRequestedRestartWaitsForTheCheckpoint(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base, store := tempDir(t), memory.New()

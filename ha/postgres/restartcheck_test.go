@@ -11,11 +11,13 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestCheckRestart verifies that CheckRestart finds, on a running server, the problems that would
 // prevent a start. Each report must give the location and match the server's own error at startup.
 func TestCheckRestart(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, m := newPrimary(t)
 	must(t, m.engine.CheckRestart(ctx))
 	for _, x := range []struct{ file, line, want string }{

@@ -12,11 +12,13 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestInitRestoresABackup restores one backup to reachable and unreachable targets, with an engine
 // that has the source's archive settings.
 func TestInitRestoresABackup(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)
 	a, source := newArchive(t, base), newCopy(t, base, "m1")

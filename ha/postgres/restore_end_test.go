@@ -18,6 +18,7 @@ import (
 // TestRestoreFailsIfTheArchiveGoesOn damages a copy of the archive, and restores from it with a
 // command whose directory can be listed and with one that hides its directory.
 func TestRestoreFailsIfTheArchiveGoesOn(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	longtest.Skip(t, "it restores a backup many times")
 	ctx, base := testContext(t), tempDir(t)

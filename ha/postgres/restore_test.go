@@ -17,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestArchiveRestoresToAnyMoment goes through a manager crash, a lost primary, an interrupted
@@ -25,6 +26,9 @@ import (
 func TestArchiveRestoresToAnyMoment(t *testing.T) {
 	for _, fetch := range []bool{true, false} { // whether the members have a restore_command
 		t.Run(fmt.Sprintf("restore_command %v", fetch), func(t *testing.T) {
+			if fetch {
+				longtest.Skip(t, "starts real servers")
+			}
 			needPostgres(t)
 			ctx := testContext(t)
 			base := tempDir(t)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // divergedBy returns a crashed primary with n commits that its promoted standby lacks. The commits
@@ -59,6 +60,7 @@ func (refusing) Review(context.Context, ha.SavedWAL) error { return ha.ErrDataAt
 // TestRewindSavesWAL verifies the number of commits reported for the saved WAL. It compares that
 // number with the output of the documented pg_waldump command.
 func TestRewindSavesWAL(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx := testContext(t)
 	old, next := divergedBy(ctx, t, 25)
 	for range 2 {
@@ -88,6 +90,7 @@ func TestRewindSavesWAL(t *testing.T) {
 // TestCopySavesWALOfDamagedData verifies that a requested copy succeeds and saves as much WAL as
 // possible, whichever part of the data is damaged.
 func TestCopySavesWALOfDamagedData(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	for name, c := range map[string]struct {
 		damage  func(t *testing.T, m *member, fork ha.LSN)
 		commits ha.CommitCount
@@ -112,6 +115,7 @@ func TestCopySavesWALOfDamagedData(t *testing.T) {
 // TestUnexplainedCommitsWaitForAnOperator covers the case in which a cluster in synchronous mode
 // was started on stale data, and the member with the newer data joins later.
 func TestUnexplainedCommitsWaitForAnOperator(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx := testContext(t)
 	old, next := divergedBy(ctx, t, 25)
 	store := memory.New()
@@ -150,6 +154,7 @@ func TestUnexplainedCommitsWaitForAnOperator(t *testing.T) {
 // TestUnacknowledgedCommitsDoNotWait verifies that the former primary rejoins automatically after a
 // failover that lost no acknowledged write.
 func TestUnacknowledgedCommitsDoNotWait(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base, store := tempDir(t), memory.New()

@@ -12,11 +12,13 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestSecondRunWithNewData deletes the data directory while the old database is still registered in
 // the store. The resulting message must explain the mismatch and suggest a fix that works.
 func TestSecondRunWithNewData(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx, store := testContext(t), memory.New()
 	m := newMember(t, tempDir(t), "m1")

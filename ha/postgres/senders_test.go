@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestStopDoesNotWaitForAClientThatHangs covers a subscriber that has stopped reading. Without a
@@ -66,6 +67,7 @@ func TestStopDoesNotWaitForAClientThatHangs(t *testing.T) {
 // as subscribers often require, the standby's sender would wait forever. The other standby receives
 // all WAL.
 func TestStopDoesNotWaitForAStandbyThatHangs(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // exec runs statements as the superuser.
@@ -134,8 +135,11 @@ func TestFullServerCountsAsResponsive(t *testing.T) {
 // rejects connections. The engine uses another database, and does not block other users of that
 // database.
 func TestDatabasePostgresIsDropped(t *testing.T) {
-	for _, how := range []string{"DROP DATABASE postgres WITH (FORCE)", "ALTER DATABASE postgres ALLOW_CONNECTIONS false"} {
+	for i, how := range []string{"DROP DATABASE postgres WITH (FORCE)", "ALTER DATABASE postgres ALLOW_CONNECTIONS false"} {
 		t.Run(how, func(t *testing.T) {
+			if i > 0 {
+				longtest.Skip(t, "starts real servers")
+			}
 			needPostgres(t)
 			ctx := testContext(t)
 			base := tempDir(t)

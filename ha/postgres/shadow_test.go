@@ -39,10 +39,10 @@ type byHand struct {
 
 func setUpByHand(t testing.TB) *byHand {
 	t.Helper()
-	longtest.Skip(t, "real servers take their time")
+	longtest.Skip(t, "starts real servers")
 	b, err := postgres.FindBinaries(t.Context())
 	if err != nil {
-		t.Skipf("no real servers: %v", err)
+		longtest.Missing(t, "PostgreSQL: %v", err)
 	}
 	h := &byHand{TB: t, bin: b.Dir, base: tempDir(t), names: []ha.MemberID{"m1", "m2", "m3"}, ports: map[ha.MemberID]int{}}
 	if os.Getuid() == 0 {
@@ -312,6 +312,7 @@ func (h *byHand) lookOn(t *testing.T) *ha.Admin {
 // nodes must observe the servers and report what they would do, without changing anything. Finally
 // they take over in one step. With -v, the test logs the writer's longest gap during the takeover.
 func TestShadowBesideAnotherManager(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	h := setUpByHand(t)
 	admin := h.lookOn(t)
 	await := func(what string, done func(ha.ClusterStatus) bool) ha.ClusterStatus {

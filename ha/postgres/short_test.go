@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // commitRows commits n rows, each in a transaction of its own.
@@ -67,6 +68,7 @@ func (m *member) crashWith(ctx context.Context, t testing.TB, node *ha.Node) {
 // election has confirmed WAL that it cannot replay. The other standby must take over with all
 // acknowledged rows, even though the former primary stays down.
 func TestStandbyWithDamagedWALIsNotPromoted(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base, store := tempDir(t), memory.New()

@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/wal"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/hasite"
 )
@@ -148,6 +149,7 @@ func runTask(t testing.TB, task sdr.Task) (asked string) {
 // TestSiteTasks runs the disaster recovery tasks on two clusters of three real servers each while a
 // client writes. A switchover loses nothing, and a failover loses at most what the status showed.
 func TestSiteTasks(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	a := newSite(t, "north", 3, nil)
 	a.start("m-1")
 	a.primary()
@@ -237,6 +239,7 @@ func TestSiteTasks(t *testing.T) {
 // TestFencedSiteKeepsItsWrites verifies that a site that was fenced in a failover keeps its
 // unreplicated rows until the operator confirms that the site may rejoin.
 func TestFencedSiteKeepsItsWrites(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	a := newSite(t, "north", 2, nil)
 	a.start("m-1")
 	a.primary()
@@ -293,6 +296,7 @@ func TestFencedSiteKeepsItsWrites(t *testing.T) {
 // TestStartReplacesADatabase verifies that, once the operator confirms, all members of a cluster
 // with its own database become a copy of another cluster.
 func TestStartReplacesADatabase(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	base := tempDir(t) // removed last
 	a, b := newSite(t, "north", 2, nil), newSite(t, "south", 2, nil)
 	for name := range b.members {

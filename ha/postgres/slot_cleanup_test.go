@@ -11,6 +11,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // startAll makes m-1 the primary and the other members its standbys.
@@ -52,6 +53,7 @@ func (f *family) hasSlots(on ha.MemberID, where string, names ...string) {
 // the primary loses power. Slots are kept if they belong to a member that is down, to another
 // program or to a partner site.
 func TestNoSlotIsLeftBehind(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	f := newFamily(t, 5)
 	f.startAll()
 	others := []string{"barman", "gausskit_my_backup", "gausskit__c0123456789abcdef"}
@@ -110,6 +112,7 @@ func (f *family) switchoverRisk(to ha.MemberID) string {
 // TestLogicalSlotsThatStayBehind verifies that logical slots left on the old primary are named in
 // the plan before a switchover, and in an alarm afterwards.
 func TestLogicalSlotsThatStayBehind(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	f := logicalFamily(t)
 	old := f.members["m-1"]
 	old.exec(f.ctx, t, "SELECT pg_create_logical_replication_slot('audit', 'pgoutput')", "SELECT pg_create_logical_replication_slot('cdc', 'pgoutput')")
@@ -136,6 +139,7 @@ func (f *family) consume(ctx context.Context, primary ha.MemberID, slot string) 
 // TestFailoverSlotsSurviveThereAndBack verifies that failover slots survive a switchover and a
 // switch back. It needs PostgreSQL 17 or later.
 func TestFailoverSlotsSurviveThereAndBack(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	if needPostgres(t); release() < 17 {
 		t.Skip("standbys synchronize logical slots from PostgreSQL 17 on")
 	}

@@ -13,11 +13,13 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestSlotOverASlowLink verifies that a member that needs more than a second to connect to its
 // upstream still gets a slot.
 func TestSlotOverASlowLink(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)

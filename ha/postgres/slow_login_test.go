@@ -14,11 +14,13 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestSlowLogin simulates a busy machine, on which opening a session takes longer than a manager
 // waits for a response. Observations still succeed once the session is open.
 func TestSlowLogin(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	m := newCopy(t, tempDir(t), "m1")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // site is one of two clusters of real servers with managers. Both clusters use the same member
@@ -114,6 +115,7 @@ func (s *site) reaches(there *site) {
 // loss of the main standby, a switchover within the source cluster, and a planned switchover
 // between the clusters in both directions.
 func TestStandbyCluster(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	a := newSite(t, "north", 2, nil)
 	a.start("m-1")
 	a.primary()

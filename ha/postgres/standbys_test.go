@@ -11,12 +11,14 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestPrimaryRaisesItsLimits covers the case in which an operator raises settings on the primary
 // only and restarts it. The primary is then lost. The standbys have raised their settings in the
 // meantime, and one takes over.
 func TestPrimaryRaisesItsLimits(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	for _, setting := range []string{"max_connections = 60", "max_locks_per_transaction = 200"} {
 		t.Run(setting, func(t *testing.T) {
 			ctx := testContext(t)
@@ -57,6 +59,7 @@ func TestPrimaryRaisesItsLimits(t *testing.T) {
 // TestMemberThatWasDownForTooLong covers the case in which the upstream has removed the WAL that a
 // member needs. The member's node makes a full copy automatically.
 func TestMemberThatWasDownForTooLong(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	if release() < 13 {
 		t.Skip("slots keep all WAL before PostgreSQL 13")
@@ -87,6 +90,7 @@ func TestMemberThatWasDownForTooLong(t *testing.T) {
 // TestDeadProbeWithoutASuccessor verifies that a primary with a failing probe keeps running while
 // no standby can take over, because the standbys are in maintenance or lag too far behind.
 func TestDeadProbeWithoutASuccessor(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	for name, hinder := range map[string]func(context.Context, *testing.T, *ha.Admin, *host, *host) (end func()){
 		"downtime": func(ctx context.Context, t *testing.T, admin *ha.Admin, _, standby *host) func() {
 			must(t, admin.BeginDowntime(ctx, standby.cfg.Member, "new disks", time.Now().Add(2*time.Hour)))

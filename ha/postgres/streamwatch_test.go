@@ -11,11 +11,13 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestEndOfTheStreamIsReported verifies that the end of the stream is reported immediately, and
 // only to listeners.
 func TestEndOfTheStreamIsReported(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	if !postmaster.EndsAreTold() {
 		t.Skip("this kernel does not tell of the end of a process")
@@ -55,6 +57,7 @@ func TestEndOfTheStreamIsReported(t *testing.T) {
 // TestSilentStreamIsReported verifies that silence is reported after the standby's timeout, but not
 // while the upstream is merely idle.
 func TestSilentStreamIsReported(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	if !postmaster.EndsAreTold() {
 		t.Skip("this kernel does not tell of the end of a process")

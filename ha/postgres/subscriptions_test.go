@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // newPublisher starts a server outside the cluster, with wal_level = logical.
@@ -48,6 +49,7 @@ func (m *member) awaitConfirmed(ctx context.Context, t *testing.T) {
 // With the default setting there must be an alarm. With the statement from that alarm no row is lost,
 // including those of a table that is being copied.
 func TestFailoverOfASubscriber(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	const fix = `ALTER SUBSCRIPTION "My feed" SET (synchronous_commit = on)`
 	for name, fixed := range map[string]bool{"default": false, "fixed": true} {
 		t.Run(name, func(t *testing.T) {
@@ -120,6 +122,7 @@ func TestFailoverOfASubscriber(t *testing.T) {
 // The SET clause of a function ends before the commit, so it cannot make that commit asynchronous. SET
 // LOCAL in a function's body can; docs/safety.md says so.
 func TestFunctionsThatSetSynchronousCommit(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, primary, _ := newPair(t)
 	primary.exec(ctx, t, "CREATE FUNCTION clause() RETURNS void LANGUAGE sql SET synchronous_commit = off AS $$INSERT INTO public.rows VALUES ('clause')$$",
 		"CREATE FUNCTION body() RETURNS void LANGUAGE plpgsql AS $$BEGIN SET LOCAL synchronous_commit = off; INSERT INTO public.rows VALUES ('body'); END$$")

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // superseded waits until the site knows that the other one was promoted in its place, and
@@ -34,6 +35,7 @@ func (s *site) superseded(by *site) {
 // promotes the first site by force while the second is running. The second site's primary must
 // detect this promotion and stop.
 func TestSupersededCluster(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	a := newSite(t, "north", 2, nil)
 	a.start("m-1")
 	a.primary()

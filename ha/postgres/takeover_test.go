@@ -9,11 +9,13 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestForeignSyncSetStaysUntilTheStandbyReconnects covers a take-over in which the standby's manager
 // is late. Commits must not wait for a name that no standby uses yet.
 func TestForeignSyncSetStaysUntilTheStandbyReconnects(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	primary := newMember(t, tempDir(t), "m1")

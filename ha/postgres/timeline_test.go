@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // archivingPair is a primary and a standby that archive to and restore from one directory.
@@ -87,6 +88,7 @@ func (p *archivingPair) replicates(from, to *member) {
 // restored copy has archived its timeline. No member fails, and the former primary keeps its last
 // rows.
 func TestForeignTimelineAfterPowerLoss(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	for _, c := range []struct {
 		name, file          string
 		checkpoint, fetched bool
@@ -126,6 +128,7 @@ func TestForeignTimelineAfterPowerLoss(t *testing.T) {
 // TestForeignTimelineAheadOfAStandby covers a restored copy that starts its own timeline while the
 // standby is down or detached, so that the standby could follow the wrong timeline.
 func TestForeignTimelineAheadOfAStandby(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	for _, how := range []string{"stopped", "stopped, fetched", "running", "running, fetched"} {
 		t.Run(how, func(t *testing.T) {
 			p := newArchivingPair(t, "")
@@ -152,6 +155,7 @@ func TestForeignTimelineAheadOfAStandby(t *testing.T) {
 // TestPromotionSkipsForeignTimelines covers the case in which restored copies have used the next
 // two timeline IDs. The former primary is rewound to the new timeline.
 func TestPromotionSkipsForeignTimelines(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	p := newArchivingPair(t, "")
 	p.restoreElsewhere("r1", "00000002.history")
 	p.restoreElsewhere("r2", "00000003.history")
@@ -181,6 +185,7 @@ func (a archive) plant(t testing.TB, timeline uint32, history string) (name stri
 // and the former primary has archived WAL that the new primary lacks. The standby must not replay
 // that WAL.
 func TestStandbyStopsAtTheSwitchPoint(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	for _, upstream := range []bool{true, false} {
 		t.Run(fmt.Sprintf("upstream %v", upstream), func(t *testing.T) {
 			p := newArchivingPair(t, "")
@@ -222,6 +227,7 @@ func (f *family) alarm(code ha.AlarmCode) string {
 // that names its history file. The next term number must be higher than that timeline's ID, so that
 // the cluster never reuses the ID.
 func TestForeignTimelineIsAnAlarm(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	f := newFamily(t, 3)
 	a := newArchive(t, tempDir(t))
 	for _, m := range f.members {

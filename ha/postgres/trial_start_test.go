@@ -24,6 +24,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // writeOwned writes a file that belongs to the server's user.
@@ -69,6 +70,7 @@ func expectError(t testing.TB, what string, err error, want string) {
 
 // TestValuesThatOnlyAStartRejects covers values that a reload merely logs.
 func TestValuesThatOnlyAStartRejects(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx, m := testContext(t), newCopy(t, tempDir(t), "m1")
 	m.cfg.Parameters["logging_collector"] = "on"
@@ -128,6 +130,7 @@ func TestValuesThatOnlyAStartRejects(t *testing.T) {
 
 // TestReloadIsProven covers values that the running server does not take, or that break new sessions.
 func TestReloadIsProven(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx, m := testContext(t), newCopy(t, tempDir(t), "m1")
 	m.cfg.Parameters["shared_preload_libraries"] = "pg_stat_statements"
@@ -177,6 +180,7 @@ func (m *member) loginAsMember(ctx context.Context, options string) error {
 
 // TestMembersRequireTLS tightens a running pair step by step, with a new manager for each step.
 func TestMembersRequireTLS(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)
 	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
@@ -229,6 +233,7 @@ func TestMembersRequireTLS(t *testing.T) {
 
 // A cluster whose TLS ends at a proxy has sslmode=require, but servers without TLS.
 func TestServerWithoutTLSKeepsThePlainRule(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx, m := testContext(t), newCopy(t, tempDir(t), "m1")
 	m.cfg.Replication.Params = map[string]string{"sslmode": "require"}
@@ -250,6 +255,7 @@ func TestClientCertNeedsTLSAndFiles(t *testing.T) {
 
 // TestCrashLoopIsReported runs a standby whose replay fails at the same record after each start.
 func TestCrashLoopIsReported(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, primary, standby := newPair(t)
 	// The delay lets each start succeed before the server replays the record.
 	space := filepath.Join(filepath.Dir(primary.cfg.DataDir), "space")

@@ -12,12 +12,14 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestNewDataMarkerIsNotTrustedAlone covers a stale new-data marker. The marker may reappear after
 // a machine crash, or remain because the server was started manually. Data that clients may have
 // written to must still not be treated as disposable.
 func TestNewDataMarkerIsNotTrustedAlone(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	for name, how := range map[string]ha.StopMode{"stopped in order": ha.StopFast, "killed": ha.StopKill} {
 		t.Run(name, func(t *testing.T) {
@@ -63,6 +65,7 @@ func TestNewDataMarkerIsNotTrustedAlone(t *testing.T) {
 // TestInterruptedInit covers a manager that was killed during initialization. Init and Rejoin must
 // treat the remaining files as an empty data directory.
 func TestInterruptedInit(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 const newMajor = 18
@@ -80,6 +81,7 @@ func (p *upgradePair) finish() {
 // The publisher writes throughout the upgrade. The table has no key, so a change that is applied twice
 // shows as an extra row.
 func TestUpgradeKeepsSubscriptions(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	p := newUpgradePair(t)
 	ctx, publisher := p.ctx, newPublisher(p.ctx, t)
 	const (
@@ -142,6 +144,7 @@ func TestUpgradeKeepsSubscriptions(t *testing.T) {
 
 // A write that no standby receives must fail the conversion, and leave the old version usable.
 func TestWriteAfterShutdownFailsTheUpgrade(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	p := newUpgradePair(t)
 	must(t, p.primary.Write(p.ctx, "a"))
 	for _, c := range []struct{ statement, want string }{
@@ -162,6 +165,7 @@ func TestWriteAfterShutdownFailsTheUpgrade(t *testing.T) {
 
 // The worker of pg_prewarm writes autoprewarm.blocks whenever it exits.
 func TestUpgradeStartsNoBackgroundWorkers(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	p := newUpgradePair(t, "shared_preload_libraries", "pg_prewarm")
 	old := filepath.Join(p.primary.cfg.DataDir, "autoprewarm.blocks")
 	must(t, os.WriteFile(p.hook, []byte("rm -f "+old+"\n"), 0o644))
@@ -175,6 +179,7 @@ func TestUpgradeStartsNoBackgroundWorkers(t *testing.T) {
 }
 
 func TestUpgradeOfStandbyWithoutChecksums(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	p := newUpgradePair(t)
 	p.standby.disableChecksums(p.ctx, t)
 	p.standby.follow(p.ctx, t, p.primary)
@@ -186,6 +191,7 @@ func TestUpgradeOfStandbyWithoutChecksums(t *testing.T) {
 }
 
 func TestUpgradeRefusesUnfinishedWork(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	p := newUpgradePair(t, "max_prepared_transactions", "2")
 	ctx, publisher := p.ctx, newPublisher(p.ctx, t)
 	publisher.exec(ctx, t, "CREATE PUBLICATION feed FOR TABLE rows", "INSERT INTO rows VALUES ('conflict')")

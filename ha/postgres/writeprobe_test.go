@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // look runs a probe's check once, as a node does.
@@ -79,6 +80,7 @@ func TestWriteProbe(t *testing.T) {
 // TestWriteProbeOfAFrozenServer verifies that the probe reports dead in time, uses one connection
 // however often it runs, and reports healthy as soon as the server resumes.
 func TestWriteProbeOfAFrozenServer(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, m := newPrimary(t)
 	p := m.engine.WriteProbe(postgres.WriteProbeConfig{Slow: limit})
 	wantVerdict(t, p, limit, ha.ProbeHealthy, "commit")
@@ -108,6 +110,7 @@ func TestWriteProbeOfAFrozenServer(t *testing.T) {
 // TestWriteProbeOfAFullDisk imitates a full disk with an unwritable directory. The server keeps
 // answering queries.
 func TestWriteProbeOfAFullDisk(t *testing.T) {
+	longtest.Skip(t, "starts real servers")
 	ctx, m := newPrimary(t)
 	p := m.engine.WriteProbe(postgres.WriteProbeConfig{Slow: limit})
 	wantVerdict(t, p, limit, ha.ProbeHealthy, "commit")

@@ -57,7 +57,9 @@ func TestServerThatDoesNotReadKeepsItsConnection(t *testing.T) {
 func TestDeadServerIsDetected(t *testing.T) {
 	for _, state := range []string{"waiting", "sending", "blocked"} {
 		t.Run(state, func(t *testing.T) {
-			longtest.Skip(t, "waits for several probes", "TestDeadServerIsDetected/sending")
+			if state != "sending" {
+				longtest.Skip(t, "waits for several probes")
+			}
 			client, server := connect(t)
 			if state == "blocked" {
 				fill(t, client, time.Second)

@@ -34,7 +34,7 @@ func (away) Watch(ctx context.Context, _ string) <-chan dcs.Update {
 // TestNoRequestToAnUnreachableStore resumes a task while a site's store is unreachable. The task
 // must return an error instead of waiting.
 func TestNoRequestToAnUnreachableStore(t *testing.T) {
-	longtest.Skip(t, "it waits for a store that is away")
+	longtest.Skip(t, "waits for an unreachable store")
 	there := sdr.Token{State: sdr.State{Cluster: "south", Members: []sdr.Member{{Name: "s1", Address: "s1:5432"}}}}
 	site := hasite.New(away{memory.New()}, "north", "test")
 	for _, part := range []sdr.Part{sdr.PartYield, sdr.PartFence, sdr.PartSeize, sdr.PartJoin, sdr.PartFollow, sdr.PartLeave, sdr.PartDissolve} {

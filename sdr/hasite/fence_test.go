@@ -39,7 +39,9 @@ func TestFenceSetsNoSource(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			longtest.Skip(t, "two clusters change places", "TestFenceSetsNoSource/a_running_site")
+			if name != "a running site" {
+				longtest.Skip(t, "runs a switchover between two clusters")
+			}
 			t.Parallel()
 			l, _ := related(t)
 			before(l)
@@ -120,7 +122,7 @@ func TestLossOfADeadSite(t *testing.T) {
 // TestResumeDoesNotWait verifies that a resumed task continues immediately if the store shows no
 // request in progress. Waiting would keep writes blocked.
 func TestResumeDoesNotWait(t *testing.T) {
-	longtest.Skip(t, "two clusters change places")
+	longtest.Skip(t, "runs a switchover between two clusters")
 	t.Parallel()
 	l, _ := related(t)
 	task, err := sdr.Switchover(l.north, l.south)

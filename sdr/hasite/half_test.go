@@ -103,7 +103,7 @@ func TestFailoverOfHalfASite(t *testing.T) {
 		l.returns(l.north, l.south)
 	})
 	t.Run("the primary's server runs without its manager", func(t *testing.T) {
-		longtest.Skip(t, "it waits for a server that nobody stops")
+		longtest.Skip(t, "waits for a server that is never stopped")
 		t.Parallel()
 		l, primary := related(t)
 		l.abandon(l.north, primary)

@@ -112,7 +112,7 @@ func TestKilledOverClusters(t *testing.T) {
 	if testing.Short() {
 		step, most = 9, 12 // test only two crash points
 	} else {
-		longtest.Skip(t, "each moment of each task")
+		longtest.Skip(t, "interrupts each task at each point")
 	}
 	t.Run("switchover", func(t *testing.T) {
 		t.Parallel()
@@ -167,7 +167,7 @@ func TestKilledOverClusters(t *testing.T) {
 		l.has(l.there(), w.end())
 	})
 	t.Run("failover and return", func(t *testing.T) {
-		longtest.Skip(t, "two tasks, and leases that run out")
+		longtest.Skip(t, "runs two tasks, and waits for leases to expire")
 		t.Parallel()
 		l := newLab(t)
 		l.run(sdr.Start(l.north, l.south))

@@ -56,7 +56,7 @@ func onKinds(t *testing.T, kinds []siteKind, test func(*testing.T, *fake)) {
 	for _, k := range kinds {
 		t.Run(fmt.Sprintf("%+v", k), func(t *testing.T) {
 			if k.storage == gssdr.Stream && len(kinds) > 1 {
-				longtest.Skip(t, "it differs little from a storage array")
+				longtest.Skip(t, "repeats most of the test for a storage array")
 			}
 			k.build(t).simulate(t, func(t *testing.T, w *fake) {
 				w.addThirdNodes(false)

@@ -240,7 +240,9 @@ func TestKilled(t *testing.T) {
 	}
 	for _, x := range all {
 		t.Run(x.name, func(t *testing.T) {
-			longtest.Skip(t, "the task is run anew for each moment", "TestKilled/start", "TestKilled/switchover", "TestKilled/failover", "TestKilled/stop")
+			if !slices.Contains([]string{"start", "switchover", "failover", "stop"}, x.name) {
+				longtest.Skip(t, "repeats the task for each point of failure")
+			}
 			x.from.simulate(t, func(t *testing.T, from *fake) {
 				whole := from.copy(t)
 				whole.run(x.do)
@@ -322,7 +324,9 @@ func TestTakenBack(t *testing.T) {
 	}
 	for _, x := range all {
 		t.Run(x.name, func(t *testing.T) {
-			longtest.Skip(t, "the task is run anew for each moment", "TestTakenBack/switchover", "TestTakenBack/failover")
+			if x.name != "switchover" && x.name != "failover" {
+				longtest.Skip(t, "repeats the task for each point of failure")
+			}
 			x.from.simulate(t, func(t *testing.T, from *fake) {
 				was, whole := from.ends(), from.copy(t)
 				whole.run(x.do)

@@ -30,6 +30,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/freeport"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 const superuser = "super"
@@ -48,7 +49,7 @@ func startPostgres(t *testing.T) int {
 	t.Helper()
 	bin, err := postgres.FindBinaries(t.Context())
 	if err != nil {
-		t.Skipf("no real server: %v", err)
+		longtest.Missing(t, "PostgreSQL: %v", err)
 	}
 	base, err := os.MkdirTemp("", "gausspgx")
 	if err != nil {
@@ -139,7 +140,7 @@ func serverUser(t *testing.T, base string) *syscall.Credential {
 	}
 	u, err := user.Lookup("postgres")
 	if err != nil {
-		t.Skipf("no real server as root: %v", err)
+		longtest.Missing(t, "PostgreSQL as root: %v", err)
 	}
 	uid, err1 := strconv.ParseUint(u.Uid, 10, 32)
 	gid, err2 := strconv.ParseUint(u.Gid, 10, 32)

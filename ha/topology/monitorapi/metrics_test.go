@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha/topology"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 const (
@@ -53,7 +54,7 @@ func TestMetrics(t *testing.T) {
 func TestAlertRules(t *testing.T) {
 	program, err := exec.LookPath("promtool")
 	if err != nil {
-		t.Skip("promtool is not installed")
+		longtest.Missing(t, "promtool is not installed")
 	}
 	if out, err := exec.CommandContext(t.Context(), program, "test", "rules", rules+"_test.yml").CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)

@@ -16,14 +16,13 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/hatest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestCommandOnRealEtcd runs the gausskit command as an operator would, against a cluster whose
 // records are in a real etcd that requires a password.
 func TestCommandOnRealEtcd(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it builds the program")
-	}
+	longtest.Skip(t, "it builds the program")
 	t.Parallel()
 	dir := t.TempDir()
 	program := filepath.Join(dir, "gausskit")

@@ -176,7 +176,7 @@ func TestStoreConformance(t *testing.T) {
 }
 
 func TestClusterConformance(t *testing.T) {
-	longtest.Skip(t, "each law once more, on three servers")
+	longtest.Skip(t, "repeats the contract tests on three servers")
 	cluster, err := etcdtest.StartCluster(bounded(t, patience), t.TempDir(), 3)
 	if err != nil {
 		t.Fatal(err)

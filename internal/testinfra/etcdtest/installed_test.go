@@ -21,7 +21,7 @@ import (
 // TestInstalledServerConformance runs against the installed etcd. The other tests embed the latest
 // server, but users run the version from their distribution, such as 3.4 in Debian 12.
 func TestInstalledServerConformance(t *testing.T) {
-	longtest.Skip(t, "each law once more, on an installed etcd")
+	longtest.Skip(t, "repeats the contract tests on an installed etcd")
 	clients := installed(t)
 	var n atomic.Int32
 	hatest.TestDCS(t, func(t testing.TB) dcs.Store {
@@ -33,7 +33,7 @@ func TestInstalledServerConformance(t *testing.T) {
 func installed(t *testing.T, flags ...string) string {
 	program, err := exec.LookPath("etcd")
 	if err != nil {
-		t.Skip("no program etcd in $PATH")
+		longtest.Missing(t, "etcd is not in $PATH")
 	}
 	ports, err := freeport.Take(2)
 	if err != nil {

@@ -59,7 +59,7 @@ func TestRenewedAuthorityOfEtcdIsUsed(t *testing.T) {
 func TestReloadGivesTheServerItsRenewedCertificate(t *testing.T) {
 	longtest.Skip(t, "it runs a real server")
 	if _, err := postgres.FindBinaries(t.Context()); err != nil {
-		t.Skipf("no real servers: %v", err)
+		longtest.Missing(t, "PostgreSQL: %v", err)
 	}
 	must := func(err error) {
 		t.Helper()

@@ -12,10 +12,12 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestCaptureOfAnIncrementalBuild makes a server diverge and rewinds it.
 func TestCaptureOfAnIncrementalBuild(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nodes := cluster(t, 2, "synchronous_commit = local")
 	a, b := nodes[0], nodes[1]
@@ -139,6 +141,7 @@ func each(t *testing.T, nodes []*node, captures ...capture) {
 }
 
 func TestCapturesOfAStoppedServer(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nodes := newNodes(t, 2)
 	absent := *nodes[0]
@@ -221,6 +224,7 @@ func TestCapturesOfInitdb(t *testing.T) {
 }
 
 func TestCapturesOfAPrimary(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nodes := newNodes(t, 4)
 	each(t, nodes,
@@ -250,6 +254,7 @@ func TestCapturesOfAPrimary(t *testing.T) {
 }
 
 func TestCapturesOfACluster(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nodes := newNodes(t, 4)
 	nodes[0].start("primary")

@@ -24,7 +24,6 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/internal/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // home is the installation that all tests share.
@@ -130,7 +129,6 @@ func freePorts(t testing.TB) (port, other int) {
 // first contains a database; the others must be built.
 func newNodes(t testing.TB, n int, more ...string) []*node {
 	t.Helper()
-	longtest.Skip(t, "gs_ctl looks once a second", "TestReplication", "TestFailover", "TestLogin", "TestStatements", "TestTransactions")
 	base := t.TempDir()
 	var nodes []*node
 	for i := range n {

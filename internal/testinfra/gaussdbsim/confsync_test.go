@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // conf returns the lines of postgresql.conf that set a parameter.
@@ -48,6 +50,7 @@ func (n *node) reload() {
 // member-specific parameters. The behavior depends on the strategy that each server was started
 // with.
 func TestConfigurationSync(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	for _, c := range []struct {
 		primary, standby string

@@ -14,6 +14,7 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/datadir"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // group starts a DCF group of n servers. They are copies of one database, as the library requires.
@@ -82,6 +83,7 @@ func without(nodes []*node, gone ...*node) []*node {
 }
 
 func TestDCFMajority(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nodes := group(t, 3)
 	first := leader(nodes)
@@ -121,6 +123,7 @@ func TestDCFMajority(t *testing.T) {
 // TestDCFCheckpoint verifies that a checkpoint in an idle group produces an entry for the followers
 // to acknowledge.
 func TestDCFCheckpoint(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	first := leader(group(t, 3))
 	first.exec("create table t(id int primary key, v text)")
@@ -130,6 +133,7 @@ func TestDCFCheckpoint(t *testing.T) {
 }
 
 func TestDCFMinority(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nodes := group(t, 3)
 	first := leader(nodes)
@@ -169,6 +173,7 @@ func TestDCFMinority(t *testing.T) {
 // TestDCFSingle verifies that the only node of a DCF group becomes the DCF leader immediately, but
 // that its database server remains a standby.
 func TestDCFSingle(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nd := group(t, 1)[0]
 	nd.eventually("a leader", func() bool {
@@ -184,6 +189,7 @@ func TestDCFSingle(t *testing.T) {
 // TestDCFNewNodeLeaves verifies that removing a node immediately after adding it crashes the nodes
 // that have not yet connected to it.
 func TestDCFNewNodeLeaves(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nodes := group(t, 3)
 	first := leader(nodes)

@@ -19,10 +19,12 @@ import (
 
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestIncompleteBuild verifies that a server does not start from a partial copy.
 func TestIncompleteBuild(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	n := newNodes(t, 2)[0]
 	if err := os.WriteFile(n.path("build_completed.start"), nil, 0o600); err != nil {
@@ -38,6 +40,7 @@ func TestIncompleteBuild(t *testing.T) {
 }
 
 func TestBadConfiguration(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nodes := newNodes(t, 1)
 	n := nodes[0]
@@ -50,6 +53,7 @@ func TestBadConfiguration(t *testing.T) {
 
 // TestLogLock verifies that all gs_ctl processes of a user share one lock if GAUSSLOG is set.
 func TestLogLock(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	n := newNodes(t, 1)[0]
 	n.start("normal")
@@ -81,6 +85,7 @@ func TestLogLock(t *testing.T) {
 }
 
 func TestStopImmediateAndRestart(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nodes := cluster(t, 2)
 	a, b := nodes[0], nodes[1]
@@ -102,6 +107,7 @@ func TestStopImmediateAndRestart(t *testing.T) {
 }
 
 func TestTLS(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	n := newNodes(t, 1, "ssl = on", "ssl_cert_file = 'server.crt'", "ssl_key_file = 'server.key'")[0]
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // wantCode checks the SQLSTATE of an error.
@@ -53,6 +54,7 @@ func TestReplication(t *testing.T) {
 
 // TestCrash kills the primary between commits and verifies that all acknowledged rows survive.
 func TestCrash(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	a := newNodes(t, 1)[0]
 	a.start("normal")
@@ -80,6 +82,7 @@ func TestCrash(t *testing.T) {
 }
 
 func TestCascade(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nodes := cluster(t, 3)
 	a, b, c := nodes[0], nodes[1], nodes[2]
@@ -131,6 +134,7 @@ func TestFailover(t *testing.T) {
 }
 
 func TestDivergedIsRebuilt(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	for _, kind := range []string{"incremental", "auto", "full"} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
@@ -159,6 +163,7 @@ func TestDivergedIsRebuilt(t *testing.T) {
 }
 
 func TestSwitchover(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nodes := cluster(t, 3)
 	a, b, c := nodes[0], nodes[1], nodes[2]
@@ -191,6 +196,7 @@ func TestSwitchover(t *testing.T) {
 // TestSwitchoverWithoutPrimary reproduces a pitfall: gs_ctl exits with status 0 although the
 // switchover fails.
 func TestSwitchoverWithoutPrimary(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nodes := cluster(t, 2)
 	a, b := nodes[0], nodes[1]
@@ -209,6 +215,7 @@ func TestSwitchoverWithoutPrimary(t *testing.T) {
 // TestFrozenPrimary verifies that gs_ctl falls back to the state file when it queries a frozen
 // primary.
 func TestFrozenPrimary(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nodes := cluster(t, 2)
 	a, b := nodes[0], nodes[1]
@@ -228,6 +235,7 @@ func TestFrozenPrimary(t *testing.T) {
 // TestBuildFromStandby tests two ways to build a standby: from another standby, and over an
 // explicitly specified replication channel.
 func TestBuildFromStandby(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nodes := cluster(t, 3)
 	a, b, c := nodes[0], nodes[1], nodes[2]
@@ -252,6 +260,7 @@ func TestBuildFromStandby(t *testing.T) {
 }
 
 func TestNotify(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nodes := cluster(t, 2)
 	b := nodes[1]
@@ -283,6 +292,7 @@ func commitWithin(t *testing.T, n *node, d time.Duration, statement string) erro
 }
 
 func TestSynchronousCommit(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nodes := cluster(t, 3, "synchronous_standby_names = 'ANY 1 (dn2, dn3)'")
 	a, b, c := nodes[0], nodes[1], nodes[2]
@@ -318,6 +328,7 @@ func TestSynchronousCommit(t *testing.T) {
 // standby rejects the call while it is streaming. The test therefore first forces a disconnect by
 // specifying an upstream that matches no replication channel.
 func TestLocks(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nodes := cluster(t, 2)
 	a, b := nodes[0], nodes[1]

@@ -16,6 +16,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // alone starts one server with a user and a table.
@@ -192,6 +193,7 @@ func TestTransactions(t *testing.T) {
 }
 
 func TestCancelAndTimeout(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	n := alone(t)
 	conn := n.open()
@@ -217,6 +219,7 @@ func TestCancelAndTimeout(t *testing.T) {
 }
 
 func TestPool(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	n := alone(t)
 	pool, err := gausspgx.NewPool(t.Context(), n.dsn()+" pool_max_conns=4")
@@ -257,6 +260,7 @@ func TestPool(t *testing.T) {
 }
 
 func TestAlterSystem(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	n := alone(t)
 	n.exec("alter system set synchronous_commit to 'remote_write'")
@@ -273,6 +277,7 @@ func TestAlterSystem(t *testing.T) {
 // TestInitialUser verifies that the initial user cannot log in remotely with a password, and needs
 // a password for local TCP connections even though pg_hba.conf specifies trust.
 func TestInitialUser(t *testing.T) {
+	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	n := alone(t)
 	dsn := strings.Replace(n.dsn(), "user="+user, "user="+owner, 1)

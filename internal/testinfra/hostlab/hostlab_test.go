@@ -232,12 +232,12 @@ func (l *lab) shows(i int, rows ...string) {
 // setting a password at the first start, full copies, a rewind without a copy, and a cascade
 // standby.
 func TestMembersOnSeparateHosts(t *testing.T) {
-	longtest.Skip(t, "real servers take their time")
+	longtest.Skip(t, "starts real servers")
 	for _, kind := range []string{"postgres", "opengauss"} {
 		t.Run(kind, func(t *testing.T) {
 			if kind == "postgres" {
 				if _, err := postgres.FindBinaries(t.Context()); err != nil {
-					t.Skip(err)
+					longtest.Missing(t, "%v", err)
 				}
 			}
 			lan := hostlab.New(t, 3)

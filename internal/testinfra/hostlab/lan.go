@@ -19,6 +19,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // inside is the environment variable that marks a test as already running in its own network.
@@ -62,11 +64,11 @@ func again(t *testing.T) {
 	t.Helper()
 	for _, program := range []string{"ip", "nsenter"} {
 		if _, err := exec.LookPath(program); err != nil {
-			t.Skipf("hosts of their own need the program %s (Debian: iproute2, util-linux)", program)
+			longtest.Missing(t, "test hosts need the program %s (Debian: iproute2, util-linux)", program)
 		}
 	}
 	if os.Geteuid() != 0 {
-		t.Skip("hosts of their own need root")
+		longtest.Missing(t, "test hosts need root")
 	}
 	args := []string{"-test.run=^" + strings.ReplaceAll(t.Name(), "/", "$/^") + "$", "-test.v"}
 	if end, ok := t.Deadline(); ok {
@@ -83,7 +85,7 @@ func again(t *testing.T) {
 	cmd.Stdout, cmd.Stderr = t.Output(), t.Output()
 	err := cmd.Run()
 	if errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.ENOSYS) || errors.Is(err, syscall.EINVAL) {
-		t.Skipf("no network namespace can be made here: %v", err)
+		longtest.Missing(t, "cannot create a network namespace: %v", err)
 	}
 	if err != nil {
 		t.Fatalf("in a network of its own: %v", err)

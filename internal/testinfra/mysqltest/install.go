@@ -17,6 +17,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // Flavor is a server product.
@@ -80,7 +82,7 @@ func (f Flavor) program(t testing.TB) string {
 			return path
 		}
 	}
-	t.Skipf("%s is not installed (looked for %s); see CONTRIBUTING.md", f, strings.Join(paths, ", "))
+	longtest.Missing(t, "%s is not installed (looked for %s); see CONTRIBUTING.md", f, strings.Join(paths, ", "))
 	return ""
 }
 

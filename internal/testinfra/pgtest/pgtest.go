@@ -27,6 +27,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/freeport"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/plan"
 )
@@ -96,7 +97,7 @@ func binDir(t testing.TB) string {
 	if err != nil {
 		installed, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb") // the pattern is valid
 		if len(installed) == 0 {
-			t.Skip("PostgreSQL is not installed")
+			longtest.Missing(t, "PostgreSQL is not installed")
 		}
 		path = slices.Max(installed)
 	}

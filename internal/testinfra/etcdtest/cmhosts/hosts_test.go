@@ -21,7 +21,6 @@ import (
 	"github.com/gausskit/gausskit/ha/cmagent"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest"
-	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 const (
@@ -38,7 +37,6 @@ type site struct {
 
 func newSite(t *testing.T) *site {
 	t.Helper()
-	longtest.Skip(t, "CM's library waits for seconds", "TestSevenFunctions", "TestContention")
 	if shared.skip != "" {
 		t.Skip(shared.skip)
 	}

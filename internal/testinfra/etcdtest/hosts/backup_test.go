@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"go.yaml.in/yaml/v4"
+
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 const backupManual = "backup.md"
@@ -93,7 +95,7 @@ func (n *newcomer) hasSteps(want string) {
 func TestPgBackRest(t *testing.T) {
 	program, err := exec.LookPath("pgbackrest")
 	if err != nil {
-		t.Skip(err)
+		longtest.Missing(t, "%v", err)
 	}
 	n := newNewcomer(t, "postgres")
 	if n == nil {

@@ -46,7 +46,7 @@ func newLab(t *testing.T) *lab {
 	longtest.Skip(t, "three hosts with real servers take minutes")
 	bin, err := postgres.FindBinaries(t.Context())
 	if err != nil {
-		t.Skipf("no real servers: %v", err)
+		longtest.Missing(t, "PostgreSQL: %v", err)
 	}
 	lan := hostlab.New(t, 3)
 	if lan == nil {

@@ -116,13 +116,13 @@ type system interface {
 
 func newSite(t *testing.T, with system) *site {
 	t.Helper()
-	longtest.Skip(t, "three hosts with real servers take their time")
+	longtest.Skip(t, "starts three hosts with real servers")
 	bin, err := postgres.FindBinaries(t.Context())
 	if err != nil {
-		t.Skipf("no real servers: %v", err)
+		longtest.Missing(t, "PostgreSQL: %v", err)
 	}
 	if _, err := exec.LookPath("haproxy"); err != nil {
-		t.Skipf("no load balancer: %v", err)
+		longtest.Missing(t, "HAProxy: %v", err)
 	}
 	lan := hostlab.New(t, 3)
 	if lan == nil {

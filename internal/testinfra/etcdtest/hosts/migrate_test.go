@@ -25,6 +25,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 const patroniPort, managerPort = ":8008", ":8009"
@@ -272,7 +273,7 @@ func (m *migration) startPatroni(options string, edits ...string) {
 func TestMigrationFromPatroni(t *testing.T) {
 	program, err := exec.LookPath("patroni")
 	if err != nil {
-		t.Skip(err)
+		longtest.Missing(t, "%v", err)
 	}
 	for _, tt := range []struct{ name, options, store string }{
 		{name: "synchronous"},
@@ -311,7 +312,7 @@ func TestMigrationFromPatroni(t *testing.T) {
 // Debian, and moves them as docs/migrate.md says.
 func TestMigrationFromConfigDir(t *testing.T) {
 	if _, err := exec.LookPath("patroni"); err != nil {
-		t.Skip(err)
+		longtest.Missing(t, "%v", err)
 	}
 	m := newMigration(t, "postgres")
 	if m == nil {

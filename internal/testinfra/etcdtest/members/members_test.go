@@ -24,6 +24,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // limit is a timeout that is long enough for a busy machine.
@@ -68,11 +69,9 @@ http: {listen: 127.0.0.1:%d}
 
 func newSite(t *testing.T, settings string) *site {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("real servers take their time")
-	}
+	longtest.Skip(t, "starts real servers")
 	if _, err := postgres.FindBinaries(t.Context()); err != nil {
-		t.Skipf("no real servers: %v", err)
+		longtest.Missing(t, "PostgreSQL: %v", err)
 	}
 	dir, err := os.MkdirTemp("", "gkm") // short, for Unix sockets
 	must(t, err)

@@ -25,6 +25,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // memberVariable names an environment variable that holds a member's configuration. If it is set,
@@ -89,9 +90,7 @@ http: {listen: off}
 // before and after the primary's server is killed. Then a standby is copied again, and the whole
 // cluster is stopped and started.
 func TestOpenGauss(t *testing.T) {
-	if testing.Short() {
-		t.Skip("servers take their time")
-	}
+	longtest.Skip(t, "starts servers")
 	dir, err := os.MkdirTemp("", "gkm") // short, for Unix sockets
 	must(t, err)
 	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })

@@ -21,16 +21,15 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestPartner runs two clusters, each with its own etcd. Their members must report the state of
 // both clusters, the data that a failover would lose, and a missed recovery point objective (RPO).
 func TestPartner(t *testing.T) {
-	if testing.Short() {
-		t.Skip("real servers take their time")
-	}
+	longtest.Skip(t, "starts real servers")
 	if _, err := postgres.FindBinaries(t.Context()); err != nil {
-		t.Skipf("no real servers: %v", err)
+		longtest.Missing(t, "PostgreSQL: %v", err)
 	}
 	dir, err := os.MkdirTemp("", "gkm") // short, for Unix sockets
 	must(t, err)

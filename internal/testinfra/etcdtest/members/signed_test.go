@@ -13,13 +13,14 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // buildUnsigned builds gausskit from the last release before fail-safe messages were signed.
 func buildUnsigned(t *testing.T) string {
 	const root, commit = "../../../..", "c33d067b"
 	if out, err := exec.Command("git", "-C", root, "cat-file", "-e", commit+"^{commit}").CombinedOutput(); err != nil {
-		t.Skipf("a clone without the history of %s: %v: %s", commit, err, out)
+		longtest.Missing(t, "the clone lacks the history of %s: %v: %s", commit, err, out)
 	}
 	dir := t.TempDir()
 	archive, program := filepath.Join(dir, "src.tar"), filepath.Join(dir, "unsigned")

@@ -27,7 +27,7 @@ func TestDashboard(t *testing.T) {
 	longtest.Skip(t, "a browser and a cluster of its own")
 	bin, err := postgres.FindBinaries(t.Context())
 	if err != nil {
-		t.Skip(err)
+		longtest.Missing(t, "%v", err)
 	}
 	c := newCluster(t)
 	b := open(t, serve(t, c))

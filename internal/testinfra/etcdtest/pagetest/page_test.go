@@ -113,7 +113,7 @@ func open(t *testing.T, url string) *browser {
 	t.Helper()
 	program, err := exec.LookPath("chromium")
 	if err != nil {
-		t.Skipf("no browser: %v", err)
+		longtest.Missing(t, "browser: %v", err)
 	}
 	options := append(slices.Clone(chromedp.DefaultExecAllocatorOptions[:]), chromedp.ExecPath(program), chromedp.WindowSize(1280, 1000), chromedp.WSURLReadTimeout(limit))
 	if os.Getuid() == 0 {

@@ -42,7 +42,6 @@ type scene struct {
 // newScene starts a cluster and waits until it is healthy and receiving writes.
 func newScene(t *testing.T, bin postgres.Binaries, change ...func(*ha.Settings)) *scene {
 	t.Helper()
-	longtest.Skip(t, "members are replaced when their leases have ended", "TestMembersCrashAndComeBack")
 	settings := ha.Settings{TTL: 2 * time.Second, Durability: ha.Durability{K: 1}}
 	for _, c := range change {
 		c(&settings)
@@ -189,7 +188,7 @@ func (s *scene) judge() {
 // TestMembersCrashAndComeBack runs with whichever servers are available. Real and simulated members
 // must satisfy the same contract.
 func TestMembersCrashAndComeBack(t *testing.T) {
-	longtest.Skip(t, "real servers crash, and leases run out")
+	longtest.Skip(t, "waits for leases to expire")
 	play := func(t *testing.T, bin postgres.Binaries) {
 		s := newScene(t, bin)
 		p := s.primary()
@@ -209,10 +208,9 @@ func TestMembersCrashAndComeBack(t *testing.T) {
 
 func needPostgres(t *testing.T) postgres.Binaries {
 	t.Helper()
-	longtest.Skip(t, "real servers take their time", "TestMembersCrashAndComeBack/postgres")
 	bin, err := postgres.FindBinaries(t.Context())
 	if err != nil {
-		t.Skipf("no real servers: %v", err)
+		longtest.Missing(t, "PostgreSQL: %v", err)
 	}
 	return bin
 }
@@ -220,6 +218,7 @@ func needPostgres(t *testing.T) postgres.Binaries {
 // TestFrozenMemberIsReplaced verifies that a frozen member is reported as unreachable, is replaced,
 // and rejoins when it resumes.
 func TestFrozenMemberIsReplaced(t *testing.T) {
+	longtest.Skip(t, "waits for leases to expire")
 	play := func(t *testing.T, bin postgres.Binaries) {
 		s := newScene(t, bin)
 		p := s.primary()
@@ -242,6 +241,7 @@ func TestFrozenMemberIsReplaced(t *testing.T) {
 // TestFrozenManagerDecidesNothing verifies that in quorum mode the primary keeps running without
 // its manager.
 func TestFrozenManagerDecidesNothing(t *testing.T) {
+	longtest.Skip(t, "waits for leases to expire")
 	play := func(t *testing.T, bin postgres.Binaries) {
 		s := newScene(t, bin, func(set *ha.Settings) { set.Durability.Quorum = true })
 		p := s.primary()
@@ -270,6 +270,7 @@ func TestFrozenManagerDecidesNothing(t *testing.T) {
 // TestManagersReportStoreOutages verifies that each manager reports when etcd became unreachable,
 // and that no manager takes action in quorum mode.
 func TestManagersReportStoreOutages(t *testing.T) {
+	longtest.Skip(t, "waits for leases to expire")
 	play := func(t *testing.T, bin postgres.Binaries) {
 		s := newScene(t, bin, func(set *ha.Settings) { set.Durability.Quorum = true })
 		p := s.primary()
@@ -301,6 +302,7 @@ func TestManagersReportStoreOutages(t *testing.T) {
 
 // TestLoyalClientStays verifies that the client writes only to its own member.
 func TestLoyalClientStays(t *testing.T) {
+	longtest.Skip(t, "waits for leases to expire")
 	play := func(t *testing.T, bin postgres.Binaries) {
 		s := newScene(t, bin)
 		p := s.primary()
@@ -323,6 +325,7 @@ func TestLoyalClientStays(t *testing.T) {
 }
 
 func TestClusterSurvivesOutages(t *testing.T) {
+	longtest.Skip(t, "waits for leases to expire")
 	s := newScene(t, postgres.Binaries{})
 	start := s.StopEtcd()
 	if err := s.Admin.Pause(withLimit(t, 200*time.Millisecond), "etcd is away"); err == nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // goesOn checks that the same server process keeps acknowledging rows for the duration d.
@@ -28,6 +29,7 @@ func (s *scene) goesOn(as testbed.Ack, d time.Duration, when string) {
 // TestManagerRestartsWithoutStore kills and restarts the primary's manager in quorum mode while
 // etcd is unreachable. The server and the writes must be unaffected.
 func TestManagerRestartsWithoutStore(t *testing.T) {
+	longtest.Skip(t, "waits for leases to expire")
 	s := newScene(t, needPostgres(t), func(set *ha.Settings) { set.Durability.Quorum = true })
 	p := s.primary()
 	before := s.last()
@@ -46,6 +48,7 @@ func TestManagerRestartsWithoutStore(t *testing.T) {
 // TestManagersRestartInPause stops and restarts each manager, as in an upgrade. No role may change,
 // and all servers must be running once the last manager has restarted.
 func TestManagersRestartInPause(t *testing.T) {
+	longtest.Skip(t, "waits for leases to expire")
 	for _, quorum := range []bool{false, true} {
 		t.Run(fmt.Sprintf("quorum %v", quorum), func(t *testing.T) {
 			s := newScene(t, needPostgres(t), func(set *ha.Settings) { set.Durability.Quorum = quorum })
@@ -78,6 +81,7 @@ func TestManagersRestartInPause(t *testing.T) {
 // TestMembersEndWithoutStore stops all managers while etcd is unreachable. Each manager must exit
 // as soon as its lease is certain to have expired.
 func TestMembersEndWithoutStore(t *testing.T) {
+	longtest.Skip(t, "waits for leases to expire")
 	for _, quorum := range []bool{false, true} {
 		t.Run(fmt.Sprintf("quorum %v", quorum), func(t *testing.T) {
 			s := newScene(t, needPostgres(t), func(set *ha.Settings) { set.Durability.Quorum = quorum })

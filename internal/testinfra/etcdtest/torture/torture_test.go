@@ -36,9 +36,9 @@ func TestTortureOnEmbeddedStore(t *testing.T) {
 // runFor performs a torture run. If the run fails, it fails the test and prints the event log.
 func runFor(t *testing.T, opts options) *result {
 	t.Helper()
-	longtest.Skip(t, "real servers under faults take their time")
+	longtest.Skip(t, "injects faults into real servers")
 	if _, err := opts.engine.binaries(t.Context()); err != nil {
-		t.Skipf("no real servers: %v", err)
+		longtest.Missing(t, "PostgreSQL: %v", err)
 	}
 	opts.logs = t.ArtifactDir()
 	// Clean up even if "go test" is interrupted.

@@ -77,10 +77,10 @@ func (s *site) witnesses() *acks {
 // manager returns later, the primary must stop when its lease expires, and two members must never
 // acknowledge writes at the same time.
 func TestFailSafeWithReleasedManagers(t *testing.T) {
-	longtest.Skip(t, "the first release is built, and etcd is away for two leases")
+	longtest.Skip(t, "builds the first release, and stops etcd for two leases")
 	bin, err := postgres.FindBinaries(t.Context())
 	if err != nil {
-		t.Skip(err)
+		longtest.Missing(t, "%v", err)
 	}
 	old := buildReleased(t, firstRelease)
 	s := newSite(t, bin, ha.Settings{Durability: ha.Durability{K: 1}, FailoverLimit: -1}, true)

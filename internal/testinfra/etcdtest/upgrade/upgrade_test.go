@@ -39,7 +39,7 @@ func buildReleased(t *testing.T, released string) string {
 	t.Helper()
 	const root = "../../../.."
 	if out, err := exec.Command("git", "-C", root, "cat-file", "-e", released+"^{commit}").CombinedOutput(); err != nil {
-		t.Skipf("a clone without the history of %s: %v: %s", released, err, out)
+		longtest.Missing(t, "the clone lacks the history of %s: %v: %s", released, err, out)
 	}
 	dir := t.TempDir()
 	archive, module := filepath.Join(dir, "src.tar"), "internal/testinfra/etcdtest"
@@ -65,7 +65,7 @@ func TestRollingUpgrade(t *testing.T) {
 	longtest.Skip(t, "builds each release, and upgrades and downgrades a cluster")
 	bin, err := postgres.FindBinaries(t.Context())
 	if err != nil {
-		t.Skip(err)
+		longtest.Missing(t, "%v", err)
 	}
 	for _, released := range []string{firstRelease, secondRelease, thirdRelease} {
 		t.Run(released, func(t *testing.T) { upgradeAndDowngrade(t, bin, buildReleased(t, released)) })
