@@ -20,7 +20,7 @@ func TestBadFlags(t *testing.T) {
 }
 
 func TestRun(t *testing.T) {
-	longtest.Skip(t, "each deviation and each pair of them is played")
+	longtest.Skip(t, "simulates each deviation and each pair of deviations")
 	var out bytes.Buffer
 	if status := run([]string{"-window", "1", "-pairs", "1", "-mode", "quorum"}, &out, new(bytes.Buffer)); status != 0 {
 		t.Errorf("status %d\n%s", status, out.String())

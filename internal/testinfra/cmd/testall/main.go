@@ -7,7 +7,10 @@
 //
 // Usage, in the root of the repository:
 //
-//	go run ./internal/testinfra/cmd/testall [flags for go test]
+//	go run ./internal/testinfra/cmd/testall [-list-long FILE] [flags for go test]
+//
+// With -list-long, it writes the long tests that -short has skipped to FILE, for the command
+// longtests. Each line has a module directory, a package and a test.
 //
 // The module in tools is skipped, because it only pins the linter. The exit status is 0 if
 // everything passed, 1 if a test or build failed, and 2 if go could not be run.
@@ -45,6 +48,11 @@ func run(ctx context.Context, root string, flags []string, stdout, stderr io.Wri
 	if err != nil {
 		return 2, err
 	}
+	var listFile string
+	if len(flags) >= 2 && flags[0] == "-list-long" {
+		listFile, flags = flags[1], flags[2:]
+	}
+	var list []byte
 	start := time.Now()
 	rep := newReport(stdout)
 	failed := 0
@@ -59,8 +67,17 @@ func run(ctx context.Context, root string, flags []string, stdout, stderr io.Wri
 			}
 			failed++
 		}
+		for _, id := range rep.long {
+			list = fmt.Appendln(list, dir, id.pkg, id.test)
+		}
+		rep.long = nil
 	}
 	rep.summary(time.Since(start))
+	if listFile != "" {
+		if err := os.WriteFile(listFile, list, 0o644); err != nil {
+			return 2, fmt.Errorf("list the long tests: %w", err)
+		}
+	}
 	if failed > 0 || rep.failed() {
 		return 1, nil
 	}

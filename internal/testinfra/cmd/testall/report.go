@@ -8,9 +8,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 	"sort"
 	"strings"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // event is one line of "go test -json" (go doc test2json).
@@ -20,6 +23,7 @@ type event struct {
 	ImportPath string // in build-output and build-fail
 	Test       string
 	Output     string
+	Key        string  // in attr
 	Elapsed    float64 // seconds, for a finished test or package
 }
 
@@ -33,6 +37,7 @@ type report struct {
 	build   map[string][]string // compiler output by import path
 	skips   map[skip][]string   // names of the skipped tests
 	slow    []slow
+	long    []testID // top-level tests that were skipped as long, wholly or in part
 	fails   []string
 	passed  int
 	skipped int
@@ -88,6 +93,11 @@ func (r *report) add(ev event) {
 			return
 		}
 		r.output[id] = append(r.output[id], ev.Output)
+	case "attr":
+		whole, _, _ := strings.Cut(ev.Test, "/")
+		if id := (testID{ev.Package, whole}); ev.Key == longtest.Attribute && !slices.Contains(r.long, id) {
+			r.long = append(r.long, id)
+		}
 	case "pass", "skip", "fail":
 		if took := time.Duration(ev.Elapsed * float64(time.Second)); id.test != "" && !strings.Contains(id.test, "/") && took >= slowFrom {
 			r.slow = append(r.slow, slow{id, took})

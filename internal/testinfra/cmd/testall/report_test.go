@@ -157,3 +157,25 @@ func TestFindModulesPutsTheRootFirst(t *testing.T) {
 		t.Errorf("findModules = %q, want %q", got, want)
 	}
 }
+
+func TestLongTestsAreListed(t *testing.T) {
+	root := writeTree(t, map[string]string{
+		"go.mod": "module example.org/m\n\ngo 1.25\n",
+		"m_test.go": `package m
+import "testing"
+func long(t *testing.T) { t.Attr("long", "true"); t.Skip("long test: waits") }
+func TestShort(t *testing.T) {}
+func TestSkipped(t *testing.T) { t.Skip("no server") }
+func TestLong(t *testing.T) { long(t) }
+func TestPartly(t *testing.T) { t.Run("a", long); t.Run("b", long) }`,
+	})
+	file := filepath.Join(t.TempDir(), "long")
+	var out bytes.Buffer
+	if code, err := run(t.Context(), root, []string{"-list-long", file, "-vet=off"}, &out, &out); code != 0 || err != nil {
+		t.Fatalf("run = %d, %v, want 0, nil; output:\n%s", code, err, &out)
+	}
+	got, err := os.ReadFile(file)
+	if want := ". example.org/m TestLong\n. example.org/m TestPartly\n"; string(got) != want {
+		t.Errorf("list = %q, %v, want %q", got, err, want)
+	}
+}
