@@ -86,8 +86,8 @@ explore: ## explore every deviation from a three-member cluster's recovery from 
 torture: ## inject faults into three real PostgreSQL servers (ENGINE=opengauss: gaussdb, simulated without GAUSSHOME) for DURATION (default 10m) in each MODE (default quorum lease); STORE=embedded also targets the store's nodes; SEED=n repeats the same faults
 	@set -ex; for mode in $(MODE); do $(GO) run -C internal/testinfra/etcdtest ./torture -engine $(ENGINE) -store $(STORE) -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done
 
-drill: ## test the command against operator mistakes and machine faults, on real servers of ENGINE, for DURATION in each MODE; SEED=n repeats the same scenarios; needs root
-	@set -ex; for mode in $(MODE); do $(GO) test -count=1 -v -timeout 0 ./internal/testinfra/drill -engine $(ENGINE) -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done
+drill: ## test the command against operator mistakes and machine faults, on real servers of ENGINE, for DURATION, with each MODE side by side; SEED=n repeats the same scenarios; needs root
+	$(GO) test -count=1 -v -timeout 0 ./internal/testinfra/drill -engine $(ENGINE) -mode "$(MODE)" -duration $(DURATION)$(if $(SEED), -seed $(SEED))
 
 calm: ## check that stalls cause no failover on three real servers of ENGINE, for DURATION in each MODE: 0.4 s with the default settings, and 1.5 s and 20% packet loss with the balanced profile
 	@set -ex; for mode in $(MODE); do for defaults in true false; do $(GO) run -C internal/testinfra/etcdtest ./torture -engine $(ENGINE) -calm -defaults=$$defaults -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done; done

@@ -29,6 +29,7 @@ type application struct {
 	db     *untidy.Database // nil with openGauss
 	nextID atomic.Int64
 	gate   sync.RWMutex // held exclusively while tables are compared
+	resume func()       // ends the latest pause, which a failed scenario may have left in force
 
 	mu    sync.Mutex
 	acks  []ack
@@ -58,7 +59,7 @@ func newApplication(c *cluster) *application {
 		_, err := conn.Exec(c.Context(), statement)
 		c.must(err)
 	}
-	a := &application{c: c}
+	a := &application{c: c, resume: func() {}}
 	if c.engine.isPostgres() {
 		cfg := untidy.Config{Tablespace: c.path("tablespace/untidy"), Publisher: untidy.NewPublisher(c, "10.77.0.254"), Interval: 200 * time.Millisecond}
 		cfg.Collation = untidy.CollationFor(c.engine.programs, c.engine.olderMinor)
@@ -173,11 +174,12 @@ func (a *application) pause() (resume func()) {
 	if a.db != nil {
 		resumeDB = a.db.Pause()
 	}
-	return sync.OnceFunc(func() {
+	a.resume = sync.OnceFunc(func() {
 		resumeDB()
 		set(time.Now())
 		a.gate.Unlock()
 	})
+	return a.resume
 }
 
 // mark is a position in the history of writes.

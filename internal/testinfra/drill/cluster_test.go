@@ -36,6 +36,7 @@ const (
 // cluster is the system under test, with the application that writes to it.
 type cluster struct {
 	*testing.T
+	session *run
 	rand    *rand.Rand
 	dir     string
 	program string
@@ -45,12 +46,13 @@ type cluster struct {
 	store   *store
 	app     *application
 	tls     untidy.TLS
-	archive string  // directory of the WAL archive
-	setup   string  // further keys of the setup section
-	pending *fault  // the fault that awaits the next command of the current operation
-	faults  []fault // those that the next operations get, in order
+	archive string // directory of the WAL archive
+	setup   string // further keys of the setup section
+	pending *fault // the fault that awaits the next command of the current operation
 
+	playing       string // the name of the current scenario
 	played        int
+	compared      int64            // rows of the table "acked"
 	unchanged     *primaryIdentity // the expected primary, if the current scenario must not affect it
 	blockedChecks atomic.Int64
 	cause         atomic.Pointer[string] // pattern that status must match while writes are blocked
@@ -74,9 +76,10 @@ func (h *host) file() string    { return filepath.Join(h.dir, "member.yaml") }
 func (h *host) disk() string    { return filepath.Join(h.dir, "disk") }
 func (h *host) dataDir() string { return filepath.Join(h.disk(), "data") }
 
-func newCluster(t *testing.T, lan *hostlab.LAN, random *rand.Rand, embedded bool) *cluster {
+func newCluster(t *testing.T, r *run, embedded bool) *cluster {
+	lan := r.lan
 	dir, err := os.MkdirTemp("", "drill") // Unix sockets need a short path
-	c := &cluster{T: t, rand: random, dir: dir, program: *programFlag}
+	c := &cluster{T: t, session: r, rand: r.rand, dir: dir, program: *programFlag}
 	c.must(errors.Join(err, os.Chmod(dir, 0o755)))
 	t.Cleanup(func() {
 		for _, h := range lan.Hosts {
@@ -88,6 +91,10 @@ func newCluster(t *testing.T, lan *hostlab.LAN, random *rand.Rand, embedded bool
 		}
 		c.must(os.RemoveAll(dir))
 	})
+	for _, h := range lan.Hosts { // a failed cluster may have left a fault behind
+		h.Plug(t)
+		c.run(h.Command(t.Context(), "ip", "route", "flush", "type", "blackhole"))
+	}
 	if c.program == "" {
 		c.program = c.path("gausskit")
 		c.run(exec.Command("go", "build", "-o", c.program, "../../../cmd/gausskit"))
@@ -123,7 +130,7 @@ func newCluster(t *testing.T, lan *hostlab.LAN, random *rand.Rand, embedded bool
 
 	ctx, stop := context.WithCancel(t.Context())
 	var group sync.WaitGroup
-	t.Cleanup(func() { stop(); group.Wait() })
+	t.Cleanup(func() { stop(); c.app.resume(); group.Wait() })
 	for _, h := range c.hosts {
 		group.Go(func() { c.app.write(ctx, h) })
 	}
@@ -181,10 +188,10 @@ func (c *cluster) memberText(h *host) string {
 		replication = "peers: [" + strings.Join(peers, ", ") + "]"
 	}
 	return fmt.Sprintf(memberFile, h.name, e.name, h.Addr, h.dataDir(), c.store.section(), c.dir,
-		replication, h.programs, parameters+e.parameters, e.access, e.initOptions, quorumMode(), h.cascade, more, c.setup)
+		replication, h.programs, parameters+e.parameters, e.access, e.initOptions, c.quorumMode(), h.cascade, more, c.setup)
 }
 
-func quorumMode() bool { return *modeFlag == "quorum" }
+func (c *cluster) quorumMode() bool { return c.session.mode == "quorum" }
 
 // onHost returns a command that runs in the host's network. All hosts use the same tablespace path,
 // so the command sees the host's own directory mounted there.
@@ -344,5 +351,5 @@ func (c *cluster) must(err error) {
 }
 
 func (c *cluster) logf(format string, args ...any) {
-	fmt.Fprintf(c.Output(), "%s %s\n", time.Now().Format("15:04:05.000"), fmt.Sprintf(format, args...))
+	fmt.Fprintf(c.Output(), "%s %s: %s\n", time.Now().Format("15:04:05.000"), c.session.mode, fmt.Sprintf(format, args...))
 }

@@ -170,7 +170,7 @@ func (c *cluster) primaryStaysInQuorumMode() {
 
 // inQuorumMode reports whether the cluster is currently in quorum mode. A single-member cluster
 // never is, because it runs without synchronous replication.
-func (c *cluster) inQuorumMode() bool { return quorumMode() && len(c.members()) > 1 }
+func (c *cluster) inQuorumMode() bool { return c.quorumMode() && len(c.members()) > 1 }
 
 // verify waits for the cluster to recover and checks that the documented guarantees held.
 func (c *cluster) verify() {
@@ -217,6 +217,7 @@ func (c *cluster) checkRows() {
 		return scan(c.Context(), acks[len(acks)-1].host, "acked", func(columns [][]byte) { present[string(columns[0])] = true })
 	})
 	total := len(acks)
+	c.compared += int64(total)
 	if lost := slices.DeleteFunc(acks, func(a ack) bool { return a.void || present[strconv.FormatInt(a.id, 10)] }); len(lost) > 0 {
 		c.Fatalf("%d of %d acknowledged rows are missing on the primary %s; the first was acknowledged by %s at %s",
 			len(lost), total, c.primary().name, lost[0].host.name, lost[0].at.Format("15:04:05.000"))

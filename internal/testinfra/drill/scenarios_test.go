@@ -218,7 +218,7 @@ func (c *cluster) updatePeers(except *host) {
 }
 
 func (c *cluster) setSynchronous(k int) {
-	c.request("edit-config", "--set", fmt.Sprint("durability.k=", k), "--set", fmt.Sprint("durability.quorum=", k > 0 && quorumMode()))
+	c.request("edit-config", "--set", fmt.Sprint("durability.k=", k), "--set", fmt.Sprint("durability.quorum=", k > 0 && c.quorumMode()))
 }
 
 func addMember(c *cluster) {

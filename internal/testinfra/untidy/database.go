@@ -48,6 +48,7 @@ type Database struct {
 	cfg       Config
 	ledger    ledger
 	nextID    atomic.Int64
+	compared  atomic.Int64
 	cluster   gate // stops the writes to the cluster
 	feed      gate // stops the writes to the publisher
 	twoPhase  gate // stops new prepared transactions

@@ -40,10 +40,10 @@ func (d *Database) Check(ctx context.Context, primary Server, standbys ...Server
 		if err := d.awaitReplay(ctx, primary, standbys); err != nil {
 			return err
 		}
-		reference, found, err := inspect(ctx, primary, want)
+		reference, found, err := d.inspect(ctx, primary, want)
 		between = nil
 		for _, s := range standbys {
-			got, more, failure := inspect(ctx, s, want)
+			got, more, failure := d.inspect(ctx, s, want)
 			found, err = append(found, more...), errors.Join(err, failure)
 			if err == nil {
 				between = append(between, compareServers(s.Name, got, reference)...)
@@ -78,9 +78,12 @@ func (d *Database) CheckRestored(ctx context.Context, s Server, to Mark) error {
 			writes[i].outcome = min(w.outcome, unknown)
 		}
 	}
-	_, found, err := inspect(ctx, s, promised(writes))
+	_, found, err := d.inspect(ctx, s, promised(writes))
 	return errors.Join(difference(found), err)
 }
+
+// Compared returns the number of rows that all checks have read and compared so far.
+func (d *Database) Compared() int64 { return d.compared.Load() }
 
 func difference(found []string) error {
 	if len(found) == 0 {
@@ -90,7 +93,7 @@ func difference(found []string) error {
 }
 
 // inspect reads a server, and returns its contents and what is wrong with them.
-func inspect(ctx context.Context, s Server, want promises) (got contents, found []string, err error) {
+func (d *Database) inspect(ctx context.Context, s Server, want promises) (got contents, found []string, err error) {
 	err = await(ctx, "the contents of "+s.Name, func() (err error) {
 		ctx, cancel := context.WithTimeout(ctx, readTimeout)
 		defer cancel()
@@ -99,6 +102,9 @@ func inspect(ctx context.Context, s Server, want promises) (got contents, found 
 	})
 	if err != nil {
 		return nil, nil, err
+	}
+	for _, rows := range got {
+		d.compared.Add(int64(len(rows)))
 	}
 	return got, append(found, judge(s.Name, got, want)...), nil
 }
