@@ -22,19 +22,32 @@ ASAN := GAUSSKIT_STUB_CFLAGS="-fsanitize=address -fno-omit-frame-pointer" $(GO) 
 export GAUSSKIT_DISK_ALARMS = off
 
 .DEFAULT_GOAL := help
-.PHONY: help test check ci shortrace drill newest compat lint cross packages race mutants fuzz sim holes explore torture calm outages journey transfers faults upgrades failbench bench clibbench cover asan
+.PHONY: help quick test check ci rolling shortdrill api shortrace drill newest compat lint cross packages race mutants fuzz sim holes explore torture calm outages journey transfers faults upgrades failbench bench clibbench cover asan
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-test: ## run the short tests of all packages, some with real servers (at most 6 minutes); lists the tests that only "make check" runs
-	@$(GO) run ./internal/testinfra/cmd/testall -short -vet=off -shuffle=on -timeout 10m
+# Packages whose tests start no server.
+QUICK := ./ha ./ha/wal ./ha/params ./ha/patroni ./ha/topology ./ha/topology/recovery ./plan ./replconn ./dcf ./dms ./dss ./respool ./sdr ./sdr/gssdr
 
-# The tests mostly wait for servers, so the static checks run beside the second round.
-ci: ## run the checks of .ci/run: test, then shortrace in parallel with lint and compat
-	@status=0; $(MAKE) test || status=1; \
-		nice $(MAKE) --keep-going lint compat & $(MAKE) shortrace || status=1; \
-		wait $$! || status=1; exit $$status
+quick: ## test the decisions, plans and file formats, and simulate 300 fault schedules; needs no server, and takes under a minute
+	$(GO) test -short -vet=off $(QUICK)
+	$(GO) run ./internal/testinfra/cmd/hasim -seeds 300
+
+test: ## run the short tests of all packages, some with real servers (at most 6 minutes); lists the long tests that it skips
+	@$(GO) run ./internal/testinfra/cmd/testall $(if $(LONG_LIST),-list-long $(LONG_LIST)) -short -vet=off -shuffle=on -timeout 10m
+
+ci: ## run the stages of CI (at most 30 minutes), or only STAGES; see .ci/stages
+	@.ci/stages $(STAGES)
+
+rolling: ## upgrade and downgrade a cluster's managers, starting from the newest release
+	$(GO) test -C internal/testinfra/etcdtest -count=1 -vet=off ./upgrade -run '^TestRollingUpgrade$$/^newest$$'
+
+shortdrill: ## run the drill for two minutes; SEED=n repeats the same scenarios; needs root
+	$(GO) test -count=1 -vet=off -timeout 15m ./internal/testinfra/drill -run '^TestDrill$$' -duration 2m$(if $(SEED), -seed $(SEED))
+
+api: ## update .ci/api.txt, the list of exported names that "make compat" checks
+	$(GO) run ./internal/testinfra/cmd/surface -go . >.ci/api.txt
 
 # Parsers, source checks, property tests and the simulator compute in one goroutine. The race
 # detector slows them tenfold, so only "make check" applies it to them.

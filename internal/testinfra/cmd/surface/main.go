@@ -7,7 +7,9 @@
 //
 // Usage:
 //
-//	go run ./internal/testinfra/cmd/surface DIR
+//	go run ./internal/testinfra/cmd/surface [-go] DIR
+//
+// With -go, it prints the exported Go names instead, which "make api" saves in .ci/api.txt.
 //
 // Configuration keys are the JSON names of the fields of member.Config and ha.Settings. Routes come
 // from openapi.json, and metrics from the tables in docs. Tests in the respective packages verify
@@ -34,11 +36,17 @@ import (
 )
 
 func main() {
-	if len(os.Args) != 2 {
-		fmt.Fprintln(os.Stderr, "usage: surface DIR")
+	var lines []string
+	var err error
+	switch {
+	case len(os.Args) == 2:
+		lines, err = surface(context.Background(), os.Args[1])
+	case len(os.Args) == 3 && os.Args[1] == "-go":
+		lines, err = exportedNames(os.DirFS(os.Args[2]))
+	default:
+		fmt.Fprintln(os.Stderr, "usage: surface [-go] DIR")
 		os.Exit(2)
 	}
-	lines, err := surface(context.Background(), os.Args[1])
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "surface:", err)
 		os.Exit(1)
@@ -59,8 +67,20 @@ func surface(ctx context.Context, dir string) ([]string, error) {
 
 // jsonNames lists the serialized name of each tagged field of an exported struct in a public package.
 func jsonNames(tree fs.FS) (lines []string, err error) {
+	err = eachPublicFile(tree, func(pkg string, file *ast.File) {
+		for node := range ast.Preorder(file) {
+			if spec, ok := node.(*ast.TypeSpec); ok && spec.Name.IsExported() {
+				lines = append(lines, taggedFields(pkg, spec)...)
+			}
+		}
+	})
+	return lines, err
+}
+
+// eachPublicFile parses the Go files of the public packages, without their tests.
+func eachPublicFile(tree fs.FS, visit func(pkg string, file *ast.File)) error {
 	private := []string{"internal", "examples", "testdata", "tools", ".git"}
-	err = fs.WalkDir(tree, ".", func(name string, entry fs.DirEntry, err error) error {
+	return fs.WalkDir(tree, ".", func(name string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
@@ -77,14 +97,9 @@ func jsonNames(tree fs.FS) (lines []string, err error) {
 		if err != nil {
 			return err
 		}
-		for node := range ast.Preorder(file) {
-			if spec, ok := node.(*ast.TypeSpec); ok && spec.Name.IsExported() {
-				lines = append(lines, taggedFields(path.Dir(name), spec)...)
-			}
-		}
+		visit(path.Dir(name), file)
 		return nil
 	})
-	return lines, err
 }
 
 func taggedFields(pkg string, spec *ast.TypeSpec) (lines []string) {

@@ -45,3 +45,16 @@ func TestCommands(t *testing.T) {
 	expect(t, got, err, "command gausskit", "flag gausskit --config VALUE", "flag gausskit -c is --config",
 		"command gausskit list", "alias gausskit list list", "alias gausskit list ls", "flag gausskit list --all")
 }
+
+func TestExportedNames(t *testing.T) {
+	source := []byte(`package p
+const A, b = 1, 2
+type T[E any] struct { F, g int; *io.Reader }
+type I interface { M(); m() }
+type hidden struct{ X int }
+func (*T[E]) Method() {}
+func (hidden) Method() {}
+func New() {}`)
+	got, err := exportedNames(fstest.MapFS{"p/p.go": {Data: source}, "p/p_test.go": {Data: source}, "internal/p/p.go": {Data: source}})
+	expect(t, got, err, "p.A", "p.T", "p.T.F", "p.T.Reader", "p.T.Method", "p.I", "p.I.M", "p.New")
+}

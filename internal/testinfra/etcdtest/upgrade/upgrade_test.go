@@ -67,8 +67,8 @@ func TestRollingUpgrade(t *testing.T) {
 	if err != nil {
 		longtest.Missing(t, "%v", err)
 	}
-	for _, released := range []string{firstRelease, secondRelease, thirdRelease} {
-		t.Run(released, func(t *testing.T) { upgradeAndDowngrade(t, bin, buildReleased(t, released)) })
+	for name, released := range map[string]string{"first": firstRelease, "second": secondRelease, "newest": thirdRelease} {
+		t.Run(name, func(t *testing.T) { upgradeAndDowngrade(t, bin, buildReleased(t, released)) })
 	}
 }
 
