@@ -8,7 +8,6 @@ package gausskit_test
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -343,47 +342,6 @@ func TestLinkedModules(t *testing.T) {
 		slices.Sort(want)
 		if !slices.Equal(has, want) {
 			t.Errorf("%s links\n%q, the table has\n%q", dir, has, want)
-		}
-	}
-}
-
-// TestPagesNameEachPackage checks that the module's documentation and the README list every
-// importable package.
-func TestPagesNameEachPackage(t *testing.T) {
-	files, texts := tree(t)
-	packages := map[string]bool{}
-	for _, f := range files {
-		if dir := f.Dir(); dir != "." && !f.IsTest() && !f.IsMain() && !strings.Contains("/"+dir+"/", "/internal/") && !strings.HasPrefix(dir, "examples") && dir != "docs" {
-			packages[dir] = true
-		}
-	}
-	pages := map[string]map[string]bool{"doc.go": {}, "README.md": {}}
-	for _, f := range files {
-		if f.Path == "doc.go" {
-			for _, m := range regexp.MustCompile(`\[`+module+`/([a-z/]+)\]`).FindAllStringSubmatch(f.AST.Doc.Text(), -1) {
-				pages[f.Path][m[1]] = true
-			}
-		}
-	}
-	for _, x := range texts {
-		if x.Path == "README.md" {
-			for _, m := range regexp.MustCompile(`\]\(([a-z/]+)\)`).FindAllSubmatch(x.Src, -1) {
-				if dir := string(m[1]); dir != "examples" {
-					pages[x.Path][dir] = true
-				}
-			}
-		}
-	}
-	for page, named := range pages {
-		for dir := range packages {
-			if !named[dir] {
-				t.Errorf("%s does not name %s", page, dir)
-			}
-		}
-		for dir := range named {
-			if !packages[dir] {
-				t.Errorf("%s names %s, which is no package", page, dir)
-			}
 		}
 	}
 }

@@ -55,7 +55,7 @@ func TestExamplesOnPagesCompile(t *testing.T) {
 	_, texts := tree(t)
 	found := 0
 	for _, page := range texts {
-		if path.Ext(page.Path) != ".md" || path.Dir(page.Path) != "docs" && page.Path != "README.md" {
+		if path.Ext(page.Path) != ".md" || !strings.HasPrefix(page.Path, "docs/") && page.Path != "README.md" {
 			continue
 		}
 		for _, m := range block.FindAllSubmatchIndex(page.Src, -1) {
@@ -225,7 +225,7 @@ func TestNamesOnPages(t *testing.T) {
 	_, texts := tree(t)
 	seen := 0
 	for _, page := range texts {
-		if path.Dir(page.Path) != "docs" {
+		if path.Ext(page.Path) != ".md" || !strings.HasPrefix(page.Path, "docs/") {
 			continue
 		}
 		for _, m := range span.FindAllStringSubmatch(string(page.Src), -1) {

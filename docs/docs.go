@@ -9,7 +9,7 @@ import _ "embed"
 
 // Operate is the manual page on operating a cluster.
 //
-//go:embed operate.md
+//go:embed operate/operations.md
 var Operate string // read-only
 
 // Alarms is the page with the advice for each alarm.

@@ -3,7 +3,7 @@
 
 package ha
 
-// Backups describes the backups of a cluster's database; see docs/backup.md. A member reports the
+// Backups describes the backups of a cluster's database; see docs/operate/backup.md. A member reports the
 // commands that ran on its own host, and [ClusterStatus] has the latest values of all members. No
 // decision depends on them. Times are in Unix nanoseconds.
 type Backups struct {

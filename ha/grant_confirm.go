@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Assumption A7 of docs/safety.md says that a primary acknowledges only what its synchronous set
+// Assumption A7 of docs/internals/safety.md says that a primary acknowledges only what its synchronous set
 // has flushed. This file keeps other replication clients out of the set. If the engine reports that
 // the assumption was violated, it records that in the store.
 

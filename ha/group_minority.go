@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Recovery from a lost majority (docs/dcf-safety.md#the-guarantee). The database has no safeguard
+// Recovery from a lost majority (docs/internals/safety.md#the-guarantee). The database has no safeguard
 // for this recovery, so the Minority record enforces these rules:
 //
 //   - G1: there is one record, and it names one survivor.

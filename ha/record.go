@@ -225,7 +225,7 @@ type Session struct {
 // Tags say how a member may be used: whether it is promoted, preferred, or counted for
 // synchronous commits.
 type Tags struct {
-	// Preferred marks a member that should be the primary; see failBack in docs/settings.md.
+	// Preferred marks a member that should be the primary; see failBack in docs/reference/cluster-settings.md.
 	Preferred bool `json:"preferred,omitempty"`
 	// Priority ranks otherwise equal candidates in an election: the highest wins. Default 0.
 	Priority int `json:"priority,omitempty"`

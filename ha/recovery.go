@@ -12,7 +12,7 @@ import (
 // A store that is empty, new or restored from a snapshot does not show which member last
 // acknowledged writes. Members refill it from their saved copies of the records
 // (recovery_refill.go), but any copy may be stale. The store is therefore in recovery until the
-// next term begins. This file decides when that term may begin; docs/safety.md explains why it is
+// next term begins. This file decides when that term may begin; docs/internals/safety.md explains why it is
 // safe.
 
 // Recovery describes the most recent time that a member restored the cluster's records to the store

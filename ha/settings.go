@@ -15,7 +15,7 @@ import (
 
 // Settings are shared by all members of a cluster. They are kept in the store and can be changed
 // while the cluster runs, with Admin.SetConfig. A zero field takes its default. The table in
-// docs/settings.md is generated from the field comments.
+// docs/reference/cluster-settings.md is generated from the field comments.
 type Settings struct {
 	// TTL is the lifetime of the primary's lease in the store. In lease mode, the other members
 	// wait for the lease to expire before they replace a lost primary. etcd rounds it up to whole
@@ -81,7 +81,7 @@ type Settings struct {
 
 	// FailSafe lets a primary in lease mode keep accepting writes during a store outage, as long as
 	// every other member agrees not to be promoted. The primary stops if any member is unreachable
-	// or its manager is down; see docs/modes.md. It is not allowed in quorum mode. Default false.
+	// or its manager is down; see docs/start/modes.md. It is not allowed in quorum mode. Default false.
 	FailSafe bool
 
 	// Arbitration selects the mechanism that decides which member accepts writes: the leader lock

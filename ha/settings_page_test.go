@@ -23,11 +23,11 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestSettingsPage keeps the tables of docs/settings.md in step with the code. Names and defaults
+// TestSettingsPage keeps the tables of docs/reference/cluster-settings.md in step with the code. Names and defaults
 // come from the Settings type. Ranges and rules are found by calling Validate. The descriptions
 // come from the field comments.
 func TestSettingsPage(t *testing.T) {
-	const page = "../docs/settings.md"
+	const page = "../docs/reference/cluster-settings.md"
 	comments := fieldComments(t)
 	fields := settingLeaves(reflect.TypeFor[ha.Settings](), "", nil)
 	var table strings.Builder

@@ -109,7 +109,7 @@ const (
 	// TriggerGrantLost means that this member no longer holds the grant.
 	TriggerGrantLost
 	// TriggerDeadline means that the lease may have expired according to this node's clock (rule R1
-	// in docs/safety.md).
+	// in docs/internals/safety.md).
 	TriggerDeadline
 	// TriggerWritable means that the server accepts writes although it must not.
 	TriggerWritable

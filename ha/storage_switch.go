@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Standby clusters on their own shared storage (docs/second-site.md). At startup, a database
+// Standby clusters on their own shared storage (docs/operate/second-site.md). At startup, a database
 // records in a shared file whether it belongs to a primary or a standby cluster, and the next
 // reform uses that value. Hence F8: while the record "following" exists, no database on the storage
 // is started as part of a primary cluster. The record is created or deleted only while no database

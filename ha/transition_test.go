@@ -172,7 +172,7 @@ func TestDuties(t *testing.T) {
 func TestDrawings(t *testing.T) {
 	golden(t, "testdata/states.mmd", ha.Mermaid())
 	golden(t, "testdata/states.dot", ha.DOT())
-	goldenBlock(t, "../docs/architecture.md", "mermaid", "```mermaid\n"+ha.Mermaid()+"```\n")
+	goldenBlock(t, "../docs/internals/architecture.md", "mermaid", "```mermaid\n"+ha.Mermaid()+"```\n")
 }
 
 // The transition table explains why a trigger does or does not change the state.

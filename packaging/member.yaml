@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # A sample for /etc/gausskit/member.yaml. "gausskit init" writes such a file, and generates its
-# secrets. Only name and address differ between the hosts. docs/member.md describes all keys.
+# secrets. Only name and address differ between the hosts. docs/reference/member-file.md describes all keys.
 cluster: orders
 name: m1
 address: 10.0.0.11:5432

@@ -1,5 +1,5 @@
 # Configuration of `gausskit monitor`. Copy it to /etc/gausskit/monitor.yaml, and validate it with
-# `gausskit monitor --check`. docs/monitor-settings.md lists all keys.
+# `gausskit monitor --check`. docs/reference/monitor-file.md lists all keys.
 clusters:
   - name: orders
     seeds: [db1:5432, db2:5432]   # the other members are discovered

@@ -16,7 +16,7 @@ func (p *program) backupCommand() *cobra.Command {
 		Use:   "backup [-- ARGUMENT...]",
 		Short: "Back up this host's server with the program in the member file",
 		Long: "Run the program that backup.run in the member file names, as the server's user. Arguments after -- are appended\n" +
-			"to its command line. docs/backup.md shows how to set up pgBackRest and other tools, and how to restore a backup.",
+			"to its command line. docs/operate/backup.md shows how to set up pgBackRest and other tools, and how to restore a backup.",
 		Example: "  gausskit backup\n  gausskit backup --if-primary -- --type=full",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 && cmd.ArgsLenAtDash() != 0 {

@@ -88,7 +88,7 @@ func (p *program) takeOverCommand() *cobra.Command {
 		Short: "Leave shadow mode and take over the cluster from another HA manager",
 		Long: "Take over the cluster while its primary keeps running. MANAGER is the name of the other HA manager. Stop it\n" +
 			"permanently first. The take-over is refused while Patroni or CM is connected to a server; other tools are not\n" +
-			"detected. docs/migrate.md has the steps, and the way back to Patroni.",
+			"detected. docs/deploy/migrate.md has the steps, and the way back to Patroni.",
 		Example: "  gausskit take-over patroni",
 		Args:    count(1, 1, "the name of the other manager"),
 	}

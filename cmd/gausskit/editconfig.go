@@ -61,9 +61,9 @@ func (p *program) editConfigCommand() *cobra.Command {
 		Use:   "edit-config",
 		Short: "Change the cluster's settings, server parameters or pg_hba.conf rules",
 		Long: "Edit the cluster's settings in $VISUAL or $EDITOR. The command validates them and shows the changes before\n" +
-			"applying them. They take effect immediately. docs/settings.md lists each setting with its range.\n\n" +
+			"applying them. They take effect immediately. docs/reference/cluster-settings.md lists each setting with its range.\n\n" +
 			"-p, --add-rule, --remove-rule and --server change the server parameters and pg_hba.conf rules of all members.\n" +
-			"Each running member validates them first, and --timeout then defaults to 30 minutes. See docs/parameters.md.",
+			"Each running member validates them first, and --timeout then defaults to 30 minutes. See docs/operate/parameters.md.",
 		Example: "  gausskit edit-config\n  gausskit edit-config --set ttl=8s --set durability.k=2\n  gausskit edit-config --set maxLag=   # reset to the default\n" +
 			"  gausskit show-config > s.yaml; gausskit edit-config --file s.yaml\n" +
 			"  gausskit edit-config -p shared_buffers=8GB --restart\n  gausskit edit-config --add-rule 'hostssl orders app 10.0.0.0/8 scram-sha-256'",

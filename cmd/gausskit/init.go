@@ -68,7 +68,7 @@ func (p *program) initMember(path string, o member.InitOptions) (err error) {
 		fmt.Fprintln(p.errOut, "warning:", w)
 	}
 	if len(o.Members) == 2 {
-		fmt.Fprintln(p.errOut, "warning: with two members the file uses asynchronous replication, so a failover can lose writes; see docs/modes.md")
+		fmt.Fprintln(p.errOut, "warning: with two members the file uses asynchronous replication, so a failover can lose writes; see docs/start/modes.md")
 	}
 	if p.options.output == outputJSON {
 		return p.writeJSON(cfg)

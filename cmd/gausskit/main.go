@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Command gausskit inspects and operates openGauss and PostgreSQL clusters, runs a cluster member,
-// and checks openGauss configuration files. docs/command.md lists its subcommands.
+// and checks openGauss configuration files. docs/reference/command.md lists its subcommands.
 package main
 
 import (

@@ -23,7 +23,7 @@ func (p *program) memberCommand() *cobra.Command {
 			"  SIGTERM  hands over to another member, then stops the server; a second SIGTERM exits immediately\n" +
 			"  SIGUSR1  stops only the manager; the server keeps running, and the next manager adopts it\n" +
 			"  SIGHUP   reloads the configuration\n\n" +
-			"docs/member.md describes every configuration key.",
+			"docs/reference/member-file.md describes every configuration key.",
 		Example: "  gausskit member -c /etc/gausskit/member.yaml\n  gausskit member --check -c new.yaml",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -28,7 +28,7 @@ func (p *program) importPatroniCommand() *cobra.Command {
 		Short: "Write this host's member file from Patroni's configuration",
 		Long: "Convert patroni.yml and Patroni's dynamic configuration to a member file in shadow mode, and list the keys that\n" +
 			"were not carried over. The member file is written to the path that -c names, with its secrets in the same\n" +
-			"directory. The member uses Patroni's etcd, unless --etcd or --peers selects another store. See docs/migrate.md.",
+			"directory. The member uses Patroni's etcd, unless --etcd or --peers selects another store. See docs/deploy/migrate.md.",
 		Example: "  gausskit import-patroni /etc/patroni/patroni.yml",
 		Args:    count(1, 1, "Patroni's configuration file or directory"),
 	}
@@ -100,7 +100,7 @@ func (p *program) handBackCommand() *cobra.Command {
 		Short: "Give this host's running PostgreSQL server back to Patroni",
 		Long: "Make this host's manager give up its server, which keeps running. Pause the cluster first. Run the command on each\n" +
 			"standby and then on the primary, where it also deletes the cluster's records from the store. Start Patroni only\n" +
-			"after that. See docs/migrate.md.",
+			"after that. See docs/deploy/migrate.md.",
 		Args: noArguments,
 	}
 	cmd.Flags().BoolVarP(&f.yes, "yes", "y", false, "do not ask for confirmation")

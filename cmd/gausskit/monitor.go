@@ -36,7 +36,7 @@ func (p *program) monitorCommand() *cobra.Command {
 		Long: "Run the monitor: poll PostgreSQL, openGauss, MySQL and MariaDB clusters, report their problems, and recover those\n" +
 			"that have recovery enabled. The subcommands send requests to the running monitor through its store.\n\n" +
 			"-c names the monitor's configuration file ($GAUSSKIT_MONITOR_CONFIG, default " + service.DefaultFile + ").\n" +
-			"SIGHUP reopens the log file. docs/monitor.md is the manual.",
+			"SIGHUP reopens the log file. docs/monitor/monitor.md is the manual.",
 		Example: "  gausskit monitor -c monitor.yaml\n  gausskit monitor --check -c monitor.yaml\n  gausskit monitor status orders",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {

@@ -24,7 +24,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
-var update = flag.Bool("update", false, "rewrite golden files and the blocks of docs/command.md")
+var update = flag.Bool("update", false, "rewrite golden files and the blocks of docs/reference/command.md")
 
 func TestMain(m *testing.M) {
 	guard.Helper()
@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-const page = "../../docs/command.md"
+const page = "../../docs/reference/command.md"
 
 // block compares got with the text between two markers in the page, or writes it there.
 func block(t *testing.T, mark, got string) {

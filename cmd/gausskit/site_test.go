@@ -52,7 +52,7 @@ func (l *lab) follows() {
 	l.t.Fatalf("%s follows nobody:\n%v", l.env["GAUSSKIT_CLUSTER"], l.run("status"))
 }
 
-// TestSitesSwapRoles follows docs/second-site.md using only the command, for a planned switchover
+// TestSitesSwapRoles follows docs/operate/second-site.md using only the command, for a planned switchover
 // and after the loss of a site.
 func TestSitesSwapRoles(t *testing.T) {
 	north := newLab(t, "m1", "m2")

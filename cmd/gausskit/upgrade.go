@@ -25,7 +25,7 @@ func (p *program) upgradeCommand() *cobra.Command {
 		Short: "Upgrade the database servers to a new minor or major release",
 		Long: "Without --to, move all servers to the minor release that is installed on their hosts: restart the standbys one at\n" +
 			"a time, and then switch over. With --to, check all members and upgrade PostgreSQL to that major version with pg_upgrade.\n" +
-			"If the command is interrupted, run it again. See docs/upgrade-database.md.",
+			"If the command is interrupted, run it again. See docs/operate/upgrade-database.md.",
 		Example: "  gausskit upgrade\n  gausskit upgrade --to 18 --dry-run\n  gausskit upgrade --to 18",
 		Args:    count(0, 0, "no arguments (use --to for a major version)"),
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -30,7 +30,7 @@ func (p *program) verifyCommand() *cobra.Command {
 		Use:   "verify",
 		Short: "Check that all members hold the same, readable data",
 		Long: "Check every page of every table and index on each member, and compare the rows and sequences of each standby with\n" +
-			"the primary's. The cluster keeps serving. A damaged member raises an alarm until it passes again. See docs/verify.md.",
+			"the primary's. The cluster keeps serving. A damaged member raises an alarm until it passes again. See docs/operate/verify.md.",
 		Example: "  gausskit verify --quick\n  gausskit verify --max-rate 50MB\n  gausskit verify --database shop --table public.orders",
 		Args:    count(0, 0, "no arguments (use --member, --database or --table)"),
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -3,7 +3,7 @@
 
 // Command member manages one PostgreSQL server of a cluster. It creates or copies the database,
 // starts the server, takes part in elections, and serves health checks for a load balancer. Run one
-// next to each server; docs/embed.md explains the code.
+// next to each server; docs/sdk/manager.md explains the code.
 package main
 
 import (

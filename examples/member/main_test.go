@@ -34,9 +34,9 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestPageShowsTheProgram verifies that docs/embed.md contains the current source of the program.
+// TestPageShowsTheProgram verifies that docs/sdk/manager.md contains the current source of the program.
 func TestPageShowsTheProgram(t *testing.T) {
-	page, err := os.ReadFile("../../docs/embed.md")
+	page, err := os.ReadFile("../../docs/sdk/manager.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,11 +46,11 @@ func TestPageShowsTheProgram(t *testing.T) {
 	}
 	_, program, _ := bytes.Cut(source, []byte("package main\n"))
 	if !bytes.Contains(page, append([]byte("```go\npackage main\n"), append(program, "```\n"...)...)) {
-		t.Error("docs/embed.md has another program: copy main.go from its package clause on")
+		t.Error("docs/sdk/manager.md has another program: copy main.go from its package clause on")
 	}
 }
 
-// TestThreeMembers follows the steps in docs/embed.md: it starts three members, switches over, and
+// TestThreeMembers follows the steps in docs/sdk/manager.md: it starts three members, switches over, and
 // shuts down.
 func TestThreeMembers(t *testing.T) {
 	longtest.Skip(t, "starts real servers")

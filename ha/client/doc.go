@@ -13,7 +13,7 @@
 //	})
 //
 // The application must be able to reach the managers' HTTP ports. It needs no access to the store.
-// docs/clients.md is the manual.
+// docs/sdk/client.md is the manual.
 //
 // # Interrupted commits
 //

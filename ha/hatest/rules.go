@@ -38,7 +38,7 @@ func decode[T any](op dcs.Op) (v T) {
 	return v
 }
 
-// CheckDecision checks one decision against the steps of the safety argument (docs/safety.md). Each
+// CheckDecision checks one decision against the steps of the safety argument (docs/internals/safety.md). Each
 // check is independent of the code under test. The error starts with the code of the violated rule;
 // see [Rules] and [RuleOf]. Rules that span several decisions are checked only by a [Cluster].
 func CheckDecision(in *ha.Input, d *ha.Decision) error {
@@ -299,7 +299,7 @@ func checkAcquire(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 	}
 	if (c.Reign.Promoted || c.Reign.Loss.Kind == ha.LossSafe) && promised[c.Reign.Holder] {
 		// The old primary's own promise is enough, because only its synchronous set can be active, even
-		// if its promotion was interrupted. See docs/safety.md#no-acknowledged-write-is-lost.
+		// if its promotion was interrupted. See docs/internals/safety.md#no-acknowledged-write-is-lost.
 		return nil
 	}
 	for _, r := range c.Rules {

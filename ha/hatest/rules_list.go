@@ -39,7 +39,7 @@ func RuleOf(err error) (Rule, bool) {
 	return rules[i], true
 }
 
-// rules lists all rules, and is used to generate the table in docs/safety.md#the-rules. Numbered
+// rules lists all rules, and is used to generate the table in docs/internals/safety.md#the-rules. Numbered
 // rules such as R1 come first, grouped by topic, followed by named rules such as "tags".
 var rules = [...]Rule{ // read-only
 	// Rules that ensure a single writable server.

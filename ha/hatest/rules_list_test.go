@@ -204,7 +204,7 @@ func TestRulesOfTheArgument(t *testing.T) {
 	for _, r := range hatest.Rules() {
 		codes[r.Code] = true
 	}
-	pages, named := []string{"safety", "safeguards", "dcf", "shared-storage", "second-site"}, 0
+	pages, named := []string{"internals/safety", "opengauss/dcf", "opengauss/shared-storage", "operate/second-site"}, 0
 	for _, page := range pages {
 		text, err := os.ReadFile("../../docs/" + page + ".md")
 		if err != nil {

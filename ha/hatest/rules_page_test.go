@@ -58,11 +58,11 @@ func decidedIn(t *testing.T) map[string][]string {
 	return where
 }
 
-// TestRulesPage checks that the table in docs/safety.md matches [hatest.Rules]. The -update flag
+// TestRulesPage checks that the table in docs/internals/safety.md matches [hatest.Rules]. The -update flag
 // rewrites the table. The table lists at most three files per rule, and adding a planted bug does
 // not require an update.
 func TestRulesPage(t *testing.T) {
-	const page, begin, end, most = "../../docs/safety.md", "<!-- rules:begin -->\n", "<!-- rules:end -->", 3
+	const page, begin, end, most = "../../docs/internals/safety.md", "<!-- rules:begin -->\n", "<!-- rules:end -->", 3
 	text, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)

@@ -14,7 +14,7 @@ import (
 )
 
 // This file simulates restoring the store from a backup after it has permanently lost its quorum. A
-// restored store is not linearizable (assumption A1 in docs/safety.md): it may assign a term a
+// restored store is not linearizable (assumption A1 in docs/internals/safety.md): it may assign a term a
 // second time, and it may lack the lease that the primary relies on.
 
 func (c *Cluster) backUpStore() {

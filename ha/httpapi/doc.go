@@ -21,6 +21,6 @@
 // A load balancer may still act on an outdated health check. Writes that it sends to a former
 // primary are rejected or block there.
 //
-// docs/http.md lists the paths and limits. An OpenAPI description is served at
+// docs/reference/http.md lists the paths and limits. An OpenAPI description is served at
 // /api/v1/openapi.json.
 package httpapi

@@ -198,7 +198,7 @@ func planPatch(ctx context.Context, admin *ha.Admin, patch map[string]any, reaso
 		}
 		next, err := merge(old, patch)
 		if err != nil {
-			return ha.Plan{}, problem(CodeInvalid, "docs/settings.md lists the names and values", "%v", err)
+			return ha.Plan{}, problem(CodeInvalid, "docs/reference/cluster-settings.md lists the names and values", "%v", err)
 		}
 		p, err := admin.Plan(ctx, ha.Order{Kind: ha.OrderConfig, Settings: &next, Reason: reason})
 		if err != nil || p.State == before.State {

@@ -15,9 +15,9 @@ import (
 	"github.com/gausskit/gausskit/ha/httpapi"
 )
 
-// TestPage verifies that docs/http.md lists exactly the existing paths, codes and limits.
+// TestPage verifies that docs/reference/http.md lists exactly the existing paths, codes and limits.
 func TestPage(t *testing.T) {
-	text, err := os.ReadFile("../../docs/http.md")
+	text, err := os.ReadFile("../../docs/reference/http.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,21 +52,21 @@ func TestPage(t *testing.T) {
 	slices.Sort(there)
 	slices.Sort(reported)
 	if !slices.Equal(there, reported) {
-		t.Errorf("docs/http.md has the paths\n%q, the handler\n%q", reported, there)
+		t.Errorf("docs/reference/http.md has the paths\n%q, the handler\n%q", reported, there)
 	}
 	codes := httpapi.Codes()
 	for _, c := range codes {
 		if row := fmt.Sprintf("\n| %d | `%s` |", httpapi.StatusOf(c), c); !strings.Contains(page, row) {
-			t.Errorf("docs/http.md does not have the row %s", row)
+			t.Errorf("docs/reference/http.md does not have the row %s", row)
 		}
 	}
 	if rows := regexp.MustCompile(`(?m)^\| \d{3} \|`).FindAllString(page, -1); len(rows) != len(codes) {
-		t.Errorf("docs/http.md has %d codes, there are %d", len(rows), len(codes))
+		t.Errorf("docs/reference/http.md has %d codes, there are %d", len(rows), len(codes))
 	}
 	limits := chapter("## Limits")
 	for _, l := range httpapi.LimitTexts() {
 		if !strings.Contains(limits, l) {
-			t.Errorf("docs/http.md does not have the limit %q", l)
+			t.Errorf("docs/reference/http.md does not have the limit %q", l)
 		}
 	}
 }

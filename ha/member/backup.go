@@ -96,7 +96,7 @@ func (k *checker) restore() {
 func (c *Config) RunBackup(ctx context.Context, out io.Writer, args ...string) error {
 	run := c.Backup.Run
 	if len(run) == 0 {
-		return c.origin.problem("backup.run", "missing: set it to the command of your backup tool, as shown in docs/backup.md")
+		return c.origin.problem("backup.run", "missing: set it to the command of your backup tool, as shown in docs/operate/backup.md")
 	}
 	local, err := c.localServer(ctx)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 )
 
 // Config is the complete configuration of a member. [Load] reads it from a file. The key table in
-// docs/member.md is generated from the field comments, which also give the defaults.
+// docs/reference/member-file.md is generated from the field comments, which also give the defaults.
 type Config struct {
 	// Cluster is the name of the cluster. It must be the same on all members. Required.
 	Cluster string `json:"cluster" yaml:"cluster"`
@@ -34,7 +34,7 @@ type Config struct {
 	// needs no address, dataDir or replication. Default false.
 	Witness bool `json:"witness,omitempty" yaml:"witness,omitempty"`
 	// Shadow makes the manager only observe a server that another HA tool controls, until
-	// `gausskit take-over`; see docs/migrate.md. Default false.
+	// `gausskit take-over`; see docs/deploy/migrate.md. Default false.
 	Shadow bool `json:"shadow,omitempty" yaml:"shadow,omitempty"`
 
 	// Store is the etcd that holds the cluster's state: embedded in the members, or external.
@@ -44,12 +44,12 @@ type Config struct {
 	Replication Replication `json:"replication,omitzero" yaml:"replication,omitempty"`
 	// Server configures the database server.
 	Server Server `json:"server,omitzero" yaml:"server,omitempty"`
-	// Storage describes the shared storage of an openGauss resource pool; see docs/shared-storage.md.
+	// Storage describes the shared storage of an openGauss resource pool; see docs/opengauss/shared-storage.md.
 	Storage Storage `json:"storage,omitzero" yaml:"storage,omitempty"`
 	// Tags control whether this member can be promoted and whether it confirms commits.
 	Tags ha.Tags `json:"tags,omitzero" yaml:"tags,omitempty"`
 
-	// Settings are the initial settings of a new cluster; see docs/settings.md. Once the cluster
+	// Settings are the initial settings of a new cluster; see docs/reference/cluster-settings.md. Once the cluster
 	// exists, the settings in the store apply. Change those with `gausskit edit-config`.
 	Settings ha.Settings `json:"settings,omitzero" yaml:"settings,omitempty"`
 	// Setup lists the roles, databases and other objects to create in a new database.
@@ -62,7 +62,7 @@ type Config struct {
 	// failover would lose.
 	Partner *Partner `json:"partner,omitempty" yaml:"partner,omitempty"`
 
-	// Backup is the program that `gausskit backup` runs as the server's user; see docs/backup.md. It
+	// Backup is the program that `gausskit backup` runs as the server's user; see docs/operate/backup.md. It
 	// times out after 24 h by default.
 	Backup Program `json:"backup,omitzero" yaml:"backup,omitempty"`
 	// Hooks are programs that can veto a role change, or are notified of one.
@@ -132,7 +132,7 @@ type Store struct {
 	// Endpoints are the client addresses of all servers of an external etcd: host:port, or a
 	// URL with http or https. Set either endpoints or embedded.
 	Endpoints []string `json:"endpoints,omitempty" yaml:"endpoints,omitempty"`
-	// Embedded runs the store inside the members; see docs/embedded-store.md.
+	// Embedded runs the store inside the members; see docs/deploy/store.md#the-embedded-store.
 	Embedded *Embedded `json:"embedded,omitempty" yaml:"embedded,omitempty"`
 	// Prefix is the prefix of all keys in etcd. Different prefixes let independent installations
 	// share one etcd. Default /gausskit.
@@ -235,7 +235,7 @@ type Server struct {
 	// Listen is the value of listen_addresses. Default: the host of address.
 	Listen string `json:"listen,omitempty" yaml:"listen,omitempty"`
 	// Parameters are server parameters for this member, such as shared_buffers. They override the
-	// cluster's parameters; see docs/parameters.md. A reload applies them to the running server.
+	// cluster's parameters; see docs/operate/parameters.md. A reload applies them to the running server.
 	Parameters map[string]string `json:"parameters,omitempty" yaml:"parameters,omitempty"`
 	// Access is the list of pg_hba.conf rules for clients, such as "hostssl orders app 10.0.0.0/8
 	// scram-sha-256". They come before the cluster's rules. A reload applies them to new sessions.
@@ -308,7 +308,7 @@ type SavedWAL struct {
 // Setup lists what to create in a new database before clients can connect. It has no effect on an
 // existing database.
 type Setup struct {
-	// Restore creates the database from a backup; see docs/backup.md. The other keys in setup are then
+	// Restore creates the database from a backup; see docs/operate/backup.md. The other keys in setup are then
 	// ignored.
 	Restore Restore `json:"restore,omitzero" yaml:"restore,omitempty"`
 	// Create lets a member with server.copy create an empty database when the cluster has none.

@@ -115,7 +115,7 @@ func (c *Config) planHandBack(cluster *ha.Cluster, confirmations dcs.Snapshot, m
 
 // HandBack makes the manager on this host give up its running PostgreSQL server, so that Patroni can
 // control the server. The cluster must be paused. Call HandBack on each standby's host, and then on
-// the primary's, where it also deletes the cluster's records. See docs/migrate.md#hand-back-to-patroni.
+// the primary's, where it also deletes the cluster's records. See docs/deploy/migrate.md#hand-back-to-patroni.
 //
 // A refusal matches [ha.ErrRefused] and changes nothing. After any other error the manager may
 // still give up the server; call HandBack again.

@@ -165,7 +165,7 @@ func (o *InitOptions) text(peers []control.Peer, self control.Peer, secrets stri
 		method = "sha256"
 	}
 	database := strings.NewReplacer("-", "_", ".", "_").Replace(strings.ToLower(o.Cluster))
-	add(true, "# docs/member.md describes all keys. After a change, run: gausskit member --check")
+	add(true, "# docs/reference/member-file.md describes all keys. After a change, run: gausskit member --check")
 	add(true, "cluster: %s\nname: %s\nengine: %v\naddress: %s", scalars(o.Cluster), scalars(self.Name), o.Engine, address(self))
 	add(true, "dataDir: %s\nstore:", scalars(cmp.Or(o.DataDir, DefaultDataDir)))
 	add(len(o.Etcd) == 0, "  embedded: {peers: [%s]}", scalars(o.Members...))

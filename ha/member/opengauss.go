@@ -143,6 +143,6 @@ func (k *checker) newGroup() {
 	}
 	given := k.c.Server.Parameters
 	for _, name := range []string{"dcf_node_id", "dcf_config", "dcf_data_path"} {
-		k.add(given[name] == "", "server.parameters."+name, "required for a new member of a DCF group; see docs/dcf.md")
+		k.add(given[name] == "", "server.parameters."+name, "required for a new member of a DCF group; see docs/opengauss/dcf.md")
 	}
 }

@@ -38,9 +38,9 @@ func checkGauss(t *testing.T, dataDir, password, more string) (c Config, refusal
 }
 
 // TestOpenGaussParameters checks the validation of openGauss parameters. It also checks that
-// docs/opengauss.md names each parameter.
+// docs/opengauss/setup.md names each parameter.
 func TestOpenGaussParameters(t *testing.T) {
-	page, err := os.ReadFile("../../docs/opengauss.md")
+	page, err := os.ReadFile("../../docs/opengauss/setup.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,9 +76,9 @@ func TestOpenGaussParameters(t *testing.T) {
 	}
 }
 
-// TestSharedStorageFile tests variations of the member file in docs/shared-storage.md.
+// TestSharedStorageFile tests variations of the member file in docs/opengauss/shared-storage.md.
 func TestSharedStorageFile(t *testing.T) {
-	page, err := os.ReadFile("../../docs/shared-storage.md")
+	page, err := os.ReadFile("../../docs/opengauss/shared-storage.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,7 @@ import (
 	"github.com/gausskit/gausskit/ha/member"
 )
 
-var update = flag.Bool("update", false, "rewrite the made parts of docs/member.md") // read-only
+var update = flag.Bool("update", false, "rewrite the generated parts of the manual") // read-only
 
 // key is one key of a configuration.
 type key struct {
@@ -96,7 +96,13 @@ func (k key) value() string {
 	return "text"
 }
 
-// TestPage verifies that the table and the example in docs/member.md match the code.
+// The pages on the member file and on running a member.
+const (
+	filePage = "../../docs/reference/member-file.md"
+	runPage  = "../../docs/deploy/run-a-member.md"
+)
+
+// TestPage verifies that the table of keys, the complete file and the unit file in the manual match the code.
 func TestPage(t *testing.T) {
 	comments := map[string]string{}
 	for _, pattern := range []string{"config.go", "disk.go", "backup.go", "../record.go", "../follow_source.go"} {
@@ -126,16 +132,20 @@ func TestPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, unitText, _ := strings.Cut(string(unit), "\n\n")
-	block(t, "keys", table.String())
-	block(t, "complete", "```yaml\n"+string(complete)+"```\n")
-	block(t, "unit", "```ini\n"+unitText+"```\n")
+	block(t, filePage, "keys", table.String())
+	block(t, filePage, "complete", "```yaml\n"+string(complete)+"```\n")
+	block(t, runPage, "unit", "```ini\n"+unitText+"```\n")
 }
 
 // TestExamplesOnPage verifies that every YAML example parses. An example may omit required keys.
 func TestExamplesOnPage(t *testing.T) {
-	text, err := os.ReadFile("../../docs/member.md")
-	if err != nil {
-		t.Fatal(err)
+	var text []byte
+	for _, page := range []string{filePage, runPage} {
+		content, err := os.ReadFile(page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text = append(text, content...)
 	}
 	examples := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(string(text), -1)
 	if len(examples) < 3 {
@@ -152,9 +162,8 @@ func TestExamplesOnPage(t *testing.T) {
 }
 
 // block compares a section of the page with its expected content.
-func block(t *testing.T, name, want string) {
+func block(t *testing.T, page, name, want string) {
 	t.Helper()
-	const page = "../../docs/member.md"
 	text, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)

@@ -135,14 +135,14 @@ func onPage(t *testing.T, page string, c prometheus.Collector, known map[string]
 func TestMetricsOnPages(t *testing.T) {
 	inCluster(t, func(t *testing.T, _ *ha.Admin, nodes map[ha.MemberID]*ha.Node) {
 		known := map[string]bool{}
-		page := onPage(t, "docs/http.md", metrics.New(nodes["m1"]), known)
-		onPage(t, "docs/http.md", diskspace.NewMonitor("c", "m1", diskspace.Directories{}), known)
-		sites := onPage(t, "docs/sdr.md", metrics.NewSites(nil), known)
+		page := onPage(t, "docs/reference/http.md", metrics.New(nodes["m1"]), known)
+		onPage(t, "docs/reference/http.md", diskspace.NewMonitor("c", "m1", diskspace.Directories{}), known)
+		sites := onPage(t, "docs/operate/second-site.md", metrics.NewSites(nil), known)
 		rules, err := os.ReadFile(alerts)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for where, text := range map[string]string{"docs/http.md": page, "docs/sdr.md": sites, board: strings.Join(expressions(t), "\n"), alerts: string(rules)} {
+		for where, text := range map[string]string{"docs/reference/http.md": page, "docs/operate/second-site.md": sites, board: strings.Join(expressions(t), "\n"), alerts: string(rules)} {
 			for _, name := range regexp.MustCompile(`\bgausskit_\w+`).FindAllString(text, -1) {
 				if name = strings.TrimSuffix(name, "_bucket"); name != "gausskit_sdr" && !known[name] { // gausskit_sdr is a directory name
 					t.Errorf("%s names %s, which is no metric", where, name)

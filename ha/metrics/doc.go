@@ -11,5 +11,5 @@
 //
 // Values are read from the node's memory during a scrape. A scrape never waits for the store
 // or the server, and there is no background work. Names follow the Prometheus conventions;
-// docs/http.md lists them.
+// docs/reference/http.md lists them.
 package metrics

@@ -22,7 +22,7 @@ type family struct {
 
 type adder = func(value float64, labels ...string)
 
-// families returns all metrics that a member exports. They are also listed in docs/http.md.
+// families returns all metrics that a member exports. They are also listed in docs/reference/http.md.
 func families() []family {
 	all := []family{
 		flag("takes_writes", "Whether load balancers send writes to this member. At most one member of a cluster reports 1.", func(s *sample) bool { return s.local.TakesWrites }),

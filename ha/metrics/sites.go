@@ -56,7 +56,7 @@ func (c *siteCollector) Collect(out chan<- prometheus.Metric) {
 	}
 }
 
-// siteFamilies returns all metrics about a pair of sites. The same list appears in docs/sdr.md.
+// siteFamilies returns all metrics about a pair of sites. The same list appears in docs/operate/second-site.md.
 func siteFamilies() []siteFamily {
 	one := func(name, help string, tell func(*sdr.Status) (float64, bool)) siteFamily {
 		return siteFamily{name: name, help: help, collect: func(s *sdr.Status, add adder) {

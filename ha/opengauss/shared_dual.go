@@ -19,7 +19,7 @@ import (
 )
 
 // This file handles two clusters on separate storage, where the second receives the first's WAL;
-// see docs/second-site.md. A command-line flag tells each server whether it belongs to the primary
+// see docs/operate/second-site.md. A command-line flag tells each server whether it belongs to the primary
 // or the standby cluster. The first server to start writes that role to the storage, where it
 // applies to all servers (postmaster.cpp: SSDisasterRefreshMode). cross_cluster_replconninfoN names
 // the source of the WAL.

@@ -15,7 +15,7 @@ import (
 )
 
 // This file validates the parameters that affect replication, redo, connections and WAL retention.
-// The table in docs/opengauss.md lists them.
+// The table in docs/opengauss/setup.md lists them.
 
 // givenParameters reads the values of Config.Parameters as the server does.
 type givenParameters map[string]string
@@ -54,7 +54,7 @@ func (c Config) unsupported(name string) string {
 		}
 	case "ss_enable_dss", "ss_enable_dms":
 		if g.is(name, true) {
-			return "the manager would treat a shared database as this member's own copy; see docs/shared-storage.md"
+			return "the manager would treat a shared database as this member's own copy; see docs/opengauss/shared-storage.md"
 		}
 	case "data_directory":
 		if filepath.Clean(g[name]) != filepath.Clean(c.DataDir) {

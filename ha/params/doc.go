@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package params keeps the server parameters and pg_hba.conf rules of a whole cluster in the store.
-// docs/parameters.md describes the feature for operators.
+// docs/operate/parameters.md describes the feature for operators.
 //
 // An [Editor] changes the values. [Editor.Plan] has every running member validate a change against
 // its own server, and [Editor.Apply] stores the change and can restart the servers. An [Agent] runs

@@ -120,7 +120,7 @@ func TestFailoverOfASubscriber(t *testing.T) {
 }
 
 // The SET clause of a function ends before the commit, so it cannot make that commit asynchronous. SET
-// LOCAL in a function's body can; docs/safety.md says so.
+// LOCAL in a function's body can; docs/internals/safety.md says so.
 func TestFunctionsThatSetSynchronousCommit(t *testing.T) {
 	longtest.Skip(t, "starts real servers")
 	ctx, primary, _ := newPair(t)

@@ -161,7 +161,7 @@ func checkObstacles(ctx context.Context, conn *pgx.Conn) (err error) {
 		return err
 	}
 	if slots != "" {
-		err = fmt.Errorf("the upgrade cannot keep logical replication slots (%s); to remove them without losing changes, see docs/upgrade-database.md#logical-replication", slots)
+		err = fmt.Errorf("the upgrade cannot keep logical replication slots (%s); to remove them without losing changes, see docs/operate/upgrade-database.md#logical-replication", slots)
 	}
 	if prepared != "" {
 		err = errors.Join(err, fmt.Errorf("the upgrade cannot keep prepared transactions (%s); let their transaction manager finish them first", prepared))
@@ -263,7 +263,7 @@ func (e *Engine) tryNewServer(ctx context.Context, next *programs, old *inventor
 			notes, err = old.checkExtensions(ctx, conn, major)
 			if old.origins > origins {
 				err = errors.Join(err, fmt.Errorf("the databases have %d subscriptions and other replication origins, but PostgreSQL %d would start with room for %d; "+
-					"see docs/upgrade-database.md#logical-replication", old.origins, major, origins))
+					"see docs/operate/upgrade-database.md#logical-replication", old.origins, major, origins))
 			}
 			return err
 		})

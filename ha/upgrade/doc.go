@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package upgrade moves a cluster's database servers to a new release. It is the library behind
-// "gausskit upgrade"; see docs/upgrade-database.md.
+// "gausskit upgrade"; see docs/operate/upgrade-database.md.
 //
 // A [Client] needs only the store. [Client.Minor] and [Client.Major] check the members and return a
 // plan, which [Run] executes. Each member runs an [Agent] next to its manager, which package
@@ -12,5 +12,5 @@
 // is tracked in a [Record] in the store. The agents act on that record, so a client that exits does
 // not prolong the outage. To resume either kind of upgrade, request the plan again.
 //
-// docs/upgrade-database.md#why-no-write-is-lost explains why a major upgrade is safe.
+// docs/operate/upgrade-database.md#why-no-write-is-lost explains why a major upgrade is safe.
 package upgrade

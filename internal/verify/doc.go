@@ -9,7 +9,7 @@
 //
 // [Cluster] checks every page on every member, and compares the members' rows. It sends requests
 // through the store to each member's [Agent], which runs them on the local server. No request contains
-// SQL. See docs/verify.md#how-members-are-compared for the method.
+// SQL. See docs/operate/verify.md#how-members-are-compared for the method.
 //
 // A [Finding] is either damage or a relation that could not be checked. Damage is reported only after
 // it has been seen twice in the same file, so concurrent DDL and writes cause no false report.

@@ -110,10 +110,10 @@ func New(cfg Config) (*Handler, error) {
 	h.mux.Handle("GET /{$}", page.Monitor())
 	h.mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		if isLegacy(r.URL.Path) {
-			writeLegacyError(w, httpkit.NoRoute(w, r, h.mux, "docs/orchestrator.md lists the supported paths"))
+			writeLegacyError(w, httpkit.NoRoute(w, r, h.mux, "docs/monitor/orchestrator.md lists the supported paths"))
 			return
 		}
-		writeError(w, httpkit.NoRoute(w, r, h.mux, "docs/monitor-http.md lists the paths"))
+		writeError(w, httpkit.NoRoute(w, r, h.mux, "docs/monitor/monitor.md#page-api-and-metrics lists the paths"))
 	})
 	return h, nil
 }

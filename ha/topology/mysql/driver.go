@@ -6,7 +6,7 @@
 // It reads asynchronous and semi-synchronous replication, and recognizes Group Replication and
 // Galera. It changes only servers that use GTIDs, have at most one source and belong to no group.
 // All operations use SQL, except for starting a server and rebuilding one without the clone plugin.
-// docs/mysql.md lists the required privileges and settings.
+// docs/monitor/mysql.md lists the required privileges and settings.
 package mysql
 
 import (

@@ -39,7 +39,7 @@ const (
 	DefaultStorePort = 7389
 )
 
-// Config is the configuration file of a monitor. docs/monitor-settings.md lists its keys.
+// Config is the configuration file of a monitor. docs/reference/monitor-file.md lists its keys.
 type Config struct {
 	// Name is the name of this instance. Default: the host name without its domain.
 	Name string `json:"name,omitempty"`

@@ -61,7 +61,7 @@ func TestNamesMistakes(t *testing.T) {
 
 func TestSamplesAreValid(t *testing.T) {
 	samples := []string{read(t, "packaging/monitor.yaml")}
-	for _, block := range regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(read(t, "docs/monitor.md")+read(t, "docs/monitor-settings.md"), -1) {
+	for _, block := range regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(read(t, "docs/monitor/monitor.md")+read(t, "docs/reference/monitor-file.md"), -1) {
 		samples = append(samples, block[1])
 	}
 	for _, sample := range samples {
@@ -72,7 +72,7 @@ func TestSamplesAreValid(t *testing.T) {
 }
 
 func TestPageListsEveryKey(t *testing.T) {
-	page := read(t, "docs/monitor-settings.md")
+	page := read(t, "docs/reference/monitor-file.md")
 	var walk func(reflect.Type)
 	walk = func(typ reflect.Type) {
 		for _, f := range reflect.VisibleFields(typ) {

@@ -22,7 +22,7 @@ import (
 	"github.com/gausskit/gausskit/internal/plaintext"
 )
 
-// This file reads the configuration file of Orchestrator and Ham4DB. docs/orchestrator.md lists its keys.
+// This file reads the configuration file of Orchestrator and Ham4DB. docs/monitor/orchestrator.md lists its keys.
 
 // orchestratorKey matches a key that occurs only in Orchestrator and Ham4DB files.
 var orchestratorKey = regexp.MustCompile(`(?i)["'](MySQL(Topology|Orchestrator)\w+|ListenAddress|BackendDB|EnableAdaptor|DiscoverySeeds|InstancePollSeconds|Recover\w+Filters|Raft\w+|P\w+Processes)["']\s*:`) // read-only

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// restoreKeys returns the keys that fetch the newest backup and its WAL; see docs/backup.md#other-tools.
+// restoreKeys returns the keys that fetch the newest backup and its WAL; see docs/operate/backup.md#other-tools.
 func (c *cluster) restoreKeys() string {
 	return fmt.Sprintf(`run: [/bin/cp, -a, %s/base/., .], walCommand: 'cp %[1]s/%%f %%p'`, c.archive)
 }
@@ -51,7 +51,7 @@ func backUpAndVerify(c *cluster) {
 	c.logf("gausskit backup verify: %s", lastLine(c.run(c.commandOn(h, "backup", "verify"))))
 }
 
-// restoreInPlace returns the cluster to a restore point on the same hosts, as docs/backup.md describes.
+// restoreInPlace returns the cluster to a restore point on the same hosts, as docs/operate/backup.md describes.
 func restoreInPlace(c *cluster) {
 	c.backUp()
 	c.awaitWrites()
@@ -105,7 +105,7 @@ func restoreInPlace(c *cluster) {
 	}
 }
 
-// giveOwnArchive follows docs/backup.md#give-the-new-cluster-its-own-archive.
+// giveOwnArchive follows docs/operate/backup.md#give-the-new-cluster-its-own-archive.
 func (c *cluster) giveOwnArchive() {
 	id, err := os.ReadFile(filepath.Join(c.primary().dataDir(), "gausskit.restored"))
 	c.must(err)

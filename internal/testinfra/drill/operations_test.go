@@ -108,7 +108,7 @@ func stopAndStart(c *cluster) {
 	}
 }
 
-// changeParameters follows docs/parameters.md: it raises a limit that the standbys must get first, adds an
+// changeParameters follows docs/operate/parameters.md: it raises a limit that the standbys must get first, adds an
 // access rule, and undoes both.
 func changeParameters(c *cluster) {
 	const state = `SELECT current_setting('max_locks_per_transaction') || ' ' || count(*) FROM pg_hba_file_rules WHERE user_name = '{retired}'`

@@ -16,7 +16,7 @@ import (
 
 const operatorFile = "operator.yaml"
 
-// The exit codes of docs/command.md#in-scripts.
+// The exit codes of docs/reference/command.md#in-scripts.
 const (
 	exitUsage   = 2 // also of a Go program that panics
 	exitRefused = 3

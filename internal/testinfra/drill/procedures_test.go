@@ -29,7 +29,7 @@ func isStoreNode(pid int) bool {
 // primaryLast returns the standbys in random order, followed by the primary.
 func (c *cluster) primaryLast() []*host { return append(c.others(c.primary()), c.primary()) }
 
-// moveStore follows docs/embedded-store.md#move-from-or-to-an-external-etcd.
+// moveStore follows docs/deploy/store.md#move-from-or-to-an-external-etcd.
 func moveStore(c *cluster) {
 	c.request("pause", "--reason", "moving to another etcd")
 	c.primaryStaysInQuorumMode()
@@ -65,7 +65,7 @@ func (c *cluster) awaitManager(h *host) {
 	})
 }
 
-// recoverStore loses both standbys for good, and follows docs/embedded-store.md#the-majority-is-lost.
+// recoverStore loses both standbys for good, and follows docs/deploy/store.md#the-majority-is-lost.
 func recoverStore(c *cluster) {
 	survivor, lost := c.primary(), c.others(c.primary())
 	args := []string{"store", "recover"}
@@ -98,7 +98,7 @@ func recoverStore(c *cluster) {
 }
 
 // replaceHost loses a host for good, removes its member, and adds a member with another name and address. See
-// docs/embedded-store.md#add-and-remove-members.
+// docs/deploy/store.md#add-and-remove-members.
 func replaceHost(c *cluster) {
 	mixed := c.pending
 	c.pending = nil
@@ -122,7 +122,7 @@ func replaceHost(c *cluster) {
 	}
 }
 
-// changePassword follows docs/member.md#change-the-replication-password.
+// changePassword follows docs/deploy/run-a-member.md#change-the-replication-password.
 func changePassword(c *cluster) {
 	c.primaryStays()
 	c.request("pause", "--reason", "new password")

@@ -129,7 +129,7 @@ func (c *cluster) keepRestoredSide(current *host, restored []*host) {
 	c.insist(func(s status) bool { return s.Primary != keep.name }, "failover", "--force", keep.name)
 }
 
-// emptyArchive removes the WAL of both histories, as docs/store-recovery.md advises after a divergence.
+// emptyArchive removes the WAL of both histories, as docs/troubleshoot/store-recovery.md advises after a divergence.
 func (c *cluster) emptyArchive() {
 	c.logf("empty the archive")
 	files, err := filepath.Glob(c.archive + "/*")

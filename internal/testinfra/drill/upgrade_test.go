@@ -35,7 +35,7 @@ func (c *cluster) checkRelease(programs string) {
 	}
 }
 
-// minorUpgrade follows docs/upgrade-database.md#minor-release. It moves all members to the release that the primary does
+// minorUpgrade follows docs/operate/upgrade-database.md#minor-release. It moves all members to the release that the primary does
 // not run, which may be a downgrade, and then returns one standby to the other release.
 func minorUpgrade(c *cluster) {
 	to, other := c.engine.programs, c.engine.olderMinor
@@ -53,7 +53,7 @@ func minorUpgrade(c *cluster) {
 	c.request("restart", h.name)
 }
 
-// majorUpgrade follows docs/upgrade-database.md#major-version, with a standby whose data checksums differ from the primary's.
+// majorUpgrade follows docs/operate/upgrade-database.md#major-version, with a standby whose data checksums differ from the primary's.
 func majorUpgrade(c *cluster) {
 	e := &c.engine
 	primary := c.primary()

@@ -14,7 +14,7 @@ import (
 
 // References finds broken references. In Markdown pages, it checks that the tests, examples and Go
 // files mentioned exist, and that links point to existing files and headings. In comments, it
-// checks references to pages and headings, such as "docs/safety.md#assumptions". The changelog is
+// checks references to pages and headings, such as "docs/internals/safety.md#assumptions". The changelog is
 // skipped, because it also describes removed features.
 func References(files []*File, texts []Text) []Finding {
 	exists, functions := map[string]bool{}, map[string]bool{}
@@ -91,7 +91,7 @@ var (
 	testName = regexp.MustCompile(`\b(Test|Example|Benchmark|Fuzz)[A-Z][A-Za-z0-9_]+\b`) // read-only
 	goFile   = regexp.MustCompile(`[A-Za-z0-9_./-]*[A-Za-z0-9_]\.go\b`)                  // read-only
 	link     = regexp.MustCompile(`\]\(([^)#\s]*)(?:#([^)]*))?\)`)                       // read-only
-	page     = regexp.MustCompile(`\b(docs/[a-z-]+\.md)(?:#([a-z0-9-]+))?`)              // read-only, in comments
+	page     = regexp.MustCompile(`\b(docs/[a-z/-]+\.md)(?:#([a-z0-9_-]+))?`)            // read-only, in comments
 	title    = regexp.MustCompile(`(?m)^#+ +(.+)$`)                                      // read-only
 	fenced   = regexp.MustCompile("(?ms)^ *```.*?^ *```")                                // read-only
 )

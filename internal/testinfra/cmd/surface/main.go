@@ -153,9 +153,13 @@ func routes(tree fs.FS) (lines []string, err error) {
 }
 
 func metrics(tree fs.FS) (lines []string, err error) {
-	pages, err := fs.Glob(tree, "docs/*.md")
-	if err != nil {
-		return nil, err
+	var pages []string
+	for _, pattern := range []string{"docs/*.md", "docs/*/*.md"} { // earlier releases have no folders
+		found, err := fs.Glob(tree, pattern)
+		if err != nil {
+			return nil, err
+		}
+		pages = append(pages, found...)
 	}
 	row := regexp.MustCompile("(?m)^\\| `(gausskit_\\w+)")
 	for _, page := range pages {

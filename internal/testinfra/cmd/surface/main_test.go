@@ -24,7 +24,7 @@ func TestFiles(t *testing.T) {
 	tree := fstest.MapFS{
 		"ha/member/config.go":     {Data: source},
 		"ha/internal/x/config.go": {Data: source},
-		"docs/http.md":            {Data: []byte("gausskit_prose\n| `gausskit_role` | Role |\n")},
+		"docs/reference/http.md":  {Data: []byte("gausskit_prose\n| `gausskit_role` | Role |\n")},
 		"ha/httpapi/openapi.json": {Data: []byte(`{"paths": {"/replica": {"get": {"parameters": [{"$ref": "#/components/parameters/l"}, {"name": "mode"}]}}},
 			"components": {"parameters": {"l": {"name": "lag"}}}}`)},
 	}

@@ -21,7 +21,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-const backupManual = "backup.md"
+const backupManual = "operate/backup.md"
 
 // addKeys merges the sections of a YAML example into the member files.
 func (n *newcomer) addKeys(example string) {
@@ -90,7 +90,7 @@ func (n *newcomer) hasSteps(want string) {
 	}
 }
 
-// TestPgBackRest runs the commands of docs/backup.md. The restored clusters keep the source's member
+// TestPgBackRest runs the commands of docs/operate/backup.md. The restored clusters keep the source's member
 // files, including its archive settings.
 func TestPgBackRest(t *testing.T) {
 	program, err := exec.LookPath("pgbackrest")
@@ -163,7 +163,7 @@ func TestPgBackRest(t *testing.T) {
 	}
 }
 
-// TestOtherBackupTools runs the examples for pg_basebackup and gs_basebackup in docs/backup.md.
+// TestOtherBackupTools runs the examples for pg_basebackup and gs_basebackup in docs/operate/backup.md.
 func TestOtherBackupTools(t *testing.T) {
 	for _, c := range []struct{ engine, account, tool, wal string }{{"postgresql", "postgres", "pg_basebackup", "wal"}, {"opengauss", "omm", "gs_basebackup", "xlog"}} {
 		t.Run(c.engine, func(t *testing.T) {

@@ -24,7 +24,7 @@ func (l *lab) damagePage(h *host, file string) {
 	must(l, err)
 }
 
-// TestOperationsCheckTheirResult follows docs/data-check.md: first a rewound member is damaged, and
+// TestOperationsCheckTheirResult follows docs/operate/verify.md: first a rewound member is damaged, and
 // then the primary from which a member is copied.
 func TestOperationsCheckTheirResult(t *testing.T) {
 	l := newLab(t)

@@ -13,5 +13,5 @@
 // errors. The second command runs the same test with Patroni, if Debian's package is installed.
 //
 // The package also tests the embedded store, the Go client, the proxy and the recipes of
-// docs/applications.md. "make outages" and "make transfers" run the long versions.
+// docs/deploy/applications.md. "make outages" and "make transfers" run the long versions.
 package hosts

@@ -28,12 +28,12 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-const storePage = "embedded-store.md"
+const storePage = "deploy/store.md"
 
 var prebuilt = flag.String("program", "", "the gausskit command for the tests of the embedded store; empty builds it") // read-only
 
 // lab consists of three hosts that have only PostgreSQL, the gausskit binary, and the files from
-// docs/embedded-store.md. host.dir represents a host's disk.
+// docs/deploy/store.md. host.dir represents a host's disk.
 type lab struct {
 	*site
 	gausskit

@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// gausskit is configured as described in docs/member.md and docs/http.md.
+// gausskit is configured as described in docs/deploy/run-a-member.md and docs/reference/http.md.
 type gausskit struct{ program string }
 
 const (
@@ -49,7 +49,7 @@ func (g *gausskit) configure(s *site, h *host) error {
 			return fmt.Errorf("%w: %s", err, out)
 		}
 	}
-	text, err := manual("member.md", "cluster: orders\n")
+	text, err := manual("deploy/run-a-member.md", "cluster: orders\n")
 	if err != nil {
 		return err
 	}

@@ -91,7 +91,7 @@ func (n *newcomer) sees(h *host, commands, want string) {
 	}
 }
 
-const firstPage = "getting-started.md"
+const firstPage = "start/getting-started.md"
 
 // writeFiles runs gausskit init on all hosts, with additional options.
 func (n *newcomer) writeFiles(options string) {
@@ -103,7 +103,7 @@ func (n *newcomer) writeFiles(options string) {
 	}
 }
 
-// TestGettingStarted runs the commands of docs/getting-started.md that set up and use three hosts.
+// TestGettingStarted runs the commands of docs/start/getting-started.md that set up and use three hosts.
 func TestGettingStarted(t *testing.T) {
 	n := newNewcomer(t, "postgres")
 	if n == nil {

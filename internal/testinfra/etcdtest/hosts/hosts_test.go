@@ -255,7 +255,7 @@ func (s *site) whole() *host {
 func (s *site) balance() string {
 	s.Helper()
 	const address = "10.77.0.254:5000"
-	text, err := manual("http.md", "defaults\n")
+	text, err := manual("reference/http.md", "defaults\n")
 	must(s, err)
 	file := filepath.Join(s.dir, "haproxy.cfg")
 	must(s, os.WriteFile(file, []byte(debian+strings.ReplaceAll(text, "bind *", "bind 10.77.0.254")), 0o600)) // the gausskit proxy uses the same ports on the loopback address

@@ -48,7 +48,7 @@ func TestJourney(t *testing.T) {
 	n.startWriter(n.hosts...)
 	n.healthy(n.hosts...)
 
-	n.measure("change shared_buffers", func() { n.enter(first, n.example("parameters.md", "-p shared_buffers")) })
+	n.measure("change shared_buffers", func() { n.enter(first, n.example("operate/parameters.md", "-p shared_buffers")) })
 	n.measure("turn archiving on", func() {
 		n.enter(first, "install -d -o postgres /mnt/backup /mnt/backup/wal")
 		n.addKeys(n.example(backupManual, "pg_basebackup"))

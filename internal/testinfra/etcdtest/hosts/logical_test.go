@@ -23,7 +23,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-const logicalPage = "logical.md"
+const logicalPage = "operate/replication.md"
 
 func (l *lab) logicalSQL(begin string) string {
 	text, err := manual(logicalPage, begin)
@@ -110,7 +110,7 @@ func (l *lab) failWithUnreplicatedRow(primary *host) {
 	}
 }
 
-// TestLogicalSubscriber follows docs/logical.md through three failovers and two switchovers.
+// TestLogicalSubscriber follows docs/operate/replication.md through three failovers and two switchovers.
 func TestLogicalSubscriber(t *testing.T) {
 	if bin, err := postgres.FindBinaries(t.Context()); err != nil || bin.Major < 17 {
 		t.Skip("standbys synchronize logical slots from PostgreSQL 17 on; see make newest")
@@ -170,7 +170,7 @@ func TestLogicalSubscriber(t *testing.T) {
 	l.await(former, 7, "plain (missing on", "status", "--check")
 }
 
-// TestLogicalSlotOfOpenGauss follows the section of docs/logical.md about openGauss.
+// TestLogicalSlotOfOpenGauss follows the section of docs/operate/replication.md about openGauss.
 func TestLogicalSlotOfOpenGauss(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(os.Getenv("GAUSSHOME"), "lib/postgresql/mppdb_decoding.so")); err != nil {
 		t.Skip("GAUSSHOME has no server with the mppdb_decoding plugin")

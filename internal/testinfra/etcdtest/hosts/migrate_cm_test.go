@@ -16,7 +16,7 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// TestMigrationFromCM follows docs/migrate.md on real openGauss servers. The test takes the place of
+// TestMigrationFromCM follows docs/deploy/migrate.md on real openGauss servers. The test takes the place of
 // OM and CM: it starts the servers with gs_ctl, and locks each standby to the primary as CM does.
 // One standby keeps its application_name, and the other is named after its host.
 func TestMigrationFromCM(t *testing.T) {

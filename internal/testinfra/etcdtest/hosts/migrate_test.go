@@ -32,7 +32,7 @@ const patroniPort, managerPort = ":8008", ":8009"
 
 const exitRefusedCode = 3
 
-// migration runs the commands of docs/migrate.md. host.dir takes the place of the directories in /etc.
+// migration runs the commands of docs/deploy/migrate.md. host.dir takes the place of the directories in /etc.
 type migration struct {
 	*lab
 	osUser  string
@@ -42,11 +42,11 @@ type migration struct {
 
 // step returns the indented code block of the page that starts with begin.
 func (m *migration) step(begin string) string {
-	page, err := os.ReadFile("../../../../docs/migrate.md")
+	page, err := os.ReadFile("../../../../docs/deploy/migrate.md")
 	must(m, err)
 	found := regexp.MustCompile("(?s)```\\w+\n   (" + regexp.QuoteMeta(begin) + ".*?)\n   ```").FindSubmatch(page)
 	if found == nil {
-		m.Fatalf("docs/migrate.md has no block that begins with %q", begin)
+		m.Fatalf("docs/deploy/migrate.md has no block that begins with %q", begin)
 	}
 	return strings.ReplaceAll(string(found[1]), "\n   ", "\n")
 }
@@ -172,7 +172,7 @@ func (m *migration) undisturbed(what string, steps func()) {
 	}
 }
 
-// balanced runs steps while it checks the primary as the HAProxy of docs/http.md does.
+// balanced runs steps while it checks the primary as the HAProxy of docs/reference/http.md does.
 func (m *migration) balanced(primary *host, steps func()) {
 	ctx, stop := context.WithCancel(m.Context())
 	var checking sync.WaitGroup
@@ -268,7 +268,7 @@ func (m *migration) startPatroni(options string, edits ...string) {
 	m.startWriter(m.hosts...)
 }
 
-// TestMigrationFromPatroni follows docs/migrate.md from Patroni to gausskit, back, and to gausskit again. Each tool
+// TestMigrationFromPatroni follows docs/deploy/migrate.md from Patroni to gausskit, back, and to gausskit again. Each tool
 // changes the primary while it is in charge.
 func TestMigrationFromPatroni(t *testing.T) {
 	program, err := exec.LookPath("patroni")
@@ -309,7 +309,7 @@ func TestMigrationFromPatroni(t *testing.T) {
 }
 
 // TestMigrationFromConfigDir starts with the configuration files outside the data directory, as on
-// Debian, and moves them as docs/migrate.md says.
+// Debian, and moves them as docs/deploy/migrate.md says.
 func TestMigrationFromConfigDir(t *testing.T) {
 	if _, err := exec.LookPath("patroni"); err != nil {
 		longtest.Missing(t, "%v", err)

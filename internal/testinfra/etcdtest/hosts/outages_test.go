@@ -48,7 +48,7 @@ func (s *site) background(name string, args ...string) {
 
 // startProxy starts the proxy with the command line shown in the manual.
 func (l *lab) startProxy() {
-	line, err := manual("proxy.md", "gausskit proxy ")
+	line, err := manual("deploy/applications.md", "gausskit proxy ")
 	must(l, err)
 	l.background(l.program, strings.Fields(line)[1:]...)
 }
@@ -152,7 +152,7 @@ func killMember(s *site, app *testbed.Writer, p *host) error {
 	return s.start(p)
 }
 
-// TestOutages prints the table of docs/measurements.md, one row per setup and event. Applications
+// TestOutages prints the table of docs/reference/measurements.md, one row per setup and event. Applications
 // write through the Go client, the proxy and HAProxy at the same time.
 func TestOutages(t *testing.T) {
 	fast := ha.Fast()

@@ -52,9 +52,9 @@ func (l *lab) expectSetting(name, want string) {
 	}
 }
 
-// TestClusterParameters runs the steps in docs/parameters.md. It uses openGauss if GAUSSHOME is set.
+// TestClusterParameters runs the steps in docs/operate/parameters.md. It uses openGauss if GAUSSHOME is set.
 func TestClusterParameters(t *testing.T) {
-	const page = "parameters.md"
+	const page = "operate/parameters.md"
 	l := newLab(t)
 	if l == nil {
 		return
@@ -105,7 +105,7 @@ func TestClusterParameters(t *testing.T) {
 // changeLimitsAndMembers checks the restart order after a server limit changes. It also checks the
 // parameters after a new member joins and after the store is lost.
 func (l *lab) changeLimitsAndMembers(edit func(int, string, ...string)) {
-	const page = "parameters.md"
+	const page = "operate/parameters.md"
 	primary := l.primary()
 	standbys := l.peersOf(primary)
 	edit(0, "is stored", "-p", "max_connections=120")

@@ -37,10 +37,10 @@ func recipeLab(t *testing.T, programs ...string) *lab {
 	return newLab(t)
 }
 
-// recipe returns a code block from docs/applications.md, with script paths changed to point into
+// recipe returns a code block from docs/deploy/applications.md, with script paths changed to point into
 // this repository.
 func (l *lab) recipe(begin string) string {
-	text, err := manual("applications.md", begin)
+	text, err := manual("deploy/applications.md", begin)
 	must(l, err)
 	contrib, err := filepath.Abs("../../../../contrib")
 	must(l, err)

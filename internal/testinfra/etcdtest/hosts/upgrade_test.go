@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	upgradePage  = "upgrade-database.md"
+	upgradePage  = "operate/upgrade-database.md"
 	minorCommand = "gausskit upgrade --reason"
 	checkCommand = "gausskit upgrade --to 18 --dry-run"
 	majorCommand = "gausskit upgrade --to 18 --reason"
@@ -175,7 +175,7 @@ func (l *upgradeLab) runsRelease(dir string, hosts ...*host) {
 	}
 }
 
-// TestUpgrade runs the commands of docs/upgrade-database.md in quorum mode, with a writer, and with the
+// TestUpgrade runs the commands of docs/operate/upgrade-database.md in quorum mode, with a writer, and with the
 // failures that the page lists.
 func TestUpgrade(t *testing.T) {
 	l := newUpgradeLab(t)
@@ -451,7 +451,7 @@ func TestUpgradeOpenGauss(t *testing.T) {
 		return
 	}
 	l.shell(`mkdir home; ln -s "$0"/* home; rm home/bin; cp -rL "$0"/bin home; echo Between-members-12 > replication-password`, home)
-	file, err := manual("opengauss.md", "cluster: orders\n")
+	file, err := manual("opengauss/setup.md", "cluster: orders\n")
 	must(t, err)
 	file = strings.ReplaceAll(file, "10.77.0.1", "10.77.0.")
 	for _, h := range l.hosts {

@@ -23,19 +23,19 @@ import (
 	"github.com/gausskit/gausskit/internal/freeport"
 )
 
-// balance starts HAProxy with the configuration from docs/http.md and returns the port for writes.
+// balance starts HAProxy with the configuration from docs/reference/http.md and returns the port for writes.
 func (s *site) balance() int {
 	s.Helper()
 	program, err := exec.LookPath("haproxy")
 	if err != nil {
 		s.Skipf("no load balancer: %v", err)
 	}
-	page, err := os.ReadFile(filepath.Join("..", "..", "..", "..", "docs", "http.md"))
+	page, err := os.ReadFile(filepath.Join("..", "..", "..", "..", "docs", "reference/http.md"))
 	must(s, err)
 	_, text, found := strings.Cut(string(page), "```\ndefaults\n")
 	text, _, closed := strings.Cut(text, "\n```")
 	if !found || !closed {
-		s.Fatal("docs/http.md has no configuration of HAProxy")
+		s.Fatal("docs/reference/http.md has no configuration of HAProxy")
 	}
 	ports, err := freeport.Take(2)
 	must(s, err)
