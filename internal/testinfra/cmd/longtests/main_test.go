@@ -23,7 +23,7 @@ func manyTests(dir string, n int) (tests []test) {
 }
 
 func TestChangedPackagesComeFirst(t *testing.T) {
-	changed := changedPackages([]string{"a/x.go", "b/testdata/deep/file", "docs/page.md", ""})
+	changed := changedPackages([]string{"a/x.go", "b/testdata/deep/file", "docs/operate/operations.md", ""})
 	if got, want := slices.Sorted(maps.Keys(changed)), []string{"a", "b"}; !slices.Equal(got, want) {
 		t.Fatalf("changed packages = %q, want %q", got, want)
 	}
