@@ -69,7 +69,7 @@ newest: ## run the tests that need PostgreSQL 18 or later, with its binaries in 
 compat: ## compare exported names, commands, flags, JSON names, configuration keys, routes and metrics with each release; .ci/compat.txt lists the exceptions
 	@.ci/compat
 
-lint: ## run gofmt, vet, staticcheck, tidy and the rules in layout_test.go
+lint: ## run gofmt, vet, staticcheck, tidy and the rules in internal/testinfra/layout
 	@.ci/lint $(MODULES)
 
 cross: ## build all modules without cgo, for this machine and for arm64

@@ -36,7 +36,7 @@ func Arrows(module string, arrows []Arrow, free []string, files []*File) []Findi
 		if !ok {
 			if !reported[f.Dir()] {
 				found = append(found, Finding{f.pos(f.AST.Package), "arrows", "package " + f.Dir() + " is not in the map of imports",
-					"say in layout_test.go what it may import, after asking whether it must be a package of its own"})
+					"say in internal/testinfra/layout/repository_test.go what it may import, after asking whether it must be a package of its own"})
 			}
 			reported[f.Dir()] = true
 			continue

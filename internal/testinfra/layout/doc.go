@@ -6,7 +6,7 @@
 //
 // [Load] parses the tree once. Each rule is a function from parsed files to findings, and a
 // [Finding] gives the location, the problem and the remedy. The rules are independent of this
-// repository; the allowed imports and the list of pure files are in layout_test.go in the root.
+// repository; the allowed imports and the list of pure files are in repository_test.go.
 //
 // The rules analyze syntax, and resolve names and calls with go/types, which tolerates missing
 // imports. Only [Deps] runs the go command.

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-package gausskit_test
+package layout_test
 
 import (
 	"bytes"
@@ -84,7 +84,9 @@ var exportedPackages = sync.OnceValues(func() (*exports, error) {
 			args = append(args, dir)
 		}
 	}
-	out, err := exec.Command("go", args...).Output()
+	list := exec.Command("go", args...)
+	list.Dir = root
+	out, err := list.Output()
 	if err != nil {
 		return nil, err
 	}

@@ -1,11 +1,11 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// This file lists exceptions for code that predates the readability rules in layout_test.go. These
+// This file lists exceptions for code that predates the readability rules in repository_test.go. These
 // lists may only shrink: lower a number when you fix a finding, and never add an entry or raise a
 // number.
 
-package gausskit_test
+package layout_test
 
 // knownLongConditions is the number of conditions with more than four operands, by package.
 func knownLongConditions() map[string]int {

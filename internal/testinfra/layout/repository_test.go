@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // These tests enforce the architecture: allowed imports, pure files and coding rules. The checks
-// themselves, with tests that plant a violation of each, are in internal/testinfra/layout.
+// themselves, with tests that plant a violation of each, are in the other files of this package.
 
-package gausskit_test
+package layout_test
 
 import (
 	"path"
@@ -16,7 +16,10 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/layout"
 )
 
-const module = "github.com/gausskit/gausskit"
+const (
+	module = "github.com/gausskit/gausskit"
+	root   = "../../.." // of the repository
+)
 
 // arrows lists what each package may import besides the standard library. Dependencies point
 // downwards: value packages do not import ha, and ha imports no database or store, only its own
@@ -141,7 +144,7 @@ type parsed struct {
 }
 
 var parseTree = sync.OnceValue(func() (p parsed) {
-	p.files, p.texts, p.err = layout.Load(".")
+	p.files, p.texts, p.err = layout.Load(root)
 	return p
 })
 
@@ -217,7 +220,7 @@ func TestMachineFieldsHaveOwners(t *testing.T) {
 	report(t, layout.Except(layout.FieldWriters(module, "ha", "Machine", files), knownExtraWriters()))
 }
 
-func TestPackageComments(t *testing.T) {
+func TestRepositoryHasPackageComments(t *testing.T) {
 	files, _ := tree(t)
 	report(t, layout.PackageComments(files))
 }
@@ -236,7 +239,7 @@ func packages(files []*layout.File) map[string][]*layout.File {
 	return byDir
 }
 
-func TestNoPackageState(t *testing.T) {
+func TestRepositoryHasNoPackageState(t *testing.T) {
 	files, _ := tree(t)
 	for _, group := range packages(files) {
 		report(t, layout.NoPackageState(group))
@@ -292,13 +295,13 @@ func TestImportArrows(t *testing.T) {
 // which packages a program that imports them would have to compile.
 func TestValuesCompileAlone(t *testing.T) {
 	for _, dir := range values() {
-		deps, err := layout.Deps(t.Context(), ".", dir)
+		deps, err := layout.Deps(t.Context(), root, dir)
 		if err != nil {
 			t.Fatal(err)
 		}
 		report(t, layout.Foreign(module, dir, append(values(), "internal"), deps))
 	}
-	deps, err := layout.Deps(t.Context(), ".", "ha")
+	deps, err := layout.Deps(t.Context(), root, "ha")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -335,7 +338,7 @@ func TestLinkedModules(t *testing.T) {
 			"github.com/prometheus/client_model", "github.com/prometheus/common", "github.com/prometheus/procfs", multierr, zap, "golang.org/x/sys", "google.golang.org/protobuf"},
 	}
 	for dir, want := range modules {
-		has, err := layout.Modules(t.Context(), ".", dir)
+		has, err := layout.Modules(t.Context(), root, dir)
 		if err != nil {
 			t.Fatal(err)
 		}

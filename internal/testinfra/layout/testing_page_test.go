@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-package gausskit_test
+package layout_test
 
 import (
 	"os"
@@ -16,11 +16,11 @@ import (
 // TestTestingPage checks that docs/internals/testing.md lists exactly the targets of the Makefile, and that
 // each variable named on that page is in use.
 func TestTestingPage(t *testing.T) {
-	page, err := os.ReadFile("docs/internals/testing.md")
+	page, err := os.ReadFile(root + "/docs/internals/testing.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	makefile, err := os.ReadFile("Makefile")
+	makefile, err := os.ReadFile(root + "/Makefile")
 	if err != nil {
 		t.Fatal(err)
 	}
