@@ -71,7 +71,7 @@ func (f *savedFile) validate() error {
 		return fmt.Errorf("unknown format %d", f.Format)
 	}
 	c := f.Records
-	if c == nil || c.Identity.SystemID == "" || c.Reign.Term == 0 {
+	if c == nil || c.Identity.SystemID == "" || !c.founded() {
 		return fmt.Errorf("the saved records have no database ID or term for cluster %q", f.Cluster)
 	}
 	for i := range c.Members {

@@ -51,7 +51,8 @@ type Reign struct {
 	// of the records descends from another. The format is internal. Older releases leave it empty.
 	Lineage string `json:"lineage,omitempty"`
 	// Confirmed is how far standbys had replayed the previous primary's WAL when the term began,
-	// counting as many standbys as a commit needed.
+	// counting as many standbys as a commit needed. During a store recovery it is how far they had
+	// replayed the last primary's WAL when the records were saved.
 	Confirmed LSN `json:"confirmed,omitempty"`
 	// Loss is the election's assessment of the data that the promotion loses.
 	Loss Loss `json:"loss,omitzero"`

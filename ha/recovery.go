@@ -21,8 +21,8 @@ type Recovery struct {
 	By   MemberID `json:"by"`
 	Wall int64    `json:"wall"` // time of the recovery, in Unix nanoseconds by the recovering member's clock
 	// Term and Instance identify the [Reign] that the recovery wrote to the store. The recovery lasts
-	// until that reign is replaced. Term is 0 when a standby without saved records found the store
-	// empty.
+	// until that reign is replaced. Term is 0 if the copy was saved before the first term, or if a
+	// standby without saved records found the store empty.
 	Term     Term   `json:"term"`
 	Instance string `json:"instance,omitempty"`
 	// Count is the number of recoveries before this one, and Revision is the store's revision when
@@ -71,6 +71,12 @@ const forcedTermGap = 100
 // primary has been chosen since.
 func (c *Cluster) recovering() bool {
 	return c.RecoveryRev != 0 && c.Reign.Term == c.Recovery.Term && c.Reign.Instance == c.Recovery.Instance
+}
+
+// awaitsPrimaryData reports whether a standby without saved records began the recovery. The store
+// then has no list of the members, so only a primary's data or an operator can end the recovery.
+func (c *Cluster) awaitsPrimaryData() bool {
+	return c.recovering() && c.Reign.Term == 0 && c.Recovery.Revision == 0
 }
 
 // reported reports whether a member has published its status since the store's records were
@@ -167,7 +173,7 @@ func (c *Cluster) contested() bool {
 // unproven reports whether a store recovery has yet to establish which member has all acknowledged
 // writes.
 func (c *Cluster) unproven() bool {
-	return c.recovering() && (c.Reign.Term == 0 || c.contested() || len(c.awaited()) > 0)
+	return c.recovering() && (c.awaitsPrimaryData() || c.contested() || len(c.awaited()) > 0)
 }
 
 // awaitsFounder reports whether the first election must wait for the founder, the member that
@@ -259,7 +265,7 @@ func (c *Cluster) recoveryAlarm() string {
 	const force = `"gausskit failover --force MEMBER"`
 	r := &c.Reign
 	switch {
-	case r.Term == 0:
+	case c.awaitsPrimaryData():
 		return fmt.Sprintf("the store has no records of this cluster, and %s has a standby's data and no saved records: "+
 			"start the manager of the former primary. If that member is lost, run %s, which can lose writes", c.Recovery.By, force)
 	case c.contested():
@@ -276,9 +282,13 @@ func (c *Cluster) recoveryAlarm() string {
 	if c.Settings.Arbitration != ArbitrationGrant {
 		wayOut = `"gausskit remove MEMBER"`
 	}
-	return fmt.Sprintf("%s and was refilled by %s (term %d, primary %s). Waiting for %s, which may have newer data: "+
+	saved := fmt.Sprintf("term %d, primary %s", r.Term, r.Holder)
+	if r.Term == 0 {
+		saved = "before the first term"
+	}
+	return fmt.Sprintf("%s and was refilled by %s (%s). Waiting for %s, which may have newer data: "+
 		"start their managers with this store. If one is lost, run %s, which can lose writes",
-		cause, c.Recovery.By, r.Term, r.Holder, joinMembers(awaited), wayOut)
+		cause, c.Recovery.By, saved, joinMembers(awaited), wayOut)
 }
 
 func joinMembers(members []MemberID) string {

@@ -148,6 +148,19 @@ func (c *Cluster) confirmedIn(l lineage, i int) LSN {
 	return at
 }
 
+// confirmedInShared is like confirmedIn for the first span of l, which another copy of the records
+// has too. A refilled store combines a saved term with statuses that may be much newer. Those can
+// show WAL of a span that the term does not list, so only the saved position counts.
+func (c *Cluster) confirmedInShared(l lineage) LSN {
+	if !c.recovering() || len(l) > 1 {
+		return c.confirmedIn(l, 0)
+	}
+	if r := &c.Reign; l[0].timeline == r.Timeline && r.Confirmed > l[0].start {
+		return r.Confirmed
+	}
+	return 0
+}
+
 // confirmedFloor returns the position that a member needs to have every write that the records
 // confirm. It ignores writes from before a failover that may have lost them.
 func (c *Cluster) confirmedFloor() position {
@@ -188,7 +201,7 @@ func (c *Cluster) conflictWith(saved *Cluster) conflict {
 	// A side is refuted if it claims to have all writes of the shared span, and the other side
 	// confirms WAL that it lacks.
 	refuted := func(l lineage, confirmed LSN) bool { return len(l) > 1 && l[1].lossless && confirmed > l[1].start }
-	storeRefuted, savedRefuted := refuted(stored, saved.confirmedIn(kept, 0)), refuted(kept, c.confirmedIn(stored, 0))
+	storeRefuted, savedRefuted := refuted(stored, saved.confirmedInShared(kept)), refuted(kept, c.confirmedInShared(stored))
 	parted := len(stored) > 1 && len(kept) > 1
 	if !parted && !storeRefuted && !savedRefuted {
 		return conflict{}

@@ -28,7 +28,7 @@ type SaveMemory struct {
 // [Decision].Save.
 func (d *decider) noteSave() {
 	c, me := d.c, d.c.Member(d.in.Self.Name)
-	worthSaving := me != nil && c.Reign.Term != 0 && !c.recovering()
+	worthSaving := me != nil && c.founded() && !c.recovering()
 	if !worthSaving || !d.joined() || d.hasPromotedData() {
 		return
 	}
@@ -41,6 +41,13 @@ func (d *decider) noteSave() {
 	if now.Mark != was.Mark || now.State != was.State || refresh {
 		d.m.Saved = now
 	}
+}
+
+// founded reports whether the records describe a cluster that may acknowledge writes without this
+// member's knowledge. That begins before the first election: a member that is down during the
+// election must remember that the other members exist.
+func (c *Cluster) founded() bool {
+	return c.Reign.Term != 0 || (c.Identity.SystemID != "" && c.elects() && c.TakeOverRev == 0)
 }
 
 // joined reports whether this member has accepted the store's records, and either has the cluster's
@@ -160,7 +167,7 @@ func (c *Cluster) foundedBy(r *Reign) bool {
 // refilledFromOlder reports whether the store was refilled from a copy that is older than the given
 // saved records.
 func (c *Cluster) refilledFromOlder(saved *Cluster) bool {
-	if c.onFork(saved) {
+	if c.onFork(saved) || (saved.Reign.Term == 0 && c.awaitsPrimaryData()) {
 		return false
 	}
 	byTimeline := 0
@@ -273,6 +280,9 @@ func (d *decider) refill() {
 	c, s, k := d.c, d.saved(), d.keys()
 	reign := s.Reign
 	reign.Term, reign.Last = max(reign.Term, c.Reign.Term), lastKnown(s)
+	if reign.Lineage != "" {
+		reign.Confirmed = s.confirmed() // the members are about to replace the statuses that show it
+	}
 	rec := d.nextRecovery(&reign)
 	if rec.Fork.Acknowledged {
 		reign.Loss = Loss{}
@@ -439,7 +449,7 @@ func (d *decider) awaitPrimaryData(txn *dcs.Txn, systemID string) {
 // member, the former primary.
 func (d *decider) bringsPrimaryData() bool {
 	c, o := d.c, &d.in.View.Obs
-	if !c.recovering() || c.Reign.Term != 0 || !d.judgesStore() || !d.fresh() {
+	if !c.awaitsPrimaryData() || !d.judgesStore() || !d.fresh() {
 		return false
 	}
 	if o.Data != DataPresent || o.SystemID != c.Identity.SystemID || o.hasStandbyData() {

@@ -109,6 +109,37 @@ func TestStoreReturnsEmptyAfterTheServerWasStopped(t *testing.T) {
 	}
 }
 
+// TestMemberThatMissedTheFirstElectionWaits starts such a member alone on an empty store. It must
+// wait for the others, and the cluster must recover whether or not they had elected a primary.
+func TestMemberThatMissedTheFirstElectionWaits(t *testing.T) {
+	for _, then := range []string{"resume", "run 0s"} {
+		for k := range 2 {
+			c := hatest.NewCluster(hatest.Options{Seed: 3, Members: 3, Settings: ha.Settings{Durability: ha.Durability{K: k}}})
+			play(t, c, "run 30ms", "pause", "run 2s", "crash m1", then, "run 15s", "crash all", "wipe-store", "restart m1", "run 20s")
+			alarm, _ := c.Records().Member("m1").Status.Warnings.Get(ha.AlarmStoreRecovery)
+			if term := c.Records().Reign.Term; term != 0 || !strings.Contains(alarm.Text, "m2, m3, which may have newer data") {
+				t.Errorf("%s, K %d: term %d and alarm %q, want no term and an alarm that names m2 and m3", then, k, term, alarm.Text)
+			}
+			play(t, c, "restart all", "run 2s", "resume")
+			if whole := c.Settle(2 * time.Minute); c.Broken() != nil || !whole || c.Lost() != 0 {
+				t.Errorf("%s, K %d: whole %v, %d rows lost, %v", then, k, whole, c.Lost(), c.Broken())
+			}
+		}
+	}
+}
+
+// TestStaleRecordsWithNewerWALAreNoConflict refills the store from a standby that kept streaming
+// across a restart of the primary while its manager was frozen.
+func TestStaleRecordsWithNewerWALAreNoConflict(t *testing.T) {
+	for k := range 2 {
+		c := hatest.NewCluster(hatest.Options{Seed: 3, Members: 3, Settings: ha.Settings{Durability: ha.Durability{K: k}}})
+		play(t, c, "settle 1m", "run 3s", "freeze m3", "crash primary", "restart all", "run 10s", "crash all", "wipe-store", "restart m3", "run 5s", "restart all")
+		if whole := c.Settle(2 * time.Minute); c.Broken() != nil || !whole || c.Lost() != 0 {
+			t.Errorf("K %d: whole %v, %d rows lost, %v", k, whole, c.Lost(), c.Broken())
+		}
+	}
+}
+
 func play(t *testing.T, c *hatest.Cluster, script ...string) {
 	t.Helper()
 	for _, step := range script {
