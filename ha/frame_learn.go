@@ -102,8 +102,9 @@ func (d *decider) absorbStore(o *Outcome) {
 		d.m.NeedLoad, d.m.Wrote = false, 0
 		d.m.Loaded = d.m.SessionRev != 0
 	case ActConfirm:
-		// The caller put the result of the read into the view before this decision.
-		d.m.Confirmed = d.holding() && d.grantMine() && d.c.Grant.Term == d.m.Term
+		// The caller put the result of the read into the view before this decision, unless the read
+		// showed that the store has lost records.
+		d.m.Confirmed = d.c.Revision >= o.Revision && d.holding() && d.grantMine() && d.c.Grant.Term == d.m.Term
 		d.m.ConfirmAt = o.Began
 	case ActOpenSession:
 		d.m.SessionRev = o.Revision

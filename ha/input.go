@@ -166,7 +166,7 @@ type Outcome struct {
 	Detail string     `json:"detail,omitempty"`
 
 	Lease    dcs.LeaseID  `json:"lease,omitempty"`    // result of ActLease
-	Revision dcs.Revision `json:"revision,omitempty"` // revision at which a transaction committed
+	Revision dcs.Revision `json:"revision,omitempty"` // revision at which a transaction committed, or that ActConfirm read
 
 	Span time.Duration `json:"span,omitempty"` // for ActArm: the device's timeout
 

@@ -68,6 +68,12 @@ func (n *Node) askStore(ctx context.Context, a Action, known *Cluster, store dcs
 		if s, err = store.Load(ctx, n.keys.State()); err == nil {
 			msg.cluster, err = n.keys.DecodeAfter(known, s)
 		}
+		if err == nil && a.Kind == ActConfirm {
+			msg.outcome.Revision = s.Revision
+			if known != nil && (s.Revision < known.Revision || msg.cluster.WentBack(known)) {
+				err = &dcs.UnavailableError{Op: "load", Cause: dcs.ErrWentBack} // the view keeps a grant that the store has lost
+			}
+		}
 	default:
 		msg.outcome.Revision, err = store.Commit(ctx, a.Txn)
 	}

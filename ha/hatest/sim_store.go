@@ -112,7 +112,9 @@ func (s *store) serve(m *member, a *ha.Action) answer {
 	case ha.ActRevoke:
 		s.tree.Revoke(a.Lease)
 	case ha.ActLoad, ha.ActConfirm:
-		out.cluster = s.records()
+		if out.cluster = s.records(); a.Kind == ha.ActConfirm {
+			out.revision = out.cluster.Revision
+		}
 		s.c.judge.read(m)
 	default:
 		s.c.judge.before(&a.Txn)
