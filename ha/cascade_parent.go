@@ -25,6 +25,20 @@ func (d *decider) cascades() bool { return d.in.Self.Tags.Cascade && !d.c.counts
 // staysOut reports whether this member stays out of elections (C3).
 func (d *decider) staysOut() bool { return staysOut(d.c, d.in.Self.Name, &d.in.Self.Tags) }
 
+// aheadOfRecords reports whether the server is on the timeline of a term that the cached records do
+// not show yet. The member then does not report that it streams, so it is not chosen as a parent: it
+// may be about to follow the holder in those records, which may now be a cascade standby (C2).
+// Records that show this member on that timeline are newer than the promotion that created it.
+func (d *decider) aheadOfRecords() bool {
+	r, at := &d.c.Reign, d.in.View.Obs.Timeline
+	beingPromoted := !r.Promoted && at <= d.c.timelineOf(r.Term)
+	if at <= r.Timeline || beingPromoted || !d.c.numbered() {
+		return false
+	}
+	me := d.c.Member(d.in.Self.Name)
+	return me != nil && me.Status.Timeline < at
+}
+
 // parentTimeout returns how long a parent may be silent or have a transient fault.
 func (d grantArbiter) parentTimeout() time.Duration {
 	return min(d.set.ParentSettle, d.set.RejoinAfter/4)

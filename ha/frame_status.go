@@ -88,6 +88,7 @@ func (d grantArbiter) status(st *MemberStatus) {
 func (d grantArbiter) addReplicationStatus(st *MemberStatus) {
 	o := &d.in.View.Obs
 	st.WaitFor, st.Dry = d.worthWaiting(), d.notStreaming()
+	st.Streaming = st.Streaming && !d.aheadOfRecords()
 	if d.m.State == StatePrimary && o.Writable {
 		st.Narrow = d.set.Durability.Spread && syncMembersOf(d.c, d.in.Self.Name, d.copies()).away == ""
 		st.SyncK, st.Degraded, st.DegradedSince = o.Sync.K, d.m.Degraded, d.m.DegradedWall
