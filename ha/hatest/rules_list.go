@@ -44,7 +44,7 @@ func RuleOf(err error) (Rule, bool) {
 var rules = [...]Rule{ // read-only
 	// Rules that ensure a single writable server.
 	{"R1", "two servers never accept writes at the same time; a server accepts writes only while its member holds the leader lock and an unexpired lease, except as E1 allows"},
-	{"R2", "each term number is assigned only once, and the leader lock and the term record show the same term"},
+	{"R2", "each term number is assigned only once and creates at most one timeline, and the leader lock and the term record show the same term"},
 	{"R3", "a manager makes its server writable only immediately after confirming in the store that it holds the leader lock"},
 	{"R4", "no server is made writable in a term older than the latest term"},
 

@@ -28,7 +28,7 @@ var checkedBy = map[string]string{
 	"E1":                "checkWithoutLease runsOnPledges",
 	"E2":                "becameWritable checkPledges",
 	"E3":                "checkPledges",
-	"R2":                "stored",
+	"R2":                "ordered stored",
 	"R3":                "ordered",
 	"R4":                "becameWritable ordered",
 	"Q1":                "acknowledges",

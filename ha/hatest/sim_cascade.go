@@ -114,8 +114,9 @@ func (j *judge) follows(m *member) {
 	if j.c.store.records().FollowingRev != 0 {
 		return
 	}
+	_, holder := j.newest() // a promotion continues even if the store has lost its term
 	for at, n := m, 0; n <= maxMembers; n++ {
-		if !at.stream.connected || at.name == j.grant.Holder || at.absent() {
+		if !at.stream.connected || at.name == holder || at.absent() {
 			return
 		}
 		if at = at.stream.up; at == m {

@@ -281,7 +281,7 @@ func (m *member) performRole(a *ha.Action) error {
 			}
 			return err
 		}
-		m.backlog = 0
+		m.backlog, m.promoted = 0, a.Term
 		m.tell("promoted in term %d on timeline %d at %s", a.Term, at, db.end())
 	}
 	if !was && m.writable() {

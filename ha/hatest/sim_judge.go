@@ -314,6 +314,10 @@ func (j *judge) ordered(m *member, a *ha.Action) {
 	if a.Kind == ha.ActPromote && m.health.Unfit != "" && !m.machine.Resumed && !j.given.force {
 		j.fail("P1: %s is promoted although %s", m.name, m.health.Unfit)
 	}
+	onItsTimeline := a.Timeline != 0 && m.db.role == ha.RoleStandby && m.db.timelineAt(m.db.flushed) >= a.Timeline
+	if a.Kind == ha.ActPromote && m.promoted == a.Term && onItsTimeline {
+		j.fail("R2: %s is promoted a second time in term %d, so it takes the timeline of a later term", m.name, a.Term)
+	}
 	if j.byQuorum() && m.readTerm == a.Term && a.Term < j.term {
 		return // a newer term has already begun, so this server cannot acknowledge writes
 	}

@@ -78,6 +78,7 @@ type member struct {
 	blindAt   int64         // when the manager last failed to read a standby cluster's store
 	readAt    int64         // when the store last confirmed that this member holds the leader lock
 	readTerm  ha.Term       // the leader lock's term at readAt
+	promoted  ha.Term       // the latest term in which this run of the manager promoted the server
 
 	group         group     // the member's state in a consensus group (Options.Group)
 	sharer        sharer    // the member's shared storage state (Options.Storage)
@@ -162,7 +163,7 @@ func (m *member) boot() {
 	m.up, m.alive, m.frozen = true, true, false
 	m.run++
 	m.held, m.watching, m.missed, m.wentBack = nil, false, false, false
-	m.backAt, m.doubt = m.c.now, true
+	m.backAt, m.doubt, m.promoted = m.c.now, true, 0
 	m.clock = clock{origin: m.c.now - int64(time.Millisecond), ppm: m.ppm}
 	m.machine, m.view, m.flights = ha.Machine{}, ha.View{}, [8]flight{}
 	m.self = ha.Self{

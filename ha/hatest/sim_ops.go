@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
 )
 
 // This file simulates and checks operator actions, except those that change the primary.
@@ -251,7 +252,10 @@ func (j *judge) operated(r *ha.Cluster) {
 	if r.PauseRev != 0 && r.PauseRev != old.PauseRev && r.Pause.Automatic {
 		j.c.tell("automation pauses itself: %s", r.Pause.Reason)
 	}
-	if old.PauseRev != 0 && r.PauseRev == 0 && j.ops.ordering == 0 {
+	// A refill from a stale copy can bring back a pause or a downtime that has ended. The refill from
+	// a newer copy removes it again.
+	corrected := func(rev dcs.Revision) bool { return rev == old.RecoveryRev && r.RecoveryRev > rev }
+	if old.PauseRev != 0 && r.PauseRev == 0 && j.ops.ordering == 0 && !corrected(old.PauseRev) {
 		j.c.tell("the pause ends")
 		early("expiry: the pause ended", old.Pause.Until)
 		if old.Pause.Until == 0 && !old.Pause.Starting {
@@ -261,7 +265,7 @@ func (j *judge) operated(r *ha.Cluster) {
 	for i := range old.Members {
 		was := &old.Members[i]
 		now := r.Member(was.Name)
-		if was.Down() && (now == nil || !now.Down()) && j.ops.ordering == 0 {
+		if was.Down() && (now == nil || !now.Down()) && j.ops.ordering == 0 && !corrected(was.DowntimeRev) {
 			j.c.tell("the downtime of %s ends", was.Name)
 			early("expiry: the downtime of "+string(was.Name)+" ended", was.Downtime.Until)
 			if was.Downtime.Until == 0 {

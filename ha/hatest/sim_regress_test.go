@@ -84,6 +84,13 @@ func brokenSeeds() []brokenSeed {
 func moreBrokenSeeds() []brokenSeed {
 	return []brokenSeed{
 		{9200000040, hatest.ThemeOf(9200000040), "the only voting standby had diverged at an earlier fork, and its repeated elections kept it from rejoining"},
+		{9300007953, hatest.ThemeOf(9300007953), "a member that was down during the first election became the first primary of an empty store"},
+		{9300004454, hatest.ThemeOf(9300004454), "new statuses in a store that was refilled with an older term looked like a conflict"},
+		{9300006796, hatest.ThemeOf(9300006796), "a read of an empty store confirmed the leader lock"},
+		{9300004981, hatest.ThemeOf(9300004981), "the judge forgot a promotion in progress when the store was wiped, and reported a cycle"},
+		{8500087582, hatest.ThemeCascade, "the same, with a cascade standby"},
+		{8300082004, hatest.ThemeCascade, "a standby with stale records followed a former primary that had become its cascade standby"},
+		{8600024151, hatest.ThemeHand, "the judge took a refill from newer records for the expiry of a pause"},
 		{104414, hatest.ThemeCut, "a founder that froze kept a database of its own"},
 		{122575, hatest.ThemeOps, "a founder whose lease was revoked kept a database of its own"},
 		{134422, hatest.ThemeCut, "a switchover on record, and the heir had not got the end of the log"},
@@ -123,7 +130,7 @@ func moreBrokenSeeds() []brokenSeed {
 func TestSeedsThatBrokeARule(t *testing.T) {
 	for _, test := range append(brokenSeeds(), moreBrokenSeeds()...) {
 		o := hatest.RandomOptions(test.seed, 0)
-		if test.theme == hatest.ThemeOf(test.seed) || test.theme >= hatest.ThemeCascade || test.theme == hatest.ThemeTail {
+		if test.theme == hatest.ThemeOf(test.seed) || test.theme >= hatest.ThemeCascade || test.theme == hatest.ThemeTail || test.seed > 8e9 {
 			o = hatest.ThemedOptions(test.seed, 0, test.theme)
 		}
 		if r := hatest.Explain(hatest.RunSchedule(o, hatest.RandomSchedule(test.seed, o, test.theme))); r.Broken != nil {

@@ -111,9 +111,9 @@ func roleBugs() []Mutation { // long: a table
 		},
 		{
 			Name: "tag ignored that forbids a promotion", Theme: every, Breaks: []string{"tags"},
-			Edits: []Edit{{"ha/election_fitness.go",
+			Edits: []Edit{{"ha/election_fitness.go", // only in elections; otherwise the synchronous set is wrong first
 				"	case need.tags && s.Tags.NeverPromote && !f.force && !f.last:",
-				"	case false:"}},
+				"	case need.tags && s.Tags.NeverPromote && !f.force && !f.last && s.Final == 0:"}},
 		},
 		{
 			Name: "deleted grant taken as proof that the former primary is stopped", First: 132, Theme: grant, Breaks: []string{"R1"},

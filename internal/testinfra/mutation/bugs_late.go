@@ -39,7 +39,7 @@ func lateBugs() []Mutation {
 			Edits: []Edit{{"ha/record.go", "\tif r.Holder == name || h == nil {", "\tif r.Holder != \"\" || h == nil {"}, {"ha/record.go", "	if c.lastPrimary() != name {", "	if r.lastPrimary() != name {"}},
 		},
 		{
-			Name: "second promotion in one term", First: 8100005191, Theme: int(hatest.ThemeOf(8100005191)), Breaks: []string{"F6"},
+			Name: "second promotion in one term", First: 8100005191, Theme: int(hatest.ThemeOf(8100005191)), Breaks: []string{"R2"},
 			Edits: []Edit{{"ha/grant_promote.go", "	return d.m.Tries > 0 && d.timeline()", "	return d.m.Tries < 0 && d.timeline()"}},
 		},
 		{

@@ -3,6 +3,8 @@
 
 package mutation
 
+import "github.com/gausskit/gausskit/ha/hatest"
+
 // recoveryBugs are bugs in the recovery from an empty or restored store.
 func recoveryBugs() []Mutation {
 	const stale = "empty-store-waits-for-members-with-newer-data"
@@ -21,6 +23,22 @@ func recoveryBugs() []Mutation {
 				{"ha/recovery_refill.go", "	return forked, forked\n", "	return false, false\n"},
 				{"ha/recovery_refill.go", "case c.opensConflict(saved):", "case false:"},
 			},
+		},
+		{
+			Name: "no records are saved before the first term", First: 9300007953, Theme: int(hatest.ThemeOf(9300007953)), Breaks: []string{"durability"},
+			Edits: []Edit{{"ha/recovery_refill.go", "me != nil && c.founded() &&", "me != nil && c.Reign.Term != 0 &&"}},
+		},
+		{
+			Name: "statuses after a refill refute newer records", First: 9300004454, Theme: int(hatest.ThemeOf(9300004454)), Breaks: []string{"recovery"},
+			Edits: []Edit{{"ha/recovery_lineage.go", "if !c.recovering() || len(l) > 1 {", "if true {"}},
+		},
+		{
+			Name: "read of an empty store confirms the leader lock", First: 9300006796, Theme: int(hatest.ThemeOf(9300006796)), Breaks: []string{"R3"},
+			Edits: []Edit{{"ha/frame_learn.go", "d.c.Revision >= o.Revision && ", ""}},
+		},
+		{
+			Name: "standby with stale records offers to be a parent", First: 8300082004, Theme: int(hatest.ThemeCascade), Breaks: []string{"C2"},
+			Edits: []Edit{{"ha/frame_status.go", " && !d.aheadOfRecords()", ""}},
 		},
 		{
 			Name: "empty store is taken for news", Theme: every, Breaks: []string{"recovery", "durability", "R1", "R2", "Q1"},

@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/gausskit/gausskit/ha/hatest"
@@ -26,6 +27,9 @@ const root = "../../.."
 // produces.
 const seeds = 10000
 
+// slowSearch is the number of seeds that take about a second.
+const slowSearch = 50
+
 // TestPlantedBugsAreCaught builds the simulation with the planted bugs, and verifies that each bug
 // causes a violation of one of its expected rules. "make sim" and the tests of ha/hatest show that
 // no rule is violated when no bug is active.
@@ -38,6 +42,7 @@ func TestPlantedBugsAreCaught(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Logf("%d of %d bugs need a build of their own", len(alone), len(bugs))
 	for i, bug := range bugs {
 		t.Run(bug.Name, func(t *testing.T) {
 			t.Parallel()
@@ -70,6 +75,9 @@ func TestPlantedBugsAreCaught(t *testing.T) {
 				t.Fatalf("want one of %v to break:\n%s", bug.Breaks, out)
 			}
 			t.Logf("%s", broken[0])
+			if seed, err := strconv.ParseUint(strings.TrimPrefix(string(broken[1]), "seed "), 10, 64); err == nil && seed >= bug.First+slowSearch {
+				t.Logf("the search was slow; set First to %d", seed)
+			}
 		})
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -67,6 +68,7 @@ func run(args []string, out, errs io.Writer) int {
 	mode := fs.String("mode", "", "give all seeds this mode: lease or quorum; empty lets the seed choose")
 	workers := fs.Int("workers", runtime.GOMAXPROCS(0), "seeds that run at the same time")
 	all := fs.Bool("all", false, "go on after a seed that breaks a rule, and list them all")
+	only := fs.String("only", "", "skip seeds whose schedule does not contain this `text`, such as wipe-store")
 	quiet := fs.Bool("q", false, "print the broken rule only, not its story")
 	story := fs.Bool("v", false, "print the story of every seed")
 	digest := fs.Int("digest", 0, "print a hash of all decisions for each `n` seeds, and nothing else")
@@ -82,7 +84,7 @@ func run(args []string, out, errs io.Writer) int {
 		fmt.Fprintf(errs, "hasim: want -seeds and -workers above 0, -members 0 to 9 and -theme -1 to %d, -mode lease or quorum\n", hatest.ThemeFailSafe)
 		return 2
 	}
-	plan := plan{first: *first, seeds: *seeds, members: *members, theme: *theme, mode: *mode, workers: *workers, all: *all}
+	plan := plan{first: *first, seeds: *seeds, members: *members, theme: *theme, mode: *mode, workers: *workers, all: *all, only: *only}
 	if *digest > 0 {
 		return printDigests(plan, *digest, *texts, out)
 	}
@@ -99,6 +101,10 @@ func run(args []string, out, errs io.Writer) int {
 		}
 	})
 	took := time.Since(began)
+	if sum.seeds == 0 {
+		fmt.Fprintf(errs, "hasim: none of the %d schedules contains %q\n", *seeds, *only)
+		return 2
+	}
 	fmt.Fprintf(out, "%d seeds in %.1f s: %.0f seeds per second, %.0f s of virtual time per seed, %.0f decisions per seed\n",
 		sum.seeds, took.Seconds(), float64(sum.seeds)/took.Seconds(), sum.virtual.Seconds()/float64(sum.seeds), float64(sum.decisions)/float64(sum.seeds))
 	fmt.Fprintf(out, "%d terms, %d promotions and restarts as primary, %d switchovers; %d rows acknowledged, %d of them lost where that was allowed: asynchronous replication, or an operator's word\n",
@@ -153,7 +159,7 @@ func play(file string, quiet bool, out, errs io.Writer) int {
 type plan struct {
 	first                 uint64
 	seeds, members, theme int
-	mode                  string
+	mode, only            string
 	workers               int
 	all                   bool // continue after a seed violates a rule
 }
@@ -191,7 +197,11 @@ func simulate(p plan, prepare func(n uint64, o *hatest.Options), each func(*hate
 				if prepare != nil {
 					prepare(n, &o)
 				}
-				r := hatest.RunSchedule(o, hatest.RandomSchedule(p.first+n, o, about))
+				schedule := hatest.RandomSchedule(p.first+n, o, about)
+				if p.only != "" && !strings.Contains(schedule.String(), p.only) {
+					continue
+				}
+				r := hatest.RunSchedule(o, schedule)
 				mu.Lock()
 				sum.add(&r)
 				if r.Broken != nil {
