@@ -71,7 +71,8 @@ func (d grantArbiter) mustStartForElection() bool {
 
 // mustDetachForElection reports whether the server must detach before its position is final.
 func (d grantArbiter) mustDetachForElection() bool {
-	asks := d.lacksWhatItHad() && !d.m.Reached.Asked // some of the missing WAL may be local but not yet replayed
+	// Some of a standby's missing WAL may be local but not yet replayed. The engine is asked once.
+	asks := d.m.Reached.Short && !d.m.Reached.Asked && d.lacksWhatItHad()
 	return !d.isDetached() || asks
 }
 

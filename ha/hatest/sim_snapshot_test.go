@@ -179,9 +179,13 @@ func TestRestoredHostsAreNotElectedInACurrentStore(t *testing.T) {
 		rows := l.rowsOf(current)
 		l.pass(20 * time.Second)
 		l.do("restart "+string(restored[0].name), "restart "+string(restored[1].name))
+		began := len(l.Trace())
 		l.pass(time.Minute)
 		if l.Primary() != "" {
 			l.failf("%s is primary, although the store shows that it has lost WAL", l.Primary())
+		}
+		if n := strings.Count(strings.Join(l.Trace()[began:], "\n"), "orders detach"); n > 30 {
+			l.failf("%d detach actions in a minute, want at most 30", n)
 		}
 		l.Restart(current.name)
 		l.pass(time.Minute)
