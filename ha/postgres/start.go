@@ -178,6 +178,9 @@ func (e *Engine) startStandby(ctx context.Context, up ha.Upstream) error {
 			return err
 		}
 	}
+	if err := e.checkNewArchive(ctx); err != nil {
+		return err
+	}
 	timeout := archiveTimeout
 	if up.Address == "" {
 		timeout = electionArchiveTimeout
@@ -192,6 +195,18 @@ func (e *Engine) startStandby(ctx context.Context, up ha.Upstream) error {
 	return e.retryWithLimits(ctx, func() error {
 		return e.launch(ctx, pgconf.RoleSettings{Upstream: up, Sync: pgconf.GuardNames}, ha.StartStandby)
 	})
+}
+
+// checkNewArchive prevents a database that has never been used from starting with another database's WAL archive.
+func (e *Engine) checkNewArchive(ctx context.Context) error {
+	if !e.control.Unserved(ctx) {
+		return nil
+	}
+	c, err := e.control.Read(ctx)
+	if err != nil {
+		return err
+	}
+	return e.archive.CheckOwner(ctx, c)
 }
 
 // startDetached starts a stopped server as a standby that replays only its local WAL. With access

@@ -1,0 +1,45 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres_test
+
+import (
+	"encoding/binary"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+)
+
+// TestNewDatabaseRejectsUsedArchive covers a cluster that is created again with its old member files. The server
+// would replace the new database's WAL with the archived segment of the same name.
+func TestNewDatabaseRejectsUsedArchive(t *testing.T) {
+	longtest.Skip(t, "starts a real server")
+	needPostgres(t)
+	ctx, base := testContext(t), tempDir(t)
+	used, m := newArchive(t, base), newMember(t, base, "m1")
+	used.use(m, true)
+	must(t, m.engine.Init(ctx))
+	segments, err := filepath.Glob(filepath.Join(m.cfg.DataDir, "pg_wal", "00000001*"))
+	must(t, err)
+	for _, path := range segments {
+		segment, err := os.ReadFile(path)
+		must(t, err)
+		binary.NativeEndian.PutUint64(segment[24:], 42) // the system identifier
+		must(t, os.WriteFile(filepath.Join(used.dir, filepath.Base(path)), segment, 0o644))
+	}
+
+	const want = "the WAL archive belongs to another database"
+	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}); err == nil || !strings.Contains(err.Error(), want) {
+		t.Fatalf("Start with another database's archive: %v, want an error with %q", err, want)
+	}
+	for _, path := range segments {
+		must(t, os.Remove(filepath.Join(used.dir, filepath.Base(path))))
+	}
+	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}); err != nil {
+		t.Fatalf("Start with an empty archive: %v", err)
+	}
+}
