@@ -18,6 +18,7 @@ type scenario struct {
 	reloads  bool   // needs the real gausskit binary, which can reload its configuration
 	resizes  bool   // changes the members
 	mixes    bool   // is an operation, during which a fault can be injected
+	fragile  bool   // has lost a copy of the data, and would not survive a fault that destroys another
 	run      func(*cluster)
 }
 
@@ -43,6 +44,7 @@ func scenarios() []scenario {
 
 		{name: "blackout-empty-store", min: 1, max: 4, store: externalStore, run: func(c *cluster) { blackout(c, c.store.erase) }},
 		{name: "blackout-restored-store", min: 1, max: 4, store: externalStore, run: func(c *cluster) { blackout(c, c.store.restore) }},
+		{name: "blackout-cleaned-store", min: 1, max: 4, store: externalStore, run: func(c *cluster) { blackout(c, c.restoreStoreWithoutKeys) }},
 		{name: "wipe-store", min: 1, max: 4, store: externalStore, run: wipeStore},
 		{name: "restore-store", min: 1, max: 4, store: externalStore, run: restoreStore},
 		{name: "fill-store", min: 1, max: 4, store: externalStore, run: fillStore},
@@ -71,10 +73,18 @@ func scenarios() []scenario {
 		{name: "major-upgrade", min: 3, max: 4, mixes: true, postgres: true, run: majorUpgrade},
 
 		{name: "restore-in-place", min: 3, max: 3, postgres: true, command: "set-aside", run: restoreInPlace},
-		{name: "recover-store", min: 3, max: 3, store: embeddedStore, run: recoverStore},
+		{name: "recover-store", min: 3, max: 3, store: embeddedStore, mixes: true, fragile: true, run: recoverStore},
 		{name: "move-store", min: 3, max: 3, run: moveStore},
-		{name: "replace-host", min: 3, max: 3, mixes: true, resizes: true, run: replaceHost},
+		{name: "replace-host", min: 3, max: 3, mixes: true, fragile: true, resizes: true, run: replaceHost},
 		{name: "change-password", min: 2, max: 4, postgres: true, run: changePassword},
+		{name: "change-address", min: 3, max: 3, postgres: true, run: changeAddress},
+		{name: "change-store-secret", min: 3, max: 3, store: embeddedStore, run: changeStoreSecret},
+		{name: "require-certificates", min: 2, max: 4, postgres: true, run: requireCertificates},
+		{name: "renew-certificates", min: 1, max: 4, postgres: true, run: renewCertificates},
+		{name: "damage-page", min: 3, max: 4, postgres: true, command: "verify", run: damagePage},
+		{name: "lose-store-and-member", min: 3, max: 4, store: externalStore, postgres: true, run: loseStoreAndMember},
+		{name: "empty-database", min: 3, max: 4, store: externalStore, postgres: true, run: createEmptyDatabase},
+		{name: "start-over", min: 3, max: 4, store: externalStore, postgres: true, run: startOver},
 		{name: "rewind-without-checksums", min: 3, max: 4, postgres: true, run: rewindWithoutChecksums},
 		{name: "add-member", min: 1, max: 3, store: externalStore, resizes: true, run: addMember},
 		{name: "remove-member", min: 2, max: 4, store: externalStore, resizes: true, run: removeMember},
@@ -90,6 +100,15 @@ func (c *cluster) scenario(name string) scenario {
 		c.Fatalf("scenario %q does not exist", name)
 	}
 	return all[i]
+}
+
+// mixesWith reports whether a fault can be injected into the scenario.
+func (s scenario) mixesWith(f fault) bool {
+	switch {
+	case s.fragile && f.destroys, s.store == embeddedStore && f.external:
+		return false
+	}
+	return s.mixes
 }
 
 // isPossible reports whether the engine, the program and the flags allow the scenario.

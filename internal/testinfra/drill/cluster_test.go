@@ -36,19 +36,21 @@ const (
 // cluster is the system under test, with the application that writes to it.
 type cluster struct {
 	*testing.T
-	session *run
-	rand    *rand.Rand
-	dir     string
-	program string
-	engine  engine
-	hosts   []*host // the hosts that can run a member
-	spare   *host   // runs servers that gausskit does not manage
-	store   *store
-	app     *application
-	tls     untidy.TLS
-	archive string // directory of the WAL archive
-	setup   string // further keys of the setup section
-	pending *fault // the fault that awaits the next command of the current operation
+	session     *run
+	rand        *rand.Rand
+	dir         string
+	program     string
+	engine      engine
+	hosts       []*host // the hosts that can run a member
+	spare       *host   // runs servers that gausskit does not manage
+	store       *store
+	app         *application
+	tls         untidy.TLS
+	archive     string // directory of the WAL archive
+	setup       string // further keys of the setup section
+	replication string // further keys of the replication section
+	target      *host  // the host that the pending fault will strike, once that is decided
+	pending     *fault // the fault that awaits the next command of the current operation
 
 	playing       string // the name of the current scenario
 	played        int
@@ -61,13 +63,29 @@ type cluster struct {
 // host is a machine with a disk.
 type host struct {
 	*hostlab.Host
+	identity
+	dsn     string // of the application
+	manager *exec.Cmd
+	exited  chan struct{} // closed when manager has exited
+}
+
+// identity is what a member keeps when it moves to another address.
+type identity struct {
 	name, dir string
+	gausskit  string // the program that runs the manager
 	programs  string // server.programs
-	dsn       string // of the application
 	member    bool
 	cascade   bool
-	manager   *exec.Cmd
-	exited    chan struct{} // closed when manager has exited
+}
+
+// isRunning reports whether the host's manager is running.
+func (h *host) isRunning() bool {
+	select {
+	case <-h.exited:
+		return false
+	default:
+		return h.manager != nil
+	}
 }
 
 func (h *host) server() untidy.Server { return untidy.Server{Name: h.name, DSN: h.dsn} }
@@ -76,7 +94,8 @@ func (h *host) file() string    { return filepath.Join(h.dir, "member.yaml") }
 func (h *host) disk() string    { return filepath.Join(h.dir, "disk") }
 func (h *host) dataDir() string { return filepath.Join(h.disk(), "data") }
 
-func newCluster(t *testing.T, r *run, embedded bool) *cluster {
+// newCluster creates a cluster. If previous is not empty, the members start with that program.
+func newCluster(t *testing.T, r *run, embedded bool, previous string) *cluster {
 	lan := r.lan
 	dir, err := os.MkdirTemp("", "drill") // Unix sockets need a short path
 	c := &cluster{T: t, session: r, rand: r.rand, dir: dir, program: *programFlag}
@@ -93,7 +112,7 @@ func newCluster(t *testing.T, r *run, embedded bool) *cluster {
 	})
 	for _, h := range lan.Hosts { // a failed cluster may have left a fault behind
 		h.Plug(t)
-		c.run(h.Command(t.Context(), "ip", "route", "flush", "type", "blackhole"))
+		c.reconnect(h)
 	}
 	if c.program == "" {
 		c.program = c.path("gausskit")
@@ -107,7 +126,11 @@ func newCluster(t *testing.T, r *run, embedded bool) *cluster {
 	c.write(c.path("password"), password, 0o600)
 	for i, machine := range lan.Hosts[:memberHosts+1] {
 		name := "m" + strconv.Itoa(i+1)
-		h := &host{Host: machine, name: name, dir: c.path(name), member: i < cmp.Or(fixedSize(), 3), cascade: *cascadeFlag && i == memberHosts-1}
+		h := &host{Host: machine, identity: identity{name: name, dir: c.path(name), gausskit: c.program, member: i < cmp.Or(fixedSize(), 3)}}
+		h.cascade = *cascadeFlag && i == memberHosts-1
+		if h.member && previous != "" {
+			h.gausskit = previous
+		}
 		h.dsn = fmt.Sprintf("host=%s user=dba password=%s dbname=orders %s", h.Addr, password, c.engine.ssl)
 		if h.programs = c.engine.programs; i == 1 {
 			h.programs = c.engine.olderMinor
@@ -174,7 +197,7 @@ func (c *cluster) memberText(h *host) string {
 	e := c.engine
 	var replication, parameters, more string
 	if e.isPostgres() {
-		replication = "params: " + c.tls.ReplicationParams("gausskit")
+		replication = "params: " + c.tls.ReplicationParams("gausskit") + c.replication
 		parameters = fmt.Sprintf(`archive_command: '%s %s %%p %%f', restore_command: 'cp %[2]s/%%f %%p 2>/dev/null', `, c.path("archive.sh"), c.archive)
 		if e.nextMajor != "" {
 			more = "  upgradePrograms: " + e.nextMajor + "\n"
@@ -205,12 +228,15 @@ func (c *cluster) onHost(h *host, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// boot connects a host to the network and starts its manager.
+// boot connects a host to the network and starts its manager, unless that is running.
 func (c *cluster) boot(h *host) {
+	if h.isRunning() {
+		return
+	}
 	c.logf("start %s", h.name)
 	h.Plug(c.T)
 	c.store.mayElect()
-	program := c.program
+	program := h.gausskit
 	if c.engine.simulated {
 		program, _ = os.Executable() // see TestMain; an empty name fails below
 	}
@@ -221,17 +247,24 @@ func (c *cluster) boot(h *host) {
 func (c *cluster) powerOff(h *host) {
 	c.logf("power off %s", h.name)
 	c.store.mayElect()
-	h.CutPower(c.T)
+	if h.CutPower(c.T); h.manager != nil {
+		<-h.exited
+	}
 }
 
 // stopManager sends a signal to the manager and waits for it to exit.
 func (c *cluster) stopManager(h *host, signal syscall.Signal) {
 	c.logf("signal %q to the manager of %s", signal, h.name)
 	c.must(h.manager.Process.Signal(signal))
+	c.awaitExit(h.exited, "the manager of "+h.name)
+}
+
+func (c *cluster) awaitExit(exited chan struct{}, what string) {
+	c.Helper()
 	select {
-	case <-h.exited:
+	case <-exited:
 	case <-time.After(*timeoutFlag):
-		c.Fatalf("the manager of %s does not exit", h.name)
+		c.Fatalf("%s does not exit", what)
 	}
 }
 
@@ -268,6 +301,11 @@ func (h *host) readPID() (int, error) {
 
 func (c *cluster) members() []*host {
 	return slices.DeleteFunc(slices.Clone(c.hosts), func(h *host) bool { return !h.member })
+}
+
+// freeHost returns a host that is no member.
+func (c *cluster) freeHost() *host {
+	return c.hosts[slices.IndexFunc(c.hosts, func(h *host) bool { return !h.member })]
 }
 
 // others returns the members except one, in random order.

@@ -25,6 +25,7 @@ var (
 	modeFlag     = flag.String("mode", "quorum", "quorum or lease; the modes of a comma-separated list run side by side, on one cluster each")
 	storeFlag    = flag.String("store", "", "the store to begin with, external or embedded; default: by the seed")
 	programFlag  = flag.String("program", "", "gausskit binary to test; default: build this tree")
+	previousFlag = flag.String("previous", "", "gausskit binary of an earlier release, which creates the first cluster; the run begins with a rolling upgrade")
 	durationFlag = flag.Duration("duration", 2*time.Minute, "how long to draw scenarios")
 	coverFlag    = flag.Bool("cover", false, "continue after -duration until every scenario has run")
 	pairsFlag    = flag.Bool("pairs", false, "draw from all pairs of an operation and a fault, instead of from the scenarios")

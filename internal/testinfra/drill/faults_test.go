@@ -146,21 +146,52 @@ func (c *cluster) operate(s step, needed func(status) bool, args ...string) {
 	}
 }
 
+// followUp is like operate for a later command of an operation, which the fault may have struck already.
+func (c *cluster) followUp(s step, needed func(status) bool, args ...string) {
+	c.Helper()
+	if c.pending == nil {
+		c.insist(needed, args...)
+		return
+	}
+	c.operate(s, needed, args...)
+}
+
+// maybeLater withholds the pending fault half of the time. It is pending again when release is called, for a later
+// command of the operation.
+func (c *cluster) maybeLater() (release func()) {
+	f := c.pending
+	if f == nil || c.rand.IntN(2) == 0 {
+		return func() {}
+	}
+	c.pending = nil
+	return func() { c.pending = f }
+}
+
+// aim chooses the host that the pending fault will strike, and prepares the fault. That needs a cluster which accepts
+// writes, so an operation that blocks them before its command calls aim first. See [step] for weak.
+func (c *cluster) aim(weak *host) {
+	if c.pending == nil || c.target != nil {
+		return
+	}
+	c.target = c.primary()
+	switch standby := c.others(c.target)[0]; {
+	case c.pending.destroys && weak != nil:
+		c.target = weak
+	case c.rand.IntN(3) == 0:
+		c.target = standby
+	}
+	if c.pending.prepare != nil {
+		c.pending.prepare(c, c.target)
+	}
+}
+
 // disturb runs a command, and injects the pending fault before it or at a random time during it. It
 // returns when the fault has been removed and the command has exited.
 func (c *cluster) disturb(s step) (output string, exitCode int) {
 	c.Helper()
-	f, victim := *c.pending, c.primary()
-	c.pending, c.unchanged = nil, nil
-	switch standby := c.others(victim)[0]; {
-	case f.destroys && s.weak != nil:
-		victim = s.weak
-	case c.rand.IntN(3) == 0:
-		victim = standby
-	}
-	if f.prepare != nil {
-		f.prepare(c, victim)
-	}
+	c.aim(s.weak)
+	f, victim := *c.pending, c.target
+	c.pending, c.target, c.unchanged = nil, nil, nil
 	var heal func()
 	delay := time.Duration(c.rand.Int64N(int64(s.span)))
 	if c.rand.IntN(5) == 0 && f.inject != nil {
@@ -185,11 +216,7 @@ func (c *cluster) disturb(s step) (output string, exitCode int) {
 		c.observe("")
 		heal()
 	}
-	select {
-	case <-exited:
-	case <-time.After(*timeoutFlag):
-		c.Fatalf("%v does not exit", s.cmd)
-	}
+	c.awaitExit(exited, s.cmd.String())
 	out, err := os.ReadFile(c.path("command.log"))
 	c.must(err)
 	c.logf("the command ends with %v: %s", s.cmd.ProcessState, lastLine(string(out)))

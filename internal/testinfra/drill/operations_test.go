@@ -35,8 +35,10 @@ func failover(c *cluster) {
 // schedule schedules a switchover, and cancels it.
 func schedule(c *cluster) {
 	isScheduled := func(s status) bool { return s.Scheduled != nil }
+	release := c.maybeLater()
 	c.operate(step{span: quick}, func(s status) bool { return !isScheduled(s) }, "switchover", "--at", "2h")
-	c.insist(isScheduled, "cancel")
+	release()
+	c.followUp(step{span: quick}, isScheduled, "cancel")
 }
 
 func restart(c *cluster) {
@@ -57,28 +59,38 @@ func isPaused(s status) bool { return s.Pause != nil }
 
 func pause(c *cluster) {
 	c.primaryStays()
+	release := c.maybeLater()
 	c.operate(step{span: quick}, func(s status) bool { return !isPaused(s) }, "pause", "--reason", "drill")
-	c.insist(isPaused, "resume")
+	release()
+	c.followUp(step{span: quick}, isPaused, "resume")
 }
 
 func downtime(c *cluster) {
 	c.primaryStays()
 	h := c.others(c.primary())[0]
 	isDown := func(s status) bool { return s.member(h).Downtime != nil }
+	release := c.maybeLater()
 	c.operate(step{span: quick, weak: h}, func(s status) bool { return !isDown(s) && s.Primary != h.name }, "downtime", h.name, "--reason", "drill")
-	c.insist(isDown, "downtime", h.name, "--end")
+	release()
+	c.followUp(step{span: quick, weak: h}, isDown, "downtime", h.name, "--end")
 }
 
 // approve changes a setting, so that a failover needs the operator's approval.
 func approve(c *cluster) {
+	needsApproval := func(s status) bool { return s.NeedsApproval }
 	c.request("edit-config", "--set", "approve=true")
-	h := c.primary()
-	c.powerOff(h)
+	h, release := c.primary(), c.maybeLater()
+	c.aim(h)
+	reconnect := c.isolate(h)
 	c.awaitAlarm("approval-needed")
-	c.request("approve")
-	c.boot(h)
+	c.operate(step{span: time.Second}, needsApproval, "approve")
+	reconnect()
+	c.await("a healthy cluster", func() error {
+		c.insist(needsApproval, "approve") // the fault may have caused another failover
+		return c.healthy()
+	})
 	c.awaitWrites()
-	c.awaitHealthy()
+	release()
 	c.operate(step{span: quick}, nil, "edit-config", "--set", "approve=false")
 }
 
@@ -87,6 +99,7 @@ func stopAndStart(c *cluster) {
 	primary, disturbed := c.primary(), c.pending != nil
 	weak := c.others(primary)[0] // "start" waits for the primary's data
 	if disturbed && c.rand.IntN(2) == 0 {
+		c.aim(weak)
 		c.request("stop")
 		c.operate(step{span: 3 * time.Second, weak: weak}, nil, "start")
 		return
@@ -128,12 +141,9 @@ func changeParameters(c *cluster) {
 		}
 		c.awaitWrites()
 	}
-	var later *fault
-	if c.rand.IntN(2) == 0 {
-		later, c.pending = c.pending, nil
-	}
+	release := c.maybeLater()
 	apply("80 1", "-p", "max_locks_per_transaction=80", "--add-rule", "host all retired all reject")
-	c.pending = later
+	release()
 	apply("64 0", "--server", "--undo", fmt.Sprint(first))
 }
 

@@ -12,6 +12,8 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+
+	"github.com/gausskit/gausskit/ha"
 )
 
 const operatorFile = "operator.yaml"
@@ -115,7 +117,10 @@ type status struct {
 type memberStatus struct {
 	Name     string
 	Downtime *struct{}
-	Status   struct{ Streaming bool }
+	Status   struct {
+		Running, Streaming bool
+		LSN                ha.LSN
+	}
 }
 
 // alarms returns the codes of the active alarms that fail "status --check".

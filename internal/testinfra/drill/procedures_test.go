@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -36,10 +35,7 @@ func moveStore(c *cluster) {
 	old := store{c: c, embedded: c.store.embedded, process: c.store.process, exited: c.store.exited}
 	oldDir := c.store.dir()
 	c.store.choose(!old.embedded)
-	for _, h := range c.primaryLast() {
-		c.restartManager(h)
-		c.awaitManager(h)
-	}
+	c.restartManagers()
 	c.insist(nil, "resume")
 	c.awaitHealthy()
 	if old.embedded {
@@ -80,7 +76,21 @@ func recoverStore(c *cluster) {
 	}
 	c.observe("")
 	c.store.mayElect()
-	c.request(args...)
+	if c.pending == nil {
+		c.request(args...)
+	} else {
+		c.target = survivor
+		c.disturb(step{cmd: c.command(append(args, "--yes")...), span: 3 * time.Second})
+		c.await("gausskit store recover", func() error {
+			if s, _ := c.status(); s.Cluster != "" {
+				return nil
+			}
+			c.store.mayElect()
+			out, code := c.gausskit(append(args, "--yes")...)
+			c.checkExit("store recover", code, out)
+			return fmt.Errorf("there is no status; the command exits with %d: %s", code, out)
+		})
+	}
 	c.await("a primary, or the advice to force a failover", func() error {
 		out, _ := c.gausskit("status")
 		switch {
@@ -100,15 +110,10 @@ func recoverStore(c *cluster) {
 // replaceHost loses a host for good, removes its member, and adds a member with another name and address. See
 // docs/deploy/store.md#add-and-remove-members.
 func replaceHost(c *cluster) {
-	mixed := c.pending
-	c.pending = nil
-	old, fresh := c.others(nil)[0], c.hosts[slices.IndexFunc(c.hosts, func(h *host) bool { return !h.member })]
+	old, fresh := c.others(nil)[0], c.freeHost()
 	c.powerOff(old)
 	c.survive(old)
 	old.member = false
-	if mixed != nil && !mixed.destroys { // two of the three copies would be gone
-		c.pending = mixed
-	}
 	c.operate(step{span: quick}, func(s status) bool { return s.member(old).Name != "" }, "remove", old.name)
 	c.awaitWrites()
 	fresh.member = true

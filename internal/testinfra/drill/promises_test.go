@@ -188,6 +188,12 @@ func (c *cluster) verify() {
 func (c *cluster) checkData() {
 	c.Helper()
 	defer c.app.pause()()
+	c.compareMembers()
+}
+
+// compareMembers compares all members with what the paused application was told.
+func (c *cluster) compareMembers() {
+	c.Helper()
 	c.checkRows()
 	if c.app.db != nil {
 		var standbys []untidy.Server

@@ -59,9 +59,15 @@ func (r *run) playAll(t *testing.T) {
 	for n, more := 1, true; more; n++ {
 		more = false
 		t.Run(fmt.Sprint("cluster-", n), func(t *testing.T) {
-			c := newCluster(t, r, r.beginsEmbedded())
+			previous := ""
+			if n == 1 {
+				previous = *previousFlag
+			}
+			c := newCluster(t, r, r.beginsEmbedded(), previous)
 			defer c.addResults()
-			more = true
+			if more = true; previous != "" {
+				c.play(scenario{name: "rolling-upgrade", run: rollingUpgrade})
+			}
 			for d, ok := r.draw(c); ok; d, ok = r.draw(c) {
 				c.playCard(d)
 			}
@@ -119,7 +125,7 @@ func (c *cluster) allCards() (deck []card) {
 			deck = append(deck, card{scenario: s})
 		case s.mixes:
 			for _, f := range faults() {
-				if !f.external || s.store != embeddedStore {
+				if s.mixesWith(f) {
 					deck = append(deck, card{s, &f})
 				}
 			}
@@ -138,7 +144,7 @@ func (c *cluster) namedCards(names []string) (deck []card) {
 		}
 		if mixed {
 			i := slices.IndexFunc(all, func(f fault) bool { return f.name == faultName })
-			if i < 0 || !d.mixes {
+			if i < 0 || !d.mixesWith(all[i]) {
 				c.Fatalf("%s: the fault does not exist, or cannot be mixed into this scenario", text)
 			}
 			d.fault = &all[i]
@@ -148,15 +154,15 @@ func (c *cluster) namedCards(names []string) (deck []card) {
 	return deck
 }
 
-// nextFault returns the next fault of a shuffled list that fits the cluster.
-func (r *run) nextFault(c *cluster) *fault {
+// nextFault returns the next fault of a shuffled list that fits the cluster and the scenario.
+func (r *run) nextFault(c *cluster, s scenario) *fault {
 	for {
 		if len(r.faults) == 0 {
 			r.faults = faults()
 			r.rand.Shuffle(len(r.faults), func(i, j int) { r.faults[i], r.faults[j] = r.faults[j], r.faults[i] })
 		}
 		f := r.faults[0]
-		if r.faults = r.faults[1:]; f.fits(c) {
+		if r.faults = r.faults[1:]; f.fits(c) && s.mixesWith(f) {
 			return &f
 		}
 	}
@@ -172,7 +178,7 @@ func (c *cluster) playCard(d card) {
 	c.arrange(d.scenario)
 	c.pending = d.fault
 	if drawn := *playFlag == "" && d.fault == nil; drawn && d.mixes && len(c.members()) > 2 {
-		c.pending = c.session.nextFault(c)
+		c.pending = c.session.nextFault(c, d.scenario)
 	}
 	c.play(d.scenario)
 }
@@ -202,6 +208,9 @@ func (c *cluster) play(s scenario) {
 	}
 	c.logf("=== %s (%d members, primary %s, embedded store %t)", c.playing, len(c.members()), c.primary().name, embedded)
 	s.run(c)
+	if c.pending != nil {
+		c.Fatalf("the scenario has not injected its fault")
+	}
 	c.verify()
 	if c.rand.IntN(4) == 0 {
 		c.store.snapshot()

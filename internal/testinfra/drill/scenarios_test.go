@@ -10,6 +10,8 @@ import (
 	"os"
 	"slices"
 	"syscall"
+
+	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
 )
 
 // victim picks a random member. Half of the time it picks the primary. A fault of a standby must
@@ -76,15 +78,20 @@ func (c *cluster) isolate(h *host) (reconnect func()) {
 	for _, other := range c.others(h) {
 		addresses = append(addresses, other.Addr)
 	}
-	route := func(verb string) {
-		c.store.mayElect()
-		c.logf("%s blackhole routes on %s", verb, h.name)
-		for _, address := range addresses {
-			c.run(h.Command(c.Context(), "ip", "route", verb, "blackhole", address))
-		}
+	c.store.mayElect()
+	c.logf("cut off %s", h.name)
+	for _, address := range addresses {
+		c.run(h.Command(c.Context(), "ip", "route", "replace", "blackhole", address))
 	}
-	route("add")
-	return func() { route("delete") }
+	return func() {
+		c.store.mayElect()
+		c.logf("reconnect %s", h.name)
+		c.reconnect(h.Host)
+	}
+}
+
+func (c *cluster) reconnect(h *hostlab.Host) {
+	c.run(h.Command(c.Context(), "ip", "route", "flush", "type", "blackhole"))
 }
 
 func cutOffPrimary(c *cluster) {
@@ -197,10 +204,8 @@ func overwriteMemberFile(c *cluster) {
 		c.awaitWrites()
 	}
 	c.observe("")
-	select {
-	case <-h.exited:
+	if !h.isRunning() {
 		c.Fatalf("the manager of %s exited after a reload: %v", h.name, h.manager.ProcessState)
-	default:
 	}
 	c.configure(h)
 	c.must(h.manager.Process.Signal(syscall.SIGHUP))
@@ -223,7 +228,7 @@ func (c *cluster) setSynchronous(k int) {
 
 func addMember(c *cluster) {
 	c.primaryStaysInQuorumMode()
-	h := c.hosts[slices.IndexFunc(c.hosts, func(h *host) bool { return !h.member })]
+	h := c.freeHost()
 	h.member = true
 	c.updatePeers(h)
 	c.formatDisk(h)

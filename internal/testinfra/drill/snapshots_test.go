@@ -46,7 +46,7 @@ func restoreHosts(c *cluster, failOver bool) {
 	first, before := c.primary(), c.app.mark()
 	before.db = max(0, before.db-untidy.Mark(len(c.hosts))) // a write of each client may be in progress
 	c.snapshotHosts(c.members()...)
-	current := c.others(first)[0]
+	current := c.others(nil)[0]
 	if failOver {
 		c.powerOff(first)
 		c.survive(first)
@@ -56,8 +56,15 @@ func restoreHosts(c *cluster, failOver bool) {
 	c.awaitHealthy()
 	// A store node recognizes its data as old only after half a minute.
 	c.awaitRows(recordedRows + c.rand.IntN(2)*25*rowsPerSecond)
-	c.powerOffAll()
+	wasPrimary := current == c.primary()
+	if wasPrimary {
+		c.powerOffAll()
+	}
 	resume := c.app.pause()
+	if !wasPrimary {
+		c.compareMembers() // otherwise the last acknowledged writes could be only on the disks that are restored
+		c.powerOffAll()
+	}
 	outage := c.app.mark()
 	resume()
 	restored := c.others(current)
@@ -68,6 +75,11 @@ func restoreHosts(c *cluster, failOver bool) {
 	c.observe("")
 	c.boot(current)
 
+	if !c.store.embedded && !wasPrimary {
+		// etcd shows that the restored members have lost WAL, and one standby cannot prove that it has every write.
+		c.awaitAlarm("less WAL")
+		c.insist(func(s status) bool { return s.Primary == "" }, "failover", "--force", current.name)
+	}
 	if c.followAdvice() {
 		// The operator stops the application, and chooses a side.
 		resume = c.app.pause()

@@ -7,6 +7,8 @@ package drill
 
 import (
 	"context"
+	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -61,23 +63,33 @@ func majorUpgrade(c *cluster) {
 	c.setChecksums(standbys[0], !checksums)
 	c.setChecksums(standbys[1], checksums)
 	c.rewriteHistory()
-	var resume func()
+	var resumePrepared, resumePublished func()
+	c.must(c.withTimeout(func(ctx context.Context) error { return c.app.db.Mirror(ctx, primary.server()) }))
+	c.awaitWrites()
 	c.must(c.withTimeout(func(ctx context.Context) (err error) {
-		resume, err = c.app.db.FinishPrepared(ctx, primary.server())
+		resumePublished, err = c.app.db.SuspendMirror(ctx, primary.server())
 		return err
 	}))
-	defer resume()
+	c.must(c.withTimeout(func(ctx context.Context) (err error) {
+		resumePrepared, err = c.app.db.FinishPrepared(ctx, primary.server())
+		return err
+	}))
 	args := []string{"upgrade", "--to", untidy.Major(e.nextMajor)}
 	c.request(append(args, "--dry-run")...)
+	c.undoUpgrade(args)
 	// Just after the commit, the primary has the only copy of the new version's catalogs.
-	c.operate(step{span: 20 * time.Second, weak: standbys[0]}, nil, append(args, "--reason", "new version")...)
+	c.operate(step{span: 14 * time.Second, weak: standbys[0]}, nil, append(args, "--reason", "new version")...)
 	c.logf("%s", c.run(c.command("upgrade", "--status")))
 	c.checkRelease(e.nextMajor)
 	c.awaitWrites()
 	// PostgreSQL's manual prescribes these statements after pg_upgrade. They must not lose the publisher's backlog.
 	c.query(c.primary(), "ALTER SUBSCRIPTION feed ENABLE")
 	c.query(c.primary(), "ALTER SUBSCRIPTION feed REFRESH PUBLICATION WITH (copy_data = false)")
-	resume()
+	resumePrepared()
+	c.must(c.withTimeout(func(ctx context.Context) error { return c.app.db.ResumeMirror(ctx, c.primary().server()) }))
+	resumePublished()
+	c.awaitRows(2 * rowsPerSecond)
+	c.must(c.withTimeout(func(ctx context.Context) error { return c.app.db.EndMirror(ctx, c.primary().server()) }))
 	c.verify()
 
 	e.programs, e.olderMinor, e.nextMajor = e.nextMajor, e.nextMajor, ""
@@ -89,4 +101,28 @@ func majorUpgrade(c *cluster) {
 	}
 	c.backUp()
 	cutOffPrimary(c)
+}
+
+// undoUpgrade starts a major upgrade, and undoes it as soon as it blocks writes; see
+// docs/operate/upgrade-database.md#undo-an-upgrade-or-recover-from-a-failure.
+func (c *cluster) undoUpgrade(args []string) {
+	primary := c.primary()
+	c.logf("gausskit %s, to be undone", strings.Join(args, " "))
+	exited := c.start(c.command(slices.Concat(args, []string{"--reason", "mistake", "--yes"})...), "undone.log")
+	c.await("the shutdown of the primary's server", func() error {
+		if execute(c.Context(), primary, "SELECT 1") == nil {
+			return errors.New("it is running")
+		}
+		return nil
+	})
+	out, code := c.gausskit("upgrade", "--undo", "--yes")
+	c.logf("gausskit upgrade --undo exits with %d: %s", code, lastLine(out))
+	c.awaitExit(exited, "gausskit upgrade")
+	c.verify()
+	version := c.query(c.primary(), "SHOW server_version")
+	// The command is refused if the upgrade was committed first.
+	upgraded := strings.HasPrefix(version, untidy.Major(c.engine.nextMajor))
+	if upgraded == (code == 0) {
+		c.Fatalf("gausskit upgrade --undo exits with %d, and the primary runs version %s:\n%s", code, version, out)
+	}
 }

@@ -52,6 +52,7 @@ type Database struct {
 	cluster   gate // stops the writes to the cluster
 	feed      gate // stops the writes to the publisher
 	twoPhase  gate // stops new prepared transactions
+	orders    gate // stops the writes to the published tables
 	documents queue
 }
 

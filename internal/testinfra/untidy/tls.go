@@ -13,6 +13,7 @@ import (
 	"crypto/x509/pkix"
 	"encoding/pem"
 	"fmt"
+	"math/big"
 	"net"
 	"os"
 	"os/user"
@@ -23,24 +24,38 @@ import (
 )
 
 // TLS is a certificate authority with one certificate for all servers, and one for each user.
-type TLS struct{ dir string }
+type TLS struct {
+	dir              string
+	addresses, users []string
+	ca               *x509.Certificate
+	caKey            *ecdsa.PrivateKey
+}
 
 // NewTLS writes certificates for the servers' IP addresses and the database users into a directory that
 // the server's user can read. If the test runs as root, the user postgres owns the files.
 func NewTLS(t testing.TB, dir string, addresses []string, users ...string) TLS {
 	t.Helper()
-	c := TLS{dir}
-	ca := &x509.Certificate{Subject: pkix.Name{CommonName: "untidy"}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign}
-	caKey := c.issue(t, "ca", ca, ca, nil)
-	server := &x509.Certificate{Subject: pkix.Name{CommonName: "server"}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}
-	for _, address := range addresses {
+	c := TLS{dir: dir, addresses: addresses, users: users}
+	c.ca = &x509.Certificate{Subject: pkix.Name{CommonName: "untidy"}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign}
+	c.caKey = c.issue(t, "ca", c.ca, c.ca, nil)
+	c.Renew(t)
+	return c
+}
+
+// Renew replaces the certificates and keys of the servers and the users. It returns the serial number of the
+// servers' new certificate.
+func (c TLS) Renew(t testing.TB) *big.Int {
+	t.Helper()
+	server := &x509.Certificate{SerialNumber: big.NewInt(time.Now().UnixNano()), Subject: pkix.Name{CommonName: "server"},
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}
+	for _, address := range c.addresses {
 		server.IPAddresses = append(server.IPAddresses, net.ParseIP(address))
 	}
-	c.issue(t, "server", server, ca, caKey)
-	for _, name := range users {
-		c.issue(t, "user-"+name, &x509.Certificate{Subject: pkix.Name{CommonName: name}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}, ca, caKey)
+	c.issue(t, "server", server, c.ca, c.caKey)
+	for _, name := range c.users {
+		c.issue(t, "user-"+name, &x509.Certificate{Subject: pkix.Name{CommonName: name}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}, c.ca, c.caKey)
 	}
-	return c
+	return server.SerialNumber
 }
 
 // issue writes NAME.crt and NAME.key. Without a signer, the certificate is self-signed.

@@ -113,7 +113,7 @@ func (d *Database) writeCluster(ctx context.Context, conn *pgconn.PgConn, s Serv
 		}
 		return nil
 	}
-	return d.send(ctx, conn, s, addOrder, id, order(id, id%accounts))
+	return d.orders.pass(func() error { return d.send(ctx, conn, s, addOrder, id, order(id, id%accounts)) })
 }
 
 // commits reports whether the transaction manager decides to commit a prepared transaction.

@@ -1,0 +1,123 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package drill
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+)
+
+// restartManagers restarts all managers with new member files, the primary's last.
+func (c *cluster) restartManagers() {
+	for _, h := range c.primaryLast() {
+		c.restartManager(h)
+		c.awaitManager(h)
+	}
+}
+
+// rollingUpgrade follows docs/operate/upgrade-gausskit.md#rolling-upgrade, on a cluster that an earlier release has created.
+func rollingUpgrade(c *cluster) {
+	c.primaryStaysInQuorumMode()
+	for _, h := range c.primaryLast() {
+		h.gausskit = c.program
+		c.run(c.commandOn(h, "member", "--check"))
+		c.restartManager(h)
+		c.awaitManager(h)
+		c.awaitHealthy()
+		if c.store.embedded {
+			c.await("gausskit store status --check", func() error { return c.command("store", "status", "--check").Run() })
+		}
+		c.awaitWrites()
+	}
+}
+
+// changeAddress moves a standby with its disk to another address; see docs/deploy/store.md#add-and-remove-members.
+func changeAddress(c *cluster) {
+	c.primaryStaysInQuorumMode()
+	old, moved := c.others(c.primary())[0], c.freeHost()
+	c.stopManager(old, syscall.SIGTERM)
+	c.powerOff(old)
+	old.identity, moved.identity = moved.identity, old.identity
+	c.logf("move %s from %s to %s", moved.name, old.Addr, moved.Addr)
+	c.store.publish()
+	c.configure(moved)
+	c.boot(moved)
+	c.awaitManager(moved)
+	for _, h := range c.others(moved) {
+		c.restartManager(h)
+		c.awaitManager(h)
+	}
+}
+
+// changeStoreSecret follows docs/deploy/store.md#security.
+func changeStoreSecret(c *cluster) {
+	c.primaryStaysInQuorumMode()
+	c.write(c.path("store-secret"), fmt.Sprint("the secret of the store, number ", c.played), 0o600)
+	c.restartManagers()
+}
+
+// requireCertificates follows docs/deploy/run-a-member.md#require-tls-between-members. The members have their certificates already.
+// The switchover makes all of them connect under the new rule.
+func requireCertificates(c *cluster) {
+	c.primaryStaysInQuorumMode()
+	c.replication = ", clientCert: verify-full"
+	c.restartManagers()
+	c.verify()
+	switchover(c)
+}
+
+// renewCertificates follows docs/deploy/run-a-member.md#renew-certificates-and-secrets.
+func renewCertificates(c *cluster) {
+	c.primaryStays()
+	serial := c.tls.Renew(c)
+	for _, h := range c.members() {
+		c.must(h.manager.Process.Signal(syscall.SIGHUP))
+		c.await("the new certificate on "+h.name, func() error {
+			return c.withTimeout(func(ctx context.Context) error {
+				conn, err := connect(ctx, h, "any")
+				if err != nil {
+					return err
+				}
+				defer conn.Close(ctx)
+				if got := conn.PgConn().Conn().(*tls.Conn).ConnectionState().PeerCertificates[0].SerialNumber; got.Cmp(serial) != 0 {
+					return fmt.Errorf("the serial number is %v, want %v", got, serial)
+				}
+				return nil
+			})
+		})
+	}
+}
+
+// damagePage overwrites a page on one member's disk, and follows docs/operate/verify.md#clear-the-alarm.
+func damagePage(c *cluster) {
+	const table = "untidy.summary" // the workload does not change it
+	h := c.victim()
+	c.query(c.primary(), "VACUUM FREEZE "+table)
+	c.query(c.primary(), "CHECKPOINT")
+	c.checkData() // waits for the replay
+	c.query(h, "CHECKPOINT")
+	c.logf("damage a page of %s on %s", table, h.name)
+	file, err := os.OpenFile(filepath.Join(h.dataDir(), c.query(h, "SELECT pg_relation_filepath('"+table+"')")), os.O_WRONLY, 0)
+	c.must(err)
+	defer file.Close()
+	_, err = file.WriteAt([]byte(strings.Repeat("damaged ", 1024)), 8192)
+	c.must(err)
+
+	if out, code := c.gausskit("verify"); code != exitAlarm || !strings.Contains(out, "summary") {
+		c.Fatalf("gausskit verify exits with %d, want %d and a finding for %s on %s:\n%s", code, exitAlarm, table, h.name, out)
+	}
+	c.awaitAlarm("data-damaged.*" + h.name)
+	if h == c.primary() {
+		c.request("switchover")
+		c.awaitWrites()
+	}
+	c.request("reinit", h.name)
+}

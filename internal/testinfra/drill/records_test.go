@@ -1,0 +1,128 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package drill
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"syscall"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+// restoreStoreWithoutKeys follows docs/troubleshoot/store-recovery.md#restore-etcd-from-a-snapshot while the members are down.
+func (c *cluster) restoreStoreWithoutKeys() {
+	c.store.restore()
+	c.store.start()
+	c.store.mustCtl("del", "--prefix", "/gausskit/orders/state/")
+	c.store.kill()
+}
+
+// loseEverything cuts the power of all members, and replaces etcd with an empty one.
+func (c *cluster) loseEverything() {
+	c.store.kill()
+	c.powerOffAll()
+	c.store.erase()
+	c.store.start()
+}
+
+// loseStoreAndMember follows docs/troubleshoot/store-recovery.md#a-member-is-lost-for-good. One of the survivors has every
+// acknowledged write, so the forced failover must lose none.
+func loseStoreAndMember(c *cluster) {
+	lost := c.others(nil)[0]
+	c.loseEverything()
+	c.formatDisk(lost)
+	survivors := c.others(lost)
+	for _, h := range survivors {
+		c.boot(h)
+	}
+	c.awaitAlarm("store-recovery.*" + lost.name)
+	var best *host
+	c.await("the WAL positions of the survivors", func() error {
+		s, _ := c.status()
+		var most ha.LSN
+		for _, h := range survivors {
+			switch m := s.member(h).Status; {
+			case !m.Running || m.LSN == 0:
+				return fmt.Errorf("%s has not reported a position", h.name)
+			case m.LSN > most:
+				best, most = h, m.LSN
+			}
+		}
+		return nil
+	})
+	c.observe("store-recovery")
+	c.insist(func(s status) bool { return s.Primary == "" }, "failover", "--force", best.name)
+	c.awaitWrites()
+	c.boot(lost)
+}
+
+// createEmptyDatabase follows docs/troubleshoot/store-recovery.md#a-new-host-created-an-empty-database.
+func createEmptyDatabase(c *cluster) {
+	fresh := c.others(nil)[0]
+	c.loseEverything()
+	defer c.app.pause()() // the empty database has no tables
+	c.formatDisk(fresh)
+	archive := c.archive
+	c.createArchive(fmt.Sprint("unused-archive-", c.played)) // a new database refuses the cluster's archive
+	c.configure(fresh)
+	c.archive = archive
+	c.boot(fresh)
+	c.awaitPrimary(fresh)
+	for _, h := range c.others(fresh) {
+		c.boot(h)
+	}
+	c.awaitAlarm("database-replaced")
+	for _, h := range c.others(nil) {
+		c.stopManager(h, syscall.SIGTERM)
+	}
+	c.request("forget", "orders")
+	c.formatDisk(fresh)
+	c.configure(fresh)
+	for _, h := range c.others(fresh) {
+		c.boot(h)
+	}
+	c.await("the members with the original data", func() error {
+		s, _ := c.status()
+		if slices.ContainsFunc(c.others(fresh), func(h *host) bool { return s.member(h).Name == "" }) {
+			return errors.New("not all have reported")
+		}
+		return nil
+	})
+	c.boot(fresh)
+	c.awaitHealthy()
+	c.store.snapshot()
+}
+
+// startOver follows docs/troubleshoot/store-recovery.md#start-over, and keeps the primary's data.
+func startOver(c *cluster) {
+	primary := c.primary()
+	for _, h := range c.primaryLast() {
+		c.stopManager(h, syscall.SIGTERM)
+	}
+	defer c.app.pause()()
+	c.request("forget", "orders")
+	c.boot(primary)
+	c.awaitPrimary(primary)
+	for _, h := range c.others(primary) {
+		c.formatDisk(h)
+		c.boot(h)
+	}
+	c.awaitHealthy()
+	c.store.snapshot()
+}
+
+// awaitPrimary waits until the status shows a member as the primary.
+func (c *cluster) awaitPrimary(h *host) {
+	c.Helper()
+	c.await("the primary "+h.name, func() error {
+		if s, _ := c.status(); s.Primary != h.name {
+			return fmt.Errorf("the primary is %q", s.Primary)
+		}
+		return nil
+	})
+}
