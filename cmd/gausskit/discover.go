@@ -21,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/mysql"
 	"github.com/gausskit/gausskit/ha/topology/opengauss"
 	"github.com/gausskit/gausskit/ha/topology/postgres"
+	"github.com/gausskit/gausskit/ha/topology/recovery"
 	"github.com/gausskit/gausskit/ha/topology/render"
 	"github.com/gausskit/gausskit/internal/plaintext"
 )
@@ -42,7 +43,8 @@ func (p *program) discoverCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "discover ADDRESS...",
 		Short: "Show the topology and problems of any PostgreSQL, openGauss, MySQL or MariaDB cluster",
-		Long: "Find a cluster from the address (host:port) of any member, and show its replication tree and its problems.\n" +
+		Long: "Find a cluster from the address (host:port) of any member, and show its replication tree, its problems,\n" +
+			"and what a failover would do.\n" +
 			"The command changes nothing, and needs no configuration, store or agent. The password comes from\n" +
 			"--password-file, PGPASSWORD or ~/.pgpass, or for MySQL from MYSQL_PWD or ~/.my.cnf. -o also accepts mermaid\n" +
 			"and svg.",
@@ -64,13 +66,23 @@ func (p *program) discoverCommand() *cobra.Command {
 }
 
 func (p *program) discover(ctx context.Context, flags discoverFlags, arguments []string) (err error) {
+	var failover *recovery.Plan // nil if gausskit would not replace the primary
+	text := func(w io.Writer, s topology.Snapshot, problems []topology.Problem) error {
+		err := render.Text(w, s, problems)
+		if err == nil && failover != nil {
+			fmt.Fprintln(w, "\nWith gausskit monitor, and a fence hook unless replication is strictly synchronous:")
+			p.writePrediction(failover)
+		}
+		return err
+	}
 	write := map[string]func(io.Writer, topology.Snapshot, []topology.Problem) error{
-		outputTable: render.Text, "text": render.Text, "mermaid": render.Mermaid, "svg": render.SVG,
+		outputTable: text, "text": text, "mermaid": render.Mermaid, "svg": render.SVG,
 		outputJSON: func(_ io.Writer, s topology.Snapshot, problems []topology.Problem) error {
 			return p.writeJSON(struct {
 				topology.Snapshot
 				Problems []topology.Problem `json:"problems"`
-			}{s, append([]topology.Problem{}, problems...)})
+				Failover *recovery.Plan     `json:"failover,omitempty"`
+			}{s, append([]topology.Problem{}, problems...), failover})
 		},
 	}[p.options.output]
 	if write == nil {
@@ -101,7 +113,12 @@ func (p *program) discover(ctx context.Context, flags discoverFlags, arguments [
 	if err != nil {
 		return errors.Join(err, discoverAdvice(err))
 	}
-	problems := topology.Analyze(snapshot, topology.Thresholds{})
+	operator, _ := collector.Driver(snapshot.Kind).(topology.Operator)
+	preview := recovery.Preview(snapshot, operator)
+	if preview.Recoverable() {
+		failover = new(preview.Rehearse())
+	}
+	problems := append(topology.Analyze(snapshot, topology.Thresholds{}), preview.Forecast()...) // the forecast has only notices
 	if err := write(p.out, snapshot, problems); err != nil {
 		return err
 	}

@@ -105,6 +105,10 @@ func (p *program) operateMonitored(ctx context.Context, client *monitor.Client, 
 	if r.Outcome != recovery.Done {
 		return &codedError{exitFailed, errors.New(operationResult(&r).text)}
 	}
+	if len(r.LeftOut) > 0 {
+		return &codedError{exitFailed, fmt.Errorf("%s is now the primary, but replication to %s could not be set up; gausskit monitor status %s shows the cause",
+			r.Plan.Target, strings.Join(r.LeftOut, ", "), cluster)}
+	}
 	return err
 }
 
@@ -120,6 +124,9 @@ func (p *program) writeRecoveryPlan(w io.Writer, cluster string, plan *recovery.
 	}
 	for _, risk := range plan.Risks {
 		p.wrapped(w, "Risk: ", plain(risk), red)
+	}
+	for _, note := range plan.Notes {
+		p.wrapped(w, "Note: ", plain(note), faint)
 	}
 	if plan.NoLoss {
 		fmt.Fprintln(w, "No acknowledged commit will be lost.")

@@ -139,14 +139,36 @@ func (p *program) writeMonitored(c *monitor.Cluster) error {
 	case c.Running != nil:
 		line("Running", fmt.Sprintf("%s since %s, by %s", c.Running.Plan.Request.Operation, localTime(c.Running.Started), c.Running.Actor), yellow)
 	case strings.HasSuffix(c.Blocked, f.Refusal) && f.Refusal != "":
-	case f.Refusal != "":
-		line("A failover would be refused", f.Refusal, yellow)
-	case f.NoLoss && len(f.Risks) == 0:
-		line("A failover would promote "+f.Target, "no acknowledged commit would be lost", green)
 	default:
-		line("A failover would promote "+f.Target, strings.Join(f.Risks, "; "), yellow)
+		p.writePrediction(f)
 	}
 	return nil
+}
+
+// writePrediction says what a loss of the primary would do. The verdict is the last line.
+func (p *program) writePrediction(f *recovery.Plan) {
+	if f.Refusal != "" {
+		p.wrapped(p.out, "A failover would be refused: ", plain(f.Refusal), yellow)
+		return
+	}
+	for _, note := range f.Notes {
+		p.wrapped(p.out, "Note: ", plain(note), faint)
+	}
+	var facts []string
+	if f.NoLoss && !f.Unfenced {
+		facts = append(facts, "no acknowledged commit would be lost")
+	}
+	if !f.CommitsBlocked {
+		facts = append(facts, "commits would resume")
+	}
+	if len(f.Alternatives) > 0 {
+		facts = append(facts, "if "+strings.Join(f.Alternatives, " or ")+" has received more by then, it is promoted instead")
+	}
+	color := green
+	if len(f.Risks)+len(f.Doubts) > 0 {
+		color = yellow
+	}
+	p.wrapped(p.out, "A failover would promote "+plain(f.Target)+": ", plain(strings.Join(slices.Concat(facts, f.Risks, f.Doubts), "; ")), color)
 }
 
 func describeTraits(t recovery.Traits) string {
@@ -194,6 +216,9 @@ func (p *program) logEntry(start time.Time, e recovery.Entry) string {
 }
 
 func operationResult(r *recovery.Record) cell {
+	if r.Attempts > 1 {
+		return cell{fmt.Sprintf("%s %d times: %s", r.Outcome, r.Attempts, r.Error), red}
+	}
 	if r.Outcome != recovery.Done {
 		return cell{string(r.Outcome) + ": " + r.Error, red}
 	}
@@ -217,6 +242,9 @@ func planTitle(plan *recovery.Plan) string {
 	}
 	if r.Operation.ChangesPrimary() {
 		return strings.TrimSuffix(text+" from "+plan.Primary+" to "+plan.Target, " to ")
+	}
+	if r.Operation == recovery.Repair && r.Member != "" {
+		return text + " the replicas of " + r.Member
 	}
 	return strings.TrimSpace(text + " " + r.Member)
 }

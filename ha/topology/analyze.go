@@ -73,12 +73,12 @@ func (f finding) named(cases ...bool) finding {
 
 // rules returns the analysis rules, most severe first.
 var rules = sync.OnceValue(func() []rule {
-	table := slices.Concat(primaryRules(), replicaRules(), serverRules(), binlogRules())
+	table := slices.Concat(primaryRules(), replicaRules(), serverRules(), binlogRules(), failoverRules())
 	slices.SortStableFunc(table, func(a, b rule) int { return b.severity.Rank() - a.severity.Rank() })
 	return table
 })
 
-// Rules returns the rules that [Analyze] applies.
+// Rules returns the rules that [Analyze] applies, and those of a predicted failover.
 func Rules() []Rule {
 	var all []Rule
 	for _, r := range rules() {

@@ -180,8 +180,14 @@ func TestAnalysis(t *testing.T) {
 		{my(pair, set("a p", func(m *Member) { m.Binlog.WritableAtStart = true })), "p writable-at-start"},
 		{my(star, set("a b", func(m *Member) { m.Binlog.ServerID = 7 })), "p duplicate-server-id"},
 		{my(pair, set("a", func(m *Member) { m.Binlog.Filtered, m.Binlog.Channels, m.Binlog.RetryWindow = true, 2, time.Second })), "a filtered-replica, a several-sources, p short-retry-window"},
+		{my(pair, set("p", func(m *Member) { m.Sources = []Upstream{{Address: "x", State: Stopped}} })), "p leftover-source"},
+		{my(pair, set("p", func(m *Member) { m.Sources = []Upstream{{Address: "a", State: Streaming}} })), ""},
+		{my(pair, set("a", func(m *Member) { m.Hindrance = "its connections are exhausted" })), "a replica-hindered"},
 	}
 	seen := map[string]bool{}
+	for _, code := range []Code{FailoverBlocked, FailoverAtRisk, FailoverBlocksCommits, FailoverUnfenced} {
+		seen[string(code)] = true // package recovery reports and tests these
+	}
 	for i, c := range cases {
 		var got []string
 		for _, p := range Analyze(c.snapshot, Thresholds{}) {

@@ -158,7 +158,11 @@ func (c *collection) assemble() Snapshot {
 	for _, m := range members {
 		c.keepAliases(m, owner)
 	}
+	for _, m := range members {
+		c.chooseUpstream(m, owner)
+	}
 	c.link(members, owner)
+	members = c.findLeaders(members, owner)
 	members = append(members, c.neverSeen(members, owner)...)
 	slices.SortFunc(members, func(a, b *Member) int { return strings.Compare(a.Address, b.Address) })
 	identifyDownstreams(members)

@@ -102,7 +102,11 @@ func (c *Collector) Probe(ctx context.Context, m Member) Member {
 	if d := c.Driver(m.Kind); d != nil {
 		probe = d.Probe
 	}
-	return updated(m, c.probe(ctx, m.Address, probe).ofCluster(m.Kind, m.SystemID))
+	now := updated(m, c.probe(ctx, m.Address, probe).ofCluster(m.Kind, m.SystemID))
+	if now.Binlog != nil && keptChannel(&m, &now) {
+		now.lead()
+	}
+	return now
 }
 
 func (c *Collector) collect(ctx context.Context, run *collection) Snapshot {
@@ -204,6 +208,10 @@ func canonical(m Member, address string) Member {
 		upstream.Address = reportedAddress(upstream.Address, address)
 		m.Upstream = &upstream
 	}
+	m.Sources = slices.Clone(m.Sources)
+	for i := range m.Sources {
+		m.Sources[i].Address = reportedAddress(m.Sources[i].Address, address)
+	}
 	m.Peers = reportedAddresses(m.Peers, address)
 	m.Downstreams = slices.Clone(m.Downstreams)
 	for i := range m.Downstreams {
@@ -240,6 +248,9 @@ func updated(old Member, r result) Member {
 	m.Address, m.Aliases, m.Seen, m.Took = old.Address, old.Aliases, r.start, r.took
 	if m.Role != Primary {
 		m.Parent = old.Parent
+	}
+	if old.Upstream != nil {
+		m.useChannel(func(u Upstream) bool { return sameChannel(u, *old.Upstream) })
 	}
 	if heardNothing(&old, &m) {
 		upstream := *m.Upstream

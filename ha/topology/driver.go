@@ -93,7 +93,7 @@ func Dial(ctx context.Context, address string) (net.Conn, error) {
 	return awaitGreeting(ctx, conn)
 }
 
-// Operation names a method of [Operator] or [Lifecycle].
+// Operation names a method of [Operator], [Lifecycle] or [Guard].
 type Operation string
 
 // The operations.
@@ -108,11 +108,12 @@ const (
 	OpStop        Operation = "stop"
 	OpRejoin      Operation = "rejoin"
 	OpRebuild     Operation = "rebuild"
+	OpGuard       Operation = "guard"
 )
 
 // Operator is a driver that can change replication. Every method is idempotent, so that an
 // interrupted recovery can be resumed, and checks its result before it returns. The Member arguments
-// come unchanged from the snapshot. An unsupported operation returns [errors.ErrUnsupported].
+// come from the snapshot. An unsupported operation returns [errors.ErrUnsupported].
 type Operator interface {
 	Driver
 	// Supports reports whether an operation is available for a member with the driver's configuration.
@@ -173,6 +174,24 @@ type Reconnector interface {
 	// for the connection to be established. The next probe shows the result. The replica keeps what
 	// it has received.
 	Reconnect(ctx context.Context, m Member) error
+}
+
+// Guard is implemented by drivers for databases whose primary forgets, at a restart, to wait for its
+// replicas.
+type Guard interface {
+	// Guard makes a running primary start read-only from now on. It does not affect current writes.
+	Guard(ctx context.Context, m Member) error
+}
+
+// Salvager is implemented by drivers for databases whose replicas pass on only what they have
+// applied. Both methods need a detached replica, and leave its settings as the snapshot has them.
+type Salvager interface {
+	// ApplyReceived makes a replica apply everything that it has received, without any configured
+	// delay. If the replica's clients block that with a lock, or leave no connection for other
+	// replicas, it disconnects them.
+	ApplyReceived(ctx context.Context, m Member) error
+	// DiscardReceived drops the changes that a replica has received but not applied.
+	DiscardReceived(ctx context.Context, m Member) error
 }
 
 // ErrNeedsRebuild means that a member cannot follow a parent without a full copy.

@@ -204,13 +204,31 @@ func (s GTIDSet) Floor() GTIDSet {
 // WrittenBy reports whether all transactions of s originated on one server, which is given by its
 // server_uuid or, for MariaDB, its server_id.
 func (s GTIDSet) WrittenBy(server string) bool {
-	return !slices.ContainsFunc(s.ranges, func(r gtidRange) bool {
-		origin, _, _ := strings.Cut(r.source, ":")
-		if r.mariaDB() {
-			_, origin, _ = strings.Cut(r.source, "-")
-		}
-		return origin != server
-	})
+	return s.Without(server).Empty()
+}
+
+// Origins returns the servers on which the transactions of s originated, in the form that
+// [GTIDSet.WrittenBy] takes.
+func (s GTIDSet) Origins() []string {
+	var origins []string
+	for _, r := range s.ranges {
+		origins = append(origins, r.origin())
+	}
+	slices.Sort(origins)
+	return slices.Compact(origins)
+}
+
+// Without returns the transactions of s that did not originate on the given server.
+func (s GTIDSet) Without(server string) GTIDSet {
+	return GTIDSet{slices.DeleteFunc(slices.Clone(s.ranges), func(r gtidRange) bool { return r.origin() == server })}
+}
+
+func (r gtidRange) origin() string {
+	origin, _, _ := strings.Cut(r.source, ":")
+	if r.mariaDB() {
+		_, origin, _ = strings.Cut(r.source, "-")
+	}
+	return origin
 }
 
 // Lacks returns how many transactions in the other set are missing from s. For MariaDB, the result

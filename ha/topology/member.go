@@ -99,6 +99,10 @@ type Member struct {
 
 	Upstream    *Upstream    `json:"upstream,omitempty"` // nil on a primary
 	Downstreams []Downstream `json:"downstreams,omitempty"`
+	// Sources lists the replication channels of a MySQL or MariaDB replica that has several, of
+	// which Upstream is the one within the cluster. On a primary, it lists the channels that the
+	// server still has: a link from a read-only co-primary, or a leftover.
+	Sources []Upstream `json:"sources,omitempty"`
 	// Peers are the addresses of other members that are listed in the server's configuration or in
 	// its group.
 	Peers   []string `json:"peers,omitempty"`
@@ -107,7 +111,11 @@ type Member struct {
 	Binlog  *Binlog  `json:"binlog,omitempty"` // MySQL and MariaDB only
 	Slots   []Slot   `json:"slots,omitempty"`
 	Archive *Archive `json:"archive,omitempty"` // nil if archiving is off
+	Events  *Events  `json:"events,omitempty"`  // nil unless the server runs scheduled events
 
+	// Hindrance is a passing condition that would delay or prevent the promotion of a replica, as a
+	// clause such as "its connections are exhausted".
+	Hindrance string `json:"hindrance,omitempty"`
 	// NeedsRebuild is set if the server cannot replicate until it gets a new copy of the data. It
 	// holds the reason that the server reports.
 	NeedsRebuild string `json:"needs_rebuild,omitempty"`
@@ -116,6 +124,8 @@ type Member struct {
 	// MissingRights lists SQL statements that would grant the monitoring user the privileges that
 	// it lacks.
 	MissingRights []string `json:"missing_rights,omitempty"`
+	// MissingRecoveryRights is like MissingRights, for the privileges that only a recovery needs.
+	MissingRecoveryRights []string `json:"missing_recovery_rights,omitempty"`
 }
 
 // Up reports whether the last probe succeeded.
@@ -150,6 +160,7 @@ const (
 type Upstream struct {
 	Address  string    `json:"address,omitempty"` // host:port that the replica connects to; empty if unknown
 	ID       string    `json:"id,omitempty"`      // the upstream's Member.ID, if the replica knows it
+	Channel  string    `json:"channel,omitempty"` // MySQL and MariaDB: the name of the channel
 	State    LinkState `json:"state,omitempty"`
 	Error    string    `json:"error,omitempty"` // the receiver's last error
 	Applying bool      `json:"applying"`
@@ -215,6 +226,9 @@ type Sync struct {
 	// Gaps lists the settings that allow a commit to return before the required number of replicas
 	// have it.
 	Gaps []string `json:"gaps,omitempty"`
+	// Waits reports that a commit waits indefinitely for its acknowledgements. It is needed only if
+	// there are Gaps, because strict replication always waits.
+	Waits bool `json:"waits,omitempty"`
 }
 
 // Strict reports whether every acknowledged commit is on at least the required number of replicas.
@@ -264,13 +278,44 @@ type Binlog struct {
 	Filtered    bool   `json:"filtered,omitempty"`  // replication filters are set
 	File        string `json:"file,omitempty"`
 	Offset      uint64 `json:"offset,omitempty"`
-	// Channels is the number of replication sources. If there are several, Member.Upstream
-	// describes the first one.
+	// Channels is the number of replication sources. If there are several, see Member.Sources.
 	Channels int `json:"channels,omitempty"`
 	// RetryWindow is how long a receiver tries to reconnect before it gives up; 0 if unknown.
 	RetryWindow time.Duration `json:"retry_window_ns,omitempty"`
 	// WritableAtStart reports that the server would accept writes after a restart.
 	WritableAtStart bool `json:"writable_at_start,omitempty"`
+	// ReadOnlyAtStart reports that the server would reject writes after a restart. If neither this
+	// nor WritableAtStart is set, the server does not reveal how it would start.
+	ReadOnlyAtStart bool `json:"read_only_at_start,omitempty"`
+	// CanPersist reports that the account may store a setting for the next start without applying it.
+	CanPersist bool `json:"can_persist,omitempty"`
+	// NoSemiSync reports that the server lacks the plugin that makes a primary wait for replicas.
+	NoSemiSync bool `json:"no_semi_sync,omitempty"`
+	// TLS holds the options of the replica's channel. A server without a channel reports none, and
+	// the caller of [Operator.Follow] may fill them in for the new channel.
+	TLS ChannelTLS `json:"tls,omitzero"`
+}
+
+// ChannelTLS holds the TLS options of a MySQL or MariaDB channel. Paths refer to the replica's host.
+type ChannelTLS struct {
+	Enabled  bool   `json:"enabled,omitempty"`
+	Verify   bool   `json:"verify,omitempty"` // the replica checks the source's host name
+	CA       string `json:"ca,omitempty"`
+	CAPath   string `json:"ca_path,omitempty"`
+	Cert     string `json:"cert,omitempty"`
+	Key      string `json:"key,omitempty"`
+	CRL      string `json:"crl,omitempty"`
+	CRLPath  string `json:"crl_path,omitempty"`
+	Cipher   string `json:"cipher,omitempty"`
+	Versions string `json:"versions,omitempty"`
+}
+
+// Events describes the enabled scheduled events of a MySQL or MariaDB server.
+type Events struct {
+	Names []string `json:"names,omitempty"` // the first few that the account may see, as schema.name
+	// Unfenced reports that the events would continue to write after [Operator.Fence], because the
+	// account may not stop the scheduler.
+	Unfenced bool `json:"unfenced,omitempty"`
 }
 
 // Slot is a replication slot.

@@ -63,6 +63,7 @@ const (
 	DivergedHistory         Code = "diverged-history"
 	LogPurged               Code = "log-purged"
 	NeedsRebuild            Code = "needs-rebuild"
+	ReplicaHindered         Code = "replica-hindered"
 )
 
 // Problems of any member.
@@ -94,6 +95,16 @@ const (
 	FilteredReplica   Code = "filtered-replica"
 	SeveralSources    Code = "several-sources"
 	ShortRetryWindow  Code = "short-retry-window"
+	LeftoverSource    Code = "leftover-source"
+)
+
+// Problems of the failover that would follow the loss of a running primary. Package recovery reports
+// them, because they depend on the recovery settings.
+const (
+	FailoverBlocked       Code = "failover-blocked"
+	FailoverAtRisk        Code = "failover-at-risk"
+	FailoverBlocksCommits Code = "failover-blocks-commits"
+	FailoverUnfenced      Code = "failover-unfenced"
 )
 
 // Problem is one finding of the analysis.

@@ -33,9 +33,12 @@ func binlogRules() []rule {
 		{FilteredReplica, Notice, "A replica has replication filters, so it holds only part of the data.",
 			"Remove the filters and rebuild it if it should be a candidate for promotion.",
 			"", filteredReplica},
-		{SeveralSources, Notice, "A replica has more than one source. Only the first is analyzed.",
-			"Repoint this replica yourself after a failover; recovery does not change it.",
+		{SeveralSources, Notice, "A replica has more than one source. Only the channel within the cluster is analyzed and changed.",
+			"Remove the other channels with RESET REPLICA ALL FOR CHANNEL if it should be a candidate for promotion.",
 			"", severalSources},
+		{LeftoverSource, Notice, "The primary has a replication channel that does not come from a co-primary.",
+			"Remove it with RESET REPLICA ALL. A restart would start it.",
+			"", leftoverSource},
 		{ShortRetryWindow, Notice, "Replicas stop reconnecting after less than an hour without their source.",
 			"Raise SOURCE_RETRY_COUNT with CHANGE REPLICATION SOURCE on each of them.",
 			"", shortRetryWindow},
@@ -136,8 +139,16 @@ func filteredReplica(n *node) finding {
 	return found("The replica filters what it applies or logs.")
 }
 
+func leftoverSource(n *node) finding {
+	i := slices.IndexFunc(n.Sources, func(u Upstream) bool { return !n.comesFromChild(u) })
+	if !n.mainUp() || i < 0 {
+		return finding{}
+	}
+	return found("The primary has a channel from %s, which is %s.", n.Sources[i].Address, n.Sources[i].State)
+}
+
 func severalSources(n *node) finding {
-	if !n.Up() || n.Binlog == nil || n.Binlog.Channels < 2 {
+	if !n.linked() || n.Binlog == nil || n.Binlog.Channels < 2 {
 		return finding{}
 	}
 	return found("The replica has %d sources.", n.Binlog.Channels)

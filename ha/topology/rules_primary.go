@@ -95,7 +95,7 @@ func deadPrimary(n *node) finding {
 	if !n.mainDown() || !n.lostByChildren() || n.up < len(n.children) {
 		return finding{}
 	}
-	return found("The primary is down%s, and its %s lost it.", detail(n.Error), replicasHave(n.up)).with(n.children...).named(n.ring)
+	return found("The primary is down%s, and its %s lost it.", detail(n.Error), replicasHave(n.up)).with(n.children...).named(n.inRing())
 }
 
 func deadPrimaryAndSomeReplicas(n *node) finding {
@@ -103,7 +103,7 @@ func deadPrimaryAndSomeReplicas(n *node) finding {
 		return finding{}
 	}
 	return found("The primary is down%s, %d of %s cannot be probed, and the others do not receive from it.",
-		detail(n.Error), len(n.children)-n.up, count(len(n.children), "replica")).with(n.children...).named(n.ring)
+		detail(n.Error), len(n.children)-n.up, count(len(n.children), "replica")).with(n.children...).named(n.inRing())
 }
 
 func deadPrimaryAndReplicas(n *node) finding {
@@ -124,7 +124,7 @@ func unreachablePrimary(n *node) finding {
 	if !n.mainDown() || n.up == 0 || n.lostByChildren() {
 		return finding{}
 	}
-	return n.unconfirmed().named(n.ring, n.childrenLag())
+	return n.unconfirmed().named(n.inRing(), n.childrenLag())
 }
 
 func (n *node) unconfirmed() finding {
@@ -259,7 +259,7 @@ func noReplicaReplicating(n *node) finding {
 		return finding{}
 	}
 	single, allUp := len(n.children) == 1, n.up == len(n.children)
-	return found("The primary has %s, and none is replicating.", count(len(n.children), "replica")).with(n.children...).named(n.ring, single && allUp, single, allUp)
+	return found("The primary has %s, and none is replicating.", count(len(n.children), "replica")).with(n.children...).named(n.inRing(), single && allUp, single, allUp)
 }
 
 func noReplicas(n *node) finding {

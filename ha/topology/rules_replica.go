@@ -47,6 +47,9 @@ func replicaRules() []rule {
 		{WritableReplica, Warning, "A replica accepts writes.",
 			"Make it read-only, or a write to it will make it diverge.",
 			"", writableReplica},
+		{ReplicaHindered, Notice, "A lock or a lack of connections would hinder the promotion of a replica.",
+			"End the backup or the session that holds the lock, or raise max_connections. Until then, a failover prefers another replica.",
+			"", replicaHindered},
 	}
 }
 
@@ -135,6 +138,9 @@ func errantTransactions(n *node) finding {
 		return finding{}
 	}
 	if order := n.comparedWithMain(n.Applied); order != Ahead && order != Diverged {
+		return finding{}
+	}
+	if len(n.Sources) > 1 { // its other sources explain the difference
 		return finding{}
 	}
 	main := n.tree.main
@@ -234,6 +240,13 @@ func replicaLagging(n *node) finding {
 		return found("The replica is %s behind.", behind)
 	}
 	return found("The replica is %s and %s behind.", behind, n.Upstream.Lag.Round(time.Second/10))
+}
+
+func replicaHindered(n *node) finding {
+	if !n.linked() || n.Hindrance == "" {
+		return finding{}
+	}
+	return found("The replica cannot take over at once: %s.", n.Hindrance)
 }
 
 func writableReplica(n *node) finding {

@@ -50,6 +50,7 @@ type cluster struct {
 	traits     map[string]recovery.Traits // cache of the configured and edited traits
 	evidence   recovery.Evidence
 	problems   []topology.Problem
+	forecast   forecast
 	reported   []topology.Problem // the problems that were last logged
 	failure    string             // why discovery fails
 	duplicate  string             // error message if a member also belongs to another cluster
@@ -120,6 +121,7 @@ func (c *cluster) input(now time.Time) recovery.Cluster {
 		Policy: recovery.Policy{
 			Automatic: c.recovers(), Hooks: c.moments, SameZone: r.SameZone || c.settings.SameZone,
 			AllowUnfenced: r.AllowUnfenced || c.settings.AllowUnfenced, Rebuild: r.Rebuild || c.settings.Rebuild,
+			MaxLoss: c.maxLoss(),
 		},
 	}
 }
@@ -267,7 +269,7 @@ func (c *cluster) accept(t *term, edits, number int, now topology.Snapshot, err 
 		}
 	}
 	c.evidence = c.evidence.Observe(c.rec.State.Primary, before, now)
-	if c.problems = problems; current {
+	if c.problems = c.withForecast(problems); current {
 		c.report(t)
 	}
 	return current

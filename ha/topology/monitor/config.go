@@ -77,6 +77,8 @@ type ClusterSettings struct {
 	AllowUnfenced bool `json:"allowUnfenced,omitempty"`
 	// Rebuild sets recovery.rebuild for this cluster.
 	Rebuild bool `json:"rebuild,omitempty"`
+	// MaxLoss overrides the limits of recovery.maxLoss for this cluster.
+	MaxLoss recovery.LossLimit `json:"maxLoss,omitzero"`
 	// Hooks replaces all of the top-level hooks for this cluster.
 	Hooks *recovery.Hooks `json:"hooks,omitempty"`
 }
@@ -136,6 +138,8 @@ type Recovery struct {
 	// AllowUnfenced allows a failover from an asynchronous primary that cannot be fenced. Two
 	// primaries may then accept writes. Default false.
 	AllowUnfenced bool `json:"allowUnfenced,omitempty"`
+	// MaxLoss bounds the known loss that a failover accepts unless it is forced.
+	MaxLoss recovery.LossLimit `json:"maxLoss,omitzero"`
 	// ManualRejoin leaves a returning old primary fenced, instead of rejoining it. Default false.
 	ManualRejoin bool `json:"manualRejoin,omitempty"`
 	// Rebuild allows the monitor to replace a rejoining member's data with a fresh copy, provided
@@ -205,6 +209,7 @@ func (s *Settings) Validate() error {
 			k.add(cmp.Or(seeds[seed], c.Name) != c.Name, key+".seeds", "%s also belongs to cluster %s", seed, seeds[seed])
 			seeds[seed] = c.Name
 		}
+		k.lossLimit(key+".maxLoss", c.MaxLoss)
 		if c.Hooks != nil {
 			k.hooks(key+".hooks", c.Hooks)
 		}
@@ -227,6 +232,7 @@ func (s *Settings) Validate() error {
 	}
 	k.add(s.Poll.Parallel < 0, "poll.parallel", "must not be negative")
 	k.durations(s)
+	k.lossLimit("recovery.maxLoss", s.Recovery.MaxLoss)
 	slices.SortStableFunc(k.errs, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
 	return errors.Join(k.errs...)
 }
@@ -242,6 +248,11 @@ func (k *checker) durations(s *Settings) {
 		k.add(d != 0 && d < shortest, key, "%v: want at least %v", d, shortest)
 	}
 	k.add(s.Lease != 0 && s.Lease < time.Second, "lease", "%v: want at least 1s", s.Lease)
+}
+
+func (k *checker) lossLimit(key string, l recovery.LossLimit) {
+	k.add(l.Transactions < 0, key+".transactions", "must not be negative")
+	k.add(l.Time < 0, key+".time", "must not be negative")
 }
 
 func (k *checker) seeds(key string, seeds []string) {

@@ -130,7 +130,7 @@ func (c *cluster) begin(t *term, input recovery.Cluster, r recovery.Record) stri
 	if i := slices.IndexFunc(c.problems, func(p topology.Problem) bool { return p.Member == failed && reportsDeath(p) }); i >= 0 {
 		j.Problem = c.problems[i]
 	}
-	if c.launch(t, j) && !routine(&r) {
+	if c.launch(t, j) && !routine(&r) && !c.rec.repeats(&r) {
 		c.audit(r.Actor, string(r.Plan.Request.Operation), r.Plan.Request.Member, "started %s", title(&r))
 	}
 	return r.ID
@@ -150,6 +150,8 @@ func title(r *recovery.Record) string {
 	switch {
 	case request.Operation.ChangesPrimary():
 		text += " from " + r.Plan.Primary
+	case request.Operation == recovery.Repair && request.Member != "":
+		text += " of the replicas of " + request.Member
 	case request.Member != "":
 		text += " of " + request.Member
 	}
@@ -264,9 +266,11 @@ func (c *cluster) conclude(j *recovery.Job) {
 	} else if failed := slices.IndexFunc(j.Log, func(e recovery.Entry) bool { return e.Error != "" }); failed >= 0 {
 		text += fmt.Sprintf("; could not %s: %s", j.Log[failed].Text, j.Log[failed].Error)
 	}
-	c.audit(j.Actor, string(request.Operation), request.Member, "%s", text)
-	c.queue(keyHistory, c.rec.Jobs%maxHistory, j.Record)
-	c.rec.Jobs++
+	if c.remember(j.Record) {
+		c.audit(j.Actor, string(request.Operation), request.Member, "%s", text)
+	} else {
+		c.log.Info(text)
+	}
 }
 
 // coolDown returns how long to wait before the job's operation may run automatically again. The

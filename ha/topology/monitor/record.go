@@ -6,6 +6,7 @@ package monitor
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -46,6 +47,40 @@ type record struct {
 
 	Events uint64 `json:"events,omitempty"` // the number of audit entries ever written
 	Jobs   uint64 `json:"jobs,omitempty"`
+	// Streaks holds the automatic operations whose last attempt failed, by cool-down key.
+	Streaks map[string]streak `json:"streaks,omitempty"`
+}
+
+// streak is a series of failed attempts that share one entry of the history.
+type streak struct {
+	Job      uint64 `json:"job"` // the value of record.Jobs when the entry was created
+	Attempts int    `json:"attempts"`
+}
+
+// repeats reports whether an operation is a further automatic attempt after a failure that is still
+// in the history. Attempts to change the primary are always recorded separately.
+func (r *record) repeats(operation *recovery.Record) bool {
+	s, ok := r.Streaks[coolDownKey(operation.Plan.Request)]
+	return ok && operation.Automatic && r.Jobs-s.Job < maxHistory
+}
+
+// remember adds a finished operation to the history, and reports whether it needed a new entry. The
+// caller holds c.mu.
+func (c *cluster) remember(r recovery.Record) (added bool) {
+	key, entry := coolDownKey(r.Plan.Request), streak{Job: c.rec.Jobs}
+	retried := r.Automatic && r.Outcome == recovery.Failed && !r.Plan.Request.Operation.ChangesPrimary()
+	if added = !retried || !c.rec.repeats(&r); added {
+		c.rec.Jobs++
+	} else {
+		entry = c.rec.Streaks[key]
+		r.Attempts = entry.Attempts + 1
+	}
+	maps.DeleteFunc(c.rec.Streaks, func(other string, s streak) bool { return other == key || c.rec.Jobs-s.Job >= maxHistory })
+	if retried {
+		put(&c.rec.Streaks, key, streak{entry.Job, entry.Attempts + 1})
+	}
+	c.queue(keyHistory, entry.Job%maxHistory, r)
+	return added
 }
 
 // inDowntime reports whether the member is currently in downtime. An empty member name refers to

@@ -18,9 +18,10 @@ import (
 // servers is a driver that simulates servers in memory. It lets tests control exactly when a
 // failure occurs; postgres_test.go checks the same code against real servers.
 type servers struct {
-	mu    sync.Mutex
-	all   map[string]*server
-	calls []string
+	mu     sync.Mutex
+	all    map[string]*server
+	calls  []string
+	binlog *topology.Binlog // makes the servers resemble MySQL
 	// before is an optional hook that runs before each operation. The mutex is not held during the
 	// call.
 	before func(ctx context.Context, call string) error
@@ -100,7 +101,7 @@ func (d *servers) read(address string) (topology.Member, topology.Failure) {
 		return topology.Member{}, topology.Refused
 	}
 	m := topology.Member{
-		ID: address, SystemID: s.cluster, Name: address, Kind: topology.PostgreSQL, Version: "15.1", Started: time.Unix(1, 0),
+		ID: address, SystemID: s.cluster, Name: address, Kind: topology.PostgreSQL, Version: "15.1", Started: time.Unix(1, 0), Binlog: d.binlog,
 		Role: topology.Primary, Writable: !s.fenced, Received: s.position, Applied: s.position, Sync: topology.Sync{Required: s.required},
 	}
 	if s.parent != "" {

@@ -188,8 +188,9 @@ func TestCoPrimariesAndSeveralSources(t *testing.T) {
 		second := fmt.Sprintf("CHANGE REPLICATION SOURCE TO SOURCE_HOST='127.0.0.1', SOURCE_PORT=%d, SOURCE_USER='repl' FOR CHANNEL 'x'", b.Servers[1].Port)
 		b.Servers[2].Exec(second)
 		b.expect("several-sources@2")
-		if _, err := b.driver.Detach(b.ctx, b.member(2)); !errors.Is(err, errors.ErrUnsupported) || b.driver.Supports(topology.OpFollow, b.member(2)) {
-			b.t.Errorf("detaching a replica with two sources: %v", err)
+		err := b.driver.Promote(b.ctx, b.member(2), topology.Promotion{})
+		if !errors.Is(err, errors.ErrUnsupported) || b.driver.Supports(topology.OpPromote, b.member(2)) {
+			b.t.Errorf("promoting a replica with two sources: %v", err)
 		}
 	})
 }

@@ -4,12 +4,13 @@
 // Package mysql is the topology driver for MySQL 5.7 and later, and for MariaDB.
 //
 // It reads asynchronous and semi-synchronous replication, and recognizes Group Replication and
-// Galera. It changes only servers that use GTIDs, have at most one source and belong to no group.
+// Galera. It changes only servers that use GTIDs and belong to no group.
 // All operations use SQL, except for starting a server and rebuilding one without the clone plugin.
 // docs/monitor/mysql.md lists the required privileges and settings.
 package mysql
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -40,7 +41,8 @@ type Config struct {
 	RebuildCommand []string
 }
 
-// Driver implements [topology.Lifecycle] and [topology.Reconnector].
+// Driver implements [topology.Lifecycle], [topology.Reconnector], [topology.Guard] and
+// [topology.Salvager].
 type Driver struct {
 	config Config
 	probes sync.WaitGroup
@@ -53,6 +55,8 @@ type Driver struct {
 var (
 	_ topology.Lifecycle   = (*Driver)(nil)
 	_ topology.Reconnector = (*Driver)(nil)
+	_ topology.Guard       = (*Driver)(nil)
+	_ topology.Salvager    = (*Driver)(nil)
 )
 
 // server is what the driver keeps about an address between calls.
@@ -67,6 +71,8 @@ type server struct {
 
 const (
 	maxIdleSessions = 2
+	// fullPatience is how long to wait for a session on a server whose connections are exhausted.
+	fullPatience = 300 * time.Millisecond
 	// idleTimeout is how long sessions stay open after their address was last probed.
 	idleTimeout = 5 * time.Minute
 )
@@ -119,20 +125,11 @@ func (d *Driver) withServer(address string, f func(*server)) {
 // session, so f must be idempotent.
 func (d *Driver) use(ctx context.Context, address string, f func(*session) error) error {
 	for {
-		var s *session
-		d.withServer(address, func(srv *server) {
-			if n := len(srv.idle); n > 0 {
-				s, srv.idle = srv.idle[n-1], srv.idle[:n-1]
-			}
-		})
-		reused := s != nil
-		if !reused {
-			var err error
-			if s, err = d.connect(ctx, address); err != nil {
-				return err
-			}
+		s, reused, err := d.acquire(ctx, address)
+		if err != nil {
+			return err
 		}
-		err := f(s)
+		err = f(s)
 		// A session keeps the global privileges that it started with, so a GRANT takes effect only in a
 		// new session.
 		broken := s.broken || isDenied(err)
@@ -142,6 +139,27 @@ func (d *Driver) use(ctx context.Context, address string, f func(*session) error
 			return err
 		}
 	}
+}
+
+// acquire returns an idle or a new session. If the server has no connection left, it waits briefly for
+// another call to release one.
+func (d *Driver) acquire(ctx context.Context, address string) (s *session, reused bool, err error) {
+	deadline := time.Now().Add(fullPatience)
+	interrupted := poll(ctx, func() (bool, error) {
+		d.withServer(address, func(srv *server) {
+			if n := len(srv.idle); n > 0 {
+				s, srv.idle = srv.idle[n-1], srv.idle[:n-1]
+			}
+		})
+		if reused = s != nil; reused {
+			err = nil
+		} else if err == nil || time.Now().After(deadline) { // further attempts would only add to the server's load
+			s, err = d.connect(ctx, address)
+			return code(err) != codeTooManyConnections || time.Now().After(deadline), nil
+		}
+		return reused, nil
+	})
+	return s, reused, cmp.Or(err, interrupted)
 }
 
 // release keeps a session for later calls or closes it.

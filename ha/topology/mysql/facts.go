@@ -19,6 +19,9 @@ type slowFacts struct {
 	noProcess       bool // the account sees only its own sessions
 	noBinlogMonitor bool
 	writableAtStart bool
+	readOnlyAtStart bool
+	privileges      []string          // the account's global privileges; nil if unknown
+	events          []string          // the enabled events that the account may see
 	purged          *topology.GTIDSet // MariaDB only; nil if unknown
 }
 
@@ -41,6 +44,12 @@ func (d *Driver) slowFacts(ctx context.Context, s *session, r *reading) (slowFac
 			return f, err
 		}
 		if err := f.readStartup(ctx, s); err != nil {
+			return f, err
+		}
+		if err := f.readPrivileges(ctx, s); err != nil {
+			return f, err
+		}
+		if err := f.readEvents(ctx, s, r); err != nil {
 			return f, err
 		}
 		// While commits are blocked, each attempt would leave a hung thread on the server.
@@ -81,9 +90,11 @@ func (f *slowFacts) readStartup(ctx context.Context, s *session) error {
 	case s.broken:
 		return err
 	case r.on("persisted"):
-		f.writableAtStart = false
-	case r != nil && r["origin"] != "DYNAMIC" && r["origin"] != "SQL" && !r.on("value"):
-		f.writableAtStart = true
+		f.writableAtStart, f.readOnlyAtStart = false, true
+	case r != nil && r["origin"] != "DYNAMIC" && r["origin"] != "SQL":
+		f.writableAtStart, f.readOnlyAtStart = !r.on("value"), r.on("value")
+	case !s.mariaDB: // a persisted value may have been removed
+		f.readOnlyAtStart = false
 	}
 	return nil
 }

@@ -20,16 +20,16 @@ import (
 // returns [topology.ErrNeedsRebuild] and leaves the replication link unchanged if m has transactions
 // that parent will never get, or if m needs transactions that parent has purged. A replica's own
 // errant transactions do not cause this error, because the replica was already replicating despite
-// them.
+// them. A replica whose applier had already failed is attached so that it receives transactions.
 func (d *Driver) Follow(ctx context.Context, m, parent topology.Member) error {
 	return d.operate(ctx, "repoint", m, func(o *operation) error {
 		return d.inspect(ctx, parent, func(source *operation) error {
-			return o.follow(ctx, source, m.Sync.Required > 0 || parent.Sync.Required > 0)
+			return o.follow(ctx, m, source, m.Sync.Required > 0 || parent.Sync.Required > 0)
 		})
 	})
 }
 
-func (o *operation) follow(ctx context.Context, source *operation, semiSync bool) error {
+func (o *operation) follow(ctx context.Context, m topology.Member, source *operation, semiSync bool) error {
 	if o.variables["server_id"] == source.variables["server_id"] {
 		return fmt.Errorf("%s has the same server_id", source.address)
 	}
@@ -41,12 +41,13 @@ func (o *operation) follow(ctx context.Context, source *operation, semiSync bool
 		return err
 	}
 	c := o.channel()
+	broken := m.Upstream != nil && m.Upstream.ApplyError != ""
 	switch {
 	case c == nil:
 		if err := o.demote(ctx, source, semiSync); err != nil {
 			return err
 		}
-		if err := o.createChannel(ctx, source, account); err != nil {
+		if err := o.createChannel(ctx, m, source, account); err != nil {
 			return err
 		}
 	case o.streamsFrom(source):
@@ -54,7 +55,7 @@ func (o *operation) follow(ctx context.Context, source *operation, semiSync bool
 			return nil
 		}
 	default:
-		if err := o.repoint(ctx, source); err != nil {
+		if err := o.repoint(ctx, source, broken); err != nil {
 			return err
 		}
 		// An earlier attempt may have created this channel with the wrong password.
@@ -64,26 +65,26 @@ func (o *operation) follow(ctx context.Context, source *operation, semiSync bool
 			}
 		}
 	}
-	err = o.startStreaming(ctx, source)
+	err = o.startStreaming(ctx, source, broken)
 	if o.channel().number("last_io_errno") == codeInsecureLogin {
 		// The old source accepted this login only because it had the password in its cache.
 		if err = o.secureLogin(ctx, source); err == nil {
-			err = o.startStreaming(ctx, source)
+			err = o.startStreaming(ctx, source, broken)
 		}
 	}
 	if cause := cmp.Or(threadError(o.channel(), "io"), threadError(o.channel(), "sql")); err != nil && cause != "" {
 		return fmt.Errorf("%w: %s", err, cause)
 	}
-	return err
+	return errors.Join(err, o.reviveOthers(ctx, m))
 }
 
-func (o *operation) startStreaming(ctx context.Context, source *operation) error {
+func (o *operation) startStreaming(ctx context.Context, source *operation, broken bool) error {
 	if err := o.onChannel(ctx, "START REPLICA"); err != nil {
 		return err
 	}
 	return o.await(ctx, func() (bool, error) {
 		c := o.channel()
-		if !receiverRuns(c) || !applierRuns(c) {
+		if !receiverRuns(c) || (!applierRuns(c) && !broken) {
 			return false, errors.New("replication has stopped")
 		}
 		if n := c.number("last_io_errno"); n == codeInsecureLogin || slices.Contains(loginErrors, uint16(n)) {
@@ -146,8 +147,8 @@ func (o *operation) awaitSource(ctx context.Context, source *operation) error {
 		if theirs.IsZero() {
 			theirs = source.applied
 		}
-		extra := has.GTIDs.Subtract(*theirs.GTIDs)
-		if extra.Empty() || (o.channel() != nil && extra.WrittenBy(cmp.Or(o.variables["server_uuid"], o.variables["server_id"]))) {
+		extra := o.fromCluster(has.GTIDs.Subtract(*theirs.GTIDs), *theirs.GTIDs)
+		if extra.Empty() {
 			return true, nil
 		}
 		if text := extra.String(); text != last {
@@ -163,11 +164,28 @@ func (o *operation) awaitSource(ctx context.Context, source *operation) error {
 	})
 }
 
+// fromCluster removes the transactions that a replica did not get from its cluster: its own, and those
+// of its other sources. The cluster argument is the position of another member.
+func (o *operation) fromCluster(extra, cluster topology.GTIDSet) topology.GTIDSet {
+	c := o.channel()
+	if c == nil {
+		return extra
+	}
+	for _, origin := range extra.Origins() {
+		own := origin == cmp.Or(o.variables["server_uuid"], o.variables["server_id"])
+		familiar := origin == cmp.Or(c["source_uuid"], c["source_server_id"]) || (origin != "*" && slices.Contains(cluster.Origins(), origin))
+		if own || (o.shared && !familiar) {
+			extra = extra.Without(origin)
+		}
+	}
+	return extra
+}
+
 // catchUpPatience is how long to wait for a lagging new source that makes no progress.
 const catchUpPatience = 10 * time.Second
 
 // repoint changes the source of an existing channel, and keeps its login and other options.
-func (o *operation) repoint(ctx context.Context, source *operation) error {
+func (o *operation) repoint(ctx context.Context, source *operation, broken bool) error {
 	if err := o.readHeartbeats(ctx, o.session); err != nil {
 		return err
 	}
@@ -185,26 +203,39 @@ func (o *operation) repoint(ctx context.Context, source *operation) error {
 		return err
 	}
 	// MySQL keeps the relay log if the applier is running while the source is changed. In all other
-	// cases the relay log is discarded, so let the replica apply it first. A delayed replica cannot
-	// apply transactions early, so it fetches them again instead.
-	if o.mariaDB || !connectsByGTID(c) {
-		if c.number("sql_delay") == 0 {
-			if err := o.drain(ctx); err != nil {
-				return err
-			}
-		}
-		if err := o.onChannel(ctx, "STOP REPLICA"); err != nil {
+	// cases the relay log is discarded.
+	if o.mariaDB || !connectsByGTID(c) || broken {
+		if err := o.releaseRelayLog(ctx, source, broken); err != nil {
 			return err
 		}
 		options += o.byGTID()
 	} else if !applierRuns(o.channel()) {
-		return fmt.Errorf("the replication applier has stopped: %s", threadError(o.channel(), "sql"))
+		return o.applierStopped()
 	}
 	endpoint, err := o.endpoint(source)
 	if err != nil {
 		return err
 	}
 	return o.onChannel(ctx, "CHANGE REPLICATION SOURCE TO %s%s", endpoint, options)
+}
+
+// releaseRelayLog stops the channel once its relay log is no longer needed. If the source has applied
+// those transactions and can send them again, there is no need to wait for the applier, which may be
+// delayed, blocked or broken.
+func (o *operation) releaseRelayLog(ctx context.Context, source *operation, broken bool) error {
+	stuck := broken || o.channel().number("sql_delay") > 0
+	resendable := source.purged.GTIDs == nil || o.applied.Contains(source.purged)
+	if stuck && !resendable {
+		return fmt.Errorf("%w: %s has purged transactions that the replica has not applied, and a change of source would discard its relay log",
+			topology.ErrNeedsRebuild, source.address)
+	}
+	known := !o.received.IsZero() && source.purged.GTIDs != nil
+	if safe := known && resendable && source.channel() == nil; !safe && !stuck {
+		if err := o.drain(ctx); err != nil {
+			return err
+		}
+	}
+	return o.stopApplier(ctx)
 }
 
 func (o *operation) byGTID() string {
@@ -236,9 +267,6 @@ func (o *operation) demote(ctx context.Context, source *operation, semiSync bool
 			return err
 		}
 	}
-	if o.mariaDB {
-		return o.exec(ctx, "SET GLOBAL gtid_slave_pos = @@global.gtid_current_pos")
-	}
 	return nil
 }
 
@@ -250,14 +278,28 @@ func (d *Driver) replicationAccount() (topology.Credentials, error) {
 	return topology.Credentials{User: login.user, Password: login.password}, err
 }
 
-func (o *operation) createChannel(ctx context.Context, source *operation, account topology.Credentials) error {
+// createChannel sets up replication on a former primary.
+func (o *operation) createChannel(ctx context.Context, m topology.Member, source *operation, account topology.Credentials) error {
+	kept, err := o.reuseChannel(ctx, source)
+	if err == nil && o.mariaDB {
+		err = o.exec(ctx, "SET GLOBAL gtid_slave_pos = @@global.gtid_current_pos")
+	}
+	if err != nil {
+		return err
+	}
 	endpoint, err := o.endpoint(source)
 	if err != nil {
 		return err
 	}
+	if kept {
+		return o.onChannel(ctx, "CHANGE REPLICATION SOURCE TO %s%s", endpoint, o.byGTID())
+	}
 	security, err := o.securityOption(ctx, source)
 	if err != nil {
 		return err
+	}
+	if m.Binlog != nil && m.Binlog.TLS.Enabled {
+		security = o.tlsOptions(m.Binlog.TLS)
 	}
 	retries := o.pick(", SOURCE_RETRY_COUNT = 604800", "")
 	return o.setLogin(ctx, account, o.sql(", %s, %s, SOURCE_HEARTBEAT_PERIOD = 0.2, SOURCE_CONNECT_RETRY = 1"+retries, endpoint, security)+o.byGTID())

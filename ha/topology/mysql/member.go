@@ -41,7 +41,7 @@ func (r *reading) member(account string) (m topology.Member, err error) {
 	m = topology.Member{
 		ID: r.id(), Name: serverName(v["server_id"]), Kind: topology.MySQL, Version: r.version, DataDir: v["datadir"],
 		Role: topology.Primary, Writable: r.writable(), Downstreams: r.downstreams(), Sync: r.sync(), Binlog: r.binlog(),
-		Settings: map[string]string{},
+		Settings: map[string]string{}, Events: r.events(), Hindrance: r.hindrance(),
 	}
 	if r.mariaDB {
 		m.Kind = topology.MariaDB
@@ -57,11 +57,14 @@ func (r *reading) member(account string) (m topology.Member, err error) {
 	for _, privilege := range r.missing {
 		m.MissingRights = append(m.MissingRights, "GRANT "+privilege+" TO "+account)
 	}
+	if missing := r.missingForRecovery(); len(missing) > 0 {
+		m.MissingRecoveryRights = []string{"GRANT " + strings.Join(missing, ", ") + " ON *.* TO " + account}
+	}
 	switch {
 	case len(r.channels) > 0:
-		m.Role, m.Upstream = topology.Replica, r.upstream()
-		for _, c := range r.channels[1:] {
-			m.Peers = append(m.Peers, sourceAddress(c))
+		m.Role, m.Upstream = topology.Replica, r.upstream(r.channel())
+		for i := 0; i < len(r.channels) && len(r.channels) > 1; i++ {
+			m.Sources = append(m.Sources, *r.upstream(r.channels[i]))
 		}
 	case r.channelsDenied && !m.Writable:
 		m.Role, m.Upstream = topology.Replica, &topology.Upstream{} // the role is unknown; replica is the more likely one
@@ -117,10 +120,9 @@ func threadError(c row, thread string) string {
 // of them, then either an operator stopped the receiver or it ran out of retries.
 var connectionErrors = []uint64{2002, 2003, 2013}
 
-func (r *reading) upstream() *topology.Upstream {
-	c := r.channel()
+func (r *reading) upstream(c row) *topology.Upstream {
 	u := &topology.Upstream{
-		Address: sourceAddress(c), ID: c["source_uuid"], Error: threadError(c, "io"),
+		Address: sourceAddress(c), ID: c["source_uuid"], Channel: channelName(c), Error: threadError(c, "io"),
 		Applying: applierRuns(c), ApplyError: threadError(c, "sql"),
 		// A change of the variable takes effect only when the receiver restarts.
 		Acknowledges: r.variables.on(replicaEnabled) || r.status.on("rpl_semi_sync_replica_status"),
@@ -159,11 +161,12 @@ func (r *reading) positions() (received, applied, purged topology.Position, err 
 		return received, applied, purged, nil
 	}
 	has := parse(r.gtids["executed"], r.gtids["replicated"])
+	committing := parse(ownerSuffix.ReplaceAllString(r.gtids["owned"], ""))
 	switch {
 	case !r.mariaDB:
 		purged.GTIDs = new(parse(r.gtids["purged"]))
 		if len(r.channels) == 0 {
-			has = has.Union(parse(ownerSuffix.ReplaceAllString(r.gtids["owned"], "")))
+			has = has.Union(committing)
 		}
 	case !r.variables.on("log_bin") || !r.variables.on("log_replica_updates"):
 		purged.GTIDs = new(parse(r.gtids["replicated"]).Floor())
@@ -173,6 +176,9 @@ func (r *reading) positions() (received, applied, purged topology.Position, err 
 		has = has.Union(*purged.GTIDs)
 	}
 	applied.GTIDs = new(has)
+	if r.writable() { // it may be a primary that has a channel
+		has = has.Union(committing)
+	}
 	for _, c := range r.channels {
 		if r.mariaDB && !connectsByGTID(c) && !relayLogApplied(c) {
 			return received, applied, purged, err // the GTIDs in the relay log are unknown
@@ -187,7 +193,7 @@ func (r *reading) sync() topology.Sync {
 	v := r.variables
 	var s topology.Sync
 	for _, thread := range r.threads {
-		if !strings.HasPrefix(thread["command"], "Binlog Dump") {
+		if waitsForAck(thread) {
 			s.Waiting++
 			s.LongestWait = max(s.LongestWait, thread.seconds("time"))
 		}
@@ -207,6 +213,7 @@ func (r *reading) sync() topology.Sync {
 	}
 	gap(v.number(ackTimeout) < uint64(endlessTimeout.Milliseconds()), ackTimeout)
 	gap(!v.on(waitNoReplica), waitNoReplica)
+	s.Waits = len(s.Gaps) == 0
 	gap(v[waitPoint] != "AFTER_SYNC", waitPoint)
 	for _, name := range []string{"sync_binlog", "innodb_flush_log_at_trx_commit"} {
 		gap(v[name] != "1", name)
@@ -255,7 +262,8 @@ func (r *reading) binlog() *topology.Binlog {
 		ServerID: uint32(v.number("server_id")), Enabled: v.on("log_bin"), LogsApplied: v.on("log_replica_updates"),
 		Format: v["binlog_format"], GTIDMode: v["gtid_mode"], UsesGTID: r.mariaDB || v["gtid_mode"] == "ON",
 		File: r.log["file"], Offset: r.log.number("position"), Channels: len(r.channels), WritableAtStart: r.facts.writableAtStart,
-		Filtered: r.log["binlog_do_db"] != "" || r.log["binlog_ignore_db"] != "",
+		Filtered: r.log["binlog_do_db"] != "" || r.log["binlog_ignore_db"] != "", NoSemiSync: v[sourceEnabled] == "",
+		ReadOnlyAtStart: r.facts.readOnlyAtStart, CanPersist: r.mysqlSince(80000) && r.facts.holds("PERSIST_RO_VARIABLES_ADMIN"), TLS: channelTLS(c),
 	}
 	if c == nil {
 		return b

@@ -16,11 +16,17 @@ import (
 // Supports reports whether an operation is available for m. Rebuild needs MySQL 8.0.17 or later
 // or Config.RebuildCommand, and Start needs Config.StartCommand.
 func (d *Driver) Supports(op topology.Operation, m topology.Member) bool {
-	if m.Group != nil || (m.Binlog != nil && m.Binlog.Channels > 1) {
+	if m.Group != nil {
 		return false
 	}
 	hasGTIDs := m.Kind == topology.MariaDB || m.Binlog == nil || m.Binlog.GTIDMode == "ON"
+	// Both a promotion and a new copy would affect the replica's other sources.
+	if several := m.Role != topology.Primary && len(m.Sources) > 1; several && (op == topology.OpPromote || op == topology.OpRebuild) {
+		return false
+	}
 	switch op {
+	case topology.OpGuard:
+		return m.Binlog != nil && m.Binlog.CanPersist
 	case topology.OpFence, topology.OpSetReadOnly, topology.OpStop:
 		return true
 	case topology.OpDetach, topology.OpWaitApplied, topology.OpPromote, topology.OpFollow, topology.OpRejoin:
@@ -86,12 +92,13 @@ func (d *Driver) inspectAny(ctx context.Context, m topology.Member, f func(*oper
 		switch {
 		case r.channelsDenied:
 			return fmt.Errorf("a privilege is missing on %s: run GRANT %s TO %s", m.Address, r.missing[0], s.account)
-		case len(r.channels) > 1:
-			return fmt.Errorf("%w: %s has %d replication sources", errors.ErrUnsupported, m.Address, len(r.channels))
 		case r.variables["group_replication_group_name"] != "" || m.Group != nil:
 			return fmt.Errorf("%w: %s belongs to a group that elects its own primary", errors.ErrUnsupported, m.Address)
 		case m.ID != "" && m.ID != r.id():
 			return fmt.Errorf("a different server is now running at %s: found %s instead of %s", m.Address, r.id(), m.ID)
+		}
+		if err := r.focus(m); err != nil {
+			return err
 		}
 		if r.mariaDB {
 			d.withServer(m.Address, func(srv *server) {
@@ -150,7 +157,7 @@ func (o *operation) onChannel(ctx context.Context, format string, args ...any) e
 func (o *operation) forChannel(statement string) string {
 	c := o.channel()
 	switch {
-	case c["channel_name"] != "":
+	case c["channel_name"] != "", o.shared && !o.mariaDB: // without a name, MySQL would change all channels
 		statement += " FOR CHANNEL " + quote(c["channel_name"])
 	case c["connection_name"] != "": // MariaDB expects the connection name after the second keyword
 		words := strings.SplitN(statement+" ", " ", 3)

@@ -25,6 +25,9 @@ func (d *Driver) Promote(ctx context.Context, m topology.Member, p topology.Prom
 		if o.channel() == nil {
 			return o.requireAcknowledgements(ctx, p)
 		}
+		if o.shared {
+			return fmt.Errorf("%w: the server has several replication sources", errors.ErrUnsupported)
+		}
 		if err := o.stopReceiver(ctx); err != nil {
 			return err
 		}
@@ -84,6 +87,28 @@ func (o *operation) persistReadOnly(ctx context.Context) error {
 	return o.exec(ctx, "SET PERSIST super_read_only = ON")
 }
 
+// Guard makes a MySQL 8 server start read-only, whatever its option files say. The account needs
+// PERSIST_RO_VARIABLES_ADMIN. MariaDB and MySQL 5.7 cannot store a setting through SQL.
+func (d *Driver) Guard(ctx context.Context, m topology.Member) error {
+	return describe("guard", m, d.inspectAny(ctx, m, func(o *operation) error {
+		if !o.mysqlSince(80000) {
+			return fmt.Errorf("%w: set read_only in the server's option file", errors.ErrUnsupported)
+		}
+		if err := o.exec(ctx, "SET PERSIST_ONLY super_read_only = ON"); err != nil {
+			return err
+		}
+		var facts slowFacts
+		if err := facts.readStartup(ctx, o.session); err != nil {
+			return err
+		}
+		if !facts.readOnlyAtStart {
+			return errors.New("the setting is missing from performance_schema.persisted_variables")
+		}
+		d.withServer(m.Address, func(srv *server) { srv.facts.writableAtStart, srv.facts.readOnlyAtStart = false, true })
+		return nil
+	}))
+}
+
 // SetReadOnly rejects or allows writes. When it makes the server read-only, it waits for running
 // commits, and fails if no replica acknowledges them. On MariaDB, accounts with READ_ONLY ADMIN can
 // still write.
@@ -105,11 +130,15 @@ func (d *Driver) SetReadOnly(ctx context.Context, m topology.Member, readOnly bo
 		case o.variables.on("offline_mode"):
 			return errors.New("offline_mode is on")
 		}
-		return o.exec(ctx, "SET GLOBAL read_only = OFF")
+		if err := o.exec(ctx, "SET GLOBAL read_only = OFF"); err != nil || m.Events == nil {
+			return err
+		}
+		return o.setScheduler(ctx, "OFF", "ON")
 	}))
 }
 
-// Fence makes the server read-only and disconnects its clients. A client whose commit is waiting
+// Fence makes the server read-only, stops its scheduled events and disconnects its clients. A
+// client whose commit is waiting
 // for an acknowledgement loses its connection, but the transaction stays on the server. Replicas
 // stay connected. On MariaDB, accounts with READ_ONLY ADMIN can reconnect and write.
 func (d *Driver) Fence(ctx context.Context, m topology.Member) error {
@@ -124,6 +153,9 @@ func (d *Driver) Fence(ctx context.Context, m topology.Member) error {
 func (o *operation) fence(ctx context.Context) error {
 	if err := checkProcess(ctx, o.session); err != nil {
 		return fmt.Errorf("cannot list the clients: %w", err)
+	}
+	if err := o.setScheduler(ctx, "ON", "OFF"); err != nil {
+		return err
 	}
 	locker, err := o.driver.connect(ctx, o.address)
 	if err != nil {
@@ -179,10 +211,7 @@ func (o *operation) clearWay(ctx context.Context, locker string) error {
 	if err != nil {
 		return err
 	}
-	pending := slices.ContainsFunc(threads, func(t row) bool {
-		return t["id"] == locker && strings.HasPrefix(t["state"], "Waiting for") && strings.HasSuffix(t["state"], " lock")
-	})
-	if !pending {
+	if !slices.ContainsFunc(threads, func(t row) bool { return t["id"] == locker && waitsForLock(t) }) {
 		return nil
 	}
 	// Read the process list again. It is not an atomic snapshot, so the first read may have missed a

@@ -21,10 +21,14 @@ type reading struct {
 	gtids             row
 	channels          []row // SHOW REPLICA STATUS
 	channelsDenied    bool
-	replicas          []row // SHOW REPLICAS
-	threads           []row // binary log senders and waiting commits
-	group             []row // replication_group_members
-	log               row   // file and position
+	ignore            func(row) bool // selects the channels that an operation must not touch; may be nil
+	ignored           []row
+	shared            bool   // the server has several channels
+	lockHolder        string // the session that holds the global read lock
+	replicas          []row  // SHOW REPLICAS
+	threads           []row  // binary log senders, waiting commits, blocked appliers, the event scheduler
+	group             []row  // replication_group_members
+	log               row    // file and position
 	facts             slowFacts
 	missing           []string // privileges
 }
@@ -32,7 +36,8 @@ type reading struct {
 // variableNames lists the server variables that a probe reads in addition to settingNames.
 // Variables that do not exist in the server's version are ignored.
 const variableNames = "server_id server_uuid hostname port datadir read_only super_read_only offline_mode log_bin " +
-	"log_slave_updates log_replica_updates gtid_mode wsrep_on wsrep_cluster_name wsrep_cluster_address group_replication_group_name"
+	"log_slave_updates log_replica_updates gtid_mode wsrep_on wsrep_cluster_name wsrep_cluster_address group_replication_group_name " +
+	"event_scheduler max_connections"
 
 // settingNames lists variables that should have the same value on all members, as should those in
 // semiSyncSettings.
@@ -40,7 +45,7 @@ const settingNames = "binlog_format binlog_row_image sync_binlog innodb_flush_lo
 	"character_set_server collation_server sql_mode max_allowed_packet gtid_strict_mode"
 
 const statusNames = "wsrep_cluster_size wsrep_cluster_status wsrep_local_state_comment wsrep_incoming_addresses " +
-	"binlog_snapshot_file binlog_snapshot_position"
+	"binlog_snapshot_file binlog_snapshot_position threads_connected"
 
 // show returns the statement that reads the named variables and the semi-synchronous replication
 // variables.
@@ -150,9 +155,9 @@ func (r *reading) readPositions(ctx context.Context, s *session) error {
 	if err := r.optional(r.pick("REPLICATION CLIENT ON *.*", "SLAVE MONITOR ON *.*"), err); err != nil {
 		return err
 	}
-	r.channels = slices.DeleteFunc(channels, func(c row) bool {
+	r.setChannels(slices.DeleteFunc(channels, func(c row) bool {
 		return c["source_host"] == "" || strings.HasPrefix(c["channel_name"], "group_replication_")
-	})
+	}))
 	// SHOW VARIABLES would truncate long GTID sets. While a commit waits for its acknowledgement, its
 	// GTID is in gtid_owned rather than gtid_executed, although replicas may already have the commit.
 	r.gtids, err = s.row(ctx, r.pick(
@@ -169,8 +174,8 @@ func (d *Driver) read(ctx context.Context, s *session) (*reading, error) {
 	if r.status, err = s.pairs(ctx, show("STATUS", statusNames)); err != nil {
 		return nil, err
 	}
-	r.threads, err = s.query(ctx, "SELECT host, command, time FROM information_schema.processlist "+
-		"WHERE command LIKE 'Binlog Dump%' OR state LIKE '"+waitingForAck+"%'")
+	r.threads, err = s.query(ctx, "SELECT host, command, time, state FROM information_schema.processlist "+
+		"WHERE command LIKE 'Binlog Dump%' OR state LIKE '"+waitingForAck+"%' OR state = '"+waitingForEvent+"' OR "+lockedApplier)
 	if err != nil {
 		return nil, err
 	}
@@ -203,19 +208,26 @@ func (r *reading) readMySQL(ctx context.Context, s *session) (err error) {
 			return err
 		}
 	}
+	if err := r.readBackupLock(ctx, s); err != nil {
+		return err
+	}
 	return r.readHeartbeats(ctx, s)
 }
 
 const selectPrivilege = "SELECT ON performance_schema.*"
 
-// readHeartbeats adds two heartbeat columns to the first channel. MariaDB already reports them.
+// readHeartbeats adds two heartbeat columns to the channels. MariaDB already reports them.
 func (r *reading) readHeartbeats(ctx context.Context, s *session) error {
 	if r.mariaDB || len(r.channels) == 0 {
 		return nil
 	}
-	c := r.channels[0]
-	beats, err := s.row(ctx, "SELECT heartbeat_interval, count_received_heartbeats FROM performance_schema.replication_connection_configuration "+
-		"JOIN performance_schema.replication_connection_status USING (channel_name) WHERE channel_name = "+quote(c["channel_name"]))
-	c["replica_heartbeat_period"], c["replica_received_heartbeats"] = beats["heartbeat_interval"], beats["count_received_heartbeats"]
+	all, err := s.query(ctx, "SELECT channel_name, heartbeat_interval, count_received_heartbeats FROM performance_schema.replication_connection_configuration "+
+		"JOIN performance_schema.replication_connection_status USING (channel_name)")
+	for _, beats := range all {
+		if i := slices.IndexFunc(r.channels, func(c row) bool { return channelName(c) == channelName(beats) }); i >= 0 {
+			c := r.channels[i]
+			c["replica_heartbeat_period"], c["replica_received_heartbeats"] = beats["heartbeat_interval"], beats["count_received_heartbeats"]
+		}
+	}
 	return r.optional(selectPrivilege, err)
 }

@@ -72,7 +72,7 @@ func (o *operation) stopReceiver(ctx context.Context) error {
 // respond, that attempt blocks until STOP SLAVE signals the thread a second time. If the thread has
 // already been killed, the first signal is enough.
 func (o *operation) hastenStop(ctx context.Context) error {
-	if !o.mariaDB || !o.variables.on(replicaEnabled) || !o.connected() {
+	if !o.mariaDB || !o.variables.on(replicaEnabled) || !o.connected() || o.shared {
 		return nil
 	}
 	thread, err := o.row(ctx, "SELECT id FROM information_schema.processlist WHERE command = 'Slave_IO'")
@@ -119,10 +119,14 @@ func (o *operation) apply(ctx context.Context, p topology.Position) error {
 func (o *operation) awaitApplier(ctx context.Context, done func() bool) error {
 	return o.await(ctx, func() (bool, error) {
 		if !done() && !applierRuns(o.channel()) {
-			return false, fmt.Errorf("the replication applier has stopped: %s", cmp.Or(threadError(o.channel(), "sql"), "no error"))
+			return false, o.applierStopped()
 		}
 		return done(), nil
 	})
+}
+
+func (o *operation) applierStopped() error {
+	return fmt.Errorf("the replication applier has stopped: %s", cmp.Or(threadError(o.channel(), "sql"), "no error"))
 }
 
 // rescueRelayLog applies the relay log of a MariaDB replica whose threads are both stopped. When a

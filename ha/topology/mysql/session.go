@@ -24,18 +24,19 @@ import (
 
 // Error numbers of the server.
 const (
-	codeDatabaseDenied  = 1044
-	codeAccessDenied    = 1045
-	codeNoSuchThread    = 1094
-	codeTableDenied     = 1142
-	codeLockWaitTimeout = 1205
-	codeNeedsPrivilege  = 1227
-	codeServerShutdown  = 1053
-	codeNoPlugin        = 1524
-	codeKilled          = 1927 // MariaDB
-	codeInsecureLogin   = 2061
-	codeNoSupervisor    = 3707
-	codeIdleTimeout     = 4031 // MySQL
+	codeTooManyConnections = 1040
+	codeDatabaseDenied     = 1044
+	codeAccessDenied       = 1045
+	codeNoSuchThread       = 1094
+	codeTableDenied        = 1142
+	codeLockWaitTimeout    = 1205
+	codeNeedsPrivilege     = 1227
+	codeServerShutdown     = 1053
+	codeNoPlugin           = 1524
+	codeKilled             = 1927 // MariaDB
+	codeInsecureLogin      = 2061
+	codeNoSupervisor       = 3707
+	codeIdleTimeout        = 4031 // MySQL
 )
 
 // loginErrors lists the error numbers with which a server rejects a login: wrong password, host not

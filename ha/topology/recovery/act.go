@@ -4,6 +4,7 @@
 package recovery
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,6 +21,9 @@ func (x *execution) act(ctx context.Context, s Step) error {
 	if s.Parent != "" && s.Parent == x.job.Plan.Target && x.job.Plan.Request.Operation.ChangesPrimary() {
 		parent = x.Probe(ctx, parent) // probe again, because the parent's role has changed
 	}
+	if s.Action == ActFollow || s.Action == ActRejoin || s.Action == ActRebuild {
+		m = x.withTLS(m, parent)
+	}
 	switch s.Action {
 	case ActHook:
 		return x.Hooks.Run(ctx, s.Moment, x.job)
@@ -31,11 +35,49 @@ func (x *execution) act(ctx context.Context, s Step) error {
 	case ActFenceHost, ActStart, ActStop, ActRejoin, ActRebuild:
 		return x.actOnHost(ctx, s, m, parent)
 	}
-	ctx, stop := x.whileProgressing(ctx, s, m)
+	limited, stop := x.whileProgressing(ctx, s, m)
 	defer stop()
-	err := x.actBySQL(ctx, s, m, parent)
-	if err != nil && ctx.Err() != nil {
-		return fmt.Errorf("%w (%w)", context.Cause(ctx), err)
+	err := x.actBySQL(limited, s, m, parent)
+	if err != nil && limited.Err() != nil {
+		err = fmt.Errorf("%w (%w)", context.Cause(limited), err)
+	}
+	if err != nil && ctx.Err() == nil {
+		return x.stalled(ctx, s, m, err)
+	}
+	return err
+}
+
+// withTLS gives a former primary the TLS options that it last replicated with, or else those that its
+// new source last replicated with.
+func (x *execution) withTLS(m, parent topology.Member) topology.Member {
+	known := x.job.Before.State.TLS
+	if options := cmp.Or(known[m.Address], known[parent.Address]); m.Binlog != nil && m.Role == topology.Primary {
+		binlog := *m.Binlog
+		binlog.TLS, m.Binlog = options, &binlog
+	}
+	return m
+}
+
+// stalled records that a step has failed on the chosen replica, so that the next attempt can choose
+// another one. It returns err with the cause that the replica shows, if any.
+func (x *execution) stalled(ctx context.Context, s Step, m topology.Member, err error) error {
+	if j := x.job; s.Optional || j.Cursor.Stage != stagePromote || s.Member != j.Plan.Target {
+		return err
+	}
+	now := x.Probe(ctx, m)
+	if !isReplica(&now) {
+		return err
+	}
+	x.change(func(j *Job) {
+		j.State.Stalled = with(j.State.Stalled, m.Address)
+		// PostgreSQL may still complete a promotion that it has begun, and then accepts writes. MySQL
+		// and MariaDB accept none until a later step allows them.
+		if m.Binlog != nil && !now.Writable && j.State.Promoting == m.Address {
+			j.State.Promoting = ""
+		}
+	})
+	if now.Hindrance != "" {
+		return fmt.Errorf("%w; %s", err, now.Hindrance)
 	}
 	return err
 }
@@ -51,6 +93,7 @@ func (x *execution) actBySQL(ctx context.Context, s Step, m, parent topology.Mem
 	case ActReadOnly:
 		return x.Operator.SetReadOnly(ctx, m, true)
 	case ActWritable:
+		m.Events = x.job.Before.serving(&m).Events // a fence may have stopped them since
 		return x.then(x.Operator.SetReadOnly(ctx, m, false), func(j *Job) { j.State.ReadOnly = false })
 	case ActFence:
 		return x.fence(ctx, m)
@@ -63,6 +106,18 @@ func (x *execution) actBySQL(ctx context.Context, s Step, m, parent topology.Mem
 		return x.Operator.Promote(ctx, m, topology.Promotion{Sync: was.Sync, Former: *was})
 	case ActFollow:
 		return x.follow(ctx, m, parent)
+	case ActGuard:
+		if guard, ok := x.Operator.(topology.Guard); ok {
+			return guard.Guard(ctx, m)
+		}
+	case ActSalvage:
+		if salvager, ok := x.Operator.(topology.Salvager); ok {
+			return salvager.ApplyReceived(ctx, m)
+		}
+	case ActDiscard:
+		if salvager, ok := x.Operator.(topology.Salvager); ok {
+			return salvager.DiscardReceived(ctx, m)
+		}
 	case ActSwitchover:
 		if switcher, ok := x.Operator.(topology.Switcher); ok {
 			return x.then(switcher.Switchover(ctx, parent, m), func(j *Job) { j.State.replace(m.Address, Former{NoLoss: true}) })
@@ -122,7 +177,7 @@ func (x *execution) then(err error, effect func(*Job)) error {
 // the total duration.
 func (x *execution) whileProgressing(ctx context.Context, s Step, m topology.Member) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	applies := slices.Contains([]Action{ActCatchUp, ActApply, ActDetach, ActPromote, ActFollow, ActSwitchover}, s.Action)
+	applies := slices.Contains([]Action{ActCatchUp, ActApply, ActSalvage, ActDetach, ActPromote, ActFollow, ActSwitchover}, s.Action)
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
 		for {

@@ -60,6 +60,8 @@ type Policy struct {
 	AllowUnfenced bool     `json:"allow_unfenced,omitempty"` // fail over even if an asynchronous primary cannot be fenced
 	Rebuild       bool     `json:"rebuild,omitempty"`        // a rejoin may fall back to a full copy if no acknowledged commit is lost
 	Hooks         []Moment `json:"hooks,omitempty"`          // the events for which hooks are configured
+	// MaxLoss bounds the known loss that a failover accepts.
+	MaxLoss LossLimit `json:"max_loss,omitzero"`
 }
 
 // State holds the facts about a cluster that cannot be read from its servers. The caller must
@@ -80,6 +82,11 @@ type State struct {
 	// Names holds each member's last known standby name, because a server may not report that name
 	// while it is a primary.
 	Names map[string]string `json:"names,omitempty"`
+	// Stalled lists the replicas that a failover could not promote. The next attempt prefers others.
+	Stalled []string `json:"stalled,omitempty"`
+	// TLS holds the TLS options with which each MySQL or MariaDB member last replicated, because a
+	// promotion removes them from the server.
+	TLS map[string]topology.ChannelTLS `json:"tls,omitempty"`
 }
 
 // Former describes a replaced primary.
@@ -101,6 +108,7 @@ type Former struct {
 func (s State) Clone() State {
 	s.Former, s.Names = maps.Clone(s.Former), maps.Clone(s.Names)
 	s.Strays, s.Detached = slices.Clone(s.Strays), slices.Clone(s.Detached)
+	s.Stalled, s.TLS = slices.Clone(s.Stalled), maps.Clone(s.TLS)
 	return s
 }
 
@@ -112,7 +120,7 @@ func (s *State) replace(primary string, old Former) {
 	if s.Promoting != "" && s.Promoting != primary {
 		put(&s.Former, s.Promoting, Former{})
 	}
-	s.Primary, s.Promoting, s.ReadOnly = primary, "", false
+	s.Primary, s.Promoting, s.ReadOnly, s.Stalled = primary, "", false, nil
 	s.settle(primary)
 }
 
@@ -158,6 +166,7 @@ func (s *State) dropUnknown(now topology.Snapshot) {
 	maps.DeleteFunc(s.Former, func(address string, _ Former) bool { return gone(address) })
 	maps.DeleteFunc(s.Names, func(address, _ string) bool { return gone(address) })
 	s.Strays, s.Detached = slices.DeleteFunc(s.Strays, gone), slices.DeleteFunc(s.Detached, gone)
+	maps.DeleteFunc(s.TLS, func(address string, _ topology.ChannelTLS) bool { return gone(address) })
 	if gone(s.Promoting) {
 		s.Promoting = ""
 	}
@@ -170,9 +179,12 @@ func (s *State) trackReplica(now topology.Snapshot, m *topology.Member) {
 	delete(s.Former, m.Address)
 	s.Strays = without(s.Strays, m.Address)
 	if m.Receiving() && top(now, m) == s.Primary {
-		s.Detached = without(s.Detached, m.Address)
+		s.Detached, s.Stalled = without(s.Detached, m.Address), without(s.Stalled, m.Address)
 		if s.Promoting == m.Address {
 			s.Promoting = ""
+		}
+		if delete(s.TLS, m.Address); m.Binlog != nil && m.Binlog.TLS.Enabled {
+			put(&s.TLS, m.Address, m.Binlog.TLS)
 		}
 	}
 }

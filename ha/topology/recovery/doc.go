@@ -16,8 +16,9 @@
 //
 //   - A replica is promoted only after the old primary was fenced, or after enough synchronous
 //     replicas were detached that the old primary cannot acknowledge commits.
-//   - The new primary has everything that the detached replicas had received. Their positions are
-//     read after they were detached.
+//   - The new primary has everything that the detached replicas had received, unless a replica
+//     cannot pass it on. Their positions are read after they were detached.
+//   - The known loss is within the [LossLimit].
 //   - [Plan].NoLoss is set only if the new primary provably has every acknowledged commit.
 //   - No operation discards data that may be the only copy of an acknowledged commit.
 //

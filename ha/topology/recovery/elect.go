@@ -34,6 +34,7 @@ func (c *Cluster) conclude(begun Plan, f findings) Plan {
 	if old := p.primary(); old != nil {
 		p.alone()
 		p.elect(old, f)
+		p.Alternatives = nil
 	}
 	return p.finish()
 }
@@ -45,9 +46,14 @@ func (p *planner) elect(old *topology.Member, f findings) {
 		return
 	}
 	has := f.Positions[target.Address]
+	if stuck := p.hindered(target) || isDelayed(target); stuck && p.Request.Operation == Failover && p.salvages(target) {
+		p.add(Step{Action: ActSalvage, Member: target.Address})
+	}
 	if source := p.source(target, f.Positions); source != nil {
 		has = f.Positions[source.Address]
-		if source.Binlog != nil { // a MySQL replica forwards only the transactions that it has applied
+		if p.salvages(source) { // a MySQL replica forwards only the transactions that it has applied
+			p.add(Step{Action: ActSalvage, Member: source.Address})
+		} else if source.Binlog != nil {
 			p.add(Step{Action: ActApply, Member: source.Address, Parent: source.Address, Position: has})
 		}
 		p.add(Step{Action: ActFollow, Member: target.Address, Parent: source.Address})
@@ -55,8 +61,10 @@ func (p *planner) elect(old *topology.Member, f findings) {
 		p.add(Step{Action: ActDetach, Member: target.Address, Parent: source.Address, Position: has})
 	}
 	p.judge(old, has, f)
+	p.judgeRestart(old, f)
+	p.judgeEvents(old, target)
 	p.add(Step{Action: ActPromote, Member: target.Address, Position: has})
-	p.regroup(old, target, p.where(func(m *topology.Member) bool { _, detached := f.Positions[m.Address]; return detached }))
+	p.regroup(old, target, p.where(func(m *topology.Member) bool { _, detached := f.Positions[m.Address]; return detached }), has, f.Positions)
 	if p.Request.Operation == Switchover {
 		p.hook(AfterSwitchover)
 		return
@@ -71,11 +79,15 @@ func (p *planner) elect(old *topology.Member, f findings) {
 // judge decides whether a member at the given position may replace the old primary, and which
 // commits would be lost.
 func (p *planner) judge(old *topology.Member, has topology.Position, f findings) {
+	ahead := p.where(func(m *topology.Member) bool {
+		theirs := p.Evidence.own(m.Address, f.Positions[m.Address])
+		return !f.forecast && !f.Positions[m.Address].IsZero() && !theirs.IsZero() && !has.Contains(theirs)
+	})
 	complete := true
-	for _, m := range p.where(func(m *topology.Member) bool { return !f.Positions[m.Address].IsZero() }) {
-		if theirs := p.Evidence.own(m.Address, f.Positions[m.Address]); !f.forecast && !theirs.IsZero() && !has.Contains(theirs) {
+	for _, m := range ahead {
+		if p.withholds(m) == "" {
 			complete = false
-			p.object("%s has received %v that %s cannot get from it", m.Address, has.Lacks(theirs), p.Target)
+			p.objectAhead(m, has, f, "their histories differ or it has purged its log")
 		}
 	}
 	if !f.Final.IsZero() {
@@ -90,13 +102,21 @@ func (p *planner) judge(old *topology.Member, has topology.Position, f findings)
 	}
 	detached := func(m *topology.Member) bool { return !f.Positions[m.Address].IsZero() }
 	attached := p.acknowledgers(old, detached)
-	doubtful := p.acknowledgers(old, func(m *topology.Member) bool { return detached(m) && !p.mayHaveLostLog(m) })
+	covered := func(m *topology.Member) bool { return detached(m) && !slices.Contains(ahead, m) }
+	uncovered := p.acknowledgers(old, covered)
+	doubtful := p.acknowledgers(old, func(m *topology.Member) bool { return covered(m) && !p.mayHaveLostLog(m) })
 	floor := p.Evidence.Floor
 	switch required := p.Evidence.Sync.Required; {
 	case len(attached) >= required && !f.Fenced:
 		p.object("acknowledged commits may be lost, and %s could acknowledge more: cannot detach %s", old.Address, list(attached))
 	case len(attached) >= required:
 		p.object("acknowledged commits may be lost: cannot read the position of %s", list(attached))
+	case len(uncovered) >= required:
+		for _, m := range ahead {
+			if why := p.withholds(m); why != "" && slices.Contains(uncovered, m.Address) {
+				p.objectAhead(m, has, f, why)
+			}
+		}
 	case len(doubtful) >= required:
 		p.object("acknowledged commits may be lost: %s restarted or is unreachable, and a restart can discard relay logs", list(doubtful))
 	case !f.forecast && !floor.IsZero() && !has.Contains(floor):
@@ -104,9 +124,12 @@ func (p *planner) judge(old *topology.Member, has topology.Position, f findings)
 	default:
 		p.NoLoss = complete
 	}
-	if old.Binlog != nil && old.Binlog.WritableAtStart {
-		p.risk("%s accepts writes after a restart, until the monitor fences it", old.Address)
-	}
+}
+
+// objectAhead objects because a replica has changes that the target cannot get.
+func (p *planner) objectAhead(m *topology.Member, has topology.Position, f findings, why string) {
+	p.object("%s has received %v that %s cannot get from it, because %s; start the old primary, or force a failover to one of the two",
+		m.Address, has.Lacks(p.Evidence.own(m.Address, f.Positions[m.Address])), p.Target, why)
 }
 
 // judgeUnproven assesses a failover when the old primary may acknowledge commits without waiting
@@ -117,11 +140,11 @@ func (p *planner) judgeUnproven(old *topology.Member, has topology.Position, f f
 	case p.Policy.AllowUnfenced:
 		p.risk("%s is not fenced and may still accept writes", old.Address)
 	default:
-		p.object("%s cannot be fenced and could still acknowledge commits, because %s", old.Address, why)
+		p.object("%s cannot be fenced and could still acknowledge commits, because %s; configure a fence hook, or set allowUnfenced", old.Address, why)
 	}
 	p.risk("the last commits of %s may be lost, because %s", old.Address, why)
-	if lacks := has.Lacks(old.Received); lacks != (topology.Distance{}) && !f.forecast {
-		p.risk("%s lacks at least %v of %s", p.Target, lacks, old.Address)
+	if !f.forecast {
+		p.limitLoss(old, has, f)
 	}
 }
 
@@ -130,6 +153,7 @@ func (p *planner) judgeUnproven(old *topology.Member, has topology.Position, f f
 func (p *planner) choose(old *topology.Member, positions map[string]topology.Position) *topology.Member {
 	var candidates []*topology.Member
 	var reasons []string
+	way := ""
 	p.Verdicts = nil
 	for _, m := range p.where(func(m *topology.Member) bool { return m != old }) {
 		unable, unwanted := p.unable(old, m, positions), p.unwanted(old, m)
@@ -140,6 +164,9 @@ func (p *planner) choose(old *topology.Member, positions map[string]topology.Pos
 		case requested && unwanted != "":
 			p.object("%s should not be promoted: %s", m.Address, unwanted)
 			unwanted = ""
+		}
+		if unable == "" && unwanted != "" {
+			way = "; to promote one regardless, name it with --to and add --force"
 		}
 		if reason := cmp.Or(unable, unwanted); reason != "" {
 			p.Verdicts = append(p.Verdicts, Verdict{m.Address, reason})
@@ -152,16 +179,22 @@ func (p *planner) choose(old *topology.Member, positions map[string]topology.Pos
 		p.refuse("%s is the current primary", old.Address)
 	}
 	if len(candidates) == 0 {
-		p.refuse("no replica can be promoted (%s)", cmp.Or(strings.Join(reasons, "; "), "there is none"))
+		p.refuse("no replica can be promoted (%s)%s", cmp.Or(strings.Join(reasons, "; "), "there is none"), way)
 		return nil
 	}
-	slices.SortStableFunc(candidates, func(a, b *topology.Member) int {
-		return slices.Compare(p.rank(old, a, positions), p.rank(old, b, positions))
-	})
-	p.Target = candidates[0].Address
+	ranks := map[*topology.Member][]int{}
+	for _, m := range candidates {
+		ranks[m] = p.rank(old, m, positions)
+	}
+	slices.SortStableFunc(candidates, func(a, b *topology.Member) int { return slices.Compare(ranks[a], ranks[b]) })
+	best := ranks[candidates[0]]
+	p.Target, p.Alternatives = candidates[0].Address, nil
 	p.Verdicts = append(p.Verdicts, Verdict{p.Target, "chosen"})
 	for _, m := range candidates[1:] {
-		p.Verdicts = append(p.Verdicts, Verdict{m.Address, "eligible"})
+		p.Verdicts = append(p.Verdicts, Verdict{m.Address, strings.TrimSuffix("eligible, but "+m.Hindrance, ", but ")})
+		if last := len(best) - 1; p.Request.Operation == Failover && slices.Equal(ranks[m][:last], best[:last]) {
+			p.Alternatives = append(p.Alternatives, m.Address)
+		}
 	}
 	return candidates[0]
 }
@@ -185,6 +218,10 @@ func (p *planner) unable(old, m *topology.Member, positions map[string]topology.
 		return "it does not write replicated transactions to a binary log"
 	case m.Binlog != nil && !m.Binlog.UsesGTID:
 		return "it does not replicate by GTID"
+	case hasSeveralSources(m):
+		return "it has several sources"
+	case m.Binlog != nil && m.Binlog.NoSemiSync && p.serving(old).Sync.Required > 0:
+		return "it lacks the semi-sync plugin for sources"
 	case !p.supports(topology.OpPromote, m):
 		return "the driver cannot promote it without ssh"
 	}
@@ -209,6 +246,8 @@ func (p *planner) unwanted(old, m *topology.Member) string {
 func (p *planner) tainted(m *topology.Member) string {
 	_, foreign := p.Evidence.Foreign[m.Address]
 	switch {
+	case hasSeveralSources(m):
+		return "it has several sources"
 	case foreign:
 		return "it has changes that the primary never had"
 	case m.Binlog != nil && m.Binlog.Filtered:
@@ -219,7 +258,8 @@ func (p *planner) tainted(m *topology.Member) string {
 	return ""
 }
 
-// rank returns a sort key for candidate m. The candidate with the lowest key is the best.
+// rank returns a sort key for candidate m. The candidate with the lowest key is the best. Only the last
+// element depends on which streaming replica happens to have received the most.
 func (p *planner) rank(old, m *topology.Member, positions map[string]topology.Position) []int {
 	const lagging = 10 * time.Second
 	has := positions[m.Address]
@@ -227,17 +267,23 @@ func (p *planner) rank(old, m *topology.Member, positions map[string]topology.Po
 		has = positions[source.Address]
 	}
 	var incomplete, behind, stranded int
-	for address, position := range positions {
-		if theirs := p.Evidence.own(address, position); !theirs.IsZero() {
+	var followers []*topology.Member
+	for _, other := range p.where(func(other *topology.Member) bool { _, detached := positions[other.Address]; return detached }) {
+		position := positions[other.Address]
+		if theirs := p.Evidence.own(other.Address, position); !theirs.IsZero() {
 			incomplete += count(!has.Contains(theirs))
 			behind += count(!positions[m.Address].Contains(theirs))
 		}
-		other := p.Snapshot.Member(address)
+		if other != m && p.fateOf(other, m, position, caughtUp(position, has)).stranded == "" {
+			followers = append(followers, other)
+		}
 		purged := position.Lacks(m.Purged) != (topology.Distance{})
 		stranded += count(purged || slices.Compare(release(m), release(other)) > 0)
 	}
+	rule := p.serving(old).Sync
+	blocked := p.Request.Operation == Failover && waits(rule) && p.acknowledging(rule, m, followers) < rule.Required
 	return []int{
-		incomplete, p.Traits[m.Address].Promotion.rank(), stranded,
+		incomplete, count(p.hindered(m)), count(blocked), p.Traits[m.Address].Promotion.rank(), stranded,
 		count(m.Upstream != nil && m.Upstream.Lag > lagging),
 		count(p.Traits[m.Address].Zone != p.Traits[old.Address].Zone), behind,
 	}
@@ -265,33 +311,50 @@ func release(m *topology.Member) []int {
 }
 
 // source returns the most advanced replica from which the target can fetch its missing changes, or
-// nil.
+// nil. A delayed or hindered replica is used only if it has more than all others.
 func (p *planner) source(target *topology.Member, positions map[string]topology.Position) *topology.Member {
 	var best *topology.Member
 	has := positions[target.Address]
-	for _, m := range p.where(func(m *topology.Member) bool { return isReplica(m) && !positions[m.Address].IsZero() }) {
-		_, foreign := p.Evidence.Foreign[m.Address]
-		relays := m.Binlog == nil || (m.Binlog.Enabled && m.Binlog.LogsApplied && p.tainted(m) == "")
-		if !foreign && relays && positions[m.Address].Compare(has) == topology.Ahead {
-			best, has = m, positions[m.Address]
+	for _, slow := range []bool{false, true} {
+		for _, m := range p.where(func(m *topology.Member) bool { return isReplica(m) && (isDelayed(m) || m.Hindrance != "") == slow }) {
+			purged := positions[target.Address].Lacks(m.Purged).Transactions > 0
+			if p.withholds(m) == "" && !purged && positions[m.Address].Compare(has) == topology.Ahead {
+				best, has = m, positions[m.Address]
+			}
 		}
 	}
 	return best
 }
 
-// regroup adds the steps that attach the replicas and, after a switchover, the old primary.
-func (p *planner) regroup(old, target *topology.Member, replicas []*topology.Member) {
-	rule := p.serving(old).Sync
-	var steps []Step
-	serving := p.Snapshot.Children(target.Address)
-	for _, m := range replicas {
-		if _, foreign := p.Evidence.Foreign[m.Address]; foreign && m != target {
-			p.risk("%s stays detached, because it has changes that the primary never had", m.Address)
-		} else if m != target {
-			steps = append(steps, Step{Action: ActFollow, Member: m.Address, Parent: target.Address, Optional: true})
-			serving = append(serving, m)
+// reattach returns the steps that point the detached replicas at the target, and those replicas. It
+// adds the steps that must precede them.
+func (p *planner) reattach(target *topology.Member, replicas []*topology.Member, has topology.Position, positions map[string]topology.Position) (steps []Step, followers []*topology.Member) {
+	for _, m := range slices.DeleteFunc(replicas, func(m *topology.Member) bool { return m == target }) {
+		position := positions[m.Address]
+		if p.Request.Operation == Switchover && m.Receiving() { // both positions are estimates
+			position = has
 		}
+		fate := p.fateOf(m, target, position, has)
+		if fate.stranded != "" {
+			p.risk("%s stays detached, because %s", m.Address, fate.stranded)
+			continue
+		}
+		if fate.discard {
+			p.add(Step{Action: ActDiscard, Member: m.Address, Optional: true})
+		}
+		if p.Evidence.failing(m) {
+			p.risk("%s could not replicate from %s, and may not be able to follow %s either", m.Address, m.Parent, target.Address)
+		}
+		steps, followers = append(steps, Step{Action: ActFollow, Member: m.Address, Parent: target.Address, Optional: true}), append(followers, m)
 	}
+	return steps, followers
+}
+
+// regroup adds the steps that attach the replicas and, after a switchover, the old primary. The target
+// will have the position has.
+func (p *planner) regroup(old, target *topology.Member, replicas []*topology.Member, has topology.Position, positions map[string]topology.Position) {
+	rule := p.serving(old).Sync
+	steps, followers := p.reattach(target, replicas, has, positions)
 	// After the promotion, the target's cascade standbys need another standby to follow. If none is
 	// left, they must become ordinary standbys.
 	if len(steps) == 0 && p.Request.Operation == Failover {
@@ -307,14 +370,15 @@ func (p *planner) regroup(old, target *topology.Member, replicas []*topology.Mem
 		p.addAll(steps)
 		p.add(writable)
 	}
-	available := len(slices.DeleteFunc(serving, func(m *topology.Member) bool { return !m.Up() || !rule.Admits(m) }))
-	if len(rule.Names) > 0 { // the promotion adds the replicas' names if too few of them are listed
-		available = max(available, len(steps))
+	available := p.acknowledging(rule, target, followers)
+	if len(rule.Names) > 0 { // cascade standbys that become ordinary standbys are added to the names too
+		available = max(available, len(steps)-len(followers))
 	}
 	if p.Request.Operation == Switchover && p.demote(old, target) {
 		available += count(rule.Admits(&topology.Member{Name: cmp.Or(p.Cluster.State.Names[old.Address], old.Name)}))
 	}
-	if available < rule.Required && rule.Strict() {
+	if available < rule.Required && waits(rule) {
+		p.CommitsBlocked = true
 		blocked := fmt.Sprintf("commits on %s will be blocked: they need %d of the synchronous replicas, and %d will follow it", target.Address, rule.Required, available)
 		if p.Request.Operation == Switchover {
 			p.object("%s", blocked)
@@ -338,6 +402,9 @@ func (p *planner) demote(old, target *topology.Member) (follows bool) {
 	default:
 		p.risk("%s stays fenced: turning it into a replica needs ssh, or must be done by hand", old.Address)
 		return false
+	}
+	if slices.ContainsFunc(old.Sources, func(u topology.Upstream) bool { return u.State == topology.Streaming }) {
+		p.note("replication will no longer form a ring: %s becomes an ordinary replica of %s", old.Address, target.Address)
 	}
 	step.Together = true // the new primary's first commit may need this replica's acknowledgement
 	p.add(step)

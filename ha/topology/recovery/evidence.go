@@ -5,6 +5,7 @@ package recovery
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -25,8 +26,9 @@ type Evidence struct {
 	Alive   time.Time     `json:"alive,omitzero"` // the last poll with any sign that the primary was alive
 	Sync    topology.Sync `json:"sync,omitzero"`  // the primary's synchronous settings at the last poll that reached it
 	// Floor is the minimum position that a replica must have reached to become the new primary. It
-	// covers every write that was seen on any replica. It also covers every write made before the
-	// current synchronous rule and the current set of replicas took effect.
+	// covers every write that was seen on a replica that acknowledges commits or can pass them on. It
+	// also covers every write made before the current synchronous rule and the current set of
+	// replicas took effect.
 	Floor topology.Position `json:"floor,omitzero"`
 	// Serving is the primary's state when it was last seen accepting writes.
 	Serving *topology.Member `json:"serving,omitempty"`
@@ -35,6 +37,13 @@ type Evidence struct {
 	// Foreign lists the replicas that have changes that the primary lacks. Each entry holds the
 	// GTIDs of those changes, if any.
 	Foreign map[string]topology.GTIDSet `json:"foreign,omitempty"`
+	// Idle holds the state of each replica that received nothing in the last two polls that reached
+	// the primary.
+	Idle map[string]topology.LinkState `json:"idle,omitempty"`
+	// Since is the first poll that reached Primary.
+	Since time.Time `json:"since,omitzero"`
+	// Trail holds past positions of the primary that some replica lacks, oldest first.
+	Trail []mark `json:"trail,omitempty"`
 }
 
 // Observe returns the evidence about the named primary, updated after a poll. The before argument
@@ -66,10 +75,13 @@ func (e Evidence) Observe(primary string, before, now topology.Snapshot) Evidenc
 	}
 	if isPrimary(p) && p.Seen.After(e.Seen) {
 		e.look(p, before, regrouped || len(before.Members) != len(now.Members))
+		e.findIdle(before, now)
+		e.extendTrail(p, now)
 	}
+	e.findOwnWrites(p, now)
 	for i := range now.Members {
 		m := &now.Members[i]
-		if !isReplica(m) || top(now, m) != primary {
+		if !isReplica(m) || top(now, m) != primary || !e.raisesFloor(now, m) {
 			continue
 		}
 		if has := e.own(m.Address, m.Received); has.Contains(e.Floor) || e.Floor.IsZero() {
@@ -77,6 +89,48 @@ func (e Evidence) Observe(primary string, before, now topology.Snapshot) Evidenc
 		}
 	}
 	return e
+}
+
+// raisesFloor reports whether a new primary must have what a replica has received. That excludes a
+// replica that neither acknowledges commits nor can pass them on, and the replicas below it.
+func (e *Evidence) raisesFloor(now topology.Snapshot, m *topology.Member) bool {
+	if chain := now.Ancestors(m.Address); len(chain) > 1 {
+		m = chain[len(chain)-2]
+	}
+	return e.Sync.Admits(m) || e.withholds(m) == ""
+}
+
+// findIdle records the replicas that do not receive from a running primary. One poll is not enough,
+// because the primary may have failed just after its own probe.
+func (e *Evidence) findIdle(before, now topology.Snapshot) {
+	e.Idle = nil
+	for _, m := range now.Children(e.Primary) {
+		was := before.Member(m.Address)
+		if isReplica(m) && !m.Receiving() && (was == nil || !was.Receiving()) {
+			put(&e.Idle, m.Address, linkState(m))
+		}
+	}
+}
+
+// failing reports whether a replica was unable to connect while the primary was running.
+func (e *Evidence) failing(m *topology.Member) bool {
+	return e.Idle[m.Address] == topology.Connecting || e.Idle[m.Address] == topology.Failed
+}
+
+// findOwnWrites adds the transactions that originated on a replica to Foreign. Their GTIDs identify
+// them even if they were written after the primary was last seen.
+func (e *Evidence) findOwnWrites(p *topology.Member, now topology.Snapshot) {
+	e.Foreign = maps.Clone(e.Foreign)
+	for i := range now.Members {
+		m := &now.Members[i]
+		if !isReplica(m) || m.Applied.GTIDs == nil || p.Received.GTIDs == nil {
+			continue
+		}
+		extra := m.Applied.GTIDs.Subtract(*p.Received.GTIDs)
+		if own := extra.Subtract(extra.Without(origin(m))); !own.Empty() {
+			put(&e.Foreign, m.Address, e.Foreign[m.Address].Union(own))
+		}
+	}
 }
 
 // look records a successful probe of the primary.
@@ -89,6 +143,9 @@ func (e *Evidence) look(p *topology.Member, before topology.Snapshot, regrouped 
 		e.Floor = p.Received
 	}
 	e.Seen, e.Sync, e.Restarted, e.Foreign = p.Seen, p.Sync, nil, nil
+	if e.Since.IsZero() {
+		e.Since = p.Seen
+	}
 	if p.Writable {
 		e.Serving = new(*p)
 	}
@@ -119,7 +176,14 @@ func (e *Evidence) own(address string, has topology.Position) topology.Position 
 	case has.GTIDs == nil:
 		return topology.Position{}
 	}
-	return topology.Position{GTIDs: new(has.GTIDs.Subtract(errant))}
+	// A second source keeps adding transactions, so everything from a foreign origin is left out.
+	own := has.GTIDs.Subtract(errant)
+	for _, server := range errant.Origins() {
+		if e.Serving != nil && server != origin(e.Serving) {
+			own = own.Without(server)
+		}
+	}
+	return topology.Position{GTIDs: &own}
 }
 
 // serving returns the old primary's state, with the settings that its successor should inherit. The

@@ -13,7 +13,7 @@ import (
 func (p *planner) primary() *topology.Member {
 	m := p.Snapshot.Member(p.Plan.Primary)
 	if m == nil {
-		p.refuse("it is not known which member is the primary")
+		p.refuse("it is not known which member is the primary; exactly one member must be writable, with the others below it")
 	}
 	return m
 }
@@ -79,7 +79,7 @@ func (p *planner) failover() {
 	case !old.Down():
 		p.object("the primary %s may be running (%s)", old.Address, old.Error)
 	case len(p.roots(old)) > 0 && !p.lost(old):
-		p.object("the primary %s is unreachable from this monitor, but its replicas have not lost it", old.Address)
+		p.object("the primary %s is unreachable from this monitor, but its replicas have not lost it; a replica that was stopped by hand cannot confirm a failure", old.Address)
 	}
 	p.alone()
 	p.hook(BeforeFailover)
@@ -94,7 +94,7 @@ func (p *planner) failover() {
 	case !outvoted && (fenceHook || p.stopsOnHost(old)):
 		p.add(Step{Action: ActFenceHost, Member: old.Address, Optional: optional})
 		if !fenceHook {
-			p.risk("%s accepts writes after a restart, until the monitor fences it", old.Address)
+			p.restartsWritable(old)
 		}
 		expected.Fenced = true
 	}
@@ -111,7 +111,13 @@ func (c *Cluster) stopsOnHost(m *topology.Member) bool {
 // elected.
 func (p *planner) detachAndElect(old *topology.Member, expected findings) {
 	var steps []Step
-	for _, m := range p.roots(old) {
+	roots := p.roots(old)
+	detachable := func(m *topology.Member) bool { return p.supports(topology.OpDetach, m) }
+	for _, m := range roots {
+		if !detachable(m) && slices.ContainsFunc(roots, detachable) {
+			p.risk("%s keeps following %s, because the driver cannot detach it", m.Address, m.Parent)
+			continue
+		}
 		p.need(topology.OpDetach, m)
 		steps = append(steps, Step{Action: ActDetach, Member: m.Address, Parent: m.Parent, Optional: true})
 		if old.Up() && m.Receiving() && m.Parent == old.Address { // the replica is still catching up
@@ -124,23 +130,6 @@ func (p *planner) detachAndElect(old *topology.Member, expected findings) {
 	p.add(Step{Action: ActElect})
 	expected.forecast = old.Up()
 	p.elect(old, expected)
-}
-
-// Rehearse returns the plan that an automatic failover would follow if the primary died now.
-func (c *Cluster) Rehearse() Plan {
-	dead := *c
-	dead.Snapshot.Members = slices.Clone(c.Snapshot.Members)
-	for i := range dead.Snapshot.Members {
-		m := &dead.Snapshot.Members[i]
-		if m.Address == c.State.Primary && m.Up() {
-			m.Failure = topology.Refused
-			dead.Evidence.Floor = topology.Position{}
-		} else if m.Parent == c.State.Primary && m.Receiving() {
-			link := *m.Upstream
-			link.State, m.Upstream = topology.Connecting, &link
-		}
-	}
-	return dead.Plan(Request{Operation: Failover})
 }
 
 func (p *planner) verify() {
@@ -181,6 +170,9 @@ func (p *planner) switchover() {
 		return
 	}
 	p.Request.To = target.Address
+	if target.Hindrance != "" {
+		p.object("%s cannot take over at once: %s", target.Address, target.Hindrance)
+	}
 	catchUp := Step{Action: ActCatchUp, Member: target.Address, Parent: old.Address}
 	p.hook(BeforeSwitchover)
 	p.add(catchUp)
@@ -188,7 +180,7 @@ func (p *planner) switchover() {
 		p.need(topology.OpPromote, target)
 		p.add(Step{Action: ActSwitchover, Member: target.Address, Parent: old.Address})
 		p.NoLoss = true
-		p.regroup(old, target, p.roots(old))
+		p.regroup(old, target, p.roots(old), old.Received, nil)
 		p.hook(AfterSwitchover)
 		return
 	}

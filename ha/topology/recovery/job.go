@@ -35,6 +35,11 @@ type Record struct {
 	Outcome   Outcome       `json:"outcome"`
 	Error     string        `json:"error,omitempty"`
 	Log       []Entry       `json:"log,omitempty"`
+	// LeftOut lists the members that a change of primary should have attached, but could not.
+	LeftOut []string `json:"left_out,omitempty"`
+	// Attempts is set if the record stands for several automatic attempts that failed in a row. The
+	// other fields describe the last attempt.
+	Attempts int `json:"attempts,omitempty"`
 }
 
 // Entry is one line of an operation's log. It records a finished step or another event.

@@ -47,11 +47,10 @@ func (p *planner) attach(m, parent *topology.Member, optional bool) {
 
 // unfit returns the reason why m cannot follow parent with its current data, or "" if it can.
 func (p *planner) unfit(m, parent *topology.Member) string {
-	_, foreign := p.Evidence.Foreign[m.Address]
 	switch {
 	case p.unfitParent(m, parent) != "":
 		return p.unfitParent(m, parent)
-	case foreign:
+	case p.Evidence.diverged(m):
 		return m.Address + " has changes that the primary lacks, and needs a rejoin or a rebuild"
 	case m.Received.Lacks(parent.Purged) != (topology.Distance{}):
 		return parent.Address + " has already removed the log that is needed"
@@ -161,7 +160,7 @@ func (p *planner) repair() {
 	if p.awaitsWrites(primary) {
 		p.alone()
 		for _, m := range p.Snapshot.Children(primary.Address) {
-			if _, foreign := p.Evidence.Foreign[m.Address]; foreign {
+			if p.Evidence.diverged(m) {
 				p.object("%s has changes that the primary lacks, which may be acknowledged commits", m.Address)
 			}
 		}

@@ -65,5 +65,8 @@ func (c *Cluster) Needs() []Need {
 		}
 		urgent = append(urgent, Need{Request{Operation: Repair}, cause, false})
 	}
+	if c.needsGuard(primary) && !c.Traits[primary.Address].Downtime {
+		urgent = append(urgent, Need{Request{Operation: Guard}, topology.WritableAtStart, false})
+	}
 	return append(urgent, later...)
 }

@@ -28,6 +28,7 @@ const (
 	Start      Operation = "start"      // start Member's server
 	Stop       Operation = "stop"       // stop Member's server
 	Verify     Operation = "verify"     // make the replicas of an unreachable primary reconnect
+	Guard      Operation = "guard"      // make the primary start read-only, in case it is replaced
 )
 
 // ChangesPrimary reports whether the operation promotes a replica.
@@ -67,6 +68,9 @@ const (
 	ActStart      Action = "start"
 	ActStop       Action = "stop"
 	ActDelegate   Action = "delegate" // pass the request to the cluster's own manager
+	ActGuard      Action = "guard"
+	ActSalvage    Action = "salvage" // apply what Member has received, despite a delay or a lock
+	ActDiscard    Action = "discard" // drop what Member has received but not applied
 )
 
 // Step is one part of a plan.
@@ -99,6 +103,18 @@ type Plan struct {
 	// NoLoss reports that every acknowledged commit is proven to survive.
 	NoLoss bool     `json:"no_loss"`
 	Risks  []string `json:"risks,omitempty"`
+	// Alternatives are candidates that rank as high as Target. A failover promotes one of them instead
+	// if it turns out to have received more.
+	Alternatives []string `json:"alternatives,omitempty"`
+	// CommitsBlocked reports that too few synchronous replicas will follow the new primary.
+	CommitsBlocked bool `json:"commits_blocked,omitempty"`
+	// Unfenced reports that the old primary would acknowledge writes after a restart.
+	Unfenced bool `json:"unfenced,omitempty"`
+	// Doubts lists what may still block or delay a failover, depending on the moment of the failure.
+	// Only [Cluster.Rehearse] sets it.
+	Doubts []string `json:"doubts,omitempty"`
+	// Notes are side effects and assumptions that need no decision.
+	Notes []string `json:"notes,omitempty"`
 	// Refusal is the reason why the request cannot run now. It is empty if the request can run.
 	Refusal string `json:"refusal,omitempty"`
 	// Forcible reports that Force would overrule the refusal.
@@ -127,7 +143,7 @@ type planner struct {
 func (p *planner) dispatch() {
 	operations := map[Operation]func(){
 		Failover: p.failover, Switchover: p.switchover, Verify: p.verify, Repair: p.repair, Move: p.move,
-		Fence: p.fence, Rejoin: p.rejoin, Rebuild: p.rejoin, Start: p.start, Stop: p.stop,
+		Fence: p.fence, Rejoin: p.rejoin, Rebuild: p.rejoin, Start: p.start, Stop: p.stop, Guard: p.guard,
 	}
 	if build := operations[p.Request.Operation]; build != nil {
 		build()
@@ -169,6 +185,7 @@ func (p *planner) unmanaged() bool {
 func (p *planner) finish() Plan {
 	if p.Refusal != "" {
 		p.Steps, p.NoLoss, p.Forcible = nil, false, !p.impossible
+		p.Alternatives, p.CommitsBlocked, p.Unfenced, p.Notes = nil, false, false, nil
 		return p.Plan
 	}
 	sum := sha256.New()
@@ -202,6 +219,10 @@ func (p *planner) risk(format string, args ...any) {
 	if text := fmt.Sprintf(format, args...); !slices.Contains(p.Risks, text) {
 		p.Risks = append(p.Risks, text)
 	}
+}
+
+func (p *planner) note(format string, args ...any) {
+	p.Notes = with(p.Notes, fmt.Sprintf(format, args...))
 }
 
 // need refuses the request if the driver cannot perform an operation on a member.
@@ -250,6 +271,9 @@ func (s Step) describe() string {
 		ActRebuild:    "replace the data of MEMBER with a copy of PARENT",
 		ActStart:      "start MEMBER",
 		ActStop:       "stop MEMBER",
+		ActGuard:      "make MEMBER start read-only from now on",
+		ActSalvage:    "make MEMBER apply what it has received, despite a delay or a client's lock",
+		ActDiscard:    "discard the relay log of MEMBER, which it can fetch again except for unacknowledged commits",
 	}
 	text := strings.NewReplacer("MEMBER", s.Member, "PARENT", s.Parent).Replace(texts[s.Action])
 	if s.Copy {

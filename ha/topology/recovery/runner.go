@@ -162,12 +162,15 @@ func (x *execution) elect(ctx context.Context) error {
 		m := &c.Snapshot.Members[i]
 		isRoot := slices.ContainsFunc(j.Cursor.Steps, func(s Step) bool { return s.Action == ActDetach && s.Member == m.Address })
 		if now := latest.Member(m.Address); isRoot {
-			probes.Go(func() { *m = x.Probe(ctx, *m) })
+			probes.Go(func() { *m = keepApplyError(*m, x.Probe(ctx, *m)) })
 		} else if now != nil && m.Address != j.Plan.Primary && isPrimary(now) {
 			*m = *now
 		}
 	}
 	probes.Wait()
+	if old := c.Snapshot.Member(j.Plan.Primary); old != nil && !old.Up() {
+		c.Evidence.findOwnWrites(old, c.Snapshot)
+	}
 	found := j.Cursor.Found
 	found.Positions = maps.Clone(found.Positions)
 	for address := range found.Positions {
@@ -194,6 +197,17 @@ func (x *execution) elect(ctx context.Context) error {
 	x.log(fmt.Sprintf("chose %s as the new primary; it has received %v", result.Target, found.Positions[result.Target]), nil)
 	j.enter(stagePromote, result.Steps[len(j.Cursor.Steps)+1:])
 	return nil
+}
+
+// keepApplyError returns a replica's current state. A detach restarts a failed applier, which hides
+// its error for a moment, so the earlier error is kept unless the replica has made progress.
+func keepApplyError(was, now topology.Member) topology.Member {
+	failed := was.Binlog != nil && was.Upstream != nil && was.Upstream.ApplyError != ""
+	if failed && now.Upstream != nil && now.Applied.Compare(was.Applied) != topology.Ahead {
+		link := *now.Upstream
+		link.ApplyError, now.Upstream = was.Upstream.ApplyError, &link
+	}
+	return now
 }
 
 func stepName(i int, s Step) string { return fmt.Sprintf("%d-%s", i+1, s.Action) }
@@ -291,6 +305,9 @@ func (x *execution) step(ctx context.Context, s Step) error {
 	x.change(func(j *Job) {
 		if s.Action != ActHook {
 			j.Cursor.Found.Skipped = err.Error()
+		}
+		if j.Promoted() && (s.Action == ActFollow || s.Action == ActRejoin) {
+			j.LeftOut = with(j.LeftOut, s.Member)
 		}
 	})
 	return nil

@@ -92,7 +92,7 @@ func arrows() []layout.Arrow {
 		{Package: "ha/topology/render", May: []string{"ha/topology"}},
 		{Package: "ha/topology/topologytest", May: []string{"ha/topology"}},
 		{Package: "ha/topology/mysql", May: []string{"ha/topology", "plan", internal, "github.com/go-sql-driver/mysql"}},
-		{Package: "ha/topology/recovery", May: []string{"ha/topology", "plan", internal}},
+		{Package: "ha/topology/recovery", May: []string{"ha/topology", "ha/wal", "plan", internal}},
 		{Package: "ha/topology/monitor", May: []string{"ha", "ha/dcs", "ha/topology", "ha/topology/recovery", zap}},
 		{Package: "ha/topology/monitorapi", May: []string{"ha/dcs", "ha/httpapi", "ha/httpapi/page", "ha/topology", "ha/topology/monitor", "ha/topology/recovery", internal, zap,
 			"github.com/prometheus/client_golang/..."}},

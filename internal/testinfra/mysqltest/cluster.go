@@ -13,7 +13,7 @@ import (
 // recommends: lossless semi-synchronous replication, fast heartbeats, read-only after a restart.
 type Options struct {
 	// Parents holds the index of each replica's source. Server 0 is the primary, so {0, 0, 1} means
-	// two direct replicas, and a third that follows the first.
+	// two direct replicas, and a third that follows the first. A server whose source is -1 stands alone.
 	Parents []int
 	// Async leaves semi-synchronous replication off.
 	Async bool
@@ -23,6 +23,8 @@ type Options struct {
 	Proxied bool
 	// Arguments are additional options for every server.
 	Arguments []string
+	// Own holds further options for single servers, by index.
+	Own map[int][]string
 }
 
 // replication returns the server options for replication.
@@ -82,8 +84,13 @@ func (c *Cluster) Reset() {
 		primary.Exec("SET GLOBAL rpl_semi_sync_source_enabled=ON")
 	}
 	direct := 0
+	var replicas []*Server
 	for i, parent := range o.Parents {
+		if parent < 0 {
+			continue
+		}
 		c.Follow(c.Servers[i+1], c.Servers[parent])
+		replicas = append(replicas, c.Servers[i+1])
 		if parent == 0 {
 			direct++
 		}
@@ -91,8 +98,11 @@ func (c *Cluster) Reset() {
 	if semiSync {
 		primary.Await(f.Status("rpl_semi_sync_source_clients"), fmt.Sprint(direct))
 	}
-	primary.Exec("SET GLOBAL read_only=OFF", "INSERT INTO app.ledger VALUES (0)", "DELETE FROM app.ledger")
-	c.Sync(primary, c.Servers[1:]...)
+	if primary.Value("SELECT @@read_only") != "0" { // a needless SET would hide the value at the start
+		primary.Exec("SET GLOBAL read_only=OFF")
+	}
+	primary.Exec("INSERT INTO app.ledger VALUES (0)", "DELETE FROM app.ledger")
+	c.Sync(primary, replicas...)
 }
 
 // Follow points a replica at a source as an administrator would, without any check.

@@ -63,7 +63,7 @@ func newServer(t testing.TB, f Flavor, id int, o Options) *Server {
 		"--bind-address=127.0.0.1", fmt.Sprint("--port=", ports[0]), "--skip-name-resolve", "--max-connect-errors=1000000",
 		fmt.Sprint("--server-id=", id), fmt.Sprint("--report-port=", s.Port),
 		"--log-bin=binlog", "--relay-log=relay", "--binlog-format=ROW", "--sync-binlog=1", "--read-only=ON",
-	}, f.storage(), f.replication(o), o.Arguments)
+	}, f.storage(), f.replication(o), o.Arguments, o.Own[id-1])
 	s.DB = Open(t, s.Direct, Root)
 	t.Cleanup(func() {
 		s.Kill()
