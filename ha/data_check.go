@@ -48,6 +48,14 @@ func (s *MemberStatus) awaitsDataCheck() bool {
 	return s.DataCheck.State == DataCheckPending && s.Unfit != "" && s.Unfit == s.DataCheck.Unfit
 }
 
+// hasDoubtfulData reports whether the data check ranks a member below others with the same WAL. The
+// last primary keeps its rank until a check has failed, so that an upgrade does not move the role.
+func (m *Member) hasDoubtfulData(c *Cluster) bool {
+	state := m.Status.DataCheck.State
+	unproven := state == DataCheckPending || state == DataCheckInconclusive
+	return state == DataCheckFailed || (unproven && m.Name != c.Reign.lastPrimary())
+}
+
 // finishReinit answers a reinit once the copy has been checked.
 func (d *decider) finishReinit(me *Member) {
 	switch check := &d.in.View.Obs.DataCheck; check.State {

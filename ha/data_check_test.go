@@ -56,3 +56,13 @@ func TestReinitFromDamagedPrimaryIsRefused(t *testing.T) {
 		t.Errorf("a forced reinit has the refusal %q and the risk %q, want only a risk", p.Refused, p.Risk)
 	}
 }
+
+func TestCheckedMemberIsPreferred(t *testing.T) {
+	for state, want := range map[ha.DataCheckState]ha.MemberID{ha.DataCheckPassed: "m2", ha.DataCheckPending: "m3", ha.DataCheckInconclusive: "m3"} {
+		c := idlePrimary().View.Cluster
+		c.Member("m2").Status.DataCheck.State, c.Member("m3").Status.DataCheck.State = state, ha.DataCheckPassed
+		if p := ha.MakePlan("c1", c, ha.Order{Kind: ha.OrderSwitchover}, nil); p.Target != want {
+			t.Errorf("the check of m2 is %s: the switchover goes to %q (%s), want %s", state, p.Target, p.Refused, want)
+		}
+	}
+}

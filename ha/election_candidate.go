@@ -74,7 +74,7 @@ func cmpBool(a, b bool) int {
 func (m *Member) candidate(c *Cluster) Candidate {
 	s := &m.Status
 	return Candidate{
-		Member: m.Name, Tags: s.Tags, Timeline: s.Timeline, LSN: s.LSN, Weak: s.Health.Weak || s.DataCheck.State == DataCheckFailed,
+		Member: m.Name, Tags: s.Tags, Timeline: s.Timeline, LSN: s.LSN, Weak: s.Health.Weak || m.hasDoubtfulData(c),
 		Cascade:   s.Tags.Cascade && c.Reign.lastPrimary() != m.Name, // includes a cascade standby that still has a vote
 		Preferred: s.Tags.Preferred && c.Settings.FailBack.Mode != FailBackNever,
 

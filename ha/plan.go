@@ -353,8 +353,9 @@ func (p *Plan) judgeAll(c *Cluster, view *Observation, q Request) {
 	last := lastKnown(c)
 	for i := range c.Members {
 		m := &c.Members[i]
+		reason := judgeTarget(c, view, q, m.Name)
 		p.Verdicts = append(p.Verdicts, Verdict{
-			Member: m.Name, Reason: judgeTarget(c, view, q, m.Name),
+			Member: m.Name, Reason: reason, Why: m.why(reason),
 			Timeline: m.Status.Timeline, LSN: m.Status.LSN, Behind: shared(&c.Reign, m).Behind(last),
 		})
 	}

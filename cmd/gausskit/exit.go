@@ -128,7 +128,8 @@ func (p *program) explainRefusal(e *ha.RefusedError) {
 		return
 	}
 	for _, v := range e.Verdicts {
-		if v.Reason == ha.ReasonIsPrimary || v.Reason == ha.ReasonChosen || strings.HasPrefix(e.Why, string(v.Member)+": ") {
+		said := strings.HasPrefix(e.Why, string(v.Member)+": ") && strings.Contains(e.Why, v.Why)
+		if v.Reason == ha.ReasonIsPrimary || v.Reason == ha.ReasonChosen || said {
 			continue
 		}
 		text := fmt.Sprintf("%s: %s", v.Member, v.Reason)

@@ -98,6 +98,10 @@ func (p *program) verify(ctx context.Context, o verify.Options, only []string) e
 		}
 		return err
 	}
+	known, err := knownDamage(ctx, o)
+	if err != nil {
+		return err
+	}
 	began := time.Now()
 	running, stop := interruptible(ctx)
 	result, err := verify.Cluster(running, o)
@@ -114,7 +118,7 @@ func (p *program) verify(ctx context.Context, o verify.Options, only []string) e
 		return err
 	}
 	elapsed := time.Since(began)
-	result.Notes = append(result.Notes, submitVerdicts(ctx, o, result)...)
+	result.Notes = append(result.Notes, submitVerdicts(ctx, o, result, known)...)
 	for _, f := range absent {
 		result.Findings, result.Members = append(result.Findings, f), append(result.Members, verify.Member{Name: f.Member})
 	}
@@ -155,52 +159,46 @@ func chooseMembers(o *verify.Options, status ha.ClusterStatus, only []string) (a
 			absent = append(absent, f)
 		}
 	}
+	o.Partial = len(o.Standbys)+1 < len(status.Members)
 	return absent, nil
 }
 
-// submitVerdicts passes each member's result to its manager, which raises or clears the alarm. It
-// returns a note for each failure.
-func submitVerdicts(ctx context.Context, o verify.Options, result verify.Result) (notes []string) {
-	for _, m := range result.Members {
-		v := verdictOf(o, result, m)
-		if !v.Complete && len(v.Findings)+len(v.Intact) == 0 {
-			continue
-		}
-		ctx, cancel := context.WithTimeout(ctx, readTimeout)
-		if err := datacheck.Submit(ctx, o.Store, o.Cluster, ha.MemberID(m.Name), v); err != nil {
-			notes = append(notes, err.Error())
-		}
-		cancel()
-	}
-	return notes
+// knownDamage returns the relations for which each member has the alarm data-damaged.
+func knownDamage(ctx context.Context, o verify.Options) (map[ha.MemberID][]datacheck.Object, error) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	return datacheck.Known(ctx, o.Store, o.Cluster)
 }
 
-// verdictOf returns what a check has proven about a member. Known damage is cleared only by a full
-// check that has no doubt about the member.
-func verdictOf(o verify.Options, result verify.Result, m verify.Member) (v datacheck.Verdict) {
-	certain := m.Complete && !o.Quick && result.Omitted == 0
-	for _, f := range result.Damage() {
-		switch {
-		case f.Undecided && (f.Member == m.Name || m.Name == o.Primary):
-			certain = false
-		case f.Member == m.Name:
-			cause := f.Detail
-			if f.Part != "" {
-				cause = f.Part + ": " + cause
-			}
-			v.Findings = append(v.Findings, datacheck.Finding{Object: datacheck.Object{Database: f.Database, Relation: f.Relation}, Cause: cause})
+// submitVerdicts passes each member's result to its manager, which raises or clears the alarm. It
+// returns a note for each failure, and for each member that has passed but keeps its alarm.
+func submitVerdicts(ctx context.Context, o verify.Options, result verify.Result, known map[ha.MemberID][]datacheck.Object) (notes []string) {
+	var passed []ha.MemberID
+	for _, m := range result.Members {
+		var err error
+		name := ha.MemberID(m.Name)
+		if v := result.Verdict(o, m, known[name]); len(v.Findings)+len(v.Intact) > 0 {
+			ctx, cancel := context.WithTimeout(ctx, readTimeout)
+			err = datacheck.Submit(ctx, o.Store, o.Cluster, name, v)
+			cancel()
+		}
+		if err != nil {
+			notes = append(notes, err.Error())
+		} else if m.Complete && !m.Damaged {
+			passed = append(passed, name)
 		}
 	}
-	// A difference can be cleared only by a comparison, unless there is no other member to compare with.
-	certain = certain && (m.Name != o.Primary || len(result.Members) == 1 || slices.ContainsFunc(result.Members[1:], func(s verify.Member) bool { return s.Complete }))
-	v.Complete = certain && len(o.Databases)+len(o.Tables) == 0
-	for _, t := range result.Tables {
-		object := datacheck.Object{Database: t.Database, Relation: t.Relation}
-		if certain && !slices.ContainsFunc(v.Findings, func(f datacheck.Finding) bool { return f.Object == object }) {
-			v.Intact = append(v.Intact, object)
+	remaining, err := knownDamage(ctx, o)
+	if err != nil {
+		return append(notes, err.Error())
+	}
+	for _, name := range passed {
+		if objects := remaining[name]; len(objects) > 0 {
+			notes = append(notes, fmt.Sprintf("%s keeps the alarm data-damaged, because this check could not have found the cause in %s. "+
+				"Run a full check of all members, with --heapallindexed if the alarm asks for it", name, objects[0].Name()))
 		}
 	}
-	return v
+	return notes
 }
 
 // verifyOutcome determines the exit code. Damage takes precedence over an incomplete check.

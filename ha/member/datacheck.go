@@ -48,10 +48,7 @@ func (m *Member) checkData(ctx context.Context, only []datacheck.Object) (datach
 func checkReport(found verify.Report, err error) (datacheck.Report, error) {
 	var report datacheck.Report
 	for _, f := range found.Findings {
-		finding := datacheck.Finding{Object: datacheck.Object{Database: f.Database, Relation: f.Relation}, Cause: f.Detail}
-		if f.Part != "" {
-			finding.Cause = f.Part + ": " + f.Detail
-		}
+		finding := f.Record(false)
 		switch {
 		case f.Damaged():
 			report.Findings = append(report.Findings, finding)

@@ -194,13 +194,33 @@ func TestOnlyACopyOrAFullCheckClearsDamage(t *testing.T) {
 
 		c.m2.submit(datacheck.Verdict{Findings: []datacheck.Finding{finding("a"), finding("b")}})
 		c.m2.want("failed unfit nosync", "1 more")
-		c.m2.submit(datacheck.Verdict{Intact: []datacheck.Object{finding("a").Object}})
+		c.m2.submit(datacheck.Verdict{Intact: []datacheck.Proof{{Object: finding("a").Object}}})
 		c.m2.want("failed unfit nosync", ", b:")
-		c.m2.submit(datacheck.Verdict{Complete: true})
+		c.m2.submit(datacheck.Verdict{Intact: []datacheck.Proof{{Object: finding("b").Object}}})
 		c.m2.want("passed", "")
 		if s, err := c.store.Load(c.Context(), "c/"); err != nil || len(s.Entries) != 0 {
 			c.Errorf("the store has %d records (%v), want none", len(s.Entries), err)
 		}
+	})
+}
+
+func TestDamageIsClearedOnlyByMethodsThatFindIt(t *testing.T) {
+	run(t, func(c *cluster) {
+		for _, needs := range []datacheck.Methods{{Comparison: true}, {}, {AllIndexed: true}} {
+			f := finding("t")
+			f.Needs = needs
+			c.m1.submit(datacheck.Verdict{Findings: []datacheck.Finding{f}})
+		}
+		c.m1.restart()
+		passes := func(with datacheck.Methods) {
+			c.m1.submit(datacheck.Verdict{Intact: []datacheck.Proof{{Object: finding("t").Object, With: with}}})
+		}
+		for _, with := range []datacheck.Methods{{}, {Comparison: true}, {AllIndexed: true, Checker: true}} {
+			passes(with)
+			c.m1.want("failed", "gausskit verify --heapallindexed")
+		}
+		passes(datacheck.Methods{Comparison: true, AllIndexed: true})
+		c.m1.want("passed", "")
 	})
 }
 

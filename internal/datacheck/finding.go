@@ -18,27 +18,49 @@ type Object struct {
 	Relation string `json:"relation"`
 }
 
+// Name returns the name for messages.
+func (o Object) Name() string {
+	if o.Relation == "" {
+		return fmt.Sprintf("database %q", o.Database)
+	}
+	return fmt.Sprintf("database %q, %s", o.Database, o.Relation)
+}
+
 // Finding is a damaged relation.
 type Finding struct {
 	Object
 	Cause string `json:"cause"`
+	// Needs is what a check must include to find this damage again.
+	Needs Methods `json:"needs,omitzero"`
 }
 
-// String names the relation and the cause.
-func (f Finding) String() string {
-	if f.Relation == "" {
-		return fmt.Sprintf("database %q: %s", f.Database, f.Cause)
-	}
-	return fmt.Sprintf("database %q, %s: %s", f.Database, f.Relation, f.Cause)
+// Methods are the parts of a full check that do not always run.
+type Methods struct {
+	Checker    bool `json:"checker,omitempty"`    // the server's own checker of tables and indexes
+	AllIndexed bool `json:"allIndexed,omitempty"` // the search for rows that have no index entry
+	Comparison bool `json:"comparison,omitempty"` // the comparison of all members
 }
+
+func (m Methods) union(o Methods) Methods {
+	return Methods{m.Checker || o.Checker, m.AllIndexed || o.AllIndexed, m.Comparison || o.Comparison}
+}
+
+// Proof says that a full check with the given methods has found no damage in a relation.
+type Proof struct {
+	Object
+	With Methods `json:"with,omitzero"`
+}
+
+// clears reports whether the check could have found the damage.
+func (p Proof) clears(f Finding) bool { return p.Object == f.Object && p.With.union(f.Needs) == p.With }
+
+// String names the relation and the cause.
+func (f Finding) String() string { return f.Name() + ": " + f.Cause }
 
 // Verdict is the result of a check of one member.
 type Verdict struct {
 	Findings []Finding `json:"findings,omitempty"`
-	// Intact lists relations that were checked in full and have no damage.
-	Intact []Object `json:"intact,omitempty"`
-	// Complete is true if all relations were checked in full, so Findings replaces the known damage.
-	Complete bool `json:"complete,omitempty"`
+	Intact   []Proof   `json:"intact,omitempty"`
 }
 
 // Limits that keep the records in the store small.
@@ -49,10 +71,14 @@ const (
 
 // applyTo returns the known damage after the verdict, with one finding for each relation.
 func (v Verdict) applyTo(known []Finding) []Finding {
-	known = slices.DeleteFunc(slices.Clone(known), func(f Finding) bool { return v.Complete || slices.Contains(v.Intact, f.Object) })
+	known = slices.DeleteFunc(slices.Clone(known), func(f Finding) bool {
+		return slices.ContainsFunc(v.Intact, func(p Proof) bool { return p.clears(f) })
+	})
 	for _, f := range v.Findings {
-		if len(known) < maxFindings && !slices.Contains(objectsOf(known), f.Object) {
-			known = append(known, Finding{f.Object, shorten(f.Cause, maxCause)})
+		if i := slices.Index(objectsOf(known), f.Object); i >= 0 {
+			known[i].Needs = known[i].Needs.union(f.Needs)
+		} else if len(known) < maxFindings {
+			known = append(known, Finding{f.Object, shorten(f.Cause, maxCause), f.Needs})
 		}
 	}
 	return known

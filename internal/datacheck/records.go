@@ -45,6 +45,19 @@ func (k keys) damaged(s dcs.Snapshot) map[ha.MemberID]damage {
 	return records
 }
 
+// Known returns the relations that are known to be damaged on each member.
+func Known(ctx context.Context, store dcs.Store, cluster string) (map[ha.MemberID][]Object, error) {
+	s, err := store.Load(ctx, keys(cluster).damage(""))
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the known damage: %w", err)
+	}
+	known := map[ha.MemberID][]Object{}
+	for name, d := range keys(cluster).damaged(s) {
+		known[name] = d.Objects
+	}
+	return known, nil
+}
+
 // Submit passes the result of a check to a member's manager, and waits until that manager has saved
 // it or ctx is done. The request expires after a minute, so that it cannot apply to later data.
 func Submit(ctx context.Context, store dcs.Store, cluster string, member ha.MemberID, v Verdict) error {

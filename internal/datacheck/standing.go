@@ -58,7 +58,11 @@ func judge(me, primary ha.MemberID, records map[ha.MemberID]damage) standing {
 // failed returns the state of a member with the given findings.
 func (s standing) failed(me ha.MemberID, findings []Finding) ha.DataCheck {
 	const unfit = "its data is damaged"
-	const repair = "rebuild the index or restore the table on the primary, then run gausskit verify"
+	command := "gausskit verify"
+	if slices.ContainsFunc(findings, func(f Finding) bool { return f.Needs.AllIndexed }) {
+		command += " --heapallindexed"
+	}
+	repair := "rebuild the index or restore the table on the primary, then run " + command
 	check, advice := ha.DataCheck{State: ha.DataCheckFailed}, ""
 	switch s {
 	case alone:
@@ -66,7 +70,7 @@ func (s standing) failed(me ha.MemberID, findings []Finding) ha.DataCheck {
 		advice = fmt.Sprintf("it is not promoted and confirms no commits; run gausskit reinit %s", me)
 	case doubtful:
 		check.Unfit = unfit
-		advice = fmt.Sprintf("it is not promoted, and the primary is not known to be intact; run gausskit verify, and reinit %s if the primary passes", me)
+		advice = fmt.Sprintf("it is not promoted, and the primary is not known to be intact; run %s, and reinit %s if the primary passes", command, me)
 	case shared:
 		advice = "the primary has the same damage, so a new copy would not help; switch over to an intact member if there is one, or " + repair
 	case leading:

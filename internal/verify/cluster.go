@@ -29,6 +29,8 @@ type Options struct {
 	// standby.
 	Primary  string
 	Standbys []string
+	// Partial is true if the cluster has further members with their own copy of the data.
+	Partial bool
 
 	Databases []string // all if empty
 	Tables    []string // as in a [Finding], or without "public."; all if empty
@@ -62,6 +64,8 @@ type Result struct {
 	Notes   []string `json:"notes,omitempty"`
 	// Tables lists the tables that Options.Tables has selected.
 	Tables []Table `json:"-"`
+	// Closed lists the databases that accept no connections.
+	Closed []string `json:"-"`
 }
 
 // Member is the outcome for one member.
@@ -70,6 +74,8 @@ type Member struct {
 	Damaged bool   `json:"damaged"`
 	// Complete is true if everything that was requested was checked on the member.
 	Complete bool `json:"complete"`
+
+	noChecker bool // the server has refused to run its checker
 }
 
 // member is the state of a member during a check.
@@ -122,6 +128,10 @@ func (r *run) check(ctx context.Context) error {
 		return err
 	}
 	hello := replies[r.primary()]
+	r.result.Closed = hello.Closed
+	for _, name := range hello.Closed {
+		r.note(fmt.Sprintf("database %q does not accept connections and is not checked", name))
+	}
 	for _, name := range r.Databases {
 		if !slices.Contains(hello.Databases, name) {
 			return fmt.Errorf("database %q %w, or accepts no connections", name, ErrNotFound)
@@ -212,6 +222,7 @@ func (r *run) absorb(m *member, q request, a *reply, failure error) (usable bool
 	if failure == nil && a.Error != "" {
 		failure = errors.New(a.Error)
 	}
+	m.noChecker = m.noChecker || a.Refused
 	isPrimary := m == r.primary()
 	switch {
 	case failure != nil && isPrimary:

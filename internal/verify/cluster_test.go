@@ -12,8 +12,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -28,7 +26,9 @@ import (
 )
 
 // serve starts an agent for each server, and returns the options that check all of them.
-func serve(t testing.TB, c *pgtest.Cluster) verify.Options {
+func serve(t testing.TB, c *pgtest.Cluster) verify.Options { return serveWith(t, c, connector) }
+
+func serveWith(t testing.TB, c *pgtest.Cluster, connector func(*pgtest.Server) verify.Connect) verify.Options {
 	store := memory.New()
 	o := verify.Options{Store: store, Cluster: "c", Primary: c.Primary.Name}
 	var agents sync.WaitGroup
@@ -62,9 +62,7 @@ func silentDamage() []damage {
 		{"lost_row", "", verify.RowsDiffer, func(t testing.TB, path string) {
 			editBlock(t, path, 77, func(page []byte) { binary.LittleEndian.PutUint32(page[20+4*9:], 3<<15) })
 		}},
-		{"zeroed_page", "", verify.RowsDiffer, func(t testing.TB, path string) {
-			edit(t, path, func(data []byte) []byte { clear(data[77*blockSize:][:blockSize]); return data })
-		}},
+		{"zeroed_page", "", verify.RowsDiffer, zero(77, 78)},
 		{"revived_row", "", verify.RowsDiffer, func(t testing.TB, path string) {
 			editBlock(t, path, 0, func(page []byte) {
 				row := tuple(page, 1)
@@ -88,11 +86,12 @@ func TestClusterFindsEachKindOfDamage(t *testing.T) {
 	longtest.Skip(t, "it restarts real servers")
 	c := pgtest.New(t, "max_prepared_transactions = 2", "autovacuum = off")
 	p := c.Primary
-	p.SQL(untidy...)
 	all := append(physicalDamage(), silentDamage()...)
 	for _, d := range all {
 		p.SQL(filledTable(d.table))
 	}
+	p.SQL(vacuumDamaged)
+	p.SQL(untidy...)
 	p.SQL(filledTable("on_primary"), "CREATE SEQUENCE behind; SELECT setval('behind', 500)",
 		"CREATE TABLE toasted (v text); ALTER TABLE toasted ALTER v SET STORAGE EXTERNAL; INSERT INTO toasted VALUES (repeat('value ', 200000))",
 		"CREATE FUNCTION refuse() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''no DDL''; END'",
@@ -259,58 +258,4 @@ func TestInterruptedCheckLeavesNothing(t *testing.T) {
 	for _, s := range c.Servers {
 		s.Await(sessions, "0")
 	}
-}
-
-// BenchmarkAgainstAmcheck compares the full check of a primary and a standby with pg_amcheck followed
-// by a sequential read of the tables, also on both servers at once. GAUSSKIT_VERIFY_MIB sets the size.
-func BenchmarkAgainstAmcheck(b *testing.B) {
-	size := 64
-	if text := os.Getenv("GAUSSKIT_VERIFY_MIB"); text != "" {
-		_, err := fmt.Sscan(text, &size)
-		must(b, err)
-	}
-	c := pgtest.New(b, "shared_buffers = 128MB", "autovacuum = off", "max_parallel_workers_per_gather = 0", "max_wal_size = 256MB")
-	login := func(s *pgtest.Server, args ...string) []string {
-		return append([]string{"-h", "127.0.0.1", "-p", fmt.Sprint(s.Port), "-U", pgtest.User}, args...)
-	}
-	const mibPerScale = 15
-	c.Run("pgbench", login(c.Primary, "-i", "-q", "-s", fmt.Sprint(size/mibPerScale+1), "postgres")...)
-	c.Primary.SQL("CREATE EXTENSION amcheck")
-	c.Standby("a", c.Primary)
-	o := serve(b, c)
-	o.Databases = []string{"postgres"}
-	var peak uint64
-	o.Progress = func(verify.Progress) { peak = max(peak, memoryInUse()) }
-	var baseline, own time.Duration
-	var bytes int64
-	for b.Loop() {
-		began := time.Now()
-		var servers sync.WaitGroup
-		for _, s := range c.Servers {
-			servers.Go(func() {
-				c.Run("pg_amcheck", login(s, "postgres")...)
-				c.Run("psql", login(s, "-Xc", "SELECT count(filler) FROM pgbench_accounts", "postgres")...)
-			})
-		}
-		servers.Wait()
-		baseline += time.Since(began)
-		began = time.Now()
-		result := check(b, o)
-		own += time.Since(began)
-		if bytes = result.Bytes; len(result.Findings) > 0 {
-			b.Fatalf("findings %v, want none", result.Findings)
-		}
-	}
-	b.ReportMetric(float64(bytes)/(1<<20), "data-MiB")
-	b.ReportMetric(own.Seconds()/float64(b.N), "verify-s")
-	b.ReportMetric(baseline.Seconds()/float64(b.N), "amcheck+read-s")
-	b.ReportMetric(own.Seconds()/baseline.Seconds(), "ratio")
-	b.ReportMetric(float64(peak)/(1<<20), "peak-MiB")
-}
-
-// memoryInUse returns what the Go runtime holds for the command and both agents.
-func memoryInUse() uint64 {
-	var m runtime.MemStats
-	runtime.ReadMemStats(&m)
-	return m.Sys - m.HeapReleased
 }

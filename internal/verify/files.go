@@ -11,7 +11,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strconv"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/wal"
@@ -51,24 +50,18 @@ func (s *session) checkFiles(ctx context.Context, r *relation) error {
 // checkVisibilityMap examines a table that is shorter than its statistics say. Statistics can be
 // outdated or imported, so the visibility map must confirm that the missing blocks had rows.
 func (s *session) checkVisibilityMap(ctx context.Context, r *relation) error {
-	const blocksPerByte = 4
-	covered := (s.blockSize - pageHeaderSize) * blocksPerByte
-	data, err := s.readFile(ctx, r.path+"_vm", r.blocks/covered*s.blockSize, s.blockSize)
-	if err != nil || int64(len(data)) < s.blockSize {
-		return err
-	}
-	first := r.blocks % covered
-	if data[pageHeaderSize+first/blocksPerByte]>>(first%blocksPerByte*2) != 0 {
+	vm, err := s.readVisibility(ctx, r, r.blocks)
+	if vm.flagsFrom(r.blocks) != 0 {
 		return faultf(TruncatedFile, "file %s has %d blocks, but the statistics and the visibility map record about %d", r.path, r.blocks, r.Estimate)
 	}
-	return nil
+	return err
 }
 
 // locate returns the file and the offset of a block.
 func (s *session) locate(r *relation, block int64) (path string, offset int64) {
 	path = r.path
 	if segment := block / s.segmentBlocks; segment > 0 {
-		path += "." + strconv.FormatInt(segment, 10)
+		path += "." + itoa(segment)
 	}
 	return path, block % s.segmentBlocks * s.blockSize
 }
@@ -141,6 +134,8 @@ type pageScan struct {
 	baseXID        uint32
 	xid, lsn, link peak
 	doubtful       []int64 // invalid blocks that WAL replay may still overwrite
+	zeroed         []int64
+	last           int64 // the last block that has contents
 }
 
 // checkPages checks pages as they are on disk, even if the server has them in its cache. It returns
@@ -166,6 +161,9 @@ func (s *session) checkPages(ctx context.Context, r *relation, spans []span) (do
 			block += count
 		}
 	}
+	if err := s.checkZeroed(ctx, r, scan.zeroed, scan.last); err != nil {
+		return nil, err
+	}
 	if scan.exceeds(r, before) == nil {
 		return scan.doubtful, nil
 	}
@@ -181,8 +179,10 @@ func (s *session) scanPage(ctx context.Context, r *relation, block int64, p page
 		return s.confirmDefect(ctx, r, block, bytes.Clone(p), scan)
 	}
 	if p.isNew() {
+		scan.zeroed = append(scan.zeroed, block)
 		return nil
 	}
+	scan.last = block
 	scan.lsn.raise(int64(p.lsn()>>1), block) // halved to fit; WAL positions are even
 	if r.hasRows() {
 		scan.xid.raise(p.newestXID(scan.baseXID), block)

@@ -18,6 +18,7 @@ const (
 	MissingFile       Kind = "missing-file"       // a file does not exist
 	TruncatedFile     Kind = "truncated-file"     // a file has lost its end
 	InvalidPage       Kind = "invalid-page"       // a page has an invalid header, layout or checksum
+	ZeroedPage        Kind = "zeroed-page"        // a page that had rows contains only zeros
 	FutureTransaction Kind = "future-transaction" // a row has a transaction ID that is not assigned yet
 	FutureWAL         Kind = "future-wal"         // a page was changed by WAL that the server does not have
 	Unreadable        Kind = "unreadable"         // a query fails with an error that indicates corruption
@@ -68,7 +69,7 @@ func (f Finding) String() string {
 	return strings.Join(place, ", ") + ": " + f.Detail
 }
 
-// maxFindings limits the damage in a report, and separately the unchecked objects.
+// maxFindings limits the damage of each member in a report, and separately its unchecked objects.
 const maxFindings = 100
 
 // Report is the result of a check.
@@ -110,7 +111,7 @@ func (r Report) Err() error {
 func (r *Report) add(f Finding) {
 	similar := 0
 	for _, g := range r.Findings {
-		if g.Damaged() == f.Damaged() {
+		if g.Member == f.Member && g.Damaged() == f.Damaged() {
 			similar++
 		}
 		if f.Relation != "" {

@@ -35,6 +35,7 @@ func (s *session) analyzeVerify(ctx context.Context, r *relation, mode string) e
 	}
 	err := s.execWithWarnings(ctx, "ANALYZE VERIFY "+mode+" "+r.sqlName+" CASCADE")
 	if s.standby && hasCode(err, codeReadOnly) {
+		s.refused = true
 		return nil
 	}
 	return err

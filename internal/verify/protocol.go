@@ -74,10 +74,12 @@ type reply struct {
 	Standby   bool     `json:"standby,omitempty"`
 	Position  wal.LSN  `json:"position,omitempty"`
 	Databases []string `json:"databases,omitempty"`
+	Closed    []string `json:"closed,omitempty"` // databases that accept no connections
 	Sizes     numbers  `json:"sizes,omitempty"`
 	Notes     []string `json:"notes,omitempty"`
 	Temporary string   `json:"temporary,omitempty"`
 	NoAmcheck bool     `json:"noAmcheck,omitempty"`
+	Refused   bool     `json:"refused,omitempty"` // the server does not run its checker on a standby
 	Entries   []entry  `json:"entries,omitempty"`
 	Results   []result `json:"results,omitempty"` // one for each item
 }

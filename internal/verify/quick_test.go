@@ -8,6 +8,7 @@ package verify_test
 import (
 	"context"
 	"encoding/binary"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -115,6 +116,18 @@ type damage struct {
 	plant  func(t testing.TB, path string)
 }
 
+// zero returns a function that fills a range of blocks with zeros.
+func zero(from, to int) func(testing.TB, string) {
+	return func(t testing.TB, path string) {
+		edit(t, path, func(data []byte) []byte {
+			clear(data[from*blockSize : min(to, len(data)/blockSize)*blockSize])
+			return data
+		})
+	}
+}
+
+const vacuumDamaged = "VACUUM vacuumed_middle, vacuumed_whole"
+
 // physicalDamage lists what the quick check must find.
 func physicalDamage() []damage {
 	return []damage{
@@ -132,6 +145,9 @@ func physicalDamage() []damage {
 		{"flipped_index_bit", "_pkey", verify.InvalidPage, func(t testing.TB, path string) {
 			edit(t, path, func(data []byte) []byte { data[5*blockSize-40] ^= 1; return data })
 		}},
+		{"vacuumed_middle", "", verify.ZeroedPage, zero(40, 60)},
+		{"vacuumed_whole", "", verify.ZeroedPage, zero(0, math.MaxInt32)},
+		{"zeroed_leaf", "_pkey", verify.CorruptIndex, zero(12, 13)},
 		{"future_xid", "", verify.FutureTransaction, func(t testing.TB, path string) {
 			editBlock(t, path, 0, func(page []byte) { binary.NativeEndian.PutUint32(tuple(page, 5), 50_000_000) })
 		}},
@@ -192,10 +208,11 @@ func TestQuickFindsDamageAndNothingElse(t *testing.T) {
 	longtest.Skip(t, "it restarts real servers")
 	c := pgtest.New(t, "max_prepared_transactions = 2", "autovacuum = off")
 	p := c.Primary
-	p.SQL(untidy...)
 	for _, d := range physicalDamage() {
 		p.SQL(filledTable(d.table))
 	}
+	p.SQL(vacuumDamaged) // before the prepared transaction, which would keep VACUUM from marking pages
+	p.SQL(untidy...)
 	standby := c.Standby("s", p)
 	for _, s := range c.Servers {
 		if report := quick(t, s); len(report.Findings) > 0 || report.Databases != 3 {
@@ -221,6 +238,35 @@ func TestQuickFindsDamageAndNothingElse(t *testing.T) {
 	report, err := verify.Tables(t.Context(), connector(p), tables)
 	must(t, err)
 	wantDamage(t, report.Findings, "", physicalDamage()[4:])
+}
+
+// TestOnlyLostPagesOfZerosAreDamage covers the states in which the files show a page of zeros that the
+// visibility map marks, or does not mark, while nothing is lost.
+func TestOnlyLostPagesOfZerosAreDamage(t *testing.T) {
+	longtest.Skip(t, "it restarts real servers")
+	c := pgtest.New(t, "autovacuum = off", "shared_buffers = 64MB", "bgwriter_lru_maxpages = 0")
+	p := c.Primary
+	p.SQL(filledTable("regrown"), filledTable("extended"), filledTable("tail"), "VACUUM")
+	c.Standby("s", p)
+	settle(c)
+	for _, s := range c.Servers {
+		plant(t, s, []damage{{table: "extended", plant: func(t testing.TB, path string) {
+			edit(t, path, func(data []byte) []byte { return append(data, make([]byte, 50*blockSize)...) })
+		}}})
+	}
+	// The map on disk still marks the blocks that are truncated here and then allocated again.
+	p.SQL("DELETE FROM regrown WHERE id > 1000", "VACUUM regrown",
+		"BEGIN; INSERT INTO regrown SELECT g, repeat('x', 76) FROM generate_series(1001, 10000) g; ROLLBACK", "CREATE TABLE replayed ()")
+	c.Server("s").Await("SELECT count(*) FROM replayed", "0")
+	for _, s := range c.Servers {
+		if found := quick(t, s).Findings; len(found) > 0 {
+			t.Errorf("undamaged server %s: findings %v, want none", s.Name, found)
+		}
+	}
+
+	tail := []damage{{"tail", "", verify.ZeroedPage, zero(100, math.MaxInt32)}}
+	plant(t, p, tail)
+	wantDamage(t, quick(t, p).Findings, "", tail)
 }
 
 func TestQuickTellsLocksFromDamage(t *testing.T) {

@@ -56,6 +56,7 @@ type session struct {
 	pid       atomic.Uint32 // of the backend; read by the guard
 	conn      *pgconn.PgConn
 	lockWaits int
+	refused   bool // the server has refused to run its checker
 
 	// Properties of the server, read when the connection is opened.
 	gauss         bool
@@ -197,11 +198,13 @@ func (s *session) send(ctx context.Context, sql string) ([]row, error) {
 // literal quotes text as an SQL string.
 func literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
+func itoa(n int64) string { return strconv.FormatInt(n, 10) }
+
 // arrayOf formats numbers as an SQL array.
 func arrayOf(numbers []int64) string {
 	texts := make([]string, len(numbers))
 	for i, n := range numbers {
-		texts[i] = strconv.FormatInt(n, 10)
+		texts[i] = itoa(n)
 	}
 	return "'{" + strings.Join(texts, ",") + "}'::int8[]"
 }

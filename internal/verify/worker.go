@@ -75,6 +75,7 @@ func (w *worker) dispatch(ctx context.Context, q request, a *reply) error {
 		err = w.operate(ctx, q, a)
 	}
 	a.Standby, a.NoAmcheck = w.work.standby, !w.work.gauss && w.work.tools.btree == ""
+	a.Refused = w.work.refused
 	return err
 }
 
@@ -120,7 +121,7 @@ func (w *worker) hello(ctx context.Context, a *reply) error {
 	}
 	closed, err := s.query(ctx, "SELECT datname FROM pg_database WHERE NOT datallowconn AND datname <> 'template0'")
 	for _, v := range closed {
-		a.Notes = append(a.Notes, fmt.Sprintf("database %q does not accept connections and is not checked", v[0]))
+		a.Closed = append(a.Closed, v[0])
 	}
 	a.Sizes = make(numbers, len(a.Databases))
 	for i, name := range a.Databases {
