@@ -103,10 +103,10 @@ func (s *session) list(ctx context.Context, after int64, shared bool) ([]entry, 
 const lookupQuery = `SELECT c.oid::regclass, c.relpersistence = 'u', pg_relation_size(c.oid), pg_relation_filepath(c.oid),
   coalesce(a.amname, 'heap'), coalesce(t.relam, c.relam) IN (0, 2), c.relispopulated, c.relpages
 FROM pg_class c LEFT JOIN pg_am a ON a.oid = c.relam LEFT JOIN pg_index i ON i.indexrelid = c.oid LEFT JOIN pg_class t ON t.oid = i.indrelid
-WHERE c.oid = '%d'::oid AND i.indisvalid IS NOT FALSE AND (c.relpersistence = 'p' OR NOT pg_is_in_recovery())`
+WHERE c.oid = $1 AND i.indisvalid IS NOT FALSE AND (c.relpersistence = 'p' OR NOT pg_is_in_recovery())`
 
 const gaussLookupQuery = `SELECT oid::regclass, relpersistence = 'u', pg_relation_size(oid), relfilenode, 'unknown', false, true, relpages
-FROM pg_class WHERE oid = '%d'::oid AND (relpersistence = 'p' OR NOT pg_is_in_recovery())`
+FROM pg_class WHERE oid = $1 AND (relpersistence = 'p' OR NOT pg_is_in_recovery())`
 
 // lookup returns nil if the relation does not exist, or is unlogged and the server is a standby.
 func (s *session) lookup(ctx context.Context, e entry) (*relation, error) {
@@ -117,7 +117,7 @@ func (s *session) lookup(ctx context.Context, e entry) (*relation, error) {
 	if s.gauss {
 		query = gaussLookupQuery
 	}
-	rows, err := s.query(ctx, query, e.OID)
+	rows, err := s.queryCatalog(ctx, "lookup", query, e.OID)
 	if err != nil || len(rows) == 0 {
 		return nil, err
 	}

@@ -78,13 +78,12 @@ func (s *session) findDataDir(ctx context.Context) {
 	}
 }
 
-func readLocal(path string, offset, length int64) ([]byte, error) {
+func readLocal(path string, offset int64, data []byte) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	data := make([]byte, length)
 	n, err := f.ReadAt(data, offset)
 	if err == io.EOF {
 		err = nil
@@ -94,9 +93,14 @@ func readLocal(path string, offset, length int64) ([]byte, error) {
 
 // readFile reads part of a file. The result is short if the file is.
 func (s *session) readFile(ctx context.Context, path string, offset, length int64) ([]byte, error) {
+	return s.readInto(ctx, path, offset, make([]byte, length))
+}
+
+// readInto is like readFile for the length of a buffer, which the result may share.
+func (s *session) readInto(ctx context.Context, path string, offset int64, buffer []byte) ([]byte, error) {
 	if s.dataDir != "" {
 		// After a failure, the server tries too and classifies the error.
-		if data, err := readLocal(filepath.Join(s.dataDir, path), offset, length); err == nil {
+		if data, err := readLocal(filepath.Join(s.dataDir, path), offset, buffer); err == nil {
 			return data, nil
 		}
 	}
@@ -106,7 +110,7 @@ func (s *session) readFile(ctx context.Context, path string, offset, length int6
 	ctx, cancel := s.bounded(ctx)
 	defer cancel()
 	const binaryFormat = 1
-	sql := fmt.Sprintf("SELECT pg_read_binary_file(%s, %d, %d, true)", literal(path), offset, length)
+	sql := fmt.Sprintf("SELECT pg_read_binary_file(%s, %d, %d, true)", literal(path), offset, len(buffer))
 	result := s.conn.ExecParams(ctx, sql, nil, nil, nil, []int16{binaryFormat}).Read()
 	if result.Err != nil {
 		return nil, result.Err
@@ -141,17 +145,20 @@ type pageScan struct {
 // checkPages checks pages as they are on disk, even if the server has them in its cache. It returns
 // the blocks that are invalid but may be harmless; see [session.isFlushed].
 func (s *session) checkPages(ctx context.Context, r *relation, spans []span) (doubtful []int64, err error) {
-	const blocksPerRead = 128
+	const blocksPerRead = 32 // few enough to stay in the processor's cache
 	before, err := s.limits(ctx, r)
 	if err != nil {
 		return nil, err
+	}
+	if s.buffer == nil {
+		s.buffer = make([]byte, blocksPerRead*s.blockSize)
 	}
 	scan := pageScan{baseXID: before.nextXID, xid: peak{value: -1}}
 	for _, sp := range spans {
 		for block := sp.From; block < min(sp.To, r.blocks); {
 			count := min(sp.To-block, r.blocks-block, blocksPerRead, s.segmentBlocks-block%s.segmentBlocks)
 			path, offset := s.locate(r, block)
-			data, err := s.readFile(ctx, path, offset, count*s.blockSize)
+			data, err := s.readInto(ctx, path, offset, s.buffer[:count*s.blockSize])
 			for i := int64(0); err == nil && (i+1)*s.blockSize <= int64(len(data)); i++ {
 				err = s.scanPage(ctx, r, block+i, data[i*s.blockSize:(i+1)*s.blockSize], &scan)
 			}

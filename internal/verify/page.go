@@ -73,27 +73,41 @@ var checksumSeeds = [32]uint32{
 // checksum computes the page's checksum: 32 interleaved variants of FNV-1a over the page without its
 // stored checksum, followed by two rows of zeros.
 func (p page) checksum(block int64) int {
-	const rowSize, prime = 128, 16777619
-	sums := checksumSeeds
-	mix := func(row *[rowSize]byte) {
-		for i := range sums {
-			v := sums[i] ^ binary.NativeEndian.Uint32(row[4*i:4*i+4])
-			sums[i] = v*prime ^ v>>17
+	var zeros [2 * checksumRow]byte
+	first := [checksumRow]byte(p)
+	first[8], first[9] = 0, 0
+	result := uint32(block)
+	for lane := 0; lane < len(checksumSeeds); lane += lanes {
+		sums := [lanes]uint32(checksumSeeds[lane:])
+		for _, rows := range [...][]byte{first[:], p[checksumRow:], zeros[:]} {
+			mixRows(&sums, rows[4*lane:])
+		}
+		for _, sum := range sums {
+			result ^= sum
 		}
 	}
-	first := [rowSize]byte(p)
-	first[8], first[9] = 0, 0
-	mix(&first)
-	for at := rowSize; at < len(p); at += rowSize {
-		mix((*[rowSize]byte)(p[at:]))
-	}
-	mix(new([rowSize]byte))
-	mix(new([rowSize]byte))
-	result := uint32(block)
-	for _, sum := range sums {
-		result ^= sum
-	}
 	return int(result%65535 + 1)
+}
+
+const (
+	checksumRow = 4 * len(checksumSeeds) // bytes
+	lanes       = 8                      // sums that fit in the processor's registers
+)
+
+// mixRows adds the first words of each row to the sums. The compiler keeps only scalars in registers.
+func mixRows(sums *[lanes]uint32, rows []byte) {
+	mix := func(sum uint32, word []byte) uint32 {
+		const prime = 16777619
+		sum ^= binary.NativeEndian.Uint32(word)
+		return sum*prime ^ sum>>17
+	}
+	a, b, c, d, e, f, g, h := sums[0], sums[1], sums[2], sums[3], sums[4], sums[5], sums[6], sums[7]
+	for at := 0; at < len(rows); at += checksumRow {
+		w := (*[4 * lanes]byte)(rows[at:])
+		a, b, c, d = mix(a, w[0:]), mix(b, w[4:]), mix(c, w[8:]), mix(d, w[12:])
+		e, f, g, h = mix(e, w[16:]), mix(f, w[20:]), mix(g, w[24:]), mix(h, w[28:])
+	}
+	*sums = [lanes]uint32{a, b, c, d, e, f, g, h}
 }
 
 // defect describes what is invalid in a page, or returns "". If torn is true, an interrupted write

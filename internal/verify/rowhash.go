@@ -37,8 +37,8 @@ const textHash = `hashtextextended(format('%%L', %s) COLLATE "C", %d)`
 // rowHash returns an SQL expression for a 64-bit hash of the position and the stored columns of row t.
 // Evaluating it reads every value, including those in the TOAST table.
 func (s *session) rowHash(ctx context.Context, r *relation) (string, error) {
-	rows, err := s.query(ctx, `SELECT quote_ident(attname), atttypid::regtype, attnum FROM pg_attribute
-WHERE attrelid = '%d'::oid AND attnum > 0 AND NOT attisdropped AND attgenerated <> 'v' ORDER BY attnum`, r.OID)
+	rows, err := s.queryCatalog(ctx, "attributes", `SELECT quote_ident(attname), atttypid::regtype, attnum FROM pg_attribute
+WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped AND attgenerated <> 'v' ORDER BY attnum`, r.OID)
 	if err != nil {
 		return "", err
 	}

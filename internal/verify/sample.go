@@ -104,10 +104,10 @@ func (s *session) readRows(ctx context.Context, r *relation, blocks []int64) err
 
 // probeQuery describes the first column of an index, if a plain ORDER BY can use it.
 const probeQuery = `SELECT t.oid::regclass, quote_ident(attname), indoption[0] & 1 = 1, indoption[0] & 2 = 2,
-  pg_relation_size(t.oid) / %d < t.relpages
+  pg_relation_size(t.oid) / current_setting('block_size')::int < t.relpages
 FROM pg_index JOIN pg_class t ON t.oid = indrelid JOIN pg_attribute ON attrelid = indrelid AND attnum = indkey[0]
 JOIN pg_opclass o ON o.oid = indclass[0]
-WHERE indexrelid = '%d'::oid AND indpred IS NULL AND opcdefault AND indcollation[0] = attcollation AND t.relispopulated AND NOT indcheckxmin`
+WHERE indexrelid = $1 AND indpred IS NULL AND opcdefault AND indcollation[0] = attcollation AND t.relispopulated AND NOT indcheckxmin`
 
 // probeIndex fetches rows through both ends of a B-tree. The newest rows are usually at one end, so
 // this also finds a table that has lost its last blocks.
@@ -115,7 +115,7 @@ func (s *session) probeIndex(ctx context.Context, r *relation, limit int) error 
 	if r.method != "btree" {
 		return nil
 	}
-	rows, err := s.query(ctx, probeQuery, s.blockSize, r.OID)
+	rows, err := s.queryCatalog(ctx, "probe", probeQuery, r.OID)
 	if err != nil || len(rows) == 0 {
 		return err
 	}

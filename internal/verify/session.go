@@ -40,7 +40,8 @@ SET bytea_output = hex; SET lc_monetary = 'C';`
 const postgresSettings = `SET default_transaction_read_only = on; SET lock_timeout = '1s';
 SET ignore_checksum_failure = off; SET row_security = off; SET quote_all_identifiers = off; SET jit = off;
 SET max_parallel_workers_per_gather = 0; SET enable_seqscan = off; SET enable_bitmapscan = off;
-SET idle_in_transaction_session_timeout = 0; SET enable_tidscan = on; SET enable_indexscan = on;`
+SET idle_in_transaction_session_timeout = 0; SET enable_tidscan = on; SET enable_indexscan = on;
+SET plan_cache_mode = force_generic_plan;`
 
 // session is a connection to one database. It reconnects after the connection is lost, and is not
 // safe for concurrent use.
@@ -56,7 +57,9 @@ type session struct {
 	pid       atomic.Uint32 // of the backend; read by the guard
 	conn      *pgconn.PgConn
 	lockWaits int
-	refused   bool // the server has refused to run its checker
+	prepared  map[string]bool // names of the connection's prepared statements
+	buffer    []byte          // for the pages of a scan
+	refused   bool            // the server has refused to run its checker
 
 	// Properties of the server, read when the connection is opened.
 	gauss         bool
@@ -79,7 +82,7 @@ func (s *session) open(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.conn, s.lockWaits = conn.PgConn(), 0
+	s.conn, s.lockWaits, s.prepared = conn.PgConn(), 0, map[string]bool{}
 	s.pid.Store(s.conn.PID())
 	if err = s.configure(ctx); err != nil {
 		s.close()
@@ -155,6 +158,24 @@ func (s *session) query(ctx context.Context, format string, args ...any) ([]row,
 		}
 	}
 	return rows, err
+}
+
+// queryCatalog runs a query whose only parameter is an OID. It prepares the query once, because
+// planning a join of catalogs takes longer than checking a small relation.
+func (s *session) queryCatalog(ctx context.Context, name, sql string, oid int64) ([]row, error) {
+	if err := s.open(ctx); err != nil {
+		return nil, err
+	}
+	if s.gauss {
+		return s.query(ctx, "%s", strings.ReplaceAll(sql, "$1", fmt.Sprintf("'%d'::oid", oid)))
+	}
+	if !s.prepared[name] {
+		if _, err := s.query(ctx, "PREPARE %s (oid) AS %s", name, sql); err != nil {
+			return nil, err
+		}
+		s.prepared[name] = true
+	}
+	return s.query(ctx, "EXECUTE %s ('%d')", name, oid)
 }
 
 // bounded limits the wait for a server that does not even enforce its statement timeout.
