@@ -4,20 +4,25 @@
 package client_test
 
 import (
+	"bytes"
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgproto3"
 	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/jackc/pgx/v5/stdlib"
 
 	"github.com/gausskit/gausskit/ha/client"
 	"github.com/gausskit/gausskit/ha/route"
@@ -191,13 +196,73 @@ func TestManagersInTheWrongOrder(t *testing.T) {
 
 func TestStatementNamesTheChangeOfPrimary(t *testing.T) {
 	l := newLab(t)
-	db, done := l.open(client.Options{}), make(chan error, 1)
-	// Without arguments, Exec reports only "conn closed", because pgx discards the socket's error.
-	go func() { _, err := db.Primary().Exec(t.Context(), "SELECT pg_sleep($1)", 600); done <- err }()
-	l.primary.Await("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'", "1")
-	l.managers[1].Set(2, "s")
-	if err := <-done; !errors.Is(err, route.ErrMoved) || !errors.Is(err, net.ErrClosed) {
-		t.Errorf("got %v, want an error that matches ErrMoved and net.ErrClosed", err)
+	utf8 := func(cfg *pgxpool.Config) { cfg.ConnConfig.RuntimeParams["client_encoding"] = "UTF8" } // for simple queries
+	plainPgx := func(cfg *pgxpool.Config) {
+		cfg.ConnConfig.AfterNetConnect, cfg.ConnConfig.BuildFrontend = nil, pgproto3.NewFrontend
+	}
+	const sleep = "SELECT pg_sleep(600)"
+	statements := map[string]func(*pgxpool.Pool) error{
+		"Exec":                func(p *pgxpool.Pool) error { _, err := p.Exec(t.Context(), sleep); return err },
+		"Exec with arguments": func(p *pgxpool.Pool) error { _, err := p.Exec(t.Context(), "SELECT pg_sleep($1)", 600); return err },
+		"QueryRow":            func(p *pgxpool.Pool) error { return p.QueryRow(t.Context(), sleep).Scan(nil) },
+		"a simple query": func(p *pgxpool.Pool) error {
+			return p.QueryRow(t.Context(), sleep, pgx.QueryExecModeSimpleProtocol).Scan(nil)
+		},
+		"a batch": func(p *pgxpool.Pool) error {
+			return p.SendBatch(t.Context(), &pgx.Batch{QueuedQueries: []*pgx.QueuedQuery{{SQL: sleep}}}).Close()
+		},
+	}
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer l.managers[1].Set(2, "s")
+	for name, run := range statements {
+		for _, db := range []*client.Cluster{l.open(client.Options{}, utf8), l.open(client.Options{}, utf8, plainPgx)} {
+			running.Go(func() {
+				err := run(db.Primary())
+				if !errors.Is(err, route.ErrMoved) || !errors.Is(err, net.ErrClosed) || !strings.Contains(err.Error(), l.primary.Address+" is no longer the primary") {
+					t.Errorf("%s: got %v, want an error that names the former primary, and matches ErrMoved and net.ErrClosed", name, err)
+				}
+				if pgconn.SafeToRetry(err) || pgconn.Timeout(err) {
+					t.Errorf("%s: the error %v is safe to retry or a timeout, want neither", name, err)
+				}
+			})
+		}
+	}
+	l.primary.Await("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'", fmt.Sprint(2*len(statements)))
+}
+
+// withheldConn loses the response to a statement that the server has executed.
+type withheldConn struct {
+	net.Conn
+	armed *atomic.Bool
+}
+
+func (c withheldConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if bytes.Contains(b[:n], []byte("INSERT 0 1")) && c.armed.Swap(false) {
+		return 0, io.EOF
+	}
+	return n, err
+}
+
+func TestDatabaseSQLDoesNotRepeatACommittedStatement(t *testing.T) {
+	l := newLab(t)
+	var armed atomic.Bool
+	var direct *pgx.ConnConfig
+	db := l.open(client.Options{}, func(cfg *pgxpool.Config) {
+		cfg.ConnConfig.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
+			c, err := new(net.Dialer).DialContext(ctx, network, address)
+			return withheldConn{c, &armed}, err
+		}
+		direct = cfg.ConnConfig.Copy()
+	})
+	for n, pool := range []*sql.DB{stdlib.OpenDBFromPool(db.Primary()), stdlib.OpenDB(*direct)} {
+		armed.Store(true)
+		_, err := pool.ExecContext(t.Context(), fmt.Sprintf("INSERT INTO t VALUES (%d)", n))
+		if rows := l.primary.SQL(fmt.Sprint("SELECT count(*) FROM t WHERE n = ", n)); rows != "1" || !errors.Is(err, io.ErrUnexpectedEOF) {
+			t.Errorf("pool %d: %s rows and the error %v, want one row and the lost connection", n, rows, err)
+		}
+		l.must(pool.Close())
 	}
 }
 

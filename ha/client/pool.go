@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io"
 	"net"
 	"slices"
 	"strings"
@@ -15,9 +16,11 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgconn/ctxwatch"
+	"github.com/jackc/pgx/v5/pgproto3"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/gausskit/gausskit/ha/route"
+	"github.com/gausskit/gausskit/internal/pgxread"
 )
 
 // session is the state of one pooled connection.
@@ -138,7 +141,8 @@ func (s *session) attach(cfg *pgconn.Config, socket net.Conn) {
 
 // watchEnd adds the hooks that record why the session ends.
 func (s *session) watchEnd(cfg *pgconn.Config) {
-	onError, buildHandler := cfg.OnPgError, cfg.BuildContextWatcherHandler
+	onError, buildHandler, buildFrontend := cfg.OnPgError, cfg.BuildContextWatcherHandler, cfg.BuildFrontend
+	cfg.BuildFrontend = func(r io.Reader, w io.Writer) *pgproto3.Frontend { return buildFrontend(pgxread.Wrap(r), w) }
 	cfg.OnPgError = func(conn *pgconn.PgConn, err *pgconn.PgError) bool {
 		if err.Code == codeIdleInTransaction || err.Code == codeTransactionTimeout {
 			s.timedOut.Store(true)

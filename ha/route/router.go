@@ -213,10 +213,10 @@ func (r *Router) update(member int, report Report, err error) {
 // retire closes the connections to members that have lost their role. The caller must hold r.mu.
 func (r *Router) retire() {
 	for key, t := range r.targets {
-		expired := false
+		expired, role := false, "no longer qualifies for reads"
 		switch {
 		case key.purpose == Write:
-			expired = key.member != r.choice.holder
+			expired, role = key.member != r.choice.holder, "is no longer the primary"
 		case slices.Contains(r.eligible(Read), key.member):
 			t.draining.Store(nil)
 		default:
@@ -225,7 +225,7 @@ func (r *Router) retire() {
 			expired = !mayServeReads && time.Since(*t.draining.Load()) >= drainTime
 		}
 		if expired {
-			t.end(ErrMoved)
+			t.end(fmt.Errorf("%w: %s %s", ErrMoved, t.Address, role))
 			delete(r.targets, key)
 		}
 	}

@@ -16,6 +16,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/gausskit/gausskit/internal/pgxread"
 )
 
 // Configure enables cfg to log in to openGauss servers as well as PostgreSQL. cfg must come from
@@ -115,6 +117,7 @@ func (h *hook) build(r io.Reader, w io.Writer) *pgproto3.Frontend {
 		q.yes = true
 		return nil
 	}
+	r = pgxread.Wrap(r)
 	if conn, ok := w.(net.Conn); ok {
 		h.mu.Lock()
 		s, ok := h.mu.started[conn]
