@@ -6,6 +6,7 @@
 package hosts
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"os"
@@ -14,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 )
 
 var (
@@ -21,15 +24,21 @@ var (
 	journeyScale  = flag.Int("scale", 1, "pgbench's scale factor for the data of TestJourney; 70 is about 1 GiB") // read-only
 )
 
+// journey is a newcomer whose cluster holds the untidy database.
+type journey struct {
+	*newcomer
+	db *untidy.Database
+}
+
 // TestJourney installs the Debian package on three hosts and maintains a cluster with the manual's
-// commands, while an application writes. It prints how long each step blocks writes.
+// commands, while an application and the untidy workload write. It prints how long each step blocks writes.
 func TestJourney(t *testing.T) {
 	if *debianPackage == "" {
 		t.Skip("make journey runs it: it needs the Debian package")
 	}
 	r := findReleases(t)
-	n := newNewcomer(t, "postgres")
-	if n == nil {
+	n := &journey{newcomer: newNewcomer(t, "postgres")}
+	if n.newcomer == nil {
 		return
 	}
 	first := n.hosts[0]
@@ -45,6 +54,7 @@ func TestJourney(t *testing.T) {
 	n.healthy(n.hosts...)
 	n.enter(n.whole(), fmt.Sprintf(`pgbench -q -i -I dtGvp -s %d "$(gausskit dsn --local -d orders)"`, *journeyScale))
 	t.Logf("RESULT install: the database has %s", n.query("SELECT pg_size_pretty(pg_database_size('orders'))"))
+	n.createUntidy(r.older)
 	n.startWriter(n.hosts...)
 	n.healthy(n.hosts...)
 
@@ -64,11 +74,14 @@ func TestJourney(t *testing.T) {
 		n.reconfigure("server: {programs: " + r.installed + "}")
 		n.sees(first, n.example(upgradePage, minorCommand), "3. switch over")
 	})
+	resume, err := n.db.FinishPrepared(t.Context(), journeyServer(n.whole()))
+	must(t, err)
 	n.measure("check the major upgrade", func() {
 		n.reconfigure(n.example(upgradePage, "upgradePrograms"))
 		n.sees(first, n.example(upgradePage, checkCommand), "take a full backup")
 	})
 	n.measure("major upgrade", func() { n.sees(first, n.example(upgradePage, majorCommand), ": done") })
+	resume()
 	n.measure("back up, switch over and restore on version 18", func() {
 		n.enter(n.whole(), "rm -r /mnt/backup/base-*; gausskit backup; gausskit switchover")
 		n.restoreToNow("after")
@@ -78,6 +91,44 @@ func TestJourney(t *testing.T) {
 		n.sees(h, `gausskit sql -d orders "`+query+`" -- -At`, fmt.Sprintf("%d00000|256MB|PostgreSQL 18", *journeyScale))
 	}
 	t.Logf("RESULT none of %d acknowledged writes was lost", len(n.app.Ledger.Snapshot()))
+}
+
+func journeyServer(h *host) untidy.Server {
+	return untidy.Server{Name: h.name, DSN: "host=" + h.dir + "/lib/data.run user=postgres dbname=orders"}
+}
+
+// createUntidy creates the untidy database and starts its workload. It has no tablespace, because the
+// journey restores a second cluster on one of the same hosts.
+func (n *journey) createUntidy(programs string) {
+	options := strings.NewReplacer(", ", " -p ", ": ", "=").Replace(untidy.Parameters)
+	n.enter(n.hosts[0], "gausskit edit-config --restart -p "+options)
+	n.healthy(n.hosts...)
+	cfg := untidy.Config{Publisher: untidy.NewPublisher(n.T, "10.77.0.254"), Collation: untidy.CollationFor(programs)}
+	for _, h := range n.hosts {
+		cfg.Servers = append(cfg.Servers, journeyServer(h))
+	}
+	ctx, cancel := context.WithTimeout(n.Context(), patience)
+	defer cancel()
+	var err error
+	n.db, err = untidy.Create(ctx, cfg, journeyServer(n.whole()))
+	must(n, err)
+	n.Cleanup(n.db.Start(n.Context()))
+}
+
+// checkUntidy compares every member with what the workload was told.
+func (n *journey) checkUntidy(after string) {
+	primary := n.whole()
+	var standbys []untidy.Server
+	for _, h := range n.hosts {
+		if h != primary {
+			standbys = append(standbys, journeyServer(h))
+		}
+	}
+	ctx, cancel := context.WithTimeout(n.Context(), patience)
+	defer cancel()
+	if err := n.db.Check(ctx, journeyServer(primary), standbys...); err != nil {
+		n.Fatalf("%s: %v", after, err)
+	}
 }
 
 // installPackage installs the package with dpkg, below a separate root directory for each host.
@@ -96,7 +147,7 @@ func (n *newcomer) installPackage() {
 
 // measure runs a step, checks that no write was lost and no alarm is left, and prints the longest gap
 // between acknowledged writes.
-func (n *newcomer) measure(name string, step func()) {
+func (n *journey) measure(name string, step func()) {
 	n.app.Gaps.Mark()
 	began := time.Now()
 	step()
@@ -105,6 +156,7 @@ func (n *newcomer) measure(name string, step func()) {
 	n.healthy(n.hosts...)
 	blocked, _ := n.app.Gaps.Measured(time.Since(n.began))
 	n.Logf("RESULT %s: took %.0f s, writes blocked for %.1f s", name, took.Seconds(), blocked.Seconds())
+	n.checkUntidy(name)
 }
 
 // reconfigure adds keys to the member files, and restarts the managers one at a time.
@@ -118,11 +170,13 @@ func (n *newcomer) reconfigure(keys string) {
 
 // restoreToNow restores the current point in time into a second cluster, whose only member runs on the
 // last host. That cluster must have every row that was acknowledged before, and no later change.
-func (n *newcomer) restoreToNow(cluster string) {
+func (n *journey) restoreToNow(cluster string) {
 	must(n, n.taken(n.app))
 	rows := fmt.Sprintf("SELECT count(*), sum(n), to_regclass('mistake') IS NULL FROM %s WHERE n <= %d", table, n.app.Newest())
-	want, target := n.query(rows), n.query("SELECT now()")
+	resume := n.db.Pause()
+	want, target, mark := n.query(rows), n.query("SELECT now()"), n.db.Mark()
 	n.query("CREATE TABLE mistake ()")
+	resume()
 	n.archiveAll("wal")
 
 	source := n.hosts[2]
@@ -134,13 +188,15 @@ dataDir: /var/lib/gausskit/%[1]s
 store: {embedded: {peers: ["r1=%[2]s:7479"]}}
 http: {listen: "off"}
 replication: {password: {file: /etc/gausskit/secrets/replication-password}}
-server: {programs: %s}
-`, cluster, h.Addr, n.query("SELECT setting FROM pg_config WHERE name = 'BINDIR'"))
+server: {programs: %s, parameters: {%s}}
+`, cluster, h.Addr, n.query("SELECT setting FROM pg_config WHERE name = 'BINDIR'"), untidy.Parameters)
 	file += strings.Replace(n.example(backupManual, "walCommand"), "name: before-migration", "time: "+target, 1)
 	must(n, os.WriteFile(h.file, []byte(n.localize(h, file)), 0o644))
 	n.boot(h)
 	n.await(h, 0, `"writable": true`, "status", "-o", "json")
 	n.sees(h, `gausskit sql -d orders "`+rows+`" -- -At`, want)
+	restored := untidy.Server{Name: cluster, DSN: "host=" + h.dir + "/lib/" + cluster + ".run port=5433 user=postgres dbname=orders"}
+	must(n, n.db.CheckRestored(n.Context(), restored, mark))
 	must(n, h.end(syscall.SIGTERM))
 	n.enter(h, "rm -r /var/lib/gausskit/"+cluster+"*")
 	n.query("DROP TABLE mistake")
