@@ -68,6 +68,7 @@ func (s ClusterStatus) ActiveAlarms() []Alarm {
 	s.writeAlarms(&list)
 	s.clusterAlarms(&list)
 	s.Group.alarms(&list)
+	s.Backups.alarms(&list)
 	if s.Source != nil {
 		s.Source.alarms(&list)
 	}

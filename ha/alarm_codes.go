@@ -73,6 +73,7 @@ const (
 // Alarms about a member's resources.
 const (
 	AlarmArchiveFailing      AlarmCode = "archive-failing"
+	AlarmBackupUnusable      AlarmCode = "backup-unusable"
 	AlarmSlotRetention       AlarmCode = "slot-retention"
 	AlarmWALRetention        AlarmCode = "wal-retention"
 	AlarmChecksumsDiffer     AlarmCode = "checksums-differ"
@@ -188,6 +189,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmDiskLow, severity: SeverityWarning},
 	{code: AlarmDataUnchecked, severity: SeverityWarning},
 	{code: AlarmArchiveFailing, severity: SeverityWarning},
+	{code: AlarmBackupUnusable, severity: SeverityWarning},
 	{code: AlarmSlotRetention, severity: SeverityWarning},
 	{code: AlarmWALRetention, severity: SeverityWarning},
 	{code: AlarmCertificateExpiring, severity: SeverityWarning},

@@ -9,8 +9,32 @@ package ha
 type Backups struct {
 	// Last is when "gausskit backup" last succeeded.
 	Last int64 `json:"last,omitempty"`
+	// Verified is the latest successful run of "gausskit backup verify".
+	Verified VerifiedBackup `json:"verified,omitzero"`
+	// Failed is set if a later run of that command has failed.
+	Failed BackupFailure `json:"failed,omitzero"`
 	// Restored is set if the database was created from a backup.
 	Restored RestoreEnd `json:"restored,omitzero"`
+}
+
+// VerifiedBackup describes a backup that was restored into a scratch directory and passed the data check.
+type VerifiedBackup struct {
+	// At is when the verification finished, in Unix nanoseconds.
+	At int64 `json:"at"`
+	// Taken is the time of the backup's last checkpoint, in Unix nanoseconds.
+	Taken int64 `json:"taken"`
+	// Took is the duration of the restore and the check.
+	Took Duration `json:"took"`
+	// End shows how recent the restored data was.
+	End RestoreEnd `json:"end"`
+}
+
+// BackupFailure describes a failed verification of a backup.
+type BackupFailure struct {
+	// At is when the verification failed, in Unix nanoseconds.
+	At int64 `json:"at"`
+	// Cause is the beginning of the error message.
+	Cause string `json:"cause"`
 }
 
 // RestoreEnd is the point at which a restore stopped replaying WAL.
@@ -44,6 +68,21 @@ func latestBackups(c *Cluster) (all Backups) {
 		if b.Restored.LSN > all.Restored.LSN {
 			all.Restored = b.Restored
 		}
+		if b.Verified.At > all.Verified.At {
+			all.Verified = b.Verified
+		}
+		if b.Failed.At > all.Failed.At {
+			all.Failed = b.Failed
+		}
+	}
+	if all.Failed.At < all.Verified.At {
+		all.Failed = BackupFailure{}
 	}
 	return all
+}
+
+func (b *Backups) alarms(l *alarmList) {
+	if f := b.Failed; f.At != 0 {
+		l.add(AlarmBackupUnusable, "the newest backup failed its verification: %s; correct this, and run gausskit backup verify again", oneLine(f.Cause, maxProblemText)).Since = wallTime(f.At)
+	}
 }

@@ -54,6 +54,8 @@ type Config struct {
 	Shadow bool
 	// NoInit prevents the manager from creating a database. It waits for a member that has one.
 	NoInit bool
+	// EmbeddedStore says that the store stops with the managers. It affects only the advice in alarms.
+	EmbeddedStore bool
 	// KeepServer leaves a standby's server running when the manager is closed. [Node.Leave] also
 	// leaves a primary's server running.
 	KeepServer bool

@@ -18,7 +18,7 @@ func (d *decider) status() MemberStatus {
 		Warnings:  d.m.Warnings.Active,
 	}
 	st.QualifiedNames = s.CanQualify
-	st.ManagerVersion = s.Version
+	st.ManagerVersion, st.EmbeddedStore = s.Version, s.EmbeddedStore
 	st.CanHalt, st.DataCheck = s.CanHalt, d.in.View.Obs.DataCheck
 	st.Reached = d.unshownReached()
 	st.Saves, st.Forked = s.CanSave, d.c.onFork(d.saved())

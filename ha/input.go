@@ -50,6 +50,7 @@ type Self struct {
 	CanFollow     bool `json:"canFollow,omitempty"`     // engine is a StorageFollower
 	HasHook       bool `json:"hasHook,omitempty"`       // a Hook is configured
 	Shadow        bool `json:"shadow,omitempty"`        // only observe until the take-over
+	EmbeddedStore bool `json:"embeddedStore,omitempty"` // the store stops with the managers
 	KeepServer    bool `json:"keepServer,omitempty"`    // leave a standby's server running at shutdown
 
 	Fence         FenceLevel `json:"fence,omitempty"`         // level that the user's Fencer guarantees

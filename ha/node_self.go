@@ -26,6 +26,7 @@ func selfOf(cfg *Config) Self {
 	s.NeedsWatchdog = s.HasWatchdog && cfg.WatchdogMode == WatchdogRequired
 	_, s.CanInit = cfg.Engine.(Initialiser)
 	s.CanInit = s.CanInit && !cfg.NoInit
+	s.EmbeddedStore = cfg.EmbeddedStore
 	_, s.CanSetSync = cfg.Engine.(SyncSetter)
 	_, s.CanSetAside = cfg.Engine.(DataMover)
 	_, s.CanCheckpoint = cfg.Engine.(Checkpointer)

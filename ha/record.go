@@ -308,6 +308,8 @@ type MemberStatus struct {
 	Usage ServerUsage `json:"usage,omitzero"`
 	// Backups describes the backups that were taken on this member's host.
 	Backups Backups `json:"backups,omitzero"`
+	// EmbeddedStore is true if the members run the store themselves. Older releases do not report it.
+	EmbeddedStore bool `json:"embeddedStore,omitempty"`
 	// Copy is set while the data directory is being copied from another member.
 	Copy CopyProgress `json:"copy,omitzero"`
 	// ServerProduct is the database product that ServerVersion refers to: "PostgreSQL" or "openGauss".

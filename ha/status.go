@@ -335,12 +335,18 @@ type MissingData struct {
 	// Unseen lists the members whose managers are not running. One of them may have the database. If
 	// the list is empty, no member has the database.
 	Unseen []MemberID `json:"unseen,omitempty"`
+	// EmbeddedStore is true if the store stops with the managers, so that [Admin.Forget] cannot be used.
+	EmbeddedStore bool `json:"embeddedStore,omitempty"`
 }
 
 // String describes the problem and how to fix it.
 func (d *MissingData) String() string {
 	if len(d.Unseen) == 0 {
-		return fmt.Sprintf("no member has the cluster's database %s: restore the data (is the volume mounted?), or start over with gausskit forget", d.SystemID)
+		step := "run gausskit forget"
+		if d.EmbeddedStore {
+			step = "run gausskit set-aside on every host"
+		}
+		return fmt.Sprintf("no member has the cluster's database %s: check that the data volumes are mounted; to restore a backup or start over, stop the managers and %s", d.SystemID, step)
 	}
 	names := make([]string, len(d.Unseen))
 	for i, m := range d.Unseen {
@@ -363,7 +369,7 @@ func missingData(c *Cluster) *MissingData {
 			d.Unseen = append(d.Unseen, m.Name)
 			continue
 		}
-		live = true
+		live, d.EmbeddedStore = true, d.EmbeddedStore || m.Status.EmbeddedStore
 		// A status published before the identity record may predate the database.
 		if m.StatusRev <= c.IdentityRev || m.Status.Instance != m.Session.Instance || !m.Status.lacks(d.SystemID) {
 			return nil

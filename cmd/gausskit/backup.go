@@ -49,5 +49,6 @@ func (p *program) backupCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&ifPrimary, "if-primary", false, "do nothing if another member is the primary, so that every host can have the same schedule")
+	cmd.AddCommand(p.backupVerifyCommand())
 	return cmd
 }

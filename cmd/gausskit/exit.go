@@ -38,7 +38,7 @@ func (c exitCode) String() string {
 		"the operation started but failed",
 		"timed out: the operation may still complete",
 		"the store is unreachable or denied access",
-		"`lint`, `verify` or `discover --check` found a problem, or `status --check` found an alarm",
+		"`lint`, `verify`, `backup verify` or `discover --check` found a problem, or `status --check` found an alarm",
 	}[c]
 }
 

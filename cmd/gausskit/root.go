@@ -50,7 +50,7 @@ func (p *program) root() *cobra.Command {
 		}},
 		{"monitor", "Clusters that gausskit does not run:", []*cobra.Command{p.monitorCommand()}},
 		{"clients", "Connect applications:", []*cobra.Command{p.dsnCommand(), p.proxyCommand()}},
-		{"host", "Run on a member's host:", []*cobra.Command{p.demoCommand(), p.initCommand(), p.memberCommand(), p.sqlCommand(), p.backupCommand(), p.lintCommand(), p.volumeCommand()}},
+		{"host", "Run on a member's host:", []*cobra.Command{p.demoCommand(), p.initCommand(), p.memberCommand(), p.sqlCommand(), p.backupCommand(), p.setAsideCommand(), p.lintCommand(), p.volumeCommand()}},
 	} {
 		root.AddGroup(&cobra.Group{ID: group.id, Title: group.title})
 		for _, c := range group.commands {

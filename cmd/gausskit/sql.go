@@ -23,6 +23,15 @@ import (
 
 // localMember reads the member file, for commands that use this host's database server.
 func (p *program) localMember(cmd *cobra.Command) (member.Config, error) {
+	cfg, err := p.localFile(cmd)
+	if err == nil && cfg.Witness {
+		return cfg, usage(fmt.Errorf("%s is a witness and has no database server", cfg.Name))
+	}
+	return cfg, err
+}
+
+// localFile reads the file of this host's member or witness.
+func (p *program) localFile(cmd *cobra.Command) (member.Config, error) {
 	if err := p.options.complete(cmd, p.env); err != nil {
 		return member.Config{}, err
 	}
@@ -32,8 +41,6 @@ func (p *program) localMember(cmd *cobra.Command) (member.Config, error) {
 		return cfg, usage(fmt.Errorf("%w; run this command on a member's host, and use -c only to name the member file", err))
 	case err != nil:
 		return cfg, configUsage(err)
-	case cfg.Witness:
-		return cfg, usage(fmt.Errorf("%s is a witness and has no database server", cfg.Name))
 	case p.options.cluster != "" && p.options.cluster != cfg.Cluster:
 		return cfg, usage(fmt.Errorf("the member file belongs to cluster %s, not to %s", cfg.Cluster, p.options.cluster))
 	}

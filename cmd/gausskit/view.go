@@ -80,12 +80,7 @@ func (p *program) writeDetails(w io.Writer, s *ha.ClusterStatus) {
 	if s.Term != 0 && s.Settings.Arbitration != ha.ArbitrationStorage && s.Source == nil {
 		say("writes", "%s", durability(s))
 	}
-	if end := s.Backups.Restored; end.LSN != 0 {
-		say("restored", "from a backup, up to %s", end)
-	}
-	if last := s.Backups.Last; last != 0 {
-		say("backup", "%s, %v ago", moment(last), time.Since(time.Unix(0, last)).Round(time.Second))
-	}
+	backupLines(s.Backups, time.Now(), say)
 	if q := s.Pause; q != nil && !q.Stopped {
 		say("paused", "%s", pauseText(q))
 	}

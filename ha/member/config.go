@@ -65,6 +65,8 @@ type Config struct {
 	// Backup is the program that `gausskit backup` runs as the server's user; see docs/operate/backup.md. It
 	// times out after 24 h by default.
 	Backup Program `json:"backup,omitzero" yaml:"backup,omitempty"`
+	// BackupVerify describes how `gausskit backup verify` restores the newest backup.
+	BackupVerify BackupVerify `json:"backupVerify,omitzero" yaml:"backupVerify,omitempty"`
 	// Hooks are programs that can veto a role change, or are notified of one.
 	Hooks Hooks `json:"hooks,omitzero" yaml:"hooks,omitempty"`
 	// PublishPrimary keeps this member's name in the store key PREFIX/CLUSTER/primary while it

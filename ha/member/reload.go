@@ -93,6 +93,8 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 			keep.CertificateWarning = next.CertificateWarning
 		case part[0] == "backup":
 			keep.Backup = next.Backup
+		case part[0] == "backupVerify":
+			keep.BackupVerify = next.BackupVerify
 		case key == "stopLimit":
 			keep.StopLimit = next.StopLimit
 		case part[0] == "settings" || part[0] == "setup" || part[0] == "standbyOf":

@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/diskspace"
+	"github.com/gausskit/gausskit/internal/setaside"
 )
 
 // Member is a running member.
@@ -71,6 +72,9 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	}
 	if cfg.Witness {
 		return nil, cfg.origin.problem("witness", "a witness has no node and no engine: use Run instead of Start")
+	}
+	if err := setaside.CheckFinished(cfg.journalDir()); err != nil {
+		return nil, err
 	}
 	m := &Member{disks: cfg.diskMonitor()}
 	m.cfg.Store(&cfg)

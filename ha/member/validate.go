@@ -118,6 +118,7 @@ func (k *checker) databaseMember() {
 	k.storage()
 	k.setup()
 	k.restore()
+	k.backupVerify()
 	k.programs()
 	k.rest()
 }

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/setaside"
 )
 
 // witness checks the configuration of a member without a database.
@@ -39,6 +40,9 @@ func (k *checker) witness() {
 // the member. The configuration file at path is reloaded on SIGHUP.
 func runWitness(ctx context.Context, cfg Config, path string, signals <-chan os.Signal) (err error) {
 	if err := cfg.Validate(); err != nil {
+		return err
+	}
+	if err := setaside.CheckFinished(cfg.journalDir()); err != nil {
 		return err
 	}
 	log, err := NewLogger(cfg.Log)

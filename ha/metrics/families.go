@@ -77,6 +77,10 @@ func families() []family {
 			_, blocked := s.cluster.WritesBlocked()
 			return blocked
 		})),
+		ofCluster(ageOf("backup_age_seconds", "Time since the last backup finished. Absent if there is none.", func(b *ha.Backups) int64 { return b.Last })),
+		ofCluster(ageOf("backup_verified_age_seconds", "Time since a backup last passed its verification. Absent if none has.", func(b *ha.Backups) int64 { return b.Verified.At })),
+		ofCluster(ageOf("backup_verified_data_age_seconds", "Age of the newest data that the last successful verification restored. Absent if none has succeeded.", verifiedData)),
+		ofCluster(family{name: "backup_verify_duration_seconds", help: "Duration of the last successful verification of a backup. Absent if there is none.", kind: prometheus.GaugeValue, collect: collectVerifyDuration}),
 		ofCluster(gauge("members", "Number of members in the cluster.", func(s *sample) float64 { return float64(len(s.cluster.Members)) })),
 		ofCluster(gauge("members_alive", "Number of members whose managers are running.", func(s *sample) float64 { alive, _ := countMembers(s); return alive })),
 		ofCluster(gauge("successors", "Number of members that could take over from the primary now.", func(s *sample) float64 { _, fit := countMembers(s); return fit })),

@@ -43,11 +43,12 @@ scan() {
 }
 # A record can begin in the previous segment.
 from=$((start - 16384))
-previous=$(printf %s%08X%08X $timeline $((from >> 32)) $(((from & 0xFFFFFFFF) / size)))
+previous=$(printf %08X%08X $((from >> 32)) $(((from & 0xFFFFFFFF) / size)))
+for before in pg_wal/????????$previous; do :; done # the latest timeline that has it
 rm -f $dir/wal/* && ln -s "$PWD/$path" $dir/wal/$name || exit 255
 {
 	scan $start $((start + size))
-	[ -f pg_wal/$previous ] && ln -s "$PWD/pg_wal/$previous" $dir/wal/ && scan $from $((start + 16384))
+	[ -f $before ] && ln -s "$PWD/$before" $dir/wal/$timeline$previous && scan $from $((start + 16384))
 } | grep -aF -f $dir/forbidden >$dir/blocked
 [ $? = 1 ] || exit 255
 `
@@ -89,6 +90,9 @@ func (j *Job) prepareFetch(ctx context.Context, programs string) error {
 	for _, location := range usedTablespaces(j.DataDir) {
 		forbidden += ` "` + location + "\"\n"
 	}
+	if j.scratch != "" {
+		forbidden = ` "/` + "\n" // any absolute path is outside the scratch directory
+	}
 	if _, err := os.Stat(waldump); err != nil && forbidden != "" {
 		return fmt.Errorf("cannot check the WAL for new tablespaces: %w", err)
 	}
@@ -116,7 +120,7 @@ func (j *Job) blockedTablespace() error {
 	if !found {
 		return nil
 	}
-	return fmt.Errorf(`%w, and replaying that would write to "%s, which another server may be using; use a newer backup`, errNewTablespace, location)
+	return fmt.Errorf(`%w, and replaying that would write to "%s, which another server may be using; use or take a newer backup`, errNewTablespace, location)
 }
 
 // exitCodeFor returns the exit code with which restore_command last failed for a file, or 0.

@@ -5,6 +5,7 @@ package restore
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,6 +44,11 @@ type Job struct {
 	step   atomic.Pointer[string] // what the restore is doing; nil if it is not running
 	failed error
 
+	// These fields are set only by a Verification.
+	scratch  scratch
+	logName  string
+	progress io.Writer
+
 	backup     backupInfo    // set by fetch
 	walCommand string        // set by Plan; the restore_command as it was configured
 	end        ha.RestoreEnd // set by Recover
@@ -51,7 +57,7 @@ type Job struct {
 // Wanted reports whether a restore is configured.
 func (j *Job) Wanted() bool { return len(j.Run) > 0 }
 
-func (j *Job) logFile() string { return filepath.Join(j.RunDir, logName) }
+func (j *Job) logFile() string { return filepath.Join(j.RunDir, cmp.Or(j.logName, logName)) }
 
 // Prepare must be called before a database is created. It returns the error of an earlier restore,
 // because repeating that restore could take hours and would usually fail in the same way.
@@ -83,6 +89,9 @@ func (j *Job) AwaitOrphans(ctx context.Context) error {
 
 func (j *Job) begin(step string) {
 	j.step.Store(&step)
+	if j.progress != nil {
+		fmt.Fprintln(j.progress, step)
+	}
 	j.Log.Info("restoring a backup", zap.String("step", step), zap.String("log", j.logFile()))
 }
 
@@ -103,12 +112,16 @@ func (j *Job) Do(ctx context.Context, finish func(context.Context) error) error 
 	if err = errors.Join(err, j.AwaitOrphans(brief)); ctx.Err() != nil {
 		return err
 	}
-	j.failed = fmt.Errorf("cannot restore the backup: %w. See %s. Any member can make the next attempt, so correct the cause on every host, and then restart the members", err, j.logFile())
+	again := "restart the members"
+	if len(KnownTablespaces(j.RunDir)) > 0 {
+		again = "stop the members, run gausskit set-aside on every host to empty the tablespaces, and start them"
+	}
+	j.failed = fmt.Errorf("cannot restore the backup: %w. See %s. Any member can make the next attempt, so correct the cause on every host, and then %s", err, j.logFile(), again)
 	return j.failed
 }
 
 // fetch runs the backup tool, checks its result and assigns the restore ID.
-func (j *Job) fetch(ctx context.Context) error {
+func (j *Job) fetch(ctx context.Context) (err error) {
 	if j.Limit > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, j.Limit, fmt.Errorf("timed out after %v", j.Limit))
@@ -119,9 +132,14 @@ func (j *Job) fetch(ctx context.Context) error {
 	if err := engine.MakeDir(j.RunDir, j.Account.Owner); err != nil {
 		return err
 	}
+	unmark, err := j.markUnchecked()
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, unmark()) }() // after a failure, the caller empties the data directory
 	j.begin("running " + j.Run[0])
 	output, err := j.follow(ctx, command.Cmd{
-		Path: j.Run[0], Args: Arguments(j.Restore, j.DataDir),
+		Path: j.Run[0], Args: j.scratchArguments(Arguments(j.Restore, j.DataDir)),
 		Env: slices.Concat(j.Environment, j.Env, []string{"PGDATA=" + j.DataDir, "GAUSSKIT_TARGET_TIME=" + target[timeTarget], "GAUSSKIT_TARGET_NAME=" + j.Name}),
 	}, func(*Replay) {})
 	if err != nil {
@@ -130,7 +148,15 @@ func (j *Job) fetch(ctx context.Context) error {
 	if err := j.unpack(ctx); err != nil {
 		return err
 	}
-	if err := errors.Join(j.checkBackup(), j.checkLinks(began), os.Chmod(j.DataDir, 0o700)); err != nil {
+	if j.scratch != "" {
+		if err := j.confine(); err != nil {
+			return err
+		}
+	}
+	if err := j.checkLinks(began); err != nil {
+		return err
+	}
+	if err := errors.Join(j.noteLinkedTablespaces(), j.checkBackup(), os.Chmod(j.DataDir, 0o700)); err != nil {
 		return err
 	}
 	// The slots belong to the source cluster's standbys and subscribers. In openGauss, a slot can also

@@ -73,6 +73,9 @@ func (j *Job) explainFailure(err error, plan Recovery, r *Replay, before survey)
 }
 
 func (j *Job) advice(end ha.LSN) string {
+	if j.scratch != "" {
+		return "repair the archive, or take a new backup"
+	}
 	return fmt.Sprintf("repair the archive, or accept the loss of the later changes with acceptEnd: %s in setup.restore", end)
 }
 

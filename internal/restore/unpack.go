@@ -50,6 +50,9 @@ func (j *Job) unpack(ctx context.Context) error {
 		return err
 	}
 	for id, dir := range mapped {
+		if j.scratch != "" {
+			dir = filepath.Join(j.scratch.tablespaces(), id)
+		}
 		if err := j.unpackTablespace(ctx, id, dir); err != nil {
 			return fmt.Errorf("cannot unpack tablespace %s: %w", id, err)
 		}
@@ -70,7 +73,7 @@ func (j *Job) unpackTablespace(ctx context.Context, id, dir string) error {
 		return fmt.Errorf("%s is not empty; if no server uses its contents, move them away on every host", dir)
 	}
 	link := filepath.Join(j.DataDir, "pg_tblspc", id)
-	if err := errors.Join(engine.MakeDir(dir, j.Account.Owner), os.RemoveAll(link)); err != nil {
+	if err := errors.Join(engine.MakeDir(dir, j.Account.Owner), os.RemoveAll(link), j.noteTablespaces(dir)); err != nil {
 		return err
 	}
 	if err := os.Symlink(dir, link); err != nil {

@@ -1,0 +1,78 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/setaside"
+)
+
+// SetAsidePlan describes what [Config.SetAside] moves.
+type SetAsidePlan struct {
+	// ID is part of the names of the new directories, and identifies the plan when it is undone.
+	ID    string   `json:"id"`
+	Steps []string `json:"steps"`
+	Risk  string   `json:"risk,omitempty"`
+}
+
+// SetAside moves the member's database, its tablespaces, its node of the embedded store and its saved
+// state to new directories beside the old ones, so that the member starts as on a new host. It deletes
+// nothing. If undo is the ID of an earlier plan, SetAside then brings back the files of that plan.
+//
+// SetAside calls confirm before it changes anything, and returns its error. The plan has no steps if
+// there is nothing to move. The error matches [ha.ErrRefused] while the member, its server or its store
+// node runs. After any other error, the member cannot start until another call has succeeded.
+func (c *Config) SetAside(ctx context.Context, undo string, confirm func(SetAsidePlan) error) (SetAsidePlan, error) {
+	host := setaside.Host{RunDir: c.journalDir(), Keep: append(slices.Collect(maps.Values(c.files())), c.Log.File)}
+	if c.UsesEmbeddedStore() {
+		host.StoreDir = c.storeDir()
+	}
+	if !c.Witness {
+		if c.sharesStorage() {
+			return SetAsidePlan{}, c.origin.problem("settings.arbitration", "the data on shared storage cannot be set aside")
+		}
+		account, err := c.account()
+		if err != nil {
+			return SetAsidePlan{}, c.origin.problem("server.osUser", "%v", err)
+		}
+		host.DataDir, host.Owner = c.DataDir, account.Owner
+	}
+	p, err := host.Run(ctx, undo, func(p *setaside.Plan) error { return confirm(describeSetAside(p)) })
+	if errors.Is(err, setaside.ErrRefused) {
+		return SetAsidePlan{}, refusal{err}
+	} else if err != nil {
+		return SetAsidePlan{}, err
+	}
+	return describeSetAside(p), nil
+}
+
+// refusal is an error that matches [ha.ErrRefused] without including its text.
+type refusal struct{ error }
+
+func (r refusal) Unwrap() []error { return []error{r.error, ha.ErrRefused} }
+
+// journalDir returns the directory in which SetAside records its progress.
+func (c *Config) journalDir() string {
+	if c.Witness {
+		return c.storeDir() + ".run"
+	}
+	return c.runDir()
+}
+
+func describeSetAside(p *setaside.Plan) SetAsidePlan {
+	out := SetAsidePlan{ID: p.ID, Steps: []string{}}
+	for _, m := range p.Moves {
+		out.Steps = append(out.Steps, fmt.Sprintf("move %s from %s to %s", m.What, m.From, m.To))
+	}
+	if p.Unarchived > 0 {
+		out.Risk = fmt.Sprintf("this member has %d WAL segments that it has not archived. Unless another member has archived them, a restore cannot reach their changes", p.Unarchived)
+	}
+	return out
+}
