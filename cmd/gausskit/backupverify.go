@@ -18,7 +18,7 @@ func (p *program) backupVerifyCommand() *cobra.Command {
 		Use:   "verify",
 		Short: "Restore the newest backup into a scratch directory and check it",
 		Long: "Restore the newest backup into a scratch directory on this host, replay the archived WAL, check the data, and remove\n" +
-			"the directory again. The cluster and its archive are not changed. gausskit status shows the result. See docs/backup.md.",
+			"the directory again. The cluster and its archive are not changed. gausskit status shows the result. See docs/operate/backup.md.",
 		Example: "  gausskit backup verify",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -105,7 +105,7 @@ const (
 // TestPage verifies that the table of keys, the complete file and the unit file in the manual match the code.
 func TestPage(t *testing.T) {
 	comments := map[string]string{}
-	for _, pattern := range []string{"config.go", "disk.go", "backup.go", "../record.go", "../follow_source.go"} {
+	for _, pattern := range []string{"config.go", "disk.go", "backup.go", "backup_verify.go", "../record.go", "../follow_source.go"} {
 		readComments(t, pattern, comments)
 	}
 	theDefault := regexp.MustCompile(`(?:^| )(?:Default:? ([^;]*?)|(Required))\.(?: |$)`)

@@ -175,7 +175,7 @@ func TestOtherBackupTools(t *testing.T) {
 				return
 			}
 			first := n.hosts[0]
-			n.oldNew = []string{"pg_switch_wal", "pg_switch_" + c.wal, "$(date +%F)", "2026-03-14"}
+			n.oldNew = []string{"pg_switch_wal", "pg_switch_" + c.wal}
 			n.writeFiles(" --engine " + c.engine)
 			n.enter(first, "install -d -o "+c.account+" /mnt/backup /mnt/backup/wal")
 			n.addKeys(n.example(backupManual, c.tool))
