@@ -16,6 +16,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/archive"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/engine"
@@ -51,6 +52,7 @@ type Engine struct {
 	ops *postmaster.Gate
 
 	restore restore.Job
+	archive archive.Keeper
 
 	claim     postmaster.Claim
 	note      engine.Note
@@ -139,6 +141,7 @@ func (e *Engine) install() error {
 	}
 	in.User = e.in.User
 	e.in, e.restore.Environment = in, in.environment()
+	e.archive.Environment = in.environment()
 	const limit = time.Minute // the program is large, and may not be in memory yet
 	ctx, cancel := context.WithTimeout(e.background, limit)
 	defer cancel()
@@ -168,6 +171,7 @@ func (e *Engine) findUser() error {
 	a, err := engine.FindAccount(e.cfg.OSUser, "openGauss", "omm", "nobody")
 	e.userName, e.in.User, e.owner = a.Name, a.User, a.Owner
 	e.restore = restore.Job{Restore: e.cfg.Restore, DataDir: e.cfg.DataDir, RunDir: e.cfg.RunDir, Account: a, Log: e.log, Format: walfile.OpenGauss}
+	e.archive = archive.Keeper{DataDir: e.cfg.DataDir, RunDir: e.cfg.RunDir, Account: a, Log: e.log, Settings: e.archiveSettings}
 	return err
 }
 

@@ -23,6 +23,7 @@ func (e *Engine) addInspection(pid int, o *ha.Observation) {
 		}
 	}
 	e.inspector.Apply(pid, o, run, func(ctx context.Context) (engine.Inspection, error) { return e.inspect(ctx, primary, end) })
+	e.archive.Observe(o, run)
 	o.ServerProduct = "openGauss"
 	e.observeTablespaces(pid, o)
 	e.logical.Load().report(o)

@@ -63,6 +63,7 @@ func (e *Engine) build(ctx context.Context, up ha.Upstream, mode BuildMode) erro
 	if err != nil {
 		return err
 	}
+	e.keepUnarchived(ctx)
 	if err := errors.Join(e.aboutToServe(), e.mark(brokenMarker, "build "+mode.String()+" from "+up.Address)); err != nil {
 		return err
 	}

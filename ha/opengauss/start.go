@@ -169,6 +169,7 @@ func (e *Engine) launch(ctx context.Context, d duty, mode ha.StartMode) error {
 	}
 	role := ha.RolePrimary
 	if mode == ha.StartStandby {
+		e.keepUnarchived(ctx)
 		if role = d.as; role == ha.RoleUnknown {
 			role = e.roleBehind(ctx, d.upstream)
 		}

@@ -75,9 +75,10 @@ func functions() map[string]view {
 	add("pg_is_in_recovery", "pg_is_in_recovery:bool", 0, one(func(s *Server) []any { return []any{s.inRecovery()} }))
 	add("pg_last_xlog_replay_location", "term lsn", 0, one((*Server).replayLocation))
 	add("pg_last_xact_replay_timestamp", "pg_last_xact_replay_timestamp:timestamptz", 0, one((*Server).lastReplay))
-	for _, name := range []string{"pg_current_xlog_location", "pg_current_xlog_insert_location", "gs_current_xlog_insert_end_location", "pg_switch_xlog"} {
+	for _, name := range []string{"pg_current_xlog_location", "pg_current_xlog_insert_location", "gs_current_xlog_insert_end_location"} {
 		add(name, name, 0, currentLocation)
 	}
+	add("pg_switch_xlog", "pg_switch_xlog", 0, switchSegment)
 	add("pg_xlogfile_name", "pg_xlogfile_name", 1, xlogFileName)
 	add("disable_conn", "disable_conn", 3, disableConn)
 	add("read_disable_conn_file", "disconn_mode disconn_host disconn_port local_host local_port redo_finished", 0, readDisableConn)

@@ -182,6 +182,9 @@ func (s *Server) start(o Options) error {
 	if s.dms != nil {
 		return s.dms.start()
 	}
+	if err := s.startArchiver(); err != nil {
+		return err
+	}
 	return s.enter(mode)
 }
 

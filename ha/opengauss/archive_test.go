@@ -1,0 +1,127 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package opengauss_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+)
+
+// archivingPair is a primary and a standby whose archive rejects all files until it is opened.
+type archivingPair struct {
+	cluster
+	t   *testing.T
+	dir string
+}
+
+func newArchivingPair(t *testing.T, command string) *archivingPair {
+	longtest.Skip(t, "starts servers, and writes several WAL segments")
+	p := &archivingPair{cluster: newMembers(t, 2), t: t, dir: testDir(t)}
+	p.must(os.Mkdir(p.dir+"/wal", 0o777), os.Chmod(p.dir+"/wal", 0o777))
+	for _, m := range p.cluster {
+		if m.cfg.Parameters == nil {
+			m.cfg.Parameters = map[string]string{}
+		}
+		m.cfg.Parameters["archive_mode"], m.cfg.Parameters["archive_command"] = "on", fmt.Sprintf("test -e %[1]s/open && "+command, p.dir)
+		m.engine = m.newEngine()
+	}
+	p.must(p.cluster[0].engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}),
+		p.cluster[1].engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartStandby, Upstream: p.cluster[0].Upstream()}))
+	return p
+}
+
+func (p *archivingPair) must(errs ...error) {
+	p.t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		p.t.Fatal(err)
+	}
+}
+
+// fill writes a row and switches to the next segment. It returns the name of the completed segment.
+func (p *archivingPair) fill(m *member, key string) (segment string) {
+	p.t.Helper()
+	ctx := p.t.Context()
+	conn, err := m.connect(ctx)
+	p.must(err)
+	defer conn.Close(ctx)
+	var position string
+	p.must(m.Write(ctx, key), conn.QueryRow(ctx, "SELECT pg_switch_xlog()").Scan(&position))
+	p.must(conn.QueryRow(ctx, "SELECT pg_xlogfile_name('"+position+"')").Scan(&segment), m.Write(ctx, key+" again"))
+	return segment
+}
+
+func (p *archivingPair) awaitStatus(m *member, segment, suffix string) {
+	p.t.Helper()
+	await(p.t, segment+suffix, func() bool {
+		_, err := os.Stat(filepath.Join(m.cfg.DataDir, "pg_xlog", "archive_status", segment+suffix))
+		return err == nil
+	})
+}
+
+// alarmed observes a member, which also drives its archiving.
+func (p *archivingPair) alarmed(m *member) bool {
+	o, _ := m.engine.Observe(p.t.Context()) // a failed observation has no warnings
+	return slices.ContainsFunc(o.Warnings.List(), func(w ha.Warning) bool { return w.Code == ha.AlarmArchiveFailing })
+}
+
+// awaitArchived waits until the archive has the segments of the primary, and a member has no backlog.
+func (p *archivingPair) awaitArchived(m, primary *member, segments ...string) {
+	p.t.Helper()
+	await(p.t, fmt.Sprint("the archived segments ", segments), func() bool {
+		kept, _ := filepath.Glob(m.cfg.DataDir + ".run/unarchived*/*") // the pattern is valid
+		return !p.alarmed(m) && len(kept) == 0 && !slices.ContainsFunc(segments, func(name string) bool {
+			got, err := os.ReadFile(filepath.Join(p.dir, "wal", name))
+			want, werr := os.ReadFile(filepath.Join(primary.cfg.DataDir, "pg_xlog", name))
+			return err != nil || werr != nil || !bytes.Equal(got, want)
+		})
+	})
+}
+
+func TestNewPrimaryFillsTheArchive(t *testing.T) {
+	for name, command := range map[string]string{
+		"a directory that refuses duplicates": "test ! -f %[1]s/wal/%%f && cp %%p %[1]s/wal/%%f",
+		"an archive that cannot be listed":    "d=%[1]s/wal && cp %%p $d/%%f",
+	} {
+		t.Run(name, func(t *testing.T) {
+			p, ctx := newArchivingPair(t, command), t.Context()
+			old, next := p.cluster[0], p.cluster[1]
+			p.fill(old, "first")
+			p.must(os.WriteFile(p.dir+"/open", nil, 0o644))
+			archived := p.fill(old, "archived")
+			p.awaitStatus(old, archived, ".done")
+			p.must(os.Remove(p.dir + "/open"))
+			gap := []string{p.fill(old, "a"), p.fill(old, "b")}
+			p.awaitStatus(next, gap[1], ".done")
+			p.must(old.Kill(), next.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+			await(t, "the alarm about the gap", func() bool { return p.alarmed(next) })
+			p.must(os.WriteFile(p.dir+"/open", nil, 0o644))
+			p.awaitArchived(next, next, append(gap, archived, p.fill(next, "c"))...)
+		})
+	}
+}
+
+// TestFormerPrimaryArchivesOnlySharedWAL has a new primary that does not fill the gap, and a former one
+// whose last segment differs from the new primary's.
+func TestFormerPrimaryArchivesOnlySharedWAL(t *testing.T) {
+	p, ctx := newArchivingPair(t, "d=%[1]s/wal && cp %%p $d/%%f"), t.Context()
+	old, next := p.cluster[0], p.cluster[1]
+	p.fill(old, "first")
+	shared := p.fill(old, "shared")
+	p.awaitStatus(next, shared, ".done")
+	p.must(next.engine.Stop(ctx, ha.StopFast))
+	diverged := p.fill(old, "lost")
+	p.awaitStatus(old, diverged, ".ready")
+	p.must(old.Kill(), os.WriteFile(p.dir+"/open", nil, 0o644), next.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 2}))
+	p.awaitStatus(next, p.fill(next, "kept"), ".done")
+	p.must(old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream(), NoCopy: true}))
+	p.awaitArchived(old, next, shared, diverged)
+}
