@@ -46,6 +46,7 @@ type Job struct {
 
 	// These fields are set only by a Verification.
 	scratch  scratch
+	programs string // the directory of PostgreSQL's programs
 	logName  string
 	progress io.Writer
 
@@ -149,7 +150,7 @@ func (j *Job) fetch(ctx context.Context) (err error) {
 		return err
 	}
 	if j.scratch != "" {
-		if err := j.confine(); err != nil {
+		if err := j.prepareScratch(ctx); err != nil {
 			return err
 		}
 	}

@@ -17,14 +17,25 @@ import (
 // A failed restore empties the data directory, and with it the links to the tablespaces that it has
 // filled. These two files in the run directory tell "gausskit set-aside" which directories it may move.
 const (
-	// TablespaceList lists the tablespace directories that this member has used, one on each line.
+	// TablespaceList lists the tablespaces that this member has used, one on each line. A line is the
+	// directory joined with the result of [TablespacePrefix].
 	TablespaceList = "restore.tablespaces"
 	// uncheckedMarker exists while the links in the data directory may point into a backup or to the
 	// directories of another server.
 	uncheckedMarker = "restore.unchecked"
 )
 
-// KnownTablespaces returns the directories in [TablespaceList].
+// TablespacePrefix returns how the name of a server's subdirectory in a tablespace begins. The servers of
+// several major versions can share a tablespace directory.
+func TablespacePrefix(dataDir string) string {
+	version, err := os.ReadFile(filepath.Join(dataDir, "PG_VERSION"))
+	if err != nil {
+		return "PG_"
+	}
+	return "PG_" + strings.TrimSpace(string(version)) + "_"
+}
+
+// KnownTablespaces returns the lines of [TablespaceList].
 func KnownTablespaces(runDir string) []string {
 	text, _ := os.ReadFile(filepath.Join(runDir, TablespaceList)) // absent if there are none
 	return slices.DeleteFunc(strings.Split(string(text), "\n"), func(dir string) bool { return !filepath.IsAbs(dir) })
@@ -67,7 +78,11 @@ func (j *Job) noteTablespaces(dirs ...string) error {
 	if j.scratch != "" {
 		return nil
 	}
-	return SaveTablespaces(j.RunDir, append(KnownTablespaces(j.RunDir), dirs...), j.Account.Owner)
+	known := KnownTablespaces(j.RunDir)
+	for _, dir := range dirs {
+		known = append(known, filepath.Join(dir, TablespacePrefix(j.DataDir)))
+	}
+	return SaveTablespaces(j.RunDir, known, j.Account.Owner)
 }
 
 // noteLinkedTablespaces calls noteTablespaces for the links in the data directory, which must have

@@ -39,6 +39,9 @@ type Replay struct {
 func (r *Replay) Scan(line string) {
 	line = strings.TrimSpace(line)
 	has := func(text string) bool { return strings.Contains(line, text) }
+	if strings.HasSuffix(r.firstError, ":") && r.firstError == r.lastLine { // pgBackRest gives the cause on the next line
+		r.firstError += " " + line
+	}
 	r.lastLine = cmp.Or(line, r.lastLine)
 	_, file, _ := strings.Cut(line, `restored log file "`)
 	_, commit, _ := strings.Cut(line, "last completed transaction was at log time ")

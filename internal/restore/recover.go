@@ -43,7 +43,7 @@ func (j *Job) Recover(ctx context.Context, server command.Cmd, plan Recovery) er
 		return err
 	}
 	before := j.surveyArchive(ctx)
-	replay, err := j.runUntilReady(ctx, server, step)
+	replay, err := j.runUntilReady(ctx, server, step, time.Minute)
 	if err := j.blockedTablespace(); err != nil {
 		return err
 	}
@@ -107,9 +107,8 @@ var errShutdownHangs = errors.New("the temporary server did not shut down")
 
 // runUntilReady runs the server until its recovery has ended, and leaves it shut down cleanly. A
 // server whose shutdown hangs is killed and started again, which recovers it as after a crash.
-func (j *Job) runUntilReady(ctx context.Context, server command.Cmd, step string) (Replay, error) {
+func (j *Job) runUntilReady(ctx context.Context, server command.Cmd, step string, timeout time.Duration) (Replay, error) {
 	const attempts = 3
-	timeout := time.Minute
 	replay, err := j.runOnce(ctx, server, step, timeout)
 	for n := 1; errors.Is(err, errShutdownHangs) && n < attempts; n++ {
 		j.Log.Warn("starting the temporary server again for a clean shutdown", zap.Error(err))

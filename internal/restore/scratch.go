@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
@@ -65,8 +66,47 @@ func CheckScratchCommand(run []string, dataDir string) error {
 	return nil
 }
 
+// prepareScratch checks the restored files, and removes the tablespace map, from which the server would
+// recreate the source's links.
+func (j *Job) prepareScratch(ctx context.Context) error {
+	if err := j.confine(); err != nil {
+		return err
+	}
+	if err := j.checkManifest(ctx); err != nil {
+		return err
+	}
+	return atomicfile.Remove(filepath.Join(j.DataDir, tablespaceMap))
+}
+
+// checkManifest compares the files of pg_basebackup with their checksums, which finds damage in pages that
+// the quick check does not sample. Other tools check their files while they restore them.
+func (j *Job) checkManifest(ctx context.Context) error {
+	const tail = 16 << 10 // the WAL ranges are at the end
+	manifest := filepath.Join(j.DataDir, "backup_manifest")
+	info, err := os.Stat(manifest)
+	backup, berr := readBackup(j.DataDir)
+	if err != nil || berr != nil {
+		return nil // the caller reports a missing database
+	}
+	// A data directory can contain the manifest of the copy that once created it.
+	if !strings.Contains(engine.ReadLogEnd(manifest, max(0, info.Size()-tail)), `"Start-LSN": "`+backup.label+`"`) {
+		return nil
+	}
+	j.begin("comparing the files with the backup's manifest")
+	out, err := command.Cmd{Path: filepath.Join(j.programs, "pg_verifybackup"), Args: []string{"--no-parse-wal", "--quiet", j.DataDir}, Env: j.Environment, User: j.Account.User}.Run(ctx)
+	if exit, ok := errors.AsType[*command.ExitError](err); !ok || exit.Signal != "" {
+		return err
+	}
+	for line := range strings.Lines(string(out.Stderr)) {
+		if !strings.Contains(line, "is present on disk but not in the manifest") {
+			return fmt.Errorf("%.300s", strings.TrimSpace(line))
+		}
+	}
+	return nil
+}
+
 // confine checks that the server cannot reach files outside the scratch directory through the
-// restored ones. It removes the tablespace map, from which the server would recreate the source's links.
+// restored ones.
 func (j *Job) confine() error {
 	mapped, err := j.mappedTablespaces()
 	if err != nil {
@@ -76,9 +116,6 @@ func (j *Job) confine() error {
 		if _, err := os.Lstat(filepath.Join(j.DataDir, "pg_tblspc", id)); err != nil {
 			return fmt.Errorf("the command did not restore the tablespace %s (%s); copy it below $GAUSSKIT_TABLESPACE_DIR, and link to the copy in pg_tblspc", id, dir)
 		}
-	}
-	if err := atomicfile.Remove(filepath.Join(j.DataDir, tablespaceMap)); err != nil {
-		return err
 	}
 	return filepath.WalkDir(string(j.scratch), func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {

@@ -31,7 +31,7 @@ import (
 // that the member's own server is using.
 type scratchServer struct {
 	*Job
-	programs, superuser string
+	superuser string
 }
 
 // isolatedSettings keep the server from acting for its source. Subscriptions and the workers of

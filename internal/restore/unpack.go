@@ -4,6 +4,7 @@
 package restore
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -88,6 +89,9 @@ func (j *Job) extract(ctx context.Context, file, dir string) error {
 	if err != nil {
 		return err
 	}
+	if err := checkTarEnd(file); err != nil {
+		return err
+	}
 	args := []string{"-x", "-f", file, "-C", dir}
 	if strings.HasSuffix(file, ".lz4") { // tar recognizes the other formats
 		args = append(args, "--use-compress-program=lz4")
@@ -96,4 +100,30 @@ func (j *Job) extract(ctx context.Context, file, dir string) error {
 		return fmt.Errorf("cannot unpack %s: %w", filepath.Base(file), output.explain(err))
 	}
 	return os.Remove(file)
+}
+
+// checkTarEnd checks that an uncompressed tar file ends with its two blocks of zeros. tar reports no error
+// for a file that was cut off in or before the header of an entry.
+func checkTarEnd(file string) error {
+	const block = 512
+	if filepath.Ext(file) != ".tar" {
+		return nil // the decompressor notices the missing end
+	}
+	f, err := os.Open(file)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	end := make([]byte, min(2*block, info.Size()))
+	if _, err := f.ReadAt(end, info.Size()-int64(len(end))); err != nil {
+		return err
+	}
+	if info.Size()%block != 0 || !bytes.Equal(end, make([]byte, 2*block)) {
+		return fmt.Errorf("%s is incomplete: it ends after %d bytes without an end marker", filepath.Base(file), info.Size())
+	}
+	return nil
 }

@@ -53,7 +53,8 @@ type Verification struct {
 // Run verifies the backup, records the result, and removes the scratch directory. A verification that
 // was interrupted, or could not be completed for a reason other than the backup, is not recorded.
 func (v Verification) Run(ctx context.Context) (result ha.VerifiedBackup, err error) {
-	j := &Job{Restore: v.Restore, RunDir: v.Records.RunDir, Account: v.Account, Log: zap.NewNop(), Format: walfile.PostgreSQL, progress: v.Progress, logName: verifyLog}
+	j := &Job{Restore: v.Restore, RunDir: v.Records.RunDir, Account: v.Account, Log: zap.NewNop(), Format: walfile.PostgreSQL,
+		programs: v.Programs, progress: v.Progress, logName: verifyLog}
 	lock, err := v.lock()
 	if err != nil {
 		return result, err
@@ -161,7 +162,7 @@ func (v Verification) restoreAndCheck(ctx context.Context, j *Job) error {
 		return err
 	}
 	major, _ := strconv.Atoi(strings.TrimSpace(string(version))) // the server reports an invalid version
-	server := &scratchServer{Job: j, programs: v.Programs, superuser: v.Superuser}
+	server := &scratchServer{Job: j, superuser: v.Superuser}
 	if err := server.replay(ctx, v.Parameters); err != nil {
 		return err
 	}

@@ -54,7 +54,7 @@ type Plan struct {
 	Undoes string `json:"undoes,omitempty"`
 	Own    int    `json:"own"`
 	Done   int    `json:"done"` // number of finished moves
-	// Tablespaces are the directories that a later plan examines if the data directory is empty.
+	// Tablespaces are the lines of [restore.TablespaceList], for a later plan that finds no data directory.
 	Tablespaces []string `json:"tablespaces,omitempty"`
 	// Unarchived is the number of WAL files that the server had yet to archive.
 	Unarchived int `json:"unarchived,omitempty"`
@@ -96,6 +96,10 @@ func (p *Plan) addBeside(what, dir string, selects func(fs.DirEntry) bool) error
 
 func everything(fs.DirEntry) bool { return true }
 
+func startsWith(prefix string) func(fs.DirEntry) bool {
+	return func(entry fs.DirEntry) bool { return strings.HasPrefix(entry.Name(), prefix) }
+}
+
 // plan lists what the host has now.
 func (h Host) plan(id string) (*Plan, error) {
 	p := &Plan{ID: id}
@@ -118,10 +122,7 @@ func (h Host) addDatabase(p *Plan) error {
 	if err := p.addBeside("the data directory", h.DataDir, everything); err != nil {
 		return err
 	}
-	// The servers of other major versions can share a tablespace directory.
-	version, _ := os.ReadFile(filepath.Join(h.DataDir, "PG_VERSION")) // absent after a failed restore
-	prefix := strings.TrimSuffix("PG_"+strings.TrimSpace(string(version)), "_") + "_"
-	isTablespace := func(entry fs.DirEntry) bool { return strings.HasPrefix(entry.Name(), prefix) }
+	prefix := restore.TablespacePrefix(h.DataDir)
 	var links []link
 	for _, path := range restore.OwnLinks(h.DataDir, h.RunDir) {
 		old, err := os.Readlink(path)
@@ -137,7 +138,7 @@ func (h Host) addDatabase(p *Plan) error {
 		name, _ := filepath.Rel(h.DataDir, path) // path is below DataDir
 		what, selects := "the WAL", everything
 		if filepath.Dir(name) == "pg_tblspc" {
-			what, selects = "a tablespace", isTablespace
+			what, selects = "a tablespace", startsWith(prefix)
 		}
 		if engine.Within(resolve(h.DataDir), dir) { // it moves with the data directory
 			inside, _ := filepath.Rel(resolve(h.DataDir), dir) // as checked above
@@ -145,7 +146,7 @@ func (h Host) addDatabase(p *Plan) error {
 			continue
 		}
 		if filepath.Dir(name) == "pg_tblspc" {
-			p.Tablespaces = append(p.Tablespaces, dir)
+			p.Tablespaces = append(p.Tablespaces, filepath.Join(dir, prefix))
 		}
 		links = append(links, link{Name: name, Old: old, New: p.beside(dir)})
 		if err := p.addBeside(what, dir, selects); err != nil {
@@ -157,8 +158,8 @@ func (h Host) addDatabase(p *Plan) error {
 		return nil
 	}
 	p.Tablespaces = restore.KnownTablespaces(h.RunDir)
-	for _, dir := range p.Tablespaces {
-		if err := p.addBeside("a tablespace of an earlier restore", dir, isTablespace); err != nil {
+	for _, known := range p.Tablespaces {
+		if err := p.addBeside("a tablespace of an earlier restore", filepath.Dir(known), startsWith(filepath.Base(known))); err != nil {
 			return err
 		}
 	}

@@ -90,11 +90,22 @@ func (n *newcomer) hasSteps(want string) {
 	}
 }
 
+// installPgBackRest gives each host its own configuration of pgBackRest.
+func (n *newcomer) installPgBackRest() {
+	program, err := exec.LookPath("pgbackrest")
+	must(n, err)
+	for _, h := range n.hosts {
+		private := "[global]\nlog-level-file=off\ncompress-type=lz4\nlock-path=/var/lib/gausskit/lock\nspool-path=/var/lib/gausskit/spool"
+		text := strings.Replace(n.example(backupManual, "[global]"), "[global]", private, 1)
+		must(n, os.WriteFile(filepath.Join(h.dir, "pgbackrest.conf"), []byte(n.localize(h, text)), 0o644))
+		must(n, os.WriteFile(filepath.Join(h.dir, "pgbackrest"), fmt.Appendf(nil, "#!/bin/sh\nexec %s --config=%s/pgbackrest.conf \"$@\"\n", program, h.dir), 0o755))
+	}
+}
+
 // TestPgBackRest runs the commands of docs/operate/backup.md. The restored clusters keep the source's member
 // files, including its archive settings.
 func TestPgBackRest(t *testing.T) {
-	program, err := exec.LookPath("pgbackrest")
-	if err != nil {
+	if _, err := exec.LookPath("pgbackrest"); err != nil {
 		longtest.Missing(t, "%v", err)
 	}
 	n := newNewcomer(t, "postgres")
@@ -104,12 +115,7 @@ func TestPgBackRest(t *testing.T) {
 	n.writeFiles("")
 	first := n.hosts[0]
 	n.enter(first, "install -d -o postgres /mnt/backup")
-	for _, h := range n.hosts {
-		private := "[global]\nlog-level-file=off\ncompress-type=lz4\nlock-path=/var/lib/gausskit/lock\nspool-path=/var/lib/gausskit/spool"
-		text := strings.Replace(n.example(backupManual, "[global]"), "[global]", private, 1)
-		must(t, os.WriteFile(filepath.Join(h.dir, "pgbackrest.conf"), []byte(n.localize(h, text)), 0o644))
-		must(t, os.WriteFile(filepath.Join(h.dir, "pgbackrest"), fmt.Appendf(nil, "#!/bin/sh\nexec %s --config=%s/pgbackrest.conf \"$@\"\n", program, h.dir), 0o755))
-	}
+	n.installPgBackRest()
 	n.boot(n.hosts...)
 	n.healthy(n.hosts...)
 	n.enableArchive("archive-push", "stanza-create")
