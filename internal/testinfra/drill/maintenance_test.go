@@ -111,10 +111,10 @@ func damagePage(c *cluster) {
 	_, err = file.WriteAt([]byte(strings.Repeat("damaged ", 1024)), 8192)
 	c.must(err)
 
-	if out, code := c.gausskit("verify"); code != exitAlarm || !strings.Contains(out, "summary") {
+	if out, code := c.runVerify(); code != exitAlarm || !strings.Contains(out, "summary") {
 		c.Fatalf("gausskit verify exits with %d, want %d and a finding for %s on %s:\n%s", code, exitAlarm, table, h.name, out)
 	}
-	c.awaitAlarm("data-damaged.*" + h.name)
+	c.awaitAlarm(h.name + ": [^!]*data-damaged")
 	if h == c.primary() {
 		c.request("switchover")
 		c.awaitWrites()

@@ -8,6 +8,7 @@ package drill
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -176,5 +177,20 @@ func verifyData(c *cluster) {
 		c.verify()
 	}
 	c.primaryStays()
-	c.logf("gausskit verify: %s", lastLine(c.run(c.command("verify"))))
+	if out, code := c.runVerify(); code != 0 {
+		c.Fatalf("gausskit verify exits with %d on a healthy cluster:\n%s", code, out)
+	}
+}
+
+// runVerify runs "gausskit verify". It retries a refusal, because an interrupted check keeps its lock until that expires.
+func (c *cluster) runVerify() (output string, exitCode int) {
+	c.Helper()
+	c.await("gausskit verify", func() error {
+		if output, exitCode = c.gausskit("verify"); exitCode == exitRefused {
+			return errors.New(output)
+		}
+		return nil
+	})
+	c.logf("gausskit verify exits with %d: %s", exitCode, lastLine(output))
+	return output, exitCode
 }

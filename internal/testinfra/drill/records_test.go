@@ -40,7 +40,7 @@ func loseStoreAndMember(c *cluster) {
 	for _, h := range survivors {
 		c.boot(h)
 	}
-	c.awaitAlarm("store-recovery.*" + lost.name)
+	c.awaitAlarm(lost.name + "[^!]*store-recovery")
 	var best *host
 	c.await("the WAL positions of the survivors", func() error {
 		s, _ := c.status()
