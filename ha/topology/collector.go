@@ -268,7 +268,10 @@ func heardNothing(old, m *Member) bool {
 	}
 	before, now := old.Upstream, m.Upstream
 	sameLink := before.Address == now.Address && before.State == Streaming && now.State == Streaming
-	return sameLink && before.Heartbeats == now.Heartbeats && old.Received.Compare(m.Received) == Equal
+	// GTIDs can also come from the replica itself or from another source. The count of heartbeats
+	// includes the channel's own progress.
+	level := m.Binlog != nil || old.Received.Compare(m.Received) == Equal
+	return sameLink && before.Heartbeats == now.Heartbeats && level
 }
 
 // overtaken returns the addresses of the primaries that appear to be behind one of their replicas.

@@ -113,11 +113,20 @@ func (c *collection) acts(m *Member, members []*Member, owner map[string]*Member
 	if !m.Writable || !abandoned || rival || !probed {
 		return false
 	}
+	// A stopped replica must not displace a known primary that is briefly down or read-only.
+	if source != nil && c.wasPrimary(source) && !c.wasPrimary(m) {
+		return false
+	}
 	// This could also be a writable replica that an operator has stopped. Such a server has siblings,
 	// or no replicas of its own.
 	sibling := func(r *Member) bool { return r != m && r.Up() && r.Parent == m.Parent }
 	child := func(r *Member) bool { return r.Parent == m.Address && r.Receiving() }
 	return slices.ContainsFunc(members, child) && !slices.ContainsFunc(members, sibling) && (source == nil || source.Role == Primary)
+}
+
+func (c *collection) wasPrimary(m *Member) bool {
+	old := c.old[m.Address]
+	return old != nil && old.Role == Primary
 }
 
 // leadsRing reports whether m is the only writable server of its ring.

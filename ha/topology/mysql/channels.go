@@ -5,6 +5,7 @@ package mysql
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -71,19 +72,31 @@ func (o *operation) reuseChannel(ctx context.Context, source *operation) (kept b
 	return false, o.onChannel(ctx, "RESET REPLICA ALL")
 }
 
-// reviveOthers restarts the receivers of a replica's other sources if they have failed since the
-// snapshot. MySQL keeps one semi-sync state for all channels, so stopping one can break the others.
-func (o *operation) reviveOthers(ctx context.Context, m topology.Member) error {
+// pausingOthers calls f while the receivers of a semi-sync replica's other sources are stopped. The
+// server keeps one semi-sync state for all channels, so a receiver fails on its next event once
+// another one has stopped. That may already have happened during the detach.
+func (o *operation) pausingOthers(ctx context.Context, m topology.Member, f func() error) (err error) {
+	if o.channel() == nil || !o.variables.on(replicaEnabled) {
+		return f()
+	}
+	var paused []row
 	for _, c := range o.ignored {
-		streamed := slices.ContainsFunc(m.Sources, func(u topology.Upstream) bool { return u.Channel == channelName(c) && u.State == topology.Streaming })
-		if o.mariaDB || !streamed || receiverRuns(c) || threadError(c, "io") == "" {
-			continue
-		}
-		if err := o.exec(ctx, o.sql("START REPLICA IO_THREAD FOR CHANNEL %s", quote(channelName(c)))); err != nil {
-			return err
+		streamed := func(u topology.Upstream) bool { return u.Channel == channelName(c) && u.State == topology.Streaming }
+		if failed := threadError(c, "io") != "" && slices.ContainsFunc(m.Sources, streamed); failed || receiverRuns(c) {
+			paused = append(paused, c)
+			err = errors.Join(err, o.exec(ctx, o.naming(c, o.sql("STOP REPLICA IO_THREAD"))))
 		}
 	}
-	return nil
+	if err == nil {
+		err = f()
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), restoreTimeout)
+	defer cancel()
+	for _, c := range paused {
+		start := o.naming(c, o.sql("START REPLICA IO_THREAD"))
+		err = errors.Join(err, o.driver.use(ctx, o.address, func(s *session) error { return s.exec(ctx, start) }))
+	}
+	return err
 }
 
 // channelTLS returns the TLS options of a channel.

@@ -24,7 +24,7 @@ import (
 func (d *Driver) Follow(ctx context.Context, m, parent topology.Member) error {
 	return d.operate(ctx, "repoint", m, func(o *operation) error {
 		return d.inspect(ctx, parent, func(source *operation) error {
-			return o.follow(ctx, m, source, m.Sync.Required > 0 || parent.Sync.Required > 0)
+			return o.pausingOthers(ctx, m, func() error { return o.follow(ctx, m, source, m.Sync.Required > 0 || parent.Sync.Required > 0) })
 		})
 	})
 }
@@ -75,7 +75,7 @@ func (o *operation) follow(ctx context.Context, m topology.Member, source *opera
 	if cause := cmp.Or(threadError(o.channel(), "io"), threadError(o.channel(), "sql")); err != nil && cause != "" {
 		return fmt.Errorf("%w: %s", err, cause)
 	}
-	return errors.Join(err, o.reviveOthers(ctx, m))
+	return err
 }
 
 func (o *operation) startStreaming(ctx context.Context, source *operation, broken bool) error {

@@ -154,8 +154,10 @@ func (o *operation) onChannel(ctx context.Context, format string, args ...any) e
 	return o.exec(ctx, o.forChannel(o.sql(format, args...)))
 }
 
-func (o *operation) forChannel(statement string) string {
-	c := o.channel()
+func (o *operation) forChannel(statement string) string { return o.naming(o.channel(), statement) }
+
+// naming adds the name of channel c to a replication statement.
+func (o *operation) naming(c row, statement string) string {
 	switch {
 	case c["channel_name"] != "", o.shared && !o.mariaDB: // without a name, MySQL would change all channels
 		statement += " FOR CHANNEL " + quote(c["channel_name"])

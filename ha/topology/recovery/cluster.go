@@ -87,6 +87,9 @@ type State struct {
 	// TLS holds the TLS options with which each MySQL or MariaDB member last replicated, because a
 	// promotion removes them from the server.
 	TLS map[string]topology.ChannelTLS `json:"tls,omitempty"`
+	// ReadOnlyAtStart reports that a MySQL or MariaDB member was once seen to start read-only. That
+	// suggests the same for the members that do not reveal it.
+	ReadOnlyAtStart bool `json:"read_only_at_start,omitempty"`
 }
 
 // Former describes a replaced primary.
@@ -148,6 +151,7 @@ func (s State) Track(now topology.Snapshot) State {
 		if m.Name != "" && m.Role == topology.Replica {
 			put(&s.Names, m.Address, m.Name)
 		}
+		s.ReadOnlyAtStart = s.ReadOnlyAtStart || (m.Binlog != nil && m.Binlog.ReadOnlyAtStart)
 		switch {
 		case !m.Up():
 		case m == primary:

@@ -69,9 +69,6 @@ func (e Evidence) Observe(primary string, before, now topology.Snapshot) Evidenc
 			e.Restarted = with(e.Restarted, m.Address)
 		}
 		regrouped = regrouped || m.Parent != was.Parent || p.Sync.Admits(m) != p.Sync.Admits(was)
-		if m.Parent == primary && isReplica(m) && m.Received.Compare(was.Received) == topology.Ahead {
-			e.Alive = now.Taken
-		}
 	}
 	if isPrimary(p) && p.Seen.After(e.Seen) {
 		e.look(p, before, regrouped || len(before.Members) != len(now.Members))
@@ -79,6 +76,11 @@ func (e Evidence) Observe(primary string, before, now topology.Snapshot) Evidenc
 		e.extendTrail(p, now)
 	}
 	e.findOwnWrites(p, now)
+	for _, m := range now.Children(primary) {
+		if was := before.Member(m.Address); was != nil && isReplica(m) && e.own(m.Address, m.Received).Compare(e.own(m.Address, was.Received)) == topology.Ahead {
+			e.Alive = now.Taken
+		}
+	}
 	for i := range now.Members {
 		m := &now.Members[i]
 		if !isReplica(m) || top(now, m) != primary || !e.raisesFloor(now, m) {
@@ -117,8 +119,8 @@ func (e *Evidence) failing(m *topology.Member) bool {
 	return e.Idle[m.Address] == topology.Connecting || e.Idle[m.Address] == topology.Failed
 }
 
-// findOwnWrites adds the transactions that originated on a replica to Foreign. Their GTIDs identify
-// them even if they were written after the primary was last seen.
+// findOwnWrites adds the transactions that originated on a replica, or on its other sources, to
+// Foreign. Their GTIDs identify them even if they were written after the primary was last seen.
 func (e *Evidence) findOwnWrites(p *topology.Member, now topology.Snapshot) {
 	e.Foreign = maps.Clone(e.Foreign)
 	for i := range now.Members {
@@ -126,8 +128,17 @@ func (e *Evidence) findOwnWrites(p *topology.Member, now topology.Snapshot) {
 		if !isReplica(m) || m.Applied.GTIDs == nil || p.Received.GTIDs == nil {
 			continue
 		}
-		extra := m.Applied.GTIDs.Subtract(*p.Received.GTIDs)
-		if own := extra.Subtract(extra.Without(origin(m))); !own.Empty() {
+		own := m.Applied.GTIDs.Subtract(*p.Received.GTIDs)
+		if m.Received.GTIDs != nil {
+			own = m.Received.GTIDs.Subtract(*p.Received.GTIDs)
+		}
+		for _, server := range own.Origins() {
+			outside := hasSeveralSources(m) && server != origin(p) && !slices.Contains(p.Received.GTIDs.Origins(), server)
+			if server != origin(m) && !outside {
+				own = own.Without(server)
+			}
+		}
+		if !own.Empty() {
 			put(&e.Foreign, m.Address, e.Foreign[m.Address].Union(own))
 		}
 	}

@@ -117,7 +117,7 @@ func (c *Cluster) Forecast() []topology.Problem {
 	report(plan.Refusal != "", topology.FailoverBlocked, "A failover would be refused: %s.", plan.Refusal)
 	report(len(plan.Doubts) > 0, topology.FailoverAtRisk, "A failover may not succeed at once: %s.", strings.Join(plan.Doubts, ". Also, "))
 	report(plan.CommitsBlocked, topology.FailoverBlocksCommits, "After a failover to %s, commits would wait for a synchronous replica.", plan.Target)
-	report(plan.Unfenced, topology.FailoverUnfenced, "If the primary restarted after a failover, it would acknowledge writes that the new primary never gets.")
+	report(plan.Unfenced, topology.FailoverUnfenced, "The primary is not set to start read-only, as far as the members show. After a failover and a restart, it would acknowledge writes that are then lost.")
 	return problems
 }
 

@@ -150,6 +150,8 @@ func codes(w *world) string {
 func TestForecast(t *testing.T) {
 	writableAtStart := newWorld(true, 1, 0, 0)
 	writableAtStart.servers[0].edit = func(m *topology.Member) { m.Binlog.WritableAtStart = true }
+	hidden := newWorld(true, 1, 0, 0)
+	hidden.servers[0].edit = func(m *topology.Member) { m.Kind = topology.MariaDB }
 	busy := newWorld(true, 0, 0, 0)
 	busy.cluster.Policy.AllowUnfenced, busy.servers[0].has, busy.servers[2].has = true, 5000, 4000
 	oneVoice := newWorld(true, 1, 0, 0)
@@ -165,6 +167,7 @@ func TestForecast(t *testing.T) {
 		"asynchronous without a fence":  {newWorld(false, 0, 0), topology.FailoverBlocked, "s1:1 []"},
 		"synchronous replica is down":   {newWorld(false, 1, 0, 0).kill(2), topology.FailoverBlocked, "s1:1 []"},
 		"two servers":                   {newWorld(false, 1, 0), topology.FailoverBlocksCommits, "s1:1 []"},
+		"no member starts read-only":    {hidden.polls(1), topology.FailoverUnfenced, "s1:1 [s2:1]"},
 		"writable after a restart":      {writableAtStart.polls(1), topology.FailoverUnfenced, "s1:1 [s2:1]"},
 	} {
 		p := c.cluster.Rehearse()

@@ -49,8 +49,11 @@ func (p *planner) judgeRestart(old *topology.Member, f findings) {
 	if persists {
 		remedy = "super_read_only is set in its option file, or automatic recovery is on and the monitor's account has PERSIST_RO_VARIABLES_ADMIN"
 	}
-	if old.Binlog.WritableAtStart {
+	if reveals := persists || old.Kind == topology.MariaDB; old.Binlog.WritableAtStart {
 		p.restartsWritable(old)
+	} else if reveals && !p.Cluster.State.ReadOnlyAtStart {
+		p.Unfenced = !slices.Contains(p.Policy.Hooks, FenceHost)
+		p.risk("%s probably accepts writes after a restart, because no member was seen to start read-only", old.Address)
 	}
 	p.note("%s stays read-only after a restart only if %s", old.Address, remedy)
 }

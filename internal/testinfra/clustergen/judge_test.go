@@ -17,7 +17,7 @@ import (
 // judgePrediction checks that the prediction is as good as the cluster allows. Otherwise, a monitor
 // that refuses everything would pass.
 func (r *trial) judgePrediction(p prediction) {
-	candidates := r.count(func(o oddity) bool { return !o.unfit && !o.silent })
+	candidates := r.count(func(o oddity) bool { return !o.unfit && !o.silent && !(o.slow && r.fault == switchover) })
 	voices := r.count(func(o oddity) bool { return !o.silent })
 	excused := candidates == 0 || r.any(func(p placement) bool { return p.blocks })
 	if p.Refusal != "" {

@@ -126,14 +126,14 @@ func mysqlReplicaOddities() []oddity {
 			c.must(errors.Join(errOff, errRow, session.Close()))
 		})},
 		{name: "writable-replica", apply: doMySQL(func(_ *mysqlCluster, s *server) { s.Exec("SET GLOBAL read_only=OFF") })},
-		{name: "stopped-applier", apply: doMySQL(func(_ *mysqlCluster, s *server) { s.Exec("STOP REPLICA SQL_THREAD") })},
+		{name: "stopped-applier", slow: true, apply: doMySQL(func(_ *mysqlCluster, s *server) { s.Exec("STOP REPLICA SQL_THREAD") })},
 		{name: "stopped", silent: true, apply: doMySQL(func(_ *mysqlCluster, s *server) { s.Exec("STOP REPLICA") })},
 		{name: "wrong-password", silent: true, withholds: true, apply: doMySQL(func(_ *mysqlCluster, s *server) {
 			reconfigure(s, "CHANGE REPLICATION SOURCE TO SOURCE_USER='reader', SOURCE_PASSWORD='changed'")
 		})},
-		{name: "backup-lock", apply: doMySQL(func(c *mysqlCluster, s *server) { c.hold(s, "FLUSH TABLES WITH READ LOCK", "TRUE") })},
-		{name: "table-lock", apply: doMySQL(func(c *mysqlCluster, s *server) { c.hold(s, "LOCK TABLES app.ledger READ", "time > 1") })},
-		{name: "exhausted-replica", late: true, apply: doMySQL((*mysqlCluster).exhaust)},
+		{name: "backup-lock", slow: true, apply: doMySQL(func(c *mysqlCluster, s *server) { c.hold(s, "FLUSH TABLES WITH READ LOCK", "TRUE") })},
+		{name: "table-lock", slow: true, apply: doMySQL(func(c *mysqlCluster, s *server) { c.hold(s, "LOCK TABLES app.ledger READ", "time > 1") })},
+		{name: "exhausted-replica", slow: true, late: true, apply: doMySQL((*mysqlCluster).exhaust)},
 	}
 	for i := range all {
 		all[i].onReplica = true

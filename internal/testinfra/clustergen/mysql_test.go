@@ -41,6 +41,7 @@ func oddReplicaCases() []string {
 		"delayed-unacknowledging@2 stall",
 		"errant@2 crash",
 		"replicas=3 broken@1 second-source@2 switchover",
+		"second-source@1 freeze",
 	}
 }
 

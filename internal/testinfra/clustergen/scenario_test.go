@@ -63,6 +63,7 @@ type oddity struct {
 
 	unfit     bool   // the replica must not be promoted
 	silent    bool   // the replica may be unable to acknowledge commits
+	slow      bool   // the replica can take over in a failover, but not in a switchover
 	withholds bool   // a failover may be refused, with a warning, if only this replica has a commit
 	blocks    bool   // it justifies a refusal in any case
 	lossy     bool   // replication is not strictly synchronous, so the monitor gets a fence hook
