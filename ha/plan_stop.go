@@ -195,6 +195,9 @@ func startProgress(name string, c *Cluster) string {
 func (s *ClusterStatus) stoppedAlarms(l *alarmList) {
 	l.add(AlarmClusterStopped, "%s: the cluster is stopped (by %s: %s); run gausskit start",
 		writesBlocked, oneLine(s.Pause.By, 60), oneLine(s.Pause.Reason, 200)).Since = wallTime(s.Pause.Wall)
+	if s.Missing != nil { // a start would not help
+		l.add(AlarmDataMissing, "%s: there is no primary: %s", writesBlocked, s.Missing)
+	}
 	l.addWarnings("", s.Warnings)
 	for i := range s.Members {
 		switch m := &s.Members[i]; {

@@ -292,13 +292,13 @@ func TestRestoreInPlaceAndUndo(t *testing.T) {
 	b.stopMembers()
 	b.addKeys(b.example(backupManual, "walCommand"))
 	for _, h := range b.hosts {
-		b.enter(h, "mv /var/lib/gausskit/data /var/lib/gausskit/by-hand; mv /var/lib/gausskit/data.store /var/lib/gausskit/store-by-hand")
+		b.enter(h, "mv /var/lib/gausskit/data /var/lib/gausskit/by-hand; rm -r /var/lib/gausskit/data.store")
 	}
 	b.boot(b.hosts...)
-	b.await(first, 0, "run gausskit set-aside on every host", "status", "-o", "json")
+	b.await(first, 0, "run gausskit set-aside on every host", "status")
 	b.stopMembers()
 	for _, h := range b.hosts {
-		b.enter(h, "cd /var/lib/gausskit; rm -rf data data.store; mv by-hand data; mv store-by-hand data.store")
+		b.enter(h, "cd /var/lib/gausskit; rm -rf data; mv by-hand data")
 	}
 
 	ids := b.setAside(b.hosts...)
