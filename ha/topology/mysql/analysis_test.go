@@ -63,7 +63,7 @@ func TestProblemsOfRunningServers(t *testing.T) {
 		_, err = lock.ExecContext(b.ctx, "LOCK TABLES app.ledger READ")
 		must(b.t, err)
 		b.insert(0, 1, 1)
-		b.expect("replica-lagging@2")
+		b.expect("replica-lagging@2 replica-hindered@2")
 		_, err = lock.ExecContext(b.ctx, "UNLOCK TABLES")
 		must(b.t, errors.Join(err, lock.Close()))
 		b.expect("")
