@@ -63,10 +63,14 @@ func (s *session) checkHeap(ctx context.Context, r *relation, spans []span) erro
 	if s.tools.heap == "" || r.isSequence() {
 		return nil
 	}
+	// Each call reads through a ring of this many buffers (freelist.c). If it does not reuse them, the
+	// statement that then hashes the rows finds every page in the cache.
+	const ringBlocks = 32
 	var first, last []int64
 	for _, sp := range spans {
-		if sp.From < r.blocks {
-			first, last = append(first, sp.From), append(last, min(sp.To, r.blocks)-1)
+		end := min(sp.To, r.blocks)
+		for from := sp.From; from < end; from += ringBlocks {
+			first, last = append(first, from), append(last, min(from+ringBlocks, end)-1)
 		}
 	}
 	rows, err := s.query(ctx, `SELECT v.blkno, v.offnum, v.msg FROM unnest(%s, %s) b(lo, hi),
