@@ -27,7 +27,7 @@ type Config struct {
 	Hosts topology.Hosts
 }
 
-// Driver implements [topology.Lifecycle] and [topology.Switcher] for openGauss.
+// Driver implements [topology.Lifecycle], [topology.Switcher] and [topology.HostFencer] for openGauss.
 //
 // The server locks an account after ten failed logins. After a rejected login, the driver therefore
 // waits 5 s before it tries the same password again, and doubles that pause each time.

@@ -32,18 +32,25 @@ stop() {
 	[ -f "$data/PG_VERSION" ] || [ ! -f "$data/postmaster.pid" ] || { echo "$data is not a data directory"; exit 1; }
 	if running; then ctl stop -m fast -t 60 || ctl stop -m immediate -t 60; fi
 }
-stamp() { date -u +%Y%m%dT%H%M%SZ; }
 `
 
 // exitNoRewind is the exit status of rewindScript when the incremental build fails.
 const exitNoRewind = 9
 
 // These scripts save the old files before they replace them, because those files may hold the only
-// copy of committed transactions.
+// copy of committed transactions. A rebuild checks for room before it stops the server, and starts
+// the server again if the old files cannot be saved. The links are followed, so that the copy holds
+// the tablespaces and the WAL too.
 const (
-	rewindScript = `stop; saved=$data.gausskit-wal-$(stamp); mkdir -p "$saved"; cp -pR "$data/pg_xlog/." "$saved"
+	rewindScript = `stop; save_wal "$data/pg_xlog" 0
 ctl build -b incremental -M "$1" -t 86400 || exit 9`
-	rebuildScript = `stop; cp -pR "$data" "$data.gausskit-old-$(stamp)"; ctl build -b full -M "$1" -t 86400`
+	rebuildScript = `need=$(du -skL "$data/" 2>/dev/null | cut -f1); free=$(df -Pk "${data%/*}/" | awk 'NR == 2 { print $4 }')
+[ "${need:-0}" -lt "$free" ] || fail "the old data needs $need kB next to $data, but only $free kB are free"
+old=$data.gausskit-old-$(stamp); mkdir "$old"
+was_running=; ! running || was_running=1
+stop
+cp -pRL "$data/." "$old" || { rm -rf "$old"; [ -z "$was_running" ] || start "$2"; exit 1; }
+ctl build -b full -M "$1" -t 86400`
 )
 
 func (d *Driver) run(ctx context.Context, m topology.Member, script string, args ...string) (string, error) {
@@ -53,15 +60,20 @@ func (d *Driver) run(ctx context.Context, m topology.Member, script string, args
 	return pgsql.Script(ctx, d.hosts, m, functions+script, nil, args...)
 }
 
+// modeOf returns the server mode of a member's last known role.
+func modeOf(m topology.Member) string {
+	switch {
+	case m.Role == topology.Primary:
+		return "primary"
+	case isCascade(m):
+		return "cascade_standby"
+	}
+	return "standby"
+}
+
 // Start implements [topology.Lifecycle].
 func (d *Driver) Start(ctx context.Context, m topology.Member) error {
-	mode := "standby"
-	if m.Role == topology.Primary {
-		mode = "primary"
-	} else if isCascade(m) {
-		mode = "cascade_standby"
-	}
-	_, err := d.run(ctx, m, `start "$1"`, mode)
+	_, err := d.run(ctx, m, `start "$1"`, modeOf(m))
 	if err == nil {
 		err = d.await(ctx, m, "it to accept connections", func(topology.Member) (bool, error) { return true, nil })
 	}
@@ -104,7 +116,7 @@ func (d *Driver) settle(ctx context.Context, m, parent topology.Member) error {
 }
 
 // Rejoin implements [topology.Lifecycle]. It starts the member as a standby. If the member has
-// diverged, its WAL is copied to DATADIR.gausskit-wal-TIME before an incremental build.
+// diverged, its newest 1 GiB of WAL is copied to DATADIR.gausskit-wal-TIME before an incremental build.
 func (d *Driver) Rejoin(ctx context.Context, m, parent topology.Member) error {
 	return pgsql.Failed(d.rejoin(ctx, m, parent), "rejoin", m)
 }
@@ -124,7 +136,7 @@ func (d *Driver) rejoin(ctx context.Context, m, parent topology.Member) error {
 	if err := d.settle(ctx, m, parent); !errors.Is(err, topology.ErrNeedsRebuild) {
 		return err
 	}
-	_, err = d.run(ctx, m, rewindScript, mode)
+	_, err = d.run(ctx, m, pgsql.SaveWAL(pgsql.SavedWALSize)+rewindScript, mode)
 	if script, ok := errors.AsType[*pgsql.ScriptError](err); ok && script.Exit == exitNoRewind {
 		return fmt.Errorf("%w: %s", topology.ErrNeedsRebuild, script.Output)
 	}
@@ -139,7 +151,7 @@ func (d *Driver) rejoin(ctx context.Context, m, parent topology.Member) error {
 func (d *Driver) Rebuild(ctx context.Context, m, parent topology.Member) error {
 	mode, err := d.below(ctx, m, parent)
 	if err == nil {
-		_, err = d.run(ctx, m, rebuildScript, mode)
+		_, err = d.run(ctx, m, rebuildScript, mode, modeOf(m))
 	}
 	if err == nil {
 		m.SystemID = parent.SystemID

@@ -303,6 +303,38 @@ func (d *Driver) rejectWrites(ctx context.Context, m topology.Member) error {
 // fenced lists the parameters that a fence sets, in the order in which they are set and saved.
 var fenced = [...][2]string{{"most_available_sync", "off"}, {"synchronous_commit", "on"}, {"synchronous_standby_names", fenceName}} // read-only
 
+// saveSettingsScript saves its arguments, unless an earlier fence has saved its own.
+const saveSettingsScript = `f=$data.gausskit-fence; [ -f "$f" ] || { printf '%s\n' "$@" >"$f.tmp"; mv "$f.tmp" "$f"; }`
+
+// fenceScript changes the configuration before it stops the server, because a supervisor may start
+// the server again at once. It also stops the server if the configuration cannot be changed.
+const fenceScript = `[ -f "$data/PG_VERSION" ] || fail "$data is not a data directory"
+store() {
+	` + saveSettingsScript + `
+	gs_guc set -D "$data" -c "default_transaction_read_only='on'" -c "most_available_sync='off'" -c "synchronous_commit='on'" \
+		-c "synchronous_standby_names='` + fenceName + `'" >/dev/null
+	grep -q "^ *default_transaction_read_only *= *'*on" "$data/postgresql.conf"
+}
+stored=1; store "$@" || stored=
+flush "$data/postgresql.conf" "$data"
+! running || ctl stop -m fast -t 3 || ctl stop -m immediate -t 2 || kill_server
+! running || fail "the server is still running"
+[ -n "$stored" ] || fail "the server is stopped, but its configuration cannot be changed, so it would accept writes after a restart"`
+
+// FenceOnHost implements [topology.HostFencer]. It saves the settings from the member's last probe.
+// A server that has not stopped after 5 s is killed.
+func (d *Driver) FenceOnHost(ctx context.Context, m topology.Member) error {
+	var saved []string
+	if len(m.Settings) > 0 {
+		saved = []string{
+			"most_available_sync=" + m.Settings["most_available_sync"], "synchronous_commit=" + m.Settings["synchronous_commit"],
+			"synchronous_standby_names=" + m.Sync.Setting,
+		}
+	}
+	_, err := d.run(ctx, m, fenceScript, saved...)
+	return pgsql.Failed(err, "fence", m)
+}
+
 // Fence implements [topology.Operator]. It makes the server read-only, makes commits wait for a standby
 // that does not exist, and ends all sessions. The previous settings are saved in DATADIR.gausskit-fence.
 func (d *Driver) Fence(ctx context.Context, m topology.Member) error {
@@ -311,7 +343,7 @@ func (d *Driver) Fence(ctx context.Context, m topology.Member) error {
 		for _, setting := range fenced {
 			saved = append(saved, setting[0]+"="+s.state.settings[setting[0]])
 		}
-		if _, err := d.run(ctx, m, `f=$data.gausskit-fence; [ -f "$f" ] || { printf '%s\n' "$@" >"$f.tmp"; mv "$f.tmp" "$f"; }`, saved...); err != nil {
+		if _, err := d.run(ctx, m, saveSettingsScript, saved...); err != nil {
 			return err
 		}
 		for _, setting := range fenced {

@@ -325,6 +325,9 @@ func (s state) readDownstreams(m *topology.Member) {
 	switch {
 	case slices.Equal(m.Sync.Names, []string{"*"}) && len(m.Peers) == 0:
 		m.Sync = topology.Sync{} // the default synchronous_standby_names has no effect without replication channels
+	case s.server["local_role"] == "Normal":
+		m.Sync.Gaps = append(m.Sync.Gaps, "the server was started without -M primary, so its commits wait for no standby")
+		m.Sync.FellBack = true
 	case s.settings.Bool("most_available_sync"):
 		m.Sync.Gaps = append(m.Sync.Gaps, "most_available_sync is on")
 		m.Sync.FellBack = m.Sync.Connected < m.Sync.Required

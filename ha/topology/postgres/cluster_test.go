@@ -275,6 +275,7 @@ func TestReconnectExposesSilentPrimary(t *testing.T) {
 	l := newLab(t, "wal_receiver_timeout = 1h")
 	p, s1 := l.Primary, l.Standby("s1", l.Primary)
 	l.discover(p)
+	l.expect()
 	l.must(l.driver.Reconnect(l.ctx(), l.member(s1)))
 	l.expect()
 	p.Freeze()

@@ -20,15 +20,17 @@ type Config struct {
 	Hosts       topology.Hosts
 }
 
-// Driver implements [topology.Lifecycle] and [topology.Reconnector] for PostgreSQL.
+// Driver implements [topology.Lifecycle], [topology.Reconnector] and [topology.HostFencer] for PostgreSQL.
 type Driver struct {
 	pool  pgsql.Pool
 	hosts topology.Hosts
+
+	savedWALSize int64
 }
 
 // New returns a driver. It opens no connection.
 func New(cfg Config) *Driver {
-	return &Driver{pool: pgsql.Pool{Credentials: cfg.Credentials}, hosts: cfg.Hosts}
+	return &Driver{pool: pgsql.Pool{Credentials: cfg.Credentials}, hosts: cfg.Hosts, savedWALSize: pgsql.SavedWALSize}
 }
 
 // Kinds returns [topology.PostgreSQL].

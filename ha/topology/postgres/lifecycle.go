@@ -10,94 +10,18 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/internal/pgsql"
-	"github.com/gausskit/gausskit/ha/wal"
 )
-
-// functions defines the shell functions that all scripts share. A server counts as stopped only if
-// pg_ctl status exits with 3 (not running) or 4 (no data directory). The start function reuses the
-// options of the last start, such as the location of the configuration file. It does not reuse a
-// relative data directory path. A fast shutdown can be blocked by the standbys or by a frozen
-// server, so the stop function falls back to an immediate shutdown.
-const functions = `
-running() {
-	status=0; pg_ctl status -D "$data" >/dev/null || status=$?
-	case $status in 0) return 0 ;; 3 | 4) return 1 ;; *) exit $status ;; esac
-}
-last_options() { [ ! -f "$data/postmaster.opts" ] || sed 's/^[^"]*//; s|"-D" "[^/"][^"]*"||' "$data/postmaster.opts"; }
-start() {
-	running && return
-	options=$(last_options)
-	pg_ctl start -D "$data" ${options:+-o "$options"} -l "$data/gausskit-start.log" -s -w -t 86400 || { tail -n 3 "$data/gausskit-start.log"; exit 1; }
-}
-stop() {
-	if running; then pg_ctl stop -D "$data" -m fast -s -w -t 60 || pg_ctl stop -D "$data" -m immediate -s -w -t 60; fi
-}
-own='postgresql.conf postgresql.auto.conf pg_hba.conf pg_ident.conf postmaster.opts conf.d server.crt server.key root.crt'
-keep() {
-	[ ! -d "$data.gausskit-conf" ] || return 0
-	rm -rf "$data.gausskit-conf.tmp"; mkdir "$data.gausskit-conf.tmp"
-	for f in $own; do [ ! -e "$data/$f" ] || cp -pR "$data/$f" "$data.gausskit-conf.tmp/"; done
-	mv "$data.gausskit-conf.tmp" "$data.gausskit-conf"
-}
-restore() {
-	for f in $own; do [ ! -e "$data.gausskit-conf/$f" ] || { rm -rf "${data:?}/$f"; cp -pR "$data.gausskit-conf/$f" "$data/"; }; done
-}
-follow() {
-	restore
-	cat >>"$data/postgresql.auto.conf"
-	: >"$data/standby.signal"
-	rm -rf "$data.gausskit-conf"
-	start
-}
-password() { IFS= read -r PGPASSWORD; export PGPASSWORD; }
-`
-
-// exitNoRewind is the exit status of rewindScript when pg_rewind fails.
-const exitNoRewind = 9
-
-// rewindScript first saves the WAL, which may hold the only copy of committed transactions. It
-// does not save the WAL again if the server has not run since the latest copy, so retries cannot
-// fill the disk. A backup_label means that an interrupted run has already rewound the directory.
-//
-// The script runs crash recovery itself. If that were left to pg_rewind, it would not find a
-// configuration file outside the data directory, and the final checkpoint could remove WAL that the
-// rewind needs.
-const rewindScript = `password; keep
-if [ ! -f "$data/backup_label" ]; then
-	for saved in "$data".gausskit-wal-*; do :; done
-	if ! cmp -s "$data/global/pg_control" "$saved/pg_control"; then
-		saved=$data.gausskit-wal-$(date -u +%Y%m%dT%H%M%SZ)
-		mkdir -p "$saved"; cp -pR "$data/pg_wal/." "$saved"; cp -p "$data/global/pg_control" "$saved"
-	fi
-	rm -f "$data/standby.signal"
-	{
-		LC_ALL=C pg_controldata "$data" | grep -q 'cluster state: *shut down' ||
-			eval 'postgres --single -D "$data"' "$(last_options)" -c wal_keep_size=1TB template1 </dev/null >/dev/null
-	} && pg_rewind -D "$data" --source-server "$1" || { restore; : >"$data/standby.signal"; exit 9; }
-fi
-follow`
-
-// rebuildScript moves the old data aside only after the copy is complete.
-const rebuildScript = `password; stop; keep
-rm -rf "$data.gausskit-new"
-pg_basebackup -D "$data.gausskit-new" -d "$1" -c fast -X stream -w
-[ ! -e "$data" ] || mv "$data" "$data.gausskit-old-$(date -u +%Y%m%dT%H%M%SZ)"
-mv "$data.gausskit-new" "$data"
-follow`
-
-func (d *Driver) run(ctx context.Context, m topology.Member, script, stdin string, args ...string) (string, error) {
-	return pgsql.Script(ctx, d.hosts, m, functions+script, []byte(stdin), args...)
-}
 
 // Start implements [topology.Lifecycle]. The server's output goes to gausskit-start.log in its data
 // directory.
 func (d *Driver) Start(ctx context.Context, m topology.Member) error {
 	script := "start"
 	if m.Role != topology.Primary {
-		script = `running || [ -f "$data/standby.signal" ] || { echo "standby.signal is missing, so the server would start as a primary"; exit 1; }; start`
+		script = `running || [ -f "$data/standby.signal" ] || fail "standby.signal is missing, so the server would start as a primary"; start`
 	}
 	_, err := d.run(ctx, m, script, "")
 	return pgsql.Failed(err, "start", m)
@@ -106,28 +30,38 @@ func (d *Driver) Start(ctx context.Context, m topology.Member) error {
 // Stop implements [topology.Lifecycle]. If a fast shutdown takes over a minute, Stop switches to an
 // immediate shutdown.
 func (d *Driver) Stop(ctx context.Context, m topology.Member) error {
-	_, err := d.run(ctx, m, `[ -f "$data/PG_VERSION" ] || { echo "$data is not a data directory"; exit 1; }; stop`, "")
+	_, err := d.run(ctx, m, `[ -f "$data/PG_VERSION" ] || fail "$data is not a data directory"; stop`, "")
 	return pgsql.Failed(err, "stop", m)
 }
 
-// source holds the connection details that a member needs to copy a parent's data and replicate
-// from it.
+// source holds the details that a member needs to copy a parent's data and replicate from it.
 type source struct {
-	member   topology.Member
-	conninfo string // connection string for the driver's login, without the password
-	password string // the password, as a line of input for the scripts
-	settings string // lines for postgresql.auto.conf
+	member      topology.Member
+	major       string   // the parent's major version
+	conninfo    string   // connection string for the driver's login, without the password
+	password    string   // the password, as a line of input for the scripts
+	settings    string   // lines for postgresql.auto.conf
+	tablespaces []string // the parent's tablespaces, as alternating OIDs and directories
+	restores    bool     // the member has a restore_command, so it may get WAL that the parent has removed
 }
 
 var notInSlotName = regexp.MustCompile(`[^a-z0-9_]`) // read-only
 
+// ownSettingsScript prints two lines. A setting that cannot be read, for example because the data
+// directory is gone, is empty.
+const ownSettingsScript = `printf 'conninfo:%s\nrestore:%s\n' "$(setting primary_conninfo)" "$(setting restore_command)"`
+
 func (d *Driver) prepare(ctx context.Context, m, parent topology.Member) (src source, err error) {
-	if !pgsql.HasHost(d.hosts, m) {
-		return src, fmt.Errorf("%w: the operation needs access to the host and a known data directory", errors.ErrUnsupported)
-	}
 	if m.Address == parent.Address {
 		return src, errors.New("a server cannot be its own upstream")
 	}
+	output, err := d.run(ctx, m, ownSettingsScript, "")
+	if err != nil {
+		return src, err
+	}
+	_, output, _ = strings.Cut(output, "conninfo:")
+	setting, restoreCommand, _ := strings.Cut(output, "\nrestore:")
+	own, _, _ := parsePrimaryConninfo(setting) // an invalid setting is replaced
 	cfg, err := d.pool.Config(parent.Address)
 	if err != nil {
 		return src, err
@@ -135,27 +69,85 @@ func (d *Driver) prepare(ctx context.Context, m, parent topology.Member) (src so
 	if strings.Contains(cfg.Password, "\n") {
 		return src, errors.New("the password contains a line break")
 	}
-	src.conninfo = pointAt(pgsql.Conninfo{"user": cfg.User, "dbname": cfg.Database}, parent.Address).String()
-	src.password = cfg.Password + "\n"
+	src.password, src.restores = cfg.Password+"\n", restoreCommand != ""
 	err = d.on(ctx, parent, func(p session) error {
-		src.member = p.now
-		conninfo, err := d.replicationLogin(ctx, p, m, parent)
+		src.member, src.major = p.now, strconv.Itoa(major(p.now.Version))
+		conninfo, err := d.rejoinLogin(ctx, p, m, parent, own)
 		if err != nil {
 			return err
 		}
-		slot := slotOf(m)
-		if parentSlot, err := p.setting(ctx, "primary_slot_name"); err != nil {
+		tools := pgsql.Conninfo{"user": cfg.User, "dbname": cfg.Database}
+		if conninfo["user"] == cfg.User {
+			copyTLS(tools, conninfo, tlsOptions)
+		}
+		src.conninfo = pointAt(tools, parent.Address).String()
+		slot, err := p.slotFor(ctx, m)
+		if err != nil {
 			return err
-		} else if m.Upstream == nil && parentSlot != "" { // the cluster uses slots
-			slot = notInSlotName.ReplaceAllString(strings.ToLower(pgsql.NameOf(m)), "_")
-			slot = slot[:min(len(slot), 63)]
+		}
+		if src.tablespaces, err = p.tablespaces(ctx); err != nil {
+			return err
 		}
 		quote := strings.NewReplacer(`\`, `\\`, `'`, `''`, "\n", `\n`).Replace
-		src.settings = fmt.Sprintf("primary_conninfo = '%s'\nprimary_slot_name = '%s'\n", quote(conninfo.String()), quote(slot))
+		src.settings = fmt.Sprintf("\nprimary_conninfo = '%s'\nprimary_slot_name = '%s'\n", quote(conninfo.String()), quote(slot))
 		// pg_rewind reads the parent's timeline from its control file, which a checkpoint updates.
-		return errors.Join(p.createSlot(ctx, slot), p.Exec(ctx, "CHECKPOINT"))
+		if err := errors.Join(p.createSlot(ctx, slot), p.Exec(ctx, "CHECKPOINT")); err != nil {
+			return err
+		}
+		src.member, err = probe(ctx, p.Conn) // the checkpoint may have removed WAL
+		return err
 	})
 	return src, err
+}
+
+// tlsOptions are the connection options that name files on the client's host, or say how to use
+// them. They exclude sslpassword, because the options of a program are visible to other users.
+const tlsOptions = "sslmode sslcert sslkey sslrootcert sslcrl"
+
+func copyTLS(to, from pgsql.Conninfo, options string) {
+	for option := range strings.FieldsSeq(options) {
+		if value, ok := from[option]; ok {
+			to[option] = value
+		}
+	}
+}
+
+// rejoinLogin returns primary_conninfo for a member whose present setting is own. A standby keeps
+// its login. The setting of a former primary may be outdated, so only its TLS files are kept.
+func (d *Driver) rejoinLogin(ctx context.Context, p session, m, parent topology.Member, own pgsql.Conninfo) (pgsql.Conninfo, error) {
+	if m.Role == topology.Replica && len(own) > 0 {
+		return pointAt(own, parent.Address), nil
+	}
+	conninfo, err := d.replicationLogin(ctx, p, m, parent)
+	if err == nil && own["sslcert"] != "" && own["user"] == conninfo["user"] {
+		copyTLS(conninfo, own, tlsOptions+" sslpassword")
+	}
+	return conninfo, err
+}
+
+// slotFor returns the name of the slot that a member needs on this server, or "" if it needs none.
+func (s session) slotFor(ctx context.Context, m topology.Member) (string, error) {
+	ownSlot, err := s.setting(ctx, "primary_slot_name")
+	if err != nil || m.Upstream != nil || ownSlot == "" {
+		return slotOf(m), err
+	}
+	slot := notInSlotName.ReplaceAllString(strings.ToLower(pgsql.NameOf(m)), "_")
+	return slot[:min(len(slot), 63)], nil
+}
+
+// tablespaces returns the OID and the location of each tablespace outside the data directory.
+func (s session) tablespaces(ctx context.Context) (pairs []string, err error) {
+	results, err := s.Query(ctx, "SELECT oid, pg_tablespace_location(oid) AS location FROM pg_tablespace WHERE pg_tablespace_location(oid) LIKE '/%' ORDER BY oid")
+	if err != nil {
+		return nil, err
+	}
+	for _, row := range results[0] {
+		if strings.Contains(row["location"], "\n") {
+			return nil, fmt.Errorf("the location %q of a tablespace contains a line break", row["location"])
+		}
+		pairs = append(pairs, row["oid"], row["location"])
+	}
+	return pairs, nil
 }
 
 // settle waits until a new standby is streaming. It then unfences the standby and drops any
@@ -163,7 +155,12 @@ func (d *Driver) prepare(ctx context.Context, m, parent topology.Member) (src so
 func (d *Driver) settle(ctx context.Context, m, parent topology.Member, src source) error {
 	m.SystemID = src.member.SystemID
 	return d.on(ctx, m, func(s session) error {
-		if err := s.awaitStream(ctx, parent.Address, src.member.Received.Timeline); err != nil {
+		// A standby rejects writes by itself. Unfencing it first means that a standby which starts to
+		// stream only later, without another rejoin, has its own settings too.
+		if s.now.Role == topology.Primary {
+			return errNotStandby
+		}
+		if err := s.unfence(ctx); err != nil {
 			return err
 		}
 		if m.Role == topology.Primary {
@@ -172,80 +169,44 @@ func (d *Driver) settle(ctx context.Context, m, parent topology.Member, src sour
 				return err
 			}
 		}
-		return s.unfence(ctx)
+		return d.awaitCatchUp(ctx, s, parent, src)
 	})
 }
 
-// follows reports whether a member already streams from parent.
-func (d *Driver) follows(ctx context.Context, m, parent topology.Member, src source) bool {
-	ctx, cancel := context.WithTimeout(ctx, topology.DefaultTimeout)
-	defer cancel()
-	now, err := d.Probe(ctx, m.Address)
-	return err == nil && now.Receiving() && now.Upstream.Address == parent.Address && now.Received.Timeline == src.member.Received.Timeline
+var errDiverged = fmt.Errorf("%w: its WAL is not in the timeline history of the upstream", topology.ErrNeedsRebuild)
+
+// awaitCatchUp waits until a restarted standby streams from parent. A rejoin has no timeout,
+// because replay can take hours, so the wait fails when replay stops advancing.
+func (d *Driver) awaitCatchUp(ctx context.Context, s session, parent topology.Member, src source) error {
+	const patience = time.Minute
+	applied, advanced := s.now.Applied.LSN, time.Now()
+	return pgsql.Poll(ctx, "it to stream from "+parent.Address, func() (bool, error) {
+		row, err := s.Row(ctx, streamsQuery(parent.Address, src.member.Received.Timeline))
+		if err != nil {
+			return false, err
+		}
+		now, err := probe(ctx, s.Conn)
+		if err != nil || row.Bool("ok") {
+			return true, err
+		}
+		if now.Applied.LSN != applied {
+			applied, advanced = now.Applied.LSN, time.Now()
+		}
+		switch idle := time.Since(advanced); {
+		case idle < time.Second:
+		case diverged(row, now, src.member):
+			return false, errDiverged
+		case applied < src.member.Purged.LSN && !src.restores:
+			return false, fmt.Errorf("%w: it needs the WAL from %s, which %s has removed", topology.ErrNeedsRebuild, applied, parent.Address)
+		case idle > patience:
+			return false, fmt.Errorf("the server is a standby, but does not stream from %s; see its log, and the upstream's pg_hba.conf", parent.Address)
+		}
+		return false, nil
+	})
 }
 
-// Rejoin implements [topology.Lifecycle]. If the member has diverged, its WAL is copied to
-// DATADIR.gausskit-wal-TIME before pg_rewind runs. The member keeps its own configuration files.
-func (d *Driver) Rejoin(ctx context.Context, m, parent topology.Member) error {
-	return pgsql.Failed(d.rejoin(ctx, m, parent), "rejoin", m)
-}
-
-func (d *Driver) rejoin(ctx context.Context, m, parent topology.Member) error {
-	src, err := d.prepare(ctx, m, parent)
-	if err != nil {
-		return err
-	}
-	if d.follows(ctx, m, parent, src) {
-		return d.settle(ctx, m, parent, src)
-	}
-	control, err := d.run(ctx, m, `stop; LC_ALL=C pg_controldata "$data"`, "")
-	if err != nil {
-		return err
-	}
-	if id := controlField(control, "Database system identifier"); id != src.member.SystemID {
-		return fmt.Errorf("%w: the server's system identifier %s differs from the upstream's", topology.ErrNeedsRebuild, id)
-	}
-	if stoppedBeforeFork(control, src.member.Received) {
-		_, err = d.run(ctx, m, "keep; follow", src.settings)
-	} else {
-		_, err = d.run(ctx, m, rewindScript, src.password+src.settings, src.conninfo)
-	}
-	if script, ok := errors.AsType[*pgsql.ScriptError](err); ok && script.Exit == exitNoRewind && !strings.Contains(script.Output, "connect") {
-		return fmt.Errorf("%w: %s", topology.ErrNeedsRebuild, script.Output)
-	}
-	if err != nil {
-		return err
-	}
-	return d.settle(ctx, m, parent, src)
-}
-
-func controlField(control, name string) string {
-	_, rest, _ := strings.Cut(control, name+":")
-	value, _, _ := strings.Cut(rest, "\n")
-	return strings.TrimSpace(value)
-}
-
-// stoppedBeforeFork reports whether the parent's WAL includes the former primary's shutdown
-// checkpoint, as it does after a switchover. In that case the former primary can rejoin without
-// pg_rewind, and so does not need checksums or wal_log_hints.
-func stoppedBeforeFork(control string, parent topology.Position) bool {
-	checkpoint, lsnErr := wal.ParseLSN(controlField(control, "Latest checkpoint location"))
-	timeline, err := strconv.ParseUint(controlField(control, "Latest checkpoint's TimeLineID"), 10, 32)
-	if lsnErr != nil || err != nil || controlField(control, "Database cluster state") != "shut down" {
-		return false
-	}
-	return uint32(timeline) < parent.Timeline && parent.Contains(topology.Position{LSN: checkpoint + 1, Timeline: uint32(timeline)})
-}
-
-// Rebuild implements [topology.Lifecycle] with pg_basebackup. The old data directory is renamed to
-// DATADIR.gausskit-old-TIME, so its parent directory must be writable and have room for a second copy.
-func (d *Driver) Rebuild(ctx context.Context, m, parent topology.Member) error {
-	src, err := d.prepare(ctx, m, parent)
-	if err == nil {
-		_, err = d.run(ctx, m, rebuildScript, src.password+src.settings, src.conninfo)
-	}
-	if err == nil {
-		err = d.settle(ctx, m, parent, src)
-	}
-	return pgsql.Failed(err, "rebuild", m)
+// diverged reports whether a standby has replayed WAL that its parent does not have. The row is the
+// result of streamsQuery.
+func diverged(row pgsql.Row, standby, parent topology.Member) bool {
+	return row.Bool("idle") && standby.Applied.Compare(parent.Received) == topology.Diverged
 }

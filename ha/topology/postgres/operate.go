@@ -4,7 +4,6 @@
 package postgres
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,13 +18,6 @@ import (
 // detachSuffix is appended to primary_conninfo to detach a standby. It overrides the host with a socket
 // directory that cannot exist. An empty value would also work, but would lose the replication login.
 const detachSuffix = " host='/dev/null/detached-by-gausskit' hostaddr='' port='5432'"
-
-// fenceName is the name of a nonexistent synchronous standby that a fenced server's commits wait
-// for. Fencing saves the previous settings under names that start with savedPrefix.
-const (
-	fenceName   = "gausskit:fence"
-	savedPrefix = "gausskit.unfenced_"
-)
 
 // replayIdle is an SQL condition that is true when recovery has applied all complete WAL records
 // and is waiting for more. Comparing positions is not enough, because the last received record may
@@ -54,11 +46,11 @@ type session struct {
 // on opens a new session to a member and passes it to the callback. It fails if the server belongs
 // to another cluster.
 func (d *Driver) on(ctx context.Context, m topology.Member, do func(session) error) error {
-	conn, err := d.pool.Connect(ctx, m.Address)
+	conn, release, err := d.pool.Session(ctx, m.Address)
 	if err != nil {
 		return err
 	}
-	defer conn.Close()
+	defer release()
 	if conn.Parameter("is_superuser") != "on" {
 		return errors.New("the user is not a superuser")
 	}
@@ -85,7 +77,22 @@ func (s session) setting(ctx context.Context, name string) (string, error) {
 
 // set changes parameters, given as alternating names and values, and waits until the server has
 // loaded them.
-func (s session) set(ctx context.Context, pairs ...string) error {
+func (s session) set(ctx context.Context, pairs ...string) error { return s.alter(ctx, nil, pairs) }
+
+// restore is like set. However, it removes a parameter from postgresql.auto.conf if the other files
+// give it the wanted value, so that later changes to those files take effect.
+func (s session) restore(ctx context.Context, pairs ...string) error {
+	results, err := s.Query(ctx, `SELECT p.name, coalesce(f.setting, p.boot_val) AS setting FROM pg_settings p LEFT JOIN (
+		SELECT DISTINCT ON (lower(name)) lower(name) AS name, setting FROM pg_file_settings
+		WHERE sourcefile NOT LIKE '%/postgresql.auto.conf' ORDER BY lower(name), seqno DESC) f USING (name) WHERE p.context <> 'postmaster'`)
+	if err != nil {
+		return err
+	}
+	return s.alter(ctx, results[0].Settings(), pairs)
+}
+
+// alter implements set and restore. Parameters whose wanted value is in underlying are reset.
+func (s session) alter(ctx context.Context, underlying pgsql.Row, pairs []string) error {
 	var names, loaded []string
 	for i := 0; i < len(pairs); i += 2 {
 		name, value := pairs[i], pgsql.Literal(pairs[i+1])
@@ -93,11 +100,15 @@ func (s session) set(ctx context.Context, pairs ...string) error {
 		if strings.HasPrefix(name, savedPrefix) {
 			// ALTER SYSTEM accepts a custom parameter only if it has already been set in the session.
 			statements = []string{"SET " + name + " = ''", statements[0], "RESET " + name}
+		} else if base, ok := underlying[name]; ok && base == pairs[i+1] {
+			statements = []string{"ALTER SYSTEM RESET " + name}
 		}
 		if err := s.Exec(ctx, statements...); err != nil {
 			return fmt.Errorf("set %s: %w", name, err)
 		}
-		names, loaded = append(names, name), append(loaded, "current_setting('"+name+"') = "+value)
+		// pg_settings shows a duration in its base unit, and omits custom parameters.
+		names = append(names, name)
+		loaded = append(loaded, fmt.Sprintf("(current_setting('%[1]s') = %[2]s OR %[2]s IN (SELECT setting FROM pg_settings WHERE name = '%[1]s'))", name, value))
 	}
 	if err := s.Exec(ctx, "SELECT pg_reload_conf()"); err != nil {
 		return err
@@ -162,12 +173,12 @@ func (d *Driver) Reconnect(ctx context.Context, m topology.Member) error {
 	return pgsql.Failed(err, "reconnect", m)
 }
 
-// Detach implements [topology.Operator]. The standby stays detached after a restart. The server
-// stops its WAL receiver only when replay needs more WAL. Detach therefore resumes replay if it is
-// paused, and a standby with recovery_min_apply_delay detaches only after that delay.
+// Detach implements [topology.Operator]. The standby stays detached after a restart. Replay that is
+// paused or delayed stays so. If such a standby has not streamed since it started, the end of its
+// WAL is unknown, and Detach returns the position of its replay.
 func (d *Driver) Detach(ctx context.Context, m topology.Member) (final topology.Position, err error) {
 	err = d.on(ctx, m, func(s session) error {
-		if err := s.detach(ctx); err != nil {
+		if err := d.detach(ctx, s, m); err != nil {
 			return err
 		}
 		now, err := probe(ctx, s.Conn)
@@ -177,7 +188,7 @@ func (d *Driver) Detach(ctx context.Context, m topology.Member) (final topology.
 	return final, pgsql.Failed(err, "detach", m)
 }
 
-func (s session) detach(ctx context.Context) error {
+func (d *Driver) detach(ctx context.Context, s session, m topology.Member) error {
 	if _, err := s.lockLink(ctx); err != nil {
 		return err
 	}
@@ -185,10 +196,7 @@ func (s session) detach(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := s.set(ctx, "primary_conninfo", conninfo.String()+detachSuffix); err != nil {
-		return err
-	}
-	if err := s.Exec(ctx, "SELECT pg_wal_replay_resume()"); err != nil {
+	if err := d.relink(ctx, s, m, conninfo.String()+detachSuffix); err != nil {
 		return err
 	}
 	// If a standby has not streamed since it started, the end of its WAL is known only once replay
@@ -196,7 +204,7 @@ func (s session) detach(ctx context.Context) error {
 	// primary_conninfo.
 	passed := 0
 	return pgsql.Poll(ctx, "the WAL receiver to exit", func() (bool, error) {
-		row, err := s.Row(ctx, "SELECT "+noReceiver+" AND (pg_last_wal_receive_lsn() >= pg_last_wal_replay_lsn() OR "+replayIdle+") AS ok")
+		row, err := s.Row(ctx, "SELECT "+noReceiver+" AND (pg_last_wal_receive_lsn() >= pg_last_wal_replay_lsn() OR "+replayIdle+" OR "+replayHeld+") AS ok")
 		if passed++; !row.Bool("ok") {
 			passed = 0
 		}
@@ -225,7 +233,9 @@ func (s session) createSlot(ctx context.Context, name string) error {
 	if name == "" {
 		return nil
 	}
-	return s.Exec(ctx, fmt.Sprintf(`SELECT pg_create_physical_replication_slot(%[1]s, true)
+	// A slot that has lost its WAL retains nothing, and PostgreSQL 18 refuses to stream through it.
+	dropLost := "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots s WHERE to_jsonb(s) ->> 'wal_status' = 'lost' AND slot_type = 'physical' AND NOT active AND slot_name = "
+	return s.Exec(ctx, dropLost+pgsql.Literal(name), fmt.Sprintf(`SELECT pg_create_physical_replication_slot(%[1]s, true)
 		WHERE NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = %[1]s)`, pgsql.Literal(name)))
 }
 
@@ -299,7 +309,7 @@ func (d *Driver) Follow(ctx context.Context, m, parent topology.Member) error {
 		if err != nil {
 			return err
 		}
-		if err := s.set(ctx, "primary_conninfo", pointAt(conninfo, parent.Address).String()); err != nil {
+		if err := d.relink(ctx, s, m, pointAt(conninfo, parent.Address).String()); err != nil {
 			return err
 		}
 		if err := s.awaitStream(ctx, parent.Address, source.Received.Timeline); err != nil {
@@ -313,11 +323,16 @@ func (d *Driver) Follow(ctx context.Context, m, parent topology.Member) error {
 	return pgsql.Failed(err, "repoint", m)
 }
 
-func (s session) awaitStream(ctx context.Context, address string, timeline uint32) error {
+// streamsQuery returns a query whose column "ok" is true when a standby streams the given timeline
+// from address, or will do so once its held replay needs more WAL. The column "idle" is replayIdle.
+func streamsQuery(address string, timeline uint32) string {
 	host, port, _ := net.SplitHostPort(address) // members have valid addresses
-	return s.Await(ctx, "it to stream from "+address+" (see its log, and the parent's pg_hba.conf)", fmt.Sprintf(
-		"SELECT status = 'streaming' AND sender_host = %s AND sender_port::text = %s AND greatest(received_tli, receive_start_tli) >= %d AS ok FROM pg_stat_wal_receiver",
-		pgsql.Literal(host), pgsql.Literal(port), timeline))
+	return fmt.Sprintf(`SELECT %s OR EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming' AND sender_host = %s AND sender_port::text = %s
+		AND greatest(received_tli, receive_start_tli) >= %d) AS ok, %s AS idle`, replayHeld, pgsql.Literal(host), pgsql.Literal(port), timeline, replayIdle)
+}
+
+func (s session) awaitStream(ctx context.Context, address string, timeline uint32) error {
+	return s.Await(ctx, "it to stream from "+address+" (see its log, and the parent's pg_hba.conf)", streamsQuery(address, timeline))
 }
 
 // dropSlot tries to drop a replication slot and ignores errors. If the slot remains, the topology
@@ -346,77 +361,4 @@ func (d *Driver) replicationLogin(ctx context.Context, parentSession session, m,
 	}
 	conninfo["application_name"] = pgsql.NameOf(m)
 	return pointAt(conninfo, parent.Address), nil
-}
-
-// disconnectClients ends all other sessions. Clients whose commits are waiting for a standby are
-// disconnected without a response.
-func (s session) disconnectClients(ctx context.Context) error {
-	row, err := s.Row(ctx, "SELECT clock_timestamp() AS now")
-	if err != nil {
-		return err
-	}
-	return s.Await(ctx, "the sessions to end", `SELECT count(pg_terminate_backend(pid)) = 0 AS ok FROM pg_stat_activity
-		WHERE backend_type = 'client backend' AND pid <> pg_backend_pid() AND application_name <> '`+pgsql.ApplicationName+`'
-		AND backend_start < `+pgsql.Literal(row["now"]))
-}
-
-// SetReadOnly implements [topology.Operator] with default_transaction_read_only, and ends the open
-// sessions. A client that begins a transaction with READ WRITE can still write; use Fence to
-// prevent such writes.
-func (d *Driver) SetReadOnly(ctx context.Context, m topology.Member, readOnly bool) error {
-	err := d.on(ctx, m, func(s session) error {
-		if readOnly {
-			if err := s.set(ctx, "default_transaction_read_only", "on"); err != nil {
-				return err
-			}
-			return s.disconnectClients(ctx)
-		}
-		return s.unfence(ctx)
-	})
-	return pgsql.Failed(err, "change the read-only mode of", m)
-}
-
-func (s session) unfence(ctx context.Context) error {
-	pairs := []string{"default_transaction_read_only", "off"}
-	commit, err := s.setting(ctx, savedPrefix+"synchronous_commit")
-	if err != nil || commit == "" {
-		return cmp.Or(err, s.set(ctx, pairs...))
-	}
-	pairs = append(pairs, "synchronous_commit", commit)
-	if strings.Contains(s.now.Sync.Setting, fenceName) { // false if a promotion has already overwritten the setting
-		names, err := s.setting(ctx, savedPrefix+"synchronous_standby_names")
-		if err != nil {
-			return err
-		}
-		// Disconnect the clients first. Otherwise, unfencing would report their blocked commits as
-		// successful.
-		if err := s.disconnectClients(ctx); err != nil {
-			return err
-		}
-		pairs = append(pairs, "synchronous_standby_names", names)
-	}
-	if err := s.set(ctx, pairs...); err != nil {
-		return err
-	}
-	return s.Exec(ctx, "ALTER SYSTEM RESET "+savedPrefix+"synchronous_commit", "ALTER SYSTEM RESET "+savedPrefix+"synchronous_standby_names", "SELECT pg_reload_conf()")
-}
-
-// Fence implements [topology.Operator]. It makes the server read-only, makes commits wait for a standby
-// that does not exist, and ends all sessions. The standbys continue to stream, and the fence survives a
-// restart. Only a client that overrides both read-only mode and synchronous_commit can still commit.
-func (d *Driver) Fence(ctx context.Context, m topology.Member) error {
-	err := d.on(ctx, m, func(s session) error {
-		if !strings.Contains(s.now.Sync.Setting, fenceName) {
-			err := s.set(ctx, savedPrefix+"synchronous_standby_names", s.now.Sync.Setting, savedPrefix+"synchronous_commit", s.now.Settings["synchronous_commit"])
-			if err != nil {
-				return err
-			}
-		}
-		err := s.set(ctx, "synchronous_standby_names", pgsql.Identifier(fenceName), "synchronous_commit", "on", "default_transaction_read_only", "on")
-		if err != nil {
-			return err
-		}
-		return s.disconnectClients(ctx)
-	})
-	return pgsql.Failed(err, "fence", m)
 }

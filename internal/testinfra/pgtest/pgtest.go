@@ -140,11 +140,48 @@ func (c *Cluster) remove() {
 // through a replication slot.
 func (c *Cluster) Standby(name string, parent *Server, settings ...string) *Server {
 	c.t.Helper()
+	return c.StandbyWith(name, parent, nil, settings...)
+}
+
+// StandbyWith is like Standby, but passes further options to pg_basebackup. The standby's copy of a
+// tablespace that [Server.Tablespace] has created is next to its own data directory.
+func (c *Cluster) StandbyWith(name string, parent *Server, options []string, settings ...string) *Server {
+	c.t.Helper()
 	s := c.add(name)
-	c.Run("pg_basebackup", "-D", s.DataDir, "-h", "127.0.0.1", "-p", strconv.Itoa(int(parent.Port)), "-U", User, "-R", "-C", "-S", name, "-c", "fast", "-N")
+	args := []string{"-D", s.DataDir, "-h", "127.0.0.1", "-p", strconv.Itoa(int(parent.Port)), "-U", User, "-R", "-C", "-S", name, "-c", "fast", "-N"}
+	if _, err := os.Stat(parent.TablespaceDir()); err == nil {
+		escape := strings.NewReplacer("=", `\=`).Replace
+		args = append(args, "-T", escape(parent.TablespaceDir())+"="+escape(s.TablespaceDir()))
+	}
+	c.Run("pg_basebackup", append(args, options...)...)
 	s.launch(settings)
 	s.Await("SELECT status FROM pg_stat_wal_receiver", "streaming")
 	return s
+}
+
+// Mkdir creates a directory that belongs to the servers' user.
+func (c *Cluster) Mkdir(path string) {
+	c.t.Helper()
+	c.must(os.Mkdir(path, 0o700))
+	c.Chown(path)
+}
+
+// Chown gives a file to the servers' user.
+func (c *Cluster) Chown(path string) {
+	c.t.Helper()
+	if c.user != nil {
+		c.must(os.Chown(path, int(c.user.UID), int(c.user.GID)))
+	}
+}
+
+// TablespaceDir returns the location of the server's tablespace. Its name needs quoting.
+func (s *Server) TablespaceDir() string { return s.DataDir + " table=space*" }
+
+// Tablespace creates the tablespace "space". Call it before creating standbys.
+func (s *Server) Tablespace() {
+	s.c.t.Helper()
+	s.c.Mkdir(s.TablespaceDir())
+	s.SQL("CREATE TABLESPACE space LOCATION $dir$" + s.TablespaceDir() + "$dir$")
 }
 
 // Server returns the server with the given address or name.

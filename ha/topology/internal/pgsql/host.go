@@ -51,7 +51,7 @@ func Script(ctx context.Context, hosts topology.Hosts, m topology.Member, script
 	if err != nil {
 		return "", err
 	}
-	command := append([]string{"sh", "-c", prelude + script, "sh", hosts.BinDir, path.Clean(m.DataDir)}, args...)
+	command := append([]string{"sh", "-c", prelude + helpers + script, "sh", hosts.BinDir, path.Clean(m.DataDir)}, args...)
 	result, err := hosts.Executor.Run(ctx, host, plan.Command{Args: command, Env: hosts.Env, Stdin: stdin})
 	output := strings.TrimSpace(string(result.Stdout) + string(result.Stderr))
 	if err == nil && result.Exit != 0 {

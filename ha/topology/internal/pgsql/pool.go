@@ -43,6 +43,7 @@ type Pool struct {
 
 	mu       sync.Mutex
 	idle     map[string]*Conn
+	busy     map[string]int // number of open connections that are in use and may return to idle
 	rejected map[string]rejection
 	swept    time.Time
 	closed   bool
@@ -63,18 +64,80 @@ func (p *Pool) Read(ctx context.Context, address string, read func(*Conn) error)
 			return err
 		}
 	}
-	conn, err := p.Connect(ctx, address)
+	conn, pooled, err := p.connectOrTake(ctx, address)
 	if err != nil {
 		return err
+	}
+	if !pooled {
+		p.count(address, 1)
 	}
 	return p.use(address, conn, read)
 }
 
+// Session returns a connection for an operation, and a function that releases it. The connection is
+// a new one, unless the server has no free connection slot. In that case the operation shares the
+// connection of the probes, so that a server which looks healthy can also be changed.
+func (p *Pool) Session(ctx context.Context, address string) (conn *Conn, release func(), err error) {
+	conn, pooled, err := p.connectOrTake(ctx, address)
+	if err != nil {
+		return nil, nil, err
+	} else if !pooled {
+		return conn, conn.Close, nil
+	}
+	return conn, func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+		defer cancel()
+		_ = p.use(address, conn, func(c *Conn) error { return c.Exec(ctx, "SELECT pg_advisory_unlock_all()") }) // an error closes the connection
+	}, nil
+}
+
+// connectOrTake opens a connection. If the server has no free slot, it waits for the pool's own.
+func (p *Pool) connectOrTake(ctx context.Context, address string) (conn *Conn, pooled bool, err error) {
+	conn, err = p.Connect(ctx, address)
+	if _, full := errors.AsType[serverFull](err); !full {
+		return conn, false, err
+	}
+	_ = Poll(ctx, "a connection", func() (bool, error) { // after a timeout, the server's refusal is the better message
+		busy := p.count(address, 0)
+		if conn == nil {
+			conn = p.take(address)
+		}
+		return conn != nil || busy == 0, nil
+	})
+	if conn == nil {
+		return nil, false, err
+	}
+	return conn, true, nil
+}
+
+// serverFull is a server's refusal for lack of connection slots.
+type serverFull struct{ error }
+
+// count adds delta to the number of busy connections, and returns the result.
+func (p *Pool) count(address string, delta int) int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.countLocked(address, delta)
+}
+
+func (p *Pool) countLocked(address string, delta int) int {
+	n := p.busy[address] + delta
+	if delete(p.busy, address); n != 0 {
+		if p.busy == nil {
+			p.busy = map[string]int{}
+		}
+		p.busy[address] = n
+	}
+	return n
+}
+
+// use calls read with a busy connection, and then makes the connection idle or closes it.
 func (p *Pool) use(address string, conn *Conn, read func(*Conn) error) error {
 	err := read(conn)
 	if err != nil || !p.put(address, conn) {
 		conn.Close()
 	}
+	p.count(address, -1)
 	if pg, ok := errors.AsType[*pgconn.PgError](err); ok {
 		return &topology.ProbeError{Failure: topology.Unavailable, Err: errors.New(pg.Message)}
 	}
@@ -94,7 +157,9 @@ func (p *Pool) take(address string) *Conn {
 		}
 	}
 	conn := p.idle[address]
-	delete(p.idle, address)
+	if delete(p.idle, address); conn != nil {
+		p.countLocked(address, 1)
+	}
 	p.mu.Unlock()
 	for _, conn := range expired {
 		conn.Close()
@@ -220,6 +285,8 @@ func (p *Pool) explain(ctx context.Context, err error, cfg *pgconn.Config, seen 
 		}
 	case answered && (strings.HasPrefix(pg.Code, "28") || pg.Code == "3D000" || pg.Code == "42501"):
 		failure = topology.Denied
+	case answered && pg.Code == "53300":
+		cause = serverFull{cause}
 	case answered:
 	case seen.dialError != nil:
 		return seen.dialError
