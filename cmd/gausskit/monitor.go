@@ -53,6 +53,9 @@ func (p *program) monitorCommand() *cobra.Command {
 				for _, warning := range cfg.Warnings() {
 					fmt.Fprintln(p.errOut, "warning:", warning)
 				}
+				if err := cfg.Unsupported(); err != nil {
+					return usage(err)
+				}
 				fmt.Fprintf(p.out, "%s: monitor %s; clusters: %d, seeds: %d\n", p.monitorFile(), cfg.InstanceName(), len(cfg.Clusters), len(cfg.Seeds))
 				return nil
 			}

@@ -138,6 +138,9 @@ func (p *program) writeMonitored(c *monitor.Cluster) error {
 	switch f := c.Failover; {
 	case c.Running != nil:
 		line("Running", fmt.Sprintf("%s since %s, by %s", c.Running.Plan.Request.Operation, localTime(c.Running.Started), c.Running.Actor), yellow)
+		for _, step := range c.Running.Active {
+			line("Step", fmt.Sprintf("%s, for %v", step.Text, max(c.Snapshot.Taken.Sub(step.At), 0).Round(time.Second)), yellow)
+		}
 	case strings.HasSuffix(c.Blocked, f.Refusal) && f.Refusal != "":
 	default:
 		p.writePrediction(f)

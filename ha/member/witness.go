@@ -30,7 +30,7 @@ func (k *checker) witness() {
 		k.add(name != "" && err != nil, key, "%v", err)
 	}
 	e := c.Store.Embedded
-	k.add(e == nil || len(e.Peers) < 2, "store.embedded.peers", "a witness needs the peers of the embedded store, including itself")
+	k.add(e == nil || len(e.Peers) < 2, "witness", "a witness needs the peers of the embedded store, including itself, in store.embedded.peers")
 	k.add(e != nil && e.Dir == "" && !filepath.IsAbs(c.DataDir), "store.embedded.dir", missing)
 	k.store(&c.Store, "store")
 	k.rest()

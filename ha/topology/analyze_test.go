@@ -169,6 +169,7 @@ func TestAnalysis(t *testing.T) {
 		{pg(pair, grouped("p", Group{Kind: DCF, Minority: true})), "p no-quorum, p minority-mode"},
 		{pg(pair, set("a", func(m *Member) { m.Downstreams = []Downstream{{Addresses: []string{"x:1"}}} })), "a replica-not-found"},
 		{pg(star, set("p a b", func(m *Member) { m.MissingRights = []string{"GRANT"} })), "p missing-rights"},
+		{pg(star, set("a", func(m *Member) { m.Labels.Error = "the zone query failed" })), "a query-failed"},
 		{pg(pair, set("p", func(m *Member) { m.Slots, m.Archive = []Slot{{Name: "old"}}, &Archive{Failing: true} })), "p inactive-slot, p archive-failing"},
 		{pg(pair, set("a", func(m *Member) { m.Settings["wal_level"], m.Version = "logical", "15.9" })), "a configuration-drift"},
 		{my(pair, set("a", func(m *Member) { m.Version = "15.9" })), "a mixed-versions MultipleMajorVersionsLoggingReplicasStructureWarning"},

@@ -116,6 +116,8 @@ type Member struct {
 	// Hindrance is a passing condition that would delay or prevent the promotion of a replica, as a
 	// clause such as "its connections are exhausted".
 	Hindrance string `json:"hindrance,omitempty"`
+	Labels    Labels `json:"labels,omitzero"`
+
 	// NeedsRebuild is set if the server cannot replicate until it gets a new copy of the data. It
 	// holds the reason that the server reports.
 	NeedsRebuild string `json:"needs_rebuild,omitempty"`
@@ -167,6 +169,9 @@ type Upstream struct {
 	// ApplyError is the error that stopped the applier.
 	ApplyError string `json:"apply_error,omitempty"`
 	Slot       string `json:"slot,omitempty"`
+	// FixedTimeline reports that a PostgreSQL standby cannot follow a promotion, because its
+	// recovery_target_timeline is not latest.
+	FixedTimeline bool `json:"fixed_timeline,omitempty"`
 	// Acknowledges reports whether the replica sends acknowledgements. See [Sync.Admits].
 	Acknowledges bool          `json:"acknowledges"`
 	Delay        time.Duration `json:"delay_ns,omitempty"` // configured apply delay
@@ -226,6 +231,8 @@ type Sync struct {
 	// Gaps lists the settings that allow a commit to return before the required number of replicas
 	// have it.
 	Gaps []string `json:"gaps,omitempty"`
+	// Fixed reports that Setting comes from the server's command line, so no operation can change it.
+	Fixed bool `json:"fixed,omitempty"`
 	// Waits reports that a commit waits indefinitely for its acknowledgements. It is needed only if
 	// there are Gaps, because strict replication always waits.
 	Waits bool `json:"waits,omitempty"`

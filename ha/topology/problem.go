@@ -78,6 +78,7 @@ const (
 	ForeignServer      Code = "foreign-server"
 	ReplicaNotFound    Code = "replica-not-found"
 	MissingRights      Code = "missing-rights"
+	QueryFailed        Code = "query-failed"
 	InactiveSlot       Code = "inactive-slot"
 	ArchiveFailing     Code = "archive-failing"
 	ConfigurationDrift Code = "configuration-drift"

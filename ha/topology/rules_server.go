@@ -42,6 +42,9 @@ func serverRules() []rule {
 		{MissingRights, Warning, "The user may not read all of a server's replication state.",
 			"Run the statements on the primary as an administrator.",
 			"", missingRights},
+		{QueryFailed, Warning, "A configured query that describes the server has failed.",
+			"Correct the query, or grant the monitor's account access to its tables. Until then, its last result applies.",
+			"", queryFailed},
 		{InactiveSlot, Warning, "A replication slot has no consumer.",
 			"Reconnect the consumer, or drop the slot before its WAL fills the disk.",
 			"", inactiveSlot},
@@ -128,6 +131,13 @@ func missingRights(n *node) finding {
 		return finding{}
 	}
 	return found("The result may be incomplete without: %s", strings.Join(n.MissingRights, "; "))
+}
+
+func queryFailed(n *node) finding {
+	if !n.Up() || n.Labels.Error == "" {
+		return finding{}
+	}
+	return found("The server's labels may be outdated, because %s.", n.Labels.Error)
 }
 
 func inactiveSlot(n *node) finding {

@@ -10,7 +10,6 @@ import (
 	"maps"
 	"math/rand/v2"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -79,7 +78,7 @@ func (m *Monitor) newCluster(s ClusterSettings) *cluster {
 func (c *cluster) configured() bool { return len(c.settings.Seeds) > 0 }
 
 // alias returns the cluster's alias. The caller must hold c.mu.
-func (c *cluster) alias() string { return cmp.Or(c.rec.Alias, c.settings.Alias) }
+func (c *cluster) alias() string { return cmp.Or(c.rec.Alias, c.settings.Alias, c.derivedAlias()) }
 
 // recovers reports whether automatic recovery is enabled. The caller must hold c.mu.
 func (c *cluster) recovers() bool {
@@ -89,10 +88,7 @@ func (c *cluster) recovers() bool {
 	if c.rec.Recover != nil {
 		return *c.rec.Recover
 	}
-	alias := c.alias()
-	return c.settings.Recover || slices.ContainsFunc(c.m.recovered, func(pattern *regexp.Regexp) bool {
-		return pattern.MatchString(c.name) || (alias != "" && pattern.MatchString(alias))
-	})
+	return c.settings.Recover || c.matches(c.m.recovered)
 }
 
 // input returns the cluster state that the planner needs. The caller must hold c.mu.
@@ -105,7 +101,7 @@ func (c *cluster) input(now time.Time) recovery.Cluster {
 			for k := range c.m.selectors {
 				c.m.selectors[k].apply(&s.Members[i], &traits)
 			}
-			c.traits[s.Members[i].Address] = overlay(traits, c.rec.Traits[s.Members[i].Address])
+			c.traits[s.Members[i].Address] = overlay(withLabels(traits, s.Members[i].Labels), c.rec.Traits[s.Members[i].Address])
 		}
 	}
 	traits := c.traits
@@ -121,7 +117,7 @@ func (c *cluster) input(now time.Time) recovery.Cluster {
 		Policy: recovery.Policy{
 			Automatic: c.recovers(), Hooks: c.moments, SameZone: r.SameZone || c.settings.SameZone,
 			AllowUnfenced: r.AllowUnfenced || c.settings.AllowUnfenced, Rebuild: r.Rebuild || c.settings.Rebuild,
-			MaxLoss: c.maxLoss(),
+			MaxLoss: c.maxLoss(), SameRegion: r.SameRegion, CoPrimaryOnly: r.CoPrimaryOnly, ManualWrites: r.ManualWrites,
 		},
 	}
 }
@@ -207,6 +203,7 @@ func (c *cluster) poll(ctx context.Context, answeringOnly bool) {
 	if ctx.Err() != nil {
 		return
 	}
+	keepLabels(before, now)
 	t := c.m.active()
 	if c.accept(t, edits, number, now, err) && t != nil {
 		c.recover(t)
@@ -332,7 +329,7 @@ func reportsDeath(p topology.Problem) bool {
 
 // detected handles a newly detected problem. The caller must hold c.mu.
 func (c *cluster) detected(t *term, p topology.Problem) {
-	c.audit(c.m.cfg.Name, "detection", p.Member, "%s on %s: %s", p.Code, p.Member, p.Evidence)
+	c.record(Event{Member: p.Member, Actor: c.m.cfg.Name, Kind: "detection", Text: fmt.Sprintf("%s on %s: %s", p.Code, p.Member, p.Evidence), Analysis: p.Orchestrator})
 	now := time.Now()
 	input := c.input(now)
 	if len(c.hooks.Detection) == 0 || input.Traits[p.Member].Downtime || c.rec.inDowntime("", now) {

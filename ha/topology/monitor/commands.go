@@ -85,6 +85,8 @@ func (m *Monitor) execute(ctx context.Context, t *term, cmd command) (r result, 
 			r.Clusters = append(r.Clusters, c.Summary)
 		}
 		return r, nil
+	case "global-recovery":
+		return r, m.setSwitch(t, cmd)
 	case "discover":
 		r.Text, err = m.discover(ctx, t, cmd)
 		return r, err

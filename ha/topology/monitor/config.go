@@ -50,6 +50,8 @@ type Settings struct {
 	Seeds []string `json:"seeds,omitempty"`
 	// Members assigns zones, promotion rules and tags. Later entries override earlier ones.
 	Members []MemberSettings `json:"members,omitempty"`
+	// Aliases gives aliases to clusters by pattern. The first match applies.
+	Aliases []AliasRule `json:"aliases,omitempty"`
 	// Poll configures the probes.
 	Poll Poll `json:"poll,omitzero"`
 	// Recovery configures the operations.
@@ -92,6 +94,8 @@ type MemberSettings struct {
 	// Zone is the members' data center or availability zone. Use $1 to insert a capture group from
 	// the match expression.
 	Zone string `json:"zone,omitempty"`
+	// Region is the members' region. It may contain $1, as zone may.
+	Region string `json:"region,omitempty"`
 	// Promotion is prefer, neutral, avoid or never. Default neutral.
 	Promotion recovery.Promotion `json:"promotion,omitempty"`
 	// Tags are name-value pairs for display and search.
@@ -124,6 +128,9 @@ type Recovery struct {
 	// Clusters enables automatic recovery for each cluster whose whole name or alias matches one of
 	// these regular expressions.
 	Clusters []string `json:"clusters,omitempty"`
+	// IntermediateClusters, if set, replaces clusters for one kind of recovery: moving the replicas
+	// of a dead intermediate replica.
+	IntermediateClusters []string `json:"intermediateClusters,omitempty"`
 	// Interval is the time between two polls of a cluster with automatic recovery. Default 300ms.
 	Interval time.Duration `json:"interval,omitempty"`
 	// Delay is how long a primary must be down before an automatic failover. Default 0.
@@ -135,6 +142,14 @@ type Recovery struct {
 	StepTimeout time.Duration `json:"stepTimeout,omitempty"`
 	// SameZone limits failovers to the zone of the old primary. Default false.
 	SameZone bool `json:"sameZone,omitempty"`
+	// SameRegion limits failovers to the region of the old primary. Default false.
+	SameRegion bool `json:"sameRegion,omitempty"`
+	// CoPrimaryOnly limits the failover of a MySQL or MariaDB co-primary to the other co-primary.
+	// Default false.
+	CoPrimaryOnly bool `json:"coPrimaryOnly,omitempty"`
+	// ManualWrites leaves a MySQL or MariaDB primary read-only after a failover, for a hook or an
+	// operator to allow writes. Default false.
+	ManualWrites bool `json:"manualWrites,omitempty"`
 	// AllowUnfenced allows a failover from an asynchronous primary that cannot be fenced. Two
 	// primaries may then accept writes. Default false.
 	AllowUnfenced bool `json:"allowUnfenced,omitempty"`
@@ -223,10 +238,13 @@ func (s *Settings) Validate() error {
 		k.add((m.Address == "") == (m.Match == ""), key, "want either address or match")
 		k.add(!m.Promotion.Valid(), key+".promotion", "%q: want prefer, neutral, avoid or never", m.Promotion)
 	}
-	for i, pattern := range s.Recovery.Clusters {
-		_, err := regexp.Compile(pattern)
-		k.add(err != nil, fmt.Sprintf("recovery.clusters[%d]", i), "%v; .* selects all clusters", err)
+	for key, patterns := range map[string][]string{"clusters": s.Recovery.Clusters, "intermediateClusters": s.Recovery.IntermediateClusters} {
+		for i, pattern := range patterns {
+			_, err := regexp.Compile(pattern)
+			k.add(err != nil, fmt.Sprintf("recovery.%s[%d]", key, i), "%v; .* selects all clusters", err)
+		}
 	}
+	k.aliases(s.Aliases)
 	for i, port := range s.Poll.Ports {
 		k.add(port < 1 || port > 65535, fmt.Sprintf("poll.ports[%d]", i), "%d: want 1 to 65535", port)
 	}
@@ -282,7 +300,7 @@ type selector struct {
 // apply copies the selector's settings into traits if the selector matches member m.
 func (s *selector) apply(m *topology.Member, traits *recovery.Traits) {
 	for _, address := range append([]string{m.Address}, m.Aliases...) {
-		zone := s.Zone
+		zone, region := s.Zone, s.Region
 		if s.pattern == nil {
 			host, _, _ := net.SplitHostPort(address) // members have valid addresses
 			if !strings.EqualFold(s.Address, address) && !strings.EqualFold(s.Address, host) {
@@ -290,10 +308,11 @@ func (s *selector) apply(m *topology.Member, traits *recovery.Traits) {
 			}
 		} else if groups := s.pattern.FindStringSubmatchIndex(address); groups != nil {
 			zone = string(s.pattern.ExpandString(nil, zone, address, groups))
+			region = string(s.pattern.ExpandString(nil, region, address, groups))
 		} else {
 			continue
 		}
-		*traits = overlay(*traits, recovery.Traits{Zone: zone, Promotion: s.Promotion, Tags: s.Tags, StandbyName: s.StandbyName, Downtime: s.Ignore})
+		*traits = overlay(*traits, recovery.Traits{Zone: zone, Region: region, Promotion: s.Promotion, Tags: s.Tags, StandbyName: s.StandbyName, Downtime: s.Ignore})
 		return
 	}
 }
@@ -301,7 +320,7 @@ func (s *selector) apply(m *topology.Member, traits *recovery.Traits) {
 // overlay returns a copy of base, overridden by the fields that are set in top.
 func overlay(base, top recovery.Traits) recovery.Traits {
 	out := recovery.Traits{
-		Zone: cmp.Or(top.Zone, base.Zone), Promotion: cmp.Or(top.Promotion, base.Promotion),
+		Zone: cmp.Or(top.Zone, base.Zone), Region: cmp.Or(top.Region, base.Region), Promotion: cmp.Or(top.Promotion, base.Promotion),
 		StandbyName: cmp.Or(top.StandbyName, base.StandbyName), Downtime: base.Downtime || top.Downtime,
 	}
 	for _, tags := range []map[string]string{base.Tags, top.Tags} {

@@ -94,6 +94,11 @@ func (m *Monitor) campaign(ctx context.Context) *term {
 			m.follow(following)
 		}
 	})
+	follower.Go(func() {
+		for ok := true; ok; ok = sleep(following, time.Second) {
+			m.followSwitch(following)
+		}
+	})
 	for ok := true; ok; ok = sleep(ctx, m.cfg.Lease/15) {
 		t, leader, err := m.tryLease(ctx)
 		if ctx.Err() == nil {
@@ -225,7 +230,7 @@ func (m *Monitor) load(t *term) error {
 	for _, e := range s.Entries {
 		m.adopt(e)
 	}
-	return nil
+	return m.restoreSwitch(t)
 }
 
 // renew renews the lease periodically. If renewal fails, it ends the term before the lease can

@@ -20,11 +20,15 @@ import (
 
 // Monitor is one instance of the service. It is safe for concurrent use.
 type Monitor struct {
-	cfg       Config
-	log       *zap.Logger
-	collector *topology.Collector
-	selectors []selector
-	recovered []*regexp.Regexp // Recovery.Clusters
+	cfg           Config
+	log           *zap.Logger
+	collector     *topology.Collector
+	selectors     []selector
+	recovered     []*regexp.Regexp // Recovery.Clusters
+	intermediates []*regexp.Regexp // Recovery.IntermediateClusters
+	aliases       []*regexp.Regexp // the patterns of Settings.Aliases
+
+	switching sync.Mutex // serializes writes of global to the store
 
 	pollers sync.WaitGroup
 
@@ -33,6 +37,7 @@ type Monitor struct {
 	clusters map[string]*cluster
 	owners   map[string]*cluster // by member address
 	term     *term               // nil unless this instance is active
+	global   globalSwitch
 	status   Status
 	changed  chan struct{}
 }
@@ -59,17 +64,33 @@ func New(cfg Config) (*Monitor, error) {
 		}
 		m.selectors = append(m.selectors, s)
 	}
-	for _, text := range cfg.Recovery.Clusters {
-		pattern, err := regexp.Compile("^(?:" + text + ")$")
-		if err != nil {
-			return nil, &SettingError{"recovery.clusters", err.Error()}
-		}
-		m.recovered = append(m.recovered, pattern)
+	var err error
+	if m.recovered, err = wholeNames("recovery.clusters", cfg.Recovery.Clusters); err != nil {
+		return nil, err
+	}
+	if m.intermediates, err = wholeNames("recovery.intermediateClusters", cfg.Recovery.IntermediateClusters); err != nil {
+		return nil, err
+	}
+	for _, rule := range cfg.Aliases {
+		pattern, _ := regexp.Compile(rule.Match) // validated
+		m.aliases = append(m.aliases, pattern)
 	}
 	for _, settings := range cfg.Clusters {
 		m.clusters[settings.Name] = m.newCluster(settings)
 	}
 	return m, nil
+}
+
+// wholeNames compiles patterns that must match a whole name.
+func wholeNames(key string, texts []string) (patterns []*regexp.Regexp, err error) {
+	for _, text := range texts {
+		pattern, err := regexp.Compile("^(?:" + text + ")$")
+		if err != nil {
+			return nil, &SettingError{key, err.Error()}
+		}
+		patterns = append(patterns, pattern)
+	}
+	return patterns, nil
 }
 
 func (m *Monitor) newCollector(drivers []topology.Driver) *topology.Collector {

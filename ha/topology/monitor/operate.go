@@ -81,7 +81,11 @@ func (c *cluster) allows(input *recovery.Cluster, need recovery.Need, now time.T
 	switch operation := need.Request.Operation; {
 	case need.Always:
 		return true
-	case !input.Policy.Automatic || c.rec.inDowntime("", now):
+	case c.rec.inDowntime("", now) || c.m.globallyDisabled() != "":
+		return false
+	case need.Cause == topology.DeadIntermediate:
+		return c.recoversIntermediates()
+	case !input.Policy.Automatic:
 		return false
 	case operation == recovery.Failover || operation == recovery.Verify:
 		return now.Sub(input.Snapshot.Member(input.State.Primary).FailedSince) >= settings.Delay
@@ -184,6 +188,11 @@ func (c *cluster) launch(t *term, j *recovery.Job) bool {
 		Operator: operator, Probe: c.collector.Probe, Hooks: c.hooks, ReconnectTimeout: settings.ReconnectTimeout, StepTimeout: settings.StepTimeout,
 		Save:     func(j *recovery.Job) error { return c.saveJob(t, j) },
 		Delegate: func(ctx context.Context, r recovery.Request) error { return c.delegate(ctx, j.Actor, r) },
+		Report: func(r recovery.Record) {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			c.running = &r
+		},
 		Latest: func() topology.Snapshot {
 			c.mu.Lock()
 			defer c.mu.Unlock()

@@ -11,8 +11,11 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/gausskit/gausskit/ha/topology"
+	"github.com/gausskit/gausskit/ha/topology/monitor"
 	"github.com/gausskit/gausskit/ha/topology/postgres"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/monitortest"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
 	"github.com/gausskit/gausskit/internal/testinfra/recoverytest"
 )
@@ -80,6 +83,30 @@ func TestRecoversPostgreSQL(t *testing.T) {
 	_, lab := postgresCluster(t)
 	lab.Tune = recoverytest.Overloaded
 	recoverytest.Accept(t, lab)
+}
+
+// A supervisor restarts the old primary while no monitor is running, so only a stored fence can keep
+// it from acknowledging writes.
+func TestAsynchronousPostgreSQLPrimaryRestartsFenced(t *testing.T) {
+	longtest.Skip(t, "starts two servers")
+	c := pgtest.New(t)
+	p, s1 := c.Primary, c.Standby("s1", c.Primary)
+	p.SQL("CREATE TABLE t (n int)")
+	t.Run("failover", func(t *testing.T) {
+		driver := postgres.New(postgres.Config{Credentials: c.Credentials(), Hosts: c.Hosts()})
+		t.Cleanup(func() { _ = driver.Close() }) // only closes connections
+		settings := monitor.Settings{Clusters: []monitor.ClusterSettings{{Name: "db", Seeds: []string{p.Address, s1.Address}, Recover: true}}}
+		m := monitortest.Start(t, monitor.Config{Settings: settings, Drivers: []topology.Driver{driver}})
+		monitortest.AwaitCluster(t, m, "db", "a prediction with a lasting fence", func(v monitor.Cluster) bool {
+			return v.Up == 2 && v.Failover != nil && v.Failover.Refusal == "" && !v.Failover.Unfenced
+		})
+		p.Kill()
+		monitortest.AwaitCluster(t, m, "db", "the failover", func(v monitor.Cluster) bool { return v.Primary == s1.Address && v.Running == nil })
+	})
+	p.Start()
+	if _, err := p.Try(t.Context(), "INSERT INTO t VALUES (1)"); err == nil {
+		t.Error("the former primary acknowledged a write after its restart")
+	}
 }
 
 func TestRandomFaults(t *testing.T) {

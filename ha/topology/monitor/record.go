@@ -94,8 +94,13 @@ func clusterKey(prefix, name string) string { return prefix + name + "/" }
 
 // audit queues an entry of the audit log for the next save. The caller holds c.mu.
 func (c *cluster) audit(actor, kind, member, format string, args ...any) Event {
-	e := Event{At: time.Now(), Cluster: c.name, Member: member, Actor: actor, Kind: kind, Text: fmt.Sprintf(format, args...)}
-	c.log.Info(e.Text, zap.String("event", kind), zap.String("actor", actor))
+	return c.record(Event{Member: member, Actor: actor, Kind: kind, Text: fmt.Sprintf(format, args...)})
+}
+
+// record is like audit, for an event that lacks only its time and cluster.
+func (c *cluster) record(e Event) Event {
+	e.At, e.Cluster = time.Now(), c.name
+	c.log.Info(e.Text, zap.String("event", e.Kind), zap.String("actor", e.Actor))
 	c.queue(keyAudit, c.rec.Events%maxAudit, e)
 	c.rec.Events++
 	return e
@@ -245,6 +250,6 @@ func sameAddresses(a, b topology.Snapshot) bool {
 func sameTree(a, b topology.Snapshot) bool {
 	return slices.EqualFunc(a.Members, b.Members, func(x, y topology.Member) bool {
 		samePlace := x.Address == y.Address && x.Parent == y.Parent && x.Role == y.Role
-		return samePlace && x.Sync.Required == y.Sync.Required && x.Sync.Setting == y.Sync.Setting
+		return samePlace && x.Labels == y.Labels && x.Sync.Required == y.Sync.Required && x.Sync.Setting == y.Sync.Setting
 	})
 }

@@ -82,6 +82,8 @@ type Event struct {
 	// end-downtime and acknowledge.
 	Kind string `json:"kind"`
 	Text string `json:"text"`
+	// Analysis is Orchestrator's name for the failure, if the event reports a dead server.
+	Analysis string `json:"analysis,omitempty"`
 }
 
 // Instance identifies a monitor.
@@ -173,16 +175,19 @@ func (m *Monitor) find(name string) (*cluster, error) {
 	if found != nil {
 		return found, nil
 	}
+	aliased := 0
 	for _, c := range m.all() {
 		c.mu.Lock()
 		if name != "" && c.alias() == name {
-			found = c
+			found, aliased = c, aliased+1
 		} else if found == nil && c.duplicate == "" && c.rec.Snapshot.Member(name) != nil {
 			found = c
 		}
 		c.mu.Unlock()
 	}
-	if found == nil {
+	if aliased > 1 { // queries and patterns can give several clusters the same alias
+		return nil, fmt.Errorf("%w: %d clusters have the alias %.100q; use a cluster's name or a member's address", ErrInvalid, aliased, name)
+	} else if found == nil {
 		return nil, fmt.Errorf("cluster %.100q: %w", name, ErrNotFound)
 	}
 	return found, nil
@@ -205,6 +210,9 @@ func (c *cluster) view(detailed bool) Cluster {
 		if rec.Snapshot.Members[i].Up() {
 			v.Up++
 		}
+	}
+	if v.Recovery {
+		v.Blocked = cmp.Or(c.m.globallyDisabled(), v.Blocked)
 	}
 	if len(c.problems) > 0 {
 		v.Severity, v.Worst = c.problems[0].Severity, c.problems[0].Code

@@ -104,32 +104,6 @@ func (h *Handler) legacyCandidate(r *request) (any, error) {
 	return nil, httpkit.Errorf(httpkit.CodeInvalid, "use prefer, neutral, prefer_not or must_not", "invalid promotion rule %.60q", r.PathValue("rule"))
 }
 
-// legacyTag returns a function that sets or removes a tag. A tag that is set without a value is
-// stored as "true", because an empty value would remove it.
-func (h *Handler) legacyTag(set bool) func(*request) (any, error) {
-	return func(r *request) (any, error) {
-		s, err := h.subject(r)
-		if err != nil {
-			return nil, err
-		}
-		name, value, _ := strings.Cut(strings.TrimSpace(r.URL.Query().Get("tag")), "=")
-		if name == "" {
-			return nil, httpkit.Errorf(httpkit.CodeInvalid, "send tag=NAME or tag=NAME=VALUE", "the tag has no name")
-		}
-		address := s.member.Address
-		edit := func(value string) error {
-			return r.client.Edit(r.Context(), s.Name, monitor.Edit{Member: address, Tags: map[string]string{name: value}})
-		}
-		if set {
-			return succeeded(keyOf(address), "%s tagged with %s", address, name), edit(cmp.Or(value, "true"))
-		}
-		if old, ok := s.Traits[address].Tags[name]; !ok || cmp.Or(value, old) != old {
-			return succeeded([]instanceKey{}, "%s has no such tag", address), nil
-		}
-		return succeeded([]instanceKey{keyOf(address)}, "%s removed from %s", name, address), edit("")
-	}
-}
-
 func (h *Handler) legacyAcknowledge(r *request) (any, error) {
 	s, err := h.subject(r)
 	if err != nil {
@@ -185,6 +159,11 @@ func (h *Handler) legacyRelocateReplicas(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	return r.moveReplicas(s)
+}
+
+// moveReplicas moves the replicas of s.member to s.to.
+func (r *request) moveReplicas(s subject) (any, error) {
 	all := []instance{}
 	for _, replica := range s.Snapshot.Children(s.member.Address) {
 		if replica == s.Snapshot.Member(s.to) {

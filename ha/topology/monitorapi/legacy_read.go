@@ -6,7 +6,6 @@ package monitorapi
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -58,6 +57,7 @@ type candidate struct {
 	member, named *topology.Member // named is the member that the request path specifies, or nil
 	primary       string
 	search        string
+	tags          map[string]string
 }
 
 func everyInstance(*candidate) bool     { return true }
@@ -79,7 +79,7 @@ func (h *Handler) instances(match func(*candidate) bool) func(*request) (any, er
 		for _, c := range clusters {
 			for i := range c.Snapshot.Members {
 				m := &c.Snapshot.Members[i]
-				if in := instanceOf(&c, m); match(&candidate{in, m, s.member, c.Primary, search}) {
+				if in := instanceOf(&c, m); match(&candidate{in, m, s.member, c.Primary, search, c.Traits[m.Address].Tags}) {
 					list = append(list, in)
 				}
 			}
@@ -110,18 +110,6 @@ func (h *Handler) legacyMaster(r *request) (any, error) {
 	return nil, httpkit.Errorf(httpkit.CodeFailed, "check the cluster's problems", "cluster %s has no primary", s.Name)
 }
 
-func (h *Handler) legacyTags(r *request) (any, error) {
-	s, err := h.subject(r)
-	if err != nil {
-		return nil, err
-	}
-	tags, list := s.Traits[s.member.Address].Tags, []string{}
-	for _, name := range slices.Sorted(maps.Keys(tags)) {
-		list = append(list, name+"="+tags[name])
-	}
-	return list, nil
-}
-
 func (h *Handler) legacyAnalysis(r *request) (any, error) {
 	s, clusters, err := h.scope(r)
 	list := []analysis{}
@@ -137,8 +125,17 @@ func (h *Handler) legacyAnalysis(r *request) (any, error) {
 	return succeeded(list, "Analysis"), err
 }
 
+// drawing is a format in which a cluster is drawn.
+type drawing int
+
+const (
+	plain drawing = iota
+	tabulated
+	withTags
+)
+
 // legacyTopology returns a function that draws a cluster as text, one member per line.
-func (h *Handler) legacyTopology(tabulated bool) func(*request) (any, error) {
+func (h *Handler) legacyTopology(format drawing) func(*request) (any, error) {
 	return func(r *request) (any, error) {
 		s, err := h.subject(r)
 		if err != nil {
@@ -151,7 +148,10 @@ func (h *Handler) legacyTopology(tabulated bool) func(*request) (any, error) {
 		}
 		for _, row := range rows {
 			line := fmt.Sprintf("%-*s [%s]", width, row[0], strings.Join(row[1:], ","))
-			if tabulated {
+			if format == withTags {
+				address := row[0][strings.LastIndex(row[0], " ")+1:]
+				line += " [" + strings.Join(tagList(s.Traits[address].Tags), ",") + "]"
+			} else if format == tabulated {
 				line = fmt.Sprintf("%-*s|%s|%s", width, row[0], strings.Join(row[1:describedColumns], "|"), strings.Join(row[describedColumns:], ","))
 			}
 			lines = append(lines, line)

@@ -78,6 +78,9 @@ func infoOf(c *monitor.Cluster) clusterInfo {
 		ClusterName: clusterName(c), ClusterAlias: cmp.Or(c.Alias, c.Name), DatabaseType: databaseType(c.Kind), CountInstances: c.Members,
 		HasAutomatedMasterRecovery: c.Recovery, HasAutomatedIntermediateMasterRecovery: c.Recovery,
 	}
+	if primary := c.Snapshot.Member(c.Primary); primary != nil {
+		info.ClusterDomain = primary.Labels.ClusterDomain
+	}
 	for i := range c.Snapshot.Members {
 		info.HeuristicLag = max(info.HeuristicLag, seconds(lagTime(&c.Snapshot.Members[i])).Int64)
 	}
@@ -103,7 +106,7 @@ type instance struct {
 	ClusterName, SuggestedClusterAlias         string
 	ClusterID                                  string `json:"ClusterId"`
 	InstanceAlias, Version, Role, DBState      string
-	DataCenter, PromotionRule                  string
+	DataCenter, Region, PromotionRule          string
 	ReadOnly, IsCoMaster, IsCandidate          bool
 	ReplicationDepth                           int
 	Uptime                                     int64
@@ -180,6 +183,7 @@ func instanceOf(c *monitor.Cluster, m *topology.Member) instance {
 		ReplicationSQLThreadState: threadAbsent, ReplicationIOThreadState: threadAbsent,
 		SecondsBehindMaster: lag, ReplicationLagSeconds: lag, SlaveLagSeconds: lag, binlogFields: binlogOf(c, m),
 	}
+	in.InstanceAlias, in.Region = m.Labels.Alias, traits.Region
 	in.Key.DBType, in.Key.Cluster = databaseType(c.Kind), c.Name
 	in.IsCoMaster = slices.ContainsFunc(s.Ancestors(m.Address), func(a *topology.Member) bool { return a.Parent == m.Address })
 	if d := cmp.Or(downtimeOf(c, m.Address), downtimeOf(c, "")); d != nil {

@@ -127,6 +127,53 @@ func TestLegacyChanges(t *testing.T) {
 	})
 }
 
+func TestLegacyTagsAndAliases(t *testing.T) {
+	withCanned(t, func(b *bed) {
+		b.legacy("GET /api/tag/shop-2/5432/use/backup", "Code", "OK")
+		b.legacy("GET /api/tag/shop-3/5432?tag=use%3Dreports", "Code", "OK")
+		b.legacy("GET /api/tag/shop-3/5432?tag=osc%3Dfalse", "Code", "OK")
+		b.legacy("GET /api/tag/billing-2/5432?tag=use", "Code", "OK")
+		for filter, want := range map[string]string{
+			"use%0A": "billing-2 shop-2 shop-3", "use=backup": "shop-2", "~use=backup": "billing-2 shop-3", "use,!osc": "billing-2 shop-2",
+			"~use": "billing-1 billing-3 shop-1", "none": "",
+		} {
+			b.legacy("GET /api/tagged/?tag="+filter, "*.Hostname", want)
+		}
+		b.legacy("GET /api/tagged?tag=use,", "Code", "ERROR")
+		b.legacy("GET /api/tag-value/shop-2/5432?tag=use%0A", "", "backup")
+		b.legacy("GET /api/tag-value/shop-1/5432/use", "Code", "ERROR")
+		b.legacy("GET /api/topology-tags/shop", "Details", "shop-1:5432   [0s,ok,16.4,rw,WAL,semi:master] []\n"+
+			"+ shop-2:5432 [0s,ok,16.4,ro,WAL,semi:replica] [use=backup]\n+ shop-3:5432 [0s,ok,16.4,ro,WAL] [osc=false,use=reports]")
+		b.legacy("GET /api/cluster-osc-replicas/shop", "*.Key.Hostname", "shop-2")
+		b.legacy("GET /api/untag-all?tag=~use", "Code", "ERROR")
+		b.legacy("GET /api/untag-all?tag=use=backup", "Details.*.Hostname", "shop-2")
+		b.legacy("GET /api/tagged?tag=use", "*.Hostname", "billing-2 shop-3")
+
+		b.legacy("GET /api/set-cluster-alias/shop-1:5432?alias=store", "Code", "OK")
+		b.legacy("GET /api/cluster-info/alias/store", "ClusterName", "shop-1:5432")
+		b.legacy("GET /api/set-cluster-alias/billing?alias=store", "Code", "ERROR")
+		b.legacy("GET /api/set-cluster-alias/store", "Code", "ERROR")
+	})
+}
+
+func TestLegacyGlobalSwitchAndDetections(t *testing.T) {
+	withCanned(t, func(b *bed) {
+		b.legacy("GET /api/check-global-recoveries", "Details", "enabled")
+		b.legacy("GET /api/disable-global-recoveries", "Details", "disabled")
+		b.legacy("GET /api/check-global-recoveries", "Details", "disabled")
+		b.legacy("GET /api/enable-global-recoveries", "Details", "enabled")
+		b.legacy("GET /api/ack-all-recoveries?comment=seen%0A", "Details", "seen")
+
+		b.legacy("GET /api/audit-failure-detection", "", "[]")
+		for _, replica := range []string{"shop-2:5432", "shop-3:5432"} {
+			b.servers.Edit(replica, func(m *topology.Member) { m.Upstream.State = topology.Connecting })
+		}
+		b.servers.Edit("shop-1:5432", func(m *topology.Member) { m.Failure = topology.Refused })
+		b.await("shop", "a dead primary", func(c monitor.Cluster) bool { return c.Worst == topology.DeadPrimary })
+		b.legacy("GET /api/audit-failure-detection/alias/shop", "*.AnalysisEntry.Analysis", "DeadMaster", "0.AnalysisEntry.AnalyzedInstanceKey.Hostname", "shop-1")
+	})
+}
+
 func TestBrowsersCannotChangeByGet(t *testing.T) {
 	withCanned(t, func(b *bed) {
 		const path = " /api/begin-downtime/shop-2/5432/a/b"

@@ -72,6 +72,12 @@ func TestOperationsOnPostgreSQL(t *testing.T) {
 	call[httpapi.Error](b, http.StatusConflict, "POST "+shop+"/operations", `{"operation": "failover"}`)
 	b.legacy("GET /api/recover/"+slashed(p), "Code", "ERROR")
 
+	b.legacy("GET /api/stop-replica/"+slashed(z), "Details.Slave_IO_Running", "false", "Details.Slave_SQL_Running", "false")
+	b.legacy("GET /api/start-replica/"+slashed(z), "Details.Slave_IO_Running", "true", "Details.Slave_SQL_Running", "true")
+	b.legacy("GET /api/set-read-only/"+slashed(z), "Details.ReadOnly", "true")
+	b.legacy("GET /api/set-read-only/"+slashed(p), "Details.ReadOnly", "true")
+	b.legacy("GET /api/set-writeable/"+slashed(p), "Details.ReadOnly", "false")
+
 	b.legacy("PUT /api/opengauss/stop/1/"+slashed(z), "Code", "OK")
 	b.legacy("PUT /api/opengauss/start/1/"+slashed(z)+"/cascade", "Code", "OK")
 	b.legacy("PUT /api/opengauss/build/1/"+slashed(z)+"/standby", "Code", "OK")
@@ -99,6 +105,15 @@ func TestLegacyOperationsOnMySQL(t *testing.T) {
 		b := watch(t, mysql.New(mysql.Config{Credentials: login(mysqltest.Operator), Replication: login(mysqltest.Replication), OptionFiles: []string{options}}), p, a, z)
 
 		b.legacy("GET /api/instance/"+slashed(a), "ServerID", "2", "Binlog_format", "ROW", "Slave_IO_Running", "true", "UsingOracleGTID", fmt.Sprint(f == mysqltest.MySQL))
+		b.legacy("GET /api/stop-replica/"+slashed(z), "Details.Slave_IO_Running", "false", "Details.Slave_SQL_Running", "false")
+		b.legacy("GET /api/stop-replica/"+slashed(a), "Code", "ERROR") // the only replica that still acknowledges commits
+		b.legacy("GET /api/start-replica/"+slashed(z), "Details.Slave_IO_Running", "true", "Details.Slave_SQL_Running", "true")
+		b.legacy("GET /api/set-read-only/"+slashed(p), "Details.ReadOnly", "true")
+		b.legacy("GET /api/set-writeable/"+slashed(a), "Code", "ERROR")
+		b.legacy("GET /api/set-writeable/"+slashed(p), "Details.ReadOnly", "false")
+		b.legacy("GET /api/move-gtid/"+slashed(z)+"/"+slashed(a), "Details.MasterKey.Port", portOf(a))
+		b.legacy("GET /api/move-up/"+slashed(a), "Code", "ERROR")
+		b.legacy("GET /api/move-up/"+slashed(z), "Details.MasterKey.Port", portOf(p))
 		b.legacy("GET /api/relocate/"+slashed(z)+"/"+slashed(a), "Details.MasterKey.Port", portOf(a))
 		b.legacy("GET /api/relocate-replicas/"+slashed(a)+"/"+slashed(p), "Details.*.Key.Port", portOf(z))
 		b.awaitTree(p, 2)

@@ -49,10 +49,13 @@ type Replication struct {
 	Synchronous bool `json:"synchronous"` // the member's acknowledgements count toward synchronous commits
 	// Lag is how much of the primary's log the member has not applied. It is nil if that is unknown.
 	Lag *topology.Distance `json:"lag,omitempty"`
-	// LagText, Received and Applied are for display.
-	LagText  string `json:"lag_text,omitempty"`
-	Received string `json:"received"`
-	Applied  string `json:"applied"`
+	// Backlog is how much the member has received and not yet applied. It is nil if there is none.
+	Backlog *topology.Distance `json:"backlog,omitempty"`
+	// LagText, BacklogText, Received and Applied are for display.
+	LagText     string `json:"lag_text,omitempty"`
+	BacklogText string `json:"backlog_text,omitempty"`
+	Received    string `json:"received"`
+	Applied     string `json:"applied"`
 }
 
 func (h *Handler) status() Status {
@@ -100,6 +103,9 @@ func (h *Handler) detail(c monitor.Cluster) Cluster {
 			if m.Applied.GTIDs != nil && lag.Transactions == 0 {
 				r.LagText = "0 transactions"
 			}
+		}
+		if backlog := m.Applied.Lacks(m.Received); backlog != (topology.Distance{}) {
+			r.Backlog, r.BacklogText = &backlog, backlog.String()
 		}
 		out.Replication[m.Address] = r
 	}

@@ -29,6 +29,10 @@ type Config struct {
 	// OptionFiles replaces the default files: /etc/my.cnf, /etc/mysql/my.cnf and ~/.my.cnf. The
 	// files are read for each new connection, and also provide the TLS options.
 	OptionFiles []string
+	// TLS configures TLS for the driver's login, unless the option files do.
+	TLS TLS
+	// Queries fill in each member's labels.
+	Queries Queries
 	// Hosts runs StartCommand and RebuildCommand on a member's host, with the member's address in
 	// GAUSSKIT_MEMBER. BinDir is not used.
 	Hosts topology.Hosts
@@ -64,6 +68,9 @@ type server struct {
 	idle  []*session
 	used  time.Time
 	facts slowFacts
+
+	labels     topology.Labels
+	labelsRead time.Time
 	// cancelProbe cancels the current probe, which may keep running after its caller returns. It is
 	// nil if no probe is running.
 	cancelProbe context.CancelFunc

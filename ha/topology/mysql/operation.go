@@ -67,10 +67,23 @@ func (d *Driver) operate(ctx context.Context, verb string, m topology.Member, f 
 
 func describe(verb string, m topology.Member, err error) error {
 	if err != nil {
-		return fmt.Errorf("cannot %s %s: %w", verb, m.Address, err)
+		return &operationError{verb, m.Address, err}
 	}
 	return nil
 }
+
+type operationError struct {
+	verb, address string
+	err           error
+}
+
+func (e *operationError) Error() string {
+	return fmt.Sprintf("cannot %s %s: %v", e.verb, e.address, e.err)
+}
+func (e *operationError) Unwrap() error { return e.err }
+
+// Operation shows a caller that the message needs no further context.
+func (e *operationError) Operation() string { return e.verb }
 
 func (d *Driver) inspect(ctx context.Context, m topology.Member, f func(*operation) error) error {
 	return d.inspectAny(ctx, m, func(o *operation) error {

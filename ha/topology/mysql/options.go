@@ -56,7 +56,9 @@ func (d *Driver) login() (login, error) {
 		l.user = current.Username
 	}
 	var err error
+	optional := d.config.TLS.addTo(o)
 	l.tls, l.tlsRequired, err = o.tls()
+	l.tlsRequired = l.tlsRequired && !optional
 	return l, err
 }
 

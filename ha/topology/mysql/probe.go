@@ -72,6 +72,7 @@ func (d *Driver) Probe(ctx context.Context, address string) (topology.Member, er
 	start := time.Now()
 	m, err := d.linger(context.WithValue(ctx, answeredKey{}, &answered), address)
 	if err == nil {
+		m.Labels = d.labels(ctx, address)
 		return m, nil
 	}
 	// Classify the server as slow only if it was still responding in the second half of the probe.

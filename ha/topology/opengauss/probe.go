@@ -322,6 +322,7 @@ func (s state) readDownstreams(m *topology.Member) {
 		return
 	}
 	m.Sync.Waiting = len(s.waiting)
+	m.Sync.Waits = s.server["local_role"] != "Normal" && !s.settings.Bool("most_available_sync")
 	switch {
 	case slices.Equal(m.Sync.Names, []string{"*"}) && len(m.Peers) == 0:
 		m.Sync = topology.Sync{} // the default synchronous_standby_names has no effect without replication channels

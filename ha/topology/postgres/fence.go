@@ -91,6 +91,7 @@ func (s session) forget(ctx context.Context, names ...string) error {
 // Fence implements [topology.Operator]. It makes the server read-only, makes commits wait for a standby
 // that does not exist, and ends all sessions. The standbys continue to stream, and the fence survives a
 // restart. Only a client that overrides both read-only mode and synchronous_commit can still commit.
+// If the command line sets the synchronous standbys, commits wait for those, until they are detached.
 func (d *Driver) Fence(ctx context.Context, m topology.Member) error {
 	err := d.on(ctx, m, func(s session) error {
 		commit, err := s.setting(ctx, savedPrefix+"synchronous_commit")
@@ -105,7 +106,11 @@ func (d *Driver) Fence(ctx context.Context, m topology.Member) error {
 				return err
 			}
 		}
-		if err := s.set(ctx, "synchronous_standby_names", pgsql.Identifier(fenceName), "synchronous_commit", "on", "default_transaction_read_only", "on"); err != nil {
+		pairs := []string{"synchronous_commit", "on", "default_transaction_read_only", "on"}
+		if !s.now.Sync.Fixed || s.now.Sync.Setting == "" { // an empty fixed value leaves no way to fence, which set reports
+			pairs = append(pairs, "synchronous_standby_names", pgsql.Identifier(fenceName))
+		}
+		if err := s.set(ctx, pairs...); err != nil {
 			return err
 		}
 		return s.disconnectClients(ctx)

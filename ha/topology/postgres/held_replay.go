@@ -5,6 +5,7 @@ package postgres
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/topology"
@@ -12,18 +13,24 @@ import (
 )
 
 // A standby starts and stops its WAL receiver only when replay needs more WAL. While replay is
-// delayed or paused, a change of primary_conninfo therefore has no effect.
+// delayed, paused or blocked, a change of primary_conninfo therefore has no effect.
 
-// replayHeld is an SQL condition that is true while replay waits for recovery_min_apply_delay, or
-// is paused.
-const replayHeld = `EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'startup' AND wait_event IN ('RecoveryApplyDelay', 'RecoveryPause'))`
+// replayBlocked is an SQL condition that is true while replay waits for a query on the standby.
+const replayBlocked = `EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'startup'
+	AND (wait_event_type IN ('Lock', 'BufferPin') OR wait_event LIKE 'RecoveryConflict%'))`
+
+// replayHeld is an SQL condition that is true while replay is blocked, is paused, or waits for
+// recovery_min_apply_delay.
+const replayHeld = `(` + replayBlocked + ` OR EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'startup'
+	AND wait_event IN ('RecoveryApplyDelay', 'RecoveryPause')))`
+
+// unblockReplay is an SQL expression that ends the sessions with an open transaction, if one of them
+// blocks replay. A promotion would otherwise wait for max_standby_streaming_delay, which may be
+// unlimited.
+const unblockReplay = `(SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE ` + replayBlocked + `
+	AND backend_type = 'client backend' AND xact_start IS NOT NULL AND application_name <> '` + pgsql.ApplicationName + `')`
 
 const receiverTimeout = "wal_receiver_timeout"
-
-// holdsReplay reports whether a standby is configured to delay replay, or has paused it.
-func holdsReplay(m topology.Member) bool {
-	return m.Upstream != nil && (m.Upstream.Delay > 0 || !m.Upstream.Applying)
-}
 
 // stopReceiver ends the WAL receiver of a standby with held replay, after primary_conninfo has been
 // changed. No SQL function signals the receiver, so the function lowers its timeout until it exits.
@@ -87,8 +94,13 @@ func (d *Driver) relink(ctx context.Context, s session, m topology.Member, conni
 	if err == nil {
 		err = s.set(ctx, "primary_conninfo", conninfo)
 	}
-	_, detached, _ := parsePrimaryConninfo(conninfo) // the caller has formatted the value
-	if err == nil && holdsReplay(s.now) && (detached || before != conninfo) {
+	if err != nil {
+		return err
+	}
+	// After an interrupted Detach, the setting is unchanged although the receiver is still running.
+	leaves := before != conninfo || strings.HasSuffix(conninfo, detachSuffix)
+	row, err := s.Row(ctx, "SELECT "+replayBlocked+" AS blocked")
+	if held := row.Bool("blocked") || pgsql.HoldsReplay(&s.now); err == nil && held && leaves {
 		err = d.stopReceiver(ctx, s, m)
 	}
 	if err != nil {

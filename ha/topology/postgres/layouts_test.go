@@ -96,6 +96,33 @@ func TestRebuildWithTablespaceAndLinks(t *testing.T) {
 	l.wantSQL(s1, "SELECT count(*) FROM spaced", "1000")
 }
 
+// The first attempt fails while it moves the directories, after the copy is complete.
+func TestRebuildFinishesAnInterruptedSwap(t *testing.T) {
+	l := newLab(t)
+	p := l.Primary
+	p.Tablespace()
+	p.SQL("CREATE TABLE spaced TABLESPACE space AS SELECT 1")
+	s1 := l.StandbyWith("s1", p, []string{"--waldir", p.DataDir + "-s1-wal"})
+	l.discover(p)
+	l.expect()
+	broken := p.DataDir + "-bin"
+	l.Mkdir(broken)
+	l.must(os.Symlink("/bin/false", broken+"/rmdir"))
+	hosts := l.Hosts()
+	hosts.Env = []string{"PATH=" + broken + ":/usr/bin:/bin"}
+	driver := postgres.New(postgres.Config{Credentials: l.Credentials(), Hosts: hosts})
+	defer driver.Close()
+	if driver.Rebuild(l.ctx(), l.member(s1), l.member(p)) == nil {
+		t.Fatal("the rebuild succeeded without a working rmdir")
+	}
+	l.must(l.driver.Rebuild(l.ctx(), l.member(s1), l.member(p)))
+	l.wantSQL(s1, "SELECT current_setting('cluster_name') || count(*) FROM spaced", "s11")
+	l.wantLink(s1.DataDir+"/pg_wal", p.DataDir+"-s1-wal")
+	if old := l.glob(s1.DataDir + ".gausskit-old-*/pg_tblspc/*/PG_*"); len(old) != 1 {
+		t.Errorf("the old tablespaces are %q, want one", old)
+	}
+}
+
 // Both servers run on one host, so the upstream's new tablespace has no place of its own.
 func TestTablespaceOfAnotherServerIsNotTouched(t *testing.T) {
 	l := newLab(t)

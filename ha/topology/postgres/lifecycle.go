@@ -89,7 +89,7 @@ func (d *Driver) prepare(ctx context.Context, m, parent topology.Member) (src so
 			return err
 		}
 		quote := strings.NewReplacer(`\`, `\\`, `'`, `''`, "\n", `\n`).Replace
-		src.settings = fmt.Sprintf("\nprimary_conninfo = '%s'\nprimary_slot_name = '%s'\n", quote(conninfo.String()), quote(slot))
+		src.settings = fmt.Sprintf("\nprimary_conninfo = '%s'\nprimary_slot_name = '%s'\nrecovery_target_timeline = 'latest'\n", quote(conninfo.String()), quote(slot))
 		// pg_rewind reads the parent's timeline from its control file, which a checkpoint updates.
 		if err := errors.Join(p.createSlot(ctx, slot), p.Exec(ctx, "CHECKPOINT")); err != nil {
 			return err
@@ -173,7 +173,7 @@ func (d *Driver) settle(ctx context.Context, m, parent topology.Member, src sour
 	})
 }
 
-var errDiverged = fmt.Errorf("%w: its WAL is not in the timeline history of the upstream", topology.ErrNeedsRebuild)
+var errDiverged = fmt.Errorf("%w: its WAL is not in the timeline history of the upstream", topology.ErrNeedsRebuild) // read-only
 
 // awaitCatchUp waits until a restarted standby streams from parent. A rejoin has no timeout,
 // because replay can take hours, so the wait fails when replay stops advancing.

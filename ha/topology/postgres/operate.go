@@ -246,11 +246,22 @@ func slotOf(m topology.Member) string {
 	return m.Upstream.Slot
 }
 
+func (s session) inheritSync(ctx context.Context, m topology.Member, p topology.Promotion) error {
+	switch own := s.now.Sync; {
+	case !own.Fixed:
+		return s.set(ctx, "synchronous_standby_names", pgsql.PromotedSync(m, p))
+	case own.Required < p.Sync.Required:
+		return fmt.Errorf("its command line sets synchronous_standby_names to %q, which requires fewer standbys than on the old primary", own.Setting)
+	}
+	return nil
+}
+
 // Promote implements [topology.Operator]. The new primary accepts writes at once, unless it was made
 // read-only before. The synchronous replication settings in p.Sync apply from its first commit.
+// Queries that block replay are ended.
 func (d *Driver) Promote(ctx context.Context, m topology.Member, p topology.Promotion) error {
 	err := d.on(ctx, m, func(s session) error {
-		if err := s.set(ctx, "synchronous_standby_names", pgsql.PromotedSync(m, p)); err != nil {
+		if err := s.inheritSync(ctx, m, p); err != nil {
 			return err
 		}
 		// The slots must exist before the first checkpoint removes WAL that the replicas need.
@@ -265,7 +276,7 @@ func (d *Driver) Promote(ctx context.Context, m topology.Member, p topology.Prom
 		if err := s.Exec(ctx, "SELECT pg_wal_replay_resume()", "SELECT pg_promote(false)"); err != nil {
 			return err
 		}
-		return s.Await(ctx, "the promotion", "SELECT NOT pg_is_in_recovery() AS ok, "+wakeReplay)
+		return s.Await(ctx, "the promotion", "SELECT NOT pg_is_in_recovery() AS ok, "+wakeReplay+", "+unblockReplay)
 	})
 	return pgsql.Failed(err, "promote", m)
 }
@@ -292,12 +303,10 @@ func (d *Driver) Follow(ctx context.Context, m, parent topology.Member) error {
 		}
 		var source topology.Member
 		err = d.on(ctx, parent, func(p session) error {
-			if source = p.now; source.ID == s.now.ID {
-				return errors.New("a server cannot be its own upstream")
-			}
-			// An incomplete last record that the new primary discarded does not count as divergence.
-			if s.now.Applied.Compare(source.Received) == topology.Diverged {
-				return fmt.Errorf("%w: the server is at %s, which is not in the timeline history of %s", topology.ErrNeedsRebuild, s.now.Applied, parent.Address)
+			source = p.now
+			source.Address = parent.Address
+			if err := s.canFollow(ctx, source); err != nil {
+				return err
 			}
 			if len(conninfo) == 0 {
 				if conninfo, err = d.replicationLogin(ctx, p, m, parent); err != nil {
@@ -321,6 +330,24 @@ func (d *Driver) Follow(ctx context.Context, m, parent topology.Member) error {
 		return nil
 	})
 	return pgsql.Failed(err, "repoint", m)
+}
+
+// canFollow returns an error if the standby could never stream from source.
+func (s session) canFollow(ctx context.Context, source topology.Member) error {
+	row, err := s.Row(ctx, "SELECT current_setting('restore_command') = '' AND "+replayIdle+" AS exhausted")
+	switch now := s.now; {
+	case err != nil:
+		return err
+	case source.ID == now.ID:
+		return errors.New("a server cannot be its own upstream")
+	case now.Applied.Compare(source.Received) == topology.Diverged: // an incomplete last record that the new primary discarded does not count
+		return fmt.Errorf("%w: the server is at %s, which is not in the timeline history of %s", topology.ErrNeedsRebuild, now.Applied, source.Address)
+	case now.Upstream.FixedTimeline && now.Received.Timeline < source.Received.Timeline:
+		return errors.New("its recovery_target_timeline is not latest; a rejoin corrects that")
+	case row.Bool("exhausted") && !now.Receiving() && now.Received.LSN < source.Purged.LSN:
+		return fmt.Errorf("%w: it needs the WAL from %s, which %s has removed", topology.ErrNeedsRebuild, now.Received.LSN, source.Address)
+	}
+	return nil
 }
 
 // streamsQuery returns a query whose column "ok" is true when a standby streams the given timeline

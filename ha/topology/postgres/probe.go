@@ -22,7 +22,7 @@ const (
 	comparedSettings = `max_connections max_worker_processes max_wal_senders max_replication_slots max_prepared_transactions
 		max_locks_per_transaction wal_level wal_log_hints synchronous_commit archive_mode shared_preload_libraries`
 	otherSettings = `port cluster_name data_directory default_transaction_read_only synchronous_standby_names primary_conninfo
-		primary_slot_name recovery_min_apply_delay wal_receiver_timeout wal_segment_size`
+		primary_slot_name recovery_min_apply_delay wal_receiver_timeout wal_segment_size recovery_target_timeline`
 
 	serverQuery = `SELECT system_identifier, extract(epoch FROM pg_postmaster_start_time()) AS started, standby,
 	CASE WHEN standby THEN pg_last_wal_receive_lsn() ELSE pg_current_wal_lsn() END AS received,
@@ -31,6 +31,7 @@ const (
 	CASE WHEN NOT standby THEN pg_walfile_name(pg_current_wal_lsn()) END AS wal_file,
 	greatest(c.timeline_id, r.min_recovery_end_timeline) AS timeline,
 	(SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep') AS waiting,
+	` + replayBlocked + ` AND coalesce(clock_timestamp() - pg_last_xact_replay_timestamp() > '1s', true) AS blocked,
 	pg_has_role('pg_read_all_stats', 'USAGE') AND pg_has_role('pg_read_all_settings', 'USAGE') AS may_monitor,
 	has_function_privilege('pg_ls_waldir()', 'EXECUTE') AS may_list,
 	has_function_privilege('pg_read_file(text, bigint, bigint, boolean)', 'EXECUTE') AS may_read, current_user AS login
@@ -77,7 +78,7 @@ func probe(ctx context.Context, conn *pgsql.Conn) (topology.Member, error) {
 	if major(version) < 12 {
 		return topology.Member{}, &topology.ProbeError{Failure: topology.Unavailable, Err: fmt.Errorf("server version %s is not supported; PostgreSQL 12 or later is required", version)}
 	}
-	results, err := conn.Query(ctx, serverQuery, "SELECT name, setting, sourcefile FROM pg_settings WHERE name IN "+pgsql.List(comparedSettings+" "+otherSettings),
+	results, err := conn.Query(ctx, serverQuery, "SELECT name, setting, source, sourcefile FROM pg_settings WHERE name IN "+pgsql.List(comparedSettings+" "+otherSettings),
 		receiverQuery, archiverQuery, sendersQuery, slotsQuery, pgsql.OverridesQuery, pgsql.ManagersQuery)
 	if err != nil {
 		return topology.Member{}, err
@@ -168,6 +169,9 @@ func (s state) member(history []topology.Fork) topology.Member {
 		Sync:     pgsql.SyncOf(s.settings, s.overrides),
 		Settings: s.settings.Pick(comparedSettings),
 	}
+	m.Sync.Fixed = slices.ContainsFunc(s.files, func(setting pgsql.Row) bool {
+		return setting["name"] == "synchronous_standby_names" && setting["source"] == "command line"
+	})
 	if oldest := s.segments["oldest"]; oldest != "" {
 		m.Purged.LSN = wal.LSN(hexField(oldest, 0, 8)<<32 + hexField(oldest, 8, 16)*uint64(s.settings.Int("wal_segment_size")))
 		m.Purged.Timeline, m.Purged.History = m.Received.Timeline, history
@@ -178,9 +182,13 @@ func (s state) member(history []topology.Fork) topology.Member {
 	if s.server.Bool("standby") {
 		m.Role, m.Applied = topology.Replica, at(s.server.LSN("replayed"))
 		s.readUpstream(&m, conninfo, detached)
+		if s.server.Bool("blocked") {
+			m.Hindrance = "a query on it blocks its replay"
+		}
 	} else {
 		m.Applied, m.Writable = m.Received, !s.settings.Bool("default_transaction_read_only")
 		m.Sync.Waiting = s.server.Int("waiting")
+		m.Sync.Waits = m.Sync.Required > 0
 		if slices.Contains(m.Sync.Names, fenceName) {
 			m.State = "fenced"
 		}
@@ -230,6 +238,9 @@ func (s state) readUpstream(m *topology.Member, conninfo pgsql.Conninfo, detache
 		Heartbeat: time.Duration(s.settings.Int("wal_receiver_timeout")) * time.Millisecond / 2,
 	}
 	m.Upstream = u
+	if target, ok := s.settings["recovery_target_timeline"]; ok {
+		u.FixedTimeline = target != "latest"
+	}
 	if !u.Applying {
 		u.ApplyError = "replay is paused"
 	}

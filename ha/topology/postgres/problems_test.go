@@ -86,7 +86,7 @@ func TestReplicationProblems(t *testing.T) {
 	l.must(err)
 	p.SQL("TRUNCATE t", "INSERT INTO t SELECT generate_series(1, 50000)")
 	l.limits = topology.Thresholds{Lag: time.Millisecond}
-	l.expect("replica-lagging c1")
+	l.expect("replica-lagging c1", "replica-hindered c1")
 	l.must(reader.Close(l.ctx()))
 	l.limits = topology.Thresholds{}
 

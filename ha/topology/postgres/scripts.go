@@ -14,8 +14,8 @@ import (
 // only if pg_ctl status exits with 3 (not running) or 4 (no data directory). The start function
 // reuses the options of the last start, such as the location of the configuration file. It does not
 // reuse a relative data directory path, or the options with which rewindScript recovers a standby.
-// A fast shutdown can be blocked by the standbys or by a
-// frozen server, so the stop function falls back to an immediate shutdown.
+// A fast shutdown can be blocked by the standbys or by a frozen server, so the stop function falls
+// back to an immediate shutdown.
 const serverFunctions = `
 running() {
 	status=0; pg_ctl status -D "$data" >/dev/null || status=$?

@@ -32,7 +32,9 @@ func (x *execution) act(ctx context.Context, s Step) error {
 			return errors.ErrUnsupported
 		}
 		return x.Delegate(ctx, x.job.Plan.Request)
-	case ActFenceHost, ActStart, ActStop, ActRejoin, ActRebuild:
+	case ActFenceHost:
+		return x.then(x.fenceHost(ctx, m), func(j *Job) { j.Cursor.Found.Fenced = true })
+	case ActStart, ActStop, ActRejoin, ActRebuild:
 		return x.actOnHost(ctx, s, m, parent)
 	}
 	limited, stop := x.whileProgressing(ctx, s, m)
@@ -118,6 +120,8 @@ func (x *execution) actBySQL(ctx context.Context, s Step, m, parent topology.Mem
 		if salvager, ok := x.Operator.(topology.Salvager); ok {
 			return salvager.DiscardReceived(ctx, m)
 		}
+	case ActSuspend, ActResume:
+		return x.suspendOrResume(ctx, s, m, parent)
 	case ActSwitchover:
 		if switcher, ok := x.Operator.(topology.Switcher); ok {
 			return x.then(switcher.Switchover(ctx, parent, m), func(j *Job) { j.State.replace(m.Address, Former{NoLoss: true}) })
@@ -127,20 +131,12 @@ func (x *execution) actBySQL(ctx context.Context, s Step, m, parent topology.Mem
 }
 
 func (x *execution) actOnHost(ctx context.Context, s Step, m, parent topology.Member) error {
-	fenced := func(j *Job) { j.Cursor.Found.Fenced = true }
-	if s.Action == ActFenceHost && len(x.Hooks.Fence) > 0 {
-		return x.then(x.Hooks.Run(ctx, FenceHost, x.job), fenced)
-	}
 	host, ok := x.Operator.(topology.Lifecycle)
 	if !ok {
 		return errors.ErrUnsupported
 	}
 	settled := func(j *Job) { j.State.settle(m.Address) }
 	switch s.Action {
-	case ActFenceHost:
-		ctx, cancel := context.WithTimeout(ctx, x.StepTimeout)
-		defer cancel()
-		return x.then(host.Stop(ctx, m), fenced)
 	case ActStart:
 		return host.Start(ctx, m)
 	case ActStop:
@@ -319,7 +315,10 @@ func (x *execution) promote(ctx context.Context, s Step, m topology.Member) erro
 		}
 		fenced := j.Cursor.Found.Fenced && isPrimary(j.Before.Snapshot.Member(old.Address))
 		j.State.replace(m.Address, Former{NoLoss: j.Plan.NoLoss, Fenced: fenced})
-		j.State.ReadOnly = true
+		j.State.ReadOnly = !j.Before.leavesReadOnly(j.Plan.Request, &m)
+		if now.Up() && now.Binlog != nil && now.Binlog.File != "" {
+			j.Cursor.Found.Coordinates = fmt.Sprint(now.Binlog.File, ":", now.Binlog.Offset)
+		}
 	})
 	return nil
 }

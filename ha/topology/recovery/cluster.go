@@ -44,6 +44,7 @@ func (p Promotion) rank() int { return map[Promotion]int{Prefer: -1, Avoid: 1, N
 // Traits holds the settings that operators have assigned to a member.
 type Traits struct {
 	Zone      string            `json:"zone,omitempty"`
+	Region    string            `json:"region,omitempty"`
 	Promotion Promotion         `json:"promotion,omitempty"`
 	Tags      map[string]string `json:"tags,omitempty"`
 	// StandbyName is the member's name in synchronous_standby_names. It is needed if the server does
@@ -55,11 +56,14 @@ type Traits struct {
 
 // Policy holds a cluster's recovery settings.
 type Policy struct {
-	Automatic     bool     `json:"automatic,omitempty"`      // automatic recovery is on
-	SameZone      bool     `json:"same_zone,omitempty"`      // fail over only within the primary's zone
-	AllowUnfenced bool     `json:"allow_unfenced,omitempty"` // fail over even if an asynchronous primary cannot be fenced
-	Rebuild       bool     `json:"rebuild,omitempty"`        // a rejoin may fall back to a full copy if no acknowledged commit is lost
-	Hooks         []Moment `json:"hooks,omitempty"`          // the events for which hooks are configured
+	Automatic     bool     `json:"automatic,omitempty"`       // automatic recovery is on
+	SameZone      bool     `json:"same_zone,omitempty"`       // fail over only within the primary's zone
+	AllowUnfenced bool     `json:"allow_unfenced,omitempty"`  // fail over even if an asynchronous primary cannot be fenced
+	Rebuild       bool     `json:"rebuild,omitempty"`         // a rejoin may fall back to a full copy if no acknowledged commit is lost
+	Hooks         []Moment `json:"hooks,omitempty"`           // the events for which hooks are configured
+	SameRegion    bool     `json:"same_region,omitempty"`     // fail over only within the primary's region
+	CoPrimaryOnly bool     `json:"co_primary_only,omitempty"` // replace one of two co-primaries only with the other
+	ManualWrites  bool     `json:"manual_writes,omitempty"`   // a failover leaves a MySQL or MariaDB primary read-only
 	// MaxLoss bounds the known loss that a failover accepts.
 	MaxLoss LossLimit `json:"max_loss,omitzero"`
 }

@@ -22,6 +22,8 @@ type findings struct {
 	// Final is the old primary's position after it was fenced, if it could be read.
 	Final topology.Position `json:"final,omitzero"`
 
+	// Coordinates is the end of the new primary's binary log at its promotion, as file:offset.
+	Coordinates string `json:"coordinates,omitempty"`
 	// Skipped is the error of the last optional step that failed.
 	Skipped string `json:"skipped,omitempty"`
 
@@ -71,8 +73,8 @@ func (p *planner) elect(old *topology.Member, f findings) {
 	}
 	p.hook(AfterFailover)
 	p.hook(AfterRecovery)
-	if !f.Fenced && slices.Contains(p.Policy.Hooks, FenceHost) { // the old primary could still serve stale reads
-		p.add(Step{Action: ActFenceHost, Member: old.Address, Optional: true})
+	if !f.Fenced {
+		p.fenceAfterwards(old)
 	}
 }
 
@@ -222,6 +224,8 @@ func (p *planner) unable(old, m *topology.Member, positions map[string]topology.
 		return "it has several sources"
 	case m.Binlog != nil && m.Binlog.NoSemiSync && p.serving(old).Sync.Required > 0:
 		return "it lacks the semi-sync plugin for sources"
+	case m.Sync.Fixed && m.Sync.Required < p.serving(old).Sync.Required:
+		return "its command line sets a synchronous_standby_names that requires fewer standbys"
 	case !p.supports(topology.OpPromote, m):
 		return "the driver cannot promote it without ssh"
 	}
@@ -236,10 +240,8 @@ func (p *planner) unwanted(old, m *topology.Member) string {
 		return "its promotion rule is never"
 	case traits.Downtime:
 		return "it is in downtime"
-	case p.Policy.SameZone && p.Request.Operation == Failover && traits.Zone != p.Traits[old.Address].Zone:
-		return "it is in another zone"
 	}
-	return p.tainted(m)
+	return cmp.Or(p.misplaced(old, m), p.tainted(m))
 }
 
 // tainted returns the reason why other members must not replicate m's data, or "" if that is safe.
@@ -280,7 +282,7 @@ func (p *planner) rank(old, m *topology.Member, positions map[string]topology.Po
 		purged := position.Lacks(m.Purged) != (topology.Distance{})
 		stranded += count(purged || slices.Compare(release(m), release(other)) > 0)
 	}
-	rule := p.serving(old).Sync
+	rule := p.inherited(old, m)
 	blocked := p.Request.Operation == Failover && waits(rule) && p.acknowledging(rule, m, followers) < rule.Required
 	return []int{
 		incomplete, count(p.hindered(m)), count(blocked), p.Traits[m.Address].Promotion.rank(), stranded,
@@ -342,7 +344,9 @@ func (p *planner) reattach(target *topology.Member, replicas []*topology.Member,
 		if fate.discard {
 			p.add(Step{Action: ActDiscard, Member: m.Address, Optional: true})
 		}
-		if p.Evidence.failing(m) {
+		if holdsReplay(m) {
+			p.risk(receivesLater, m.Address, target.Address)
+		} else if p.Evidence.failing(m) {
 			p.risk("%s could not replicate from %s, and may not be able to follow %s either", m.Address, m.Parent, target.Address)
 		}
 		steps, followers = append(steps, Step{Action: ActFollow, Member: m.Address, Parent: target.Address, Optional: true}), append(followers, m)
@@ -353,7 +357,7 @@ func (p *planner) reattach(target *topology.Member, replicas []*topology.Member,
 // regroup adds the steps that attach the replicas and, after a switchover, the old primary. The target
 // will have the position has.
 func (p *planner) regroup(old, target *topology.Member, replicas []*topology.Member, has topology.Position, positions map[string]topology.Position) {
-	rule := p.serving(old).Sync
+	rule := p.inherited(old, target)
 	steps, followers := p.reattach(target, replicas, has, positions)
 	// After the promotion, the target's cascade standbys need another standby to follow. If none is
 	// left, they must become ordinary standbys.
@@ -364,18 +368,21 @@ func (p *planner) regroup(old, target *topology.Member, replicas []*topology.Mem
 	}
 	// With strict synchronous replication, writes can be enabled before the replicas are attached,
 	// because commits will wait for them.
-	if writable := (Step{Action: ActWritable, Member: target.Address}); rule.Strict() || rule.Required == 0 {
+	if writable := (Step{Action: ActWritable, Member: target.Address}); p.leavesReadOnly(p.Request, target) {
+		p.addAll(steps)
+		p.note("%s stays read-only until a hook or an operator allows writes, because manualWrites is set", target.Address)
+	} else if rule.Strict() || rule.Required == 0 {
 		p.addAll(append(steps, writable))
 	} else {
 		p.addAll(steps)
 		p.add(writable)
 	}
 	available := p.acknowledging(rule, target, followers)
-	if len(rule.Names) > 0 { // cascade standbys that become ordinary standbys are added to the names too
+	if addsNames(rule) { // cascade standbys that become ordinary standbys are added to the names too
 		available = max(available, len(steps)-len(followers))
 	}
 	if p.Request.Operation == Switchover && p.demote(old, target) {
-		available += count(rule.Admits(&topology.Member{Name: cmp.Or(p.Cluster.State.Names[old.Address], old.Name)}))
+		available += count(addsNames(rule) || rule.Admits(&topology.Member{Name: cmp.Or(p.Cluster.State.Names[old.Address], old.Name)}))
 	}
 	if available < rule.Required && waits(rule) {
 		p.CommitsBlocked = true

@@ -251,19 +251,21 @@ func (c *Cluster) acknowledgers(old *topology.Member, excluded func(*topology.Me
 	}
 	for _, name := range rule.Names {
 		if name != "*" && len(c.where(func(m *topology.Member) bool { return c.isNamed(m, name) })) == 0 {
-			found = append(found, fmt.Sprintf("the unknown standby %q", name))
+			found = append(found, fmt.Sprintf("the unknown standby %q (remove it from synchronous_standby_names, or set it as a member's standbyName)", name))
 		}
 	}
 	return append(found, unidentified...)
 }
 
 func (c *Cluster) isNamed(m *topology.Member, name string) bool {
-	names := []string{m.Name, c.State.Names[m.Address], c.Traits[m.Address].StandbyName}
+	// A promotion lists a former primary that has no name by its address.
+	names := []string{m.Name, m.Address, c.State.Names[m.Address], c.Traits[m.Address].StandbyName}
 	return slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, name) })
 }
 
 // mayHaveLostLog reports whether a replica may have dropped transactions that it acknowledged.
-// MySQL and MariaDB can discard their relay logs at a restart; WAL stays on disk.
+// MySQL and MariaDB can discard their relay logs at a restart; WAL stays on disk, but a restarted
+// standby that holds its replay does not know where that WAL ends.
 func (c *Cluster) mayHaveLostLog(m *topology.Member) bool {
-	return m.Binlog != nil && slices.Contains(c.Evidence.Restarted, m.Address)
+	return (m.Binlog != nil || holdsReplay(m)) && slices.Contains(c.Evidence.Restarted, m.Address)
 }

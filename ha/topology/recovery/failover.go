@@ -57,7 +57,7 @@ func (c *Cluster) roots(old *topology.Member) []*topology.Member {
 func (c *Cluster) lost(m *topology.Member) bool {
 	agreed := false
 	for _, r := range c.Snapshot.Children(m.Address) {
-		if !r.Up() {
+		if !r.Up() || cannotConfirm(r) {
 			continue
 		}
 		state := linkState(r)
@@ -93,9 +93,7 @@ func (p *planner) failover() {
 		expected.Fenced = true
 	case !outvoted && (fenceHook || p.stopsOnHost(old)):
 		p.add(Step{Action: ActFenceHost, Member: old.Address, Optional: optional})
-		if !fenceHook {
-			p.restartsWritable(old)
-		}
+		p.judgeHostFence(old, optional)
 		expected.Fenced = true
 	}
 	p.detachAndElect(old, expected)

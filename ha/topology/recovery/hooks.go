@@ -135,6 +135,10 @@ func (h Hook) run(ctx context.Context, env []string) error {
 // quotes.
 var unsafeInName = regexp.MustCompile(`[^\pL\pN_.:,@%/\[\]-]`) // read-only
 
+func (c *Cluster) labels(address string) topology.Labels {
+	return cmp.Or(c.Snapshot.Member(address), &topology.Member{}).Labels
+}
+
 // environment returns the environment variables for a hook. Variables that Orchestrator also sets
 // have the same names as in Orchestrator.
 func (j *Job) environment(moment Moment) []string {
@@ -169,7 +173,7 @@ func (j *Job) environment(moment Moment) []string {
 	set("ORC_COMMAND", commands[r.Operation])
 	set("ORC_FAILURE_CLUSTER", j.Plan.Primary)
 	set("ORC_FAILURE_CLUSTER_ALIAS", cmp.Or(j.Alias, j.Cluster))
-	set("ORC_FAILURE_CLUSTER_DOMAIN", "")
+	set("ORC_FAILURE_CLUSTER_DOMAIN", c.labels(j.Plan.Primary).ClusterDomain)
 	set("ORC_COUNT_REPLICAS", strconv.Itoa(len(replicas)))
 	set("ORC_IS_DOWNTIMED", strconv.FormatBool(c.Traits[failed].Downtime))
 	set("ORC_AUTO_MASTER_RECOVERY", strconv.FormatBool(c.Policy.Automatic))
@@ -186,7 +190,8 @@ func (j *Job) environment(moment Moment) []string {
 	}
 	if succeeded || moment == BeforeSwitchover {
 		setAddress("ORC_SUCCESSOR", j.Plan.Target)
-		set("ORC_SUCCESSOR_ALIAS", "")
+		set("ORC_SUCCESSOR_ALIAS", c.labels(j.Plan.Target).Alias)
+		set("ORC_SUCCESSOR_BINLOG_COORDINATES", j.Cursor.Found.Coordinates)
 	}
 	set("GAUSSKIT_HOOK", string(moment))
 	set("GAUSSKIT_CLUSTER", j.Cluster)

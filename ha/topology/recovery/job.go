@@ -35,6 +35,8 @@ type Record struct {
 	Outcome   Outcome       `json:"outcome"`
 	Error     string        `json:"error,omitempty"`
 	Log       []Entry       `json:"log,omitempty"`
+	// Active lists the steps that are running, with the times at which they began.
+	Active []Entry `json:"active,omitempty"`
 	// LeftOut lists the members that a change of primary should have attached, but could not.
 	LeftOut []string `json:"left_out,omitempty"`
 	// Attempts is set if the record stands for several automatic attempts that failed in a row. The
@@ -90,11 +92,13 @@ func (j *Job) Promoted() bool {
 func (j *Job) Summary() Record {
 	r := j.Record
 	r.Log, r.Plan.Risks = slices.Clone(r.Log), slices.Clone(r.Plan.Risks)
+	r.Active = slices.Clone(r.Active)
 	return r
 }
 
 func (j *Job) enter(stage string, steps []Step) {
 	j.Cursor.Stage, j.Cursor.Steps, j.Cursor.Progress = stage, steps, plan.Progress{}
+	j.Active = nil
 }
 
 // preparation returns the steps before the election.

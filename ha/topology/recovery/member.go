@@ -28,6 +28,9 @@ func (p *planner) move() {
 	if parent.Address != p.Plan.Primary {
 		p.keepsCommits(m)
 	}
+	if holdsReplay(m) {
+		p.risk(receivesLater, m.Address, parent.Address)
+	}
 	p.need(topology.OpFollow, m)
 	p.Target, p.NoLoss = parent.Address, true
 	p.attach(m, parent, false)
@@ -52,6 +55,8 @@ func (p *planner) unfit(m, parent *topology.Member) string {
 		return p.unfitParent(m, parent)
 	case p.Evidence.diverged(m):
 		return m.Address + " has changes that the primary lacks, and needs a rejoin or a rebuild"
+	case hasFixedTimeline(m) && m.Received.Timeline < parent.Received.Timeline:
+		return "its recovery_target_timeline is not latest; a rejoin corrects that"
 	case m.Received.Lacks(parent.Purged) != (topology.Distance{}):
 		return parent.Address + " has already removed the log that is needed"
 	}

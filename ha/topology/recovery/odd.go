@@ -91,6 +91,9 @@ func (p *planner) fateOf(m, target *topology.Member, position, has topology.Posi
 	if p.Evidence.diverged(m) {
 		return fate{stranded: "it has changes that the primary never had"}
 	}
+	if hasFixedTimeline(m) {
+		return fate{stranded: "its recovery_target_timeline is not latest; correct that and restart it, or rejoin it"}
+	}
 	if m.Binlog == nil || position.IsZero() {
 		return fate{}
 	}
@@ -116,14 +119,17 @@ func (p *planner) fateOf(m, target *topology.Member, position, has topology.Posi
 func (p *planner) acknowledging(rule topology.Sync, target *topology.Member, followers []*topology.Member) int {
 	admitted := 0
 	for _, m := range slices.Concat(followers, p.Snapshot.Children(target.Address)) {
-		attached := slices.Contains(followers, m) || m.Receiving()
+		attached := m.Receiving() && !hasFixedTimeline(m)
+		if slices.Contains(followers, m) {
+			attached = !holdsReplay(m)
+		}
 		admitted += count(attached && !p.Evidence.failing(m) && rule.Admits(m))
 	}
-	if len(rule.Names) == 0 {
+	if !addsNames(rule) {
 		return admitted
 	}
 	// The promotion adds the replicas' names if too few of them are listed.
-	return max(admitted, len(slices.DeleteFunc(slices.Clone(followers), p.Evidence.failing)))
+	return max(admitted, len(slices.DeleteFunc(slices.Clone(followers), func(m *topology.Member) bool { return p.Evidence.failing(m) || holdsReplay(m) })))
 }
 
 // waits reports whether commits block while they lack acknowledgements.

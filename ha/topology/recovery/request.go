@@ -143,7 +143,9 @@ type planner struct {
 func (p *planner) dispatch() {
 	operations := map[Operation]func(){
 		Failover: p.failover, Switchover: p.switchover, Verify: p.verify, Repair: p.repair, Move: p.move,
-		Fence: p.fence, Rejoin: p.rejoin, Rebuild: p.rejoin, Start: p.start, Stop: p.stop, Guard: p.guard,
+		Fence: p.fence, Rejoin: p.rejoin, Rebuild: p.rejoin, Start: p.start, Stop: p.stop,
+		Suspend: p.manual, Resume: p.manual, SetReadOnly: p.manual, SetWritable: p.manual,
+		Guard: p.guard,
 	}
 	if build := operations[p.Request.Operation]; build != nil {
 		build()
@@ -270,6 +272,8 @@ func (s Step) describe() string {
 		ActRejoin:     "rejoin MEMBER as a replica of PARENT",
 		ActRebuild:    "replace the data of MEMBER with a copy of PARENT",
 		ActStart:      "start MEMBER",
+		ActSuspend:    "stop replication on MEMBER",
+		ActResume:     "start replication on MEMBER",
 		ActStop:       "stop MEMBER",
 		ActGuard:      "make MEMBER start read-only from now on",
 		ActSalvage:    "make MEMBER apply what it has received, despite a delay or a client's lock",

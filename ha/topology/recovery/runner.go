@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -31,6 +30,8 @@ type Runner struct {
 	// Save stores the job durably, before each step and at the end. It must fail if another process
 	// may have taken the job over; the step then does not run. Save must not retain j.
 	Save func(j *Job) error
+	// Report receives the job's record after each step, for display. It may be nil, and must not block.
+	Report func(r Record)
 	// Delegate performs an [ActDelegate] step. It may be nil.
 	Delegate func(ctx context.Context, r Request) error
 	Hooks    Hooks
@@ -65,7 +66,7 @@ func (r *Runner) Run(ctx context.Context, j *Job) error {
 			return err // this stage's steps are optional, so an error means an interruption
 		}
 	}
-	switch j.Ended = time.Now(); {
+	switch j.Ended, j.Active = time.Now(), nil; {
 	case errors.Is(err, ErrCancelled):
 		j.Outcome = Cancelled
 	case j.Error != "":
@@ -255,6 +256,7 @@ func (x *execution) Save(_ context.Context, p plan.Progress) error {
 		if now := p.Steps[stepName(i, s)]; now.State == plan.StateBegun && now != before.Steps[stepName(i, s)] {
 			begins = true
 			j.intend(s)
+			j.activate(s)
 		}
 	}
 	if begins && x.unsaved == nil {
@@ -281,6 +283,8 @@ func (j *Job) intend(s Step) {
 			former.Rejoining = s.Action == ActRejoin
 			j.State.Former[s.Member] = former
 		}
+	case ActFenceHost: // if the failover fails and the server returns, a repair removes the stored fence
+		j.State.ReadOnly = j.State.ReadOnly || (s.Member == j.State.Primary && j.Before.fencesOnHost(j.Before.Snapshot.Member(s.Member)))
 	case ActReadOnly, ActFence:
 		j.State.ReadOnly = j.State.ReadOnly || (s.Member == j.State.Primary && j.Plan.Request.Operation.ChangesPrimary())
 	}
@@ -288,6 +292,7 @@ func (j *Job) intend(s Step) {
 
 // step runs one step and records its result.
 func (x *execution) step(ctx context.Context, s Step) error {
+	defer x.finished(s)
 	err := x.act(ctx, s)
 	if err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -296,10 +301,7 @@ func (x *execution) step(ctx context.Context, s Step) error {
 	if err == nil {
 		return nil
 	}
-	if !strings.HasPrefix(err.Error(), "cannot ") { // driver errors already name the operation
-		err = fmt.Errorf("cannot %s: %w", s.Text, err)
-	}
-	if !s.Optional {
+	if err = describeFailure(s, err); !s.Optional {
 		return err
 	}
 	x.change(func(j *Job) {

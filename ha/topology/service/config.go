@@ -26,6 +26,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/ha/topology/monitor"
+	"github.com/gausskit/gausskit/ha/topology/mysql"
 	"github.com/gausskit/gausskit/internal/configfile"
 )
 
@@ -68,7 +69,8 @@ type Config struct {
 	Log member.Log `json:"log,omitzero"`
 
 	document *configfile.Document
-	notes    []*configfile.Problem // notes from converting an Orchestrator file
+	// notes and unsupported come from converting an Orchestrator file.
+	notes, unsupported []*configfile.Problem
 }
 
 // Cluster describes one cluster.
@@ -110,6 +112,10 @@ type MySQL struct {
 	ReplicationPassword member.Secret `json:"replicationPassword,omitzero"`
 	// OptionFiles replaces the default files /etc/my.cnf, /etc/mysql/my.cnf and ~/.my.cnf.
 	OptionFiles []string `json:"optionFiles,omitempty"`
+	// TLS configures TLS for the monitor's login, unless the option files do.
+	TLS mysql.TLS `json:"tls,omitzero"`
+	// Queries are run on every server every 5 seconds. Their results override the members section.
+	Queries mysql.Queries `json:"queries,omitzero"`
 	// StartCommand starts the server on its host, such as [sudo, systemctl, start, mysql].
 	StartCommand []string `json:"startCommand,omitempty"`
 	// RebuildCommand replaces the server's data with a copy of $GAUSSKIT_DONOR, on its host. Without it, a rebuild needs MySQL's clone plugin.
@@ -209,7 +215,7 @@ func (c *Config) problems() []*configfile.Problem {
 		}
 	}
 	for _, p := range c.locate(c.asMember().Validate()) {
-		if !strings.Contains(p.Text, "a witness") { // skip witness-only rules: a monitor may run alone or use an external etcd
+		if p.Key != "witness" { // unlike a witness, a monitor may run alone or use an external etcd
 			list = append(list, p)
 		}
 	}
@@ -233,6 +239,10 @@ func (c *Config) problems() []*configfile.Problem {
 	slices.SortStableFunc(list, configfile.InOrder)
 	return list
 }
+
+// Unsupported returns an error for each key of an Orchestrator file that would change a recovery, but
+// cannot take effect. The monitor runs despite them. The errors match [member.ErrConfig].
+func (c *Config) Unsupported() error { return joined(c.unsupported) }
 
 // secrets returns the databases' secrets by key.
 func (c *Config) secrets() map[string]member.Secret {

@@ -15,8 +15,6 @@ import (
 
 	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/ha/topology"
-	"github.com/gausskit/gausskit/ha/topology/monitor"
-	"github.com/gausskit/gausskit/ha/topology/recovery"
 	"github.com/gausskit/gausskit/internal/configfile"
 	"github.com/gausskit/gausskit/internal/httpkit"
 	"github.com/gausskit/gausskit/internal/plaintext"
@@ -33,6 +31,7 @@ type legacyFile struct {
 	name, text      string
 	keys            []*legacyKey
 	problems, notes []*configfile.Problem
+	missing         []*configfile.Problem // see unsupported
 }
 
 type legacyKey struct {
@@ -76,6 +75,9 @@ func (f *legacyFile) split() *configfile.Problem {
 		k := &legacyKey{name: fmt.Sprint(token)}
 		_ = dec.Decode(&k.value)
 		k.at = int(dec.InputOffset()) - len(k.value)
+		if isComment(k.name) {
+			continue
+		}
 		if earlier := seen[strings.ToLower(k.name)]; earlier != nil {
 			if len(f.notes) < configfile.MaxProblems {
 				f.notes = append(f.notes, f.problemAt(k.at, k.name, "given twice; this value is used"))
@@ -101,16 +103,32 @@ func (f *legacyFile) reject(name, format string, args ...any) {
 	}
 }
 
+// unsupported records that a key would change a recovery, but cannot take effect.
+func (f *legacyFile) unsupported(name, format string, args ...any) {
+	if len(f.missing) < configfile.MaxProblems {
+		f.missing = append(f.missing, f.problemAt(f.key(name).at, name, format, args...))
+	}
+}
+
 func (f *legacyFile) note(name, text string) {
 	f.notes = append(f.notes, f.problemAt(f.key(name).at, name, "%s", text))
 }
 
+type jsonValue interface {
+	string | bool | uint32 | []string | map[string]string
+}
+
 // get returns a key's value, or the zero value if the key is absent. It marks the key as used.
-func get[T string | bool | uint32 | []string](f *legacyFile, name string) (value T) {
+func get[T jsonValue](f *legacyFile, name string) T { return decode[T](f, name, f.reject) }
+
+func decode[T jsonValue](f *legacyFile, name string, complain complaint) (value T) {
 	k := f.key(name)
 	if k.used = true; k.value != nil && json.Unmarshal(k.value, &value) != nil {
-		wanted := map[string]string{"string": "text in double quotes", "bool": "true or false", "uint32": "a whole number without quotes", "[]string": `a list such as ["text"]`}
-		f.reject(name, "want %s", wanted[fmt.Sprintf("%T", value)])
+		wanted := map[string]string{
+			"string": "text in double quotes", "bool": "true or false", "uint32": "a whole number without quotes",
+			"[]string": `a list such as ["text"]`, "map[string]string": `an object such as {"pattern": "text"}`,
+		}
+		complain(name, "want %s", wanted[fmt.Sprintf("%T", value)])
 	}
 	return value
 }
@@ -119,15 +137,31 @@ func (f *legacyFile) seconds(name string) time.Duration {
 	return time.Duration(get[uint32](f, name)) * time.Second
 }
 
-// noteUnused reports the keys that the conversion ignored. It omits their values, which may be
-// secrets.
+// optional is like get, for a key that earlier releases ignored. A wrong value does not keep the
+// monitor from running.
+func optional[T jsonValue](f *legacyFile, name string) T { return decode[T](f, name, f.unsupported) }
+
+// isComment reports whether a key is one of those that are used in place of comments, which JSON
+// lacks.
+func isComment(name string) bool {
+	name = strings.ToLower(strings.TrimSpace(name))
+	return name == "" || strings.ContainsRune("#/_;", rune(name[0])) || strings.HasPrefix(name, "comment")
+}
+
+// noteUnused lists the remaining keys that have a value, in one note. It omits the values, which may
+// be secrets.
 func (f *legacyFile) noteUnused() {
-	for i, k := range slices.DeleteFunc(slices.Clone(f.keys), func(k *legacyKey) bool { return k.used }) {
-		if i == 4*configfile.MaxProblems { // this limit exceeds the number of keys that Orchestrator defines
-			f.note(k.name, "this key and all further ones have no effect")
-			return
-		}
-		f.notes = append(f.notes, f.problemAt(k.at, strings.Trim(fmt.Sprintf("%q", k.name), `"`), "has no effect"))
+	const most = 4 * configfile.MaxProblems // more than Orchestrator defines
+	unused := slices.DeleteFunc(slices.Clone(f.keys), func(k *legacyKey) bool { return k.used || isEmpty(k.value) })
+	var names []string
+	for _, k := range unused[:min(len(unused), most)] {
+		names = append(names, strings.Trim(fmt.Sprintf("%.100q", k.name), `"`))
+	}
+	if len(unused) > most {
+		names = append(names, fmt.Sprintf("and %d more", len(unused)-most))
+	}
+	if len(names) > 0 {
+		f.notes = append(f.notes, f.problemAt(unused[0].at, "", "keys that have no effect and do not concern recovery: %s", strings.Join(names, ", ")))
 	}
 }
 
@@ -150,14 +184,17 @@ func parseOrchestrator(name, text string) (Config, error) {
 	}
 	f.convertHTTP(&c.HTTP)
 	f.convertAccess(&c)
-	f.convertRecovery(&c.Settings)
+	f.convertMembers(&c.Settings)
+	f.convertRecovery(&c.Recovery)
 	f.convertHooks(&c.Hooks)
 	f.checkStore(&c)
+	f.explainKeys(&c)
 	f.noteUnused()
 	if len(f.problems) == 0 {
 		f.problems = c.problems()
 	}
-	c.notes = f.notes
+	slices.SortStableFunc(f.missing, configfile.InOrder)
+	c.notes, c.unsupported = f.notes, f.missing
 	return c, joined(f.problems)
 }
 
@@ -172,7 +209,7 @@ func (f *legacyFile) checkStore(c *Config) {
 		f.reject("RaftNodes", "Raft is not used: %s", advice)
 	}
 	for _, name := range []string{"MySQLOrchestratorHost", "BackendDBHost"} {
-		if k := f.key(name); k.value != nil {
+		if k := f.key(name); !isEmpty(k.value) {
 			k.used = true
 			f.note(name, "has no effect; if several instances share this backend, "+advice)
 		}
@@ -219,9 +256,8 @@ func (f *legacyFile) convertAccess(c *Config) {
 	if slices.Contains(get[[]string](f, "EnableAdaptor"), "opengauss") {
 		login(&c.OpenGauss)
 	}
-	if k := f.key("MySQLTopologyUseMutualTLS"); string(k.value) == "true" && len(c.MySQL.OptionFiles) == 0 {
-		f.reject(k.name, "put ssl-ca, ssl-cert and ssl-key into an option file, and name it in MySQLTopologyCredentialsConfigFile")
-	}
+	f.convertTLS(&c.MySQL)
+	f.convertQueries(&c.MySQL.Queries)
 	port := cmp.Or(get[uint32](f, "DefaultInstancePort"), 3306)
 	if port > 65535 {
 		f.reject("DefaultInstancePort", "want 1 to 65535")
@@ -235,57 +271,4 @@ func (f *legacyFile) convertAccess(c *Config) {
 	p := &c.Poll
 	p.Interval, p.Parallel = cmp.Or(p.Interval, f.seconds("InstancePollSeconds")), cmp.Or(p.Parallel, int(get[uint32](f, "DiscoveryMaxConcurrency")))
 	p.Timeout = cmp.Or(p.Timeout, f.seconds("MySQLConnectTimeoutSeconds"), f.seconds("ConnectTimeoutSeconds"))
-}
-
-// endAnchor matches a $ that ends a regular expression or one of its alternatives.
-var endAnchor = regexp.MustCompile(`([^\\])\$($|[|)])`) // read-only
-
-// hostPattern converts a pattern for a host name to one for host:port.
-func (f *legacyFile) hostPattern(key, pattern string) string {
-	if _, err := regexp.Compile(pattern); err != nil {
-		f.reject(key, "%.300v", err)
-	}
-	return endAnchor.ReplaceAllString(pattern, `${1}(?::\d+)?$$${2}`)
-}
-
-func (f *legacyFile) convertRecovery(s *monitor.Settings) {
-	var members []monitor.MemberSettings
-	if pattern := get[string](f, "DataCenterPattern"); pattern != "" {
-		members = append(members, monitor.MemberSettings{Match: f.hostPattern("DataCenterPattern", pattern), Zone: "${1}"})
-	}
-	add := func(key string, m monitor.MemberSettings) {
-		for _, pattern := range get[[]string](f, key) {
-			if m.Match = f.hostPattern(key, pattern); pattern != "" {
-				members = append(members, m)
-			}
-		}
-	}
-	add("PromotionIgnoreHostnameFilters", monitor.MemberSettings{Promotion: recovery.Never})
-	for _, key := range []string{"RecoveryIgnoreHostnameFilters", "DiscoveryIgnoreHostnameFilters", "DiscoveryIgnoreReplicaHostnameFilters"} {
-		add(key, monitor.MemberSettings{Ignore: true})
-	}
-	s.Members = append(members, s.Members...)
-
-	const filters = "RecoverMasterClusterFilters"
-	r := &s.Recovery
-	for _, filter := range get[[]string](f, filters) {
-		pattern := ".*(?:" + strings.TrimPrefix(filter, "alias~=") + ").*"
-		if alias, exact := strings.CutPrefix(filter, "alias="); exact {
-			pattern = regexp.QuoteMeta(alias)
-		} else if filter == "*" {
-			pattern = ".*"
-		} else if _, err := regexp.Compile(strings.TrimPrefix(filter, "alias~=")); err != nil {
-			f.reject(filters, "%.300v", err)
-		}
-		if filter != "" && pattern != "" {
-			r.Clusters = append(r.Clusters, pattern)
-		}
-	}
-	if len(r.Clusters) > 0 && !r.AllowUnfenced {
-		f.note(filters, "an asynchronous master is replaced only if it can be fenced; Gausskit.recovery.allowUnfenced lifts this restriction")
-	}
-	r.SameZone = get[bool](f, "PreventCrossDataCenterMasterFailover") || r.SameZone
-	const minutesPerYear = 525_600
-	minutes := time.Duration(min(get[uint32](f, "RecoveryPeriodBlockMinutes"), minutesPerYear)) * time.Minute
-	r.CoolDown.Failover = cmp.Or(r.CoolDown.Failover, f.seconds("RecoveryPeriodBlockSeconds"), minutes, time.Hour)
 }

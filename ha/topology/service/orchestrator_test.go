@@ -37,9 +37,67 @@ func TestOrchestratorFile(t *testing.T) {
 		t.Errorf("a switchover does not run the failover hook: %+v", c.Hooks)
 	}
 	warnings := errors.Join(c.Warnings()...).Error()
-	unused := regexp.MustCompile(`:\d+:\d+: (\w+): has no effect`).FindAllStringSubmatch(warnings, -1)
-	if len(unused) != 2 || unused[0][1] != "Debug" || unused[1][1] != "BackendDBPassword" || strings.Contains(warnings, "backend-secret") {
+	if !strings.Contains(warnings, "do not concern recovery: BackendDBPassword\n") || strings.Contains(warnings, "backend-secret") {
 		t.Errorf("warnings:\n%s", warnings)
+	}
+}
+
+func parseKeys(t *testing.T, keys string) Config {
+	t.Helper()
+	const login = `{"ListenAddress": ":3000", "AuthenticationMethod": "basic", "HTTPAuthPassword": "an-example-password",`
+	c, err := Parse("f", []byte(login+"\n"+keys+"}"))
+	if err != nil {
+		t.Fatalf("%s: the monitor would not run: %v", keys, err)
+	}
+	return c
+}
+
+func TestOrchestratorCommentsAndEmptyValuesAreSilent(t *testing.T) {
+	c := parseKeys(t, `"#": "a", "#": "b", "// x": 1, "_comment": "c", "Debug": false, "GraphitePath": "", "GraphitePollSeconds": 0, "SSLValidOUs": [],
+		"ConsulAddress": "", "MySQLOrchestratorHost": "", "ClusterNameToAlias": {}, "RecoverLockedSemiSyncMaster": false, "ZkAddress": null`)
+	if said := errors.Join(append(c.Warnings(), c.Unsupported())...); said != nil {
+		t.Errorf("want no message, got:\n%v", said)
+	}
+}
+
+func TestOrchestratorRecoveryKeysTakeEffect(t *testing.T) {
+	c := parseKeys(t, `"FailMasterPromotionOnLagMinutes": 2, "PreventCrossRegionMasterFailover": true, "RegionPattern": "[.]([a-z]+)$",
+		"DetectPromotionRuleQuery": "SELECT rule", "DetectClusterAliasQuery": "SELECT alias", "ClusterNameToAlias": {"^db1$": "shop"},
+		"ApplyMySQLPromotionAfterMasterFailover": false, "CoMasterRecoveryMustPromoteOtherCoMaster": true,
+		"RecoverIntermediateMasterClusterFilters": ["alias=shop"], "MySQLTopologySSLCAFile": "/ca.pem", "MySQLTopologyUseMutualTLS": true`)
+	r := c.Recovery
+	got := fmt.Sprintln(r.MaxLoss.Time, r.SameRegion, c.Members[0].Region, r.ManualWrites, r.CoPrimaryOnly, r.IntermediateClusters, c.Aliases,
+		c.MySQL.Queries.Promotion, c.MySQL.Queries.ClusterAlias, c.MySQL.TLS)
+	const want = `2m0s true ${1} true true [shop] [{^db1(?::\d+)?$ shop}] SELECT rule SELECT alias {/ca.pem   false false}`
+	if got != want+"\n" || c.Unsupported() != nil {
+		t.Errorf("got  %swant %s\nunsupported: %v", got, want, c.Unsupported())
+	}
+}
+
+// These files ran with earlier releases, so only the check may fail.
+func TestOrchestratorKeysThatCannotTakeEffect(t *testing.T) {
+	for keys, want := range map[string]string{
+		`"ConsulAddress": "consul:8500"`:           "f:2:18: ConsulAddress: is not supported: the new master is not published",
+		`"RecoverLockedSemiSyncMaster": true`:      "never turns semi-synchronous replication on or off",
+		`"ReplicationCredentialsQuery": "SELECT"`:  "Gausskit.mysql.replicationUser",
+		`"PreventCrossRegionMasterFailover": true`: "no member has a region",
+		`"FailMasterPromotionOnLagMinutes": "5"`:   "want a whole number",
+		`"RegionPattern": "("`:                     "error parsing regexp",
+		`"MySQLTopologySSLCAFile": "/none/ca.pem"`: "no such file",
+	} {
+		c := parseKeys(t, keys)
+		if err := c.Unsupported(); !errors.Is(err, member.ErrConfig) || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %s", keys, err, want)
+		}
+	}
+}
+
+func TestValidationErrorsAreNotDroppedByTheirText(t *testing.T) {
+	if _, err := Parse("f", []byte("log: {level: a witness}\n")); err == nil {
+		t.Error("an invalid log level was accepted")
+	}
+	if _, err := Parse("f", []byte("name: a witness\nstore: {endpoints: ['http://127.0.0.1:2379']}\n")); err == nil {
+		t.Error("an invalid name was accepted")
 	}
 }
 

@@ -61,6 +61,9 @@ func Open(ctx context.Context, c *Config, launcher control.Launcher) (_ *Service
 	for _, warning := range c.Warnings() {
 		s.Log.Warn("the configuration may contain a mistake", zap.Error(warning))
 	}
+	for _, problem := range parts(c.Unsupported()) {
+		s.Log.Error("a setting that concerns recovery has no effect", zap.Error(problem))
+	}
 	cfg := monitor.Config{
 		Settings: c.settings(), Name: c.InstanceName(), Logger: s.Log.Logger,
 		ClusterDrivers: map[string][]topology.Driver{}, Admins: map[string]*ha.Admin{},
@@ -205,6 +208,7 @@ func (s *Service) drivers(c *Config, cluster Cluster, clusterKey string) ([]topo
 	var pg postgres.Config
 	var og opengauss.Config
 	my := mysql.Config{OptionFiles: c.MySQL.OptionFiles, StartCommand: c.MySQL.StartCommand, RebuildCommand: c.MySQL.RebuildCommand}
+	my.TLS, my.Queries = c.MySQL.TLS, c.MySQL.Queries
 	pg.Credentials, pg.Hosts = access("postgresql", c.PostgreSQL)
 	og.Credentials, og.Hosts = access("opengauss", c.OpenGauss)
 	if og.Credentials == (topology.Credentials{}) { // database detection also tries the openGauss driver on PostgreSQL servers

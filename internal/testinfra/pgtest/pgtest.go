@@ -8,6 +8,7 @@
 package pgtest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -55,6 +56,9 @@ type Server struct {
 	Address string
 	Port    uint16
 	DataDir string
+	// BinDir and Options, if set, apply from the next call of Start.
+	BinDir  string
+	Options string // the server's command-line options, in shell syntax
 
 	c *Cluster
 }
@@ -114,7 +118,7 @@ func (c *Cluster) must(err error) {
 func (c *Cluster) add(name string) *Server {
 	ports, err := freeport.Take(1)
 	c.must(err)
-	s := &Server{name, net.JoinHostPort("127.0.0.1", strconv.Itoa(ports[0])), uint16(ports[0]), filepath.Join(c.dir, name), c}
+	s := &Server{Name: name, Address: net.JoinHostPort("127.0.0.1", strconv.Itoa(ports[0])), Port: uint16(ports[0]), DataDir: filepath.Join(c.dir, name), c: c}
 	c.Servers = append(c.Servers, s)
 	return s
 }
@@ -249,7 +253,7 @@ func (s *Server) Configure(lines ...string) {
 // connections.
 func (s *Server) Start() {
 	s.c.t.Helper()
-	s.c.Run("pg_ctl", "start", "-D", s.DataDir, "-l", s.DataDir+".log", "-t", "120")
+	s.c.Run("pg_ctl", "start", "-D", s.DataDir, "-l", s.DataDir+".log", "-t", "120", "-o", s.Options, "-p", filepath.Join(cmp.Or(s.BinDir, s.c.BinDir), "postgres"))
 }
 
 // Stop shuts the server down cleanly.

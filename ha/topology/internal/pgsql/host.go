@@ -66,5 +66,18 @@ func Failed(err error, operation string, m topology.Member) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("cannot %s %s: %w", operation, m.Address, err)
+	return &operationError{operation, m.Address, err}
 }
+
+type operationError struct {
+	operation, address string
+	err                error
+}
+
+func (e *operationError) Error() string {
+	return fmt.Sprintf("cannot %s %s: %v", e.operation, e.address, e.err)
+}
+func (e *operationError) Unwrap() error { return e.err }
+
+// Operation shows a caller that the message needs no further context.
+func (e *operationError) Operation() string { return e.operation }

@@ -80,6 +80,12 @@ func SyncOf(settings Row, overrides Rows) topology.Sync {
 // because a primary may not have such a name yet.
 func NameOf(m topology.Member) string { return cmp.Or(m.Name, m.Address) }
 
+// HoldsReplay reports whether a standby delays replay, has paused it, or is blocked by a query.
+func HoldsReplay(m *topology.Member) bool {
+	u := m.Upstream
+	return u != nil && (u.Delay > 0 || u.ApplyError != "" || m.Hindrance != "")
+}
+
 // PromotedSync returns synchronous_standby_names for a promoted member. It keeps the number of
 // required acknowledgements, and lists the former primary in place of the promoted member.
 func PromotedSync(m topology.Member, p topology.Promotion) string {
@@ -108,7 +114,9 @@ func PromotedSync(m topology.Member, p topology.Promotion) string {
 	admitted := 0
 	for i := range p.Replicas {
 		if sync.Admits(&p.Replicas[i]) {
-			admitted++
+			if !HoldsReplay(&p.Replicas[i]) { // otherwise it may connect much later
+				admitted++
+			}
 			add(p.Replicas[i].Name) // a replica may have the same name as the promoted member
 		}
 	}
