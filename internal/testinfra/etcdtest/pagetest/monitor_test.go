@@ -6,6 +6,7 @@ package pagetest
 import (
 	"fmt"
 	"net/http/httptest"
+	"os"
 	"testing"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology/monitor"
 	"github.com/gausskit/gausskit/ha/topology/monitorapi"
 	pgdriver "github.com/gausskit/gausskit/ha/topology/postgres"
+	"github.com/gausskit/gausskit/ha/topology/recovery"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/internal/testinfra/monitortest"
 	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
@@ -71,6 +73,35 @@ func (b *browser) fitsPhone(name string) {
 	}
 	b.picture(name)
 	b.do(chromedp.EmulateViewport(1280, 1000))
+}
+
+// The switchover waits for a standby whose replay is paused after the plan was checked.
+func TestMonitorShowsTheRunningStep(t *testing.T) {
+	longtest.Skip(t, "a browser and two servers")
+	c := pgtest.New(t)
+	p, a := c.Primary, c.Standby("a", c.Primary)
+	p.SQL("CREATE TABLE t (n int)")
+	gate := p.DataDir + ".gate"
+	wait := recovery.Hook{Run: []string{"/bin/sh", "-c", `until [ -e "$0" ]; do sleep 0.1; done`, gate}, Timeout: time.Hour}
+	m, url := serveMonitor(t, pgdriver.New(pgdriver.Config{Credentials: c.Credentials(), Hosts: c.Hosts()}), monitor.Settings{
+		Clusters: []monitor.ClusterSettings{{Name: cluster, Seeds: []string{p.Address, a.Address}}},
+		Hooks:    recovery.Hooks{BeforeSwitchover: []recovery.Hook{wait}}, Recovery: monitor.Recovery{StepTimeout: time.Hour},
+	})
+	b := open(t, url+"#cluster/"+cluster)
+	b.showsBelow(p.Address, a.Address)
+	if _, err := m.As("dba").Start(t.Context(), cluster, recovery.Request{Operation: recovery.Switchover}, ""); err != nil {
+		t.Fatal(err)
+	}
+	b.shows(".running li", "Run the beforeSwitchover hooks: running for")
+	a.SQL("SELECT pg_wal_replay_pause()")
+	p.SQL("INSERT INTO t SELECT generate_series(1, 10000)")
+	if err := os.WriteFile(gate, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	b.shows(".running li", "Wait until "+a.Address+" has caught up with "+p.Address+": running for")
+	b.shows(card(a.Address), "not applied")
+	b.picture("monitor-running")
+	b.fitsPhone("monitor-running-phone")
 }
 
 func TestMonitorMovesReplicas(t *testing.T) {

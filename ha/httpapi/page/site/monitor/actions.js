@@ -37,7 +37,8 @@ function showPlan(plan) {
     plan.refusal && el("p", { class: "note bad" }, `Not possible now: ${plan.refusal}`),
     plan.steps?.length > 0 && el("ol", {}, plan.steps.map((s) => el("li", {}, capital(s.text)))),
     !plan.refusal && changesPrimary && el("p", { class: `note ${plan.no_loss ? "ok" : "warn"}` }, plan.no_loss ? "No acknowledged commit is lost." : "Acknowledged commits may be lost."),
-    ...(plan.risks || []).map((risk) => el("p", { class: "note warn" }, `Risk: ${risk}`)),
+    ...[...(plan.risks || []), ...(plan.doubts || [])].map((risk) => el("p", { class: "note warn" }, `Risk: ${risk}`)),
+    ...(plan.notes || []).map((note) => el("p", { class: "note plain" }, `${capital(note)}.`)),
     plan.verdicts?.length > 0 && el("details", {}, el("summary", {}, "Assessment of each replica"), el("ul", {}, plan.verdicts.map((v) => el("li", {}, `${v.member}: ${v.reason}`)))),
   ].filter(Boolean);
 }

@@ -69,8 +69,10 @@ const showDowntime = (d) => [`${d.reason}, by ${d.actor}`, d.until && [", until 
 function showReadiness(c) {
   const plan = c.failover;
   if (!plan || c.manager || !hasPrimary(c) || c.members.some((m) => m.group)) return el("p", {});
+  const successor = [plan.target, ...(plan.alternatives || [])].join(" or ");
+  const remarks = [...(plan.risks || []), ...(plan.doubts || []), ...(plan.notes || [])].map((text) => ` ${capital(text)}.`);
   return el("p", { class: "small quiet" }, plan.refusal ? `If the primary failed now, a failover would be refused: ${plan.refusal}.`
-    : `If the primary failed now, ${plan.target} could take over${plan.no_loss ? " without losing a commit" : ", and acknowledged commits could be lost"}.`);
+    : [`If the primary failed now, ${successor} could take over${plan.no_loss ? " without losing a commit" : ", and acknowledged commits could be lost"}.`, remarks]);
 }
 
 function headline(c) {
@@ -83,6 +85,25 @@ function headline(c) {
   return `${primary.address} ${primary.writable ? "accepts writes" : "is read-only"}`;
 }
 
+// showRunning shows an operation and the steps that it is waiting for. Durations end at the monitor's
+// last poll, so that the browser's clock does not affect them.
+function showRunning(r, now) {
+  const since = (at) => span(Math.max(0, Math.round((moment(now) - moment(at)) / 1000)));
+  const failed = r.log?.findLast((e) => e.error);
+  return el("div", { class: "note warn running" },
+    el("p", { role: "status" }, `In progress: ${describe(r.plan.request)}, by ${r.actor}.`),
+    el("ul", {}, (r.active || []).map((step) => el("li", {}, `${capital(step.text)}: running for ${since(step.at)}`))),
+    failed && el("p", { class: "small" }, `Could not ${failed.text}: ${failed.error}`),
+    !(r.plan.request.operation in verbs) && el("span", { class: "do" }, action("Cancel it…", "cancel")));
+}
+
+// adviceFor returns a problem's advice, unless a running change of primary makes it obsolete.
+function adviceFor(c, p) {
+  const plan = c.running?.plan;
+  if (plan?.request.operation in verbs && p.member === plan.primary && /^(dead|unreachable|read-only)-primary/.test(p.code)) return `Wait for the ${plan.request.operation} that is in progress.`;
+  return capital(p.advice).replace(/\.?$/, ".");
+}
+
 function showCluster(c, move) {
   const primary = c.members.find((m) => m.address === c.primary), sync = primary?.sync;
   const commits = sync?.fell_back ? "Commits no longer wait for a replica. " : sync?.required ? `Each commit waits for ${count(sync.required, "replica")}. ` : "Commits wait for no replica. ";
@@ -90,14 +111,13 @@ function showCluster(c, move) {
   const problem = (p) => el("li", { class: `note ${toneOf(p)}`, "data-key": `${p.code} ${p.member}` },
     el("strong", {}, `${titleOf(p.code)}${p.member ? `: ${p.member}` : ""}`),
     el("p", { class: "small" }, `${p.severity}, ${p.code}`),
-    el("p", {}, `${capital(p.evidence).replace(/\.?$/, ".")} ${capital(p.advice).replace(/\.?$/, ".")}`));
+    el("p", {}, `${capital(p.evidence).replace(/\.?$/, ".")} ${adviceFor(c, p)}`));
   const urgent = c.problems.filter((p) => p.severity !== "notice"), notices = c.problems.filter((p) => p.severity === "notice");
   return [
     el("section", { class: `now ${ranks[c.severity] > 1 ? toneOf(c) : "ok"}` },
       el("p", { class: "quiet" }, `${nameOf(c)} · ${products[c.kind] || c.kind || "unknown database"}`), el("h1", {}, headline(c)),
       el("p", {}, primary && !primary.failure && !primary.group && commits, recovery), showMonitor(c.monitor),
-      c.running && el("p", { class: "note warn", role: "status" }, `In progress: ${describe(c.running.plan.request)}, by ${c.running.actor}. ${capital(c.running.log?.at(-1)?.text || "")}`,
-        !(c.running.plan.request.operation in verbs) && el("span", { class: "do" }, action("Cancel it…", "cancel"))),
+      c.running && showRunning(c.running, c.snapshot.taken),
       c.error && el("p", { class: "note bad" }, capital(c.error)),
       c.recovery && c.cool_down && el("p", { class: "note warn" }, "There is no further automatic failover until ", when(c.cool_down), ", or until you acknowledge the last one."),
       c.blocked && el("p", { class: "note warn" }, `Automatic recovery is blocked: ${c.blocked}`),
@@ -120,6 +140,7 @@ function showHistory(records, within) {
     cell("by", r.automatic ? `automatic${r.cause ? ` (${r.cause})` : ""}` : r.actor),
     el("td", { class: "short" }, el("span", { class: "toned" }, r.outcome), r.ended && ` after ${span((moment(r.ended) - moment(r.started)) / 1000)}`),
     cell(null, capital(describe({ ...r.plan.request, to: r.plan.target || r.plan.request.to })), r.plan.request.reason && `: ${r.plan.request.reason}`,
+      r.attempts > 1 && ` (${count(r.attempts, "attempt")})`, r.left_out?.length > 0 && el("p", { class: "small" }, `Left out: ${r.left_out.join(", ")}`),
       r.error && el("p", { class: "small" }, r.error), el("details", {}, el("summary", {}, "Steps"), showLog(r))));
   return el("section", { "data-key": "history", class: "operations" }, el(within ? "h2" : "h1", {}, "Recoveries and operations"),
     records.length ? table(["Started", !within && "Cluster", "By", "Result", "Operation"].filter(Boolean), records.map(row)) : el("p", { class: "quiet" }, "None so far."));
