@@ -26,7 +26,7 @@ var (
 )
 
 func engines() []engine {
-	return []engine{mysqlEngine(mysqltest.MariaDB), mysqlEngine(mysqltest.MySQL)}
+	return []engine{mysqlEngine(mysqltest.MariaDB), mysqlEngine(mysqltest.MySQL), postgresEngine()}
 }
 
 // engine is a database with its oddities.
