@@ -96,6 +96,9 @@ func (d *decider) vacant() bool {
 	if d.staysOut() {
 		return false
 	}
+	if needsPromises(d.c) && d.pledged() {
+		return false // E2: after a take-over, a term in quorum mode can have a list of successors
+	}
 	if needsPromises(d.c) {
 		return canOutvote(d.c) && (d.suspect() || d.cascades())
 	}

@@ -91,6 +91,7 @@ func moreBrokenSeeds() []brokenSeed {
 		{8500087582, hatest.ThemeCascade, "the same, with a cascade standby"},
 		{8300082004, hatest.ThemeCascade, "a standby with stale records followed a former primary that had become its cascade standby"},
 		{8600024151, hatest.ThemeHand, "the judge took a refill from newer records for the expiry of a pause"},
+		{592, hatest.ThemeShadow, "after a take-over, standbys voted in quorum mode although they had pledged"},
 		{104414, hatest.ThemeCut, "a founder that froze kept a database of its own"},
 		{122575, hatest.ThemeOps, "a founder whose lease was revoked kept a database of its own"},
 		{134422, hatest.ThemeCut, "a switchover on record, and the heir had not got the end of the log"},
