@@ -62,25 +62,25 @@ func roleBugs() []Mutation { // long: a table
 				"	next := Reign{Term: max(r.Term, 1),"}},
 		},
 		{
-			Name: "positions compared as text", Theme: sync, Breaks: []string{"durability"},
+			Name: "positions compared as text", First: 65, Theme: sync, Breaks: []string{"durability"},
 			Edits: []Edit{{"ha/election.go",
 				"cmp.Or(cmp.Compare(p.timeline, o.timeline), cmp.Compare(p.lsn, o.lsn))",
 				"cmp.Or(cmp.Compare(p.timeline, o.timeline), cmp.Compare(p.lsn.String(), o.lsn.String()))"}},
 		},
 		{
-			Name: "timeline left out of the comparison", Theme: tail, Breaks: []string{"durability", "verdict", "recovery"},
+			Name: "timeline left out of the comparison", First: 23, Theme: tail, Breaks: []string{"durability", "verdict", "recovery"},
 			Edits: []Edit{{"ha/election.go",
 				"cmp.Or(cmp.Compare(p.timeline, o.timeline), cmp.Compare(p.lsn, o.lsn))",
 				"cmp.Compare(p.lsn, o.lsn)"}},
 		},
 		{
-			Name: "members behind the furthest one may lead", First: 199, Theme: sync, Breaks: []string{"durability"},
+			Name: "members behind the furthest one may lead", First: 403, Theme: sync, Breaks: []string{"durability"},
 			Edits: []Edit{{"ha/election.go",
 				"	case confirming(e.c.Rules) && m.position().compare(top) < 0:",
 				"	case false:"}},
 		},
 		{
-			Name: "one member too few seen", Theme: sync, Breaks: []string{"Q1", "Q5", "durability"},
+			Name: "one member too few seen", First: 18, Theme: sync, Breaks: []string{"Q1", "Q5", "durability"},
 			Edits: []Edit{{"ha/quorum.go",
 				"n < len(r.Members)-r.K+1",
 				"n < len(r.Members)-r.K"}},
@@ -92,25 +92,25 @@ func roleBugs() []Mutation { // long: a table
 				"observedSinceVacancy := true"}},
 		},
 		{
-			Name: "former synchronous set forgotten too early", Theme: sync, Breaks: []string{"durability"},
+			Name: "former synchronous set forgotten too early", Play: "Q4-promise-does-not-outlive-degraded-mode", Breaks: []string{"durability"},
 			Edits: []Edit{{"ha/grant_sync.go",
 				"	if covered(o.Sync, o.Receivers, d.m.SyncLSN) {",
 				"	if true {"}},
 		},
 		{
-			Name: "new primary forgets the rules of the former one", Theme: sync, Breaks: []string{"durability"},
+			Name: "new primary forgets the rules of the former one", Play: "Q7-new-primary-keeps-the-rule-of-the-former-one", Breaks: []string{"durability"},
 			Edits: []Edit{{"ha/grant_promote.go",
 				"		d.commitRules(wide)\n		return\n	}\n	if !d.confirmed() {",
 				"		d.commitRules(wide[len(wide)-1:])\n		return\n	}\n	if !d.confirmed() {"}},
 		},
 		{
-			Name: "limit on the lag ignored", Theme: hand, Breaks: []string{"asynchronous loss"},
+			Name: "limit on the lag ignored", First: 161, Theme: hand, Breaks: []string{"asynchronous loss"},
 			Edits: []Edit{{"ha/election.go",
 				"asynchronous(e.c.Rules) && (behind > e.set.MaxLag || ",
 				"asynchronous(e.c.Rules) && ("}},
 		},
 		{
-			Name: "tag ignored that forbids a promotion", Theme: every, Breaks: []string{"tags"},
+			Name: "tag ignored that forbids a promotion", First: 38, Theme: every, Breaks: []string{"tags"},
 			Edits: []Edit{{"ha/election_fitness.go", // only in elections; otherwise the synchronous set is wrong first
 				"	case need.tags && s.Tags.NeverPromote && !f.force && !f.last:",
 				"	case need.tags && s.Tags.NeverPromote && !f.force && !f.last && s.Final == 0:"}},
@@ -134,7 +134,7 @@ func roleBugs() []Mutation { // long: a table
 				"	if false {"}},
 		},
 		{
-			Name: "stop not escalated", Theme: lease, Breaks: []string{"R1", "recovery"},
+			Name: "stop not escalated", First: 60, Theme: lease, Breaks: []string{"R1", "recovery"},
 			Edits: []Edit{{"ha/frame_stop.go",
 				"\td.m.StopMode = min(d.m.StopMode+1, StopKill)\n",
 				""}, {"ha/grant_stop.go",
@@ -150,7 +150,7 @@ func roleBugs() []Mutation { // long: a table
 				""}},
 		},
 		{
-			Name: "position of a torn log believed", First: 277, Theme: sync, Mode: "lease", Breaks: []string{"recovery", "durability", "verdict", "asynchronous loss"},
+			Name: "position of a torn log believed", First: 711, Theme: sync, Mode: "lease", Breaks: []string{"recovery", "durability", "verdict", "asynchronous loss"},
 			Edits: []Edit{{"ha/reached.go",
 				"(o.responds() && !o.Recovering) || (!o.Running && o.Clean)",
 				"(o.responds() && !o.Recovering) || !o.Running"}, {"ha/grant_promote.go",
@@ -176,7 +176,7 @@ func roleBugs() []Mutation { // long: a table
 				"	d.order(Action{Kind: ActStart"}},
 		},
 		{
-			Name: "lost grant ignored by a primary", Theme: grant, Breaks: []string{"R1"},
+			Name: "lost grant ignored by a primary", First: 37, Theme: grant, Breaks: []string{"R1"},
 			Edits: []Edit{{"ha/grant.go",
 				"		return TriggerDeadline\n	case !d.holding():\n		return TriggerGrantLost\n	case d.otherDatabase():\n		return TriggerForeign\n	case d.in.View.Closing:\n		return TriggerClosing\n	case d.serverLost():",
 				"		return TriggerDeadline\n	case d.otherDatabase():\n		return TriggerForeign\n	case d.in.View.Closing:\n		return TriggerClosing\n	case d.serverLost():"}},
@@ -191,7 +191,7 @@ func roleBugs() []Mutation { // long: a table
 			// Without a watchdog, two servers are allowed to be writable briefly. With this bug,
 			// the old server stays writable alongside the new primary, so the cluster never
 			// recovers.
-			Name: "server that runs writable left alone by a new manager", Theme: lease, Breaks: []string{"R1", "recovery"},
+			Name: "server that runs writable left alone by a new manager", First: 162, Theme: lease, Breaks: []string{"R1", "recovery"},
 			Edits: []Edit{{"ha/grant_start.go",
 				"\tcase d.mayWrite() && d.mayNotWrite(), d.unobservedTooLong():\n",
 				"	case false:\n"}},
@@ -271,7 +271,7 @@ func roleBugs() []Mutation { // long: a table
 			Edits: []Edit{{"ha/grant_sync.go", "|| (k == 0 && d.c.Reign.Quorum) {", "{"}},
 		},
 		{
-			Name: "position published before the own log is read", First: 458, Theme: sync, Mode: "lease", Breaks: []string{"durability", "asynchronous loss", "verdict"},
+			Name: "position published before the own log is read", Play: "restarted-standby-reads-its-WAL-before-it-votes", Breaks: []string{"durability", "asynchronous loss", "verdict"},
 			Edits: []Edit{{"ha/reached.go", "(o.responds() && !o.Recovering) ||", "o.responds() ||"}},
 		},
 		{

@@ -30,7 +30,7 @@ func awayBugs() []Mutation {
 			Edits: []Edit{{"ha/frame_learn.go", "d.m.PublishedRev != 0 && d.c.Revision > d.m.PublishedRev {", "d.m.PublishedRev < 0 && d.c.Revision > d.m.PublishedRev {"}},
 		},
 		{
-			Name: "silence during a promotion counts against the new primary", First: 8300081141, Theme: int(hatest.ThemeOf(8300081141)), Breaks: []string{"C6"},
+			Name: "silence during a promotion counts against the new primary", Play: "standbys-connect-after-a-slow-start-of-the-primary", Breaks: []string{"recovery"},
 			Edits: []Edit{{"ha/upstream.go", "	ended := r.Promoted && m.Awaited == r.Term", "	ended := r.Promoted && m.Awaited > r.Term"}},
 		},
 		{
@@ -50,11 +50,11 @@ func awayBugs() []Mutation {
 			Edits: []Edit{{"ha/grant.go", "m.Touched, m.Tries = m.State == StateStarting, 0", "m.Touched, m.Tries = false, 0"}},
 		},
 		{
-			Name: "timeline of a holder says nothing of its promotion", First: 8500086782, Theme: int(hatest.ThemeOf(8500086782)), Breaks: []string{"recovery"},
+			Name: "timeline of a holder says nothing of its promotion", Play: "C4-unrecorded-forced-primary-resumes", Breaks: []string{"recovery"},
 			Edits: []Edit{{"ha/record.go", "h != nil && own != 0 &&", "h != nil && own == 0 &&"}},
 		},
 		{
-			Name: "lease counts for a primary that nobody waits for", First: 8600022481, Theme: int(hatest.ThemeOf(8600022481)), Breaks: []string{"W3"},
+			Name: "lease counts for a primary that nobody waits for", Play: "W3-lease-does-not-count-while-the-server-is-down", Breaks: []string{"W3"},
 			Edits: []Edit{{"ha/writes.go", "	case m.Quorum && !(m.Published.Writable &&", "	case m.Quorum && m.Hush < 0 && !(m.Published.Writable &&"}},
 		},
 		{

@@ -13,17 +13,17 @@ func cascadeBugs() []Mutation {
 	)
 	return []Mutation{
 		{
-			Name: "cascade standbys follow each other", Theme: cascade, Breaks: []string{"C2"},
+			Name: "cascade standbys follow each other", First: 47, Theme: cascade, Breaks: []string{"C2"},
 			Edits: []Edit{{"ha/cascade.go", "	case s.Tags.Cascade:\n		return ParentIsCascade\n", ""}},
 		},
 		{
-			Name: "parent chosen before the own tag is known", Theme: cascade, Breaks: []string{"C2", "Q4"},
+			Name: "parent chosen before the own tag is known", First: 16, Theme: cascade, Breaks: []string{"C2", "Q4"},
 			Edits: []Edit{{"ha/grant_duty.go",
 				"	case !d.mayAttach():\n	case d.cascades():\n		up = d.parent()\n",
 				"	case d.cascades():\n		up = d.parent()\n	case !d.mayAttach():\n"}},
 		},
 		{
-			Name: "former primary follows those that stream from it", Theme: cascade, Breaks: []string{"C2"},
+			Name: "former primary follows those that stream from it", First: 31, Theme: cascade, Breaks: []string{"C2"},
 			Edits: []Edit{
 				{"ha/cascade.go", "	case in.feeds(m): // checked first, because the server keeps streaming without its manager\n		return ParentFollows\n", ""},
 				{"ha/grant.go", "m.Start, m.Cascade = d.in.View.Obs.LSN, CascadeMemory{}", "m.Start = d.in.View.Obs.LSN"},
@@ -60,15 +60,15 @@ func cascadeBugs() []Mutation {
 			Edits: []Edit{{"ha/record.go", "cmp.Or(r.Predecessor, r.Former)", "cmp.Or(r.Former, r.Predecessor)"}},
 		},
 		{
-			Name: "former primary goes back to its parent from before", Play: "C2-former-primary-follows-who-follows-the-new-one", Breaks: []string{"C2"},
+			Name: "former primary goes back to its parent from before", First: 721, Theme: int(hatest.ThemeCascade), Breaks: []string{"C2"},
 			Edits: []Edit{{"ha/cascade_parent.go", "in.Current == \"\" && o.Role != RolePrimary {", "in.Current == \"\" {"}},
 		},
 		{
-			Name: "cascade standby never gets another parent", Theme: cascade, Breaks: []string{"C6", "recovery"},
+			Name: "cascade standby never gets another parent", First: 784, Theme: cascade, Breaks: []string{"C6", "recovery"},
 			Edits: []Edit{{"ha/cascade.go", "keep := in.Current != \"\" && (out.Fault == ParentFit ||", "keep := in.Current != \"\" && (true ||"}},
 		},
 		{
-			Name: "receiver that is turned away feeds a cascade standby", Theme: tail, Breaks: []string{"C6", "recovery"},
+			Name: "receiver that is turned away feeds a cascade standby", First: 280, Theme: tail, Breaks: []string{"C6", "recovery"},
 			Edits: []Edit{{"ha/cascade_parent.go", "receives := o.Streaming && !d.streamsNothing()", "receives := o.Streaming"}},
 		},
 		{
@@ -76,7 +76,7 @@ func cascadeBugs() []Mutation {
 			Edits: []Edit{{"ha/upstream.go", "!o.Streaming || d.streamsNothing() || o.NeedsRestart", "!o.Streaming || o.NeedsRestart"}},
 		},
 		{
-			Name: "starved cascade standby waits for ever", First: 113, Theme: tail, Breaks: []string{"C6", "recovery"},
+			Name: "starved cascade standby waits for ever", First: 280, Theme: tail, Breaks: []string{"C6", "recovery"},
 			Edits: []Edit{{"ha/grant.go", "\t\treturn d.notReceivingTooLong()\n", "		return false\n"}},
 		},
 	}

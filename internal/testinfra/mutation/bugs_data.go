@@ -23,7 +23,7 @@ func dataBugs() []Mutation {
 			Edits: []Edit{{"ha/grant.go", "o.Data == DataPresent && o.Unserved && !o.Writable", "false && o.Writable"}},
 		},
 		{
-			Name: "served data of another database thrown away", Theme: every, Breaks: []string{"identity"},
+			Name: "served data of another database thrown away", First: 18, Theme: every, Breaks: []string{"identity"},
 			Edits: []Edit{{"ha/grant.go", "o.Data == DataPresent && o.Unserved && !o.Writable", "o.Data == DataPresent && !o.Writable"}},
 		},
 		{
@@ -31,7 +31,7 @@ func dataBugs() []Mutation {
 			Edits: []Edit{{"ha/grant.go", "	return id != \"\" && o.SystemID != \"\" && o.SystemID != id", "	return id == \"?\" && o.SystemID != id"}},
 		},
 		{
-			Name: "last primary counted although it was not seen", Theme: sync, Breaks: []string{"durability", "Q5", "verdict"},
+			Name: "last primary counted although it was not seen", First: 18, Theme: sync, Breaks: []string{"durability", "Q5", "verdict"},
 			Edits: []Edit{{"ha/election.go", "last == nil || !e.final(last)", "last == nil"}},
 		},
 		{
@@ -39,7 +39,7 @@ func dataBugs() []Mutation {
 			Edits: []Edit{{"ha/grant_promote.go", "	case d.election.Loss.Kind != LossSafe:\n		return causeFailover\n", ""}},
 		},
 		{
-			Name: "data thrown away by order while rules count on it", Theme: ops, Breaks: []string{"reinit"},
+			Name: "data thrown away by order while rules count on it", First: 372, Theme: ops, Breaks: []string{"reinit"},
 			Edits: []Edit{{"ha/frame_member_requests.go", "Order.Force || (me.Known && me.Status.Reinit && vouched(d.c, me.Name))", "Order.Force || d.c.Revision > 0"}},
 		},
 		{
@@ -55,11 +55,11 @@ func dataBugs() []Mutation {
 			Edits: []Edit{{"ha/grant_take.go", "		r.Last = min(r.Last, r.Start) //", "		//"}},
 		},
 		{
-			Name: "synchronous set believed because the server shows it", First: 208, Theme: sync, Breaks: []string{"Q1", "durability", "verdict"},
+			Name: "synchronous set believed because the server shows it", First: 279, Theme: sync, Breaks: []string{"Q1", "durability", "verdict"},
 			Edits: []Edit{{"ha/decide.go", "d.m.SyncDoubt = true // until it is done", ""}},
 		},
 		{
-			Name: "server that follows nobody taken for one that has turned away", First: 167, Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q3", "durability"},
+			Name: "server that follows nobody taken for one that has turned away", First: 505, Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q3", "durability"},
 			Edits: []Edit{{"ha/frame_store.go", "return d.m.Detached && o.Running &&", "return o.Running &&"}},
 		},
 	}

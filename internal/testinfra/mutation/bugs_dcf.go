@@ -31,11 +31,11 @@ func dcfBugs() []Mutation {
 			Edits: []Edit{{order, "case !m.Alive() && said:", "case !m.Alive() && (said || true):"}},
 		},
 		{
-			Name: "word on a member that lives counts", Theme: theme, Breaks: []string{"G2", "G3"},
+			Name: "word on a member that lives counts", First: 42, Theme: theme, Breaks: []string{"G2", "G3"},
 			Edits: []Edit{{order, "case !m.Alive() && said:", "case said:"}},
 		},
 		{
-			Name: "survivor with less log", Theme: theme, Breaks: []string{"G2", "survivor"},
+			Name: "survivor with less log", First: 20, Theme: theme, Breaks: []string{"G2", "survivor"},
 			Edits: []Edit{
 				{order, "case further != \"\" && !r.Force:", "case false:"},
 				{"ha/plan_group.go", "further != \"\" && !o.Force", "further == \"nobody\" && !o.Force"},
@@ -50,7 +50,7 @@ func dcfBugs() []Mutation {
 			Edits: []Edit{{group, "whole := (turn || d.m.Job.Copying", "whole := (d.m.Job.Copying"}},
 		},
 		{
-			Name: "normal mode before a majority is healthy", Theme: theme, Breaks: []string{"G4"}, First: 880,
+			Name: "normal mode before a majority is healthy", First: 909, Theme: theme, Breaks: []string{"G4"},
 			Edits: []Edit{{alone, "\tif mark == 0 {\n\t\treturn d.caughtUp(m)", "\tif mark == 0 {\n\t\treturn true"}},
 		},
 		{
@@ -70,15 +70,15 @@ func dcfBugs() []Mutation {
 			Edits: []Edit{{alone, "m.Name != r.Survivor && !slices.Contains(r.Rebuilt, m.Name) {\n			d.passTurn", "m.Alive() && m.Name != r.Survivor && !slices.Contains(r.Rebuilt, m.Name) {\n			d.passTurn"}},
 		},
 		{
-			Name: "calling off forgets whom the order replaced", Theme: theme, Breaks: []string{"G5"}, First: 660,
+			Name: "calling off forgets whom the order replaced", First: 688, Theme: theme, Breaks: []string{"G5"},
 			Edits: []Edit{{order, "d.commitMinority(r.Before, &Answer", "d.commitMinority(nil, &Answer"}},
 		},
 		{
-			Name: "calling off forgets who is still to be copied", Theme: theme, Breaks: []string{"G3"}, First: 9_101_100,
+			Name: "calling off forgets who is still to be copied", First: 9101164, Theme: theme, Breaks: []string{"G3"},
 			Edits: []Edit{{"ha/plan_group.go", "c.MinorityRev != 0 && old.Step != MinorityHold {", "c.MinorityRev != 0 && old.alone() {"}},
 		},
 		{
-			Name: "older election follows a newer one on record", Theme: theme, Breaks: []string{"reign"},
+			Name: "older election follows a newer one on record", First: 29, Theme: theme, Breaks: []string{"reign"},
 			Edits: []Edit{{group, "case !own && r.Elected >= g.Term && !d.restored():", "case false:"}},
 		},
 		{
@@ -90,11 +90,11 @@ func dcfBugs() []Mutation {
 			Edits: []Edit{{group, "		d.considerLead()\n", "		d.considerLead()\n		if d.c.GrantRev == 0 && d.engineReady() {\n			d.order(Action{Kind: ActPromote, Term: d.c.Reign.Term + 1, Limit: d.set.PromoteLimit})\n		}\n"}},
 		},
 		{
-			Name: "survivor that may count as gone decides alone", Theme: theme, Breaks: []string{"G2"}, First: 1650,
+			Name: "survivor that may count as gone decides alone", First: 1676, Theme: theme, Breaks: []string{"G2"},
 			Edits: []Edit{{alone, "if d.held() || !d.leaseSure() || !d.engineReady() {\n		return\n	}\n	if m.ToNormal", "if d.held() || !d.engineReady() {\n		return\n	}\n	if m.ToNormal"}},
 		},
 		{
-			Name: "switchover while one decides alone", First: 184, Theme: theme, Breaks: []string{"G1"},
+			Name: "switchover while one decides alone", First: 253, Theme: theme, Breaks: []string{"G1"},
 			Edits: []Edit{{"ha/group_lead.go", "case m.Alive() && c.MinorityRev != 0 && c.Minority.Step != MinorityDone:", "case false:"}},
 		},
 		{
@@ -110,7 +110,7 @@ func dcfBugs() []Mutation {
 			Edits: []Edit{{nodes, "	case !r.Asked:\n		m.ChangeMine", "	case !r.Asked && false:\n		m.ChangeMine"}},
 		},
 		{
-			Name: "group changed before a majority has the last change", First: 235, Theme: theme, Breaks: []string{"G7"},
+			Name: "group changed before a majority has the last change", First: 357, Theme: theme, Breaks: []string{"G7"},
 			Edits: []Edit{{nodes, "if g.has(m.ChangeIndex, nil) {", "if g.has(m.ChangeIndex, nil) || true {"}},
 		},
 		{
@@ -138,7 +138,7 @@ func dcfBugs() []Mutation {
 			Edits: []Edit{{aside, "	if !d.spareable(m.Ask) {\n		d.giveWay()\n	}\n", ""}},
 		},
 		{
-			Name: "group asked by what was found before a restart", Theme: theme, Breaks: []string{"recovery"}, First: 9_200_700,
+			Name: "group asked by what was found before a restart", First: 9200765, Theme: theme, Breaks: []string{"recovery"},
 			Edits: []Edit{{nodes, "case r.Agreed && !m.ChangeSure && !r.Again &&", "case r.Agreed && !m.ChangeSure && !r.Again && false &&"}},
 		},
 		{
@@ -146,19 +146,19 @@ func dcfBugs() []Mutation {
 			Edits: []Edit{{alone, "if d.leads() && d.outdated(g) {", "if false {"}},
 		},
 		{
-			Name: "late order of minority mode comes when the majority decides", Theme: theme, Breaks: []string{"G1"}, First: 4_006_350,
+			Name: "late order of minority mode comes when the majority decides", First: 4006400, Theme: theme, Breaks: []string{"G1"},
 			Edits: []Edit{{alone, "case d.m.Group.Normal != r.ID:", "case false:"}},
 		},
 		{
-			Name: "member that leads waits for a leader to copy", Theme: theme, Breaks: []string{"recovery"}, First: 4_013_550,
+			Name: "member that leads waits for a leader to copy", First: 4013572, Theme: theme, Breaks: []string{"recovery"},
 			Edits: []Edit{{group, "case d.myTurn() && d.m.Stopped:", "case d.myTurn():"}},
 		},
 		{
-			Name: "log that the first majority needs is replaced", Theme: theme, Breaks: []string{"G4"}, First: 4_022_550,
+			Name: "log that the first majority needs is replaced", First: 4022606, Theme: theme, Breaks: []string{"G4"},
 			Edits: []Edit{{aside, "(d.reinitDue() && !d.counted()) || ", "d.reinitDue() || "}},
 		},
 		{
-			Name: "survivor kept down because it was to leave", Theme: theme, Breaks: []string{"recovery"}, First: 5_018_250,
+			Name: "survivor kept down because it was to leave", First: 5018309, Theme: theme, Breaks: []string{"recovery"},
 			Edits: []Edit{
 				{"ha/plan_group.go", "case keptOut(c, m.Name):", "case false:"},
 				{nodes, "d.c.alone() && d.c.Minority.Survivor != d.in.Self.Name", "d.c.alone()"},

@@ -24,7 +24,7 @@ func holeBugs() []Mutation {
 				"	case d.fresh() && d.reinitDue():"}},
 		},
 		{
-			Name: "grant whose answer was lost not noticed", Theme: every, First: 640, Breaks: []string{"recovery"},
+			Name: "grant whose answer was lost not noticed", First: 754, Theme: every, Breaks: []string{"recovery"},
 			Edits: []Edit{
 				{"ha/frame_learn.go", "	if d.grantMine() && d.c.GrantRev > d.m.GrantRev {", "	if d.grantMine() && d.c.GrantRev < d.m.GrantRev {"},
 				{"ha/decide.go", "		if d.grantMine() { // the leader lock was just acquired or reacquired", "		if d.grantMine() && d.now < 0 {"},
@@ -37,7 +37,7 @@ func holeBugs() []Mutation {
 				"		if o.Kind == ActRelease {\n			d.m.GaveBack, d.m.GaveRev = true, d.c.GrantRev\n		}\n		if o.Kind == ActSyncRules && o.Result == ResultUncertain {"}},
 		},
 		{
-			Name: "late giving back deletes the grant of another", Theme: grant, Breaks: []string{"R1", "R2", "R4"},
+			Name: "late giving back deletes the grant of another", First: 194, Theme: grant, Breaks: []string{"R1", "R2", "R4"},
 			Edits: []Edit{{"ha/grant_take.go",
 				"append(on, dcs.Cond{Key: k.grant(), Modified: at}, dcs.Cond{Key: k.reign(), Modified: d.c.ReignRev})",
 				"append(on, d.sessionCond())"}},
@@ -55,7 +55,7 @@ func holeBugs() []Mutation {
 			Edits: []Edit{{"ha/quorum.go", "n < len(r.Members)-r.K+1", "n < (len(r.Members)+2)/2"}},
 		},
 		{
-			Name: "cool-down keeps the only candidate out", Theme: ops, Breaks: []string{"recovery"},
+			Name: "cool-down keeps the only candidate out", First: 89, Theme: ops, Breaks: []string{"recovery"},
 			Edits: []Edit{{"ha/election.go",
 				"\tcase onForeignTimeline(e.c, m):\n\t\treturn ReasonStrayed\n",
 				"\tcase onForeignTimeline(e.c, m):\n\t\treturn ReasonStrayed\n\tcase e.cooling(m.Name):\n\t\treturn ReasonCoolDown\n"}},
@@ -71,7 +71,7 @@ func holeBugs() []Mutation {
 				"(d.c.GrantRev == d.m.GrantRev ||"}},
 		},
 		{
-			Name: "one standby ends a reign where two can judge", Theme: cut, Mode: "quorum", Breaks: []string{"N3"},
+			Name: "one standby ends a reign where two can judge", First: 17, Theme: cut, Mode: "quorum", Breaks: []string{"N3"},
 			Edits: []Edit{{"ha/grant_quorum.go", "	return n >= min(2, judges) && rulesHold(", "	return judges > 0 && rulesHold("}},
 		},
 		{

@@ -15,7 +15,7 @@ func lateBugs() []Mutation {
 			Edits: []Edit{{"ha/grant.go", "max(d.m.Since, d.m.AppliedAt)", "d.m.Since"}},
 		},
 		{
-			Name: "grant taken for a request that was answered", First: 212, Theme: ops, Breaks: []string{"approval"},
+			Name: "grant taken for a request that was answered", First: 1503, Theme: ops, Breaks: []string{"approval"},
 			Edits: []Edit{{"ha/grant_take.go", "	if d.c.RequestRev != 0 { // a requested change needs", "	if d.c.RequestRev < 0 { // a requested change needs"}},
 		},
 		{
@@ -75,7 +75,7 @@ func lateBugs() []Mutation {
 			Edits: []Edit{{"ha/reached.go", "	return d.short() != 0 && matters", "	return d.short() == 1 && matters"}},
 		},
 		{
-			Name: "new run of a primary's manager does not wait for the one before", First: 6200007014, Theme: int(hatest.ThemeOf(6200007014)), Breaks: []string{"W3"},
+			Name: "new run of a primary's manager does not wait for the one before", Play: "W3-restarted-manager-waits-for-the-former-primary", Breaks: []string{"W3"},
 			Edits: []Edit{{"ha/grant_take.go", "\tnext.Hush = d.holdOffFor(&next)", "\tnext.Hush = 0 * d.holdOffFor(&next)"}, {"ha/grant_take.go", "	r.Promoted = true\n	r.Hush = max(d.m.Hush.Sub(d.now), 0)", "	r.Promoted = true"}},
 		},
 		{

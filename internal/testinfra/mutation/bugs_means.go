@@ -33,7 +33,7 @@ func meansBugs() []Mutation {
 			Edits: []Edit{{"ha/grant_promote.go", "	if !d.guarded() {\n		return\n	}\n	switch {", "	switch {"}},
 		},
 		{
-			Name: "promotion in lease mode without a watchdog", Theme: grant, Mode: "lease", Breaks: []string{"W2"},
+			Name: "promotion in lease mode without a watchdog", First: 18, Theme: grant, Mode: "lease", Breaks: []string{"W2"},
 			Edits: []Edit{{"ha/frame_guard.go", "r.Quorum && !r.Released && r.Term == m.Term", "r.Term == m.Term"}},
 		},
 		{
@@ -45,7 +45,7 @@ func meansBugs() []Mutation {
 			Edits: []Edit{{"ha/frame_guard.go", "		return !d.m.Stopped\n	}\n	return false\n}\n\n// guarded", "		return false\n	}\n	return false\n}\n\n// guarded"}},
 		},
 		{
-			Name: "grant taken against a probe's veto", Theme: every, Breaks: []string{"P1"},
+			Name: "grant taken against a probe's veto", First: 19, Theme: every, Breaks: []string{"P1"},
 			Edits: []Edit{{"ha/election_fitness.go", "	case need.probes && s.Health.Unfit != \"\" && !f.force:\n		return ReasonUnfit\n", ""}},
 		},
 		{
@@ -57,7 +57,7 @@ func meansBugs() []Mutation {
 			Edits: []Edit{{"ha/election_fitness.go", "&& !d.c.Paused() && d.hasSuccessor()", "&& !d.c.Paused()"}},
 		},
 		{
-			Name: "primary gives the grant away for a probe to whom nobody may promote", Theme: every, Breaks: []string{"P2"},
+			Name: "primary gives the grant away for a probe to whom nobody may promote", First: 262, Theme: every, Breaks: []string{"P2"},
 			Edits: []Edit{{"ha/election_fitness.go", "d.couldFixPosition(m) && m.couldLead(d.c) && ", "d.couldFixPosition(m) && "}},
 		},
 		{
@@ -73,7 +73,7 @@ func meansBugs() []Mutation {
 			Edits: []Edit{{"ha/grant_quorum.go", "max(d.m.Heard, min(d.m.Seen, d.m.Heard.Add(d.set.HangLimit)))", "min(d.m.Heard, d.m.Seen)"}},
 		},
 		{
-			Name: "answer of the primary's server believed for ever", Theme: cut, Mode: "quorum", Breaks: []string{"V2"},
+			Name: "answer of the primary's server believed for ever", First: 19, Theme: cut, Mode: "quorum", Breaks: []string{"V2"},
 			Edits: []Edit{{"ha/grant_quorum.go", "max(d.m.Heard, min(d.m.Seen, d.m.Heard.Add(d.set.HangLimit)))", "max(d.m.Heard, d.m.Seen)"}},
 		},
 		{
@@ -81,7 +81,7 @@ func meansBugs() []Mutation {
 			Edits: []Edit{{"ha/grant_stop.go", "	case s.WaitFor > 0:\n		return set.SuspectAfter + min(s.WaitFor, limit)\n", "	case s.WaitFor > 0:\n		return set.SuspectAfter\n"}},
 		},
 		{
-			Name: "word of a dead manager on its server believed", Theme: every, Mode: "quorum", Breaks: []string{"V2"},
+			Name: "word of a dead manager on its server believed", First: 127, Theme: every, Mode: "quorum", Breaks: []string{"V2"},
 			Edits: []Edit{{"ha/grant_stop.go", "old == nil || !old.Alive() ||", "old == nil ||"}},
 		},
 		{
@@ -93,11 +93,11 @@ func meansBugs() []Mutation {
 			Edits: []Edit{{"ha/quorum.go", "!t.Lags && m.couldLead(s.c)", "m.couldLead(s.c)"}},
 		},
 		{
-			Name: "failed promotion forgets whom to fence", Theme: every, Breaks: []string{"L1"},
+			Name: "failed promotion forgets whom to fence", First: 74, Theme: every, Breaks: []string{"L1"},
 			Edits: []Edit{{"ha/fence.go", "	if !r.Promoted { // the last", "	if false { // the last"}},
 		},
 		{
-			Name: "promotion below the fencing level", Theme: every, Breaks: []string{"L1"},
+			Name: "promotion below the fencing level", First: 74, Theme: every, Breaks: []string{"L1"},
 			Edits: []Edit{{"ha/fence.go", "	case d.fenceLevel() < d.set.Fencing:\n", "	case d.fenceLevel() > FenceStopped:\n"}},
 		},
 	}
@@ -119,7 +119,7 @@ func refusalBugs() []Mutation {
 			},
 		},
 		{
-			Name: "refusal of the manager's session taken for silence", Theme: every, Breaks: []string{"N8"},
+			Name: "refusal of the manager's session taken for silence", First: 215, Theme: every, Breaks: []string{"N8"},
 			Edits: []Edit{{"ha/frame_learn.go", "o.Closed || (o.Running && !o.Answers &&", "o.Closed || (o.Running && (!o.Answers || o.Problem != \"\") &&"}},
 		},
 		{
@@ -143,7 +143,7 @@ func refusalBugs() []Mutation {
 			Edits: []Edit{{"ha/grant_quorum.go", "!d.set.AskPrimary && !d.holderServes():", "!d.set.AskPrimary:"}},
 		},
 		{
-			Name: "refusal of a server that cannot write believed", Theme: every, Mode: "quorum", Breaks: []string{"V2"},
+			Name: "refusal of a server that cannot write believed", First: 72, Theme: every, Mode: "quorum", Breaks: []string{"V2"},
 			Edits: []Edit{{"ha/grant_quorum.go", "healthy := s.Health.Lost == \"\" && s.Health.Unfit == \"\"", "healthy := true"}},
 		},
 	}

@@ -41,7 +41,7 @@ func recoveryBugs() []Mutation {
 			Edits: []Edit{{"ha/frame_status.go", " && !d.aheadOfRecords()", ""}},
 		},
 		{
-			Name: "empty store is taken for news", Theme: every, Breaks: []string{"recovery", "durability", "R1", "R2", "Q1"},
+			Name: "empty store is taken for news", First: 34, Theme: every, Breaks: []string{"recovery", "durability", "R1", "R2", "Q1"},
 			Edits: []Edit{{"ha/record_restored.go", `(c.Identity.SystemID == "" || (c.recovering()`, `(false || (c.recovering()`}},
 		},
 	}

@@ -37,7 +37,7 @@ func shadowBugs() []Mutation {
 			Edits: []Edit{{"ha/grant_promote.go", "	if is := d.fencing(); is != fencingDone {", "	if m.Adopted != 0 && d.engineReady() {\n		d.order(Action{Kind: ActStart, Mode: StartPrimary, Term: m.Term, Limit: d.set.PromoteLimit})\n		return\n	}\n	if is := d.fencing(); is != fencingDone {"}},
 		},
 		{
-			Name: "take-over while two servers accept writes", First: 154, Theme: theme, Breaks: []string{"S3"},
+			Name: "take-over while two servers accept writes", First: 224, Theme: theme, Breaks: []string{"S3"},
 			Edits: []Edit{{"ha/shadow_takeover.go", "		case leads(m), m.Alive() && m.Shadow.Saw == t.ID && m.Shadow.Writes:\n", "		case false:\n"}},
 		},
 		{
@@ -49,7 +49,7 @@ func shadowBugs() []Mutation {
 			Edits: []Edit{{"ha/election.go", "offAdoptedTimeline := r.Adopted &&", "offAdoptedTimeline := false && r.Adopted &&"}},
 		},
 		{
-			Name: "log of an unrecorded promotion taken for a split's", First: 417, Theme: theme, Breaks: []string{"durability"},
+			Name: "log of an unrecorded promotion taken for a split's", First: 1285, Theme: theme, Breaks: []string{"durability", "recovery"},
 			Edits: []Edit{{"ha/election.go", "at != c.adopted() && (r.Promoted || at <= c.Identity.Timeline)", "at != c.adopted()"}},
 		},
 		{

@@ -23,7 +23,7 @@ func sourceBugs() []Mutation {
 			Edits: []Edit{{main, "\tcase s.Best.Writable:\n\t\td.refuseForWrites(sourceAcceptsWrites(", "\tcase s.Best.Writable && s.Best.Address == \"\":\n\t\td.refuseForWrites(sourceAcceptsWrites("}},
 		},
 		{
-			Name: "cluster follows another before its log is closed", First: 1100, Theme: theme, Breaks: []string{"F2"},
+			Name: "cluster follows another before its log is closed", First: 1170, Theme: theme, Breaks: []string{"F2"},
 			Edits: []Edit{{"ha/grant_take.go", "if d.becomesStandbyCluster() && r.Exact {", "if d.becomesStandbyCluster() {"}},
 		},
 		{
@@ -57,11 +57,11 @@ func sourceBugs() []Mutation {
 			Edits: []Edit{{core, "	return d.upstream(d.leader())\n", "	return sourceArbiter{d}.sourceServer(d.c.Following.Addresses[0])\n"}},
 		},
 		{
-			Name: "members rewound while nobody knows whose log is the truth", First: 1163, Theme: theme, Breaks: []string{"F5"},
+			Name: "members rewound while nobody knows whose log is the truth", First: 1268, Theme: theme, Breaks: []string{"F5"},
 			Edits: []Edit{{core, "\treturn !whole || (lead.Status.Streaming && lead.Status.Source.Writable)\n", "	return !whole || lead.Status.Streaming\n"}},
 		},
 		{
-			Name: "main standby rewound while nobody knows whose log is the truth", Theme: theme, Breaks: []string{"F5"},
+			Name: "main standby rewound while nobody knows whose log is the truth", First: 21, Theme: theme, Breaks: []string{"F5"},
 			Edits: []Edit{{main, "	case !d.attachTo().Writable || o.Data", "	case s.Best.Address == \"\" || o.Data"}},
 		},
 	}

@@ -24,7 +24,7 @@ func storageBugs() []Mutation {
 			Edits: []Edit{{others, "case s.Proof == x.Since:", "case s.Proof != 0:"}},
 		},
 		{
-			Name: "fencing that failed counts", Theme: theme, Breaks: []string{"M4", "M7"},
+			Name: "fencing that failed counts", First: 19, Theme: theme, Breaks: []string{"M4", "M7"},
 			Edits: []Edit{{own, "		if o.Result == ResultDone {\n			s.Proof = s.Fence", "		if o.Result != ResultUncertain {\n			s.Proof = s.Fence"}},
 		},
 		{
@@ -52,7 +52,7 @@ func storageBugs() []Mutation {
 			Edits: []Edit{{others, "{Key: k.Resource(ResourceDMS), Modified: d.c.DMSRev},\n	}\n	if d.c.DSSRev", "{Key: k.settings(), Modified: d.c.SettingsRev},\n	}\n	if d.c.DSSRev"}},
 		},
 		{
-			Name: "primary of the database reigns without its lock", First: 3300, Theme: theme, Breaks: []string{"M4"},
+			Name: "primary of the database reigns without its lock", First: 3482, Theme: theme, Breaks: []string{"M4"},
 			Edits: []Edit{{own, "d.serverResponds() && o.Writable && d.chosen()", "d.serverResponds() && o.Writable"}},
 		},
 		{
@@ -72,7 +72,7 @@ func storageBugs() []Mutation {
 			Edits: []Edit{{own, "	if !m.Stopped {\n		s.Begun = false", "	if !m.Stopped && (o.Running || !d.fresh()) {\n		s.Begun = false"}},
 		},
 		{
-			Name: "server is started by a node that may count as gone", Theme: theme, Breaks: []string{"M5"},
+			Name: "server is started by a node that may count as gone", First: 17, Theme: theme, Breaks: []string{"M5"},
 			Edits: []Edit{{own, "case d.mustNotStartServer(), !d.leaseSure(), !d.engineReady():", "case d.mustNotStartServer(), !d.engineReady():"}},
 		},
 		{
@@ -81,7 +81,7 @@ func storageBugs() []Mutation {
 				{own, "if d.fresh() && !d.in.View.Obs.Running {\n\t\t\td.deregister()", "if d.fresh() {\n\t\t\td.deregister()"}},
 		},
 		{
-			Name: "fenced server is left as it is", Theme: theme, Breaks: []string{"recovery"},
+			Name: "fenced server is left as it is", First: 69, Theme: theme, Breaks: []string{"recovery"},
 			Edits: []Edit{{own, "if d.fresh() && (!o.Running || o.Storage.fenced()) {", "if d.fresh() && !o.Running {"}},
 		},
 		{
@@ -109,7 +109,7 @@ func reformBugs() []Mutation {
 			},
 		},
 		{
-			Name: "one reform is all that a server waits for", Theme: theme, Breaks: []string{"M6"},
+			Name: "one reform is all that a server waits for", First: 180, Theme: theme, Breaks: []string{"M6"},
 			Edits: []Edit{{reforms, "	if d.m.Storage.Answered {\n		end = end.Add", "	if false {\n		end = end.Add"}},
 		},
 		{
@@ -157,7 +157,7 @@ func turnBugs() []Mutation {
 			Edits: []Edit{{turn, "!d.follows() && !d.c.Reign.Main &&", "false &&"}},
 		},
 		{
-			Name: "shared storage follows another before its log is closed", Theme: theme, Breaks: []string{"F2"},
+			Name: "shared storage follows another before its log is closed", First: 429, Theme: theme, Breaks: []string{"F2"},
 			Edits: []Edit{{turn, "	if follow && !o.Clean {\n", "	if follow && !o.Clean && o.Running {\n"}},
 		},
 	}
