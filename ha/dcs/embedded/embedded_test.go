@@ -402,6 +402,28 @@ func TestSecretAndAddressChange(t *testing.T) {
 	c.wantKeys("m1", "k")
 }
 
+// TestOneNodeMoves changes one address while the other nodes run. They have the old address until they restart, and
+// may restart only if they can see the node that moved.
+func TestOneNodeMoves(t *testing.T) {
+	c := startCluster(t, 3)
+	ports, err := freeport.Take(1, 1, 2)
+	must(t, err)
+	peers := slices.Clone(c.configs[0].Peers)
+	peers[0].Port = ports[0]
+	c.kill(0)
+	c.configs[0].Peers = peers
+	c.start(0)
+	c.await("three healthy nodes, as seen with the old addresses", func(r *control.Report) bool { return r.Healthy == 3 })
+	for i := 1; i < len(c.configs); i++ {
+		old := c.pid(i)
+		c.processes[i].Detach()
+		c.configs[i].Peers = peers
+		c.start(i)
+		c.await("the restart of "+c.configs[i].Name, func(r *control.Report) bool { return c.pid(i) != old && r.Healthy == 3 })
+	}
+	c.wantKeys("m1", "k")
+}
+
 func TestLeaderLeavesThePrimarysHost(t *testing.T) {
 	c := startCluster(t, 3)
 	name := c.leader().Name

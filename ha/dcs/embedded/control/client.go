@@ -134,7 +134,31 @@ func (c *Client) Inspect(ctx context.Context, more ...Peer) Report {
 		}
 	}
 	slices.SortFunc(nodes, func(a, b Node) int { return strings.Compare(a.Name, b.Name) })
+	c.findMoved(ctx, nodes)
 	return Assess(nodes)
+}
+
+// findMoved asks each unreachable peer again if the leader lists it at another address. A node keeps the
+// configuration with which it started, and restarts only if it can see that the other voters are healthy.
+func (c *Client) findMoved(ctx context.Context, nodes []Node) {
+	report := Assess(nodes)
+	if report.Leader == "" {
+		return
+	}
+	var requests sync.WaitGroup
+	for i, n := range nodes {
+		m := report.Member(n.Name)
+		moved := m != nil && m.Peer != n.Peer
+		if !moved || n.Role != RoleUnreachable || n.Name == c.cfg.Name {
+			continue
+		}
+		requests.Go(func() {
+			if found := c.Status(ctx, m.Peer); found.ID == m.ID {
+				nodes[i] = found
+			}
+		})
+	}
+	requests.Wait()
 }
 
 // Join asks the leader to add a node as a learner with a new ID, after removing any
