@@ -8,6 +8,7 @@ package drill
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -52,9 +53,27 @@ func changeAddress(c *cluster) {
 	c.boot(moved)
 	c.awaitManager(moved)
 	for _, h := range c.others(moved) {
+		node := c.storeNode(h)
 		c.restartManager(h)
 		c.awaitManager(h)
+		c.await("the restart of the store node on "+h.name, func() error {
+			if node != 0 && c.storeNode(h) == node {
+				return errors.New("it still runs with the old addresses")
+			}
+			return nil
+		})
 	}
+}
+
+// storeNode returns the process ID of a host's node of the embedded store, or 0.
+func (c *cluster) storeNode(h *host) (node int) {
+	h.Signal(c.T, 0, func(pid int) bool {
+		if isStoreNode(pid) {
+			node = pid
+		}
+		return false
+	})
+	return node
 }
 
 // changeStoreSecret follows docs/deploy/store.md#security.
