@@ -138,13 +138,10 @@ func (c *Client) Inspect(ctx context.Context, more ...Peer) Report {
 	return Assess(nodes)
 }
 
-// findMoved asks each unreachable peer again if the leader lists it at another address. A node keeps the
+// findMoved asks each unreachable peer again if the store lists it at another address. A node keeps the
 // configuration with which it started, and restarts only if it can see that the other voters are healthy.
 func (c *Client) findMoved(ctx context.Context, nodes []Node) {
 	report := Assess(nodes)
-	if report.Leader == "" {
-		return
-	}
 	var requests sync.WaitGroup
 	for i, n := range nodes {
 		m := report.Member(n.Name)
