@@ -132,7 +132,7 @@ func overwriteServerFiles(c *cluster) {
 	templates := [][2]string{
 		{"postgresql.conf", "listen_addresses = '*'\nwork_mem = 8MB\n"},
 		{"postgresql.auto.conf", "synchronous_standby_names = ''\nsynchronous_commit = local\n"},
-		{"pg_hba.conf", "local all all peer\nhost all all samenet scram-sha-256\n"},
+		{"pg_hba.conf", "local all all peer\nlocal replication all peer\nhost all all samenet scram-sha-256\n"},
 	}
 	for _, i := range c.rand.Perm(len(templates))[:1+c.rand.IntN(len(templates))] {
 		c.logf("overwrite %s of %s", templates[i][0], h.name)

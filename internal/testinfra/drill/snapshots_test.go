@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gausskit/gausskit/internal/testinfra/untidy"
 )
@@ -75,12 +76,7 @@ func restoreHosts(c *cluster, failOver bool) {
 	c.observe("")
 	c.boot(current)
 
-	if !c.store.embedded && !wasPrimary {
-		// etcd shows that the restored members have lost WAL, and one standby cannot prove that it has every write.
-		c.awaitAlarm("less WAL")
-		c.insist(func(s status) bool { return s.Primary == "" }, "failover", "--force", current.name)
-	}
-	if c.followAdvice() {
+	if c.followAdvice(current, wasPrimary) {
 		// The operator stops the application, and chooses a side.
 		resume = c.app.pause()
 		defer resume()
@@ -101,8 +97,8 @@ func restoreHosts(c *cluster, failOver bool) {
 
 // followAdvice runs "store recover" when the store asks for it. It returns true when an alarm asks the operator to
 // choose between two histories, and false if the cluster has become healthy without asking.
-func (c *cluster) followAdvice() (mustChoose bool) {
-	advised := 0
+func (c *cluster) followAdvice(current *host, wasPrimary bool) (mustChoose bool) {
+	advised, held := 0, 0
 	c.await("a healthy cluster, or the request to choose a side", func() error {
 		out, code := c.gausskit("status", "--check")
 		alarms := alarmsOf(out)
@@ -120,8 +116,17 @@ func (c *cluster) followAdvice() (mustChoose bool) {
 				c.logf("gausskit store recover exits with %d: %s", code, lastLine(report))
 			}
 		}
+		// The store shows that the restored members have lost WAL, and one standby cannot prove that it has every write.
+		if !strings.Contains(alarms, "too few members of the synchronous set") && !strings.Contains(alarms, "less WAL") {
+			held = 0
+		} else if held++; held >= 10 && !wasPrimary {
+			c.insist(func(s status) bool { return s.Primary == "" }, "failover", "--force", current.name)
+		}
 		if strings.Contains(alarms, "archive-failing") || strings.Contains(alarms, "foreign-timeline") {
 			c.emptyArchive()
+		}
+		if c.app.blockedFor() > time.Second { // a store that was just recovered still shows the members as they were
+			return errors.New("writes are blocked")
 		}
 		return c.healthy()
 	})
