@@ -4,6 +4,7 @@
 package recovery
 
 import (
+	"slices"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/topology"
@@ -33,7 +34,11 @@ func (c *Cluster) Needs() []Need {
 	var urgent, later []Need
 	for _, m := range c.where(isPrimary) {
 		former, ok := c.State.Former[m.Address]
-		if followers(c.Snapshot, m) > 0 && followers(c.Snapshot, primary) == 0 && isPrimary(primary) {
+		// A replica that a failover has left detached still names the former primary.
+		followed := slices.ContainsFunc(c.Snapshot.Children(m.Address), func(r *topology.Member) bool {
+			return isReplica(r) && !slices.Contains(c.State.Detached, r.Address)
+		})
+		if followed && followers(c.Snapshot, primary) == 0 && isPrimary(primary) {
 			continue // the replicas contradict the recorded state, which may come from a restored store
 		}
 		if ok && !former.Fenced {

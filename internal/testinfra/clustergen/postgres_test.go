@@ -32,6 +32,7 @@ func postgresEngine() engine {
 		cases: []string{
 			"replicas=3 delayed@1 freeze",
 			"paused@2 stall",
+			"removed-wal@2 reboot",
 			"blocked-replay@1 crash",
 			"blocked-replay@1 never@2 crash",
 			"one-sync-standby fixed-timeline@1 preferred@2 switchover",
