@@ -4,6 +4,7 @@
 package dcf
 
 import (
+	"errors"
 	"fmt"
 	"iter"
 	"math"
@@ -197,7 +198,7 @@ func (p Param) check(text string) Problems {
 	case KindGroups:
 		if _, err := ParseGroups(text); err != nil {
 			reason := ReasonBadValue
-			if strings.Contains(err.Error(), "twice") {
+			if errors.Is(err, errListedTwice) {
 				reason = ReasonDuplicateGroup
 			}
 			return bad(reason, err.Error())

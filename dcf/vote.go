@@ -4,6 +4,7 @@
 package dcf
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -196,6 +197,8 @@ func (v Votes) CanBecomePassive(id int) error {
 // dcf_majority_groups, for example "1,2"). If it is empty, groups are ignored.
 type Groups []int
 
+var errListedTwice = errors.New("listed twice")
+
 // ParseGroups parses a comma-separated list of group numbers. Like the library, it rejects spaces,
 // empty entries and duplicates.
 func ParseGroups(s string) (Groups, error) {
@@ -209,7 +212,7 @@ func ParseGroups(s string) (Groups, error) {
 			return nil, fmt.Errorf("dcf: parse groups %q: %q is not a number between 0 and %d", s, word, MaxNumber)
 		}
 		if slices.Contains(groups, n) {
-			return nil, fmt.Errorf("dcf: parse groups %q: group %d is listed twice", s, n)
+			return nil, fmt.Errorf("dcf: parse groups %q: group %d is %w", s, n, errListedTwice)
 		}
 		groups = append(groups, n)
 	}

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"strings"
 
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
@@ -70,9 +69,11 @@ func EditVGs(ctx context.Context, path string, change func(*VGs) error) error {
 }
 
 // replace reads a file, passes its content to the change function and writes the result back.
+// Errors of this package already name the file, so only the others are wrapped.
 func replace(ctx context.Context, path string, change func(current string) (string, error)) (err error) {
 	defer func() {
-		if err != nil && !strings.HasPrefix(err.Error(), "dss: ") {
+		_, invalid := errors.AsType[Problems](err)
+		if err != nil && !invalid && !errors.Is(err, ErrChanged) && !errors.Is(err, ErrLocked) {
 			err = fmt.Errorf("dss: cannot edit %s: %w", path, err)
 		}
 	}()

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/gausskit/gausskit/internal/atomicfile"
@@ -107,7 +108,9 @@ func (f *File) check() error {
 // the lock from before the first read until the new file is in place.
 func replace(ctx context.Context, path string, change func(current string) (string, error)) (err error) {
 	defer func() {
-		if err != nil && !strings.HasPrefix(err.Error(), "conf: ") {
+		// The errors of this package already name the file.
+		own := []error{ErrLocked, ErrChanged, ErrSyntax, ErrOverridden, ErrBuilding}
+		if err != nil && !slices.ContainsFunc(own, func(e error) bool { return errors.Is(err, e) }) {
 			err = fmt.Errorf("conf: cannot write %s: %w", path, err)
 		}
 	}()
