@@ -14,5 +14,5 @@ var Operate string // read-only
 
 // Alarms is the page with the advice for each alarm.
 //
-//go:embed alarms.md
+//go:embed troubleshoot/alarms.md
 var Alarms string // read-only

@@ -6,7 +6,7 @@ package ha
 import "slices"
 
 // AlarmCode identifies a kind of alarm. Codes are stable across releases, so programs and
-// alert rules can match them. The text of an alarm may change. docs/alarms.md has a section
+// alert rules can match them. The text of an alarm may change. docs/troubleshoot/alarms.md has a section
 // for each code.
 type AlarmCode string
 

@@ -36,7 +36,7 @@ func TestAdminPage(t *testing.T) {
 	}
 }
 
-// TestAlarmsPage compares docs/alarms.md with the code. The page must have a section with advice
+// TestAlarmsPage compares docs/troubleshoot/alarms.md with the code. The page must have a section with advice
 // for each alarm code, and a row for each reason and each problem. It must list only alarms that
 // the code can raise.
 func TestAlarmsPage(t *testing.T) {
@@ -45,12 +45,12 @@ func TestAlarmsPage(t *testing.T) {
 	for _, m := range regexp.MustCompile(`(?m)^### (.*)`).FindAllStringSubmatch(page, -1) {
 		documented = append(documented, ha.AlarmCode(m[1]))
 		if !slices.Contains(ha.AlarmCodes(), ha.AlarmCode(m[1])) {
-			t.Errorf("docs/alarms.md has a section %q, which is no alarm code", m[1])
+			t.Errorf("docs/troubleshoot/alarms.md has a section %q, which is no alarm code", m[1])
 		}
 	}
 	for _, code := range ha.AlarmCodes() {
 		if !slices.Contains(documented, code) || len(remedy.ForAlarm(string(code), "", "")) == 0 {
-			t.Errorf(`docs/alarms.md needs a section "### %s" with a paragraph that begins with "**What to do.**"`, code)
+			t.Errorf(`docs/troubleshoot/alarms.md needs a section "### %s" with a paragraph that begins with "**What to do.**"`, code)
 		}
 	}
 	for r := ha.Reason(1); ; r++ {
@@ -60,14 +60,14 @@ func TestAlarmsPage(t *testing.T) {
 		}
 		for _, text := range []string{string(word), r.Description()} {
 			if !strings.Contains(page, "`"+text+"`") {
-				t.Errorf("docs/alarms.md does not have the reason %q: add a row with what to do", text)
+				t.Errorf("docs/troubleshoot/alarms.md does not have the reason %q: add a row with what to do", text)
 			}
 		}
 	}
 	raised := alarmTexts(t)
 	for _, said := range raised {
 		if !strings.Contains(page, said) {
-			t.Errorf("docs/alarms.md does not have the text %q: add a row with what to do", said)
+			t.Errorf("docs/troubleshoot/alarms.md does not have the text %q: add a row with what to do", said)
 		}
 	}
 	_, sites, _ := strings.Cut(page, "\n## Two sites\n")
@@ -78,7 +78,7 @@ func TestAlarmsPage(t *testing.T) {
 	}
 	for _, row := range rows {
 		if !slices.ContainsFunc(raised, func(said string) bool { return strings.Contains(row[1], said) }) {
-			t.Errorf("docs/alarms.md has the alarm %q, which is never raised", row[1])
+			t.Errorf("docs/troubleshoot/alarms.md has the alarm %q, which is never raised", row[1])
 		}
 	}
 }

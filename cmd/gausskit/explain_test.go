@@ -15,7 +15,7 @@ import (
 // flag that it names exists.
 func TestRemediesNameCommands(t *testing.T) {
 	if found := regexp.MustCompile(`\b(Admin|Config|Settings|ha|opengauss)\.[A-Z]\w+|\b[A-Z][a-z]\w+\(\)`).FindAllString(docs.Alarms, -1); found != nil {
-		t.Errorf("docs/alarms.md names %q", found)
+		t.Errorf("docs/troubleshoot/alarms.md names %q", found)
 	}
 	p := program{env: func(string) string { return "" }}
 	root := p.root()
@@ -24,12 +24,12 @@ func TestRemediesNameCommands(t *testing.T) {
 		args := strings.Fields(m[1])
 		cmd, _, err := root.Find(args)
 		if err != nil || cmd == root {
-			t.Errorf("docs/alarms.md names %s, which is no command", m[0])
+			t.Errorf("docs/troubleshoot/alarms.md names %s, which is no command", m[0])
 			continue
 		}
 		for _, arg := range args {
 			if name, ok := strings.CutPrefix(arg, "--"); ok && cmd.Flag(name) == nil {
-				t.Errorf("docs/alarms.md names %s, but there is no flag %s", m[0], arg)
+				t.Errorf("docs/troubleshoot/alarms.md names %s, but there is no flag %s", m[0], arg)
 			}
 		}
 	}

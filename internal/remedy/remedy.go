@@ -1,43 +1,51 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package remedy looks up the advice for an alarm in docs/alarms.md, so that programs
-// that show alarms need not duplicate that text.
+// Package remedy has the advice for alarms, for problems of members, and for the reasons why a
+// member is not promoted. The advice in docs/troubleshoot/alarms.md is generated from it.
 package remedy
 
 import (
 	"cmp"
-	"maps"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
-
-	"github.com/gausskit/gausskit/docs"
 )
 
-// Remedy is the advice in docs/alarms.md for one kind of alarm, problem or reason.
+// Remedy is the advice for one kind of alarm, problem or reason.
 type Remedy struct {
-	About string // the message as shown in docs/alarms.md, with example names
+	About string // the message, with example names
 	Do    string // the advice in Markdown, with the actual names filled in
 	Code  string // alarm code; empty if the advice comes from a table row
 }
 
-// site is the base URL of the pages that the remedies link to.
+// advice is an entry of the tables.
+type advice struct {
+	code     string   // alarm code; empty for problems and reasons
+	messages []string // examples of the messages that it applies to
+	do       string   // Markdown, with links relative to alarmsPage; empty if nothing is wrong
+}
+
+// alarmsPage is the path of the manual's page on alarms, below site.
+const alarmsPage = "troubleshoot/alarms.md"
+
+// site is the base URL of the manual.
 const site = "https://github.com/gausskit/gausskit/blob/main/docs/"
 
 // Text returns the advice as plain text, and the URLs of the pages that it links to.
 func (r Remedy) Text() (do string, pages []string) {
 	if r.Code != "" {
-		pages = append(pages, site+"alarms.md#"+r.Code)
+		pages = append(pages, site+alarmsPage+"#"+r.Code)
 	}
 	do = link.ReplaceAllStringFunc(r.Do, func(found string) string {
 		m := link.FindStringSubmatch(found)
 		page := m[2]
 		if strings.HasPrefix(page, "#") {
-			page = "alarms.md" + page
+			page = path.Base(alarmsPage) + page
 		}
-		pages = append(pages, site+page)
+		pages = append(pages, site+path.Join(path.Dir(alarmsPage), page))
 		return m[1]
 	})
 	return span.ReplaceAllString(do, "$1"), pages
@@ -47,8 +55,8 @@ var (
 	link   = regexp.MustCompile(`\[([^]]+)\]\(([^)]+)\)`) // read-only
 	span   = regexp.MustCompile("`([^`]+)`")              // read-only
 	member = regexp.MustCompile(`^m\d$`)                  // read-only; a member name in an example
-	// The example pattern matches the sample names and numbers in docs/alarms.md. Real alarms have
-	// other values in these places.
+	// The example pattern matches the sample names and numbers in the messages of the tables.
+	// Real alarms have other values in these places.
 	example = regexp.MustCompile(`7312…|…|"orders"|\b(?:m\d|orders|north|south|anna?|device|lease|disk|\d+)\b`) // read-only
 )
 
@@ -60,65 +68,31 @@ type row struct {
 	weight int            // length of the literal text that must match
 }
 
-var (
-	rows     = sync.OnceValue(func() []row { return parse(docs.Alarms) })                      // read-only
-	sections = sync.OnceValue(func() map[string]section { return parseSections(docs.Alarms) }) // read-only
-)
+var rows = sync.OnceValue(compileRows) // read-only
 
-// section is the part of docs/alarms.md that describes one alarm code.
-type section struct {
-	examples []string // the example messages that the section quotes
-	do       string   // the section's "What to do" paragraph
-}
-
-func parseSections(page string) map[string]section {
-	out := map[string]section{}
-	for _, text := range strings.Split(page, "\n### ")[1:] {
-		text, _, _ = strings.Cut(text, "\n## ")
-		code, body, _ := strings.Cut(text, "\n")
-		var s section
-		for paragraph := range strings.SplitSeq(strings.TrimSpace(body), "\n\n") {
-			if do, ok := strings.CutPrefix(paragraph, "**What to do.**"); ok {
-				s.do = strings.Join(strings.Fields(do), " ")
-			}
-			if strings.HasPrefix(paragraph, "> ") {
-				for _, m := range span.FindAllStringSubmatch(paragraph, -1) {
-					s.examples = append(s.examples, m[1])
-				}
-			}
-		}
-		out[strings.TrimSpace(code)] = s
+// adviceFor returns the advice for an alarm code, or "" if the code is unknown.
+func adviceFor(code string) string {
+	if i := slices.IndexFunc(alarmAdvice, func(a advice) bool { return a.code == code }); i >= 0 {
+		return alarmAdvice[i].do
 	}
-	return out
+	return ""
 }
 
-// parse extracts the remedies from docs/alarms.md. It reads the example messages in each alarm's
-// section and the rows of the problem and reason tables.
-func parse(page string) []row {
+// compileRows creates a row for each example message that has advice.
+func compileRows() []row {
 	var out []row
-	all := parseSections(page)
-	for _, code := range slices.Sorted(maps.Keys(all)) {
-		for _, example := range all[code].examples {
-			r := newRow(example, all[code].do)
-			r.Code = code
+	for _, a := range slices.Concat(alarmAdvice, slices.Concat(tables()...)) {
+		if a.do == "" {
+			continue
+		}
+		for _, message := range a.messages {
+			r := newRow(message, a.do)
+			r.Code = a.code
 			out = append(out, r)
 		}
 	}
-	for line := range strings.Lines(page) {
-		cells := strings.Split(strings.Trim(strings.TrimSpace(line), "|"), " | ")
-		if len(cells) != 2 || !strings.HasPrefix(line, "| `") {
-			continue
-		}
-		do := strings.TrimSpace(cells[1])
-		if do == "–" {
-			continue // this message does not indicate a problem
-		}
-		for _, m := range span.FindAllStringSubmatch(cells[0], -1) {
-			out = append(out, newRow(m[1], do))
-		}
-	}
 	// Prefer the longest match, which is the most specific. Alarms win ties, because they come
-	// first on the page.
+	// first.
 	slices.SortStableFunc(out, func(a, b row) int { return cmp.Compare(b.weight, a.weight) })
 	return out
 }
@@ -147,8 +121,8 @@ func newRow(about, do string) row {
 // mentioned in the alarm's text. The member name may be empty.
 func ForAlarm(code, member, text string) []Remedy {
 	var out []Remedy
-	if s := sections()[code]; s.do != "" {
-		out = append(out, Remedy{About: code, Code: code, Do: strings.ReplaceAll(s.do, "MEMBER", cmp.Or(member, "MEMBER"))})
+	if do := adviceFor(code); do != "" {
+		out = append(out, Remedy{About: code, Code: code, Do: strings.ReplaceAll(do, "MEMBER", cmp.Or(member, "MEMBER"))})
 	}
 	// Match this alarm's own example messages too, but only so that they are removed from the text.
 	quoted := match(text, func(r *row) bool { return r.Code == "" || r.Code == code })
@@ -161,10 +135,10 @@ var tagged = regexp.MustCompile(`\[([a-z]+(?:-[a-z]+)*)[],]`) // read-only
 // For looks up advice by alarm code, or by the pasted text of an alarm, problem or reason. It
 // returns the best match first, or nil if nothing matches.
 func For(text string) []Remedy {
-	if code := strings.TrimSpace(text); sections()[code].do != "" {
+	if code := strings.TrimSpace(text); adviceFor(code) != "" {
 		return ForAlarm(code, "", "")
 	}
-	if m := tagged.FindStringSubmatch(text); m != nil && sections()[m[1]].do != "" {
+	if m := tagged.FindStringSubmatch(text); m != nil && adviceFor(m[1]) != "" {
 		return ForAlarm(m[1], "", text)
 	}
 	return match(text, func(*row) bool { return true })

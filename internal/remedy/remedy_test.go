@@ -4,6 +4,7 @@
 package remedy
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -90,8 +91,9 @@ func TestAlarmsHaveRemedies(t *testing.T) {
 }
 
 func TestTextHasNoMarkup(t *testing.T) {
-	do, pages := Remedy{Do: "see [Reasons](#reasons), and [that](dcf.md#x)"}.Text()
-	if do != "see Reasons, and that" || strings.Join(pages, " ") != site+"alarms.md#reasons "+site+"dcf.md#x" {
-		t.Errorf("%q %q", do, pages)
+	do, pages := Remedy{Do: "see [Reasons](#reasons), and [that](../opengauss/dcf.md#x)"}.Text()
+	want := []string{site + "troubleshoot/alarms.md#reasons", site + "opengauss/dcf.md#x"}
+	if do != "see Reasons, and that" || !slices.Equal(pages, want) {
+		t.Errorf("Text() = %q, %q, want the text without markup, and %q", do, pages, want)
 	}
 }

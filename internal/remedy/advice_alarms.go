@@ -1,0 +1,452 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package remedy
+
+// alarmAdvice has the advice for each alarm code. MEMBER stands for the member that the alarm is
+// about.
+//
+// long: a table
+var alarmAdvice = []advice{ // read-only
+	{
+		code: "writes-blocked",
+		messages: []string{
+			"writes are blocked on m1: …",
+			"writes are blocked: …",
+		},
+		do: "Fix the cause that the alarm names. If standbys are missing or stuck, start or restart them. If they cannot return soon, run " +
+			"`gausskit edit-config --set durability.degrade=5s` and stop the stuck standbys. Commits then continue without a standby, and a " +
+			"failover can lose those commits. If the primary itself is at fault, read its server's log, check its disk, and run `gausskit " +
+			"switchover` or `gausskit failover`.",
+	},
+	{
+		code:     "no-primary",
+		messages: []string{"there is no primary"},
+		do: "The rest of this alarm's text and the members' alarms show what the election is waiting for. `gausskit failover --dry-run` shows " +
+			"why each member is not promoted.",
+	},
+	{
+		code:     "cluster-stopped",
+		messages: []string{"writes are blocked: the cluster is stopped (by …); run gausskit start"},
+		do:       "Run `gausskit start` when the maintenance is over.",
+	},
+	{
+		code:     "approval-needed",
+		messages: []string{"the failover from m1 waits for approval"},
+		do:       "Review the plan with `gausskit approve --dry-run`, then run `gausskit approve`. Or bring the failed primary back.",
+	},
+	{
+		code: "data-missing",
+		messages: []string{
+			"there is no primary: no member has the cluster's database 7312…: check that the data volumes are mounted; to restore a backup or start over, stop the managers and run …",
+			"there is no primary: no running member has the cluster's database 7312…: start the managers of m3, which may have it",
+		},
+		do: "Start the members that the alarm names, and check that the data volumes are mounted. If the data is permanently gone, or you are " +
+			"[restoring a backup in place](../operate/backup.md#restore-in-place), stop the managers and [delete the old cluster's " +
+			"records](store-recovery.md#start-over): with the embedded store, run `gausskit set-aside` on every host; with an external etcd, " +
+			"run `gausskit forget`.",
+	},
+	{
+		code:     "starting",
+		messages: []string{"the cluster is starting for the first time and does not accept writes yet"},
+		do:       "Wait. If it takes more than a few minutes, read the managers' logs, and check that at least one member may be promoted.",
+	},
+	{
+		code: "split-brain",
+		messages: []string{
+			"split brain: m1 and m2 both accept writes; stop one of them immediately",
+			"its server accepts writes although m1 is the primary; stop it immediately",
+		},
+		do: "Keep clients away from the server that should not be primary, and stop it. If another HA tool manages that server, use that tool " +
+			"to stop it. Before the server rejoins the cluster, save any data that was written only to it.",
+	},
+	{
+		code:     "connections-full",
+		messages: []string{"connections for ordinary users are in use, so new clients are rejected; end idle sessions or raise max_connections"},
+		do: "Find the sessions in `pg_stat_activity` and end idle ones with `pg_terminate_backend`. Then use a connection pool, or raise " +
+			"`max_connections`.",
+	},
+	{
+		code:     "no-failover-candidate",
+		messages: []string{"no member could take over from m1: …"},
+		do:       "For at least one member, fix the reason why it cannot take over.",
+	},
+	{
+		code:     "degraded",
+		messages: []string{"commits are confirmed by 0 of 1 required standbys, so a failover can lose them"},
+		do:       "Start or repair the standbys. Full durability returns when they have caught up.",
+	},
+	{
+		code:     "auto-paused",
+		messages: []string{"automatic failover has paused itself: …"},
+		do:       "Find the cause of the failovers with `gausskit history`, then run `gausskit resume`.",
+	},
+	{
+		code:     "long-pause",
+		messages: []string{"automatic failover has been paused for more than an hour (by anna: …); run gausskit resume"},
+		do:       "Run `gausskit resume`. For longer maintenance, give the pause an end time with `gausskit pause --until`.",
+	},
+	{
+		code:     "long-downtime",
+		messages: []string{"in downtime for more than a day: …"},
+		do:       "End the downtime with `gausskit downtime NAME --end`, or run `gausskit remove NAME` if the member will not return.",
+	},
+	{
+		code:     "fail-safe-active",
+		messages: []string{"m1 continues without its lease (fail-safe mode) while all members confirm it; restore the store and keep all managers running"},
+		do:       "Restore etcd. Do not stop or restart any manager until then.",
+	},
+	{
+		code:     "fail-safe-unavailable",
+		messages: []string{"fail-safe mode is not possible: …"},
+		do: "Give the named manager an HTTP address that the others can reach, or upgrade it. If the alarm reports an invalid signature, give " +
+			"all members the same `replication.password` and restart their managers. If the member is permanently gone, run `gausskit remove " +
+			"NAME`.",
+	},
+	{
+		code:     "manager-down",
+		messages: []string{"m2: its manager is not running"},
+		do:       "Start the manager of MEMBER, or check its connection to etcd. If the member will not return, run `gausskit remove MEMBER`.",
+	},
+	{
+		code:     "manager-silent",
+		messages: []string{"m2: its manager has stopped renewing its lease, so its status is out of date"},
+		do:       "Check the host of MEMBER and its connection to etcd.",
+	},
+	{
+		code:     "duplicate-name",
+		messages: []string{"m3: a second manager uses this name: the member is at 10.0.0.13:5432, and the other at 10.0.0.14:5432. …"},
+		do:       "Stop the second manager, or give it a name of its own.",
+	},
+	{
+		code:     "primary-without-lease",
+		messages: []string{"m1: the primary has no lease in the store; its standbys still stream from it, so it should still accept writes"},
+		do:       "Start the manager of MEMBER, or check its connection to etcd.",
+	},
+	{
+		code:     "former-primary",
+		messages: []string{"m1: former primary; it has not reported since it was replaced and cannot commit"},
+		do:       "Do not stop the new primary. Check the host of MEMBER; it rejoins as a standby when it returns.",
+	},
+	{
+		code:     "crash-loop",
+		messages: []string{"m2: its server has crashed soon after each of its last 3 starts: FATAL: maximum number of prepared transactions reached"},
+		do: "Fix the cause that the error names. If it is a parameter, [change it](../operate/parameters.md) with `gausskit edit-config` or in " +
+			"the member's file. The change ends the wait, and applies at the next start.",
+	},
+	{
+		code:     "server-down",
+		messages: []string{"m2: its server is not running"},
+		do:       "Read the server's log and the manager's log on MEMBER. During a pause the manager does not start the server.",
+	},
+	{
+		code: "not-streaming",
+		messages: []string{
+			"m2: does not stream from the primary",
+			"m5: this cascade standby does not stream from any member: …",
+		},
+		do: "Check the network, `replication.password` and `pg_hba.conf`. If the standby receives no WAL for longer than the setting " +
+			"`rejoinAfter`, its manager rewinds or copies the data by itself. A [cascade standby](../operate/replication.md#cascade-standbys) " +
+			"needs a healthy standby to stream from.",
+	},
+	{
+		code:     "rejoining",
+		messages: []string{"m2: its data is being copied or rewound from m1"},
+		do:       "Wait for the copy or rewind to finish. Copying a large database takes about as long as making a base backup of it.",
+	},
+	{
+		code:     "probe-failed",
+		messages: []string{"probe disk is dead: …"},
+		do:       "Fix the problem that the probe has detected. If the write probe has failed, check the member's disk.",
+	},
+	{
+		code:     "member-problem",
+		messages: []string{},
+		do:       "The manager's log and the server's log on MEMBER have the details.",
+	},
+	{
+		code:     "unconfirmed-commits",
+		messages: []string{},
+		do: "If a configuration file or `ALTER SYSTEM` changed the setting, the manager restores it; use `gausskit edit-config` to change " +
+			"durability. If `synchronous_commit` is set for a role or database, run `ALTER ROLE ... RESET synchronous_commit` or `ALTER " +
+			"DATABASE ... RESET synchronous_commit` and reconnect its sessions. If a replication client uses a member's name, stop the client " +
+			"or give it another `application_name`.",
+	},
+	{
+		code:     "sync-restored",
+		messages: []string{},
+		do:       "Find out which person or tool turned synchronous replication off. The manager's log also records when it was off.",
+	},
+	{
+		code:     "other-manager",
+		messages: []string{},
+		do: "Pause the other tool (`patronictl pause`, `cm_ctl pause`), so that it leaves the server running. Then stop it, and disable its " +
+			"automatic start.",
+	},
+	{
+		code:     "foreign-standby",
+		messages: []string{},
+		do: "Give the client its own `application_name` and slot, or stop it. If the client is a server that runs on a copy of a member's data " +
+			"directory, remove the line that includes `gausskit.conf` from `postgresql.conf` and the line `synchronous_standby_names` from " +
+			"`postgresql.auto.conf`.",
+	},
+	{
+		code:     "unsafe-setting",
+		messages: []string{},
+		do: "Remove the setting from `server.parameters` or the server's files and reload the manager. For a subscription, run the `ALTER " +
+			"SUBSCRIPTION` statement that the alarm shows. Sessions whose commits need not wait for a standby can run `SET synchronous_commit = " +
+			"off` themselves.",
+	},
+	{
+		code:     "no-new-connections",
+		messages: []string{},
+		do:       "Look at the server's log and at the host's process and memory limits. If the cluster is paused, run `gausskit resume`.",
+	},
+	{
+		code:     "checksums-differ",
+		messages: []string{},
+		do: "If the primary has checksums, run `gausskit reinit` for each standby that has none. Otherwise switch over to a standby that has " +
+			"them first.",
+	},
+	{
+		code:     "foreign-timeline",
+		messages: []string{},
+		do: "Stop the restored copy, or restart it with `archive_mode = off`. Then run `gausskit switchover`, which moves the cluster to a " +
+			"higher timeline, or clean up the archive: remove the history file that the alarm names, and the WAL segments whose names begin " +
+			"with the same eight digits.",
+	},
+	{
+		code:     "logical-slots-at-risk",
+		messages: []string{},
+		do: "Turn on the [copying of slots](../operate/replication.md#logical-replication-and-permanent-slots), and check that the slot was " +
+			"created with `failover = true` and that its subscriber is running. Drop slots that are no longer used. PostgreSQL 16 and earlier " +
+			"cannot copy slots, so the alarm remains as long as the slot exists.",
+	},
+	{
+		code:     "leftover-logical-slots",
+		messages: []string{},
+		do: "Set the subscribers up again on the primary, then run `SELECT pg_drop_replication_slot('NAME')` on the standby for each slot. To " +
+			"keep the slots instead, switch back to that member with `gausskit switchover`.",
+	},
+	{
+		code:     "parameters-not-applied",
+		messages: []string{},
+		do: "Fix the cause on that host, or override the value in the member's file, and then reload the member. To withdraw the change " +
+			"instead, run `gausskit edit-config --server --undo N` with the number from `gausskit history --server`.",
+	},
+	{
+		code: "archive-failing",
+		messages: []string{
+			"WAL archiving fails at …",
+			"WAL archiving makes no progress at …",
+			"the WAL archive may have a gap from a change of primary: …",
+		},
+		do: "Read the error of `archive_command` in the server's log on MEMBER, and repair the archive. The server retries by itself. Never " +
+			"delete WAL files by hand.",
+	},
+	{
+		code:     "backup-unusable",
+		messages: []string{"the newest backup failed its verification: …; correct this, and run gausskit backup verify again"},
+		do: "Read `backup-verify.log` in the run directory of the host that ran the command. Correct the command or the archive, or take a new " +
+			"backup. The alarm ends when `gausskit backup verify` succeeds on any host.",
+	},
+	{
+		code:     "restoring",
+		messages: []string{},
+		do:       "Wait. `restore.log` in the member's run directory has the output of the backup tool and the server.",
+	},
+	{
+		code:     "restore-skipped",
+		messages: []string{},
+		do: "To keep the cluster's current database, remove `setup.restore` and restart the managers. Otherwise, [restore into a new " +
+			"cluster](../operate/backup.md#restore-into-a-new-cluster).",
+	},
+	{
+		code:     "archive-disabled",
+		messages: []string{},
+		do: "[Give the cluster its own archive](../operate/backup.md#give-the-new-cluster-its-own-archive). If the cluster is only a temporary " +
+			"copy, remove the parameters that the alarm lists instead.",
+	},
+	{
+		code:     "data-damaged",
+		messages: []string{"its data is damaged: database \"orders\", public.items: …"},
+		do: "Check the disk of MEMBER, then follow the alarm's text. For a standby of an intact primary, run `gausskit reinit MEMBER`. For the " +
+			"other cases, see [Clear the alarm](../operate/verify.md#clear-the-alarm).",
+	},
+	{
+		code:     "data-unchecked",
+		messages: []string{"its data could not be checked after the …"},
+		do: "Fix the cause that the alarm names. The manager tries again at least every five minutes, and at once after `gausskit restart " +
+			"MEMBER`.",
+	},
+	{
+		code:     "data-checking",
+		messages: []string{"its data is being checked after the …"},
+		do:       "Wait. The check normally takes a few seconds.",
+	},
+	{
+		code:     "disk-low",
+		messages: []string{"disk space is low: /var/lib/gausskit/data (data, wal) has 12.0 GiB of 100.0 GiB free (12.0%); …"},
+		do: "Free space or enlarge the volume. If the WAL grows, look for [archive-failing](#archive-failing) and " +
+			"[slot-retention](#slot-retention). Standbys usually fill up at the same rate, so a switchover does not help.",
+	},
+	{
+		code:     "disk-full",
+		messages: []string{"a disk is almost full: …"},
+		do:       "Free space or enlarge the volume now. Never delete files from `pg_wal` or `pg_xlog`: the server needs them to start.",
+	},
+	{
+		code:     "files-missing",
+		messages: []string{"tablespace files are missing: …"},
+		do: "If the tablespace's file system is not mounted, mount it. Otherwise, on a standby, run `gausskit reinit MEMBER`. If it is the only " +
+			"synchronous standby, add `--force`; writes then wait for the copy. If the alarm is on the primary, first switch over to a healthy " +
+			"standby. **Do not reinitialize the healthy standby**, because a copy from the damaged primary would lack the same files. If every " +
+			"member lacks the files, restore the tables from a backup or drop them. See [Tablespaces](../opengauss/setup.md#tablespaces).",
+	},
+	{
+		code:     "wal-retention",
+		messages: []string{"the primary retains … MiB of WAL, and will retain WAL …"},
+		do: "Bring the standby back, or run `gausskit remove NAME`. If all members and the other site are streaming, drop the inactive physical " +
+			"slots that `pg_replication_slots` shows, and restart the primary's server if the alarm stays. See [WAL " +
+			"retention](../opengauss/setup.md#wal-retention).",
+	},
+	{
+		code:     "slot-retention",
+		messages: []string{"replication slots hold WAL that can fill the disk: …"},
+		do: "Restart the slot's consumer. If the slot belongs to a member that will not return, run `gausskit remove NAME`. Drop any other " +
+			"unused slot on MEMBER with `SELECT pg_drop_replication_slot('NAME')`.",
+	},
+	{
+		code:     "rejoin-held",
+		messages: []string{},
+		do: "`gausskit history` shows how many transactions are affected and where their WAL is saved. [Inspect " +
+			"them](saved-wal.md#inspect-saved-wal) and reapply the ones that you need on the primary. Then run `gausskit reinit m2`, which " +
+			"discards them and copies the primary's data. Add `--force` if no other standby is streaming. If the member has the data that you " +
+			"need, as after [other hosts were restored from snapshots](store-recovery.md#hosts-are-restored-from-snapshots), run `gausskit " +
+			"failover --force m2` instead. That discards what the primary wrote since the two diverged.",
+	},
+	{
+		code:     "no-cluster",
+		messages: []string{"the store has no cluster \"orders\""},
+		do: "Check the cluster name and the store's prefix and address, or start the first manager. `gausskit list --all` shows the existing " +
+			"clusters.",
+	},
+	{
+		code:     "store-unreachable",
+		messages: []string{"m1 cannot use the store, so its view of the other members is out of date: …"},
+		do: "Check etcd with `etcdctl endpoint health`, or the embedded store with `gausskit store status`. Also check this member's network " +
+			"connection and credentials.",
+	},
+	{
+		code:     "store-degraded",
+		messages: []string{},
+		do: "Run `gausskit store status`. Start the member or witness that it names, free space if it reports a full disk, or read `store.log` " +
+			"in its store directory. If the host is permanently gone, start a replacement host with the same configuration file, or run " +
+			"`gausskit remove MEMBER`.",
+	},
+	{
+		code:     "store-recovery",
+		messages: []string{},
+		do: "Start the managers that the alarm names, with the same `store.endpoints`. If one is permanently lost, make sure that its server is " +
+			"not running and run `gausskit failover --force MEMBER`, which can lose writes. In a DCF group or on shared storage, run `gausskit " +
+			"remove MEMBER` instead.",
+	},
+	{
+		code:     "database-replaced",
+		messages: []string{},
+		do: "Stop all managers and run `gausskit forget CLUSTER`. Move the data directory that contains the new database elsewhere. Start the " +
+			"members that have the original data, and then the others.",
+	},
+	{
+		code:     "no-database",
+		messages: []string{},
+		do: "Start a member that has the data. To begin from a backup, stop the manager, restore the backup into the data directory, let the " +
+			"server finish its recovery, and start the manager. For a new, empty database, set `setup.create: true` and restart the manager.",
+	},
+	{
+		code:     "records-not-saved",
+		messages: []string{},
+		do: "Free space on the volume of the run directory, or fix its permissions. `gausskit status` shows the error, and the manager retries " +
+			"by itself.",
+	},
+	{
+		code:     "store-full",
+		messages: []string{},
+		do: "Run `etcdctl compact REVISION` with the revision from `etcdctl endpoint status -w fields`, then `etcdctl defrag --cluster` and " +
+			"`etcdctl alarm disarm`. The managers recover without a restart. Then [turn on automatic " +
+			"compaction](../deploy/store.md#compaction-and-quota).",
+	},
+	{
+		code:     "store-nearly-full",
+		messages: []string{},
+		do: "Run `etcdctl compact REVISION` with the revision from `etcdctl endpoint status -w fields`, then `etcdctl defrag --cluster`. [Turn " +
+			"on automatic compaction](../deploy/store.md#compaction-and-quota), or raise `--quota-backend-bytes`.",
+	},
+	{
+		code:     "certificate-expiring",
+		messages: []string{"certificate expires soon: …"},
+		do:       "Replace the files on MEMBER, then reload its manager with `systemctl reload gausskit-member` or SIGHUP.",
+	},
+	{
+		code:     "certificate-expired",
+		messages: []string{"certificate has expired: …"},
+		do:       "Replace the files on MEMBER now, then reload its manager with `systemctl reload gausskit-member` or SIGHUP.",
+	},
+	{
+		code:     "majority-lost",
+		messages: []string{"the group has lost its majority"},
+		do:       "Start the missing members. If they are lost, let one member continue alone with `gausskit run-mode`.",
+	},
+	{
+		code:     "minority-mode",
+		messages: []string{"m1 runs in minority mode, or is about to (…), as requested by anna"},
+		do:       "Bring the other hosts back. The group returns to normal mode when a majority has the data.",
+	},
+	{
+		code: "group-copying",
+		messages: []string{
+			"the group is being set up: only m1 has the data until it has been copied to a majority",
+			"some members are kept stopped until their data has been copied from the leader",
+		},
+		do: "Wait. The data is copied to one member at a time.",
+	},
+	{
+		code:     "no-main-standby",
+		messages: []string{"standby cluster of orders: there is no main standby"},
+		do:       "Start a member of this site.",
+	},
+	{
+		code: "source-unreachable",
+		messages: []string{
+			"standby cluster: no primary of orders has answered since …",
+			"standby cluster: m1 does not stream from orders",
+		},
+		do: "Check the primary site, the network between the sites and the replication password. If the primary site is lost, run `gausskit " +
+			"promote-cluster`.",
+	},
+	{
+		code:     "superseded",
+		messages: []string{"superseded: south at … was promoted to replace this cluster"},
+		do: "Decide [which site's writes to keep](../operate/second-site.md#the-first-site-is-lost). `gausskit follow-cluster --force` makes " +
+			"this site a standby of the other site; `gausskit promote-cluster --force` keeps this site's writes and supersedes the other site.",
+	},
+	{
+		code:     "no-source",
+		messages: []string{"this cluster accepts no writes and follows no other cluster"},
+		do:       "Run `gausskit follow-cluster` or `gausskit promote-cluster`.",
+	},
+	{
+		code: "partner-writable",
+		messages: []string{
+			"south at … was promoted to replace this cluster, and both accept writes",
+			"south at … accepts writes, too; stop it, or make it follow this cluster",
+		},
+		do: "Unless the other site is only a test copy, stop one of the two sites immediately. If the other site was promoted while this " +
+			"cluster was paused, `gausskit resume` stops this cluster.",
+	},
+	{
+		code:     "partner-unreachable",
+		messages: []string{"no server of south has answered since …, so this cluster would not notice its promotion"},
+		do:       "Check the network between the sites. If the partner will not return, remove it with `gausskit partner`.",
+	},
+}
