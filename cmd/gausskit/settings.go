@@ -34,7 +34,7 @@ func settingsText(cluster string, s ha.Settings) (string, error) {
 		delete(all, name)
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "# Settings of cluster %s: docs/reference/cluster-settings.md lists each one with its range.\n", cluster)
+	fmt.Fprintf(&b, "# Settings of cluster %s; see docs/reference/cluster-settings.md.\n", cluster)
 	if len(given) > 0 {
 		text, err := yaml.Marshal(given)
 		if err != nil {

@@ -265,7 +265,8 @@ func (j *judge) operated(r *ha.Cluster) {
 	for i := range old.Members {
 		was := &old.Members[i]
 		now := r.Member(was.Name)
-		if was.Down() && (now == nil || !now.Down()) && j.ops.ordering == 0 && !corrected(was.DowntimeRev) {
+		ended := was.Down() && (now == nil || !now.Down())
+		if ended && j.ops.ordering == 0 && !corrected(was.DowntimeRev) {
 			j.c.tell("the downtime of %s ends", was.Name)
 			early("expiry: the downtime of "+string(was.Name)+" ended", was.Downtime.Until)
 			if was.Downtime.Until == 0 {
