@@ -43,8 +43,9 @@ ci: ## run the stages of CI (at most 30 minutes), or only STAGES; see .ci/stages
 rolling: ## upgrade and downgrade a cluster's managers, starting from the newest release
 	$(GO) test -C internal/testinfra/etcdtest -count=1 -vet=off ./upgrade -run '^TestRollingUpgrade$$/^newest$$'
 
-shortdrill: ## run the drill for two minutes; SEED=n repeats the same scenarios; needs root
-	$(GO) test -count=1 -vet=off -timeout 15m ./internal/testinfra/drill -run '^TestDrill$$' -duration 2m$(if $(SEED), -seed $(SEED))
+shortdrill: ## play five scenarios of the drill in both modes, in about two minutes; SEED=n repeats the same faults; needs root
+	$(GO) test -count=1 -vet=off -timeout 15m ./internal/testinfra/drill -run '^TestDrill$$' -mode quorum,lease$(if $(SEED), -seed $(SEED)) \
+		-play switchover+kill-manager,failover+lose-host,reinit+wipe-store,stop-start+cut-off,kill-server
 
 api: ## update .ci/api.txt, the list of exported names that "make compat" checks
 	$(GO) run ./internal/testinfra/cmd/surface -go . >.ci/api.txt
