@@ -65,6 +65,7 @@ settings:                            # when the cluster is new
   durability: {k: 1, quorum: true}
 
 backup: {run: [/usr/bin/pgbackrest, --stanza=orders, backup]}
+backupVerify: {dir: /var/tmp, walCommand: "pgbackrest --stanza=orders archive-get %f %p"}
 
 setup:                               # when the database is new
   create: true                       # although server.copy is set
