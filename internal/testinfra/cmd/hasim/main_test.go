@@ -19,7 +19,7 @@ func TestRun(t *testing.T) {
 		{"-seeds 6 -theme 1 -members 5", 0, "6 seeds in "},
 		{"-seeds 4 -digest 2", 0, "seeds 1 to 2: "},
 		{"-seeds 4 -digest 4 -texts=false", 0, "seeds 1 to 4: "},
-		{"-seeds 20 -only wipe-store", 0, "no rule was broken"},
+		{"-seeds 100 -only wipe-store", 0, "no rule was broken"},
 		{"-seeds 20 -only nonsense", 2, ""},
 		{"-digest -1", 2, ""},
 		{"-seeds 0", 2, ""},
