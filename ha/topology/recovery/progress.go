@@ -12,7 +12,7 @@ import (
 
 // This file tracks the steps that are running, and words their errors.
 
-// activate adds a step to the job's running steps. A repeated step starts anew.
+// activate adds a step to the job's running steps. A repeated step restarts.
 func (j *Job) activate(s Step) {
 	j.deactivate(s)
 	j.Active = append(j.Active, Entry{At: time.Now(), Text: s.Text})

@@ -54,7 +54,7 @@ func awayBugs() []Mutation {
 			Edits: []Edit{{"ha/record.go", "h != nil && own != 0 &&", "h != nil && own == 0 &&"}},
 		},
 		{
-			Name: "lease counts for a primary that nobody waits for", Play: "W3-lease-does-not-count-while-the-server-is-down", Breaks: []string{"W3"},
+			Name: "lease counts for a primary that no member waits for", Play: "W3-lease-does-not-count-while-the-server-is-down", Breaks: []string{"W3"},
 			Edits: []Edit{{"ha/writes.go", "	case m.Quorum && !(m.Published.Writable &&", "	case m.Quorum && m.Hush < 0 && !(m.Published.Writable &&"}},
 		},
 		{

@@ -68,7 +68,7 @@ func cascadeBugs() []Mutation {
 			Edits: []Edit{{"ha/cascade.go", "keep := in.Current != \"\" && (out.Fault == ParentFit ||", "keep := in.Current != \"\" && (true ||"}},
 		},
 		{
-			Name: "receiver that is turned away feeds a cascade standby", First: 280, Theme: tail, Breaks: []string{"C6", "recovery"},
+			Name: "rejected receiver feeds a cascade standby", First: 280, Theme: tail, Breaks: []string{"C6", "recovery"},
 			Edits: []Edit{{"ha/cascade_parent.go", "receives := o.Streaming && !d.streamsNothing()", "receives := o.Streaming"}},
 		},
 		{

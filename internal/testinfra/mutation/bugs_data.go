@@ -59,7 +59,7 @@ func dataBugs() []Mutation {
 			Edits: []Edit{{"ha/decide.go", "d.m.SyncDoubt = true // until it is done", ""}},
 		},
 		{
-			Name: "server that follows nobody taken for one that has turned away", First: 505, Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q3", "durability"},
+			Name: "server without an upstream taken for one that has detached", First: 505, Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q3", "durability"},
 			Edits: []Edit{{"ha/frame_store.go", "return d.m.Detached && o.Running &&", "return o.Running &&"}},
 		},
 	}

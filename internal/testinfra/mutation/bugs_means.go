@@ -57,7 +57,7 @@ func meansBugs() []Mutation {
 			Edits: []Edit{{"ha/election_fitness.go", "&& !d.c.Paused() && d.hasSuccessor()", "&& !d.c.Paused()"}},
 		},
 		{
-			Name: "primary gives the grant away for a probe to whom nobody may promote", First: 262, Theme: every, Breaks: []string{"P2"},
+			Name: "primary releases the grant for a probe to an ineligible member", First: 262, Theme: every, Breaks: []string{"P2"},
 			Edits: []Edit{{"ha/election_fitness.go", "d.couldFixPosition(m) && m.couldLead(d.c) && ", "d.couldFixPosition(m) && "}},
 		},
 		{

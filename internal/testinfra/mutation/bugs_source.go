@@ -57,11 +57,11 @@ func sourceBugs() []Mutation {
 			Edits: []Edit{{core, "	return d.upstream(d.leader())\n", "	return sourceArbiter{d}.sourceServer(d.c.Following.Addresses[0])\n"}},
 		},
 		{
-			Name: "members rewound while nobody knows whose log is the truth", First: 1268, Theme: theme, Breaks: []string{"F5"},
+			Name: "members rewound while the authoritative WAL is unknown", First: 1268, Theme: theme, Breaks: []string{"F5"},
 			Edits: []Edit{{core, "\treturn !whole || (lead.Status.Streaming && lead.Status.Source.Writable)\n", "	return !whole || lead.Status.Streaming\n"}},
 		},
 		{
-			Name: "main standby rewound while nobody knows whose log is the truth", First: 21, Theme: theme, Breaks: []string{"F5"},
+			Name: "main standby rewound while the authoritative WAL is unknown", First: 21, Theme: theme, Breaks: []string{"F5"},
 			Edits: []Edit{{main, "	case !d.attachTo().Writable || o.Data", "	case s.Best.Address == \"\" || o.Data"}},
 		},
 	}

@@ -122,7 +122,7 @@ func vitessHoles() []Hole {
 		},
 		{
 			Name: "an order to follow outlives the recovery that gave it", Source: "vitess, audit on a branch",
-			Bugs: []string{"server that follows nobody taken for one that has turned away", "status that may arrive after a later one", "promise on an old look at the server"},
+			Bugs: []string{"server without an upstream taken for one that has detached", "status that may arrive after a later one", "promise on an old look at the server"},
 		},
 		{
 			Name: "the lock lapses during a long recovery, and another actor begins at once", Source: "vitess, audit on a branch",
