@@ -297,6 +297,10 @@ func (a *Admin) snapshots(ctx context.Context) iter.Seq[dcs.Snapshot] {
 
 // AwaitPrimary waits until the cluster has a primary that reports itself writable. If ctx is done
 // first, the error includes the latest [ClusterStatus.Alarms].
+//
+// AwaitPrimary returns at once if the records show such a primary, even one that has just failed
+// and is not yet replaced. To wait for a new primary, range over [Admin.Watch] until a status is
+// Writable and has a higher Term.
 func (a *Admin) AwaitPrimary(ctx context.Context) (ClusterStatus, error) {
 	watch, cancel := context.WithCancel(ctx)
 	defer cancel()

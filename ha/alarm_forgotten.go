@@ -16,18 +16,18 @@ const (
 )
 
 // checkForgotten raises and clears the warnings about open-ended pauses and downtimes.
-func (d *decider) checkForgotten() {
+func (wr *warner) checkForgotten() {
 	forgotten := func(began, until int64, after time.Duration) bool {
-		return until == 0 && began != 0 && time.Duration(d.in.View.Wall-began) >= after
+		return until == 0 && began != 0 && time.Duration(wr.in.View.Wall-began) >= after
 	}
 	pause := Warning{Code: AlarmLongPause}
-	if p := &d.c.Pause; d.c.Paused() && !p.Automatic && !p.Stopped && forgotten(p.Wall, p.Until, longPause) {
+	if p := &wr.c.Pause; wr.c.Paused() && !p.Automatic && !p.Stopped && forgotten(p.Wall, p.Until, longPause) {
 		pause.Since = time.Unix(0, p.Wall)
 		pause.Text = fmt.Sprintf("automatic failover has been paused for more than an hour (by %s: %s); run gausskit resume", oneLine(p.By, 60), oneLine(p.Reason, 200))
 	}
 	var names []string
-	for i := range d.c.Members {
-		if m := &d.c.Members[i]; m.Down() && forgotten(m.Downtime.Wall, m.Downtime.Until, longDowntime) {
+	for i := range wr.c.Members {
+		if m := &wr.c.Members[i]; m.Down() && forgotten(m.Downtime.Wall, m.Downtime.Until, longDowntime) {
 			names = append(names, string(m.Name))
 		}
 	}
@@ -35,5 +35,5 @@ func (d *decider) checkForgotten() {
 	if names != nil {
 		downtime = fmt.Sprintf("in downtime for more than a day: %s; run gausskit downtime %s --end", strings.Join(names, ", "), names[0])
 	}
-	d.m.Warnings.Own = d.m.Warnings.Own.Put(pause).With(AlarmLongDowntime, downtime)
+	wr.Own = wr.Own.Put(pause).With(AlarmLongDowntime, downtime)
 }

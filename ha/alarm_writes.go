@@ -45,8 +45,8 @@ type CommitMemory struct {
 	Replicated bool `json:"replicated,omitempty"`
 }
 
-// since returns the earliest start time among the active conditions, or 0 if none is active.
-func (m *CommitMemory) since() Instant {
+// blockedSince returns the earliest start time among the active conditions, or 0 if none is active.
+func (m *CommitMemory) blockedSince() Instant {
 	oldest := Instant(0)
 	for _, t := range [...]Instant{m.FailingSince, m.UnconfirmedSince, m.WaitingSince} {
 		if t != 0 && (oldest == 0 || t < oldest) {
@@ -66,90 +66,99 @@ func track(since *Instant, holds bool, now Instant) {
 	}
 }
 
-// checkWrites raises and clears the warnings that clients cannot commit.
-func (d *decider) checkWrites() {
-	m := &d.m.Warnings.Commits
+// commitMonitor warns when clients cannot commit.
+type commitMonitor struct {
+	*round
+	*CommitMemory
+
+	lock      leaderLock
+	jobStatus jobStatus
+	warnings  warner
+}
+
+// check raises and clears the warnings that clients cannot commit.
+func (cm *commitMonitor) check() {
 	var blocked, noPrimary string
-	if d.m.State == StatePrimary || d.m.State == StateLeading {
-		blocked = d.checkCommits()
+	if cm.state == StatePrimary || cm.state == StateLeading {
+		blocked = cm.checkCommits()
 	} else {
-		*m = CommitMemory{FailingSince: m.FailingSince, Replicated: m.Replicated || d.in.View.Obs.Streaming}
-		track(&m.FailingSince, d.lacksPrimary(), d.primaryLostAt())
-		if m.FailingSince != 0 && d.now.Sub(m.FailingSince) >= blockedAfter {
-			noPrimary = fmt.Sprintf("%s: there is no primary; the last one was %s", writesBlocked, d.c.Reign.lastPrimary())
+		*cm.CommitMemory = CommitMemory{FailingSince: cm.FailingSince, Replicated: cm.Replicated || cm.in.View.Obs.Streaming}
+		track(&cm.FailingSince, cm.lacksPrimary(), cm.primaryLostAt())
+		if cm.FailingSince != 0 && cm.now.Sub(cm.FailingSince) >= blockedAfter {
+			noPrimary = fmt.Sprintf("%s: there is no primary; the last one was %s", writesBlocked, cm.c.Reign.lastPrimary())
 		}
 	}
-	d.warnSince(AlarmWritesBlocked, blocked, m.since())
-	d.warnSince(AlarmNoPrimary, noPrimary, m.since())
+	cm.warnings.warnSince(AlarmWritesBlocked, blocked, cm.blockedSince())
+	cm.warnings.warnSince(AlarmNoPrimary, noPrimary, cm.blockedSince())
 }
 
 // primaryLostAt estimates when the primary was lost, given that the loss was detected just now. If
 // the lease has expired, the loss happened well before now. The next primary inherits this time, so
 // the alarm stays active if that primary cannot commit either.
-func (d *decider) primaryLostAt() Instant {
-	if r := &d.c.Reign; d.c.GrantRev == 0 && r.Promoted && !r.Released && !r.Quorum {
-		return max(d.now.Add(d.set.Heartbeat-d.set.TTL), 1)
+func (cm *commitMonitor) primaryLostAt() Instant {
+	if r := &cm.c.Reign; cm.c.GrantRev == 0 && r.Promoted && !r.Released && !r.Quorum {
+		return max(cm.now.Add(cm.set.Heartbeat-cm.set.TTL), 1)
 	}
-	return d.now
+	return cm.now
 }
 
 // lacksPrimary reports whether current records show that the cluster has lost its primary.
-func (d *decider) lacksPrimary() bool {
-	c := d.c
-	if d.in.View.StoreProblem != "" || c.FollowingRev != 0 || c.Reign.lastPrimary() == "" || c.Pause.Stopped {
+func (cm *commitMonitor) lacksPrimary() bool {
+	c := cm.c
+	if cm.in.View.StoreProblem != "" || c.FollowingRev != 0 || c.Reign.lastPrimary() == "" || c.Pause.Stopped {
 		return false
 	}
 	if needsPromises(c) && c.Reign.Promoted {
 		return suspected(c) // a primary without a lease keeps its role while its standbys follow it
 	}
-	return (c.GrantRev == 0 && d.leader() == nil) || !c.Reign.Promoted
+	return (c.GrantRev == 0 && cm.lock.leader() == nil) || !c.Reign.Promoted
 }
 
 // checkCommits returns the text of the warning for this primary, or "" if it can commit.
-func (d *decider) checkCommits() string {
-	m, v := &d.m.Warnings.Commits, &d.in.View
+func (cm *commitMonitor) checkCommits() string {
+	v := &cm.in.View
 	o := &v.Obs
 	serving := v.ObsKnown && o.Writable
-	if !serving && v.ObsBegan < d.m.Since {
+	if !serving && v.ObsBegan < cm.since {
 		return "" // the observation is from before the promotion
 	}
 	confirmed := o.Closed || o.WritesRefused != "" || v.Health.Unwritable != "" // the engine or a probe has confirmed the failure
-	track(&m.FailingSince, !serving || confirmed || streamingStandbys(o) < o.Sync.K, v.ObsBegan)
+	track(&cm.FailingSince, !serving || confirmed || streamingStandbys(o) < o.Sync.K, v.ObsBegan)
 
 	waits := serving && !o.Repeated && o.Sync.K > 0
-	if !waits || covered(o.Sync, o.Receivers, min(m.Unconfirmed, o.LSN)) {
-		m.Unconfirmed, m.UnconfirmedSince = 0, 0
+	if !waits || covered(o.Sync, o.Receivers, min(cm.Unconfirmed, o.LSN)) {
+		cm.Unconfirmed, cm.UnconfirmedSince = 0, 0
 	}
-	if waits && m.UnconfirmedSince == 0 && !covered(o.Sync, o.Receivers, o.LSN) {
-		m.Unconfirmed, m.UnconfirmedSince = o.LSN, v.ObsBegan
+	if waits && cm.UnconfirmedSince == 0 && !covered(o.Sync, o.Receivers, o.LSN) {
+		cm.Unconfirmed, cm.UnconfirmedSince = o.LSN, v.ObsBegan
 	}
 	// If commits were blocked for another reason, the engine may still report a waiting commit after
 	// that problem is resolved.
-	otherCause := m.FailingSince != 0 || (m.UnconfirmedSince != 0 && v.ObsBegan.Sub(m.UnconfirmedSince) >= blockedAfter)
-	if otherCause || o.WaitingCommit != m.Waiting {
-		m.Waiting, m.WaitingSince = o.WaitingCommit, 0
+	otherCause := cm.FailingSince != 0 || (cm.UnconfirmedSince != 0 && v.ObsBegan.Sub(cm.UnconfirmedSince) >= blockedAfter)
+	if otherCause || o.WaitingCommit != cm.Waiting {
+		cm.Waiting, cm.WaitingSince = o.WaitingCommit, 0
 	}
-	track(&m.WaitingSince, waits && !otherCause && m.Waiting != "", v.ObsBegan)
+	track(&cm.WaitingSince, waits && !otherCause && cm.Waiting != "", v.ObsBegan)
 
 	// Measure up to the last observation, not up to now: the condition may have ended since.
-	lasted := m.since() != 0 && v.ObsBegan.Sub(m.since()) >= blockedAfter
+	lasted := cm.blockedSince() != 0 && v.ObsBegan.Sub(cm.blockedSince()) >= blockedAfter
 	// A manager that has just started, for example after a power failure, cannot know how long the
 	// standbys have been missing. It therefore gives them no grace period to reconnect.
-	m.Replicated = m.Replicated || (serving && streamingStandbys(o) >= o.Sync.K)
-	immediate := serving && (confirmed || !m.Replicated)
+	cm.Replicated = cm.Replicated || (serving && streamingStandbys(o) >= o.Sync.K)
+	immediate := serving && (confirmed || !cm.Replicated)
 	if !lasted && !immediate {
 		return ""
 	}
-	return fmt.Sprintf("%s on %s: %s", writesBlocked, d.in.Self.Name, d.blockedCause())
+	return fmt.Sprintf("%s on %s: %s", writesBlocked, cm.in.Self.Name, cm.blockedCause())
 }
 
 // observeInterval shortens the interval between observations of a primary, so that blocked commits
 // are detected in time.
-func (d *decider) observeInterval(every time.Duration) time.Duration {
+func (cm *commitMonitor) observeInterval(every time.Duration) time.Duration {
 	switch {
-	case d.m.State != StatePrimary || !d.in.Self.Monitors:
+	case cm.state != StatePrimary || !cm.in.Self.Monitors:
 		return every
-	case d.m.Warnings.Commits.since() != 0:
+	case cm.blockedSince() != 0:
 		return min(every, blockedAfter)
 	}
 	return min(every, maxObserveInterval)
@@ -171,32 +180,32 @@ func streams(o *Observation, name MemberID) bool {
 }
 
 // blockedCause says why this primary cannot commit, and how to fix the problem.
-func (d *decider) blockedCause() string {
-	v := &d.in.View
+func (cm *commitMonitor) blockedCause() string {
+	v := &cm.in.View
 	o := &v.Obs
 	switch {
 	case !v.ObsKnown:
 		return "the state of its server cannot be read; check its host"
-	case !o.Writable && d.c.Pause.Upgrade:
+	case !o.Writable && cm.c.Pause.Upgrade:
 		return upgradeStopsServer
 	case !o.Writable:
-		return serverCause(o.Running, d.restarting(), cmp.Or(d.m.Problem, o.Problem))
+		return serverCause(o.Running, cm.jobStatus.restarting(), cmp.Or(cm.problem, o.Problem))
 	case o.Closed:
 		return "its server admits no new connections; check its host and the server's log"
 	case o.WritesRefused != "":
 		return o.WritesRefused
 	case v.Health.Unwritable != "":
 		return "its server cannot write (" + v.Health.Unwritable + "); check for a full or failed disk, or run gausskit switchover"
-	case streamingStandbys(o) < o.Sync.K && d.c.standbysConvert():
+	case streamingStandbys(o) < o.Sync.K && cm.c.standbysConvert():
 		return upgradeAwaitsStandby
 	case streamingStandbys(o) < o.Sync.K:
-		return d.missingStandbys()
-	case d.m.Warnings.Commits.UnconfirmedSince == 0 || v.ObsBegan.Sub(d.m.Warnings.Commits.UnconfirmedSince) < blockedAfter:
+		return cm.missingStandbys()
+	case cm.UnconfirmedSince == 0 || v.ObsBegan.Sub(cm.UnconfirmedSince) < blockedAfter:
 		return "commits wait for a synchronous standby to apply them (synchronous_commit = remote_apply); check the standbys for paused or delayed replay"
 	}
 	var stalled []string
 	for _, name := range o.Sync.Members {
-		if streams(o, name) && !covered(SyncSet{K: 1, Members: []MemberID{name}}, o.Receivers, d.m.Warnings.Commits.Unconfirmed) {
+		if streams(o, name) && !covered(SyncSet{K: 1, Members: []MemberID{name}}, o.Receivers, cm.Unconfirmed) {
 			stalled = append(stalled, string(name))
 		}
 	}
@@ -221,12 +230,12 @@ func serverCause(running, restarting bool, problem string) string {
 }
 
 // missingStandbys describes a synchronous set in which too few standbys stream.
-func (d *decider) missingStandbys() string {
-	o := &d.in.View.Obs
+func (cm *commitMonitor) missingStandbys() string {
+	o := &cm.in.View.Obs
 	var states []string
 	fix := "start or repair a standby"
-	for i := range d.c.Members {
-		if m := &d.c.Members[i]; m.Name != d.in.Self.Name && (!streams(o, m.Name) || m.Status.DataCheck.NoSync) {
+	for i := range cm.c.Members {
+		if m := &cm.c.Members[i]; m.Name != cm.in.Self.Name && (!streams(o, m.Name) || m.Status.DataCheck.NoSync) {
 			states = append(states, string(m.Name)+" "+m.standbyState())
 			if m.standbyState() == gettingData {
 				fix = "wait for the copy"
@@ -236,7 +245,7 @@ func (d *decider) missingStandbys() string {
 	if len(states) == 0 {
 		states, fix = []string{"the cluster has too few members that can confirm commits"}, "add a member"
 	}
-	if d.set.Durability.Degrade == 0 {
+	if cm.set.Durability.Degrade == 0 {
 		fix += ", or allow commits without a standby: gausskit edit-config --set durability.degrade=5s"
 	}
 	return fmt.Sprintf("%d of %d required synchronous standbys are streaming (%s); %s",
@@ -404,18 +413,4 @@ func (s *ClusterStatus) member(name MemberID) *MemberReport {
 		return &s.Members[i]
 	}
 	return nil
-}
-
-// holdProblem returns the problem to report for an election that is on hold. The first election of
-// a new cluster has no candidate until the founding member has published its status; that wait is
-// not reported as a problem.
-func (d *decider) holdProblem(h Hold) string {
-	first := d.in.Self.Monitors && d.c.Reign.Term == 0
-	if first && h == HoldNoCandidate && !d.reached(d.m.FreeSince.Add(d.set.RejoinAfter)) {
-		return ""
-	}
-	if h == HoldOutdated && d.c.contested() {
-		return noElection + "an operator must choose which data to keep; see the alarm " + string(AlarmStoreRecovery)
-	}
-	return h.problem()
 }

@@ -3,17 +3,17 @@
 
 package ha
 
+import "github.com/gausskit/gausskit/ha/dcs"
+
 // arbiter is the decision logic that differs between modes, because it depends on how the primary
-// is chosen. Each arbiter embeds a decider, which implements the logic that all modes share (the
-// "frame"): the store session, observing the server, the watchdog, the status and operator
-// requests.
+// is chosen. Each arbiter embeds the decider, and works through its components (components.go).
 type arbiter interface {
 	// learn updates the state that this arbiter keeps between decisions.
 	learn()
 	// trigger returns the highest-priority condition that holds in the current state.
 	trigger() Trigger
 	// enter initializes a state and clears the data kept for the previous state. It runs after the
-	// code that is common to all arbiters, while Machine.State is still the old state.
+	// code that is common to all arbiters, while the node is still in the old state.
 	enter(s State, why Trigger)
 	// duty starts the next outstanding step of the current state.
 	duty()
@@ -53,88 +53,144 @@ func (d *decider) group() groupArbiter     { return groupArbiter{databaseArbiter
 func (d *decider) storage() storageArbiter { return storageArbiter{databaseArbiter{d}} }
 func (d *decider) shadow() shadowArbiter   { return shadowArbiter{grantArbiter{d}} }
 
-// The following methods dispatch to the cluster's arbiter. They call it directly, because a call
-// through the interface would cause a heap allocation for each decision.
+// mode identifies an arbiter.
+type mode uint8
 
-func (d *decider) learnOwn() {
+const (
+	grantMode mode = iota
+	sourceMode
+	groupMode
+	storageMode
+	shadowMode
+)
+
+// mode selects the arbiter. No other function does.
+func (d *decider) mode() mode {
 	switch {
 	case d.set.Arbitration == ArbitrationDCF:
-		d.group().learn()
+		return groupMode
 	case d.set.Arbitration == ArbitrationStorage:
-		d.storage().learn()
-	case d.follows():
+		return storageMode
+	case d.state == StateShadow:
+		return shadowMode
+	// Check the state too: when a standby cluster is promoted, its source record is deleted before
+	// the member leaves StateMainStandby.
+	case d.isStandbyCluster(), d.state == StateMainStandby:
+		return sourceMode
+	}
+	return grantMode
+}
+
+// managersElect reports whether the managers choose the primary, so that the grant decides who may
+// write.
+func (a Arbitration) managersElect() bool { return a == ArbitrationGrant }
+
+// databaseElects reports whether the database chooses its primary, and the managers record the result.
+func (a Arbitration) databaseElects() bool { return !a.managersElect() }
+
+// The following methods forward to the selected arbiter. A call through the interface would move
+// the memory of every decision to the heap; see TestSteadyDecisionsAllocateNothing.
+
+func (d *decider) learnMode() {
+	switch d.mode() {
+	case sourceMode:
 		d.source().learn()
+	case groupMode:
+		d.group().learn()
+	case storageMode:
+		d.storage().learn()
+	case shadowMode:
+		d.shadow().learn()
 	default:
 		grantArbiter{d}.learn()
 	}
 }
 
 func (d *decider) trigger() Trigger {
-	switch {
-	case d.set.Arbitration == ArbitrationDCF:
-		return d.group().trigger()
-	case d.set.Arbitration == ArbitrationStorage:
-		return d.storage().trigger()
-	case d.m.State == StateShadow:
-		return d.shadow().trigger()
-	case d.follows():
+	switch d.mode() {
+	case sourceMode:
 		return d.source().trigger()
+	case groupMode:
+		return d.group().trigger()
+	case storageMode:
+		return d.storage().trigger()
+	case shadowMode:
+		return d.shadow().trigger()
+	default:
+		return grantArbiter{d}.trigger()
 	}
-	return grantArbiter{d}.trigger()
 }
 
-func (d *decider) begin(s State, why Trigger) {
-	switch {
-	case d.set.Arbitration == ArbitrationDCF:
-		d.group().enter(s, why)
-	case d.set.Arbitration == ArbitrationStorage:
-		d.storage().enter(s, why)
-	case d.follows():
+func (d *decider) enterMode(s State, why Trigger) {
+	switch d.mode() {
+	case sourceMode:
 		d.source().enter(s, why)
+	case groupMode:
+		d.group().enter(s, why)
+	case storageMode:
+		d.storage().enter(s, why)
+	case shadowMode:
+		d.shadow().enter(s, why)
 	default:
 		grantArbiter{d}.enter(s, why)
 	}
 }
 
 func (d *decider) duty() {
-	switch {
-	case d.set.Arbitration == ArbitrationDCF:
-		d.group().duty()
-	case d.set.Arbitration == ArbitrationStorage:
-		d.storage().duty()
-	case d.m.State == StateShadow:
-		d.shadow().duty()
-	case d.follows():
+	switch d.mode() {
+	case sourceMode:
 		d.source().duty()
+	case groupMode:
+		d.group().duty()
+	case storageMode:
+		d.storage().duty()
+	case shadowMode:
+		d.shadow().duty()
 	default:
 		grantArbiter{d}.duty()
 	}
 }
 
-func (d *decider) absorbOwn(o *Outcome) {
-	switch d.set.Arbitration {
-	case ArbitrationGrant:
-		d.noteStarted(o)
-	case ArbitrationDCF:
+func (d *decider) absorbMode(o *Outcome) {
+	switch d.mode() {
+	case sourceMode:
+		d.source().absorb(o)
+	case groupMode:
 		d.group().absorb(o)
-	case ArbitrationStorage:
+	case storageMode:
 		d.storage().absorb(o)
+	case shadowMode:
+		d.shadow().absorb(o)
+	default:
+		grantArbiter{d}.absorb(o)
 	}
 }
 
-func (d *decider) statusOwn(st *MemberStatus) {
-	switch {
-	case d.set.Arbitration == ArbitrationDCF:
-		d.group().status(st)
-	case d.set.Arbitration == ArbitrationStorage:
-		d.storage().status(st)
-	case d.m.State == StateShadow:
-		d.shadow().status(st)
-	// Check the state too: when a standby cluster is promoted, its source record is deleted before
-	// the member leaves StateMainStandby.
-	case d.follows(), d.m.State == StateMainStandby:
+func (d *decider) addModeStatus(st *MemberStatus) {
+	switch d.mode() {
+	case sourceMode:
 		d.source().status(st)
+	case groupMode:
+		d.group().status(st)
+	case storageMode:
+		d.storage().status(st)
+	case shadowMode:
+		d.shadow().status(st)
 	default:
 		grantArbiter{d}.status(st)
+	}
+}
+
+// publishMode writes the records that a mode publishes besides the status.
+func (d *decider) publishMode() {
+	if d.state == StateShadow && d.idle(LaneStore) {
+		d.shadow().publish()
+	}
+}
+
+// addFoundingRecords adds the mode's records to the transaction that registers the cluster's database.
+func (d *decider) addFoundingRecords(txn *dcs.Txn, systemID string) {
+	if d.mode() == groupMode {
+		d.group().founding(txn, systemID)
 	}
 }

@@ -144,21 +144,3 @@ func (s *ClusterStatus) RestartOrder() []MemberID {
 	}
 	return restartOrder(primary, standbys)
 }
-
-// awaitsLowerSettings reports whether this standby still has to replay the WAL record of the
-// primary's lowered limits. Until it does, a restart would not change the standby's limits. This
-// includes the time just after the primary's restart, when the standby has not reconnected yet.
-func (d *decider) awaitsLowerSettings() bool {
-	o, lead := &d.in.View.Obs, d.leader()
-	if d.m.State != StateStandby || !o.Configured.known() {
-		return false
-	}
-	return !o.PendingRestart || (o.KeepsRoom && lead != nil && o.Configured.lacks(lead.Status.Capacity) == "")
-}
-
-// restartPublished reports whether the published status shows the effect of the last restart. Only
-// then can a caller that waits for the restart rely on the status.
-func (d *decider) restartPublished() bool {
-	o, told := &d.in.View.Obs, &d.m.Published
-	return told.PendingRestart == o.PendingRestart && told.Capacity == o.Capacity && told.Configured == o.Configured
-}

@@ -19,12 +19,6 @@ type CascadeMemory struct {
 	ShunUntil   Instant  `json:"shunUntil,omitempty"`
 }
 
-// cascades reports whether this member is a cascade standby now.
-func (d *decider) cascades() bool { return d.in.Self.Tags.Cascade && !d.c.countsOn(d.in.Self.Name) }
-
-// staysOut reports whether this member stays out of elections (C3).
-func (d *decider) staysOut() bool { return staysOut(d.c, d.in.Self.Name, &d.in.Self.Tags) }
-
 // aheadOfRecords reports whether the server is on the timeline of a term that the cached records do
 // not show yet. The member then does not report that it streams, so it is not chosen as a parent: it
 // may be about to follow the holder in those records, which may now be a cascade standby (C2).
@@ -39,9 +33,17 @@ func (d *decider) aheadOfRecords() bool {
 	return me != nil && me.Status.Timeline < at
 }
 
+// parentChooser chooses a cascade standby's upstream.
+type parentChooser struct {
+	*round
+	*CascadeMemory
+
+	stream walStream
+}
+
 // parentTimeout returns how long a parent may be silent or have a transient fault.
-func (d grantArbiter) parentTimeout() time.Duration {
-	return min(d.set.ParentSettle, d.set.RejoinAfter/4)
+func (pc *parentChooser) parentTimeout() time.Duration {
+	return min(pc.set.ParentSettle, pc.set.RejoinAfter/4)
 }
 
 // shunFor is how long a parent that sent no WAL is avoided, as a multiple of parentTimeout.
@@ -49,11 +51,11 @@ const shunFor = 10
 
 // parent chooses this cascade standby's upstream. It requires a fresh observation. The cached store
 // records must also already show this member's current tags.
-func (d grantArbiter) parent() Upstream {
-	m, o := &d.m.Cascade, &d.in.View.Obs
+func (pc *parentChooser) parent() Upstream {
+	o := &pc.in.View.Obs
 	in := ParentInput{
-		Cluster: d.c, Settings: d.set, Member: d.in.Self.Name, Tags: d.in.Self.Tags,
-		Current: m.Parent, Shunned: m.Shunned, Patient: true,
+		Cluster: pc.c, Settings: pc.set, Member: pc.in.Self.Name, Tags: pc.in.Self.Tags,
+		Current: pc.Parent, Shunned: pc.Shunned, Patient: true,
 	}
 	if in.Current == "" && o.Role != RolePrimary {
 		// Use the server's configured upstream, except on a former primary. There the setting dates
@@ -62,63 +64,63 @@ func (d grantArbiter) parent() Upstream {
 		in.Current = o.Upstream
 	}
 	in.Streams = o.Streaming && o.Upstream == in.Current
-	if m.Shunned != "" {
-		if d.now >= m.ShunUntil {
-			m.Shunned, in.Shunned = "", ""
+	if pc.Shunned != "" {
+		if pc.now >= pc.ShunUntil {
+			pc.Shunned, in.Shunned = "", ""
 		}
-		d.at(m.ShunUntil)
+		pc.wakeAt(pc.ShunUntil)
 	}
 	choice := ChooseParent(&in)
-	d.noteNotReceiving()
-	timersRun := m.FaultSince != 0 || m.Better != ""
+	pc.noteNotReceiving()
+	timersRun := pc.FaultSince != 0 || pc.Better != ""
 	if choice.Fault != ParentFit || choice.Better != "" || !in.Streams || timersRun {
-		d.weighParent(&in, &choice)
+		pc.weighParent(&in, &choice)
 		choice = ChooseParent(&in)
 	}
-	d.noteParent(&in, &choice)
-	return d.upstream(d.c.Member(m.Parent))
+	pc.noteParent(&in, &choice)
+	return pc.upstreamOf(pc.c.Member(pc.Parent))
 }
 
 // weighParent applies three timers: how long the parent may have a transient fault, how long it may
 // be silent, and how long a better parent must be stable before the member switches.
-func (d grantArbiter) weighParent(in *ParentInput, choice *ParentChoice) {
-	m, timeout := &d.m.Cascade, d.parentTimeout()
+func (pc *parentChooser) weighParent(in *ParentInput, choice *ParentChoice) {
+	timeout := pc.parentTimeout()
 	since := func(t *Instant, is bool, limit time.Duration) bool {
 		switch {
 		case !is:
 			*t = 0
 			return false
 		case *t == 0:
-			*t = d.now
+			*t = pc.now
 		}
-		d.at(t.Add(limit))
-		return d.now >= t.Add(limit)
+		pc.wakeAt(t.Add(limit))
+		return pc.now >= t.Add(limit)
 	}
-	silent := !in.Streams && d.in.View.Obs.Answers && d.in.View.Obs.Upstream == in.Current && d.m.DrySince != 0
+	silent := !in.Streams && pc.in.View.Obs.Answers && pc.in.View.Obs.Upstream == in.Current && pc.stream.interruptedSince != 0
 	if silent && choice.Fault == ParentFit && in.Current != "" {
-		d.at(d.m.DrySince.Add(timeout))
-		if d.now >= d.m.DrySince.Add(timeout) {
-			m.Shunned, m.ShunUntil = in.Current, d.now.Add(shunFor*timeout)
+		pc.wakeAt(pc.stream.interruptedSince.Add(timeout))
+		if pc.now >= pc.stream.interruptedSince.Add(timeout) {
+			pc.Shunned, pc.ShunUntil = in.Current, pc.now.Add(shunFor*timeout)
 			in.Shunned, in.Patient = in.Current, false
-			d.at(m.ShunUntil)
-			m.FaultSince, m.Better, m.BetterSince = 0, "", 0
+			pc.wakeAt(pc.ShunUntil)
+			pc.FaultSince, pc.Better, pc.BetterSince = 0, "", 0
 			return
 		}
 	}
-	if in.Streams && d.toPrimary(in) {
+	if in.Streams && pc.toPrimary(in) {
 		// If no standby is fit, the reason may be that the primary is gone. A new primary will then
 		// be elected, and the parent will most likely stream from it.
-		timeout += d.set.TTL + StoreSlack
+		timeout += pc.set.TTL + StoreSlack
 	}
-	in.Patient = !since(&m.FaultSince, choice.Fault != ParentFit && choice.Fault != ParentIsPrimary, timeout) && in.Current != m.Shunned
-	if choice.Better != m.Better {
-		m.Better, m.BetterSince = choice.Better, 0
+	in.Patient = !since(&pc.FaultSince, choice.Fault != ParentFit && choice.Fault != ParentIsPrimary, timeout) && in.Current != pc.Shunned
+	if choice.Better != pc.Better {
+		pc.Better, pc.BetterSince = choice.Better, 0
 	}
-	in.Settled = since(&m.BetterSince, m.Better != "", d.set.ParentSettle)
+	in.Settled = since(&pc.BetterSince, pc.Better != "", pc.set.ParentSettle)
 }
 
 // toPrimary reports whether the member would switch to the primary if it stopped waiting.
-func (d grantArbiter) toPrimary(in *ParentInput) bool {
+func (pc *parentChooser) toPrimary(in *ParentInput) bool {
 	now := *in
 	now.Patient = false
 	return ChooseParent(&now).Reason == ParentPrimary
@@ -126,40 +128,38 @@ func (d grantArbiter) toPrimary(in *ParentInput) bool {
 
 // noteNotReceiving tracks how long this member has gone without WAL while WAL was available. This
 // includes time in which the upstream rejects each of the WAL receiver's connections.
-func (d grantArbiter) noteNotReceiving() {
-	m, o, lead := &d.m.Cascade, &d.in.View.Obs, d.c.lead()
-	receives := o.Streaming && !d.streamsNothing()
-	canReceive := o.responds() && !o.Recovering && lead != nil && d.c.Reign.Promoted
-	hasNoParent := m.Why == ParentNobody && m.Shunned == ""
+func (pc *parentChooser) noteNotReceiving() {
+	o, lead := &pc.in.View.Obs, pc.c.lead()
+	receives := o.Streaming && !pc.stream.receivesNothing()
+	canReceive := o.responds() && !o.Recovering && lead != nil && pc.c.Reign.Promoted
+	hasNoParent := pc.Why == ParentNobody && pc.Shunned == ""
 	switch {
 	case receives || !canReceive || hasNoParent:
-		m.Unfed = 0
-	case m.Unfed == 0:
-		m.Unfed = d.in.View.ObsBegan
+		pc.Unfed = 0
+	case pc.Unfed == 0:
+		pc.Unfed = pc.in.View.ObsBegan
 	}
 }
 
 // notReceivingTooLong reports whether this member has gone too long without WAL from any parent. In
 // that case its own data may be at fault, and must be checked.
-func (d grantArbiter) notReceivingTooLong() bool {
-	m := &d.m.Cascade
-	return m.Unfed != 0 && d.reached(m.Unfed.Add(d.set.RejoinAfter))
+func (pc *parentChooser) notReceivingTooLong() bool {
+	return pc.Unfed != 0 && pc.reached(pc.Unfed.Add(pc.set.RejoinAfter))
 }
 
 // noteParent saves the chosen parent. If the parent has changed, it adds the change to the
 // decision, together with the reason why each member was or was not eligible.
-func (d grantArbiter) noteParent(in *ParentInput, choice *ParentChoice) {
-	m := &d.m.Cascade
-	if choice.Parent == m.Parent && (choice.Reason == ParentKept || choice.Reason == m.Why) {
+func (pc *parentChooser) noteParent(in *ParentInput, choice *ParentChoice) {
+	if choice.Parent == pc.Parent && (choice.Reason == ParentKept || choice.Reason == pc.Why) {
 		return
 	}
 	if choice.Parent != in.Current || choice.Reason == ParentNobody {
 		made := *choice
 		made.Others = in.Verdicts()
-		d.parentChoice = &made
+		pc.parentChoice = &made
 	}
-	m.Parent, m.Why, m.Wall = choice.Parent, choice.Reason, d.in.View.Wall
-	m.FaultSince, m.Better, m.BetterSince = 0, "", 0
+	pc.Parent, pc.Why, pc.Wall = choice.Parent, choice.Reason, pc.in.View.Wall
+	pc.FaultSince, pc.Better, pc.BetterSince = 0, "", 0
 }
 
 // onlyCascade is the message for operators when the cluster has no primary and the only remaining
@@ -178,3 +178,8 @@ func onlyCascadeLeft(c *Cluster, name MemberID, t *Tags) string {
 	}
 	return onlyCascade
 }
+
+func (pc *parentChooser) reset() { *pc.CascadeMemory = CascadeMemory{} }
+
+// restartTimer restarts the measurement of the time without WAL.
+func (pc *parentChooser) restartTimer() { pc.Unfed = 0 }

@@ -33,22 +33,22 @@ func (m *Member) halted(c *Cluster) bool {
 // stopsWithCluster reports whether the primary must step down because the cluster stops. A running
 // server first gets its promotion recorded, which lets it resume on the same timeline.
 func (d grantArbiter) stopsWithCluster() bool {
-	notWritable := d.fresh() && !d.in.View.Obs.Writable
-	return d.c.Pause.Stopped && (d.m.ReignRev != 0 || notWritable)
+	notWritable := d.server.fresh() && !d.in.View.Obs.Writable
+	return d.c.Pause.Stopped && (d.lock.promotionRev != 0 || notWritable)
 }
 
 // keepsStopped reports whether this member does not lead, and its server must stop or stay stopped.
 func (d grantArbiter) keepsStopped() bool {
-	return d.c.Pause.Stopped && oneOf(d.m.State, StateStandby, StateElecting, StateRebuilding)
+	return d.c.Pause.Stopped && oneOf(d.state, StateStandby, StateElecting, StateRebuilding)
 }
 
 // dutyStopped stops a standby's server after the primary's.
 func (d grantArbiter) dutyStopped() {
-	if d.m.State == StateRebuilding {
+	if d.state == StateRebuilding {
 		d.returnGrant()
 	}
-	if d.fresh() && d.in.View.Obs.Running && !d.awaitsLastWAL() {
-		d.stopStandby()
+	if d.server.fresh() && d.in.View.Obs.Running && !d.awaitsLastWAL() {
+		d.stopper.stopStandby()
 	}
 }
 
@@ -67,9 +67,9 @@ func (d grantArbiter) addStopStatus(st *MemberStatus) {
 	if !d.c.Pause.Stopped {
 		return
 	}
-	idle := d.keepsStopped() || (d.m.State == StateStarting && !d.ownFormerGrant())
-	stopped := idle && d.fresh() && !d.in.View.Obs.Running
-	if stopped || d.m.State == StateFenced {
+	idle := d.keepsStopped() || (d.state == StateStarting && !d.ownFormerGrant())
+	stopped := idle && d.server.fresh() && !d.in.View.Obs.Running
+	if stopped || d.state == StateFenced {
 		st.Halted = d.c.Pause.stopID()
 	}
 }
@@ -80,7 +80,7 @@ func (d grantArbiter) addStopStatus(st *MemberStatus) {
 func (d grantArbiter) resumesAfterStop() bool {
 	o := &d.in.View.Obs
 	stoppedAsPrimary := !o.Running && o.Role == RolePrimary
-	return d.c.Pause.Starting && d.c.Reign.Holder == d.in.Self.Name && stoppedAsPrimary && !d.ordered()
+	return d.c.Pause.Starting && d.c.Reign.Holder == d.in.Self.Name && stoppedAsPrimary && !d.changeRequested()
 }
 
 // finishStart ends the pause of a starting cluster once the standbys are back, so that a standby
@@ -89,10 +89,10 @@ func (d grantArbiter) finishStart() {
 	if !d.c.Pause.Starting {
 		return
 	}
-	if !d.standbysBack() && !d.reached(d.m.Since.Add(d.set.RejoinAfter)) {
+	if !d.standbysBack() && !d.reached(d.since.Add(d.set.RejoinAfter)) {
 		return
 	}
-	if !d.storeReady() {
+	if !d.store.ready() {
 		return
 	}
 	var next *Pause
@@ -100,8 +100,8 @@ func (d grantArbiter) finishStart() {
 		next = &Pause{Reason: p.Reason, By: p.By, Wall: p.Wall}
 	}
 	txn := d.keys().SetPause(d.c, next)
-	txn.If = append(txn.If, dcs.Cond{Key: d.keys().grant(), Modified: d.m.GrantRev})
-	d.commit(ActExpire, txn)
+	txn.If = append(txn.If, dcs.Cond{Key: d.keys().grant(), Modified: d.lock.revision})
+	d.store.commit(ActExpire, txn)
 }
 
 // standbysBack reports whether commits are confirmed and every standby that can start is streaming.

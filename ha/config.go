@@ -16,8 +16,9 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/gausskit/gausskit/ha/dcs"
 	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha/dcs"
 )
 
 // Config configures one [Node], the manager of a member. Cluster, Name, Engine and Store are
@@ -200,7 +201,7 @@ const StoreSlack = 1500 * time.Millisecond
 // ArbitrationStorage, where the database's own settings determine how long an election or a reform
 // takes.
 func (s Settings) Bound() Bound {
-	if s.Arbitration != ArbitrationGrant {
+	if s.Arbitration.databaseElects() {
 		return Bound{}
 	}
 	s = s.WithDefaults()
@@ -242,7 +243,7 @@ type HookInfo struct {
 	Cluster string
 	Member  MemberID // member whose manager calls the hook
 	Term    Term
-	To      MemberID // target of the switchover, if any
+	To      MemberID // the next primary; for a promotion, the same as Member. Empty if the cluster becomes a standby cluster
 }
 
 // Parts of a manager's configuration may be ignored in the cluster that it joins. This is not an
@@ -290,7 +291,7 @@ func (c *Config) ignored(records *Cluster) []string {
 		add(records.FollowingRev != 0 && !reflect.DeepEqual(*c.Source, records.Following.Source), "Source: the cluster follows "+records.Following.Cluster+
 			", with another configuration; Admin.FollowCluster changes that")
 	}
-	add(c.Policy != nil && set.Arbitration != ArbitrationGrant, "Policy: the database elects its leader itself")
+	add(c.Policy != nil && set.Arbitration.databaseElects(), "Policy: the database elects its leader itself")
 	add(c.Tags.Preferred && set.FailBack.Mode == FailBackNever, "Tags.Preferred: the cluster's FailBack is never")
 	_, syncs := c.Engine.(SyncSetter)
 	add(!syncs && set.Durability.K > 0, fmt.Sprintf("the cluster's Durability.K %d: this member's engine does not support synchronous replication, so writes to it wait for no standby", set.Durability.K))

@@ -98,9 +98,9 @@ func (d *decider) upgradeNeedsServer() bool {
 
 // storeMissedUpgrade reports whether a starting manager is about to restore the records of a major
 // upgrade. Its database looks foreign until then.
-func (d *decider) storeMissedUpgrade() bool {
-	s := d.saved()
-	return d.m.State == StateStarting && !d.in.View.Closing && s != nil && d.c.predatesUpgrade(s)
+func (sr *storeRecovery) storeMissedUpgrade() bool {
+	s := sr.savedRecords()
+	return sr.state == StateStarting && !sr.in.View.Closing && s != nil && sr.c.predatesUpgrade(s)
 }
 
 // predatesUpgrade reports whether these records are from before a major upgrade that the saved

@@ -56,19 +56,6 @@ func (m *Member) hasDoubtfulData(c *Cluster) bool {
 	return state == DataCheckFailed || (unproven && m.Name != c.Reign.lastPrimary())
 }
 
-// finishReinit answers a reinit once the copy has been checked.
-func (d *decider) finishReinit(me *Member) {
-	switch check := &d.in.View.Obs.DataCheck; check.State {
-	case DataCheckPending:
-	case DataCheckInconclusive, DataCheckFailed:
-		d.reply(me, AnswerFailed, "the data was copied, but "+check.Detail)
-	default:
-		if d.m.Published.DataCheck == *check { // the requester may ask for a switchover next
-			d.reply(me, AnswerDone, "")
-		}
-	}
-}
-
 // planCopyOfDamage protects a member's data from being replaced by a copy of a damaged primary.
 func (p *Plan) planCopyOfDamage(c *Cluster) {
 	primary, m := c.Member(c.Grant.Holder), c.Member(p.Order.Member)

@@ -17,27 +17,23 @@
 //	// A health check should succeed while node.Status().TakesWrites is true.
 //	return node.Wait(ctx) // when ctx is done, another member takes over
 //
-// To run a cluster:
+// # What a program needs
 //
-//   - [Start] starts a [Node] from a [Config], and [Node.Wait] shuts it down gracefully.
-//     [Run] does both.
-//   - [Node.Status], [Events] and [Node.PrimaryContext] report which member is primary.
-//   - [Admin] submits operator requests, previews each as a [Plan], and lists alarms.
-//   - [Policy], [Hook], [Probe], [Watchdog] and [Fencer] influence promotions.
+// The package exports many names, but a program that runs a cluster needs about a dozen:
 //
-// To add a database or a store:
+//   - Run a member: [Start] starts a [Node] from a [Config], and [Node.Wait] shuts it down
+//     gracefully. [Run] does both. [Settings] holds the timeouts and the [Durability].
+//   - Find the primary: [Node.Status], [Node.PrimaryContext] and [Events].
+//   - Operate the cluster: [NewAdmin] returns an [Admin], which reports the [ClusterStatus] and
+//     its alarms, requests switchovers, and previews each request as a [Plan].
+//   - Influence promotions: [Policy], [Hook], [Probe], [Watchdog] and [Fencer].
 //
-//   - [Engine] is the interface that a database must implement. Optional capabilities
-//     are separate interfaces, such as [SyncSetter].
-//   - dcs.Store is the interface that a coordination store must implement.
-//   - hatest.TestEngine and hatest.TestDCS are the conformance tests for both.
+// To add a database, implement [Engine]; optional capabilities are separate interfaces, such as
+// [SyncSetter]. To add a store, implement dcs.Store. hatest.TestEngine and hatest.TestDCS are the
+// conformance tests for both.
 //
-// To write a simulator or your own event loop:
-//
-//   - [Decide] makes each decision, as a pure function of an [Input].
-//   - [Transition] and [Duties] are its tables, and [Mermaid] draws them.
-//   - [MakePlan], [StatusOf] and [ChooseParent] are also pure.
-//   - Package hatest runs whole clusters in virtual time.
+// Most other names belong to the state machine or to the records in the store. The last section
+// lists them, and programs that use a [Node] can skip them.
 //
 // # How it works
 //
@@ -132,4 +128,18 @@
 // The journal, in [ClusterStatus].Shadow and [Events].Shadowed, records what the managers would
 // have done and when, with a verdict on each member. It also records what the other tool did, and
 // how much later. It does not claim that a promotion would have succeeded.
+//
+// # The state machine
+//
+// These names are for simulators, debugging tools and programs with their own event loop:
+//
+//   - [Decide] makes each decision, as a pure function from an [Input] ([Self], [View], [Outcome])
+//     to a [Decision] ([Action], [Lane]). A [Record] stores both for replay.
+//   - [Machine] is the memory between two decisions. Treat it and its parts, such as [Flight],
+//     [Job] and the types named ...Memory, as opaque.
+//   - [Transition] and [Duties] are the tables of states and triggers, and [Mermaid] draws them.
+//   - [Cluster] holds the records in the store, and [Keys] names them.
+//   - [MakePlan], [StatusOf] and [ChooseParent] are also pure.
+//
+// Package hatest runs whole clusters in virtual time.
 package ha

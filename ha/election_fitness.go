@@ -3,10 +3,7 @@
 
 package ha
 
-import (
-	"cmp"
-	"slices"
-)
+import "slices"
 
 // This file is the only place that decides whether a member could be primary now. The requirements
 // differ for an election, a switchover and a standby cluster, so the caller passes a purpose. The
@@ -63,6 +60,8 @@ func (f fitness) judge(c *Cluster, m *Member) Reason {
 	s, need := &m.Status, neededFor[f.purpose]
 	forcedByName := f.force && f.named
 	rebuilding := s.State == StateRebuilding && !(forcedByName && m.heldBack(c))
+	leaving := oneOf(s.State, StateStopping, StateStopped) || (s.State == StateHeld && f.purpose == toLead)
+	wrongState := need.states != 0 && need.states&(1<<s.State) == 0
 	switch {
 	case need.tags && s.Tags.NeverPromote && !f.force && !f.last:
 		return ReasonNeverPromote
@@ -76,8 +75,7 @@ func (f fitness) judge(c *Cluster, m *Member) Reason {
 		return ReasonUnlisted
 	case s.State == StateFenced, need.data && c.Identity.SystemID != "" && s.SystemID != "" && s.SystemID != c.Identity.SystemID:
 		return ReasonForeign
-	case s.State == StateStopping, s.State == StateStopped, s.State == StateHeld && f.purpose == toLead, need.data && rebuilding,
-		need.states != 0 && need.states&(1<<s.State) == 0:
+	case leaving || wrongState || (need.data && rebuilding):
 		return ReasonLeaving
 	case !m.Known, need.data && s.Data != DataPresent:
 		return ReasonNoData
@@ -101,7 +99,7 @@ const cannotLead = "could not become primary: "
 // against returns the reason why the member cannot replace the primary, based on the store's
 // records. It returns 0 if the member is eligible.
 func (m *Member) against(c *Cluster, view *Observation) Reason {
-	if m.Name == c.Grant.Holder || c.GrantRev == 0 || c.Settings.Arbitration != ArbitrationGrant || c.FollowingRev != 0 {
+	if m.Name == c.Grant.Holder || c.GrantRev == 0 || c.Settings.Arbitration.databaseElects() || c.FollowingRev != 0 {
 		return 0
 	}
 	reason := fitness{}.judge(c, m)
@@ -131,18 +129,6 @@ func (c *Cluster) forcedOn(name MemberID) bool {
 	return c.requested(RequestFailover) && q.Force && (q.To == "" || q.To == name)
 }
 
-// myself returns this member's record, updated with the node's current knowledge.
-func (d *decider) myself() *Member {
-	m, o := Member{Name: d.in.Self.Name}, &d.in.View.Obs
-	if me := d.c.Member(d.in.Self.Name); me != nil {
-		m = *me
-	}
-	s := &m.Status
-	s.Tags, s.State, s.Health, s.Unfit = d.in.Self.Tags, d.m.State, d.in.View.Health, cmp.Or(o.Unfit, o.DataCheck.Unfit)
-	s.Data, s.Running, s.LSN, s.Timeline, s.Untaken = o.Data, o.Running, o.LSN, o.Timeline, o.Untaken
-	return &m
-}
-
 // why returns the details that the member has reported about reason r, or "" if there are none.
 func (m *Member) why(r Reason) string {
 	switch r {
@@ -170,7 +156,7 @@ func (m *Member) why(r Reason) string {
 
 // unfit reports whether the primary has lost a prerequisite for staying primary.
 func (d grantArbiter) unfit() bool {
-	return d.unguarded() || (d.in.View.Health.Lost != "" && !d.c.Paused() && d.hasSuccessor())
+	return d.watchdog.missing() || (d.in.View.Health.Lost != "" && !d.c.Paused() && d.hasSuccessor())
 }
 
 // hasSuccessor reports whether another member could take over immediately. That member must be
@@ -198,13 +184,6 @@ func (d grantArbiter) hasSuccessor() bool {
 // couldFixPosition reports whether a member could report a final position for an election now.
 func (d grantArbiter) couldFixPosition(m *Member) bool {
 	return m.Alive() && m.Known && m.Status.Data == DataPresent && m.Status.Running
-}
-
-// vetoed reports whether this member's own probe or server forbids its promotion now. The status
-// that the other members see may be older.
-func (d grantArbiter) vetoed() bool {
-	now := Member{Known: true, SessionRev: 1, Status: MemberStatus{Data: DataPresent, Health: d.in.View.Health, Unfit: d.in.View.Obs.Unfit, Untaken: d.in.View.Obs.Untaken}}
-	return fitness{force: d.c.forcedOn(d.in.Self.Name)}.judge(&noCluster, &now) != ReasonEligible
 }
 
 // objected reports whether a probe of another running member forbids the promotion of name.

@@ -132,46 +132,46 @@ func (f *FailBack) UnmarshalJSON(text []byte) error {
 
 // failBack requests a switchover to a preferred member that has been fit for long enough, within
 // the daily window.
-func (d grantArbiter) failBack() {
-	f, m := d.set.FailBack, &d.m
-	wanted := f.Mode == FailBackPreferred && !d.in.Self.Tags.Preferred
-	operatorActive := d.c.Paused() || d.c.RequestRev != 0
-	if !wanted || operatorActive || m.ReignRev == 0 || d.lapsed() {
-		m.FitSince, m.FitMember = 0, ""
+func (ho *handover) failBack() {
+	f := ho.set.FailBack
+	wanted := f.Mode == FailBackPreferred && !ho.in.Self.Tags.Preferred
+	operatorActive := ho.c.Paused() || ho.c.RequestRev != 0
+	if !wanted || operatorActive || ho.lock.promotionRev == 0 || ho.lock.lapsed() {
+		ho.preferredFitSince, ho.preferred = 0, ""
 		return
 	}
 	fit := MemberID("")
-	for i := range d.c.Members {
-		x := &d.c.Members[i]
-		if !x.Status.Tags.Preferred || judgeTarget(d.c, &d.in.View.Obs, Request{Kind: RequestSwitchover}, x.Name) != ReasonEligible {
+	for i := range ho.c.Members {
+		x := &ho.c.Members[i]
+		if !x.Status.Tags.Preferred || judgeTarget(ho.c, &ho.in.View.Obs, Request{Kind: RequestSwitchover}, x.Name) != ReasonEligible {
 			continue
 		}
-		if fit == "" || x.Name == m.FitMember {
+		if fit == "" || x.Name == ho.preferred {
 			fit = x.Name
 		}
 	}
 	switch {
 	case fit == "":
-		m.FitSince, m.FitMember = 0, ""
-	case fit != m.FitMember:
-		m.FitSince, m.FitMember = d.now, fit
+		ho.preferredFitSince, ho.preferred = 0, ""
+	case fit != ho.preferred:
+		ho.preferredFitSince, ho.preferred = ho.now, fit
 	}
 	if fit == "" {
 		return
 	}
-	due := m.FitSince.Add(cmp.Or(f.After, DefaultFailBackAfter))
-	d.at(due)
-	if d.now < due || !f.open(d.in.View.Wall) || !d.storeReady() || !d.holding() {
+	due := ho.preferredFitSince.Add(cmp.Or(f.After, DefaultFailBackAfter))
+	ho.wakeAt(due)
+	if ho.now < due || !f.open(ho.in.View.Wall) || !ho.store.ready() || !ho.lock.held() {
 		return
 	}
-	m.FitSince = d.now // after a rejection, the wait starts again
-	k := d.keys()
+	ho.preferredFitSince = ho.now // after a rejection, the wait starts again
+	k := ho.keys()
 	q := Request{
-		ID: "fail-back-" + d.in.Self.Instance + "-" + strconv.FormatUint(m.Seq, 10), Kind: RequestSwitchover, To: fit, Term: m.Term,
-		By: string(d.in.Self.Name), Why: "preferred member", Cause: "fail-back", Wall: d.in.View.Wall,
+		ID: "fail-back-" + ho.in.Self.Instance + "-" + strconv.FormatUint(ho.lastAction, 10), Kind: RequestSwitchover, To: fit, Term: ho.lock.term,
+		By: string(ho.in.Self.Name), Why: "preferred member", Cause: "fail-back", Wall: ho.in.View.Wall,
 	}
-	d.commit(ActAnswer, dcs.Txn{
-		If:   []dcs.Cond{{Key: k.grant(), Modified: m.GrantRev}, {Key: k.request()}, {Key: k.pause()}},
+	ho.store.commit(ActAnswer, dcs.Txn{
+		If:   []dcs.Cond{{Key: k.grant(), Modified: ho.lock.revision}, {Key: k.request()}, {Key: k.pause()}},
 		Then: []dcs.Op{{Key: k.request(), Value: encode(q)}},
 	})
 }

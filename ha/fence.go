@@ -152,10 +152,10 @@ func fenceDebt(c *Cluster, me MemberID) (FenceLevel, []MemberID) {
 
 // reachableFenceLevel returns the level that this member could reach in the next term. If that is below the
 // required level, the member does not take the grant.
-func (d grantArbiter) reachableFenceLevel() FenceLevel {
-	level, debt := fenceDebt(d.c, d.in.Self.Name)
+func (pr *promotion) reachableFenceLevel() FenceLevel {
+	level, debt := fenceDebt(pr.c, pr.in.Self.Name)
 	if len(debt) > 0 {
-		level = max(level, d.in.Self.Fence)
+		level = max(level, pr.in.Self.Fence)
 	}
 	return level
 }
@@ -170,65 +170,64 @@ const (
 	fencingTooWeak                // all attempts have ended without reaching the required fencing level
 )
 
-func (d grantArbiter) fencing() fencing {
-	m, r, device := &d.m, &d.c.Reign, d.in.Self.Fence != FenceNone
+func (pr *promotion) fencing() fencing {
+	r, device := &pr.c.Reign, pr.in.Self.Fence != FenceNone
 	switch {
-	case !device && d.set.Fencing == FenceNone:
+	case !device && pr.set.Fencing == FenceNone:
 		return fencingDone
-	case r.Term != m.Term:
+	case r.Term != pr.lock.term:
 		return fencingUnknown
-	case device && m.Fences < len(r.ToFence) && m.FenceWhy == "":
+	case device && pr.fenced < len(r.ToFence) && pr.fenceError == "":
 		return fencingDue
-	case d.fenceLevel() < d.set.Fencing:
+	case pr.fenceLevel() < pr.set.Fencing:
 		return fencingTooWeak
 	}
 	return fencingDone
 }
 
 // fence fences the next former primary, or abandons the promotion.
-func (d grantArbiter) fence(is fencing) {
-	m := &d.m
+func (pr *promotion) fence(is fencing) {
 	switch {
-	case m.PromoFail:
-	case is == fencingDue && d.idle(LaneEngine) && d.idle(LaneStop):
-		old := d.c.Reign.ToFence[m.Fences]
-		d.order(Action{Kind: ActFence, Term: m.Term, To: old, Upstream: d.upstream(d.c.Member(old)), Limit: d.set.SwitchoverLimit})
+	case pr.failed:
+	case is == fencingDue && pr.idle(LaneEngine) && pr.idle(LaneStop):
+		old := pr.c.Reign.ToFence[pr.fenced]
+		pr.order(Action{Kind: ActFence, Term: pr.lock.term, To: old, Upstream: pr.upstreamOf(pr.c.Member(old)), Limit: pr.set.SwitchoverLimit})
 	case is == fencingTooWeak:
-		d.failPromotion(d.fencingProblem())
-		d.again()
+		pr.fail(pr.fencingProblem())
+		pr.decideAgain()
 	}
 }
 
 // fencingProblem explains that the former primary is not fenced at the required level.
-func (d grantArbiter) fencingProblem() string {
-	why := "fencing level " + d.set.Fencing.String() + " is required, and only " + d.fenceLevel().String() + " was reached"
-	if d.m.FenceWhy != "" {
-		why += ": " + d.m.FenceWhy
+func (pr *promotion) fencingProblem() string {
+	why := "fencing level " + pr.set.Fencing.String() + " is required, and only " + pr.fenceLevel().String() + " was reached"
+	if pr.fenceError != "" {
+		why += ": " + pr.fenceError
 	}
 	return why
 }
 
 // fenceLevel returns the level that this term has reached.
-func (d grantArbiter) fenceLevel() FenceLevel {
-	r := &d.c.Reign
-	if n := len(r.ToFence); n > 0 && d.m.Fences >= n {
-		return max(r.Fenced, d.in.Self.Fence)
+func (pr *promotion) fenceLevel() FenceLevel {
+	r := &pr.c.Reign
+	if n := len(r.ToFence); n > 0 && pr.fenced >= n {
+		return max(r.Fenced, pr.in.Self.Fence)
 	}
 	return r.Fenced
 }
 
 // noteFence stores the fencing result in the term record r.
-func (d grantArbiter) noteFence(r *Reign) {
-	r.Fenced = d.fenceLevel()
-	if d.m.Fences >= len(r.ToFence) {
+func (pr *promotion) noteFence(r *Reign) {
+	r.Fenced = pr.fenceLevel()
+	if pr.fenced >= len(r.ToFence) {
 		r.ToFence = nil
 	}
 }
 
-func (d *decider) absorbFence(o *Outcome) {
+func (pr *promotion) absorbFence(o *Outcome) {
 	if o.Result == ResultDone {
-		d.m.Fences++
+		pr.fenced++
 		return
 	}
-	d.m.FenceWhy = o.Detail
+	pr.fenceError = o.Detail
 }

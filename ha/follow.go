@@ -16,24 +16,21 @@ import (
 // standbys, the only effect is that two servers briefly stream from the other cluster, which costs
 // bandwidth.
 
-// follows reports whether this cluster is the standby cluster of another.
-func (d *decider) follows() bool { return d.c.FollowingRev != 0 }
-
 func (d sourceArbiter) trigger() Trigger {
 	o := &d.in.View.Obs
-	switch d.m.State {
+	switch d.state {
 	case StateStarting:
 		switch {
 		case shadowed(d.in.Self, d.in.View.Cluster):
 			return TriggerShadow
-		case d.foreign():
+		case d.data.foreign():
 			return TriggerForeign
-		case d.mayWrite(), d.unobservedTooLong():
+		case d.server.mayWrite(), d.startup.unobservedTooLong():
 			return TriggerWritable
 		case d.in.View.Closing:
 			return TriggerClosing
-		case !d.in.View.ObsKnown || !d.fresh() || !d.m.Loaded:
-		case d.unusedDatabase(), o.Data == DataBroken, o.Data == DataNone, d.reinitDue():
+		case !d.in.View.ObsKnown || !d.server.fresh() || !d.session.recordsLoaded:
+		case d.data.replaceable(), o.Data == DataBroken, o.Data == DataNone, d.job.reinitDue():
 			return TriggerDiverged
 		case o.Data == DataPresent && o.SystemID != "":
 			return TriggerReady
@@ -42,16 +39,16 @@ func (d sourceArbiter) trigger() Trigger {
 	case StateStandby:
 		return d.besideMain()
 	case StateRebuilding:
-		leavesState := d.m.Rejoined || d.in.View.Closing || d.foreign() || d.mayWrite()
+		leavesState := d.rejoin.done || d.in.View.Closing || d.data.foreign() || d.server.mayWrite()
 		if leavesState || !d.mainDue() {
 			return d.inRebuilding()
 		}
 		return TriggerGrantFree
 	case StateElecting:
 		switch {
-		case d.otherDatabase() && !d.givenUp():
+		case d.server.otherDatabase() && !d.server.hasGivenUpData():
 			return TriggerForeign
-		case d.mayWrite():
+		case d.server.mayWrite():
 			return TriggerWritable
 		case d.mainMine():
 			return TriggerMain
@@ -62,7 +59,7 @@ func (d sourceArbiter) trigger() Trigger {
 		}
 		return TriggerSteady
 	case StatePromoting, StatePrimary:
-		if d.c.Revision >= d.m.GrantRev { // this is now a standby cluster, so the grant no longer allows writes
+		if d.c.Revision >= d.lock.revision { // this is now a standby cluster, so the grant no longer allows writes
 			return TriggerGrantLost
 		}
 	}
@@ -70,23 +67,26 @@ func (d sourceArbiter) trigger() Trigger {
 }
 
 // mainMine reports whether this member holds the grant, as far as it knows.
-func (d sourceArbiter) mainMine() bool { return (d.grantMine() || d.m.GrantRev != 0) && d.holding() }
+func (d sourceArbiter) mainMine() bool {
+	return (d.lock.recordedAsMine() || d.lock.revision != 0) && d.lock.held()
+}
 
 // besideMain returns the trigger for a standby.
 func (d sourceArbiter) besideMain() Trigger {
-	o := &d.in.View.Obs
 	switch {
-	case d.foreign():
+	case d.data.foreign():
 		return TriggerForeign
-	case d.mayWrite():
+	case d.server.mayWrite():
 		return TriggerWritable
-	case d.grantMine() && d.holding():
+	case d.lock.recordedAsMine() && d.lock.held():
 		return TriggerMain
 	case d.in.View.Closing:
 		return TriggerClosing
 	case d.mainDue():
 		return TriggerGrantFree
-	case d.unusedDatabase(), d.fresh() && (o.Data == DataNone || o.Data == DataBroken), !d.mustNotStartServer() && d.cannotFollowMain(), d.fresh() && d.reinitDue():
+	case d.data.replaceable() || d.server.lacksData():
+		return TriggerDiverged
+	case !d.engine.mustNotStartServer() && d.cannotFollowMain(), d.server.fresh() && d.job.reinitDue():
 		return TriggerDiverged
 	}
 	return TriggerSteady
@@ -96,30 +96,16 @@ func (d sourceArbiter) besideMain() Trigger {
 // record is deleted, when the grant becomes the right to be primary.
 func (d grantArbiter) inMain() Trigger {
 	switch {
-	case d.foreign():
+	case d.data.foreign():
 		return TriggerForeign
-	case d.mayWrite():
+	case d.server.mayWrite():
 		return TriggerWritable
-	case !d.holding():
+	case !d.lock.held():
 		return TriggerGrantLost
-	case !d.follows() && d.grantMine():
+	case !d.isStandbyCluster() && d.lock.recordedAsMine():
 		return TriggerGrantMine
 	}
 	return TriggerSteady
-}
-
-// mayRejoinFrom reports whether members may be rejoined from the main standby. A complete database
-// is rewound or replaced only while the main standby streams from the source's primary. Until then
-// it is unknown whose WAL is authoritative.
-func (d *decider) mayRejoinFrom(lead *Member) bool {
-	if !d.follows() || lead == nil || !lead.runsAsMainStandby() {
-		return false
-	}
-	if id := &d.c.Identity; id.GivenUp != "" && lead.Status.SystemID == id.GivenUp {
-		return false // the member has not replaced its data yet
-	}
-	whole := d.in.View.Obs.Data == DataPresent && !d.unusedDatabase()
-	return !whole || (lead.Status.Streaming && lead.Status.Source.Writable)
 }
 
 // runsAsMainStandby reports whether the member is the main standby, and its manager and server are running.
@@ -130,34 +116,34 @@ func (m *Member) runsAsMainStandby() bool {
 // mainUpstream returns a standby's upstream, which is normally the main standby. The exception is a
 // member that may hold the only copy of WAL that the main standby lacks.
 func (d grantArbiter) mainUpstream() Upstream {
-	if d.m.NeedsRejoin || !d.mayAttach() {
+	if d.rejoin.needed || !d.mayAttach() {
 		return Upstream{}
 	}
-	return d.upstream(d.leader())
+	return d.upstreamOf(d.lock.leader())
 }
 
 // cannotFollowMain reports whether this member's data cannot follow the main standby.
 func (d sourceArbiter) cannotFollowMain() bool {
-	o, lead := &d.in.View.Obs, d.leader()
+	o, lead := &d.in.View.Obs, d.lock.leader()
 	switch {
-	case !d.fresh() || !d.mayRejoinFrom(lead):
+	case !d.server.fresh() || !d.data.mayRejoinFrom(lead):
 		return false
-	case d.m.NeedsRejoin:
+	case d.rejoin.needed:
 		return true
-	case !o.Running || !o.Answers || d.m.DrySince == 0:
+	case !o.Running || !o.Answers || d.stream.interruptedSince == 0:
 		return false
 	}
 	if s := &lead.Status; o.LSN > s.LSN && o.Timeline >= s.Timeline && s.LSN < s.Source.LSN {
 		return false // this member is ahead of a main standby that is still catching up
 	}
-	return d.reached(d.notStreamingSince().Add(d.set.RejoinAfter))
+	return d.reached(d.stream.notStreamingSince().Add(d.set.RejoinAfter))
 }
 
 // learn records when the role of main standby became vacant and available to this member.
 func (d sourceArbiter) learn() {
-	d.noteUnobserved()
-	s, next := &d.m.Source, d.c.Reign.Term+1
-	switch d.m.State {
+	d.startup.noteUnobserved(d.judgesServer())
+	s, next := &d.remote.source, d.c.Reign.Term+1
+	switch d.state {
 	case StateStandby, StateElecting, StateRebuilding:
 		if !d.mainFree() {
 			s.FreeSince = 0
@@ -169,8 +155,8 @@ func (d sourceArbiter) learn() {
 
 // mainFree reports whether there is no main standby, and this member could take that role.
 func (d sourceArbiter) mainFree() bool {
-	ready := d.m.SessionRev != 0 && d.m.Loaded && !d.in.View.Closing && d.in.View.ObsKnown
-	suitable := d.in.Self.CanSeek && (!d.otherDatabase() || d.givenUp())
+	ready := d.session.revision != 0 && d.session.recordsLoaded && !d.in.View.Closing && d.in.View.ObsKnown
+	suitable := d.in.Self.CanSeek && (!d.server.otherDatabase() || d.server.hasGivenUpData())
 	return ready && suitable && (d.c.GrantRev == 0 || d.ownFormerGrant())
 }
 
@@ -178,7 +164,7 @@ func (d sourceArbiter) mainFree() bool {
 // may proceed immediately, and each further candidate waits StoreLimit longer than the one before
 // it.
 func (d sourceArbiter) mainDue() bool {
-	s, r, me := &d.m.Source, &d.c.Reign, d.in.Self.Name
+	s, r, me := &d.remote.source, &d.c.Reign, d.in.Self.Name
 	if !d.mainFree() || d.c.awaitsMembers() {
 		return false
 	}
@@ -186,7 +172,7 @@ func (d sourceArbiter) mainDue() bool {
 		return true
 	}
 	rank := slices.Index(mainOrder(d.c), me)
-	if rank < 0 || (d.c.Paused() && r.Holder != me && !d.ordered()) {
+	if rank < 0 || (d.c.Paused() && r.Holder != me && !d.changeRequested()) {
 		return false
 	}
 	return d.reached(s.FreeSince.Add(time.Duration(rank) * d.set.StoreLimit))
@@ -240,22 +226,22 @@ func (d sourceArbiter) nextMain() MemberID {
 }
 
 // seek queries the other cluster's servers if the next query is due.
-func (d *decider) seek(addresses []string) {
-	if !d.idle(LaneAsk) {
+func (rc *remoteCluster) seek(addresses []string) {
+	if !rc.idle(LaneAsk) {
 		return
 	}
-	if d.now < d.m.Source.AskAt {
-		d.at(d.m.Source.AskAt)
+	if rc.now < rc.source.AskAt {
+		rc.wakeAt(rc.source.AskAt)
 		return
 	}
-	s := &d.m.Links
+	s := &rc.links
 	if slices.ContainsFunc(s.Found, func(a string) bool { return slices.Contains(addresses, a) }) {
 		s.Found = slices.DeleteFunc(slices.Clone(s.Found), func(a string) bool { return slices.Contains(addresses, a) })
 	}
 	s.Asked = append(slices.Clip(addresses), s.Found...)
 	// Allow extra time, because a distant site may be slow to respond and this query blocks no other
 	// action.
-	d.order(Action{Kind: ActSeek, Seek: s.Asked, Limit: d.set.StoreLimit + time.Second})
+	rc.order(Action{Kind: ActSeek, Seek: s.Asked, Limit: rc.set.StoreLimit + time.Second})
 }
 
 // mostLinked limits how many discovered servers of another cluster are queried.
@@ -267,18 +253,18 @@ const mostLinked = 8
 // primary. The other cluster may know this cluster's primary under a different address, so the two
 // primaries are distinguished by timeline, which is unique to each promotion. The second result
 // lists the addresses to query in addition to the recorded ones.
-func (d *decider) followLinks(peers []Peer, systemID string) (known []Peer, next []string) {
-	s := &d.m.Links
+func (rc *remoteCluster) followLinks(peers []Peer, systemID string) (known []Peer, next []string) {
+	s := &rc.links
 	linked := func(p Peer) bool { return slices.Contains(s.Found, p.Address) }
 	alien := func(p Peer) bool { return systemID != "" && p.SystemID != systemID }
 	own := func(p Peer) bool {
-		return d.watchesPartner() && (p.Timeline == d.in.View.Obs.Timeline || p.Timeline == d.c.Reign.Timeline)
+		return rc.watchesPartner() && (p.Timeline == rc.in.View.Obs.Timeline || p.Timeline == rc.c.Reign.Timeline)
 	}
 	known = slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool { return linked(p) && (!p.Writable || alien(p) || own(p)) })
 	also := func(address string) {
 		named := slices.Contains(s.Asked, address) && !slices.Contains(s.Found, address)
 		isNew := address != "" && !named && !slices.Contains(next, address)
-		if isNew && len(next) < mostLinked && d.c.ownAddress(&Source{Addresses: []string{address}}) == "" {
+		if isNew && len(next) < mostLinked && rc.c.ownAddress(&Source{Addresses: []string{address}}) == "" {
 			next = append(next, address)
 		}
 	}
@@ -298,29 +284,29 @@ func (d *decider) followLinks(peers []Peer, systemID string) (known []Peer, next
 }
 
 // absorbSeek records the result of querying the other cluster.
-func (d *decider) absorbSeek(o *Outcome) {
-	s, obs := &d.m.Source, &d.in.View.Obs
-	every := d.set.Heartbeat
-	beside := d.watchesPartner()
+func (rc *remoteCluster) absorbSeek(o *Outcome) {
+	s, obs := &rc.source, &rc.in.View.Obs
+	every := rc.set.Heartbeat
+	beside := rc.watchesPartner()
 	if o.Result != ResultDone && !beside { // a failure to query says nothing about the other cluster
-		s.AskAt = d.now.Add(every / 4)
+		s.AskAt = rc.now.Add(every / 4)
 		return
 	}
-	id := d.c.Identity.SystemID
-	if q := &d.c.Request; d.c.RequestRev != 0 && q.Kind == RequestFollow && q.Replace {
+	id := rc.c.Identity.SystemID
+	if q := &rc.c.Request; rc.c.RequestRev != 0 && q.Kind == RequestFollow && q.Replace {
 		id = "" // accept any database
 	}
-	peers, next := d.followLinks(o.Peers, id)
-	more := len(next) > len(d.m.Links.Found)
-	if d.m.Links.Found = next; more { // query the newly discovered servers before using the result
-		s.AskAt = d.now
+	peers, next := rc.followLinks(o.Peers, id)
+	more := len(next) > len(rc.links.Found)
+	if rc.links.Found = next; more { // query the newly discovered servers before using the result
+		s.AskAt = rc.now
 		return
 	}
-	stay := d.sourcePrimaryIsSlow(peers)
+	stay := rc.sourcePrimaryIsSlow(peers)
 	if s.Best, s.Far, s.Alien = choosePeer(peers, id, obs); !s.Best.Writable && !beside {
 		every /= 4 // poll faster, so that the other cluster's next primary does not have to wait
 	}
-	s.LookedAt, s.AskAt = o.Began, d.now.Add(every)
+	s.LookedAt, s.AskAt = o.Began, rc.now.Add(every)
 	if s.Best.Writable {
 		s.Told = s.Best
 	} else if stay {
@@ -330,7 +316,7 @@ func (d *decider) absorbSeek(o *Outcome) {
 	case s.Best.Writable, beside && s.Far.Address != "":
 		s.LostSince, s.LostWall = 0, 0
 	case s.LostSince == 0:
-		s.LostSince, s.LostWall = max(o.Began, 1), d.in.View.Wall
+		s.LostSince, s.LostWall = max(o.Began, 1), rc.in.View.Wall
 	}
 }
 
@@ -341,18 +327,18 @@ func (d *decider) absorbSeek(o *Outcome) {
 // If the primary streams only to its own standbys, the main standby waits at most HangLimit, because
 // the primary may be unreachable from this site. A requested promotion needs the standbys' WAL
 // immediately.
-func (d *decider) sourcePrimaryIsSlow(peers []Peer) bool {
-	s, o := &d.m.Source, &d.in.View.Obs
+func (rc *remoteCluster) sourcePrimaryIsSlow(peers []Peer) bool {
+	s, o := &rc.source, &rc.in.View.Obs
 	primary := s.Told.Address
-	followed := d.m.State == StateMainStandby && s.Best.Address == primary && slices.Contains(d.m.Links.Asked, primary)
+	followed := rc.state == StateMainStandby && s.Best.Address == primary && slices.Contains(rc.links.Asked, primary)
 	answered := slices.ContainsFunc(peers, func(p Peer) bool { return p.Address == primary })
-	if !followed || answered || d.c.requested(RequestPromote) {
+	if !followed || answered || rc.c.requested(RequestPromote) {
 		return false
 	}
-	if o.Streaming && o.Address == primary && o.Silent < d.set.HangLimit {
+	if o.Streaming && o.Address == primary && o.Silent < rc.set.HangLimit {
 		return true
 	}
-	recent := s.LostSince == 0 || d.now.Sub(s.LostSince) < d.set.HangLimit
+	recent := s.LostSince == 0 || rc.now.Sub(s.LostSince) < rc.set.HangLimit
 	return recent && slices.ContainsFunc(peers, func(p Peer) bool { return p.Upstream == primary })
 }
 
@@ -384,7 +370,7 @@ func choosePeer(peers []Peer, systemID string, o *Observation) (best, far Peer, 
 
 // sourceStatus returns what a main standby publishes about the other cluster.
 func (d sourceArbiter) sourceStatus() SourceStatus {
-	s, o := &d.m.Source, &d.in.View.Obs
+	s, o := &d.remote.source, &d.in.View.Obs
 	st := SourceStatus{Address: o.Address, Writable: s.Best.Writable && o.Address == s.Best.Address, Timeline: s.Told.Timeline, LSN: s.Told.LSN, Lost: s.LostWall}
 	if o.LSN >= s.Told.LSN || s.EvenAt == 0 {
 		s.EvenAt = max(s.LookedAt, 1)
@@ -395,10 +381,10 @@ func (d sourceArbiter) sourceStatus() SourceStatus {
 	return st
 }
 
-// problem returns the problem that a main standby should report to operators, or "" if there is
+// sourceProblem returns the problem that a main standby should report to operators, or "" if there is
 // none.
-func (d sourceArbiter) problem() string {
-	s := &d.m.Source
+func (d sourceArbiter) sourceProblem() string {
+	s := &d.remote.source
 	switch {
 	case s.LookedAt == 0, d.c.Following.held():
 	case d.keepsWrites() && d.stalled():
@@ -411,4 +397,17 @@ func (d sourceArbiter) problem() string {
 		return d.c.Following.Cluster + " has no primary"
 	}
 	return ""
+}
+
+// status adds the state of replication to the status. For the main standby, it also adds the state
+// of the other cluster. Members of a standby cluster do not promise a final WAL position.
+func (d sourceArbiter) status(st *MemberStatus) {
+	if !d.in.View.ObsKnown {
+		return
+	}
+	d.addReplicationStatus(st)
+	if d.state == StateMainStandby {
+		st.Source = d.sourceStatus()
+		st.Problem = cmp.Or(st.Problem, d.sourceProblem())
+	}
 }

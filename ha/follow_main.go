@@ -18,22 +18,21 @@ func (d sourceArbiter) enter(s State, why Trigger) {
 		d.grantArbiter.enter(s, why)
 		return
 	}
-	m := &d.m
-	m.Source = SourceMemory{AskAt: d.now}
-	m.NeedsRejoin, m.Rejoined = false, false
-	m.forgetStop()
-	m.forgetRequest()
-	if d.grantMine() && d.c.GrantRev > m.GrantRev {
-		m.GrantRev, m.Term = d.c.GrantRev, d.c.Grant.Term
-	}
+	d.remote.source = SourceMemory{AskAt: d.now}
+	d.rejoin.reset()
+	d.stopper.forgetStop()
+	d.handover.forget()
+	d.lock.adoptStored()
 }
 
 func (d sourceArbiter) duty() {
-	switch d.m.State {
+	switch d.state {
 	case StateElecting:
 		d.takeMain()
 	case StateMainStandby:
-		d.dutyMain()
+		if d.isStandbyCluster() { // otherwise the cluster was just promoted
+			d.dutyMain()
+		}
 	default:
 		d.grantArbiter.duty()
 	}
@@ -41,13 +40,12 @@ func (d sourceArbiter) duty() {
 
 // dutyMain keeps the server streaming from the other cluster.
 func (d sourceArbiter) dutyMain() {
-	m := &d.m
-	if d.c.Revision < m.GrantRev || m.GaveRev > m.GrantRev {
+	if d.c.Revision < d.lock.revision || d.lock.releasedRev > d.lock.revision {
 		return // the state is about to change
 	}
-	d.seek(d.c.other().Addresses)
+	d.remote.seek(d.c.other().Addresses)
 	if me := d.c.Member(d.in.Self.Name); me != nil && me.OrderRev != 0 {
-		d.reply(me, AnswerRefused, "it is the main standby; switch over first")
+		d.job.reply(me, AnswerRefused, "it is the main standby; switch over first")
 		return
 	}
 	switch next := d.nextMain(); {
@@ -64,36 +62,37 @@ func (d sourceArbiter) dutyMain() {
 // not restart or respond. A member that has only just taken the role waits first. Otherwise, if the
 // other servers are also unhealthy, the role would keep moving between members.
 func (d sourceArbiter) mainLost() bool {
-	if !d.fresh() || d.mustNotStartServer() || !d.lasts(d.m.Since, d.set.RejoinAfter) {
+	if !d.server.fresh() || d.engine.mustNotStartServer() || !d.lasts(d.since, d.set.RejoinAfter) {
 		return false
 	}
 	// openGauss must restart to follow another cluster, so allow time for that. Moving the role
 	// would not help, because the next server would have to restart too.
-	if at := d.m.Source.FollowedAt; at != 0 && !d.reached(at.Add(d.set.PromoteLimit)) {
+	if at := d.remote.source.FollowedAt; at != 0 && !d.reached(at.Add(d.set.PromoteLimit)) {
 		return false
 	}
-	return d.lasts(d.m.DownSince, d.restartLimit()) || d.lasts(d.m.SilentSince, d.set.HangLimit)
+	return d.lasts(d.server.downSince, d.jobStatus.restartLimit()) || d.lasts(d.server.silentSince, d.set.HangLimit)
 }
 
 // giveMain releases the grant. The server keeps running: it accepts no writes, so it need not be
 // stopped first.
 func (d sourceArbiter) giveMain(to MemberID, lost bool) {
-	if !d.storeReady() {
+	if !d.store.ready() {
 		return
 	}
 	r := d.c.Reign
 	r.Released, r.To, r.Lost = true, d.namedSuccessor(to), lost
-	d.commit(ActRelease, d.returnTxn(r))
+	d.store.commit(ActRelease, d.lock.releaseTxn(r))
 }
 
 // feedMain makes the server stream from the other cluster, using the least intrusive action that
 // works.
 func (d sourceArbiter) feedMain() {
-	m, o, s := &d.m, &d.in.View.Obs, &d.m.Source
-	if m.Rejoined {
-		m.Rejoined, m.NeedsRejoin, s.StillAt = false, false, 0
+	o, s := &d.in.View.Obs, &d.remote.source
+	if d.rejoin.done {
+		d.rejoin.reset()
+		s.StillAt = 0
 	}
-	if m.SessionRev == 0 || !d.engineReady() || s.LookedAt == 0 {
+	if d.session.revision == 0 || !d.engine.ready() || s.LookedAt == 0 {
 		return
 	}
 	if o.Answers {
@@ -101,24 +100,25 @@ func (d sourceArbiter) feedMain() {
 	}
 	d.noteCannotFollow()
 	up := Upstream{TakeOver: d.takesOver()}
-	best := d.attachTo()
-	if best.Address != "" && !m.NeedsRejoin {
+	best := d.remote.attachTo()
+	if best.Address != "" && !d.rejoin.needed {
 		up = d.sourceServer(best.Address)
 	}
+	needsCopy := oneOf(o.Data, DataNone, DataBroken) || d.data.replaceable()
 	switch {
-	case o.Data == DataNone, o.Data == DataBroken, d.unusedDatabase(), d.stalled() && !d.keepsWrites():
+	case needsCopy || (d.stalled() && !d.keepsWrites()):
 		if best.Address != "" {
-			d.order(Action{Kind: ActRejoin, Upstream: d.sourceServer(best.Address), Term: m.Term, Limit: longLimit})
+			d.orderRejoin(Action{Upstream: d.sourceServer(best.Address), Term: d.lock.term, Limit: longLimit})
 		}
-	case d.mustNotStartServer() && !o.Running:
+	case d.engine.mustNotStartServer() && !o.Running:
 	case !o.Running:
-		d.order(Action{Kind: ActStart, Mode: StartStandby, Upstream: up, Limit: d.set.PromoteLimit})
+		d.engine.start(Action{Mode: StartStandby, Upstream: up, Limit: d.set.PromoteLimit})
 	case !o.Answers:
 	case o.Untaken:
 		d.takeOverMain(up)
 	case up.Address != "" && (o.Address != up.Address || o.Upstream != ""):
 		s.FollowedAt = d.now
-		d.order(Action{Kind: ActFollow, Upstream: up, Limit: d.set.StoreLimit * 5})
+		d.follow(Action{Upstream: up, Limit: d.set.StoreLimit * 5})
 	case up.Address == "" && o.Upstream != "", d.c.Following.held() && o.Address != "":
 		// Disconnect from an obsolete upstream. It is either a local member, which will now stream
 		// from this server, or a remote server that the cluster no longer follows.
@@ -130,22 +130,13 @@ func (d sourceArbiter) feedMain() {
 
 // stalled reports whether the server has failed to follow the source's primary for RejoinAfter.
 func (d sourceArbiter) stalled() bool {
-	s := &d.m.Source
+	s := &d.remote.source
 	return s.StillAt != 0 && d.reached(s.StillAt.Add(d.set.RejoinAfter))
 }
 
 // keepsWrites reports whether this member's data may be rewound only after an operator's request.
 func (d sourceArbiter) keepsWrites() bool {
 	return d.c.Following.KeepsWrites(d.in.View.Obs.Timeline)
-}
-
-// attachTo returns the server of the other cluster to follow. Its address is empty if there is
-// none.
-func (d sourceArbiter) attachTo() Peer {
-	if d.c.Following.held() {
-		return Peer{}
-	}
-	return d.m.Source.Best
 }
 
 // sourceServer returns a server of the other cluster as an Upstream.
@@ -157,11 +148,11 @@ func (d sourceArbiter) sourceServer(address string) Upstream {
 // primary. If it is certain that the server cannot follow the source with its current data, the
 // wait is skipped.
 func (d sourceArbiter) noteCannotFollow() {
-	o, s := &d.in.View.Obs, &d.m.Source
+	o, s := &d.in.View.Obs, &d.remote.source
 	switch {
-	case !d.attachTo().Writable || o.Data != DataPresent:
+	case !d.remote.attachTo().Writable || o.Data != DataPresent:
 		s.StillAt = 0
-	case d.m.NeedsRejoin:
+	case d.rejoin.needed:
 		s.StillAt = Instant(-d.set.RejoinAfter) - 1
 	case !o.Running:
 		s.StillAt = 0
@@ -182,13 +173,13 @@ func otherHistory(o *Observation, s *SourceMemory) bool {
 // considerMain executes an operator's request in a standby cluster, and keeps the server streaming
 // in the meantime.
 func (d sourceArbiter) considerMain(next MemberID) {
-	m, q := &d.m, &d.c.Request
+	q := &d.c.Request
 	if d.c.RequestRev == 0 {
-		m.endRequest()
+		d.handover.end()
 		d.feedMain()
 		return
 	}
-	progress := d.trackRequest(taskCheckSource)
+	progress := d.handover.trackRoleChange()
 	switch q.Kind {
 	case RequestPromote:
 		d.considerPromote(q, progress, next)
@@ -199,21 +190,21 @@ func (d sourceArbiter) considerMain(next MemberID) {
 		t := d.c.Member(next)
 		switch {
 		case next == d.in.Self.Name:
-			d.answer(AnswerRefused, "the target is already the main standby")
+			d.store.answer(AnswerRefused, "the target is already the main standby")
 		case (fitness{purpose: toRelieveMain, force: q.Force}).judge(d.c, t) != ReasonEligible:
-			d.answer(AnswerRefused, "no other member can become the main standby now")
+			d.store.answer(AnswerRefused, "no other member can become the main standby now")
 		default:
 			d.giveMain(next, false)
 		}
 	default:
-		d.answer(AnswerRefused, "this is already a standby cluster")
+		d.store.answer(AnswerRefused, "this is already a standby cluster")
 	}
 }
 
 // considerPromote validates a request to promote this cluster. It uses observations of the source
 // and of the local WAL that began after the request.
 func (d sourceArbiter) considerPromote(q *Request, progress requestProgress, next MemberID) {
-	o, s := &d.in.View.Obs, &d.m.Source
+	o, s := &d.in.View.Obs, &d.remote.source
 	late, standbysDue := progress.expired(), progress.since.Add(4*d.set.ElectionWait)
 	why := ""
 	switch {
@@ -225,14 +216,14 @@ func (d sourceArbiter) considerPromote(q *Request, progress requestProgress, nex
 		why = "the server of " + string(d.in.Self.Name) + " does not answer"
 	case !(o.Untaken && d.in.Self.CanTake) && !d.myself().couldLead(d.c):
 		if next == "" || !d.c.Member(next).couldLead(d.c) {
-			d.answer(AnswerRefused, cmp.Or(d.in.Self.problem(o), "no member with complete data may be promoted"))
+			d.store.answer(AnswerRefused, cmp.Or(d.in.Self.problem(o), "no member with complete data may be promoted"))
 			return
 		}
 		d.giveMain(next, false) // the next main standby will execute the request
 		return
 	case q.Force:
 	case s.Best.Writable:
-		d.refuseForWrites(sourceAcceptsWrites(d.c.Following.Cluster, s.Best.Address))
+		d.store.refuseForWrites(sourceAcceptsWrites(d.c.Following.Cluster, s.Best.Address))
 		return
 	default:
 		why = d.lacks(q)
@@ -245,9 +236,9 @@ func (d sourceArbiter) considerPromote(q *Request, progress requestProgress, nex
 		d.promoteCluster(q)
 		return
 	case why == "":
-		d.at(standbysDue)
+		d.wakeAt(standbysDue)
 	case late:
-		d.answer(AnswerRefused, why)
+		d.store.answer(AnswerRefused, why)
 	}
 	d.feedMain()
 }
@@ -257,7 +248,7 @@ func (d sourceArbiter) considerPromote(q *Request, progress requestProgress, nex
 // earlier and still contain changes that never arrived here. WAL that a source server has on an
 // older timeline was given up when this cluster failed over.
 func (d sourceArbiter) lacks(q *Request) string {
-	o, far := &d.in.View.Obs, &d.m.Source.Far
+	o, far := &d.in.View.Obs, &d.remote.source.Far
 	need := max(q.UpTo, d.c.Following.needs(o.Timeline))
 	switch {
 	case far.Timeline > o.Timeline:
@@ -323,7 +314,7 @@ const causeClusterPromoted = "cluster promoted"
 // cluster is gone and the grant is free. This member's WAL was written by the other cluster, so no
 // synchronous rule covers it. The new rule therefore lists the members that have the same WAL.
 func (d sourceArbiter) promoteCluster(q *Request) {
-	if !d.storeReady() || !d.idle(LaneEngine) || d.m.SessionRev == 0 || d.now >= d.m.Deadline() {
+	if !d.store.ready() || !d.idle(LaneEngine) || d.session.revision == 0 || d.now >= d.session.deadline() {
 		return
 	}
 	k, s, o := d.keys(), d.in.Self, &d.in.View.Obs
@@ -331,13 +322,13 @@ func (d sourceArbiter) promoteCluster(q *Request) {
 	next := d.nextMainReign(causeClusterPromoted)
 	next.Timeline, next.Adopted, next.Last = o.Timeline, true, o.LSN
 	next.Actor, next.Why = q.By, q.Why
-	next.Behind = o.LSN.Behind(max(need, d.m.Source.Told.LSN, d.m.Source.Far.LSN))
+	next.Behind = o.LSN.Behind(max(need, d.remote.source.Told.LSN, d.remote.source.Far.LSN))
 	lost := d.c.Following.gaveUp(o.Timeline) || d.c.Following.forked(q.UpTo, o.Timeline)
 	if next.Loss = (Loss{Kind: LossUnknown, Bytes: next.Behind}); q.UpTo != 0 && next.Behind == 0 && !lost {
 		next.Loss = Loss{Kind: LossSafe}
 	}
 	id := d.c.Identity
-	id.Timeline = max(id.Timeline, o.Timeline, d.m.Source.Told.Timeline, d.c.Following.Rival.Timeline) + clusterGap(s.Cluster)
+	id.Timeline = max(id.Timeline, o.Timeline, d.remote.source.Told.Timeline, d.c.Following.Rival.Timeline) + clusterGap(s.Cluster)
 	rule := SyncRule{Primary: s.Name, Members: d.holders(o.LSN)}
 	if len(rule.Members) == 0 && need != 0 {
 		rule.Members = []MemberID{s.Name} // only this member has all the WAL, so elections must wait for it
@@ -357,7 +348,7 @@ func (d sourceArbiter) promoteCluster(q *Request) {
 // nextMainReign returns the next term of a standby cluster. The new term inherits the list of
 // members that still need to be fenced.
 func (d sourceArbiter) nextMainReign(cause string) Reign {
-	r, next := &d.c.Reign, d.nextReign(cause)
+	r, next := &d.c.Reign, d.lock.nextReign(cause)
 	next.Timeline, next.Fenced = d.in.View.Obs.Timeline, FenceStopped
 	if !r.Promoted && len(r.ToFence) > 0 {
 		next.Fenced, next.ToFence = r.Fenced, r.ToFence
@@ -368,13 +359,13 @@ func (d sourceArbiter) nextMainReign(cause string) Reign {
 // takeTxn returns the transaction that takes the grant of a standby cluster for the next term.
 func (d sourceArbiter) takeTxn(next Reign, on ...dcs.Cond) dcs.Txn {
 	k := d.keys()
-	return d.grantTxn(next, append(on, dcs.Cond{Key: k.pause(), Modified: d.c.PauseRev}, dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev},
+	return d.lock.takeTxn(next, append(on, dcs.Cond{Key: k.pause(), Modified: d.c.PauseRev}, dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev},
 		dcs.Cond{Key: k.following(), Modified: d.c.FollowingRev})...)
 }
 
 // takeMain makes this member the main standby when it is its turn.
 func (d sourceArbiter) takeMain() {
-	if !d.mainDue() || !d.storeReady() || d.now >= d.m.Deadline() {
+	if !d.mainDue() || !d.store.ready() || d.now >= d.session.deadline() {
 		return
 	}
 	k, q := d.keys(), &d.c.Request
@@ -384,8 +375,8 @@ func (d sourceArbiter) takeMain() {
 		next.Actor, next.Why = q.By, q.Why
 	}
 	txn := d.takeTxn(next)
-	d.noteTaking()
-	txn.Then = append(txn.Then, dcs.Op{Key: k.term(next.Term), Value: encode(d.termEntry(next))})
+	d.lock.noteTaking()
+	txn.Then = append(txn.Then, dcs.Op{Key: k.term(next.Term), Value: encode(d.lock.termEntry(next))})
 	if d.c.RequestRev != 0 && q.Kind <= RequestFailover {
 		a := Answer{ID: q.ID, Code: AnswerDone, Term: next.Term, Primary: next.Holder}
 		if q.To != "" && q.To != next.Holder {
@@ -398,30 +389,30 @@ func (d sourceArbiter) takeMain() {
 
 // prepareFollow validates a request to follow another cluster, and prepares to stop the server.
 func (d grantArbiter) prepareFollow(q *Request, progress requestProgress) {
-	s := &d.m.Source
+	s := &d.remote.source
 	if q.Kind != RequestFollow || q.Source == nil {
-		d.answer(AnswerRefused, "this is not a standby cluster")
+		d.store.answer(AnswerRefused, "this is not a standby cluster")
 		return
 	}
 	if !d.in.Self.CanSeek {
-		d.answer(AnswerRefused, "the engine cannot follow another cluster")
+		d.store.answer(AnswerRefused, "the engine cannot follow another cluster")
 		return
 	}
 	if len(q.Source.Addresses) == 0 { // there is no source to check
-		d.prepareHandOver(q)
+		d.handover.prepare(q)
 		return
 	}
 	if !progress.sourceQueried() {
 		s.AskAt = min(s.AskAt, d.now)
 	}
-	d.seek(q.Source.Addresses)
+	d.remote.seek(q.Source.Addresses)
 	if !progress.sourceQueried() {
 		return
 	}
 	why, o := "", &d.in.View.Obs
 	switch {
 	case s.Alien:
-		d.answer(AnswerRefused, "the servers of "+q.Source.Cluster+" hold a different database")
+		d.store.answer(AnswerRefused, "the servers of "+q.Source.Cluster+" hold a different database")
 		return
 	case q.Replace && s.Far.Address == "":
 		why = "no server of " + q.Source.Cluster + " answers or accepts the login; with openGauss, its members need this cluster in replication.otherCluster"
@@ -431,7 +422,7 @@ func (d grantArbiter) prepareFollow(q *Request, progress requestProgress) {
 	case s.Far.Address == "":
 		why = "no server of " + q.Source.Cluster + " answers"
 	case s.Best.Writable:
-		d.refuseForWrites(fmt.Sprintf("%s at %s accepts writes already, so any WAL of this cluster that it lacks would be lost; use force to accept that", q.Source.Cluster, s.Best.Address))
+		d.store.refuseForWrites(fmt.Sprintf("%s at %s accepts writes already, so any WAL of this cluster that it lacks would be lost; use force to accept that", q.Source.Cluster, s.Best.Address))
 		return
 	case s.Far.LSN.Behind(o.LSN) > maxHandOverLag:
 		why = fmt.Sprintf("%s is %s behind", q.Source.Cluster, s.Far.LSN.Behind(o.LSN))
@@ -440,15 +431,15 @@ func (d grantArbiter) prepareFollow(q *Request, progress requestProgress) {
 		progress.refuseIfExpired(why)
 		return
 	}
-	d.prepareHandOver(q)
+	d.handover.prepare(q)
 }
 
 // becomesStandbyCluster reports whether the server is being stopped so that this cluster can follow
 // another.
-func (d *decider) becomesStandbyCluster() bool {
-	q := &d.c.Request
-	prepared := d.m.HandID == q.ID && d.m.HandReady
-	return d.m.State == StateDemoting && d.c.requested(RequestFollow) && q.Source != nil && prepared
+func (s *handoverState) becomesStandbyCluster(rd *round) bool {
+	q := &rd.c.Request
+	prepared := s.requestID == q.ID && s.prepared
+	return rd.state == StateDemoting && rd.c.requested(RequestFollow) && q.Source != nil && prepared
 }
 
 // becomeStandbyCluster releases the grant and makes this cluster a standby cluster in one
@@ -457,15 +448,15 @@ func (d *decider) becomesStandbyCluster() bool {
 func (d grantArbiter) becomeStandbyCluster(r Reign) {
 	k, q := d.keys(), &d.c.Request
 	r.To = d.in.Self.Name // this member has all WAL
-	txn := d.returnTxn(r, dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev}, dcs.Cond{Key: k.following(), Modified: d.c.FollowingRev})
+	txn := d.lock.releaseTxn(r, dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev}, dcs.Cond{Key: k.following(), Modified: d.c.FollowingRev})
 	txn.Then = append(txn.Then, dcs.Op{Key: k.following(), Value: encode(Following{
 		Source: *q.Source, End: r.End, Timeline: d.in.View.Obs.Timeline, KeepWrites: q.KeepWrites, By: q.By, Why: q.Why, Wall: d.in.View.Wall,
 	})})
 	d.c.end(k, &txn, dcs.Cond{Key: k.request(), Modified: d.c.RequestRev}, Answer{ID: q.ID, Code: AnswerDone, Term: r.Term, Primary: r.Holder, End: r.End})
-	if id := d.c.Identity; q.Replace && d.m.Source.Told.SystemID != "" && d.m.Source.Told.SystemID != id.SystemID {
+	if id := d.c.Identity; q.Replace && d.remote.source.Told.SystemID != "" && d.remote.source.Told.SystemID != id.SystemID {
 		txn.If = append(txn.If, dcs.Cond{Key: k.identity(), Modified: d.c.IdentityRev})
 		txn.Then = append(txn.Then, dcs.Op{Key: k.identity(), Value: encode(Identity{
-			SystemID: d.m.Source.Told.SystemID, By: d.in.Self.Name, Timeline: d.m.Source.Told.Timeline, GivenUp: id.SystemID,
+			SystemID: d.remote.source.Told.SystemID, By: d.in.Self.Name, Timeline: d.remote.source.Told.Timeline, GivenUp: id.SystemID,
 		})})
 	}
 	// The synchronous rules are no longer needed: this cluster acknowledges no more writes, and all
@@ -473,19 +464,19 @@ func (d grantArbiter) becomeStandbyCluster(r Reign) {
 	if d.c.RulesRev != 0 {
 		txn.Then = append(txn.Then, dcs.Op{Key: k.rules(), Delete: true})
 	}
-	d.commit(ActRelease, txn)
+	d.store.commit(ActRelease, txn)
 }
 
 // createStandbyCluster makes a cluster without a database a standby cluster of the configured
 // source. It records the source's database identity; the data is copied once there is a main
 // standby.
 func (d grantArbiter) createStandbyCluster() {
-	if !d.in.Self.CanSeek || d.hasPromotedData() {
+	if !d.in.Self.CanSeek || d.recovery.hasPromotedData() {
 		return
 	}
-	s, src := &d.m.Source, d.in.Self.Source
-	d.seek(src.Addresses)
-	if s.Far.Address == "" || !d.storeReady() {
+	s, src := &d.remote.source, d.in.Self.Source
+	d.remote.seek(src.Addresses)
+	if s.Far.Address == "" || !d.store.ready() {
 		if s.LookedAt != 0 {
 			d.setProblem("no server of " + src.Cluster + " answers; this cluster is configured to follow it")
 		}
@@ -493,7 +484,7 @@ func (d grantArbiter) createStandbyCluster() {
 	}
 	k := d.keys()
 	txn := dcs.Txn{
-		If: []dcs.Cond{{Key: k.identity(), Modified: d.c.IdentityRev}, {Key: k.following(), Modified: d.c.FollowingRev}, {Key: k.reign()}, d.sessionCond()},
+		If: []dcs.Cond{{Key: k.identity(), Modified: d.c.IdentityRev}, {Key: k.following(), Modified: d.c.FollowingRev}, {Key: k.reign()}, d.session.unchanged()},
 		Then: []dcs.Op{
 			{Key: k.identity(), Value: encode(Identity{SystemID: s.Far.SystemID, By: d.in.Self.Name, Timeline: s.Far.Timeline})},
 			{Key: k.following(), Value: encode(Following{Source: *src, By: string(d.in.Self.Name), Wall: d.in.View.Wall})},
@@ -511,5 +502,5 @@ func (d grantArbiter) createStandbyCluster() {
 		d.storage().found(&txn)
 	}
 	d.clearProblem()
-	d.commit(ActIdentify, txn)
+	d.store.commit(ActIdentify, txn)
 }

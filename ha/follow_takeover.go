@@ -16,11 +16,6 @@ package ha
 // An engine that is not a [ServerTaker] never gets this permission. Its server is left unchanged,
 // even if the engine reports that another tool has configured the server.
 
-// takesOver reports whether the records allow a take-over and the engine supports it.
-func (d *decider) takesOver() bool {
-	return d.in.Self.CanTake && (d.follows() || (d.c.PartnerRev != 0 && d.c.Reign.Promoted))
-}
-
 // problem returns a message if the engine cannot take the server over, and "" otherwise.
 func (s *Self) problem(o *Observation) string {
 	if !o.Untaken || s.CanTake {
@@ -41,7 +36,7 @@ func (d grantArbiter) takeOverStandby(up Upstream, lead *Member) {
 
 // startTakeOver starts the take-over, which restarts the server.
 func (d *decider) startTakeOver(up Upstream) {
-	d.order(Action{Kind: ActFollow, Upstream: up, Limit: d.set.PromoteLimit})
+	d.follow(Action{Upstream: up, Limit: d.set.PromoteLimit})
 }
 
 // takeOverMain takes over a main standby's server once the source cluster has been observed, or
@@ -54,7 +49,7 @@ func (d sourceArbiter) takeOverMain(up Upstream) {
 
 // takeOverNow takes over the server of a main standby that is about to be promoted.
 func (d sourceArbiter) takeOverNow() {
-	if d.engineReady() {
+	if d.engine.ready() {
 		d.startTakeOver(Upstream{TakeOver: true})
 	}
 }

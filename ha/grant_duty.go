@@ -3,7 +3,11 @@
 
 package ha
 
-import "time"
+import (
+	"time"
+
+	"github.com/gausskit/gausskit/ha/dcs"
+)
 
 // This file implements the work that a node does in each state. Each duty method can be called at
 // any time, and starts the next step that is still needed.
@@ -11,21 +15,6 @@ import "time"
 // maxHandOverLag is the maximum lag of a switchover target when the old primary is stopped. The remaining
 // WAL is sent during the shutdown.
 const maxHandOverLag = 1 * MiB
-
-// engineReady reports whether an engine action may start now, based on a current observation.
-func (d *decider) engineReady() bool { return d.fresh() && d.reached(d.m.EngineAt) }
-
-func (d *decider) upstream(m *Member) Upstream {
-	if m == nil || !m.Known {
-		return Upstream{}
-	}
-	up := Upstream{Member: m.Name, Address: m.Status.Address, TakeOver: d.takesOver()}
-	up.Qualified = d.in.Self.CanQualify && m.Status.QualifiedNames
-	if d.c.Reign.Quorum {
-		up.Patience = d.set.SuspectAfter
-	}
-	return up
-}
 
 // dutyStarting identifies the data, creates a database if the cluster has none, and takes over
 // whatever this member's previous manager process held.
@@ -35,14 +24,14 @@ func (d grantArbiter) dutyStarting() {
 		d.dutyAdopt()
 		return
 	}
-	if !d.m.Loaded || !d.fresh() {
+	if !d.session.recordsLoaded || !d.server.fresh() {
 		return
 	}
 	id := &d.c.Identity
-	d.watchPartner()
+	d.remote.watchPartner()
 	writableWithoutGrant := o.Writable && d.c.GrantRev == 0 && id.SystemID != ""
 	switch {
-	case d.ownFormerGrant(), writableWithoutGrant && !d.pausedOut() && !d.dataNewerThanRecords():
+	case d.ownFormerGrant(), writableWithoutGrant && !d.candidacy.pausedOut() && !d.dataNewerThanRecords():
 		d.acquire(restartCause(o), 0)
 	case d.in.Self.Source != nil && id.SystemID == "":
 		d.createStandbyCluster()
@@ -67,125 +56,117 @@ func restartCause(o *Observation) string {
 // createDatabase creates a database once this member has claimed the right to do so. It first
 // waits, so that a member with existing data can register its database.
 func (d *decider) createDatabase() {
-	if wait := d.m.Since.Add(d.set.ElectionWait); d.now < wait {
-		d.at(wait)
+	if wait := d.since.Add(d.set.ElectionWait); d.now < wait {
+		d.wakeAt(wait)
 		return
 	}
 	switch {
 	case d.c.IdentityRev == 0:
 		d.identify("")
-	case d.c.Identity.By == d.in.Self.Name && d.engineReady():
+	case d.c.Identity.By == d.in.Self.Name && d.engine.ready():
 		d.order(Action{Kind: ActInit, Limit: longLimit})
 	}
 }
 
 // dutyStandby keeps the server running and replicating from the grant holder.
 func (d grantArbiter) dutyStandby() {
-	o, lead := &d.in.View.Obs, d.leader()
-	if d.otherDatabase() {
-		d.again() // the data was replaced while a primary exists; the next decision handles it
+	o, lead := &d.in.View.Obs, d.lock.leader()
+	if d.server.otherDatabase() {
+		d.decideAgain() // the data was replaced while a primary exists; the next decision handles it
 		return
 	}
-	if d.considerJob(); d.stoppingForRestart() {
+	if d.job.advance(); d.jobStatus.stoppingForRestart() {
 		return
 	}
-	if d.in.View.Closing || o.Data != DataPresent || d.m.SessionRev == 0 || !d.engineReady() {
+	if d.in.View.Closing || o.Data != DataPresent || d.session.revision == 0 || !d.engine.ready() {
 		return
 	}
 	if d.hungStandby() {
-		d.stopStandby()
+		d.stopper.stopStandby()
 		return
 	}
 	if o.Running && o.Role == RoleStandby && o.Upstream != "" {
-		d.m.EndLSN = 0 // this member is an ordinary standby again
+		d.demotion.forgetEnd() // this member is an ordinary standby again
 	}
 	up := Upstream{}
 	switch {
-	case d.follows():
+	case d.isStandbyCluster():
 		up = d.mainUpstream()
 	case !d.mayAttach():
 	case d.cascades():
-		up = d.parent()
+		up = d.cascade.parent()
 	default:
-		up = d.upstream(lead)
+		up = d.upstreamOf(lead)
 	}
 	up.TakeOver = d.takesOver()
 	// The primary's server is back, but this standby has not reconnected. The standby would reconnect
 	// by itself after wal_retrieve_retry_interval, which is five seconds if it also has an archive to
 	// poll.
-	missed := d.m.Back > 0 && d.in.View.ObsBegan >= d.m.Back && !o.Streaming
+	missed := d.stream.primaryBackAt > 0 && d.in.View.ObsBegan >= d.stream.primaryBackAt && !o.Streaming
 	misdirected := o.Upstream != up.Member || o.Address != up.Address || followsOtherwise(o, up)
-	detachedByHand := o.Upstream == "" && !d.m.Detached && d.m.Doubt != d.c.Reign.Term
+	detachedByHand := o.Upstream == "" && !d.engine.detached && d.detector.electionTerm != d.c.Reign.Term
 	stoppedAsPrimary := !o.Running && o.Role == RolePrimary
 	switch {
 	case o.Untaken:
 		d.takeOverStandby(up, lead)
-	case d.mustNotStartServer() && (!o.Running || detachedByHand):
+	case d.engine.mustNotStartServer() && (!o.Running || detachedByHand):
 		return // the server was stopped or detached by an operator, not for an election
 	case !o.Running && d.c.TakeOverRev != 0 && d.c.Reign.Term == 0:
 		return // this node stopped the server and requested the first term; the result decides its role
-	case stoppedAsPrimary && lead != nil && !d.follows() && !d.endedBeforeFork():
+	case stoppedAsPrimary && lead != nil && !d.isStandbyCluster() && !d.rejoin.endedBeforeFork():
 		return // any rejoin must wait until the grant holder is promoted
-	case !o.Running && o.Clean && d.choosing(), d.resumesAfterStop():
+	case !o.Running && o.Clean && d.awaitsElection(), d.resumesAfterStop():
 		return
 	case !o.Running:
-		d.order(Action{Kind: ActStart, Mode: StartStandby, Upstream: up, Limit: d.set.PromoteLimit})
+		d.engine.start(Action{Mode: StartStandby, Upstream: up, Limit: d.set.PromoteLimit})
 	case o.Answers && up.Address != "" && (misdirected || missed):
-		d.order(Action{Kind: ActFollow, Upstream: up, Limit: d.set.StoreLimit * 5})
+		d.follow(Action{Upstream: up, Limit: d.set.StoreLimit * 5})
 	case !misdirected:
 		d.clearLateSuccess()
 	}
 }
 
-// choosing reports whether a member that has just released the grant should delay starting its
+// awaitsElection reports whether a member that has just released the grant should delay starting its
 // server until the election ends. The WAL position is already known, and there will soon be an
 // upstream. Starting the server now would load the machine while writes are blocked.
-func (d grantArbiter) choosing() bool {
+func (d grantArbiter) awaitsElection() bool {
 	r := &d.c.Reign
-	told := d.c.Revision >= d.m.GaveRev
-	end := d.m.Since.Add(d.elector().reserveFor())
-	gave := d.m.GaveRev != 0 || d.inProgress(ActRelease) // the store watch can report the release before the call returns
+	told := d.c.Revision >= d.lock.releasedRev
+	end := d.since.Add(d.candidacy.elector().reserveFor())
+	gave := d.lock.releasedRev != 0 || d.inProgress(ActRelease) // the store watch can report the release before the call returns
 	if !gave || d.now >= end {
 		return false
 	}
 	releasedByMe := r.Holder == d.in.Self.Name && r.Released
-	if told && !(releasedByMe && d.vacant() && d.electionOpen()) {
+	if told && !(releasedByMe && d.candidacy.vacant() && d.candidacy.open()) {
 		return false
 	}
 	return !d.reached(end)
 }
 
-// mustNotStartServer reports whether a pause or a downtime forbids starting a stopped server. A
-// server may still be started if this node stopped it to carry out a request during the pause, or if
-// the previous manager process stopped it at shutdown.
-func (d *decider) mustNotStartServer() bool {
-	suspended := (d.c.Paused() && !d.m.Returns && !d.c.Pause.Starting) || d.inDowntime()
-	return suspended && d.m.EndLSN == 0 && d.m.Job.Step == JobSeen
-}
-
 // dutyPrimary keeps the server running, keeps the synchronous set and its record consistent, and
 // prepares requested operations.
 func (d grantArbiter) dutyPrimary() {
-	m, o := &d.m, &d.in.View.Obs
-	d.watchPartner()
+	o := &d.in.View.Obs
+	d.remote.watchPartner()
 	if d.c.RequestRev != 0 && d.c.Request.Kind == RequestFailover {
 		d.considerRequest() // even if the server is down, which may be the reason for the request
 	}
-	if d.considerJob(); d.stoppingForRestart() {
+	if d.job.advance(); d.jobStatus.stoppingForRestart() {
 		return
 	}
-	if !d.fresh() {
+	if !d.server.fresh() {
 		return
 	}
 	if !o.Running {
-		m.SyncLSN = 0
-		if d.lapsed() { // the server cannot be started without the grant
+		d.syncSet.forgetChange()
+		if d.lock.lapsed() { // the server cannot be started without the grant
 			d.resume()
 			return
 		}
-		mayStart := !d.c.Paused() || d.restarting() || d.upgradeNeedsServer() || d.c.Pause.Starting
-		if mayStart && d.engineReady() && d.guarded() {
-			if d.settleRules(); d.rulesSure() {
+		mayStart := !d.c.Paused() || d.jobStatus.restarting() || d.upgradeNeedsServer() || d.c.Pause.Starting
+		if mayStart && d.engine.ready() && d.watchdog.allowsWrites() {
+			if d.syncSet.settleRules(); d.syncSet.rulesSure() {
 				d.restartInPlace()
 			}
 		}
@@ -194,16 +175,16 @@ func (d grantArbiter) dutyPrimary() {
 	if !o.Writable {
 		return
 	}
-	d.seekSuccessor()
-	d.degrade()
+	d.writes.seekSuccessor()
+	d.syncSet.degrade()
 	if d.keepReign(); !d.reignKept() {
 		return
 	}
-	d.keepWrites()
-	d.keepSync()
-	d.failBack()
+	d.writes.maintain()
+	d.syncSet.maintain()
+	d.handover.failBack()
 	d.considerRequest()
-	d.considerScheduled()
+	d.handover.considerScheduled()
 	d.finishStart()
 }
 
@@ -211,19 +192,19 @@ func (d grantArbiter) dutyPrimary() {
 // server without a synchronous set would acknowledge writes alone, and the standbys could not stop
 // it.
 func (d grantArbiter) restartInPlace() {
-	sync := d.syncActive()
+	sync := d.syncSet.lastRecorded()
 	if sync.K == 0 && d.c.Reign.Quorum {
 		sync = wantedSync(d.c, d.in.Self.Name, max(d.set.Durability.K, 1))
 		if wide := widened(d.c.Rules, d.in.Self.Name, sync, ""); wide != nil {
-			d.commitRules(wide)
+			d.syncSet.commitRules(wide)
 			return
 		}
 	}
-	if !d.confirmed() {
-		d.confirm()
+	if !d.lock.confirmed() {
+		d.lock.confirm()
 		return
 	}
-	d.order(Action{Kind: ActStart, Mode: StartPrimary, Term: d.m.Term, Sync: sync, Limit: d.startLimit()})
+	d.engine.start(Action{Mode: StartPrimary, Term: d.lock.term, Sync: sync, Limit: d.startLimit()})
 }
 
 // startLimit returns the timeout of a restart in place. If RestartLimit is AtOnce, such a restart
@@ -238,32 +219,105 @@ func (d grantArbiter) startLimit() time.Duration {
 // dutyRebuilding makes this member a standby of the grant holder, once the holder has been promoted.
 func (d grantArbiter) dutyRebuilding() {
 	d.returnGrant()
-	d.considerJob()
-	lead := d.leader()
+	d.job.advance()
+	lead := d.lock.leader()
 	promoted := lead != nil && lead.Alive() && d.c.Reign.Promoted && d.c.Reign.Term == d.c.Grant.Term
 	if o := &d.in.View.Obs; promoted && d.c.unknownTimeline(o.SystemID, o.Timeline) && lead.Session.Instance != d.c.Grant.Instance {
 		promoted = false // the grant comes from a backup; a rewind would discard local WAL to match a mere standby
 	}
-	if d.follows() {
-		promoted = d.mayRejoinFrom(lead)
+	if d.isStandbyCluster() {
+		promoted = d.data.mayRejoinFrom(lead)
 	}
 	if d.inProgress(ActRejoin) {
-		if lead != nil && lead.Name != d.m.RejoinFrom && d.idle(LaneStop) && d.now >= d.m.EngineAt {
-			d.m.EngineAt = d.now.Add(d.set.Heartbeat)
+		if lead != nil && lead.Name != d.rejoin.source && d.idle(LaneStop) && d.now >= d.engine.retryAt {
+			d.engine.delay(d.set.Heartbeat)
 			d.order(Action{Kind: ActStop, Stop: StopImmediate, Limit: d.set.StopLimit})
 		}
 		return
 	}
-	allowed := promoted && !d.mustNotStartServer() && d.m.SessionRev != 0
-	if !allowed || !d.engineReady() || !d.mayAttach() {
+	allowed := promoted && !d.engine.mustNotStartServer() && d.session.revision != 0
+	if !allowed || !d.engine.ready() || !d.mayAttach() {
 		return
 	}
-	if d.rejoinHeld() {
+	if d.rejoin.held(d.job.reinitDue()) {
 		return
 	}
-	d.m.RejoinFrom, d.m.Job.Copying, d.m.Hold.Basis = lead.Name, d.reinitDue(), d.holdBasis()
+	d.rejoin.setSource(lead.Name)
+	d.rejoin.noteBasis()
+	d.job.beginRejoin()
 	// An unused database is always replaced by a copy, without a request. Copy applies only to the
 	// cluster's own database (5.11, D1).
-	whole := d.m.Job.Copying && !d.unusedDatabase()
-	d.order(Action{Kind: ActRejoin, Upstream: d.upstream(lead), Term: d.c.Reign.Term, Copy: whole || d.copiesAfterFork(), Protect: d.protectsCommits(), Limit: longLimit})
+	whole := d.job.Copying && !d.data.replaceable()
+	d.orderRejoin(Action{Upstream: d.upstreamOf(lead), Term: d.c.Reign.Term, Copy: whole || d.recovery.copiesAfterFork(), Protect: d.rejoin.protectsCommits(), Limit: longLimit})
+}
+
+// follow makes the running server replicate from another upstream.
+func (d *decider) follow(a Action) {
+	d.stream.noteFollowBegun()
+	d.engine.attach(ActFollow, a)
+}
+
+// orderRejoin rewinds or replaces the data.
+func (d *decider) orderRejoin(a Action) {
+	if d.server.hasGivenUpData() {
+		a.GivenUp = d.c.Identity.GivenUp
+	}
+	a.SetAside = d.server.otherDatabase() && d.jobStatus.replacesForeign()
+	d.engine.attach(ActRejoin, a)
+}
+
+// Only a restart can fix a hung or stalled standby. stopper.stopStandby stops the server, and the
+// current state's duty starts it again. Unlike a rejoin, a restart needs no primary.
+
+// hungStandby reports whether the standby has admitted no new session for HangLimit.
+func (d *decider) hungStandby() bool {
+	return d.in.View.Obs.Closed && d.mayStopStandby() && d.lasts(d.server.silentSince, d.set.HangLimit)
+}
+
+// stalledStandby reports whether the standby has stopped applying WAL and needs a restart to
+// continue.
+func (d *decider) stalledStandby() bool {
+	return d.in.View.Obs.NeedsRestart && d.mayStopStandby()
+}
+
+func (d *decider) mayStopStandby() bool {
+	o := &d.in.View.Obs
+	return d.server.fresh() && o.Running && o.Role == RoleStandby && !d.engine.mustNotStartServer()
+}
+
+// identify records systemID as the cluster's database. If systemID is empty, it claims the right to
+// create that database instead.
+func (d *decider) identify(systemID string) {
+	if !d.store.ready() {
+		return
+	}
+	op := dcs.Op{Key: d.keys().identity(), Value: encode(Identity{SystemID: systemID, By: d.in.Self.Name})}
+	if systemID == "" {
+		op.Lease = d.session.lease
+	} else {
+		op.Value = encode(d.recovery.ownIdentity())
+	}
+	txn := dcs.Txn{
+		If:   []dcs.Cond{{Key: op.Key, Modified: d.c.IdentityRev}, d.session.unchanged()},
+		Then: []dcs.Op{op},
+	}
+	if systemID != "" && d.c.SettingsRev == 0 {
+		// The founding member's configuration becomes the cluster's settings.
+		set := d.keys().settings()
+		txn.If = append(txn.If, dcs.Cond{Key: set})
+		txn.Then = append(txn.Then, dcs.Op{Key: set, Value: encode(d.in.Self.Defaults)})
+	}
+	d.addFoundingRecords(&txn, systemID)
+	d.recovery.awaitPrimaryData(&txn, systemID)
+	d.store.commit(ActIdentify, txn)
+}
+
+// mayAttach reports whether this member may receive WAL from the holder. Receiving is forbidden
+// while the member's stored status may contain a promise to stay detached. It is also forbidden
+// while the cached records predate the withdrawal of that promise.
+//
+// This also applies outside quorum mode, because the cluster may return to that mode while other
+// members still count the promise.
+func (d *decider) mayAttach() bool {
+	return d.publisher.revision != 0 && d.c.Revision >= d.publisher.revision && d.publisher.promisedTerm <= d.c.Reign.Term && d.recovery.keepsUpstream()
 }

@@ -416,3 +416,31 @@ func (r *Regroup) question() string {
 func (a *Admin) ChangeGroup(ctx context.Context, change GroupChange, reason string) (Answer, error) {
 	return a.do(ctx, change.Order(reason))
 }
+
+func groupReport(c *Cluster) *GroupReport {
+	if c.Settings.Arbitration != ArbitrationDCF {
+		return nil
+	}
+	out := &GroupReport{}
+	for i := range c.Members {
+		m := &c.Members[i]
+		st := &m.Status.Group
+		out.Term = max(out.Term, st.Term)
+		if !m.Alive() {
+			continue
+		}
+		out.Majority = out.Majority || st.Majority
+		if m.Status.Writable && st.Role == GroupLeader && m.Name == c.Grant.Holder {
+			out.Leader, out.Mode = m.Name, st.Mode
+		}
+	}
+	if c.MinorityRev != 0 {
+		r := c.Minority
+		out.Minority = &r
+	}
+	if c.RegroupRev != 0 {
+		r := c.Regroup
+		out.Change = &r
+	}
+	return out
+}

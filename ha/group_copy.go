@@ -51,10 +51,10 @@ func question(c *Cluster) string {
 // notePoll requests a fresh observation of the server when a member starts a new poll. This member
 // answers the poll by publishing that observation in its status.
 func (d groupArbiter) notePoll() {
-	m := &d.m.Group
+	m := d.groupMemory
 	if q := question(d.c); q != m.Saw {
 		m.Saw, m.SawAt = q, d.now
-		d.observeBy(d.now)
+		d.server.observeBy(d.now)
 	}
 }
 
@@ -64,7 +64,7 @@ func (d groupArbiter) spareable(question string) bool {
 	if r := &d.c.Minority; d.c.MinorityRev != 0 && r.Step < MinorityDone {
 		return r.alone() // no write is acknowledged without the survivor, which is the source of the copy
 	}
-	lead := d.leader()
+	lead := d.lock.leader()
 	if lead == nil || !lead.Alive() || !lead.Status.Writable || lead.Status.Group.Role != GroupLeader {
 		return false
 	}
@@ -84,16 +84,16 @@ func (d groupArbiter) spareable(question string) bool {
 // receivesNoWAL reports whether this member's server is in contact with its leader but has received no WAL
 // for RejoinAfter. Only a new copy of the data can fix that.
 func (d groupArbiter) receivesNoWAL() bool {
-	m, o := &d.m.Group, &d.in.View.Obs
-	if d.m.State == StateRebuilding {
+	m, o := d.groupMemory, &d.in.View.Obs
+	if d.state == StateRebuilding {
 		return m.Starved
 	}
 	g := o.Group
 	hasOtherLeader := g != nil && g.Majority && g.Leader != 0 && g.Leader != g.Node
-	if !o.Answers || o.Recovering || !hasOtherLeader || d.m.DrySince == 0 {
+	if !o.Answers || o.Recovering || !hasOtherLeader || d.stream.interruptedSince == 0 {
 		return false
 	}
-	return d.reached(max(d.m.DrySince, d.m.ReadAt).Add(d.set.RejoinAfter)) && d.c.Regroup.question() == "" && !d.mustNotStartServer() && d.primaryIsSteady()
+	return d.reached(max(d.stream.interruptedSince, d.stream.busyAt).Add(d.set.RejoinAfter)) && d.c.Regroup.question() == "" && !d.engine.mustNotStartServer() && d.job.primaryIsSteady()
 }
 
 // counted reports whether the group relies on this member's WAL to regain a majority and leave
@@ -107,13 +107,13 @@ func (d groupArbiter) counted() bool {
 // needsCopy reports whether a complete database must be replaced by a copy, because an operator has
 // requested it or the server receives no WAL.
 func (d groupArbiter) needsCopy() bool {
-	return ((d.reinitDue() && !d.counted()) || d.receivesNoWAL()) && d.reached(d.m.Group.CopyAt)
+	return ((d.job.reinitDue() && !d.counted()) || d.receivesNoWAL()) && d.reached(d.groupMemory.CopyAt)
 }
 
 // replaceDue reports whether this member may proceed to replace its data with a copy. It may if the
 // first poll showed that the other members form a majority, or if no poll is needed.
 func (d groupArbiter) replaceDue() bool {
-	asked, unasked := d.m.Group.Ask, d.m.State == StateRebuilding || d.forcedReinit()
+	asked, unasked := d.groupMemory.Ask, d.state == StateRebuilding || d.forcedReinit()
 	if unasked {
 		return d.needsCopy()
 	}
@@ -123,15 +123,15 @@ func (d groupArbiter) replaceDue() bool {
 // askForCopy polls the other members before this member's data is replaced by a copy. It withdraws
 // the poll when the copy is no longer needed.
 func (d groupArbiter) askForCopy() {
-	m := &d.m.Group
+	m := d.groupMemory
 	switch {
 	case !d.needsCopy():
 		m.Ask = ""
 		return
-	case d.m.State == StateRebuilding, d.forcedReinit():
+	case d.state == StateRebuilding, d.forcedReinit():
 		return
 	case m.Ask == "":
-		m.Ask = fmt.Sprintf("%s%s %d", askMark, d.in.Self.Instance, d.m.Seq)
+		m.Ask = fmt.Sprintf("%s%s %d", askMark, d.in.Self.Instance, d.lastAction)
 	}
 	if !d.spareable(m.Ask) {
 		d.giveWay()
@@ -142,7 +142,7 @@ func (d groupArbiter) askForCopy() {
 // member's poll for a while. It does so if the group has no majority without this member, because
 // rebuilding another member may restore that majority.
 func (d groupArbiter) giveWay() {
-	m, waiting := &d.m.Group, time.Duration(0)
+	m, waiting := d.groupMemory, time.Duration(0)
 	for i := range d.c.Members {
 		x := &d.c.Members[i]
 		if x.Name != d.in.Self.Name && x.Alive() && strings.HasPrefix(x.Status.Group.Held, askMark) {
@@ -153,7 +153,7 @@ func (d groupArbiter) giveWay() {
 		return
 	}
 	if end := m.SawAt.Add(d.set.HangLimit); d.now < end {
-		d.at(end)
+		d.wakeAt(end)
 		return
 	}
 	m.Ask, m.CopyAt = "", d.now.Add((waiting+1)*d.set.HangLimit) // give each waiting member time for its poll
@@ -162,20 +162,20 @@ func (d groupArbiter) giveWay() {
 // isAside reports whether the server is stopped and a majority exists without it, so the copy may
 // begin.
 func (d groupArbiter) isAside() bool {
-	return d.m.Group.Mark != "" && d.m.Stopped && !d.in.View.Obs.Running && d.spareable(d.m.Group.Mark)
+	return d.groupMemory.Mark != "" && d.stopper.stopped && !d.in.View.Obs.Running && d.spareable(d.groupMemory.Mark)
 }
 
 // setAside stops the server and polls the other members a second time, before the data is replaced.
 func (d groupArbiter) setAside() {
-	m := &d.m.Group
+	m := d.groupMemory
 	if m.Mark == "" {
-		m.Mark, m.MarkAt = fmt.Sprintf("%s%s %d", asideMark, d.in.Self.Instance, d.m.Seq), d.now
-		d.m.resetStop()
+		m.Mark, m.MarkAt = fmt.Sprintf("%s%s %d", asideMark, d.in.Self.Instance, d.lastAction), d.now
+		d.stopper.reset()
 	}
 	switch {
-	case !d.m.Stopped || d.in.View.Obs.Running:
-		d.m.forgetStop()
-		d.stop(false)
+	case !d.stopper.stopped || d.in.View.Obs.Running:
+		d.stopper.forgetStop()
+		d.stopper.stop(false)
 	case !d.spareable(m.Mark):
 		d.groupProblem("its data must be copied again; waiting until a majority without it follows the leader")
 	}
@@ -184,12 +184,12 @@ func (d groupArbiter) setAside() {
 // giveUpAside lets the server start again if no majority has answered the poll in time. Members
 // retry one after another.
 func (d groupArbiter) giveUpAside() {
-	m := &d.m.Group
+	m := d.groupMemory
 	if m.Mark == "" || d.inProgress(ActRejoin) {
 		return
 	}
 	if end := m.MarkAt.Add(d.set.PromoteLimit); d.now < end {
-		d.at(end)
+		d.wakeAt(end)
 		return
 	}
 	turn := time.Duration(1)
@@ -199,7 +199,7 @@ func (d groupArbiter) giveUpAside() {
 		}
 	}
 	m.Mark, m.Starved, m.CopyAt = "", false, d.now.Add(turn*d.set.RejoinAfter)
-	d.again()
+	d.decideAgain()
 }
 
 // A group that was restored from a backup continues from a term that is lower than the recorded
@@ -220,7 +220,7 @@ const termMark = "leads in an earlier term: "
 // record was written.
 func (d groupArbiter) earlier() string {
 	r := &d.c.Reign
-	if d.m.State != StateStandby || !d.leads() {
+	if d.state != StateStandby || !d.leads() {
 		return ""
 	}
 	if term := d.in.View.Obs.Group.Term; r.Elected < term || (r.Holder == d.in.Self.Name && r.Elected == term) {
@@ -250,7 +250,7 @@ func leaderPoll(c *Cluster) string {
 // restored reports whether a majority has confirmed this member as the leader in its current term,
 // after the group was restored from a backup.
 func (d groupArbiter) restored() bool {
-	m, g, ask := &d.m.Group, d.in.View.Obs.Group, d.earlier()
+	m, g, ask := d.groupMemory, d.in.View.Obs.Group, d.earlier()
 	if ask == "" || m.Saw != ask || d.in.View.ObsBegan < m.SawAt {
 		return false
 	}
@@ -269,4 +269,11 @@ func (m *Member) vouches(question string, leader int, term Term) bool {
 	st := &m.Status
 	answered := m.statusIsCurrent() && st.Running && st.Group.Saw == question
 	return answered && st.Group.Majority && st.Group.Leader == leader && st.Group.Term == term
+}
+
+// forcedReinit reports whether the operator has accepted the risk of losing other members before
+// the copy has finished.
+func (d groupArbiter) forcedReinit() bool {
+	me := d.c.Member(d.in.Self.Name)
+	return d.job.Copying && me != nil && me.Order.Force
 }

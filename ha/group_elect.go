@@ -14,11 +14,11 @@ import (
 // alone; see group_minority.go.
 
 func (d groupArbiter) trigger() Trigger {
-	switch d.m.State {
+	switch d.state {
 	case StateFenced:
 		return d.inFenced()
 	case StateStopping:
-		if d.m.Revoked && (d.m.Stopped || d.in.Self.KeepServer || d.foreign()) {
+		if d.session.revoked && (d.stopper.stopped || d.in.Self.KeepServer || d.data.foreign()) {
 			return TriggerClosed
 		}
 		return TriggerSteady
@@ -27,21 +27,21 @@ func (d groupArbiter) trigger() Trigger {
 		return TriggerSteady
 	}
 	switch {
-	case d.foreign():
+	case d.data.foreign():
 		return TriggerForeign
 	case d.in.View.Closing:
 		return TriggerClosing
 	}
-	switch d.m.State {
+	switch d.state {
 	case StateStarting:
 		return d.inGroupStarting()
 	case StateStandby:
 		switch {
 		case d.held():
 			return TriggerHeld
-		case d.deciding() && !d.otherDatabase():
+		case d.deciding() && !d.server.otherDatabase():
 			return TriggerAlone
-		case !d.hasCompleteData(), d.fresh() && d.replaceDue():
+		case !d.hasCompleteData(), d.server.fresh() && d.replaceDue():
 			return TriggerDiverged
 		case d.leads() && d.isRecordedLeader():
 			return TriggerElected
@@ -57,7 +57,7 @@ func (d groupArbiter) trigger() Trigger {
 		}
 	case StateHeld:
 		switch {
-		case d.myTurn() && d.m.Stopped: // stop first: a running server may be the leader, and would have no source to copy
+		case d.myTurn() && d.stopper.stopped: // stop first: a running server may be the leader, and would have no source to copy
 			return TriggerDiverged
 		case !d.held():
 			return TriggerReady
@@ -71,21 +71,21 @@ func (d groupArbiter) trigger() Trigger {
 // hasCompleteData reports whether this member has a complete database, as far as the manager knows.
 func (d groupArbiter) hasCompleteData() bool {
 	o := &d.in.View.Obs
-	return !d.unusedDatabase() && !(d.fresh() && (o.Data == DataNone || o.Data == DataBroken))
+	return !d.data.replaceable() && !(d.server.fresh() && (o.Data == DataNone || o.Data == DataBroken))
 }
 
 // learn tracks whether this member's existing data needs to be replaced by a copy.
 func (d groupArbiter) learn() {
-	if d.foreign() || d.in.View.Closing || !d.fresh() {
+	if d.data.foreign() || d.in.View.Closing || !d.server.fresh() {
 		return
 	}
-	switch d.m.State {
+	switch d.state {
 	case StateStandby:
-		if !d.held() && (!d.deciding() || d.otherDatabase()) && d.hasCompleteData() {
+		if !d.held() && (!d.deciding() || d.server.otherDatabase()) && d.hasCompleteData() {
 			d.askForCopy()
 		}
 	case StateRebuilding:
-		if (!d.held() || d.myTurn()) && !d.m.Rejoined && d.copied() {
+		if (!d.held() || d.myTurn()) && !d.rejoin.done && d.copied() {
 			d.askForCopy()
 		}
 	}
@@ -94,12 +94,12 @@ func (d groupArbiter) learn() {
 // copied reports whether this member has a complete database and is not currently due for a
 // rebuild. It is called for members that were selected for a rebuild.
 func (d groupArbiter) copied() bool {
-	return d.fresh() && d.in.View.Obs.Data == DataPresent && !d.unusedDatabase() && !d.myTurn()
+	return d.server.fresh() && d.in.View.Obs.Data == DataPresent && !d.data.replaceable() && !d.myTurn()
 }
 
 func (d groupArbiter) enter(s State, why Trigger) {
-	if s == StateRebuilding && d.m.State == StateStandby && d.hasCompleteData() {
-		d.m.Group.Starved, d.m.Group.Mark = d.receivesNoWAL(), ""
+	if s == StateRebuilding && d.state == StateStandby && d.hasCompleteData() {
+		d.groupMemory.Starved, d.groupMemory.Mark = d.receivesNoWAL(), ""
 	}
 	d.databaseArbiter.enter(s, why)
 }
@@ -108,15 +108,15 @@ func (d groupArbiter) inGroupStarting() Trigger {
 	o := &d.in.View.Obs
 	id := d.c.Identity.SystemID
 	switch {
-	case !d.fresh() || !d.m.Loaded || d.in.Self.Shadow || id == "":
+	case !d.server.fresh() || !d.session.recordsLoaded || d.in.Self.Shadow || id == "":
 		return TriggerSteady
 	case d.held():
 		return TriggerHeld
-	case d.unusedDatabase(), o.Data == DataNone, o.Data == DataBroken:
+	case d.data.replaceable(), o.Data == DataNone, o.Data == DataBroken:
 		return TriggerDiverged
 	case o.Data == DataPresent && o.SystemID != "":
 		return TriggerReady
-	case d.reinitDue() && !d.counted():
+	case d.job.reinitDue() && !d.counted():
 		return TriggerDiverged
 	}
 	return TriggerSteady
@@ -128,7 +128,7 @@ func (d groupArbiter) inLeading() Trigger {
 		return TriggerHeld
 	case d.deciding():
 		return TriggerAlone
-	case d.fresh() && !d.leads(), d.fresh() && d.c.Reign.Elected > d.in.View.Obs.Group.Term:
+	case d.server.fresh() && !d.leads(), d.server.fresh() && d.c.Reign.Elected > d.in.View.Obs.Group.Term:
 		return TriggerDeposed
 	}
 	return TriggerSteady
@@ -138,7 +138,7 @@ func (d groupArbiter) inGroupRebuilding() Trigger {
 	switch {
 	case d.held() && !d.myTurn():
 		return TriggerHeld
-	case d.m.Rejoined:
+	case d.rejoin.done:
 		return TriggerRejoined
 	case d.copied() && !d.replaceDue():
 		return TriggerRejoined // the copy is no longer wanted, and the group needs this member's vote
@@ -150,27 +150,27 @@ func (d groupArbiter) inGroupRebuilding() Trigger {
 func (d groupArbiter) leads() bool {
 	o := &d.in.View.Obs
 	isLeader := o.Group != nil && o.Group.Role == GroupLeader
-	return d.fresh() && o.Answers && o.Writable && isLeader
+	return d.server.fresh() && o.Answers && o.Writable && isLeader
 }
 
 // isRecordedLeader reports whether this member's election as leader is recorded in the store.
 func (d groupArbiter) isRecordedLeader() bool {
 	r := &d.c.Reign
-	return d.grantMine() && r.Holder == d.in.Self.Name && r.Elected == d.in.View.Obs.Group.Term
+	return d.lock.recordedAsMine() && r.Holder == d.in.Self.Name && r.Elected == d.in.View.Obs.Group.Term
 }
 
 // leaseSure reports whether this node's session is certainly alive and the records were read during
 // that session. Otherwise another member might consider this one gone, and accept an operator's
 // declaration that its server is stopped.
 func (d databaseArbiter) leaseSure() bool {
-	return d.m.Lease != 0 && d.m.SessionRev != 0 && d.m.Loaded && d.now < d.m.Deadline()
+	return d.session.lease != 0 && d.session.revision != 0 && d.session.recordsLoaded && d.now < d.session.deadline()
 }
 
 func (d groupArbiter) duty() {
 	d.notePoll()
-	switch d.m.State {
+	switch d.state {
 	case StateStarting:
-		d.considerReinit()
+		d.job.considerReinit()
 		d.dutyGroupStarting()
 	case StateStandby:
 		d.dutyNode()
@@ -183,7 +183,7 @@ func (d groupArbiter) duty() {
 	case StateRebuilding:
 		d.dutyGroupRebuilding()
 	case StateFenced:
-		d.considerJob()
+		d.job.advance()
 	case StateStopping:
 		d.dutyStopping()
 	}
@@ -192,7 +192,7 @@ func (d groupArbiter) duty() {
 // dutyGroupStarting saves the identity of the cluster's database in the store, or creates the
 // database if there is none.
 func (d groupArbiter) dutyGroupStarting() {
-	if !d.m.Loaded || !d.fresh() {
+	if !d.session.recordsLoaded || !d.server.fresh() {
 		return
 	}
 	switch {
@@ -211,14 +211,14 @@ func (d groupArbiter) dutyGroupStarting() {
 // election if it becomes the leader.
 func (d groupArbiter) dutyNode() {
 	o := &d.in.View.Obs
-	if d.otherDatabase() {
-		d.again()
+	if d.server.otherDatabase() {
+		d.decideAgain()
 		return
 	}
-	if d.considerJob(); d.stoppingForRestart() {
+	if d.job.advance(); d.jobStatus.stoppingForRestart() {
 		return
 	}
-	if d.in.View.Closing || o.Data != DataPresent || d.m.SessionRev == 0 || !d.fresh() {
+	if d.in.View.Closing || o.Data != DataPresent || d.session.revision == 0 || !d.server.fresh() {
 		return
 	}
 	switch {
@@ -229,11 +229,11 @@ func (d groupArbiter) dutyNode() {
 	case d.leads():
 		d.recordElected()
 		return
-	case d.grantMine():
+	case d.lock.recordedAsMine():
 		d.dropGrant()
 	}
-	if d.m.Group.Starts > 0 && d.now >= d.m.Group.StartAt.Add(d.set.HangLimit) {
-		d.m.Group.Starts = 0
+	if d.groupMemory.Starts > 0 && d.now >= d.groupMemory.StartAt.Add(d.set.HangLimit) {
+		d.groupMemory.Starts = 0
 	}
 	if o.Answers && o.Group != nil {
 		d.groupProblem(d.holdOthers())
@@ -246,7 +246,7 @@ func (d groupArbiter) dutyNode() {
 // reported a more specific problem.
 func (d groupArbiter) groupProblem(why string) {
 	o := &d.in.View.Obs
-	if d.m.Fails > 0 {
+	if d.engine.failures > 0 {
 		return
 	}
 	if why == "" && o.Group != nil && !o.Group.Majority && o.Group.Leader == 0 {
@@ -258,17 +258,17 @@ func (d groupArbiter) groupProblem(why string) {
 // startNode starts the server as a node of the DCF group, unless a record in the store, a pause or
 // a downtime requires it to stay stopped. It backs off if the server keeps exiting.
 func (d groupArbiter) startNode() {
-	g := &d.m.Group
-	if d.mustNotStartServer() || d.held() || !d.leaseSure() || !d.engineReady() {
+	g := d.groupMemory
+	if d.engine.mustNotStartServer() || d.held() || !d.leaseSure() || !d.engine.ready() {
 		return
 	}
 	if d.now < g.StartAt {
-		d.at(g.StartAt)
+		d.wakeAt(g.StartAt)
 		return
 	}
 	g.Starts++
 	g.StartAt = d.now.Add(min(d.set.Heartbeat/10<<min(g.Starts, 10), d.set.RejoinAfter))
-	d.order(Action{Kind: ActStart, Mode: StartStandby, Limit: d.set.PromoteLimit})
+	d.engine.start(Action{Mode: StartStandby, Limit: d.set.PromoteLimit})
 }
 
 // recordElected records that the database has elected this member. Each term of the group has at
@@ -279,13 +279,13 @@ func (d groupArbiter) recordElected() {
 	g := o.Group
 	own := r.Holder == s.Name && r.Elected == g.Term && r.Promoted
 	switch {
-	case own && d.grantMine():
+	case own && d.lock.recordedAsMine():
 		return
 	case !own && r.Elected >= g.Term && !d.restored():
 		d.setProblem(fmt.Sprintf("leads the group in term %d, but %s was elected in term %d; waiting for a majority to confirm this member as the leader", g.Term, r.Holder, r.Elected))
 		return
 	}
-	if !d.storeReady() || !d.leaseSure() {
+	if !d.store.ready() || !d.leaseSure() {
 		return
 	}
 	next := r
@@ -294,18 +294,18 @@ func (d groupArbiter) recordElected() {
 		next = d.nextElected(g)
 	}
 	k := d.keys()
-	txn := d.grantTxn(next, dcs.Cond{Key: k.minority(), Modified: d.c.MinorityRev})
+	txn := d.lock.takeTxn(next, dcs.Cond{Key: k.minority(), Modified: d.c.MinorityRev})
 	if !own {
 		txn.Then = append(txn.Then, dcs.Op{Key: k.term(next.Term), Value: encode(TermEntry{Reign: next, LSN: o.LSN})})
 		d.noteElected(&txn, &next)
 	}
-	d.commit(ActReign, txn)
+	d.store.commit(ActReign, txn)
 }
 
 // nextElected returns the Reign record to store after the DCF group has elected this member.
 func (d groupArbiter) nextElected(g *Group) Reign {
 	o, r, q := &d.in.View.Obs, d.c.Reign, &d.c.Request
-	next := d.nextReign(causeElected)
+	next := d.lock.nextReign(causeElected)
 	next.Elected, next.Promoted, next.Loss = g.Term, true, Loss{Kind: LossSafe}
 	next.Timeline, next.Start, next.Parent = o.Timeline, r.Start, r.Parent
 	if r.Timeline != o.Timeline {
@@ -361,17 +361,17 @@ func (d databaseArbiter) noteElected(txn *dcs.Txn, next *Reign) {
 
 // dropGrant deletes this member's grant, because it is no longer primary.
 func (d databaseArbiter) dropGrant() {
-	if d.grantMine() && d.storeReady() {
+	if d.lock.recordedAsMine() && d.store.ready() {
 		key := d.keys().grant()
-		d.commit(ActRelease, dcs.Txn{If: []dcs.Cond{{Key: key, Modified: d.c.GrantRev}}, Then: []dcs.Op{{Key: key, Delete: true}}})
+		d.store.commit(ActRelease, dcs.Txn{If: []dcs.Cond{{Key: key, Modified: d.c.GrantRev}}, Then: []dcs.Op{{Key: key, Delete: true}}})
 	}
 }
 
 // dutyLeading keeps the record of the election current, and performs the leader's cluster-wide
 // tasks.
 func (d groupArbiter) dutyLeading() {
-	d.considerJob()
-	if !d.leads() || d.m.SessionRev == 0 {
+	d.job.advance()
+	if !d.leads() || d.session.revision == 0 {
 		return
 	}
 	d.recordElected()
@@ -390,27 +390,28 @@ func (d groupArbiter) dutyLeading() {
 
 // dutyGroupRebuilding rebuilds this member from a copy of the leader's data.
 func (d groupArbiter) dutyGroupRebuilding() {
-	d.considerJob()
+	d.job.advance()
 	d.giveUpAside()
-	lead := d.leader()
+	lead := d.lock.leader()
 	if r := &d.c.Minority; d.c.MinorityRev != 0 && r.Step < MinorityDone {
 		lead = d.c.Member(r.Survivor)
 	}
 	leaderServes := lead != nil && lead.Alive() && lead.Status.Writable
-	if d.inProgress(ActRejoin) || !leaderServes || d.mustNotStartServer() {
+	if d.inProgress(ActRejoin) || !leaderServes || d.engine.mustNotStartServer() {
 		return
 	}
-	if !d.leaseSure() || !d.engineReady() || !d.mayAttach() {
+	if !d.leaseSure() || !d.engine.ready() || !d.mayAttach() {
 		return
 	}
-	g := &d.m.Group
+	g := d.groupMemory
 	g.Copying = ""
 	if d.myTurn() {
 		g.Copying = d.c.Minority.ID
 	}
 	turn := g.Copying != ""
-	d.m.RejoinFrom, d.m.Job.Copying = lead.Name, d.reinitDue()
-	whole := (turn || d.m.Job.Copying || g.Starved) && !d.unusedDatabase()
+	d.rejoin.setSource(lead.Name)
+	d.job.beginRejoin()
+	whole := (turn || d.job.Copying || g.Starved) && !d.data.replaceable()
 	if whole && !turn && d.in.View.Obs.Data == DataPresent && !d.forcedReinit() {
 		if d.askForCopy(); !d.replaceDue() {
 			return
@@ -422,12 +423,12 @@ func (d groupArbiter) dutyGroupRebuilding() {
 	if g.Starved {
 		g.Copying = g.Rebuilt // the data is being copied a second time
 	}
-	d.order(Action{Kind: ActRejoin, Upstream: d.upstream(lead), Term: d.c.Reign.Term, Copy: whole, Limit: longLimit})
+	d.orderRejoin(Action{Upstream: d.upstreamOf(lead), Term: d.c.Reign.Term, Copy: whole, Limit: longLimit})
 }
 
 func (d groupArbiter) absorb(o *Outcome) {
 	d.databaseArbiter.absorb(o)
-	g := &d.m.Group
+	g := d.groupMemory
 	switch o.Kind {
 	case ActRejoin:
 		if o.Result == ResultDone {
@@ -453,14 +454,14 @@ func (d groupArbiter) absorb(o *Outcome) {
 // groupStatus returns this member's status in the group. While the server is stopped, fields that it
 // cannot report keep their previous values.
 func (d groupArbiter) groupStatus() GroupStatus {
-	o, st := &d.in.View.Obs, d.m.Published.Group
+	o, st := &d.in.View.Obs, d.publisher.published.Group
 	if me := d.c.Member(d.in.Self.Name); st.Node == 0 && me != nil {
 		st = me.Status.Group
 	}
 	st.Role, st.Leader, st.Majority, st.Mode, st.Held, st.Exact = GroupUnknown, 0, false, RunNormal, "", false
-	st.Rebuilt, st.Fencer, st.Saw = d.m.Group.Rebuilt, d.in.Self.Fence, ""
-	if d.fresh() && o.Answers && d.in.View.ObsBegan >= d.m.Group.SawAt && !d.answersLater() {
-		st.Saw = d.m.Group.Saw
+	st.Rebuilt, st.Fencer, st.Saw = d.groupMemory.Rebuilt, d.in.Self.Fence, ""
+	if d.server.fresh() && o.Answers && d.in.View.ObsBegan >= d.groupMemory.SawAt && !d.answersLater() {
+		st.Saw = d.groupMemory.Saw
 	}
 	if g := o.Group; g != nil {
 		st.Node, st.Term, st.Leader, st.Majority, st.Mode, st.Index = g.Node, g.Term, g.Leader, g.Majority, g.Mode, g.Index
@@ -475,16 +476,30 @@ func (d groupArbiter) groupStatus() GroupStatus {
 			}
 		}
 	}
-	if d.m.State == StateHeld && d.serverStopped() && d.held() {
+	if d.state == StateHeld && d.stopper.stopObserved() && d.held() {
 		st.Held, st.Exact = d.heldFor(), o.Clean
 	}
-	if d.m.State == StateRebuilding && d.m.Group.Mark != "" && d.serverStopped() {
-		st.Held = d.m.Group.Mark
-	} else if d.m.State == StateStandby && d.m.Group.Ask != "" && o.Running {
-		st.Held = d.m.Group.Ask
+	if d.state == StateRebuilding && d.groupMemory.Mark != "" && d.stopper.stopObserved() {
+		st.Held = d.groupMemory.Mark
+	} else if d.state == StateStandby && d.groupMemory.Ask != "" && o.Running {
+		st.Held = d.groupMemory.Ask
 	}
 	if ask := d.earlier(); ask != "" {
 		st.Held = ask
 	}
 	return st
+}
+
+// awaitsMajority reports whether the server can receive no WAL because it has yet to join its group.
+func (a Arbitration) awaitsMajority(o *Observation) bool {
+	return a == ArbitrationDCF && (o.Group == nil || !o.Group.Majority)
+}
+
+// delaysTimeline reports whether a follower shows the old timeline until the new leader writes WAL.
+func (a Arbitration) delaysTimeline() bool { return a == ArbitrationDCF }
+
+// status adds this member's view of the group.
+func (d groupArbiter) status(st *MemberStatus) {
+	d.databaseArbiter.status(st)
+	st.Group = d.groupStatus()
 }

@@ -11,8 +11,8 @@ import "fmt"
 func (d databaseArbiter) enter(s State, _ Trigger) {
 	switch s {
 	case StateHeld, StateLeading, StateMinority:
-		d.m.resetStop()
-		d.m.Group.ModeAt = 0
+		d.stopper.reset()
+		d.groupMemory.ModeAt = 0
 		d.clearProblem()
 	}
 }
@@ -29,48 +29,58 @@ func (d databaseArbiter) nameDatabase() {
 
 func (d databaseArbiter) absorb(o *Outcome) {
 	if o.Kind == ActPromote && (o.Result == ResultFailed || o.Result == ResultRefused) {
-		d.m.Group.NoWhy = o.Detail
+		d.groupMemory.NoWhy = o.Detail
 	}
 }
 
 // considerLead asks the group to elect this member when a switchover names it.
 func (d databaseArbiter) considerLead() {
-	g, q := &d.m.Group, &d.c.Request
+	g, q := d.groupMemory, &d.c.Request
 	if d.c.RequestRev == 0 || q.Kind != RequestSwitchover || q.To != d.in.Self.Name {
 		return
 	}
-	progress := d.trackRequest(taskBeElected)
+	progress := d.trackLeadRequest()
 	late := progress.expired()
 	reason := d.leadReason()
 	switch {
 	case d.inProgress(ActPromote), d.inProgress(ActHook):
-	case d.m.requestIsVetoed():
+	case d.handover.vetoed():
 		progress.refuseVetoed()
 	case g.NoWhy != "":
-		d.answer(AnswerFailed, g.NoWhy)
+		d.store.answer(AnswerFailed, g.NoWhy)
 	case g.Asked && late:
-		d.answer(AnswerFailed, "the group did not elect the target in time")
+		d.store.answer(AnswerFailed, "the group did not elect the target in time")
 	case g.Asked:
 	case q.Term != d.c.Reign.Term:
-		d.answer(AnswerRefused, "the primary has changed since the request was submitted")
+		d.store.answer(AnswerRefused, "the primary has changed since the request was submitted")
 	case reason == ReasonEligible:
 		d.askToLead()
 	case !reason.waits() || late:
-		d.answer(AnswerRefused, refusal(q.To, reason))
+		d.store.answer(AnswerRefused, refusal(q.To, reason))
 	}
+}
+
+// trackLeadRequest returns the progress of a request that the database move its leadership.
+func (d databaseArbiter) trackLeadRequest() requestProgress {
+	g := d.groupMemory
+	if id := d.c.Request.ID; g.AskedID != id {
+		g.AskedID, g.AskedAt, g.Asked, g.NoWhy = id, d.now, false, ""
+		d.handover.forgetHook()
+	}
+	return d.handover.progress(g.AskedAt)
 }
 
 // askToLead calls the hook, and then asks the group to elect this member.
 func (d databaseArbiter) askToLead() {
-	if !d.engineReady() || !d.idle(LaneEngine) {
+	if !d.engine.ready() || !d.idle(LaneEngine) {
 		return
 	}
-	if d.in.Self.HasHook && d.m.Hooked != HookSwitchover {
+	if d.in.Self.HasHook && d.hook.approved != HookSwitchover {
 		d.order(Action{Kind: ActHook, Hook: HookSwitchover, Term: d.c.Reign.Term, To: d.in.Self.Name, Limit: d.set.SwitchoverLimit})
 		return
 	}
-	d.m.Group.Asked = true
-	d.order(Action{Kind: ActPromote, Term: d.c.Reign.Term + 1, Limit: d.set.SwitchoverLimit})
+	d.groupMemory.Asked = true
+	d.engine.promote(Action{Term: d.c.Reign.Term + 1, Limit: d.set.SwitchoverLimit})
 }
 
 // leadReason returns why this member cannot become the next leader, or ReasonEligible. It uses the
@@ -149,18 +159,18 @@ func (d databaseArbiter) watchRequest() {
 	if d.c.RequestRev == 0 {
 		return
 	}
-	late := d.trackRequest(taskBeElected).deadline().Add(2 * d.set.StoreLimit)
+	late := d.trackLeadRequest().deadline().Add(2 * d.set.StoreLimit)
 	switch {
 	case q.Kind != RequestSwitchover:
-		d.answer(AnswerRefused, noFailover)
+		d.store.answer(AnswerRefused, noFailover)
 	case q.To == d.in.Self.Name:
-		d.answer(AnswerRefused, refusal(q.To, ReasonIsPrimary))
+		d.store.answer(AnswerRefused, refusal(q.To, ReasonIsPrimary))
 	case q.To == "":
-		d.answer(AnswerRefused, "the request specifies no member")
+		d.store.answer(AnswerRefused, "the request specifies no member")
 	case d.now >= late:
-		d.answer(AnswerRefused, fmt.Sprintf("the manager of %s did not execute the request in time", q.To))
+		d.store.answer(AnswerRefused, fmt.Sprintf("the manager of %s did not execute the request in time", q.To))
 	default:
-		d.at(late)
+		d.wakeAt(late)
 	}
 }
 
@@ -171,14 +181,20 @@ func (d databaseArbiter) considerGroupScheduled() {
 	if d.c.ScheduledRev != 0 && q.To == "" && q.From == d.in.Self.Name && d.passed(q.NotBefore, 0) {
 		to, reason := bestLead(d.c, false)
 		if reason != ReasonEligible {
-			d.endScheduled(AnswerRefused, refusal("", reason))
+			d.handover.endScheduled(AnswerRefused, refusal("", reason))
 			return
 		}
 		c := *d.c
 		c.Scheduled.To = to
 		d.c = &c
 	}
-	d.m.ReignRev = d.c.ReignRev // the stored reign names this member as the leader
-	d.m.Term = d.c.Grant.Term
-	d.considerScheduled()
+	d.lock.adoptRecordedTerm()
+	d.handover.considerScheduled()
+}
+
+// status adds what a leader knows about the partner cluster.
+func (d databaseArbiter) status(st *MemberStatus) {
+	if d.in.View.ObsKnown && d.state == StateLeading {
+		st.Source = d.remote.partnerStatus()
+	}
 }

@@ -36,12 +36,12 @@ func mayRun(c *Cluster, name MemberID, rebuilt string) bool {
 
 // held reports whether this member's server must stay stopped.
 func (d groupArbiter) held() bool {
-	return !mayRun(d.c, d.in.Self.Name, d.m.Group.Rebuilt) || d.out()
+	return !mayRun(d.c, d.in.Self.Name, d.groupMemory.Rebuilt) || d.out()
 }
 
 // heldFor returns the ID of the record that keeps the server stopped.
 func (d groupArbiter) heldFor() string {
-	if !mayRun(d.c, d.in.Self.Name, d.m.Group.Rebuilt) {
+	if !mayRun(d.c, d.in.Self.Name, d.groupMemory.Rebuilt) {
 		return d.c.Minority.ID
 	}
 	return d.c.Regroup.ID
@@ -51,7 +51,7 @@ func (d groupArbiter) heldFor() string {
 func (d groupArbiter) myTurn() bool {
 	r := &d.c.Minority
 	named := d.c.MinorityRev != 0 && r.Step >= MinorityRebuild && r.Turn == d.in.Self.Name
-	return named && d.m.Group.Rebuilt != r.ID && !d.out()
+	return named && d.groupMemory.Rebuilt != r.ID && !d.out()
 }
 
 // deciding reports whether this member is running in minority mode, or is about to enter it.
@@ -64,7 +64,7 @@ func (d groupArbiter) deciding() bool {
 // The write fails if the stored record has changed.
 func (d groupArbiter) commitMinority(r *Minority, a *Answer, more ...dcs.Cond) {
 	k := d.keys()
-	txn := dcs.Txn{If: append([]dcs.Cond{{Key: k.minority(), Modified: d.c.MinorityRev}, d.sessionCond()}, more...)}
+	txn := dcs.Txn{If: append([]dcs.Cond{{Key: k.minority(), Modified: d.c.MinorityRev}, d.session.unchanged()}, more...)}
 	if r == nil {
 		txn.Then = []dcs.Op{{Key: k.minority(), Delete: true}}
 	} else {
@@ -73,13 +73,13 @@ func (d groupArbiter) commitMinority(r *Minority, a *Answer, more ...dcs.Cond) {
 	if a != nil {
 		d.c.answer(k, &txn, *a)
 	}
-	d.commit(ActMinority, txn)
+	d.store.commit(ActMinority, txn)
 }
 
 // cancelMinority cancels a request for minority mode before the survivor's server is reconfigured.
 func (d groupArbiter) cancelMinority(why string) {
 	r := &d.c.Minority
-	if r.Step == MinorityHold && d.storeReady() {
+	if r.Step == MinorityHold && d.store.ready() {
 		d.commitMinority(r.Before, &Answer{ID: r.ID, Code: AnswerFailed, Why: why, Term: d.c.Reign.Term, Primary: d.c.Grant.Holder})
 	}
 }
@@ -102,19 +102,19 @@ func (d groupArbiter) holdOthers() string {
 	if r.Founding {
 		return d.foundAlone(r, g)
 	}
-	m := &d.m.Group
+	m := d.groupMemory
 	if m.Seen != r.ID {
 		m.Seen, m.Since = r.ID, d.now
 	}
 	end := m.Since.Add(d.set.PromoteLimit)
-	d.at(end)
+	d.wakeAt(end)
 	further := furtherThan(d.c, d.in.Self.Name, d.in.View.Obs.Timeline, g.Index)
 	missing := unproven(d.c, &r)
 	switch {
 	case g.Majority && g.Leader != 0 && g.Mode == RunNormal && d.now.Sub(m.Since) > d.set.ElectionWait+d.set.Heartbeat:
 		d.cancelMinority("the group has a leader")
 	case g.Majority && g.Leader != 0 && g.Mode == RunNormal:
-		d.at(m.Since.Add(d.set.ElectionWait + d.set.Heartbeat + 1))
+		d.wakeAt(m.Since.Add(d.set.ElectionWait + d.set.Heartbeat + 1))
 		return "the group has a leader"
 	case g.Alone == 0:
 		d.cancelMinority("it cannot run in minority mode: it has no vote, cannot be elected, or is a majority by itself")
@@ -134,7 +134,7 @@ func (d groupArbiter) holdOthers() string {
 // enterMinority records that this member runs alone, on condition that the other members' statuses are
 // unchanged.
 func (d groupArbiter) enterMinority(r Minority, g *Group) {
-	if !d.storeReady() || !d.leaseSure() {
+	if !d.store.ready() || !d.leaseSure() {
 		return
 	}
 	k := d.keys()
@@ -161,20 +161,20 @@ func (d groupArbiter) groupEnd() MemberEnd {
 
 // fenceGone uses the user's Fencer on members whose managers are gone.
 func (d groupArbiter) fenceGone(r Minority, missing []MemberID) {
-	g := &d.m.Group
-	if g.Fenced != "" && d.storeReady() {
+	g := d.groupMemory
+	if g.Fenced != "" && d.store.ready() {
 		r.Fenced = append(slices.Clone(r.Fenced), g.Fenced)
 		g.Fence, g.Fenced = "", ""
 		d.commitMinority(&r, nil)
 		return
 	}
-	if d.in.Self.Fence < FenceStorage || !d.engineReady() || g.Fenced != "" || d.now < g.ModeAt {
+	if d.in.Self.Fence < FenceStorage || !d.engine.ready() || g.Fenced != "" || d.now < g.ModeAt {
 		return
 	}
 	for _, name := range missing {
 		if m := d.c.Member(name); m != nil && !m.Alive() {
 			g.Fence = name
-			d.order(Action{Kind: ActFence, Term: d.c.Reign.Term, To: name, Upstream: d.upstream(m), Limit: d.set.SwitchoverLimit})
+			d.order(Action{Kind: ActFence, Term: d.c.Reign.Term, To: name, Upstream: d.upstreamOf(m), Limit: d.set.SwitchoverLimit})
 			return
 		}
 	}

@@ -4,6 +4,7 @@
 package ha
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -35,12 +36,12 @@ func keptOut(c *Cluster, name MemberID) bool {
 // leave it. If the member was elected in the meantime, it keeps running and the request is
 // rejected.
 func (d groupArbiter) out() bool {
-	return d.m.State != StateLeading && keptOut(d.c, d.in.Self.Name) && !d.leads()
+	return d.state != StateLeading && keptOut(d.c, d.in.Self.Name) && !d.leads()
 }
 
 // noteRegroup records when the current request was first seen.
 func (d groupArbiter) noteRegroup() *GroupMemory {
-	m, r := &d.m.Group, &d.c.Regroup
+	m, r := d.groupMemory, &d.c.Regroup
 	if m.ChangeID != r.ID {
 		m.ChangeID, m.ChangeSince, m.ChangeAt, m.ChangeIndex = r.ID, d.now, 0, 0
 		m.ChangeMine, m.ChangeSure, m.ChangeDoubt, m.ChangeNo = false, false, r.Asked, ""
@@ -51,7 +52,7 @@ func (d groupArbiter) noteRegroup() *GroupMemory {
 
 // markChange records the WAL position that a majority must reach.
 func (d groupArbiter) markChange() {
-	m, g := &d.m.Group, d.in.View.Obs.Group
+	m, g := d.groupMemory, d.in.View.Obs.Group
 	m.ChangeReady, m.ChangeFrom, m.ChangeAsked = 0, 0, d.now
 	if g != nil && d.c.Regroup.Change.Kind != NodeRole { // for a role change, the position comes from the leader's answer
 		m.ChangeFrom = g.Index
@@ -61,7 +62,7 @@ func (d groupArbiter) markChange() {
 // leadRegroup performs the leader's part of a membership change.
 func (d groupArbiter) leadRegroup() {
 	r, g := &d.c.Regroup, d.in.View.Obs.Group
-	if d.c.alone() || g.Mode != RunNormal || !d.storeReady() {
+	if d.c.alone() || g.Mode != RunNormal || !d.store.ready() {
 		return
 	}
 	if r.ID == "" {
@@ -70,8 +71,8 @@ func (d groupArbiter) leadRegroup() {
 	}
 	m := d.noteRegroup()
 	late := m.ChangeSince.Add(regroupLimit)
-	d.at(late)
-	d.observeBy(d.now.Add(d.set.Heartbeat / 10)) // poll faster while a request is waiting
+	d.wakeAt(late)
+	d.server.observeBy(d.now.Add(d.set.Heartbeat / 10)) // poll faster while a request is waiting
 	switch {
 	case r.Change.isDone(g) && !r.Asked:
 		d.endRegroup(AnswerRefused, fmt.Sprintf("the group has already applied this change of node %d", r.Change.Node))
@@ -105,7 +106,7 @@ func (d groupArbiter) leadRegroup() {
 func (d groupArbiter) ownRegroup() {
 	r, g := &d.c.Regroup, d.in.View.Obs.Group
 	changesOwnRole := r.ID != "" && r.Change.Kind == NodeRole && r.Change.Member == d.in.Self.Name
-	if !changesOwnRole || d.c.alone() || !d.storeReady() || !g.Majority {
+	if !changesOwnRole || d.c.alone() || !d.store.ready() || !g.Majority {
 		return
 	}
 	if d.noteRegroup(); !r.Change.isDone(g) {
@@ -116,9 +117,9 @@ func (d groupArbiter) ownRegroup() {
 // change asks the group to apply the current membership change, after the attempt has been recorded
 // in the store.
 func (d groupArbiter) change() {
-	m, r := &d.m.Group, d.c.Regroup
+	m, r := d.groupMemory, d.c.Regroup
 	late := m.ChangeSince.Add(regroupLimit)
-	d.at(late)
+	d.wakeAt(late)
 	switch {
 	case d.inProgress(ActRegroup):
 	case m.ChangeNo != "" && !m.ChangeDoubt:
@@ -141,7 +142,7 @@ func (d groupArbiter) change() {
 // executeRegroup asks the group to apply a membership change, once the group has enough votes
 // without the affected node.
 func (d groupArbiter) executeRegroup(r Regroup) {
-	m := &d.m.Group
+	m := d.groupMemory
 	if r.Change.Kind != NodeRole {
 		d.noteReady()
 	}
@@ -150,7 +151,7 @@ func (d groupArbiter) executeRegroup(r Regroup) {
 		d.refuseChange(noProof + m.ChangeUnwritten)
 	case !d.toleratesChange(&r.Change):
 		if end := m.ChangeReady.Add(d.set.HangLimit); d.now < end {
-			d.at(end)
+			d.wakeAt(end)
 		} else if !r.Asked {
 			d.endRegroup(AnswerRefused, fewConfirm)
 		}
@@ -158,8 +159,8 @@ func (d groupArbiter) executeRegroup(r Regroup) {
 		m.ChangeMine, r.Asked = true, true
 		d.commitRegroup(&r, nil)
 	case d.now < m.ChangeAt:
-		d.at(m.ChangeAt)
-	case d.engineReady() && d.leaseSure():
+		d.wakeAt(m.ChangeAt)
+	case d.engine.ready() && d.leaseSure():
 		m.ChangeDoubt = m.ChangeDoubt || !m.ChangeMine
 		m.ChangeAt = d.now.Add(regroupPause)
 		d.order(Action{Kind: ActRegroup, Change: r.Change, Limit: max(d.set.SwitchoverLimit, regroupTime)})
@@ -169,7 +170,7 @@ func (d groupArbiter) executeRegroup(r Regroup) {
 // agree approves a membership change once the members' answers to the poll show that the group will
 // still have a majority afterwards.
 func (d groupArbiter) agree(r Regroup) {
-	m := &d.m.Group
+	m := d.groupMemory
 	d.noteFrom(&r.Change)
 	why := changeObstacles(d.c, &r.Change, r.question())
 	if !d.changeConfirmed(&r.Change) {
@@ -178,7 +179,7 @@ func (d groupArbiter) agree(r Regroup) {
 	wait := m.ChangeAsked.Add(d.set.HangLimit)
 	switch {
 	case len(why) > 0 && d.now < wait:
-		d.at(wait) // some members have not answered the poll yet
+		d.wakeAt(wait) // some members have not answered the poll yet
 	case len(why) > 0:
 		d.refuseChange(why[0].Why)
 	default:
@@ -203,7 +204,7 @@ const fewConfirm = "the group would lose its majority: too few other members hav
 // when the request was seen. The leader knows that directly; a member whose role is changing relies
 // on the statuses that were published after the request.
 func (d groupArbiter) changeConfirmed(ch *GroupChange) bool {
-	from := d.m.Group.ChangeFrom
+	from := d.groupMemory.ChangeFrom
 	if ch.Kind != NodeRole {
 		return d.in.View.Obs.Group.has(from, ch)
 	}
@@ -229,8 +230,8 @@ func (d groupArbiter) changeConfirmed(ch *GroupChange) bool {
 // runs on a member whose role is changing.
 func (d groupArbiter) noteFrom(ch *GroupChange) {
 	t := tallyOf(d.c, d.c.Regroup.question())
-	if ch.Kind == NodeRole && d.m.Group.ChangeFrom == 0 && t.lead != nil && t.lead.Status.Group.Saw == t.asked {
-		d.m.Group.ChangeFrom = t.lead.Status.Group.Index
+	if ch.Kind == NodeRole && d.groupMemory.ChangeFrom == 0 && t.lead != nil && t.lead.Status.Group.Saw == t.asked {
+		d.groupMemory.ChangeFrom = t.lead.Status.Group.Index
 	}
 }
 
@@ -238,12 +239,12 @@ func (d groupArbiter) noteFrom(ch *GroupChange) {
 // WAL must have been written after the preparations for the change were complete. In an idle group,
 // a member that receives no WAL still appears up to date, so the leader writes a checkpoint.
 func (d groupArbiter) noteReady() {
-	m, index := &d.m.Group, d.in.View.Obs.Group.Index
+	m, index := d.groupMemory, d.in.View.Obs.Group.Index
 	if m.ChangeReady == 0 {
 		m.ChangeReady, m.ChangeFrom, m.ChangeIdle, m.ChangeWrote, m.ChangeUnwritten = d.now, 0, 0, false, ""
 	}
 	switch {
-	case m.ChangeFrom != 0 || !d.fresh() || d.in.View.ObsBegan < m.ChangeReady || d.lacksProof():
+	case m.ChangeFrom != 0 || !d.server.fresh() || d.in.View.ObsBegan < m.ChangeReady || d.lacksProof():
 	case m.ChangeWrote || !d.in.Self.CanCheckpoint || (m.ChangeIdle != 0 && index > m.ChangeIdle):
 		m.ChangeFrom = index
 	case m.ChangeIdle == 0:
@@ -257,8 +258,8 @@ func (d groupArbiter) noteReady() {
 // lacksProof reports whether there is no new WAL with which to verify that the voters are
 // replicating. This happens if the checkpoint requested by noteReady failed and clients are idle.
 func (d groupArbiter) lacksProof() bool {
-	m := &d.m.Group
-	return m.ChangeUnwritten != "" && m.ChangeFrom == 0 && d.fresh() && d.in.View.Obs.Group.Index <= m.ChangeIdle
+	m := d.groupMemory
+	return m.ChangeUnwritten != "" && m.ChangeFrom == 0 && d.server.fresh() && d.in.View.Obs.Group.Index <= m.ChangeIdle
 }
 
 const noProof = "the cluster is idle and the leader's checkpoint failed, so it is unknown which members receive WAL; repeat the request, preferably while clients are writing: "
@@ -267,10 +268,10 @@ const noProof = "the cluster is idle and the leader's checkpoint failed, so it i
 // answer tells the affected member which WAL position the others must reach, so the leader waits
 // until noteReady has recorded that position.
 func (d groupArbiter) answersLater() bool {
-	m, r := &d.m.Group, &d.c.Regroup
+	m, r := d.groupMemory, &d.c.Regroup
 	pollsForRole := r.ID != "" && r.Change.Kind == NodeRole && !r.Asked && m.Saw == r.question()
 	hasPosition := m.ChangeID == r.ID && m.ChangeFrom != 0
-	return d.m.State == StateLeading && pollsForRole && !hasPosition
+	return d.state == StateLeading && pollsForRole && !hasPosition
 }
 
 // owesIndex reports whether another member's role change may be waiting for this member. The change
@@ -281,7 +282,7 @@ func (d *decider) owesIndex() bool {
 		return false
 	}
 	lead, q := d.c.Member(d.c.Grant.Holder), r.question()
-	return lead != nil && q != "" && lead.Status.Group.Saw == q && d.m.Published.Group.Index < lead.Status.Group.Index
+	return lead != nil && q != "" && lead.Status.Group.Saw == q && d.publisher.published.Group.Index < lead.Status.Group.Index
 }
 
 // toleratesChange reports whether the remaining voters have the WAL that was written after the
@@ -289,7 +290,7 @@ func (d *decider) owesIndex() bool {
 // member may stop receiving WAL. If two voters remain and one of them receives no WAL, nothing can
 // be committed or copied until an operator intervenes.
 func (d groupArbiter) toleratesChange(ch *GroupChange) bool {
-	return ch.Kind == NodeRole || (d.m.Group.ChangeFrom != 0 && d.changeConfirmed(ch))
+	return ch.Kind == NodeRole || (d.groupMemory.ChangeFrom != 0 && d.changeConfirmed(ch))
 }
 
 // stopped reports whether a leaving member has stopped its server, or has no running manager to
@@ -314,14 +315,14 @@ func (d groupArbiter) stay() {
 	concerned := r.ID != "" && moves && r.Change.Member == d.in.Self.Name
 	otherSurvives := d.c.alone() && d.c.Minority.Survivor != d.in.Self.Name
 	if d.c.GrantRev != 0 || !concerned || otherSurvives {
-		d.m.Group.StayAt = 0
+		d.groupMemory.StayAt = 0
 		return
 	}
-	m := &d.m.Group
+	m := d.groupMemory
 	if m.StayAt == 0 {
 		m.StayAt = d.now.Add(d.set.HangLimit)
 	}
-	if d.at(m.StayAt); d.now < m.StayAt || !d.storeReady() {
+	if d.wakeAt(m.StayAt); d.now < m.StayAt || !d.store.ready() {
 		return
 	}
 	code := AnswerRefused
@@ -333,7 +334,7 @@ func (d groupArbiter) stay() {
 
 // tooLate answers a request that timed out without any visible effect.
 func (d groupArbiter) tooLate() {
-	r, m := &d.c.Regroup, &d.m.Group
+	r, m := &d.c.Regroup, d.groupMemory
 	switch {
 	case r.Asked:
 		d.endRegroup(AnswerUncertain, fmt.Sprintf("the change was requested from the group but has not taken effect after %v: %s", regroupLimit, m.ChangeNo))
@@ -391,7 +392,7 @@ func (d groupArbiter) strays() []MemberID {
 // noteOutside records the members that are not in the group.
 func (d groupArbiter) noteOutside() {
 	r := Regroup{Outside: d.strays()}
-	if d.fresh() && !slices.Equal(r.Outside, d.c.Regroup.Outside) {
+	if d.server.fresh() && !slices.Equal(r.Outside, d.c.Regroup.Outside) {
 		d.commitRegroup(&r, nil)
 	}
 }
@@ -420,23 +421,30 @@ func (d groupArbiter) commitRegroup(r *Regroup, a *Answer) {
 	txn := dcs.Txn{
 		If: []dcs.Cond{
 			{Key: op.Key, Modified: d.c.RegroupRev}, {Key: k.minority(), Modified: d.c.MinorityRev},
-			{Key: k.reign(), Modified: d.c.ReignRev}, d.sessionCond(),
+			{Key: k.reign(), Modified: d.c.ReignRev}, d.session.unchanged(),
 		},
 		Then: []dcs.Op{op},
 	}
 	if a != nil {
 		d.c.answer(k, &txn, *a)
 	}
-	d.commit(ActNodes, txn)
+	d.store.commit(ActNodes, txn)
 }
 
 // absorbRegroup records the outcome of asking the group for a membership change.
 func (d groupArbiter) absorbRegroup(o *Outcome) {
-	m := &d.m.Group
+	m := d.groupMemory
 	if m.ChangeSure = false; o.Result == ResultDone || o.Result == ResultUncertain {
 		m.ChangeDoubt = true
 	}
 	if o.Result != ResultDone {
 		m.ChangeNo = o.Detail
+	}
+}
+
+// absorbCheckpoint records why the write that tests a membership change has failed.
+func (g *GroupMemory) absorbCheckpoint(o *Outcome) {
+	if g.ChangeWrote && o.Result != ResultDone {
+		g.ChangeUnwritten = cmp.Or(o.Detail, o.Result.String())
 	}
 }

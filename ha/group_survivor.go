@@ -17,11 +17,11 @@ import (
 // dutyMinority takes this member from running alone back to being part of a majority.
 func (d groupArbiter) dutyMinority() {
 	o, r := &d.in.View.Obs, d.c.Minority
-	d.considerJob()
-	if !d.fresh() || d.m.SessionRev == 0 {
+	d.job.advance()
+	if !d.server.fresh() || d.session.revision == 0 {
 		return
 	}
-	if d.otherDatabase() {
+	if d.server.otherDatabase() {
 		d.groupProblem("was chosen to run in minority mode, but now holds a different database; choose another survivor")
 		return
 	}
@@ -76,11 +76,11 @@ func (d groupArbiter) restartLeader() {
 	if !d.leaseSure() {
 		return // once stopped, the server could not be started again
 	}
-	if d.m.Stopped {
-		d.m.resetStop()
+	if d.stopper.stopped {
+		d.stopper.reset()
 	}
 	d.groupProblem(fmt.Sprintf("leads the group in term %d, but %s was elected in term %d: its server is being restarted", d.in.View.Obs.Group.Term, d.c.Reign.Holder, d.c.Reign.Elected))
-	d.stop(false)
+	d.stopper.stop(false)
 }
 
 // heardLeader returns the leader if it is one of the rebuilt members. That leader was elected with
@@ -128,9 +128,9 @@ func (d groupArbiter) continueMinority(r *Minority, majority bool) {
 	switch {
 	case g.Mode == RunMinority && d.leads() && d.isRecordedLeader():
 		r.Step = MinorityRebuild
-		if d.storeReady() && r.Founding {
+		if d.store.ready() && r.Founding {
 			d.commitMinority(r, nil) // there is no request to answer
-		} else if d.storeReady() {
+		} else if d.store.ready() {
 			d.commitMinority(r, &Answer{ID: r.ID, Code: AnswerDone, Term: d.c.Reign.Term, Primary: d.in.Self.Name})
 		}
 	case majority:
@@ -143,9 +143,9 @@ func (d groupArbiter) continueMinority(r *Minority, majority bool) {
 // setMode sets the run mode of this member's node, provided that no other member can consider this
 // member lost.
 func (d groupArbiter) setMode(mode RunMode, votes int) {
-	m := &d.m.Group
+	m := d.groupMemory
 	if d.now < m.ModeAt {
-		d.at(m.ModeAt)
+		d.wakeAt(m.ModeAt)
 		return
 	}
 	g := d.in.View.Obs.Group
@@ -153,11 +153,11 @@ func (d groupArbiter) setMode(mode RunMode, votes int) {
 		// The node elects itself after a timeout. Setting the mode again before then would move
 		// that election to the next term, which other members may already have used.
 		if again := m.ModeAt.Add(d.set.PromoteLimit); (m.ModeAt != 0 && d.now < again) || g.Role == GroupLeader {
-			d.at(again)
+			d.wakeAt(again)
 			return
 		}
 	}
-	if d.held() || !d.leaseSure() || !d.engineReady() {
+	if d.held() || !d.leaseSure() || !d.engine.ready() {
 		return
 	}
 	if m.ToNormal = ""; mode == RunNormal {
@@ -213,7 +213,7 @@ func (d groupArbiter) fits(m *Member) bool {
 // rebuildNext rebuilds the other members one at a time, until the rebuilt members and this one form
 // a majority.
 func (d groupArbiter) rebuildNext(r Minority) {
-	if !d.storeReady() || d.c.Paused() {
+	if !d.store.ready() || d.c.Paused() {
 		return
 	}
 	if d.majorityHas(&r, 0) {
@@ -243,7 +243,7 @@ func (d groupArbiter) rebuildNext(r Minority) {
 // The leader runs it.
 func (d groupArbiter) rebuildRest() {
 	r := d.c.Minority
-	if d.c.MinorityRev == 0 || r.Step != MinorityDone || !d.storeReady() || d.c.Paused() {
+	if d.c.MinorityRev == 0 || r.Step != MinorityDone || !d.store.ready() || d.c.Paused() {
 		return
 	}
 	for i := range d.c.Members {
@@ -305,7 +305,7 @@ func without(list []MemberID, name MemberID) []MemberID {
 
 // returnToMajority records the start of the return to normal mode.
 func (d groupArbiter) returnToMajority(r Minority) {
-	if !d.storeReady() || d.c.Paused() {
+	if !d.store.ready() || d.c.Paused() {
 		return
 	}
 	r.Step, r.Mark, r.Turn = MinorityReturn, 0, ""
@@ -324,25 +324,25 @@ func (d groupArbiter) finishReturn(r Minority, majority bool) {
 	case o.Group.Mode == RunMinority && d.underMajority(&r):
 		d.setMode(RunNormal, 0)
 	case !majority:
-		if d.now.Sub(d.m.Since) > d.set.RestartLimit && d.storeReady() && d.m.Flights[LaneEngine].ID == 0 && d.now >= d.m.Group.ModeAt.Add(d.set.RestartLimit) {
+		if d.now.Sub(d.since) > d.set.RestartLimit && d.store.ready() && d.flights[LaneEngine].ID == 0 && d.now >= d.groupMemory.ModeAt.Add(d.set.RestartLimit) {
 			r.Step, r.Mark = MinorityRebuild, 0 // the rebuilt members are gone again
 			d.commitMinority(&r, nil)
 		} else {
-			d.at(d.m.Group.ModeAt.Add(d.set.RestartLimit + 1))
-			d.at(d.m.Since.Add(d.set.RestartLimit + 1))
+			d.wakeAt(d.groupMemory.ModeAt.Add(d.set.RestartLimit + 1))
+			d.wakeAt(d.since.Add(d.set.RestartLimit + 1))
 		}
-	case d.m.Group.Normal != r.ID:
+	case d.groupMemory.Normal != r.ID:
 		// An earlier request for minority mode may still take effect if its result is unknown.
 		// Setting the mode again overrides that request.
 		if d.majorityHas(&r, 0) || d.underMajority(&r) {
 			d.setMode(RunNormal, 0)
 		}
 	case r.Mark == 0:
-		if d.storeReady() {
+		if d.store.ready() {
 			r.Mark = o.LSN
 			d.commitMinority(&r, nil)
 		}
-	case d.majorityHas(&r, r.Mark) && d.storeReady():
+	case d.majorityHas(&r, r.Mark) && d.store.ready():
 		r.Step = MinorityDone
 		d.commitMinority(&r, nil)
 	}
@@ -351,12 +351,12 @@ func (d groupArbiter) finishReturn(r Minority, majority bool) {
 // dutyHeld keeps this member's server stopped, and publishes that the server has stopped.
 func (d groupArbiter) dutyHeld() {
 	o, r := &d.in.View.Obs, &d.c.Minority
-	d.considerJob()
-	if d.fresh() && d.m.Stopped && o.Running {
-		d.m.forgetStop() // the server was started externally
+	d.job.advance()
+	if d.server.fresh() && d.stopper.stopped && o.Running {
+		d.stopper.forgetStop() // the server was started externally
 	}
-	if !d.m.Stopped {
-		d.stop(false)
+	if !d.stopper.stopped {
+		d.stopper.stop(false)
 		return
 	}
 	d.stay()
@@ -394,7 +394,7 @@ func (d groupArbiter) canFound() bool {
 // then also records this member as the group's leader until the other members have a copy of the
 // data.
 func (d groupArbiter) founding(txn *dcs.Txn, systemID string) {
-	if d.set.Arbitration != ArbitrationDCF || systemID == "" || !d.in.View.Obs.Unserved || d.hasCopy(systemID) != "" {
+	if systemID == "" || !d.in.View.Obs.Unserved || d.hasCopy(systemID) != "" {
 		return
 	}
 	key, me := d.keys().minority(), d.in.Self.Name
@@ -419,14 +419,14 @@ func (d groupArbiter) hasCopy(systemID string) MemberID {
 // the founder alone is a majority, or if its data was copied by hand and the group can elect a
 // leader. The result describes what the founder is still waiting for.
 func (d groupArbiter) foundAlone(r Minority, g *Group) string {
-	m := &d.m.Group
+	m := d.groupMemory
 	if m.Seen != r.ID {
 		m.Seen, m.Since = r.ID, d.now
 	}
 	wait := m.Since.Add(d.set.ElectionWait)
-	d.at(wait)
+	d.wakeAt(wait)
 	switch {
-	case !d.storeReady() || !d.leaseSure():
+	case !d.store.ready() || !d.leaseSure():
 	case g.Majority && g.Leader != 0, d.hasCopy(d.c.Identity.SystemID) != "":
 		d.commitMinority(nil, nil)
 	case d.now < wait:

@@ -32,6 +32,16 @@ type TermEntry struct {
 	SavedWAL []SavedWAL `json:"savedWal,omitempty"`
 }
 
+// String describes the term in one line, such as "term 4: m2 replaced m1 (failover) on timeline 5,
+// verdict: safe".
+func (e TermEntry) String() string {
+	change := string(e.Holder) + " became primary"
+	if former := e.predecessor(); former != "" && former != e.Holder {
+		change = string(e.Holder) + " replaced " + string(former)
+	}
+	return fmt.Sprintf("term %v: %s (%s) on timeline %d, verdict: %v", e.Term, change, e.Cause, e.Timeline, e.Loss)
+}
+
 // TermPhases are the phases of a change of primary, as seen by the new primary's manager on its
 // monotonic clock. The duration is 0 for a phase that the manager did not observe.
 type TermPhases struct {

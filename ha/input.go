@@ -231,8 +231,10 @@ type Flight struct {
 	Limit time.Duration `json:"limit,omitempty"`
 }
 
-// Machine is a node's memory between two decisions. It is a plain value, so a copy behaves exactly
-// like the original.
+// Machine is a node's memory between two decisions. Treat it as opaque: start with the zero value,
+// pass each Decision.Machine to the next call of [Decide], and read it through [StatusOf],
+// [WritesUntil] and its methods. Its fields are exported so that a [Record] can be stored. It is a
+// plain value, so a copy behaves exactly like the original.
 type Machine struct {
 	State State   `json:"state"`
 	Since Instant `json:"since"`
@@ -279,8 +281,8 @@ type Machine struct {
 	ReignRev   dcs.Revision `json:"reignRev,omitempty"`   // set once the promotion is recorded
 	Quorum     bool         `json:"quorum,omitempty"`     // the stored reign is in quorum mode, so it does not depend on the lease
 	AskedQuo   bool         `json:"askedQuo,omitempty"`   // the value of Quorum that is being written to the store
-	SyncAt     Instant      `json:"syncAt,omitempty"`     // when the active synchronous set was last seen to change
-	SyncLSN    LSN          `json:"syncLsn,omitempty"`    // end of the WAL at SyncAt
+	SyncAt     Instant      `json:"syncAt,omitempty"`     // unused
+	SyncLSN    LSN          `json:"syncLsn,omitempty"`    // end of the WAL when the active synchronous set last changed
 	AskedAsync bool         `json:"askedAsync,omitempty"` // the last request to the server was for asynchronous replication
 	Loose      bool         `json:"loose,omitempty"`      // a request to make replication asynchronous got no response and may still take effect
 	RulesAsked dcs.Revision `json:"rulesAsked,omitempty"` // revision that the last write of the rules expected to find in the store
@@ -321,7 +323,7 @@ type Machine struct {
 	DownSince   Instant  `json:"downSince,omitempty"`   // when the primary's server was seen down; 0 if up
 	SilentSince Instant  `json:"silentSince,omitempty"` // when the primary's server stopped responding
 	FellAt      Instant  `json:"fellAt,omitempty"`      // when the server exited unexpectedly; cleared when its standbys stream again
-	ToldDown    bool     `json:"toldDown,omitempty"`    // unused; decisions only reset it to false
+	ToldDown    bool     `json:"toldDown,omitempty"`    // unused
 	HandTo      MemberID `json:"handTo,omitempty"`      // switchover target
 	HandID      string   `json:"handId,omitempty"`      // request in progress
 	HandSince   Instant  `json:"handSince,omitempty"`
@@ -408,6 +410,7 @@ type Machine struct {
 	PublishedAt  Instant      `json:"publishedAt,omitempty"`
 	PublishedRev dcs.Revision `json:"publishedRev,omitempty"` // revision of the published status
 	Problem      string       `json:"problem,omitempty"`
+	ProblemCode  string       `json:"problemCode,omitempty"` // the kind of Problem; empty in records from earlier releases
 
 	Group   GroupMemory   `json:"group,omitzero"`   // used only with ArbitrationDCF
 	Storage StorageMemory `json:"storage,omitzero"` // used only with ArbitrationStorage
@@ -424,7 +427,7 @@ type Machine struct {
 // writes (R1). The deadline is measured from when the last successful renewal was sent, because the
 // store cannot have received that renewal any earlier. Deadline uses the TTL and margin with which
 // the lease was created. Pledges count as a renewal; see Settings.FailSafe.
-func (m *Machine) Deadline() Instant { return m.rightEnds().Add(-m.LeaseMargin) }
+func (m *Machine) Deadline() Instant { return m.writeRight().deadline() }
 
 // Input is everything a decision depends on.
 type Input struct {
@@ -516,7 +519,7 @@ func (r *Record) Replay() error {
 		if err != nil {
 			return fmt.Errorf("ha: replay: %w", err)
 		}
-		if !bytes.Equal(a, b) {
+		if !bytes.Equal(withoutNewFields(a, b), b) {
 			differ = append(differ, fmt.Sprintf("%s is %s, was %s", now.Type().Field(i).Name, a, b))
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"sync/atomic"
-	"time"
 )
 
 var (
@@ -155,75 +154,39 @@ func (l *Leaving) UnmarshalText(text []byte) error { return unmarshalName(l, lea
 // quorum mode (Q1), if its watchdog is armed (W1), or if the cluster has no other member that could
 // replace it.
 func (d *decider) leaving() Leaving {
-	m := &d.m
-	if d.in.View.Closing || m.Job.Step != JobSeen {
+	if d.in.View.Closing || d.job.Step != JobSeen {
 		return LeaveNot
 	}
-	for l := range m.Flights {
+	for l := range d.flights {
 		reads := Lane(l) == LaneObserve || Lane(l) == LaneAsk
 		store := Lane(l) == LaneStore || Lane(l) == LaneRenew
-		if m.Flights[l].ID != 0 && !reads && !(store && d.in.View.StoreProblem != "") {
+		if d.flights[l].ID != 0 && !reads && !(store && d.in.View.StoreProblem != "") {
 			return LeaveNot
 		}
 	}
-	switch m.State {
+	switch d.state {
 	case StateShadow, StateFenced, StateLeading, StateMinority, StateHeld, StateJoining:
 		return LeaveNow // writes do not depend on a lease, or this node does not control the server
 	case StateStandby, StateMainStandby:
-		if d.fresh() && !d.mayWrite() && (m.GrantRev == 0 || m.State == StateMainStandby) {
+		if d.server.fresh() && !d.server.mayWrite() && (d.lock.revision == 0 || d.state == StateMainStandby) {
 			return LeaveNow
 		}
 	case StatePrimary:
-		settled := m.ReignRev != 0 && d.c.RequestRev == 0 && d.holding()
-		if !settled || !d.fresh() || d.runsOnPledges() {
+		settled := d.lock.promotionRev != 0 && d.c.RequestRev == 0 && d.lock.held()
+		if !settled || !d.server.fresh() || d.pledges.runsOnPledges() {
 			return LeaveNot
 		}
-		switch armed := d.in.Self.HasWatchdog && m.armed(); {
-		case armed && m.Parting:
+		switch armed := d.in.Self.HasWatchdog && d.watchdog.armed(); {
+		case armed && d.watchdog.setForExit:
 			return LeaveNow
-		case armed, d.unguarded():
+		case armed, d.watchdog.missing():
 			return LeaveNot // the watchdog is about to be set to the longest possible timeout
-		case m.Quorum, len(d.c.Members) == 1:
+		case d.lock.quorumMode, len(d.c.Members) == 1:
 			return LeaveNow
-		case d.in.Self.HasWatchdog && (!m.Parting || m.ArmTries < partingTries):
+		case d.in.Self.HasWatchdog && (!d.watchdog.setForExit || d.watchdog.armFailures < partingTries):
 			return LeaveNot
 		}
 		return LeaveUnguarded
 	}
 	return LeaveNot
-}
-
-// partingSpan returns the watchdog timeout for leaving a primary running: nearly the whole lease,
-// so that the next run can start in time.
-func (d *decider) partingSpan() time.Duration {
-	return d.m.LeaseTTL - d.m.LeaseMargin/4 - d.partingTime()
-}
-
-// partingTime returns the time that partingSpan reserves for setting the watchdog. The device must
-// be set within this time after a renewal is sent.
-func (d *decider) partingTime() time.Duration {
-	return min(d.set.StoreLimit, (d.m.LeaseTTL-d.m.LeaseMargin/4)/8)
-}
-
-// partingTries is the number of attempts to arm the device before Leave is refused. After a refusal
-// the caller usually closes the node, which causes a change of primary.
-const partingTries = 3
-
-// preparePart prepares to arm the watchdog before the node exits. It requests an early renewal, and
-// clears the backoff from earlier failures.
-func (d *decider) preparePart() {
-	m := &d.m
-	switch {
-	case m.State != StatePrimary || !d.watched() || !d.idle(LaneGuard):
-	case !d.in.View.Leaving:
-		m.Parting = m.Parting && m.Guard == GuardArmed
-	case !m.Parting || !m.armed():
-		if !m.Parting {
-			m.ArmTries = 0
-		}
-		if m.ArmTries < partingTries {
-			m.ArmAt = min(m.ArmAt, d.now)
-			m.RenewAt = min(m.RenewAt, max(m.RenewSent, m.LeaseSent).Add(d.partingTime()/2))
-		}
-	}
 }

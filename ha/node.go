@@ -10,9 +10,10 @@ import (
 	"sync"
 	"time"
 
+	"go.uber.org/zap"
+
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/internal/monotime"
-	"go.uber.org/zap"
 )
 
 // ErrClosed means that the node has been closed.
@@ -213,7 +214,7 @@ func (n *Node) run() {
 	var err error
 	if how == endForced && mayBeWritable(&n.decision.Machine, &n.view) {
 		err = n.emergencyStop()
-		n.decision.Machine.Stopped = err == nil
+		n.decision.Machine.setStopped(err == nil)
 	}
 	switch {
 	case how == endLeft:

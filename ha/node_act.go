@@ -168,20 +168,26 @@ func (n *Node) seek(ctx context.Context, a Action, o *Outcome) (err error) {
 	return err
 }
 
-// errVeto marks the error of a hook.
-var errVeto = errors.New("ha: vetoed by the hook")
+// vetoError marks the error of a hook. It adds no text, because the messages that quote it already
+// name the hook.
+type vetoError struct{ error }
+
+func (e vetoError) Unwrap() error { return e.error }
 
 // askHook calls the user's hook. A panic becomes a veto, because a bug in the hook must not crash
 // the manager that protects the database.
 func (n *Node) askHook(ctx context.Context, a Action) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			err = fmt.Errorf("%w: the hook panicked: %v", errVeto, r)
+			err = vetoError{fmt.Errorf("the hook panicked: %v", r)}
 		}
 	}()
 	info := HookInfo{Phase: a.Hook, Cluster: n.cfg.Cluster, Member: n.cfg.Name, Term: a.Term, To: a.To}
+	if info.Phase == HookPromote {
+		info.To = info.Member
+	}
 	if err := n.cfg.Hook(ctx, info); err != nil {
-		return fmt.Errorf("%w: %w", errVeto, err)
+		return vetoError{err}
 	}
 	return nil
 }
@@ -194,7 +200,7 @@ func judge(o *Outcome, err error) {
 	}
 	o.Result, o.Fault, o.Detail = ResultFailed, FaultOther, err.Error()
 	switch {
-	case errors.Is(err, errVeto):
+	case errors.As(err, new(vetoError)):
 		o.Result, o.Fault = ResultRefused, FaultVeto
 	case errors.Is(err, errNote):
 		o.Fault = FaultNote

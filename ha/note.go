@@ -43,28 +43,28 @@ type NoteKeeper interface {
 
 // noteBefore returns the note that must be saved before a transaction of this kind is sent, so that
 // a restarted manager can find it. It returns nil if the note needs no change.
-func (d *decider) noteBefore(k ActionKind) *Note {
-	switch s := d.in.Self; {
+func (sw *storeWriter) noteBefore(k ActionKind) *Note {
+	switch s := sw.in.Self; {
 	case !s.Shadow && !s.Defaults.Durability.Quorum && s.Note == (Note{}):
-	case k == ActAcquire && d.adopting() && (s.Shadow || d.m.armed()):
+	case k == ActAcquire && sw.adopting() && (s.Shadow || sw.watchdog.armed()):
 		// The take-over request may still be withdrawn, and the server then belongs to the other HA tool
 		// again (S1). Until the reign is recorded, a second writable server is prevented (R1)
 		// either by the watchdog or by a reign that allows no other member to become primary.
 		return &Note{Asked: true}
 	case k == ActAcquire, k == ActReign:
-		return &Note{TakenOver: s.Shadow, ByLease: s.Defaults.Durability.Quorum && !d.nextSettings().Durability.Quorum}
-	case k == ActPublish && d.m.State == StateShadow: // also after a take-over that has failed
+		return &Note{TakenOver: s.Shadow, ByLease: s.Defaults.Durability.Quorum && !sw.nextSettings().Durability.Quorum}
+	case k == ActPublish && sw.state == StateShadow: // also after a take-over that has failed
 		return &Note{}
 	}
 	return nil
 }
 
 // nextSettings returns the settings that would apply if this member became primary.
-func (d *decider) nextSettings() Settings {
-	if t := d.c.TakeOver.Settings; t != nil && d.adopting() {
+func (sw *storeWriter) nextSettings() Settings {
+	if t := sw.c.TakeOver.Settings; t != nil && sw.adopting() {
 		return *t
 	}
-	return d.set
+	return sw.set
 }
 
 // expectsQuorum reports whether a newly started manager may assume quorum mode before it has opened

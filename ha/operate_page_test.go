@@ -116,7 +116,7 @@ func alarmTexts(t *testing.T) []string {
 			return true
 		})
 	}
-	maker := regexp.MustCompile(`^([aA]larms?|problem|(set|fencing|group|source|successor)Problem|failPromotion|reportFailure|vetoRequest)$`)
+	maker := regexp.MustCompile(`^([aA]larms?|problem|(set|setCoded|fencing|group|source|successor)Problem|fail|reportFailure|vetoRequest)$`)
 	for _, path := range paths {
 		if strings.HasSuffix(path, "_test.go") || path == "alarm.go" {
 			continue
@@ -141,7 +141,7 @@ func alarmTexts(t *testing.T) []string {
 			case *ast.AssignStmt:
 				for i, to := range n.Lhs {
 					field, ok := to.(*ast.SelectorExpr)
-					if ok && i < len(n.Rhs) && slices.Contains([]string{"Problem", "GuardWhy"}, field.Sel.Name) {
+					if ok && i < len(n.Rhs) && slices.Contains([]string{"Problem", "lastError"}, field.Sel.Name) {
 						texts(n.Rhs[i])
 					}
 				}

@@ -14,54 +14,77 @@ import "github.com/gausskit/gausskit/ha/dcs"
 // An unreachable partner changes nothing, because a partner that is far away or powered off must
 // not stop this cluster.
 
+// remoteCluster queries the servers of the source or partner cluster.
+type remoteCluster struct {
+	*round
+	*remoteClusterState
+
+	server observer
+
+	session   *sessionState
+	lock      *leaderLockState
+	stream    *walStreamState
+	candidacy *candidacyState
+}
+
+type remoteClusterState struct {
+	source SourceMemory
+	links  LinkMemory
+}
+
 // watchesPartner reports whether this member monitors the partner cluster. It is false if this
 // cluster follows a source cluster or is preparing to, because the source is queried instead.
-func (d *decider) watchesPartner() bool {
-	prepares := d.c.RequestRev != 0 && d.c.Request.Kind == RequestFollow && (d.m.State == StatePrimary || d.m.State == StateLeading)
-	return d.c.PartnerRev != 0 && d.in.Self.CanSeek && !d.follows() && !prepares
+func (rc *remoteCluster) watchesPartner() bool {
+	prepares := rc.c.RequestRev != 0 && rc.c.Request.Kind == RequestFollow && (rc.state == StatePrimary || rc.state == StateLeading)
+	return rc.c.PartnerRev != 0 && rc.in.Self.CanSeek && !rc.isStandbyCluster() && !prepares
 }
 
 // watchPartner queries the partner's servers when that is due.
-func (d *decider) watchPartner() {
-	if d.watchesPartner() && d.m.SessionRev != 0 {
-		d.seek(d.c.Partner.Addresses)
+func (rc *remoteCluster) watchPartner() {
+	if rc.watchesPartner() && rc.session.revision != 0 {
+		rc.seek(rc.c.Partner.Addresses)
 	}
 }
 
+func (rc *remoteCluster) queryNow() { rc.source.AskAt = rc.now }
+
+// noteSuperseded records whether the primary steps down because the partner was promoted.
+func (rc *remoteCluster) noteSuperseded(is bool) { rc.source.Superseded = is }
+
 // isRecent reports whether an observation of the partner at t is still current. Queries are sent once
 // per heartbeat, and take some time.
-func (d *decider) isRecent(t Instant) bool { return t != 0 && d.now.Sub(t) <= 2*d.set.TTL }
+func (rc *remoteCluster) isRecent(t Instant) bool { return t != 0 && rc.now.Sub(t) <= 2*rc.set.TTL }
 
 // rival reports whether a server of the partner was promoted to replace this cluster.
-func (d *decider) rival() bool {
-	s := &d.m.Source
-	promotedLater := s.Best.Writable && s.Best.Timeline > d.c.ownTimelines()
-	return d.watchesPartner() && promotedLater && d.isRecent(s.LookedAt) && d.c.Revision >= d.m.GrantRev
+func (rc *remoteCluster) rival() bool {
+	s := &rc.source
+	promotedLater := s.Best.Writable && s.Best.Timeline > rc.c.ownTimelines()
+	return rc.watchesPartner() && promotedLater && rc.isRecent(s.LookedAt) && rc.c.Revision >= rc.lock.revision
 }
 
 // yieldsToPartner reports whether this member must not become primary because the partner cluster
 // was promoted. A server that already accepts writes is an exception: it is adopted first, and then
 // stopped like any primary.
-func (d grantArbiter) yieldsToPartner() bool {
-	return d.rival() && !d.writable() && d.m.State != StatePrimary
+func (rc *remoteCluster) yieldsToPartner() bool {
+	return rc.rival() && !rc.server.writable() && rc.state != StatePrimary
 }
 
 // mustQueryPartner reports whether this member must query the partner cluster before it takes the
 // grant (the leader key). The query is unnecessary if the member was in contact with the last
 // primary until just now, because that primary was monitoring the partner.
-func (d grantArbiter) mustQueryPartner() bool {
-	heard := d.m.Sign != 0 && d.m.FreeSince != 0 && d.m.FreeSince.Sub(d.m.Sign) <= 2*d.set.TTL
-	isPrimary := d.writable() || d.m.State == StatePrimary
-	return d.watchesPartner() && !isPrimary && !heard && !d.isRecent(d.m.Source.LookedAt)
+func (rc *remoteCluster) mustQueryPartner() bool {
+	heard := rc.stream.upstreamAliveAt != 0 && rc.candidacy.openSince != 0 && rc.candidacy.openSince.Sub(rc.stream.upstreamAliveAt) <= 2*rc.set.TTL
+	isPrimary := rc.server.writable() || rc.state == StatePrimary
+	return rc.watchesPartner() && !isPrimary && !heard && !rc.isRecent(rc.source.LookedAt)
 }
 
 // supersededHere reports whether the server is being stopped because the partner was promoted. It
 // returns false if the observation of the partner is out of date, as after a slow shutdown or a
 // store outage. The grant is then released normally, and the next candidate checks the partner
 // again.
-func (d *decider) supersededHere() bool {
-	s := &d.m.Source
-	return s.Superseded && d.c.PartnerRev != 0 && !d.follows() && d.isRecent(s.LookedAt)
+func (rc *remoteCluster) supersededHere() bool {
+	s := &rc.source
+	return s.Superseded && rc.c.PartnerRev != 0 && !rc.isStandbyCluster() && rc.isRecent(s.LookedAt)
 }
 
 // standDown records that the partner was promoted to replace this cluster. The same transaction
@@ -69,38 +92,47 @@ func (d *decider) supersededHere() bool {
 // addresses, so no server attaches to the partner and nothing is rewound, even under a manager of
 // an earlier release.
 func (d grantArbiter) standDown(r Reign) {
-	if !d.storeReady() {
+	if !d.store.ready() {
 		return
 	}
 	k, q, o := d.keys(), &d.c.Request, &d.in.View.Obs
 	r.Released, r.To = true, d.in.Self.Name // this member has all WAL, or is the best candidate
-	txn := d.returnTxn(r, d.sessionCond(), dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev},
+	txn := d.lock.releaseTxn(r, d.session.unchanged(), dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev},
 		dcs.Cond{Key: k.following(), Modified: d.c.FollowingRev}, dcs.Cond{Key: k.partner(), Modified: d.c.PartnerRev})
 	f := Following{
-		Source: Source{Cluster: d.c.Partner.Cluster}, Rival: d.m.Source.Best, End: max(o.LSN, r.End), Timeline: o.Timeline,
+		Source: Source{Cluster: d.c.Partner.Cluster}, Rival: d.remote.source.Best, End: max(o.LSN, r.End), Timeline: o.Timeline,
 		By: string(d.in.Self.Name), Why: "it was promoted to replace this cluster", Wall: d.in.View.Wall,
 	}
-	d.onElection(&txn)
+	d.candidacy.requireSameVotes(&txn)
 	if d.c.RequestRev != 0 {
-		a := d.verdict(q.ID, AnswerRefused, f.Cluster+" was promoted to replace this cluster")
+		a := d.newAnswer(q.ID, AnswerRefused, f.Cluster+" was promoted to replace this cluster")
 		d.c.end(k, &txn, dcs.Cond{Key: k.request(), Modified: d.c.RequestRev}, a)
 	}
 	txn.Then = append(txn.Then, dcs.Op{Key: k.following(), Value: encode(f)})
-	d.commit(ActRelease, txn)
+	d.store.commit(ActRelease, txn)
 }
 
 // partnerStatus returns what a primary publishes about its partner.
-func (d *decider) partnerStatus() SourceStatus {
-	s := &d.m.Source
-	if !d.watchesPartner() || s.LookedAt == 0 {
+func (rc *remoteCluster) partnerStatus() SourceStatus {
+	s := &rc.source
+	if !rc.watchesPartner() || s.LookedAt == 0 {
 		return SourceStatus{}
 	}
 	if s.Best.Writable {
 		return SourceStatus{Address: s.Best.Address, Writable: true, Timeline: s.Best.Timeline, LSN: s.Best.LSN}
 	}
 	st := SourceStatus{Timeline: s.Far.Timeline, LSN: s.Far.LSN}
-	if s.LostSince != 0 && d.now.Sub(s.LostSince) > d.set.SwitchoverLimit {
+	if s.LostSince != 0 && rc.now.Sub(s.LostSince) > rc.set.SwitchoverLimit {
 		st.Lost = s.LostWall
 	}
 	return st
+}
+
+// attachTo returns the server of the other cluster to follow. Its address is empty if there is
+// none.
+func (rc *remoteCluster) attachTo() Peer {
+	if rc.c.Following.held() {
+		return Peer{}
+	}
+	return rc.source.Best
 }

@@ -202,7 +202,7 @@ func joinRisk(a, b string) string {
 }
 
 func (p *Plan) planSwitchover(c *Cluster, policy Policy) {
-	if c.Settings.Arbitration != ArbitrationGrant {
+	if c.Settings.Arbitration.databaseElects() {
 		p.planLead(c)
 		return
 	}
@@ -249,7 +249,7 @@ func (p *Plan) planSwitchover(c *Cluster, policy Policy) {
 }
 
 func (p *Plan) planFailover(c *Cluster, policy Policy) {
-	if c.Settings.Arbitration != ArbitrationGrant {
+	if c.Settings.Arbitration.databaseElects() {
 		p.Refused = noFailoverWith(c.Settings.Arbitration)
 		return
 	}

@@ -189,7 +189,7 @@ func (p *Plan) planRestart(c *Cluster, m *Member, primary bool) {
 	lead, standbys := c.capacities()
 	before := beforeRestart(capacityOf(m.Name, &m.Status), lead, standbys)
 	switch {
-	case primary && c.Settings.Arbitration != ArbitrationGrant:
+	case primary && c.Settings.Arbitration.databaseElects():
 		p.Refused = refusal(o.Member, ReasonIsPrimary) + "; switch over first"
 	case primary && !o.Primary:
 		p.Refused = refusal(o.Member, ReasonIsPrimary) + "; its server is restarted only if the request allows that (Primary)"

@@ -40,7 +40,7 @@ func (p *Plan) planStop(c *Cluster) {
 // stopObstacle returns why the cluster cannot be stopped now, or "".
 func stopObstacle(c *Cluster) string {
 	switch {
-	case c.Settings.Arbitration != ArbitrationGrant:
+	case c.Settings.Arbitration.databaseElects():
 		return fmt.Sprintf("a cluster with arbitration %s cannot be stopped as a whole; stop its managers instead", c.Settings.Arbitration)
 	case c.FollowingRev != 0:
 		return "a standby cluster has no primary to keep; stop its managers instead"

@@ -3,56 +3,54 @@
 
 package ha
 
-import "strings"
-
-// This file is the only writer of Machine.Problem, the text that tells operators why a member makes
+// This file maintains Machine.Problem, the text that tells operators why a member makes
 // no progress. The latest problem replaces the previous one. It is cleared by a successful engine
 // action, or by the step that reported it.
 
 // noElection is the prefix of the problem text when an election cannot proceed.
 const noElection = "no election: "
 
-// setProblem replaces the problem. An empty text clears it.
-func (d *decider) setProblem(text string) { d.m.Problem = text }
+// The values of Machine.ProblemCode. A code determines which event clears the problem.
+const (
+	problemOther    = "other"
+	problemElection = "election" // an election cannot proceed
+	problemVeto     = "veto"     // the hook has vetoed this member's promotion
+	problemUpstream = "upstream" // an action that sets the server's upstream has failed
+)
 
-func (d *decider) clearProblem() { d.setProblem("") }
+// setProblem replaces the problem. An empty text clears it.
+func (rd *round) setProblem(text string) { rd.setCodedProblem(problemOther, text) }
+
+func (rd *round) setCodedProblem(code, text string) {
+	if text == "" {
+		code = ""
+	}
+	rd.problem, rd.problemCode = text, code
+}
+
+// clearProblemOf clears the problem if it has the given code.
+func (rd *round) clearProblemOf(code string) {
+	if rd.problemCode == code {
+		rd.clearProblem()
+	}
+}
+
+func (rd *round) clearProblem() { rd.setProblem("") }
 
 // reportFailure sets the problem text from a failed action.
-func (d *decider) reportFailure(o *Outcome) { d.setProblem(o.Kind.String() + ": " + o.Detail) }
-
-// failPromotion abandons the promotion in progress, and reports why.
-func (d *decider) failPromotion(why string) {
-	d.m.PromoFail = true
-	d.setProblem(why)
-}
-
-// clearElectionProblem clears the problem if it is about an election. A successful engine action
-// normally clears the problem, but no such action runs if the former primary wins the election.
-func (d *decider) clearElectionProblem() {
-	if strings.HasPrefix(d.m.Problem, noElection) {
-		d.clearProblem()
+func (rd *round) reportFailure(o *Outcome) {
+	code := problemOther
+	if oneOf(o.Kind, ActStart, ActFollow, ActRejoin, ActDetach) {
+		code = problemUpstream
 	}
-}
-
-// clearVeto forgets that the hook vetoed this member's promotion. If the member's reported problem
-// is that veto, the problem is cleared too.
-func (d *decider) clearVeto() {
-	if d.m.Problem == d.m.Veto {
-		d.clearProblem()
-	}
-	d.m.Veto, d.m.Vetoes = "", 0
+	rd.setCodedProblem(code, o.Kind.String()+": "+o.Detail)
 }
 
 // clearLateSuccess clears the problem left by a failed action if the server is nevertheless
 // streaming from the intended upstream. No further action is needed then, so nothing else would
 // clear the problem.
-func (d *decider) clearLateSuccess() {
-	if o := &d.in.View.Obs; !o.Answers || !o.Streaming {
-		return
-	}
-	for _, kind := range []ActionKind{ActStart, ActFollow, ActRejoin, ActDetach} {
-		if rest, ok := strings.CutPrefix(d.m.Problem, kind.String()); ok && strings.HasPrefix(rest, ": ") {
-			d.clearProblem()
-		}
+func (rd *round) clearLateSuccess() {
+	if o := &rd.in.View.Obs; o.Answers && o.Streaming {
+		rd.clearProblemOf(problemUpstream)
 	}
 }

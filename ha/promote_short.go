@@ -20,20 +20,19 @@ var ErrShortPromotion = errors.New("ha: engine: promotion ends before the electe
 
 // noteShortPromotion records the WAL position that this member failed to reach during its
 // promotion.
-func (d *decider) noteShortPromotion(o *Outcome) {
+func (wp *walPosition) noteShortPromotion(o *Outcome) {
 	if o.Fault != FaultShortPromotion {
 		return
 	}
-	d.m.PromoFail = true               // even if the outcome is otherwise uncertain
-	timeline := d.in.View.Obs.Timeline // used if the term had no election
-	for _, v := range d.m.Took.Table {
-		if v.Member == d.in.Self.Name {
+	timeline := wp.in.View.Obs.Timeline // used if the term had no election
+	for _, v := range wp.lock.history.Table {
+		if v.Member == wp.in.Self.Name {
 			timeline = v.Timeline
 		}
 	}
-	d.m.Reached = Reached{Timeline: timeline, LSN: d.m.Start, Short: true, Asked: true, Elected: true}
-	if own := d.c.timelineOf(d.m.Term); own > timeline {
-		d.m.Reached.Void = own
+	*wp.Reached = Reached{Timeline: timeline, LSN: wp.promotion.startLSN, Short: true, Asked: true, Elected: true}
+	if own := wp.c.timelineOf(wp.lock.term); own > timeline {
+		wp.Void = own
 	}
 }
 
@@ -53,44 +52,43 @@ func (r *Reached) stillShort(o *Observation) bool {
 // reports the WAL position that it had confirmed, and marks itself as not promotable. With
 // asynchronous replication it has confirmed nothing, so it remains a candidate with the WAL that it
 // really has.
-func (d *decider) voteAsElected(st *MemberStatus) {
-	r := &d.m.Reached
-	if !r.Elected || !confirming(d.c.Rules) {
+func (wp *walPosition) voteAsElected(st *MemberStatus) {
+	if !wp.Elected || !confirming(wp.c.Rules) {
 		return
 	}
-	if st.Timeline != r.Timeline || st.LSN < r.LSN {
-		st.Timeline, st.LSN = r.Timeline, r.LSN
+	if st.Timeline != wp.Timeline || st.LSN < wp.LSN {
+		st.Timeline, st.LSN = wp.Timeline, wp.LSN
 	}
 	st.ShortVotes = true
-	st.Unfit = fmt.Sprintf("its WAL is damaged and cannot be replayed up to %v, which it had received", r.LSN)
+	st.Unfit = fmt.Sprintf("its WAL is damaged and cannot be replayed up to %v, which it had received", wp.LSN)
 }
 
 // recordShortPromotion corrects the stored record of the term when the member gives up the leader
 // lock because its promotion could not replay all WAL. The election's verdict no longer applies. If
 // the server has started the new timeline, that timeline is marked as void.
-func (d *decider) recordShortPromotion(r *Reign) {
-	if !d.m.Reached.Elected || r.Promoted {
+func (wp *walPosition) recordShortPromotion(r *Reign) {
+	if !wp.Elected || r.Promoted {
 		return
 	}
-	if at := d.in.View.Obs.Timeline; at > d.m.Reached.Timeline {
-		d.m.Reached.Void = at // an engine may skip timeline numbers
+	if at := wp.in.View.Obs.Timeline; at > wp.Timeline {
+		wp.Void = at // an engine may skip timeline numbers
 	}
 	r.Loss, r.Exact = Loss{}, false
-	if confirming(d.c.Rules) {
-		r.Void = max(r.Void, d.m.Reached.Void)
+	if confirming(wp.c.Rules) {
+		r.Void = max(r.Void, wp.Void)
 	}
 }
 
 // recordTimelineStart records where the server actually began the new timeline, replacing the
 // position reported in the election. The two differ only if the last WAL record was received
 // incompletely.
-func (d *decider) recordTimelineStart(r *Reign) {
+func (pr *promotion) recordTimelineStart(r *Reign) {
 	r.Received, r.Void = 0, 0
-	start := d.in.View.Obs.TimelineStart
+	start := pr.in.View.Obs.TimelineStart
 	if start == 0 || start == r.Start {
 		return
 	}
-	if d.m.Promoted && start < r.Start {
+	if pr.done && start < r.Start {
 		r.Received = r.Start // the engine has verified this position
 	}
 	r.Start = start

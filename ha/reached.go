@@ -28,51 +28,65 @@ type Reached struct {
 	Void    uint32 `json:"void,omitempty"`
 }
 
-// noteReached tracks the furthest WAL position that the server has applied. It starts over when the
+// walPosition detects that the server has less WAL than it once had.
+type walPosition struct {
+	*round
+	*Reached
+
+	server observer
+
+	lock      *leaderLockState
+	promotion *promotionState
+}
+
+// learn tracks the furthest WAL position that the server has applied. It starts over when the
 // data is replaced.
-func (d *decider) noteReached() {
-	o, was := &d.in.View.Obs, &d.m.Reached
-	if me := d.c.Member(d.in.Self.Name); *was == (Reached{}) && me != nil && me.Status.Instance != d.in.Self.Instance && me.Status.Short != 0 {
-		*was = Reached{Timeline: me.Status.Timeline, LSN: me.Status.Short, Short: true, Elected: me.Status.ShortVotes, Void: d.c.Reign.Void} // detected by an earlier run of this manager
+func (wp *walPosition) learn() {
+	o := &wp.in.View.Obs
+	if me := wp.c.Member(wp.in.Self.Name); *wp.Reached == (Reached{}) && me != nil && me.Status.Instance != wp.in.Self.Instance && me.Status.Short != 0 {
+		*wp.Reached = Reached{Timeline: me.Status.Timeline, LSN: me.Status.Short, Short: true, Elected: me.Status.ShortVotes, Void: wp.c.Reign.Void} // detected by an earlier run of this manager
 	}
-	if *was == (Reached{}) {
-		*was = d.publishedReached()
+	if *wp.Reached == (Reached{}) {
+		*wp.Reached = wp.publishedReached()
 	}
 	switch {
-	case !d.fresh(), was.Elected && d.m.State != StatePrimary && was.stillShort(o):
-	case d.m.State == StateRebuilding, o.Data != DataPresent, o.Role == RolePrimary && (o.Running || !d.recalls()):
-		*was = Reached{}
+	case !wp.server.fresh(), wp.Elected && wp.state != StatePrimary && wp.stillShort(o):
+	case wp.state == StateRebuilding, o.Data != DataPresent, o.Role == RolePrimary && (o.Running || !wp.recalls()):
+		*wp.Reached = Reached{}
 	case o.Role == RolePrimary && o.Clean:
-		was.Short = (position{o.Timeline, o.LSN}).compare(position{was.Timeline, was.LSN}) < 0
+		wp.Short = (position{o.Timeline, o.LSN}).compare(position{wp.Timeline, wp.LSN}) < 0
 	case o.Answers && !o.Recovering:
-		if o.Timeline > was.Timeline || o.Applied >= was.LSN {
-			*was = Reached{Timeline: o.Timeline, LSN: o.Applied}
+		if o.Timeline > wp.Timeline || o.Applied >= wp.LSN {
+			*wp.Reached = Reached{Timeline: o.Timeline, LSN: o.Applied}
 		} else {
-			was.Short = true
+			wp.Short = true
 		}
 	}
 }
 
 // short detects a standby that has lost WAL. It returns the position that the standby had reached
 // before the loss, or 0 if no WAL was lost.
-func (d *decider) short() LSN {
-	if d.m.Reached.Short {
-		return d.m.Reached.LSN
+func (wp *walPosition) short() LSN {
+	if wp.Short {
+		return wp.LSN
 	}
-	return d.shortAsPrimary()
+	return wp.shortAsPrimary()
 }
+
+// noteRechecked records that the engine was asked to look for the missing WAL again.
+func (wp *walPosition) noteRechecked() { wp.Asked = wp.Short }
 
 // publishedReached returns the position that an earlier run of this manager published. A host that
 // was restored from a snapshot has no other memory of the WAL that it had.
-func (d *decider) publishedReached() Reached {
-	me := d.c.Member(d.in.Self.Name)
-	if d.m.State != StateStarting || me == nil || !d.c.numbered() {
+func (wp *walPosition) publishedReached() Reached {
+	me := wp.c.Member(wp.in.Self.Name)
+	if wp.state != StateStarting || me == nil || !wp.c.numbered() {
 		return Reached{}
 	}
-	if s := &me.Status; s.State == StateRebuilding || s.Reinit || s.Instance == d.in.Self.Instance {
+	if s := &me.Status; s.State == StateRebuilding || s.Reinit || s.Instance == wp.in.Self.Instance {
 		return Reached{}
 	}
-	at := d.c.replayed(me)
+	at := wp.c.replayed(me)
 	return Reached{Timeline: at.timeline, LSN: at.lsn}
 }
 
@@ -91,33 +105,32 @@ func (c *Cluster) replayed(m *Member) position {
 
 // unshownReached returns the value for MemberStatus.Reached. Without it, a restart would erase from
 // the store the evidence of the writes that this member has confirmed.
-func (d *decider) unshownReached() Reached {
-	was, o := &d.m.Reached, &d.in.View.Obs
-	shown := d.in.View.ObsKnown && o.Timeline >= was.Timeline && o.Applied >= was.LSN
-	if shown || was.Elected || !d.in.Self.CanSave || !d.c.numbered() {
+func (wp *walPosition) unshownReached() Reached {
+	o := &wp.in.View.Obs
+	shown := wp.in.View.ObsKnown && o.Timeline >= wp.Timeline && o.Applied >= wp.LSN
+	if shown || wp.Elected || !wp.in.Self.CanSave || !wp.c.numbered() {
 		return Reached{}
 	}
-	return Reached{Timeline: was.Timeline, LSN: was.LSN}
+	return Reached{Timeline: wp.Timeline, LSN: wp.LSN}
 }
 
 // recalls reports whether the remembered position applies to a stopped primary's data. It does unless
 // this member became primary after it had reached that position.
-func (d *decider) recalls() bool {
-	was := &d.m.Reached
-	return *was != (Reached{}) && d.c.numbered() && d.in.View.Obs.Timeline < was.Timeline
+func (wp *walPosition) recalls() bool {
+	return *wp.Reached != (Reached{}) && wp.c.numbered() && wp.in.View.Obs.Timeline < wp.Timeline
 }
 
 // shortAsPrimary detects that the last primary has lost WAL of its own term. It returns a position
 // that the member must have had, or 0.
-func (d *decider) shortAsPrimary() LSN {
-	r, o := &d.c.Reign, &d.in.View.Obs
-	if d.m.State != StateElecting || r.Holder != d.in.Self.Name || !r.Promoted || !o.knowsEndOfWAL() {
+func (wp *walPosition) shortAsPrimary() LSN {
+	r, o := &wp.c.Reign, &wp.in.View.Obs
+	if wp.state != StateElecting || r.Holder != wp.in.Self.Name || !r.Promoted || !o.knowsEndOfWAL() {
 		return 0
 	}
-	if !d.c.numbered() || d.c.recovering() || o.Timeline == 0 {
+	if !wp.c.numbered() || wp.c.recovering() || o.Timeline == 0 {
 		return 0
 	}
-	had := position{r.Timeline, max(d.c.confirmed(), r.Start)}
+	had := position{r.Timeline, max(wp.c.confirmed(), r.Start)}
 	if (position{o.Timeline, o.LSN}).compare(had) >= 0 {
 		return 0
 	}
@@ -131,14 +144,14 @@ func (o *Observation) knowsEndOfWAL() bool {
 // lacksWhatItHad reports whether this member has lost WAL, and therefore must not vote with its WAL
 // position or be promoted. There are two exceptions: asynchronous replication, where only MaxLag
 // matters, and a forced promotion, where the operator has been shown the loss.
-func (d *decider) lacksWhatItHad() bool {
-	matters := confirming(d.c.Rules) || d.shortAsPrimary() != 0 // the end of a primary's WAL proves a failover lossless
-	return d.short() != 0 && matters && !d.c.forcedOn(d.in.Self.Name)
+func (wp *walPosition) lacksWhatItHad() bool {
+	matters := confirming(wp.c.Rules) || wp.shortAsPrimary() != 0 // the end of a primary's WAL proves a failover lossless
+	return wp.short() != 0 && matters && !wp.c.forcedOn(wp.in.Self.Name)
 }
 
 // knowsWhatItConfirmed reports whether the position in this member's status is at or after every
 // write that the member has confirmed. Only then may the member vote with that position.
-func (d *decider) knowsWhatItConfirmed() bool { return !d.lacksWhatItHad() || d.m.Reached.Elected }
+func (wp *walPosition) knowsWhatItConfirmed() bool { return !wp.lacksWhatItHad() || wp.Elected }
 
 // shortProblem returns the message that tells operators about this member's missing WAL.
 func shortProblem(had LSN) string {

@@ -509,3 +509,12 @@ func (c *Cluster) Member(name MemberID) *Member {
 
 // Paused reports whether automatic role changes are suspended.
 func (c *Cluster) Paused() bool { return c.PauseRev != 0 }
+
+// statusIsCurrent reports whether the member's manager is running and has published a status since
+// it last started.
+func (m *Member) statusIsCurrent() bool { return m.Alive() && m.Status.Instance == m.Session.Instance }
+
+// requested reports whether a request of this kind is pending.
+func (c *Cluster) requested(kind RequestKind) bool {
+	return c.RequestRev != 0 && c.Request.Kind == kind
+}

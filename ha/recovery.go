@@ -106,7 +106,7 @@ func (c *Cluster) hasDatabase(m *Member) bool {
 
 // elects reports whether the members choose a primary by comparing their WAL.
 func (c *Cluster) elects() bool {
-	return c.Settings.Arbitration == ArbitrationGrant && c.FollowingRev == 0
+	return c.Settings.Arbitration.managersElect() && c.FollowingRev == 0
 }
 
 // awaited lists the members that a recovery is waiting for.
@@ -203,9 +203,9 @@ func (c *Cluster) nextTerm(force bool) Term {
 
 // mayResume reports whether this member's server, still running as primary during a store recovery,
 // may continue into the next term without a restart.
-func (d *decider) mayResume() bool {
-	c, o := d.c, &d.in.View.Obs
-	if !d.lastPrimaryRuns() {
+func (sr *storeRecovery) mayResume() bool {
+	c, o := sr.c, &sr.in.View.Obs
+	if !sr.lastPrimaryRuns() {
 		return false
 	}
 	if slices.ContainsFunc(c.Members, func(m Member) bool { return c.hasDatabase(&m) && m.Status.Timeline > o.Timeline && !c.forked(&m) }) {
@@ -215,36 +215,36 @@ func (d *decider) mayResume() bool {
 	// standbys to detach until fewer than K remain.
 	confirmed := c.Reign.Quorum && o.Sync.K > 0 && enoughStream(o)
 	// This manager was primary in the same store until the store was restored a moment ago.
-	uninterrupted := c.Recovery.Held && d.in.Self.Continues
+	uninterrupted := c.Recovery.Held && sr.in.Self.Continues
 	return confirmed || uninterrupted || c.allReported()
 }
 
 // lastPrimaryRuns reports whether this member is the last primary in the records, and its
 // server still accepts writes.
-func (d *decider) lastPrimaryRuns() bool {
-	r := &d.c.Reign
-	if d.c.contested() || (d.c.Recovery.Fork.Lineage != "" && d.c.onFork(d.saved())) {
+func (sr *storeRecovery) lastPrimaryRuns() bool {
+	r := &sr.c.Reign
+	if sr.c.contested() || (sr.c.Recovery.Fork.Lineage != "" && sr.c.onFork(sr.savedRecords())) {
 		return false // both sides of a fork can name the same member as their primary
 	}
-	return r.Holder == d.in.Self.Name && !r.Released && d.in.View.Obs.Writable && !d.c.forcedOn(d.c.Request.To)
+	return r.Holder == sr.in.Self.Name && !r.Released && sr.in.View.Obs.Writable && !sr.c.forcedOn(sr.c.Request.To)
 }
 
 // outlastsRecovery reports whether a primary may keep running during a store recovery, even though
 // it cannot start the next term yet. That is safe in quorum mode, because the primary cannot
 // acknowledge writes once a successor has been elected.
-func (d *decider) outlastsRecovery() bool {
-	commitsWait := d.c.Reign.Quorum && d.in.View.Obs.Sync.K > 0
-	return d.c.recovering() && d.lastPrimaryRuns() && commitsWait && !d.c.allReported()
+func (sr *storeRecovery) outlastsRecovery() bool {
+	commitsWait := sr.c.Reign.Quorum && sr.in.View.Obs.Sync.K > 0
+	return sr.c.recovering() && sr.lastPrimaryRuns() && commitsWait && !sr.c.allReported()
 }
 
 // keepsUpstream reports whether this standby may keep streaming from the last primary during a
 // store recovery. A standby that has detached stays detached: it may have voted for a successor
 // that appears in no saved record.
-func (d *decider) keepsUpstream() bool {
-	if !d.c.recovering() {
-		return d.m.State != StateStandby || !d.mayHaveLostFork()
+func (sr *storeRecovery) keepsUpstream() bool {
+	if !sr.c.recovering() {
+		return sr.state != StateStandby || !sr.mayHaveLostFork()
 	}
-	return d.in.View.Obs.Upstream == d.c.Reign.Holder && !d.c.contested()
+	return sr.in.View.Obs.Upstream == sr.c.Reign.Holder && !sr.c.contested()
 }
 
 // awaitsMembers reports whether a recovery is waiting for members. Meanwhile, a standby cluster does
@@ -279,7 +279,7 @@ func (c *Cluster) recoveryAlarm() string {
 	if c.Recovery.Restored {
 		cause = "the store had older records than the databases"
 	}
-	if c.Settings.Arbitration != ArbitrationGrant {
+	if c.Settings.Arbitration.databaseElects() {
 		wayOut = `"gausskit remove MEMBER"`
 	}
 	saved := fmt.Sprintf("term %d, primary %s", r.Term, r.Holder)

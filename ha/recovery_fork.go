@@ -18,15 +18,15 @@ func (r *Reign) sharesPromotion(other *Reign) bool {
 // mayHaveLostFork reports whether this member may have WAL from the discarded side of a [Fork].
 // That is possible if both sides used the member's timeline ID and the member is not following the
 // current primary yet.
-func (d *decider) mayHaveLostFork() bool {
-	c, o, rec := d.c, &d.in.View.Obs, &d.c.Recovery
+func (sr *storeRecovery) mayHaveLostFork() bool {
+	c, o, rec := sr.c, &sr.in.View.Obs, &sr.c.Recovery
 	if rec.Fork.Primary == "" || c.recovering() || !c.numbered() {
 		return false
 	}
-	if c.Reign.Holder == d.in.Self.Name || o.Upstream == c.Reign.Holder {
+	if c.Reign.Holder == sr.in.Self.Name || o.Upstream == c.Reign.Holder {
 		return false
 	}
-	if rejoined := o.Upstream != "" && d.m.Hold.Basis >= int64(c.RecoveryRev); rejoined || o.Streaming {
+	if rejoined := o.Upstream != "" && sr.rejoin.hold.Basis >= int64(c.RecoveryRev); rejoined || o.Streaming {
 		return false // a cascade standby
 	}
 	resolved := c.Identity.Timeline + uint32(max(rec.Settled, rec.Term+1))
@@ -35,12 +35,12 @@ func (d *decider) mayHaveLostFork() bool {
 
 // rejoinAfterFork overrides t to force a rejoin if this standby may have WAL from the discarded
 // side of a [Fork]. The rejoin starts only when there is a primary.
-func (d *decider) rejoinAfterFork(t Trigger) Trigger {
-	if t != TriggerSteady || d.m.State != StateStandby || !d.mayHaveLostFork() {
+func (sr *storeRecovery) rejoinAfterFork(t Trigger) Trigger {
+	if t != TriggerSteady || sr.state != StateStandby || !sr.mayHaveLostFork() {
 		return t
 	}
-	promoted := d.c.GrantRev != 0 && d.c.Reign.Promoted
-	if promoted && d.fresh() && !d.mustNotStartServer() {
+	promoted := sr.c.GrantRev != 0 && sr.c.Reign.Promoted
+	if promoted && sr.server.fresh() && !sr.engine.mustNotStartServer() {
 		return TriggerDiverged
 	}
 	return t
@@ -48,8 +48,8 @@ func (d *decider) rejoinAfterFork(t Trigger) Trigger {
 
 // copiesAfterFork reports whether this member needs a full copy after a [Fork]. A rewind is unsafe
 // if both sides have identical timeline histories.
-func (d *decider) copiesAfterFork() bool {
-	f := &d.c.Recovery.Fork
-	affected := d.in.View.Obs.Timeline == f.Timeline || f.Lineage != "" // later promotions can hide the shared timeline
-	return f.SameStart && affected && d.mayHaveLostFork()
+func (sr *storeRecovery) copiesAfterFork() bool {
+	f := &sr.c.Recovery.Fork
+	affected := sr.in.View.Obs.Timeline == f.Timeline || f.Lineage != "" // later promotions can hide the shared timeline
+	return f.SameStart && affected && sr.mayHaveLostFork()
 }

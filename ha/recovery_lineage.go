@@ -68,15 +68,15 @@ func (l lineage) since(other lineage) (mine, theirs lineage) {
 
 // extendLineage adds a span to r if its term began one. It is called before r records the server's
 // timeline.
-func (d *decider) extendLineage(r *Reign) {
-	l, o, took := parseLineage(r.Lineage), &d.in.View.Obs, &d.m.Took
-	if !d.in.Self.CanSave || (len(l) > 0 && l[len(l)-1].term == r.Term) {
+func (sr *storeRecovery) extendLineage(r *Reign) {
+	l, o, took := parseLineage(r.Lineage), &sr.in.View.Obs, &sr.lock.history
+	if !sr.in.Self.CanSave || (len(l) > 0 && l[len(l)-1].term == r.Term) {
 		return
 	}
 	next := span{term: r.Term, holder: r.Holder, wall: r.Wall, timeline: o.Timeline, lossless: r.Loss.Kind == LossSafe}
 	switch {
 	case r.Timeline != o.Timeline:
-		next.start = max(d.m.Start, cmp.Or(o.TimelineStart, o.LSN))
+		next.start = max(sr.promotion.startLSN, cmp.Or(o.TimelineStart, o.LSN))
 		// After a promotion that was never recorded, the election did not judge the previous span.
 		judged := slices.ContainsFunc(took.Table, func(v Verdict) bool { return v.Member == r.Holder && v.Timeline <= r.Timeline })
 		next.lossless = next.lossless && judged

@@ -33,9 +33,9 @@ func TestStandbyWithWALBeyondItsPrimaryRefutesTheElection(t *testing.T) {
 		"the primary was down":      {Verdict{Member: "m3", Reason: ReasonDead, Timeline: 2, LSN: 100}, false, false},
 		"the primary had the WAL":   {Verdict{Member: "m3", Reason: ReasonEligible, Timeline: 2, LSN: 900}, false, false},
 	} {
-		second := promotion(2, 2, 3, 100, LossSafe)
+		second := promotionEntry(2, 2, 3, 100, LossSafe)
 		second.Former, second.Forced, second.Candidates = "m3", c.forced, append(second.Candidates, c.primary)
-		if got := refutation([]TermEntry{promotion(1, 0, 2, 10, LossSafe), second}, &saved); (got != "") != c.want {
+		if got := refutation([]TermEntry{promotionEntry(1, 0, 2, 10, LossSafe), second}, &saved); (got != "") != c.want {
 			t.Errorf("%s: refutation %q, want one: %v", name, got, c.want)
 		}
 	}
@@ -66,9 +66,10 @@ func TestStandbyRejectedForItsTimelineDoesNotSuspectThePrimary(t *testing.T) {
 	for timeline, want := range map[uint32]bool{2: false, 3: true} {
 		obs := Observation{Data: DataPresent, Running: true, Answers: true, Role: RoleStandby, Timeline: timeline, Upstream: "m1"}
 		in := &Input{Self: &Self{Name: "m2"}, View: View{Obs: obs, ObsKnown: true, ObsBegan: now}}
-		d := decider{in: in, c: c, now: now, set: Settings{}.WithDefaults(), m: Machine{State: StateStandby, Heard: 1, Asked: 2}}
-		d.absorbAsk(&Outcome{Result: ResultDone, Began: now, Admitted: true})
-		if got := d.suspect(); got != want {
+		in.Now, in.View.Cluster, in.Machine = now, c, Machine{State: StateStandby, Heard: 1, Asked: 2}
+		d := newDecider(in)
+		d.detector.absorbPing(&Outcome{Result: ResultDone, Began: now, Admitted: true})
+		if got := d.detector.suspects(); got != want {
 			t.Errorf("on timeline %d, after a minute without WAL and a successful login: suspects %v, want %v", timeline, got, want)
 		}
 	}

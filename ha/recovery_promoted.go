@@ -20,27 +20,27 @@ func (c *Cluster) followsByConfig() bool {
 // hasPromotedData reports whether this member's data may contain writes that the configured source
 // cluster lacks. Following the source would discard them. Every promotion starts a new timeline, so
 // a copy of the source's primary has no such writes while it is still on the source's timeline.
-func (d *decider) hasPromotedData() bool {
-	c, o, source := d.c, &d.in.View.Obs, &d.m.Source
-	if d.set.Arbitration != ArbitrationGrant || !d.m.Loaded || o.Data != DataPresent {
+func (sr *storeRecovery) hasPromotedData() bool {
+	c, o, source := sr.c, &sr.in.View.Obs, &sr.remote.source
+	if sr.set.Arbitration.databaseElects() || !sr.session.recordsLoaded || o.Data != DataPresent {
 		return false
 	}
 	if o.Unserved || o.Untaken {
 		return false
 	}
-	saved := d.saved()
+	saved := sr.savedRecords()
 	if saved != nil && saved.Identity.SystemID != o.SystemID {
 		saved = nil
 	}
 	if c.Identity.SystemID != "" {
-		followed := d.m.Saved.Mark != 0 || (saved != nil && saved.FollowingRev != 0)
+		followed := sr.lastSave.Mark != 0 || (saved != nil && saved.FollowingRev != 0)
 		ownTimeline := o.SystemID == c.Identity.SystemID && o.Role == RolePrimary && o.Timeline != c.Identity.Timeline
-		return c.followsByConfig() && ownTimeline && !followed && !d.replacesForeign()
+		return c.followsByConfig() && ownTimeline && !followed && !sr.jobStatus.replacesForeign()
 	}
 	switch {
-	case d.in.Self.Source == nil, saved != nil:
+	case sr.in.Self.Source == nil, saved != nil:
 		return false
-	case d.m.State == StateStarting && source.Far.Address == "":
+	case sr.state == StateStarting && source.Far.Address == "":
 		return false // no standby cluster is created before the source answers
 	case o.Role == RolePrimary:
 		return o.Timeline != source.Far.Timeline
@@ -50,14 +50,14 @@ func (d *decider) hasPromotedData() bool {
 
 // fencePromotedData keeps the data of a promoted cluster from following the source cluster again. It
 // overrides any trigger that would allow that.
-func (d *decider) fencePromotedData(t Trigger) Trigger {
-	if t == TriggerClosing || t == TriggerShadow || !d.hasPromotedData() {
+func (sr *storeRecovery) fencePromotedData(t Trigger) Trigger {
+	if t == TriggerClosing || t == TriggerShadow || !sr.hasPromotedData() {
 		return t
 	}
-	switch state := d.m.State; {
+	switch state := sr.state; {
 	case state == StateFenced:
 		return TriggerSteady
-	case (state == StateStarting || state == StateStandby) && !d.mayWrite():
+	case (state == StateStarting || state == StateStandby) && !sr.server.mayWrite():
 		return TriggerForeign
 	}
 	return t
@@ -65,15 +65,15 @@ func (d *decider) fencePromotedData(t Trigger) Trigger {
 
 // promotedDataAlarm explains why a member with a promoted cluster's data is fenced. It returns ""
 // for any other member.
-func (d *decider) promotedDataAlarm() string {
-	if d.m.State != StateFenced || !d.hasPromotedData() {
+func (sr *storeRecovery) promotedDataAlarm() string {
+	if sr.state != StateFenced || !sr.hasPromotedData() {
 		return ""
 	}
-	source := &d.c.Following.Source
-	if d.c.FollowingRev == 0 {
-		source = d.in.Self.Source
+	source := &sr.c.Following.Source
+	if sr.c.FollowingRev == 0 {
+		source = sr.in.Self.Source
 	}
 	return fmt.Sprintf("%[1]s has the data of a promoted cluster, and standbyOf would make it follow %[2]s and discard its writes. "+
 		`To keep them: stop all managers, remove standbyOf from the member files, run "gausskit forget %[3]s", and start the former primary first. `+
-		"To follow %[2]s: move the data directory of %[1]s away", d.in.Self.Name, source.Cluster, d.in.Self.Cluster)
+		"To follow %[2]s: move the data directory of %[1]s away", sr.in.Self.Name, source.Cluster, sr.in.Self.Cluster)
 }

@@ -24,22 +24,46 @@ type SaveMemory struct {
 	At     Instant      `json:"at,omitempty"`
 }
 
+// storeRecovery detects an empty or restored store, and repopulates it from the saved records.
+type storeRecovery struct {
+	*round
+	*storeRecoveryState
+
+	server    observer
+	store     storeWriter
+	session   session
+	lock      leaderLock
+	engine    engineControl
+	jobStatus jobStatus
+	warnings  warner
+
+	promotion *promotionState
+	publisher *publisherState
+	remote    *remoteClusterState
+	rejoin    *rejoinerState
+	startup   *startupState
+}
+
+type storeRecoveryState struct {
+	lastSave SaveMemory
+}
+
 // noteSave updates SaveMemory when the current records need to be saved. That update sets
 // [Decision].Save.
-func (d *decider) noteSave() {
-	c, me := d.c, d.c.Member(d.in.Self.Name)
+func (sr *storeRecovery) noteSave() {
+	c, me := sr.c, sr.c.Member(sr.in.Self.Name)
 	worthSaving := me != nil && c.founded() && !c.recovering()
-	if !worthSaving || !d.joined() || d.hasPromotedData() {
+	if !worthSaving || !sr.joined() || sr.hasPromotedData() {
 		return
 	}
-	was := d.m.Saved
-	now := SaveMemory{Mark: c.mark(), Status: me.StatusRev, State: me.Status.State, At: d.now}
+	was := sr.lastSave
+	now := SaveMemory{Mark: c.mark(), Status: me.StatusRev, State: me.Status.State, At: sr.now}
 	// Save the revision of this member's own status from time to time. The member can then detect that
 	// the store was restored from a snapshot, even if no other record differs. The saved statuses also
 	// show which writes were confirmed, if the other hosts are restored.
-	refresh := now.Status != was.Status && d.now >= was.At.Add(d.set.Heartbeat)
+	refresh := now.Status != was.Status && sr.now >= was.At.Add(sr.set.Heartbeat)
 	if now.Mark != was.Mark || now.State != was.State || refresh {
-		d.m.Saved = now
+		sr.lastSave = now
 	}
 }
 
@@ -52,11 +76,11 @@ func (c *Cluster) founded() bool {
 
 // joined reports whether this member has accepted the store's records, and either has the cluster's
 // database or is waiting for a copy of it.
-func (d *decider) joined() bool {
-	if d.m.State == StateStarting || d.m.State == StateShadow || d.m.PublishedRev == 0 {
+func (sr *storeRecovery) joined() bool {
+	if sr.state == StateStarting || sr.state == StateShadow || sr.publisher.revision == 0 {
 		return false
 	}
-	return d.m.State == StateRebuilding || d.in.View.Obs.SystemID == d.c.Identity.SystemID
+	return sr.state == StateRebuilding || sr.in.View.Obs.SystemID == sr.c.Identity.SystemID
 }
 
 // mark returns a value that changes on each write or deletion of a record that a refill would
@@ -77,35 +101,35 @@ func (c *Cluster) mark() int64 {
 	return mark
 }
 
-// saved returns the records that this member saved, or nil when it has none or the cluster has since
-// been deleted with Admin.Forget.
-func (d *decider) saved() *Cluster {
-	s := d.in.Self.Saved
-	if s == nil || s.timesForgotten(s.Identity.SystemID) < d.c.timesForgotten(s.Identity.SystemID) {
+// savedRecords returns the records that this member saved, or nil when it has none or the cluster
+// has since been deleted with Admin.Forget.
+func (rd *round) savedRecords() *Cluster {
+	s := rd.in.Self.Saved
+	if s == nil || s.timesForgotten(s.Identity.SystemID) < rd.c.timesForgotten(s.Identity.SystemID) {
 		return nil
 	}
 	return s
 }
 
 // judgesStore reports whether this manager is starting, is in charge, and has read the store.
-func (d *decider) judgesStore() bool {
-	return d.m.State == StateStarting && d.m.Loaded && !shadowed(d.in.Self, d.in.View.Cluster) && !d.adopting()
+func (sr *storeRecovery) judgesStore() bool {
+	return sr.state == StateStarting && sr.session.recordsLoaded && !shadowed(sr.in.Self, sr.in.View.Cluster) && !sr.adopting()
 }
 
 // mustRefill reports whether the store lacks records that this member has saved on disk.
-func (d *decider) mustRefill() bool {
-	s := d.saved()
-	if s == nil || !d.judgesStore() {
+func (sr *storeRecovery) mustRefill() bool {
+	s := sr.savedRecords()
+	if s == nil || !sr.judgesStore() {
 		return false
 	}
-	if d.c.Identity.SystemID != "" {
-		lacks, _ := d.c.lacks(s, d.in.Self.Name)
+	if sr.c.Identity.SystemID != "" {
+		lacks, _ := sr.c.lacks(s, sr.in.Self.Name)
 		return lacks
 	}
-	if !d.fresh() {
+	if !sr.server.fresh() {
 		return false
 	}
-	switch o := &d.in.View.Obs; o.Data {
+	switch o := &sr.in.View.Obs; o.Data {
 	case DataPresent:
 		return o.SystemID != "" && (o.SystemID == s.Identity.SystemID || o.SystemID == s.Identity.GivenUp)
 	case DataNone, DataBroken:
@@ -133,7 +157,7 @@ func (c *Cluster) lacks(saved *Cluster, me MemberID) (lacks, forked bool) {
 		return true, true
 	case c.recovering():
 		return c.refilledFromOlder(saved), false
-	case c.Settings.Arbitration != ArbitrationGrant:
+	case c.Settings.Arbitration.databaseElects():
 		return false, false // the database chooses its own primary; the records only reflect that choice
 	}
 	// Revisions can be compared only within one store and its snapshots.
@@ -202,43 +226,43 @@ func (c *Cluster) onFork(saved *Cluster) bool {
 
 // heldByStore reports whether an empty or outdated store prevents a starting manager from doing its
 // normal work.
-func (d *decider) heldByStore() bool {
-	return d.m.State == StateStarting && (d.mustRefill() || d.bringsPrimaryData() || d.startsLater())
+func (sr *storeRecovery) heldByStore() bool {
+	return sr.state == StateStarting && (sr.mustRefill() || sr.bringsPrimaryData() || sr.startsLater())
 }
 
 // recoverStore runs instead of the normal duties while heldByStore is true.
-func (d *decider) recoverStore() {
+func (sr *storeRecovery) recoverStore() {
 	switch {
-	case d.mustRefill():
-		d.refill()
-	case d.bringsPrimaryData():
-		d.replaceStandbyIdentity()
+	case sr.mustRefill():
+		sr.refill()
+	case sr.bringsPrimaryData():
+		sr.replaceStandbyIdentity()
 	}
 }
 
 // startsLater reports whether a stopped server in a DCF group or on shared storage must wait for
 // the other members before it starts. Their records may show that this server must stay down, or
 // that a member must be fenced.
-func (d *decider) startsLater() bool {
-	return d.set.Arbitration != ArbitrationGrant && !d.in.View.Obs.Running && d.c.awaitsMembers()
+func (sr *storeRecovery) startsLater() bool {
+	return sr.set.Arbitration.databaseElects() && !sr.in.View.Obs.Running && sr.c.awaitsMembers()
 }
 
 // afterRecovery replaces a trigger that was derived from records that are about to change.
-func (d *decider) afterRecovery(t Trigger) Trigger {
-	if t == TriggerForeign && d.storeMissedUpgrade() {
+func (sr *storeRecovery) afterRecovery(t Trigger) Trigger {
+	if t == TriggerForeign && sr.storeMissedUpgrade() {
 		return TriggerSteady
 	}
-	if d.missedStoreCheck() && (t == TriggerSteady || t == TriggerGrantFree || t == TriggerDiverged) {
+	if sr.missedStoreCheck() && (t == TriggerSteady || t == TriggerGrantFree || t == TriggerDiverged) {
 		t = TriggerReady
 	}
-	if !d.heldByStore() {
-		return d.rejoinAfterFork(d.fencePromotedData(t))
+	if !sr.heldByStore() {
+		return sr.rejoinAfterFork(sr.fencePromotedData(t))
 	}
 	switch t {
 	case TriggerReady, TriggerDiverged, TriggerOutside, TriggerHeld:
 		return TriggerSteady
 	case TriggerWritable:
-		if d.mustRefill() && d.savedAsPrimary() {
+		if sr.mustRefill() && sr.savedAsPrimary() {
 			return TriggerSteady
 		}
 	}
@@ -247,48 +271,48 @@ func (d *decider) afterRecovery(t Trigger) Trigger {
 
 // missedStoreCheck reports whether this manager had to stop a writable server before it could
 // refill the store or record its database. In that case the manager must restart its run.
-func (d *decider) missedStoreCheck() bool {
-	if d.m.State != StateStandby || d.set.Arbitration != ArbitrationGrant {
+func (sr *storeRecovery) missedStoreCheck() bool {
+	if sr.state != StateStandby || sr.set.Arbitration.databaseElects() {
 		return false
 	}
-	if !d.m.Loaded || d.m.Saved.Mark != 0 {
+	if !sr.session.recordsLoaded || sr.lastSave.Mark != 0 {
 		return false
 	}
-	if s := d.saved(); s != nil && d.c.Identity.SystemID != "" {
-		lacks, _ := d.c.lacks(s, d.in.Self.Name)
+	if s := sr.savedRecords(); s != nil && sr.c.Identity.SystemID != "" {
+		lacks, _ := sr.c.lacks(s, sr.in.Self.Name)
 		return lacks
 	}
-	return d.c.Identity.SystemID == ""
+	return sr.c.Identity.SystemID == ""
 }
 
 // savedAsPrimary reports whether the saved records let a writable server run until the store is
 // refilled. In lease mode the server may run only for the lease's safety margin (R1); in quorum mode
 // there is no limit.
-func (d *decider) savedAsPrimary() bool {
-	r := &d.saved().Reign
-	if r.Holder != d.in.Self.Name || r.Released || d.in.View.Closing {
+func (sr *storeRecovery) savedAsPrimary() bool {
+	r := &sr.savedRecords().Reign
+	if r.Holder != sr.in.Self.Name || r.Released || sr.in.View.Closing {
 		return false
 	}
-	return (r.Quorum && d.in.View.Obs.Sync.K > 0) || !d.reached(d.m.FirstSeen.Add(d.set.Margin))
+	return (r.Quorum && sr.in.View.Obs.Sync.K > 0) || !sr.reached(sr.startup.writableSince.Add(sr.set.Margin))
 }
 
 // refill writes the saved records to the store and begins a recovery.
-func (d *decider) refill() {
-	if !d.storeReady() {
+func (sr *storeRecovery) refill() {
+	if !sr.store.ready() {
 		return
 	}
-	c, s, k := d.c, d.saved(), d.keys()
+	c, s, k := sr.c, sr.savedRecords(), sr.keys()
 	reign := s.Reign
 	reign.Term, reign.Last = max(reign.Term, c.Reign.Term), lastKnown(s)
 	if reign.Lineage != "" {
 		reign.Confirmed = s.confirmed() // the members are about to replace the statuses that show it
 	}
-	rec := d.nextRecovery(&reign)
+	rec := sr.nextRecovery(&reign)
 	if rec.Fork.Acknowledged {
 		reign.Loss = Loss{}
 	}
 
-	txn := dcs.Txn{If: append(d.grantConds(), d.sessionCond())}
+	txn := dcs.Txn{If: append(sr.lock.unchanged(), sr.session.unchanged())}
 	restore := func(key string, is dcs.Revision, exists bool, value any) {
 		txn.If = append(txn.If, dcs.Cond{Key: key, Modified: is})
 		if exists {
@@ -325,8 +349,8 @@ func (d *decider) refill() {
 		restore(k.request(), c.RequestRev, false, nil)
 		restore(k.scheduled(), c.ScheduledRev, false, nil)
 	}
-	txn.Then = append(txn.Then, d.refillMembers(&txn, rec.Fork.Primary != "")...)
-	d.commit(ActIdentify, txn)
+	txn.Then = append(txn.Then, sr.refillMembers(&txn, rec.Fork.Primary != "")...)
+	sr.store.commit(ActIdentify, txn)
 }
 
 // orderedSince reports whether an operator wrote the record with this revision after the store had
@@ -342,10 +366,10 @@ func (c *Cluster) orderedSince(saved *Cluster, rev dcs.Revision) bool {
 }
 
 // nextRecovery returns the Recovery record for a refill that writes the given reign.
-func (d *decider) nextRecovery(reign *Reign) Recovery {
-	c, s := d.c, d.saved()
+func (sr *storeRecovery) nextRecovery(reign *Reign) Recovery {
+	c, s := sr.c, sr.savedRecords()
 	rec := Recovery{
-		By: d.in.Self.Name, Wall: d.in.View.Wall, Term: reign.Term, Instance: reign.Instance,
+		By: sr.in.Self.Name, Wall: sr.in.View.Wall, Term: reign.Term, Instance: reign.Instance,
 		Count: s.recoveries(), Revision: int64(s.Revision), Settled: max(c.Recovery.Settled, s.Recovery.Settled),
 	}
 	if c.recovering() {
@@ -355,7 +379,7 @@ func (d *decider) nextRecovery(reign *Reign) Recovery {
 		rec.Restored = c.Identity.SystemID != ""
 		rec.Held = c.GrantRev != 0 && c.Grant.Term == s.Reign.Term && c.Grant.Instance == s.Reign.Instance
 	}
-	if _, forked := c.lacks(s, d.in.Self.Name); forked && c.Reign.Term != 0 {
+	if _, forked := c.lacks(s, sr.in.Self.Name); forked && c.Reign.Term != 0 {
 		rec.Fork = c.forkFrom(s)
 	}
 	return rec
@@ -363,8 +387,8 @@ func (d *decider) nextRecovery(reign *Reign) Recovery {
 
 // refillMembers returns the changes that restore the saved list of members, and adds their
 // conditions to txn. After a fork it keeps members that are in the store but not in the saved list.
-func (d *decider) refillMembers(txn *dcs.Txn, forked bool) []dcs.Op {
-	c, s, k := d.c, d.saved(), d.keys()
+func (sr *storeRecovery) refillMembers(txn *dcs.Txn, forked bool) []dcs.Op {
+	c, s, k := sr.c, sr.savedRecords(), sr.keys()
 	var ops []dcs.Op
 	for i := range s.Members {
 		was := &s.Members[i]
@@ -429,27 +453,27 @@ func (o *Observation) hasStandbyData() bool {
 }
 
 // ownIdentity builds the cluster's Identity record from this member's database.
-func (d *decider) ownIdentity() Identity {
-	o := &d.in.View.Obs
-	used := d.set.Arbitration == ArbitrationGrant && !o.Unserved && !o.hasStandbyData()
-	return Identity{SystemID: o.SystemID, By: d.in.Self.Name, Timeline: o.Timeline, Used: used}
+func (sr *storeRecovery) ownIdentity() Identity {
+	o := &sr.in.View.Obs
+	used := sr.set.Arbitration.managersElect() && !o.Unserved && !o.hasStandbyData()
+	return Identity{SystemID: o.SystemID, By: sr.in.Self.Name, Timeline: o.Timeline, Used: used}
 }
 
 // awaitPrimaryData extends the transaction in which a standby records the database's identity, so
 // that it also begins a recovery. The identity keeps members without data from creating a database,
 // and the recovery delays the election.
-func (d *decider) awaitPrimaryData(txn *dcs.Txn, systemID string) {
-	if systemID == "" || d.set.Arbitration != ArbitrationGrant || !d.in.View.Obs.hasStandbyData() {
+func (sr *storeRecovery) awaitPrimaryData(txn *dcs.Txn, systemID string) {
+	if systemID == "" || sr.set.Arbitration.databaseElects() || !sr.in.View.Obs.hasStandbyData() {
 		return
 	}
-	txn.Then = append(txn.Then, dcs.Op{Key: d.keys().recovery(), Value: encode(Recovery{By: d.in.Self.Name, Wall: d.in.View.Wall})})
+	txn.Then = append(txn.Then, dcs.Op{Key: sr.keys().recovery(), Value: encode(Recovery{By: sr.in.Self.Name, Wall: sr.in.View.Wall})})
 }
 
 // bringsPrimaryData reports whether awaitPrimaryData has begun a recovery that is waiting for this
 // member, the former primary.
-func (d *decider) bringsPrimaryData() bool {
-	c, o := d.c, &d.in.View.Obs
-	if !c.awaitsPrimaryData() || !d.judgesStore() || !d.fresh() {
+func (sr *storeRecovery) bringsPrimaryData() bool {
+	c, o := sr.c, &sr.in.View.Obs
+	if !c.awaitsPrimaryData() || !sr.judgesStore() || !sr.server.fresh() {
 		return false
 	}
 	if o.Data != DataPresent || o.SystemID != c.Identity.SystemID || o.hasStandbyData() {
@@ -465,34 +489,34 @@ func (d *decider) bringsPrimaryData() bool {
 
 // replaceStandbyIdentity ends a recovery begun by awaitPrimaryData, as if this member had started
 // first.
-func (d *decider) replaceStandbyIdentity() {
-	if !d.storeReady() {
+func (sr *storeRecovery) replaceStandbyIdentity() {
+	if !sr.store.ready() {
 		return
 	}
-	c, k := d.c, d.keys()
+	c, k := sr.c, sr.keys()
 	txn := dcs.Txn{
-		If: append(d.grantConds(), d.sessionCond(), dcs.Cond{Key: k.recovery(), Modified: c.RecoveryRev}),
+		If: append(sr.lock.unchanged(), sr.session.unchanged(), dcs.Cond{Key: k.recovery(), Modified: c.RecoveryRev}),
 		Then: []dcs.Op{
-			{Key: k.identity(), Value: encode(d.ownIdentity())},
+			{Key: k.identity(), Value: encode(sr.ownIdentity())},
 			{Key: k.recovery(), Delete: true},
 		},
 	}
 	if c.SettingsRev == c.RecoveryRev { // the settings came from the standby's configuration
 		txn.If = append(txn.If, dcs.Cond{Key: k.settings(), Modified: c.SettingsRev})
-		txn.Then = append(txn.Then, dcs.Op{Key: k.settings(), Value: encode(d.in.Self.Defaults)})
+		txn.Then = append(txn.Then, dcs.Op{Key: k.settings(), Value: encode(sr.in.Self.Defaults)})
 	}
-	d.commit(ActIdentify, txn)
+	sr.store.commit(ActIdentify, txn)
 }
 
 // endRecovery ends a store recovery as part of the transaction that takes the grant for the next
 // term. The recovery ends only if an election was held or all members have reported.
-func (d *decider) endRecovery(txn *dcs.Txn, next *Reign) {
-	c, k := d.c, d.keys()
+func (sr *storeRecovery) endRecovery(txn *dcs.Txn, next *Reign) {
+	c, k := sr.c, sr.keys()
 	if !c.recovering() {
 		return
 	}
 	txn.If = append(txn.If, dcs.Cond{Key: k.recovery(), Modified: c.RecoveryRev})
-	if d.election != nil || c.allReported() {
+	if sr.election != nil || c.allReported() {
 		rec := c.Recovery
 		rec.Settled = next.Term
 		txn.Then = append(txn.Then, dcs.Op{Key: k.recovery(), Value: encode(rec)})
@@ -501,33 +525,30 @@ func (d *decider) endRecovery(txn *dcs.Txn, next *Reign) {
 
 // learnRecovery makes the member publish its status again after the store was refilled, and raises
 // the recovery alarms.
-func (d *decider) learnRecovery() {
-	c, o := d.c, &d.in.View.Obs
-	if c.recovering() && d.m.PublishedRev < c.RecoveryRev {
-		d.m.Published = MemberStatus{}
-	}
-	d.warn(AlarmStoreRecovery, cmp.Or(c.recoveryAlarm(), d.promotedDataAlarm())) // empty when there is none
-	d.warn(AlarmNoDatabase, d.noDatabaseAlarm())
-	s := d.saved()
+func (sr *storeRecovery) learnRecovery() {
+	c, o := sr.c, &sr.in.View.Obs
+	sr.warnings.warn(AlarmStoreRecovery, cmp.Or(c.recoveryAlarm(), sr.promotedDataAlarm())) // empty when there is none
+	sr.warnings.warn(AlarmNoDatabase, sr.noDatabaseAlarm())
+	s := sr.savedRecords()
 	if s == nil {
 		return
 	}
 	text := ""
-	if d.m.State == StateFenced && o.SystemID == s.Identity.SystemID && c.Identity.SystemID != o.SystemID {
+	if sr.state == StateFenced && o.SystemID == s.Identity.SystemID && c.Identity.SystemID != o.SystemID {
 		text = fmt.Sprintf("has this cluster's database %s, but the store names database %s, which %[3]s brought while the store was empty. "+
 			`No data is overwritten. To go back: stop all managers, run "gausskit forget %[4]s", move the data directory of %[3]s away, and start %[3]s last`,
-			o.SystemID, c.Identity.SystemID, c.Identity.By, d.in.Self.Cluster)
+			o.SystemID, c.Identity.SystemID, c.Identity.By, sr.in.Self.Cluster)
 	}
-	d.warn(AlarmDatabaseReplaced, text)
+	sr.warnings.warn(AlarmDatabaseReplaced, text)
 }
 
 // noDatabaseAlarm explains why a member without data does not create the cluster's database.
-func (d *decider) noDatabaseAlarm() string {
-	s := d.in.Self
-	if s.CanInit || s.Source != nil || d.c.IdentityRev != 0 || !d.judgesStore() {
+func (sr *storeRecovery) noDatabaseAlarm() string {
+	s := sr.in.Self
+	if s.CanInit || s.Source != nil || sr.c.IdentityRev != 0 || !sr.judgesStore() {
 		return ""
 	}
-	if d.in.View.Obs.Data != DataNone || !d.reached(d.m.Since.Add(2*d.set.ElectionWait)) {
+	if sr.in.View.Obs.Data != DataNone || !sr.reached(sr.since.Add(2*sr.set.ElectionWait)) {
 		return ""
 	}
 	return "the cluster has no database, and this member is configured not to create one. Start a member that has the data, " +

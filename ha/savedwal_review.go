@@ -27,41 +27,41 @@ type HoldMemory struct {
 // protectsCommits reports whether a rejoin must preserve acknowledged transactions. That is the
 // case if the settings guarantee no data loss, and no operator has requested a new copy.
 // Replication from another cluster is always asynchronous.
-func (d *decider) protectsCommits() bool {
-	promised := d.set.Arbitration == ArbitrationGrant && d.set.Durability.K > 0 && d.set.Durability.Degrade == 0
-	return promised && !d.follows() && !d.m.Job.Copying
+func (rj *rejoiner) protectsCommits() bool {
+	promised := rj.set.Arbitration.managersElect() && rj.set.Durability.K > 0 && rj.set.Durability.Degrade == 0
+	return promised && !rj.isStandbyCluster() && !rj.job.Copying
 }
 
 // holdBasis returns a value that changes whenever a new review of the saved WAL could have a
 // different result.
-func (d *decider) holdBasis() int64 { return int64(max(d.c.ReignRev, d.c.SettingsRev)) }
+func (rj *rejoiner) holdBasis() int64 { return int64(max(rj.c.ReignRev, rj.c.SettingsRev)) }
 
-// rejoinHeld reports whether the member should postpone its rejoin, because the last attempt was
+// held reports whether the member should postpone its rejoin, because the last attempt was
 // refused and a retry now would be refused too.
-func (d *decider) rejoinHeld() bool {
-	h := &d.m.Hold
-	return h.Held && h.Basis == d.holdBasis() && !d.reinitDue() && !d.reached(h.RetryAt)
+func (rj *rejoiner) held(reinitDue bool) bool {
+	h := &rj.hold
+	return h.Held && h.Basis == rj.holdBasis() && !reinitDue && !rj.reached(h.RetryAt)
 }
 
 // absorbHold handles the outcome of a rejoin. It raises an alarm if the rejoin was refused to
 // protect committed transactions, and schedules a retry.
-func (d *decider) absorbHold(o *Outcome) {
-	h := &d.m.Hold
+func (rj *rejoiner) absorbHold(o *Outcome) {
+	h := &rj.hold
 	if h.Held = o.Fault == FaultDataAtRisk; h.Held {
-		h.RetryAt, h.Refusals = d.now.Add(d.set.RejoinAfter<<min(h.Refusals, 8)), h.Refusals+1
-		d.clearProblem() // the alarm already reports the problem
-		d.warn(AlarmRejoinHeld, o.Detail)
+		h.RetryAt, h.Refusals = rj.now.Add(rj.set.RejoinAfter<<min(h.Refusals, 8)), h.Refusals+1
+		rj.clearProblem() // the alarm already reports the problem
+		rj.warnings.warn(AlarmRejoinHeld, o.Detail)
 	}
 }
 
 // learnHold clears the alarm about a refused rejoin once the data has been replaced or the member
 // no longer needs to rejoin.
-func (d *decider) learnHold() {
-	o := &d.in.View.Obs
-	resolved := d.fresh() && (o.Data != DataPresent || o.Streaming || o.Writable)
-	if resolved || d.m.Job.Copying || d.m.Rejoined {
-		d.m.Hold = HoldMemory{Basis: d.m.Hold.Basis}
-		d.warn(AlarmRejoinHeld, "")
+func (rj *rejoiner) learnHold() {
+	o := &rj.in.View.Obs
+	resolved := rj.server.fresh() && (o.Data != DataPresent || o.Streaming || o.Writable)
+	if resolved || rj.job.Copying || rj.done {
+		rj.hold = HoldMemory{Basis: rj.hold.Basis}
+		rj.warnings.warn(AlarmRejoinHeld, "")
 	}
 }
 

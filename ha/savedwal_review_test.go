@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// promotion returns the history entry of a term whose elected primary started a new timeline.
-func promotion(term Term, parent, timeline uint32, start LSN, loss LossKind) TermEntry {
+// promotionEntry returns the history entry of a term whose elected primary started a new timeline.
+func promotionEntry(term Term, parent, timeline uint32, start LSN, loss LossKind) TermEntry {
 	return TermEntry{
 		Reign:      Reign{Term: term, Holder: "m2", Parent: parent, Timeline: timeline, Start: start, Loss: Loss{Kind: loss}},
 		Candidates: []Verdict{{Member: "m2", Timeline: parent, LSN: start}},
@@ -17,12 +17,12 @@ func promotion(term Term, parent, timeline uint32, start LSN, loss LossKind) Ter
 }
 
 func TestWhenSavedWALHoldsARejoin(t *testing.T) {
-	first, safe := promotion(1, 0, 2, 10, LossSafe), promotion(2, 2, 3, 100, LossSafe)
-	unknown := promotion(2, 2, 3, 100, LossUnknown)
-	forced, resumed, short := unknown, safe, promotion(2, 2, 3, 150, LossSafe)
+	first, safe := promotionEntry(1, 0, 2, 10, LossSafe), promotionEntry(2, 2, 3, 100, LossSafe)
+	unknown := promotionEntry(2, 2, 3, 100, LossUnknown)
+	forced, resumed, short := unknown, safe, promotionEntry(2, 2, 3, 150, LossSafe)
 	forced.Forced = true
 	resumed.Term, resumed.Candidates = 3, nil
-	later, laterUnknown := promotion(4, 3, 5, 900, LossSafe), promotion(4, 3, 5, 900, LossUnknown)
+	later, laterUnknown := promotionEntry(4, 3, 5, 900, LossSafe), promotionEntry(4, 3, 5, 900, LossUnknown)
 	laterForced := laterUnknown
 	laterForced.Forced = true
 
@@ -46,7 +46,7 @@ func TestWhenSavedWALHoldsARejoin(t *testing.T) {
 		"nor does a later forced one":      {[]TermEntry{first, unknown, laterForced}, tail, "term 2 is not proven"},
 		"primary descends from a later":    {[]TermEntry{first, safe, laterUnknown}, with(func(s *SavedWAL) { s.NextTimeline = 5 }), "term 4 is not proven"},
 		"short promotion called safe":      {[]TermEntry{first, short}, tail, "more WAL than it was promoted with"},
-		"first term of a new store":        {[]TermEntry{promotion(1, 0, 3, 100, LossSafe)}, tail, "does not show"},
+		"first term of a new store":        {[]TermEntry{promotionEntry(1, 0, 3, 100, LossSafe)}, tail, "does not show"},
 		"history begins with a resumption": {[]TermEntry{resumed}, tail, "does not show"},
 		"history begins too late":          {[]TermEntry{later}, tail, "does not show"},
 		"no history":                       {nil, tail, "no failover"},
@@ -60,13 +60,13 @@ func TestWhenSavedWALHoldsARejoin(t *testing.T) {
 }
 
 func TestForkPointFromHistory(t *testing.T) {
-	history := []TermEntry{promotion(1, 0, 2, 10, LossSafe), promotion(2, 2, 3, 100, LossSafe), promotion(4, 3, 5, 900, LossSafe)}
+	history := []TermEntry{promotionEntry(1, 0, 2, 10, LossSafe), promotionEntry(2, 2, 3, 100, LossSafe), promotionEntry(4, 3, 5, 900, LossSafe)}
 	for timeline, want := range map[uint32]LSN{2: 100, 3: 900, 4: 0, 5: 0, 1: 0} {
 		if got := forkPoint(history, timeline); got != want {
 			t.Errorf("timeline %d: %v, want %v", timeline, got, want)
 		}
 	}
-	if got := forkPoint(append(history, promotion(5, 5, 6, 50, LossUnknown)), 3); got != 50 {
+	if got := forkPoint(append(history, promotionEntry(5, 5, 6, 50, LossUnknown)), 3); got != 50 {
 		t.Errorf("after a failover to stale data: %v", got)
 	}
 }

@@ -374,7 +374,7 @@ func (s Settings) contradictions() []string {
 		f.add(s.AskPrimary, "AskPrimary: not allowed with Arbitration shared storage, where standbys do not detect failures")
 	}
 	f.add(s.FailSafe && s.Durability.Quorum, "FailSafe: not allowed with Durability.Quorum, where the primary already survives a store outage")
-	f.add(s.FailSafe && s.Arbitration != ArbitrationGrant, "FailSafe: not allowed with Arbitration %v, where writes do not depend on a lease", s.Arbitration)
+	f.add(s.FailSafe && s.Arbitration.databaseElects(), "FailSafe: not allowed with Arbitration %v, where writes do not depend on a lease", s.Arbitration)
 	f.add(s.Fencing == FenceLockedOut && !s.Durability.Quorum, "Fencing %v: needs Durability.Quorum", s.Fencing)
 	f.add(s.Fencing == FenceWatchdog && s.Durability.Quorum, "Fencing %v: not allowed with Durability.Quorum, because a watchdog relies on lease expiry", s.Fencing)
 	return f

@@ -10,8 +10,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gausskit/gausskit/ha/dcs"
 	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha/dcs"
 )
 
 // Shadow mode (docs/internals/safety.md#shadow-mode-and-take-over): managers run alongside another HA
@@ -242,12 +243,6 @@ func shadowed(self *Self, c *Cluster) bool {
 		return self.Shadow
 	}
 	return self.Shadow || c.Shadowed()
-}
-
-// adopting reports whether this node must take the cluster over, by adopting its running primary and
-// beginning term 1.
-func (d *decider) adopting() bool {
-	return d.c.TakeOverRev != 0 && d.c.Reign.Term == 0 && d.c.TakeOver.Primary == d.in.Self.Name
 }
 
 // Shadowed reports whether the cluster's managers are in shadow mode.

@@ -37,7 +37,7 @@ type Shadow struct {
 
 func (d shadowArbiter) trigger() Trigger {
 	switch {
-	case d.m.Revoked:
+	case d.session.revoked:
 		return TriggerClosed
 	case d.in.View.Closing:
 		return TriggerClosing
@@ -49,23 +49,21 @@ func (d shadowArbiter) trigger() Trigger {
 
 // duty determines what this node would do, without doing any of it.
 func (d shadowArbiter) duty() {
-	m := &d.m
 	if d.in.View.Closing {
 		switch {
-		case m.Revoked:
-		case m.Lease == 0:
-			m.Revoked = true
-			d.again()
-		case (d.idle(LaneRenew) && d.now >= m.RenewAt) || (d.idle(LaneRenew) && d.idle(LaneStore)):
-			d.order(Action{Kind: ActRevoke, Lease: m.Lease, Limit: d.set.StoreLimit})
+		case d.session.revoked:
+		case d.session.lease == 0:
+			d.session.abandon()
+		case (d.idle(LaneRenew) && d.now >= d.session.renewalDue) || (d.idle(LaneRenew) && d.idle(LaneStore)):
+			d.order(Action{Kind: ActRevoke, Lease: d.session.lease, Limit: d.set.StoreLimit})
 		}
 		return
 	}
-	if d.in.View.Cluster == nil || !d.in.View.ObsKnown || m.SessionRev == 0 || !m.Loaded {
+	if d.in.View.Cluster == nil || !d.in.View.ObsKnown || d.session.revision == 0 || !d.session.recordsLoaded {
 		return
 	}
 	s := d.memory()
-	m.Shadow = &s
+	d.takeOver.setJournal(&s)
 	d.pretend(&s)
 	d.compare(&s)
 	d.witness(&s)
@@ -84,7 +82,7 @@ func (d shadowArbiter) witness(s *Shadow) {
 	switch {
 	case s.Record.Saw == s.Order:
 	case d.in.View.ObsBegan < s.OrderAt:
-		d.observeBy(d.now)
+		d.server.observeBy(d.now)
 	default:
 		o := &d.in.View.Obs
 		// An unresponsive server may be a frozen primary, unless its data directory shows that it is a
@@ -97,8 +95,8 @@ func (d shadowArbiter) witness(s *Shadow) {
 // memory returns a copy of the node's Shadow state. After a restart, it returns a new state that
 // contains the journal from before the restart.
 func (d shadowArbiter) memory() Shadow {
-	if d.m.Shadow != nil {
-		return *d.m.Shadow
+	if d.takeOver.journal != nil {
+		return *d.takeOver.journal
 	}
 	s := Shadow{Since: d.now}
 	if me := d.c.Member(d.in.Self.Name); me != nil {
@@ -128,7 +126,7 @@ func (d shadowArbiter) pretend(s *Shadow) {
 	in.View.Cluster, in.View.Closing = c, false
 
 	w := s.Machine
-	standIn(&w, &d.m, &obs, c, self.Name, d.now)
+	standIn(&w, d.session.sessionState, &obs, c, self.Name, d.now)
 	end := ending{s.Record.Released, s.Record.End, s.Record.Exact, s.Record.Lost}
 	if c.Reign.Holder != self.Name || obs.Writable {
 		end = ending{}
@@ -152,7 +150,7 @@ func (d shadowArbiter) pretend(s *Shadow) {
 		w.Flights, w.EngineAt, w.StoreAt, w.Wrote = [numLanes]Flight{}, 0, 0, 0
 		in.Poked = false
 		if step.Wake != never {
-			d.at(max(step.Wake, d.now.Add(10*time.Millisecond)))
+			d.wakeAt(max(step.Wake, d.now.Add(10*time.Millisecond)))
 		}
 		if !again {
 			break
@@ -199,7 +197,7 @@ func supposed(a *Action, o *Observation) bool {
 func (d shadowArbiter) suppose(w *Machine, a *Action, o *Observation, c *Cluster, end *ending) {
 	switch {
 	case a.Kind == ActObserve:
-		d.observeBy(d.now)
+		d.server.observeBy(d.now)
 	case a.Kind == ActPublish:
 		w.Published, w.PublishedAt = w.Publishing, d.now
 		if w.Published.Final == 0 {
@@ -208,7 +206,7 @@ func (d shadowArbiter) suppose(w *Machine, a *Action, o *Observation, c *Cluster
 	case a.Kind == ActDetach:
 		w.Detached = true
 	case a.Kind == ActStop && !o.Running:
-		w.noteStopped()
+		w.setStopped(true)
 	case a.Kind == ActRelease:
 		w.GaveBack, w.GaveRev = true, c.GrantRev
 		*end = ending{c.Reign.Term, w.EndLSN, w.EndExact, w.Lost}
@@ -272,7 +270,7 @@ func (d shadowArbiter) reportIntent(s *Shadow, now Would, because *Record) {
 		return
 	}
 	if tell := s.Since.Add(d.set.Heartbeat); now.Kind != WouldPromote && d.now < tell {
-		d.at(tell)
+		d.wakeAt(tell)
 		return
 	}
 	e := ShadowEntry{Kind: ShadowWould, Wall: r.Since, Would: now, Why: because.Decision.Why}
@@ -390,10 +388,10 @@ func (d shadowArbiter) noteSplit(s *Shadow, p *Member) {
 	case other == nil:
 	case s.Split == "":
 		s.Split, s.SplitAt = other.Name, d.now
-		d.at(d.now.Add(d.set.TTL))
+		d.wakeAt(d.now.Add(d.set.TTL))
 	case s.SplitAt >= 0:
 		if told := s.SplitAt.Add(d.set.TTL); d.now < told {
-			d.at(told)
+			d.wakeAt(told)
 			return
 		}
 		d.enterJournal(s, ShadowEntry{Kind: ShadowSplit, From: p.Name, To: other.Name, Timeline: p.Status.Timeline})
@@ -404,18 +402,51 @@ func (d shadowArbiter) noteSplit(s *Shadow, p *Member) {
 // publish writes this node's ShadowRecord to the store if it has changed.
 func (d shadowArbiter) publish() {
 	me := d.c.Member(d.in.Self.Name)
-	if d.m.Shadow == nil || d.in.View.Closing || !d.storeReady() || d.m.SessionRev == 0 {
+	if d.takeOver.journal == nil || d.in.View.Closing || !d.store.ready() || d.session.revision == 0 {
 		return
 	}
-	rec, rev := &d.m.Shadow.Record, dcs.Revision(0)
+	rec, rev := &d.takeOver.journal.Record, dcs.Revision(0)
 	if me != nil {
 		if rev = me.ShadowRev; rev != 0 && rec.same(&me.Shadow) {
 			return
 		}
 	}
 	key := d.keys().shadow(d.in.Self.Name)
-	d.commit(ActShadow, dcs.Txn{
-		If:   []dcs.Cond{d.sessionCond(), {Key: key, Modified: rev}},
+	d.store.commit(ActShadow, dcs.Txn{
+		If:   []dcs.Cond{d.session.unchanged(), {Key: key, Modified: rev}},
 		Then: []dcs.Op{{Key: key, Value: encode(rec)}},
 	})
+}
+
+// status reports the upstream by its member name, not by the name that the other HA tool gave it.
+func (d shadowArbiter) status(st *MemberStatus) {
+	if d.in.View.ObsKnown {
+		ours, _ := translated(&d.in.View.Obs, d.c)
+		st.Upstream = ours.Upstream
+	}
+}
+
+// standIn updates the simulated Machine to match reality. In shadow mode the Machine's actions are
+// not executed, so its state is derived from observations instead.
+func standIn(w *Machine, s *sessionState, o *Observation, c *Cluster, me MemberID, now Instant) {
+	mine := c.Reign.Holder == me
+	switch {
+	case mine && o.Writable && (w.State != StatePrimary || w.Term != c.Reign.Term):
+		*w = Machine{State: StatePrimary, Since: now, Promoted: true, Published: w.Published}
+	case !mine && !o.Writable && (w.State == StatePrimary || w.State == StatePromoting),
+		w.State == StateDemoting && o.Running && o.Answers && !o.Writable,
+		w.State == StateRebuilding && o.Streaming:
+		*w = Machine{State: StateStandby, Since: now, DrySince: now, Heard: now, Published: w.Published}
+	}
+	if w.State == StateStandby && o.Streaming {
+		w.Detached = false
+	}
+	if w.State == StatePrimary {
+		w.GrantRev, w.Term, w.ReignRev, w.Confirmed, w.ConfirmAt = c.GrantRev, c.Reign.Term, 1, true, now
+		w.SyncDoubt, w.Quorum = false, c.Reign.Quorum
+	}
+	w.Lease, w.LeaseTTL, w.LeaseMargin, w.LeaseSent, w.RenewAt = s.lease, s.ttl, s.margin, s.renewedAt, never/2
+	w.SessionRev, w.Loaded, w.NeedLoad, w.Wrote, w.StoreAt = s.revision, true, false, 0, 0
+	w.EngineAt, w.ObsAfter, w.TakeAt, w.Fails, w.Flights = 0, 0, 0, 0, [numLanes]Flight{}
+	w.PublishedRev = max(1, statusRev(c, me))
 }

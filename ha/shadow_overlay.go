@@ -176,31 +176,6 @@ func named(c *Cluster, alias MemberID) (MemberID, bool) {
 	return found, found != ""
 }
 
-// standIn updates the simulated Machine to match reality. In shadow mode the Machine's actions are
-// not executed, so its state is derived from observations instead.
-func standIn(w *Machine, m *Machine, o *Observation, c *Cluster, me MemberID, now Instant) {
-	mine := c.Reign.Holder == me
-	switch {
-	case mine && o.Writable && (w.State != StatePrimary || w.Term != c.Reign.Term):
-		*w = Machine{State: StatePrimary, Since: now, Promoted: true, Published: w.Published}
-	case !mine && !o.Writable && (w.State == StatePrimary || w.State == StatePromoting),
-		w.State == StateDemoting && o.Running && o.Answers && !o.Writable,
-		w.State == StateRebuilding && o.Streaming:
-		*w = Machine{State: StateStandby, Since: now, DrySince: now, Heard: now, Published: w.Published}
-	}
-	if w.State == StateStandby && o.Streaming {
-		w.Detached = false
-	}
-	if w.State == StatePrimary {
-		w.GrantRev, w.Term, w.ReignRev, w.Confirmed, w.ConfirmAt = c.GrantRev, c.Reign.Term, 1, true, now
-		w.SyncDoubt, w.Quorum = false, c.Reign.Quorum
-	}
-	w.Lease, w.LeaseTTL, w.LeaseMargin, w.LeaseSent, w.RenewAt = m.Lease, m.LeaseTTL, m.LeaseMargin, m.LeaseSent, never/2
-	w.SessionRev, w.Loaded, w.NeedLoad, w.Wrote, w.StoreAt = m.SessionRev, true, false, 0, 0
-	w.EngineAt, w.ObsAfter, w.TakeAt, w.Fails, w.Flights = 0, 0, 0, 0, [numLanes]Flight{}
-	w.PublishedRev = max(1, statusRev(c, me))
-}
-
 func statusRev(c *Cluster, name MemberID) dcs.Revision {
 	if m := c.Member(name); m != nil {
 		return m.StatusRev

@@ -16,14 +16,25 @@ import (
 // This file implements the take-over of a cluster in shadow mode. The manager named in the request
 // adopts its running primary and begins term 1. From then on, all other managers are active too.
 
+// takeOverTracker keeps the journal of shadow mode until the take-over.
+type takeOverTracker struct {
+	*round
+	*takeOverTrackerState
+}
+
+type takeOverTrackerState struct {
+	journal   *Shadow
+	noteError string // why the note for a take-over could not be saved
+}
+
 // inAdopting returns the trigger while this node is about to begin the first term (S2). No other
 // member can be elected before term 1, so the server is left running. The server is stopped only if
 // this node may already hold term 1 and its lease may have expired (R1).
 func (d grantArbiter) inAdopting() Trigger {
 	switch {
-	case d.grantMine() && d.holding():
+	case d.lock.recordedAsMine() && d.lock.held():
 		return TriggerGrantMine
-	case d.m.Taking != 0 && d.mayWrite() && d.overdue():
+	case d.lock.requestedTerm != 0 && d.server.mayWrite() && d.lock.overdue():
 		return TriggerWritable
 	}
 	return TriggerSteady
@@ -32,18 +43,18 @@ func (d grantArbiter) inAdopting() Trigger {
 // dutyAdopt validates the request against this node's own observation, and then begins the first
 // term or rejects the request.
 func (d grantArbiter) dutyAdopt() {
-	if !d.m.Loaded || !d.fresh() || d.inProgress(ActAcquire) {
+	if !d.session.recordsLoaded || !d.server.fresh() || d.inProgress(ActAcquire) {
 		return
 	}
-	if d.in.View.ObsBegan < d.m.Since {
-		d.observeBy(d.now)
+	if d.in.View.ObsBegan < d.since {
+		d.server.observeBy(d.now)
 		return
 	}
-	if why := d.notNow(); why != "" {
+	if why := d.takeOverObstacle(); why != "" {
 		d.refuseTakeOver(why)
 		return
 	}
-	if d.guarded() && d.witnessed() {
+	if d.watchdog.allowsWrites() && d.witnessed() {
 		d.adopt()
 	}
 }
@@ -61,8 +72,8 @@ func (d grantArbiter) witnessed() bool {
 	return true
 }
 
-// notNow returns why this node cannot begin the first term, or "".
-func (d grantArbiter) notNow() string {
+// takeOverObstacle returns why this node cannot begin the first term, or "".
+func (d grantArbiter) takeOverObstacle() string {
 	t, o := &d.c.TakeOver, &d.in.View.Obs
 	if age := time.Duration(d.in.View.Wall - t.Wall); age > TakeOverLimit || age < -TakeOverLimit {
 		return fmt.Sprintf("the request is %v old by the clock of the primary's manager; check the clocks, or repeat the request", age.Round(time.Second))
@@ -71,7 +82,7 @@ func (d grantArbiter) notNow() string {
 	switch {
 	case d.in.View.Closing:
 		return "the manager of the primary is stopping"
-	case d.foreign(), o.SystemID == "":
+	case d.data.foreign(), o.SystemID == "":
 		return "the database of the primary cannot be identified"
 	case !o.Writable:
 		return fmt.Sprintf("%s does not accept writes", d.in.Self.Name)
@@ -81,10 +92,10 @@ func (d grantArbiter) notNow() string {
 		return set.Validate().Error()
 	case set.Durability.K > 0 && !d.in.Self.CanSetSync:
 		return "the engine of the primary does not support synchronous replication"
-	case d.in.Self.NeedsWatchdog && d.m.GuardWhy != "":
-		return d.m.GuardWhy
-	case d.m.NoteWhy != "":
-		return d.m.NoteWhy
+	case d.in.Self.NeedsWatchdog && d.watchdog.lastError != "":
+		return d.watchdog.lastError
+	case d.takeOver.noteError != "":
+		return d.takeOver.noteError
 	}
 	for i := range d.c.Members {
 		m := &d.c.Members[i]
@@ -107,12 +118,12 @@ func stillManaged(m MemberID, tool string) string {
 
 // checkOtherManager raises an alarm if another HA tool is connected to a server that is no longer
 // in its charge.
-func (d *decider) checkOtherManager() {
+func (wr *warner) checkOtherManager() {
 	text := ""
-	if tool := d.in.View.Obs.OtherManager; tool != "" && d.m.State != StateShadow && d.m.Loaded && !d.c.Shadowed() {
+	if tool := wr.in.View.Obs.OtherManager; tool != "" && wr.state != StateShadow && wr.session.recordsLoaded && !wr.c.Shadowed() {
 		text = tool + " is connected to this server, and can stop or promote it; pause that tool, then stop it and disable its automatic start"
 	}
-	d.warn(AlarmOtherManager, text)
+	wr.warn(AlarmOtherManager, text)
 }
 
 // adoptedSettings returns the settings that the cluster will use after the take-over.
@@ -128,31 +139,31 @@ func (d grantArbiter) adoptedSettings() Settings {
 
 // refuseTakeOver rejects the request and makes no other change.
 func (d grantArbiter) refuseTakeOver(why string) {
-	d.finishRequest(dcs.Cond{Key: d.keys().takeOver(), Modified: d.c.TakeOverRev}, d.verdict(d.c.TakeOver.ID, AnswerRefused, why))
+	d.store.finishRequest(dcs.Cond{Key: d.keys().takeOver(), Modified: d.c.TakeOverRev}, d.newAnswer(d.c.TakeOver.ID, AnswerRefused, why))
 }
 
 // adopt begins the first term with the running server (S3). The transaction fails if the request,
 // this node's session, or any other member's status has changed.
 func (d grantArbiter) adopt() {
-	if !d.storeReady() || !d.idle(LaneEngine) || d.m.SessionRev == 0 || d.now >= d.m.Deadline() {
+	if !d.store.ready() || !d.idle(LaneEngine) || d.session.revision == 0 || d.now >= d.session.deadline() {
 		return
 	}
 	k, s, o, t := d.keys(), d.in.Self, &d.in.View.Obs, &d.c.TakeOver
 	_, seen := translated(o, d.c)
 	start := o.LSN
-	if sh := d.m.Shadow; sh != nil && sh.Led == o.Timeline && sh.LedStart != 0 {
+	if sh := d.takeOver.journal; sh != nil && sh.Led == o.Timeline && sh.LedStart != 0 {
 		start = sh.LedStart
 	}
-	next := d.nextReign("take over")
+	next := d.lock.nextReign("take over")
 	next.Promoted, next.Adopted, next.Timeline, next.Start, next.Last = true, true, o.Timeline, start, o.LSN
 	next.Former, next.Fenced, next.Actor, next.Why = s.Name, FenceStopped, t.By, strings.TrimSuffix("from "+t.Manager+": "+t.Why, ": ")
-	if s.Shadow && !d.m.armed() {
+	if s.Shadow && !d.watchdog.armed() {
 		// If this manager exits now, the restarted manager does not know whether the term has begun, and
 		// leaves the server alone (S1). No other member may be elected until the manager's marker file
 		// records the take-over (E3).
-		next.name(&FailSafe{Successors: []Successor{{s.Name, s.Claim}}, For: Duration(d.m.LeaseTTL)})
+		next.name(&FailSafe{Successors: []Successor{{s.Name, s.Claim}}, For: Duration(d.session.ttl)})
 	}
-	txn := d.grantTxn(next, dcs.Cond{Key: k.takeOver(), Modified: d.c.TakeOverRev}, dcs.Cond{Key: k.identity(), Modified: d.c.IdentityRev},
+	txn := d.lock.takeTxn(next, dcs.Cond{Key: k.takeOver(), Modified: d.c.TakeOverRev}, dcs.Cond{Key: k.identity(), Modified: d.c.IdentityRev},
 		dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev}, dcs.Cond{Key: k.settings(), Modified: d.c.SettingsRev})
 	txn.Then = append(txn.Then,
 		dcs.Op{Key: k.identity(), Value: encode(Identity{SystemID: o.SystemID, By: s.Name, Timeline: d.newestTimeline()})},
@@ -166,9 +177,9 @@ func (d grantArbiter) adopt() {
 			txn.If = append(txn.If, dcs.Cond{Key: k.member(m.Name), Modified: m.StatusRev}, dcs.Cond{Key: k.shadow(m.Name), Modified: m.ShadowRev})
 		}
 	}
-	d.m.Adopted = d.now
-	d.noteTaking()
-	txn.Then = append(txn.Then, dcs.Op{Key: k.term(next.Term), Value: encode(d.termEntry(next))})
+	d.syncSet.setAdopted(d.now)
+	d.lock.noteTaking()
+	txn.Then = append(txn.Then, dcs.Op{Key: k.term(next.Term), Value: encode(d.lock.termEntry(next))})
 	d.take(next, txn, true)
 }
 
@@ -186,13 +197,13 @@ func (d grantArbiter) newestTimeline() uint32 {
 // their old names until they reconnect, and a set of member names would block writes until then.
 // The delay is at most RejoinAfter. A NameQualifier waits in SetSync instead, because only the
 // engine can tell a standby's qualified name from its plain one.
-func (d grantArbiter) renaming(want SyncSet) bool {
-	if d.m.Adopted == 0 || want.K == 0 || d.in.Self.CanQualify {
+func (sk *syncKeeper) renaming(want SyncSet) bool {
+	if sk.adoptedAt == 0 || want.K == 0 || sk.in.Self.CanQualify {
 		return false
 	}
-	over, n := d.reached(d.m.Adopted.Add(d.set.RejoinAfter)), 0
-	for i := range d.in.View.Obs.Receivers {
-		if r := &d.in.View.Obs.Receivers[i]; r.Streaming && want.Has(r.Member) {
+	over, n := sk.reached(sk.adoptedAt.Add(sk.set.RejoinAfter)), 0
+	for i := range sk.in.View.Obs.Receivers {
+		if r := &sk.in.View.Obs.Receivers[i]; r.Streaming && want.Has(r.Member) {
 			n++
 		}
 	}
@@ -209,3 +220,21 @@ func takingCause(a *Action) string {
 	}
 	return ""
 }
+
+// enter discards what the next state does not need.
+func (tt *takeOverTracker) enter(s State) {
+	if s != StateStarting && s != StateShadow {
+		tt.journal = nil
+	}
+	if s == StateStarting {
+		tt.noteError = ""
+	}
+}
+
+func (tt *takeOverTracker) noteFailure(o *Outcome) {
+	if o.Fault == FaultNote {
+		tt.noteError = o.Detail
+	}
+}
+
+func (tt *takeOverTracker) setJournal(s *Shadow) { tt.journal = s }

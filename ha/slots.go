@@ -47,7 +47,7 @@ type SlotSpec struct {
 // slotSpec works out which slots a member's server needs. It returns false while the members are
 // unknown or roles are changing, because any slot might still be needed then.
 func slotSpec(c *Cluster, self MemberID, state State) (SlotSpec, bool) {
-	if c == nil || c.Settings.Arbitration != ArbitrationGrant || c.GrantRev == 0 || c.Grant.Term != c.Reign.Term {
+	if c == nil || c.Settings.Arbitration.databaseElects() || c.GrantRev == 0 || c.Grant.Term != c.Reign.Term {
 		return SlotSpec{}, false
 	}
 	if me := c.Member(self); me == nil || !me.Known || !(c.Reign.Promoted || c.Reign.Main) {

@@ -49,9 +49,3 @@ func (p CopyProgress) String() string {
 // statisticsInterval is the minimum time between status writes when only the statistics have
 // changed.
 const statisticsInterval = 3 * time.Second
-
-// statisticsDue reports whether changed statistics alone justify a write to the store. They never do
-// during an election, because a new revision of a voter's status can make the winner start over.
-func (d *decider) statisticsDue() bool {
-	return d.m.State != StateElecting && d.now >= d.m.PublishedAt.Add(statisticsInterval)
-}

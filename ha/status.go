@@ -161,7 +161,7 @@ func (n *Node) publishStatus(now Instant) {
 		Member: n.cfg.Name, State: n.decision.Machine.State, Problem: n.decision.Machine.Problem, StoreProblem: cmp.Or(n.unreadable, n.view.StoreProblem),
 		Role: n.view.Obs.Role, Running: n.view.Obs.Running, Writable: n.view.Obs.Writable && n.view.ObsKnown, LSN: n.view.Obs.LSN,
 	}
-	s.Problem = cmp.Or(n.decision.Machine.successorProblem(), s.Problem, n.decision.Machine.serverProblem(&n.view.Obs), n.decision.Machine.GuardWhy, n.view.Health.Lost, n.view.Health.Unfit, n.self.problem(&n.view.Obs))
+	s.Problem = cmp.Or(n.decision.Machine.successorProblem(), s.Problem, serverProblem(&n.decision.Machine.Flights[LaneEngine], &n.view.Obs), n.decision.Machine.GuardWhy, n.view.Health.Lost, n.view.Health.Unfit, n.self.problem(&n.view.Obs))
 	if s.Problem == "" && n.view.Obs.Unfit != "" {
 		s.Problem = cannotLead + n.view.Obs.Unfit
 	}
@@ -248,8 +248,8 @@ func (n *Node) publishStatus(now Instant) {
 
 // serverProblem returns the problem that an observation reports. It returns "" while the manager is
 // creating or replacing the data, because missing files and a stopped server are then expected.
-func (m *Machine) serverProblem(o *Observation) string {
-	if f := &m.Flights[LaneEngine]; f.ID != 0 && (f.Kind == ActInit || f.Kind == ActRejoin) {
+func serverProblem(engine *Flight, o *Observation) string {
+	if engine.ID != 0 && (engine.Kind == ActInit || engine.Kind == ActRejoin) {
 		return ""
 	}
 	return o.Problem

@@ -4,6 +4,7 @@
 package ha
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -95,17 +96,17 @@ type StorageMemory struct {
 // when the lock's owner is stopped or fenced; see storage_lists.go.
 
 func (d storageArbiter) trigger() Trigger {
-	switch d.m.State {
+	switch d.state {
 	case StateFenced:
 		switch {
 		case d.in.View.Closing:
 			return TriggerClosing
-		case d.fresh() && !d.otherDatabase() && d.in.View.Obs.Data != DataUnknown && d.in.View.Cluster != nil:
+		case d.server.fresh() && !d.server.otherDatabase() && d.in.View.Obs.Data != DataUnknown && d.in.View.Cluster != nil:
 			return TriggerReady
 		}
 		return TriggerSteady
 	case StateStopping:
-		if d.m.Revoked && (d.m.Stopped || d.otherDatabase()) {
+		if d.session.revoked && (d.stopper.stopped || d.server.otherDatabase()) {
 			return TriggerClosed
 		}
 		return TriggerSteady
@@ -114,19 +115,19 @@ func (d storageArbiter) trigger() Trigger {
 		return TriggerSteady
 	}
 	switch {
-	case d.otherDatabase():
+	case d.server.otherDatabase():
 		return TriggerForeign // shared storage cannot be replaced by a copy, even if its database is unused
 	case d.in.View.Closing:
 		return TriggerClosing
 	}
-	switch d.m.State {
+	switch d.state {
 	case StateStarting:
 		return d.inStorageStarting()
 	case StateStandby:
 		switch {
 		case d.outside():
 			return TriggerOutside
-		case d.rules() && d.reigns() && d.follows():
+		case d.rules() && d.reigns() && d.isStandbyCluster():
 			return TriggerMain
 		case d.rules() && d.reigns():
 			return TriggerElected
@@ -135,18 +136,18 @@ func (d storageArbiter) trigger() Trigger {
 		switch {
 		case d.outside():
 			return TriggerOutside
-		case d.fresh() && !d.rules(), !d.chosen():
+		case d.server.fresh() && !d.rules(), !d.chosen():
 			return TriggerDeposed
 		}
 	case StateMainStandby:
 		switch {
 		case d.outside():
 			return TriggerOutside
-		case d.fresh() && !d.rules(), !d.chosen():
+		case d.server.fresh() && !d.rules(), !d.chosen():
 			return TriggerGrantLost
 		}
 	case StateJoining:
-		if o := &d.in.View.Obs; d.m.Storage.Begun && d.fresh() && o.Running && !o.Storage.fenced() {
+		if o := &d.in.View.Obs; d.storageMemory.Begun && d.server.fresh() && o.Running && !o.Storage.fenced() {
 			return TriggerReady
 		}
 	}
@@ -158,7 +159,7 @@ func (a *Attachment) fenced() bool { return a != nil && a.Fenced }
 func (d storageArbiter) inStorageStarting() Trigger {
 	o := &d.in.View.Obs
 	switch {
-	case !d.in.View.ObsKnown, !d.fresh(), !d.m.Loaded, d.in.Self.Shadow, d.c.Identity.SystemID == "":
+	case !d.in.View.ObsKnown, !d.server.fresh(), !d.session.recordsLoaded, d.in.Self.Shadow, d.c.Identity.SystemID == "":
 		return TriggerSteady
 	case o.Data != DataPresent, o.SystemID == "", o.Storage == nil:
 		return TriggerSteady
@@ -181,29 +182,29 @@ func (d storageArbiter) chosen() bool {
 // of a standby cluster.
 func (d storageArbiter) rules() bool {
 	o := &d.in.View.Obs
-	if d.follows() {
-		return d.serverResponds() && o.Role == RoleMainStandby && d.chosen()
+	if d.isStandbyCluster() {
+		return d.server.responds() && o.Role == RoleMainStandby && d.chosen()
 	}
-	return d.serverResponds() && o.Writable && d.chosen()
+	return d.server.responds() && o.Writable && d.chosen()
 }
 
 // reigns reports whether the records show this member as the primary or main standby.
 func (d storageArbiter) reigns() bool {
 	r := &d.c.Reign
 	active := (r.Promoted || r.Main) && !r.Released
-	return d.grantMine() && r.Holder == d.in.Self.Name && active
+	return d.lock.recordedAsMine() && r.Holder == d.in.Self.Name && active
 }
 
 // outside reports whether the server is no longer attached to the storage, or must be restarted.
 func (d storageArbiter) outside() bool {
 	o := &d.in.View.Obs
-	if d.fresh() && (!o.Running || o.Storage.fenced()) {
+	if d.server.fresh() && (!o.Running || o.Storage.fenced()) {
 		return true
 	}
 	if (d.runsInWrongRole() && !d.madeMainStandby()) || d.halts() {
 		return true
 	}
-	listIsCurrent := d.m.Loaded && d.m.Wrote == 0 && !d.m.NeedLoad && !d.inProgress(ActResources)
+	listIsCurrent := d.session.recordsLoaded && d.store.awaitedRev == 0 && !d.store.needsReload && !d.inProgress(ActResources)
 	if d.place() == nil && listIsCurrent {
 		return true // the other members have removed this member from the list
 	}
@@ -214,7 +215,7 @@ func (d storageArbiter) outside() bool {
 }
 
 func (d storageArbiter) duty() {
-	switch d.m.State {
+	switch d.state {
 	case StateStarting:
 		d.dutyStorageStarting()
 	case StateStandby, StateLeading, StateMainStandby:
@@ -222,7 +223,7 @@ func (d storageArbiter) duty() {
 	case StateJoining:
 		d.dutyJoining()
 	case StateFenced:
-		d.considerJob()
+		d.job.advance()
 	case StateStopping:
 		d.dutyDeregistering()
 	}
@@ -232,7 +233,7 @@ func (d storageArbiter) duty() {
 // each member's instance must have been created beforehand.
 func (d storageArbiter) dutyStorageStarting() {
 	o := &d.in.View.Obs
-	if !d.m.Loaded || !d.fresh() {
+	if !d.session.recordsLoaded || !d.server.fresh() {
 		return
 	}
 	switch {
@@ -254,19 +255,19 @@ func (d storageArbiter) dutyStorageStarting() {
 // dutySharing runs while this member's server is running. It marks the member as online, records
 // the primary that the database has chosen, and helps maintain the storage's member list.
 func (d storageArbiter) dutySharing() {
-	if d.otherDatabase() {
-		d.again()
+	if d.server.otherDatabase() {
+		d.decideAgain()
 		return
 	}
-	if d.considerJob(); d.stoppingForRestart() {
+	if d.job.advance(); d.jobStatus.stoppingForRestart() {
 		return
 	}
-	m, s, x := &d.m, &d.m.Storage, d.place()
-	if d.in.View.Closing || m.SessionRev == 0 || !m.Loaded || !d.fresh() {
+	s, x := d.storageMemory, d.place()
+	if d.in.View.Closing || d.session.revision == 0 || !d.session.recordsLoaded || !d.server.fresh() {
 		return
 	}
 	d.noteChosen()
-	if s.Starts > 0 && s.Answered && s.Chosen == 0 && d.now >= m.Since.Add(d.set.HangLimit) {
+	if s.Starts > 0 && s.Answered && s.Chosen == 0 && d.now >= d.since.Add(d.set.HangLimit) {
 		s.Starts = 0
 	}
 	switch {
@@ -281,24 +282,24 @@ func (d storageArbiter) dutySharing() {
 		d.recordStorageTerm()
 	case d.madeMainStandby():
 		d.recordMadeMainStandby()
-	case d.grantMine() && !d.chosen():
+	case d.lock.recordedAsMine() && !d.chosen():
 		d.dropGrant()
 	}
 	d.keepList()
-	if m.State == StateMainStandby {
-		d.seek(d.c.Following.Addresses)
+	if d.state == StateMainStandby {
+		d.remote.seek(d.c.Following.Addresses)
 	}
 	switch {
-	case m.State == StateStandby:
+	case d.state == StateStandby:
 		d.considerLead()
 	case d.reigns() && d.c.RequestRev != 0 && d.c.Request.Kind >= RequestFollow:
 		d.considerTurn()
-	case d.reigns() && d.follows():
+	case d.reigns() && d.isStandbyCluster():
 		if d.c.RequestRev != 0 {
-			d.answer(AnswerRefused, noMainSwitchover)
+			d.store.answer(AnswerRefused, noMainSwitchover)
 		}
 	case d.reigns():
-		d.watchPartner()
+		d.remote.watchPartner()
 		d.watchRequest()
 		d.considerGroupScheduled()
 	}
@@ -306,7 +307,7 @@ func (d storageArbiter) dutySharing() {
 
 // noteChosen tracks how long this member has held the lock without its server being primary.
 func (d storageArbiter) noteChosen() {
-	s := &d.m.Storage
+	s := d.storageMemory
 	switch {
 	case !d.chosen() || d.rules() || d.c.Paused():
 		s.Chosen = 0
@@ -317,21 +318,21 @@ func (d storageArbiter) noteChosen() {
 
 func (d storageArbiter) enter(s State, why Trigger) {
 	if s == StateMainStandby {
-		d.m.Source = SourceMemory{AskAt: d.now}
+		d.remote.source = SourceMemory{AskAt: d.now}
 	}
 	if s != StateJoining {
 		d.databaseArbiter.enter(s, why)
 		return
 	}
-	m, st := &d.m, &d.m.Storage
-	m.resetStop()
+	st := d.storageMemory
+	d.stopper.reset()
 	st.Mine, st.Begun, st.Chosen, st.Barren = 0, false, 0, st.Chosen != 0
 	d.clearProblem()
-	if m.SilentSince != 0 || d.in.View.Obs.Storage.fenced() {
-		m.StopMode = StopImmediate // the server would be unable to write a checkpoint
+	if d.server.silentSince != 0 || d.in.View.Obs.Storage.fenced() {
+		d.stopper.skipCheckpoint() // the server would be unable to write a checkpoint
 	}
 	if d.c.turning() && !d.chosen() {
-		m.StopMode = StopImmediate // the server has nothing to write, and all other members are waiting for it
+		d.stopper.skipCheckpoint() // the server has nothing to write, and all other members are waiting for it
 	}
 }
 
@@ -342,26 +343,26 @@ func (d storageArbiter) enter(s State, why Trigger) {
 // No server can start while the master dssserver is dead. So this member first removes any lost
 // member that holds a lock, unless a running member can do that.
 func (d storageArbiter) dutyJoining() {
-	m, s, o := &d.m, &d.m.Storage, &d.in.View.Obs
+	s, o := d.storageMemory, &d.in.View.Obs
 	lost := d.blockingMember()
-	if m.Stopped && d.inProgress(ActStart) && d.startIsFutile(lost) {
-		m.forgetStop() // abort a start that is hung or taking too long
+	if d.stopper.stopped && d.inProgress(ActStart) && d.startIsFutile(lost) {
+		d.stopper.forgetStop() // abort a start that is hung or taking too long
 	}
-	if !m.Stopped {
+	if !d.stopper.stopped {
 		s.Begun = false
-		d.stop(false) // also stops anything left over from an earlier start
+		d.stopper.stop(false) // also stops anything left over from an earlier start
 		return
 	}
-	if !d.fresh() {
+	if !d.server.fresh() {
 		return
 	}
 	if o.Running {
-		m.forgetStop() // the server was fenced, or another program started it
-		d.again()
+		d.stopper.forgetStop() // the server was fenced, or another program started it
+		d.decideAgain()
 		return
 	}
-	d.considerJob()
-	if m.SessionRev == 0 || !m.Loaded {
+	d.job.advance()
+	if d.session.revision == 0 || !d.session.recordsLoaded {
 		return
 	}
 	if d.c.turning() {
@@ -370,30 +371,30 @@ func (d storageArbiter) dutyJoining() {
 	}
 	x, first := d.place(), d.wouldBeFirst()
 	if first {
-		d.watchPartner()
+		d.remote.watchPartner()
 	}
 	switch {
-	case d.follows() && !d.in.Self.CanFollow:
+	case d.isStandbyCluster() && !d.in.Self.CanFollow:
 		d.setProblem("the cluster follows another one, and this member's engine cannot start its server in standby cluster mode")
 	case d.followsByOther():
 		d.setProblem("another tool has made the storage follow another cluster: promote it with that tool, or forget this cluster and start its managers as a standby cluster")
-	case first && !d.isRecent(m.Source.LookedAt):
-	case first && m.Source.Best.Writable:
-		d.setProblem(fmt.Sprintf("%s at %s has replaced this cluster and accepts writes, so no server is started here", d.c.Partner.Cluster, m.Source.Best.Address))
+	case first && !d.remote.isRecent(d.remote.source.LookedAt):
+	case first && d.remote.source.Best.Writable:
+		d.setProblem(fmt.Sprintf("%s at %s has replaced this cluster and accepts writes, so no server is started here", d.c.Partner.Cluster, d.remote.source.Best.Address))
 	case x != nil && d.givesUp():
 		d.deregister()
-	case d.mustNotStartServer(), !d.leaseSure(), !d.engineReady():
+	case d.engine.mustNotStartServer(), !d.leaseSure(), !d.engine.ready():
 	case x == nil, s.Mine == 0, x.Since != s.Mine, x.Fencing:
 		d.register(ResourceOffline)
 	case lost != nil:
 		d.expel(lost)
 	case d.now < s.At:
-		d.at(s.At)
-	case d.storeReady():
+		d.wakeAt(s.At)
+	case d.store.ready():
 		s.Mine, s.Begun, s.Answered = 0, false, false
 		s.Starts++
 		s.At = d.now.Add(min(d.set.Heartbeat/10<<min(s.Starts, 10), d.set.RejoinAfter))
-		d.order(Action{Kind: ActStart, Mode: StartStandby, Following: d.follows(), Limit: d.set.PromoteLimit})
+		d.engine.start(Action{Mode: StartStandby, Following: d.isStandbyCluster(), Limit: d.set.PromoteLimit})
 	}
 }
 
@@ -407,7 +408,7 @@ func (d storageArbiter) startIsFutile(lost *ResourceInstance) bool {
 // list. It should leave if it holds the database lock, its server has not restarted in time, and
 // another member can become primary. A member without the lock does not block other members.
 func (d storageArbiter) givesUp() bool {
-	s := &d.m.Storage
+	s := d.storageMemory
 	switch {
 	case d.c.Paused():
 		return false
@@ -416,25 +417,24 @@ func (d storageArbiter) givesUp() bool {
 	case !d.chosen(), !d.others():
 		return false
 	}
-	down := d.m.DownSince
+	down := d.server.downSince
 	if down == 0 {
-		down = d.m.Since
+		down = d.since
 	}
-	return d.reached(down.Add(d.restartLimit())) || s.Barren || d.m.SilentSince != 0 || d.in.View.Health.Unfit != ""
+	return d.reached(down.Add(d.jobStatus.restartLimit())) || s.Barren || d.server.silentSince != 0 || d.in.View.Health.Unfit != ""
 }
 
 // dutyDeregistering stops the server, removes this member from the storage's member list, and then
 // ends the session.
 func (d storageArbiter) dutyDeregistering() {
-	m := &d.m
-	if !m.Stopped && !d.otherDatabase() {
-		d.stop(true)
+	if !d.stopper.stopped && !d.server.otherDatabase() {
+		d.stopper.stop(true)
 		return
 	}
-	limit := m.Since.Add(d.set.SwitchoverLimit)
-	if d.place() != nil && m.SessionRev != 0 && !d.otherDatabase() && d.now < limit {
-		d.at(limit)
-		if d.fresh() && !d.in.View.Obs.Running {
+	limit := d.since.Add(d.set.SwitchoverLimit)
+	if d.place() != nil && d.session.revision != 0 && !d.server.otherDatabase() && d.now < limit {
+		d.wakeAt(limit)
+		if d.server.fresh() && !d.in.View.Obs.Running {
 			d.deregister()
 		}
 		return
@@ -444,11 +444,11 @@ func (d storageArbiter) dutyDeregistering() {
 
 func (d storageArbiter) absorb(o *Outcome) {
 	d.databaseArbiter.absorb(o)
-	s := &d.m.Storage
+	s := d.storageMemory
 	switch o.Kind {
 	case ActStart:
 		if s.Begun = o.Result == ResultDone; !s.Begun {
-			d.m.forgetStop() // before the next attempt, stop whatever the failed attempt started
+			d.stopper.forgetStop() // before the next attempt, stop whatever the failed attempt started
 		}
 	case ActKick:
 		if o.Result == ResultDone {
@@ -456,9 +456,29 @@ func (d storageArbiter) absorb(o *Outcome) {
 			return
 		}
 		s.FenceAt = d.now.Add(d.set.Heartbeat / 2)
-		if d.m.State == StateJoining {
+		if d.state == StateJoining {
 			s.FenceAt = d.now.Add(d.set.PromoteLimit) // try starting the server in the meantime
 		}
 		d.setProblem("a lost member cannot be fenced at the storage, so no other member takes over: " + o.Detail)
+	}
+}
+
+// absorbStore records a successful action on the store lane.
+func (s *StorageMemory) absorbStore(o *Outcome) {
+	if o.Kind == ActResources {
+		s.Mine = s.Asked
+	}
+}
+
+// status adds this member's state while the cluster switches between the primary and standby roles.
+func (d storageArbiter) status(st *MemberStatus) {
+	d.databaseArbiter.status(st)
+	st.CanFollow = d.in.Self.CanFollow && st.Storage.Dual
+	if d.halted() {
+		st.Halted = d.c.Request.ID
+	}
+	if d.in.View.ObsKnown && d.state == StateMainStandby {
+		st.Source = d.source().sourceStatus()
+		st.Problem = cmp.Or(st.Problem, d.source().sourceProblem())
 	}
 }

@@ -49,17 +49,17 @@ func (l *lists) remove(x *ResourceInstance) {
 
 // commitLists writes both lists, together with txn.
 func (d storageArbiter) commitLists(l *lists, txn dcs.Txn) {
-	if !d.storeReady() {
+	if !d.store.ready() {
 		return
 	}
 	k := d.keys()
-	d.m.Storage.Asked = 0
+	d.storageMemory.Asked = 0
 	on := []dcs.Cond{
-		d.sessionCond(),
+		d.session.unchanged(),
 		{Key: k.Resource(ResourceDSS), Modified: d.c.DSSRev}, {Key: k.Resource(ResourceDMS), Modified: d.c.DMSRev},
 	}
 	if d.c.DSSRev == 0 || d.c.DMSRev == 0 {
-		d.commit(ActResources, dcs.Txn{If: on, Then: d.foundLists()})
+		d.store.commit(ActResources, dcs.Txn{If: on, Then: d.foundLists()})
 		return
 	}
 	txn.If = append(txn.If, on...)
@@ -70,9 +70,9 @@ func (d storageArbiter) commitLists(l *lists, txn dcs.Txn) {
 		txn.Then = append(txn.Then, dcs.Op{Key: k.Resource(ResourceDMS), Value: encode(l.dms)})
 	}
 	if x := l.dms.Of(d.in.Self.Name); x != nil {
-		d.m.Storage.Asked = x.Since
+		d.storageMemory.Asked = x.Since
 	}
-	d.commit(ActResources, txn)
+	d.store.commit(ActResources, txn)
 }
 
 // foundLists returns operations that create an empty record for each missing list, so that later
@@ -129,9 +129,9 @@ func (d storageArbiter) deregister() {
 	txn := dcs.Txn{}
 	if d.chosen() && r.Holder == d.in.Self.Name && !r.Released {
 		r.Released, r.End, r.Exact, r.Failure = true, d.in.View.Obs.LSN, true, FailureNone
-		if d.m.State == StateJoining && !d.inDowntime() {
+		if d.state == StateJoining && !d.inDowntime() {
 			r.Failure, r.Lost = FailureCrash, true
-			if d.m.SilentSince != 0 {
+			if d.server.silentSince != 0 {
 				r.Failure = FailureHang
 			}
 		}
@@ -153,7 +153,7 @@ func (d storageArbiter) gone(x *ResourceInstance) bool {
 // keepList removes members whose managers are no longer running. Normally the primary's manager
 // does this. If that manager is down too, the manager of the next primary does it.
 func (d storageArbiter) keepList() {
-	s := &d.m.Storage
+	s := d.storageMemory
 	if d.c.Paused() || !d.leaseSure() || d.inDowntime() {
 		return
 	}
@@ -169,13 +169,13 @@ func (d storageArbiter) keepList() {
 			s.Vacant = d.now
 		}
 		if d.election = d.successors(); d.election.Until != 0 {
-			d.at(d.election.Until)
+			d.wakeAt(d.election.Until)
 		}
 		if d.election.Hold != HoldNone {
 			return
 		}
-		if !d.mayFailOver() {
-			d.holdBack()
+		if !d.candidacy.mayFailOver() {
+			d.candidacy.holdBack()
 			return
 		}
 		if lost == nil {
@@ -197,7 +197,7 @@ func (d storageArbiter) keepList() {
 
 // expel takes the next step in removing a member.
 func (d storageArbiter) expel(x *ResourceInstance) {
-	s := &d.m.Storage
+	s := d.storageMemory
 	switch {
 	case !x.Fencing:
 		l := d.lists()
@@ -208,7 +208,7 @@ func (d storageArbiter) expel(x *ResourceInstance) {
 		d.succeed(x)
 	case !d.idle(LaneEngine) || !d.idle(LaneStop):
 	case d.now < s.FenceAt:
-		d.at(s.FenceAt)
+		d.wakeAt(s.FenceAt)
 	default:
 		s.Fence = x.Since
 		d.order(Action{Kind: ActKick, To: x.Name, Host: int(x.ID - DMSOffset), Limit: d.set.SwitchoverLimit})
@@ -224,16 +224,16 @@ func (d storageArbiter) succeed(lost *ResourceInstance) {
 		l.remove(lost)
 		txn.If = append(txn.If, dcs.Cond{Key: k.session(lost.Name)})
 	}
-	if d.m.State != StateJoining && l.dms.Give(LockReformer, d.place().ID) {
+	if d.state != StateJoining && l.dms.Give(LockReformer, d.place().ID) {
 		next, r := d.nextStorageTerm(d.successionCause()), &d.c.Reign
 		d.nameCause(&next)
 		next.Fenced = FenceStorage // unless the previous lock holder left voluntarily, it was fenced and removed
 		if lost == nil && (r.Term == 0 || r.Released || r.Holder == next.Holder) {
 			next.Fenced = FenceStopped
 		}
-		txn.If, txn.Then = append(txn.If, d.grantConds()...), append(txn.Then, d.grantOps(next)...)
-		d.logFailover(&txn, &next)
-		d.noteTaking()
+		txn.If, txn.Then = append(txn.If, d.lock.unchanged()...), append(txn.Then, d.lock.takeOps(next)...)
+		d.candidacy.logFailover(&txn, &next)
+		d.lock.noteTaking()
 	}
 	d.commitLists(l, txn)
 }
@@ -252,7 +252,7 @@ func (d storageArbiter) successionCause() string {
 // nextStorageTerm returns the Reign record for the term that begins when this member gets the
 // database lock.
 func (d storageArbiter) nextStorageTerm(cause string) Reign {
-	r, next := &d.c.Reign, d.nextReign(cause)
+	r, next := &d.c.Reign, d.lock.nextReign(cause)
 	next.Timeline, next.Start, next.Parent = d.in.View.Obs.Timeline, r.Start, r.Parent
 	next.Last, next.Loss = lastKnown(d.c), Loss{Kind: LossSafe}
 	return next
@@ -265,7 +265,7 @@ func (d storageArbiter) recordStorageTerm() {
 	r, s, k := d.c.Reign, d.in.Self, d.keys()
 	own := r.Holder == s.Name && !r.Released
 	recorded := own && d.reigns() && r.Instance == s.Instance
-	if recorded || !d.storeReady() || !d.leaseSure() {
+	if recorded || !d.store.ready() || !d.leaseSure() {
 		return
 	}
 	next, begins := r, !own || (!r.Promoted && !r.Main)
@@ -276,16 +276,16 @@ func (d storageArbiter) recordStorageTerm() {
 			next.Cause, next.Actor, next.Why = cmp.Or(q.Cause, q.Kind.String()), q.By, q.Why
 		}
 	}
-	next.Instance, next.Promoted, next.Main = s.Instance, !d.follows(), d.follows()
-	txn := d.grantTxn(next, dcs.Cond{Key: k.Resource(ResourceDMS), Modified: d.c.DMSRev})
-	if d.grantMine() && d.c.Grant.Term == next.Term { // this member already holds the leader lock
+	next.Instance, next.Promoted, next.Main = s.Instance, !d.isStandbyCluster(), d.isStandbyCluster()
+	txn := d.lock.takeTxn(next, dcs.Cond{Key: k.Resource(ResourceDMS), Modified: d.c.DMSRev})
+	if d.lock.recordedAsMine() && d.c.Grant.Term == next.Term { // this member already holds the leader lock
 		txn.Then = slices.DeleteFunc(txn.Then, func(op dcs.Op) bool { return op.Key == k.grant() })
 	}
 	if begins {
-		txn.Then = append(txn.Then, dcs.Op{Key: k.term(next.Term), Value: encode(d.termEntry(next))})
+		txn.Then = append(txn.Then, dcs.Op{Key: k.term(next.Term), Value: encode(d.lock.termEntry(next))})
 		d.noteElected(&txn, &next)
 	}
-	d.commit(ActReign, txn)
+	d.store.commit(ActReign, txn)
 }
 
 // causeHanded is the cause recorded for a new term when the database servers transferred the lock
@@ -321,7 +321,7 @@ func (d storageArbiter) successors() *Election {
 		e.Hold = HoldNoCandidate
 		return e
 	}
-	turn := d.m.Storage.Vacant.Add(time.Duration(4*rank) * d.set.StoreLimit)
+	turn := d.storageMemory.Vacant.Add(time.Duration(4*rank) * d.set.StoreLimit)
 	if d.c.Reign.Term == 0 {
 		turn = turn.Add(d.set.ElectionWait) // a better candidate may still be starting
 	}
@@ -351,7 +351,7 @@ func judgeSharing(c *Cluster, m *Member, force bool) Reason {
 
 // learn tracks the events that the database server may be waiting for.
 func (d storageArbiter) learn() {
-	s := &d.m.Storage
+	s := d.storageMemory
 	if d.in.View.Cluster == nil {
 		return
 	}
@@ -366,9 +366,9 @@ func (d storageArbiter) learn() {
 	if x := d.c.DMS.Holder(LockReformer); x != nil && x.Name != d.in.Self.Name && !d.writableAt(x.Name) {
 		s.Stirred = d.now // a reform is running, or will start as soon as the lock holder responds
 	}
-	s.Answered = s.Answered || (d.fresh() && d.in.View.Obs.Answers)
+	s.Answered = s.Answered || (d.server.fresh() && d.in.View.Obs.Answers)
 	if d.now.Sub(d.in.View.ObsBegan) > 3*(d.set.Heartbeat+d.set.StoreLimit) {
-		d.m.SilentSince = 0 // this manager was frozen itself, so its measurement is invalid
+		d.server.forgetSilence() // this manager was frozen itself, so its measurement is invalid
 	}
 }
 
@@ -376,21 +376,21 @@ func (d storageArbiter) learn() {
 // of a standby cluster.
 func (d storageArbiter) writableAt(name MemberID) bool {
 	m := d.c.Member(name)
-	return m != nil && (m.Status.Writable || (d.follows() && m.Status.Role == RoleMainStandby))
+	return m != nil && (m.Status.Writable || (d.isStandbyCluster() && m.Status.Role == RoleMainStandby))
 }
 
 // reformLimit returns the timeout of a reform. The timeout doubles after each failed start.
 // Otherwise, if recovery needed more time than the timeout allows, no member could ever become
 // primary.
 func (d storageArbiter) reformLimit() time.Duration {
-	return d.set.PromoteLimit << min(max(d.m.Storage.Starts-1, 0), 4)
+	return d.set.PromoteLimit << min(max(d.storageMemory.Starts-1, 0), 4)
 }
 
 // silentTooLong reports whether the server has been unresponsive for too long. A server may reject
 // connections throughout a reform, so the reform timeout applies during that time. A server that
 // has never responded is stopped only if there is a primary that it could have joined.
 func (d storageArbiter) silentTooLong() bool {
-	s, since, limit := &d.m.Storage, d.m.SilentSince, d.set.HangLimit
+	s, since, limit := d.storageMemory, d.server.silentSince, d.set.HangLimit
 	if since == 0 {
 		return false
 	}
@@ -412,8 +412,8 @@ func (d storageArbiter) silentTooLong() bool {
 // the given time. The server may have to wait for two reforms: if one is in progress when the lists
 // change, the next starts only after it has finished.
 func (d storageArbiter) reformed(since Instant) Instant {
-	end := max(since, d.m.Storage.Stirred).Add(d.reformLimit())
-	if d.m.Storage.Answered {
+	end := max(since, d.storageMemory.Stirred).Add(d.reformLimit())
+	if d.storageMemory.Answered {
 		end = end.Add(d.reformLimit())
 	}
 	return end
@@ -423,15 +423,15 @@ func (d storageArbiter) reformed(since Instant) Instant {
 // reform timeout, while another member could try. A main standby that receives WAL right after a
 // copy can stay unresponsive until it is restarted.
 func (d storageArbiter) reformOverdue() bool {
-	s := &d.m.Storage
-	return s.Chosen != 0 && (d.others() || d.follows()) && d.reached(d.reformed(s.Chosen))
+	s := d.storageMemory
+	return s.Chosen != 0 && (d.others() || d.isStandbyCluster()) && d.reached(d.reformed(s.Chosen))
 }
 
 // blockingMember returns a lost member that prevents all servers from starting: it holds the
 // storage lock or the database lock, and no running member can remove it. After a failed attempt to
 // fence that member, the result is nil for a while.
 func (d storageArbiter) blockingMember() *ResourceInstance {
-	s := &d.m.Storage
+	s := d.storageMemory
 	if d.c.Paused() || d.inDowntime() || !d.leaseSure() || d.others() {
 		return nil
 	}
@@ -443,7 +443,7 @@ func (d storageArbiter) blockingMember() *ResourceInstance {
 		return nil
 	}
 	if s.Fence == x.Since && s.Proof != x.Since && d.now < s.FenceAt {
-		d.at(s.FenceAt)
+		d.wakeAt(s.FenceAt)
 		return nil
 	}
 	return x

@@ -53,6 +53,10 @@ func (c *Cluster) turning() bool {
 	return c.RequestRev != 0 && q.Agreed && (q.Kind == RequestFollow) == (c.FollowingRev == 0)
 }
 
+// stopsSlowly reports whether a clean shutdown may take very long. When a cluster on shared storage
+// changes its role, the last server may create many GB of WAL files as it shuts down.
+func (a Arbitration) stopsSlowly(c *Cluster) bool { return a == ArbitrationStorage && c.turning() }
+
 // promoting reports whether all servers have stopped for a promotion of the cluster, and no member
 // leads yet.
 func (c *Cluster) promoting() bool {
@@ -66,18 +70,18 @@ func (d storageArbiter) halts() bool {
 	if !d.c.turning() {
 		return false
 	}
-	return !d.chosen() || d.follows() || (d.unhalted() == "" && d.alone())
+	return !d.chosen() || d.isStandbyCluster() || (d.unhalted() == "" && d.alone())
 }
 
 // alone reports whether a recent observation shows that no other member is running the database.
 func (d storageArbiter) alone() bool {
 	a := d.in.View.Obs.Storage
-	return d.fresh() && (a == nil || a.Together <= 1)
+	return d.server.fresh() && (a == nil || a.Together <= 1)
 }
 
 // halted reports whether this member has no running or starting server, and no list entry.
 func (d storageArbiter) halted() bool {
-	return d.m.State == StateJoining && d.c.turning() && d.serverStopped() && d.place() == nil
+	return d.state == StateJoining && d.c.turning() && d.stopper.stopObserved() && d.place() == nil
 }
 
 // unhalted returns the name of another member whose server may be running or starting, or "" if
@@ -106,8 +110,8 @@ func (d storageArbiter) unhalted() MemberID {
 // in standby cluster mode, or vice versa.
 func (d storageArbiter) runsInWrongRole() bool {
 	o := &d.in.View.Obs
-	wrongRole := (d.follows() && o.Writable) || (!d.follows() && o.Role == RoleMainStandby)
-	return d.serverResponds() && wrongRole
+	wrongRole := (d.isStandbyCluster() && o.Writable) || (!d.isStandbyCluster() && o.Role == RoleMainStandby)
+	return d.server.responds() && wrongRole
 }
 
 // madeMainStandby reports whether a reform has made this member the main standby, although its
@@ -116,19 +120,19 @@ func (d storageArbiter) runsInWrongRole() bool {
 // would have stopped all servers first.
 func (d storageArbiter) madeMainStandby() bool {
 	r := &d.c.Reign
-	startedAsPrimary := !d.follows() && !r.Main && (d.m.Storage.Begun || r.Promoted)
-	return d.runsInWrongRole() && startedAsPrimary && d.grantMine() && d.leaseSure()
+	startedAsPrimary := !d.isStandbyCluster() && !r.Main && (d.storageMemory.Begun || r.Promoted)
+	return d.runsInWrongRole() && startedAsPrimary && d.lock.recordedAsMine() && d.leaseSure()
 }
 
 // recordMadeMainStandby ends the term and records that its leader was a main standby, so that all
 // servers may be restarted.
 func (d storageArbiter) recordMadeMainStandby() {
-	if !d.storeReady() {
+	if !d.store.ready() {
 		return
 	}
 	k, r := d.keys(), d.c.Reign
 	r.Main, r.Released = true, true
-	d.commit(ActRelease, dcs.Txn{If: d.grantConds(), Then: []dcs.Op{{Key: k.reign(), Value: encode(r)}, {Key: k.grant(), Delete: true}}})
+	d.store.commit(ActRelease, dcs.Txn{If: d.lock.unchanged(), Then: []dcs.Op{{Key: k.reign(), Value: encode(r)}, {Key: k.grant(), Delete: true}}})
 }
 
 // followsByOther reports whether an external tool has configured this storage for a standby
@@ -136,7 +140,7 @@ func (d storageArbiter) recordMadeMainStandby() {
 // mark on the storage is ignored if the last leader was this cluster's own main standby, because
 // the mark remains until the first server starts in primary cluster mode.
 func (d storageArbiter) followsByOther() bool {
-	return !d.follows() && !d.c.Reign.Main && d.in.View.Obs.Storage.follows()
+	return !d.isStandbyCluster() && !d.c.Reign.Main && d.in.View.Obs.Storage.follows()
 }
 
 func (a *Attachment) follows() bool { return a != nil && a.Follows }
@@ -146,7 +150,7 @@ func (a *Attachment) follows() bool { return a != nil && a.Follows }
 // which cluster was promoted last, so they raise an alarm but do not stop servers that are already
 // running.
 func (d storageArbiter) wouldBeFirst() bool {
-	return d.watchesPartner() && !d.c.promoting() && !d.othersRun()
+	return d.remote.watchesPartner() && !d.c.promoting() && !d.othersRun()
 }
 
 // othersRun reports whether another member reports that its servers are running. A status from
@@ -164,16 +168,16 @@ func (d storageArbiter) othersRun() bool {
 // considerTurn handles a request to start or stop following another cluster. It executes the steps
 // that the leader performs while its server is still running.
 func (d storageArbiter) considerTurn() {
-	q, progress := &d.c.Request, d.trackRequest(taskCheckSource)
+	q, progress := &d.c.Request, d.handover.trackRoleChange()
 	src := &d.c.Following.Source
 	if q.Kind == RequestFollow {
 		src = cmp.Or(q.Source, src)
 	}
-	d.seek(src.Addresses)
+	d.remote.seek(src.Addresses)
 	late := progress.expired()
 	switch {
-	case (q.Kind == RequestFollow) == d.follows():
-		d.answer(AnswerRefused, "there is nothing to change")
+	case (q.Kind == RequestFollow) == d.isStandbyCluster():
+		d.store.answer(AnswerRefused, "there is nothing to change")
 	case q.Agreed:
 		d.endLateTurn(progress.since.Add(3 * d.set.SwitchoverLimit))
 	default:
@@ -182,14 +186,14 @@ func (d storageArbiter) considerTurn() {
 		case why == "":
 			d.agree(q)
 		case final || late:
-			d.answer(AnswerRefused, why)
+			d.store.answer(AnswerRefused, why)
 		}
 	}
 }
 
 // againstTurn returns why a request cannot proceed, and whether that is permanent.
 func (d storageArbiter) againstTurn(q *Request, progress requestProgress, src *Source) (why string, final bool) {
-	o, s := &d.in.View.Obs, &d.m.Source
+	o, s := &d.in.View.Obs, &d.remote.source
 	if len(src.Addresses) == 0 {
 		return "no source cluster was specified", true
 	}
@@ -235,13 +239,13 @@ func cannotHalt(name MemberID) string {
 
 // agree records that all servers must stop.
 func (d storageArbiter) agree(q *Request) {
-	if !d.storeReady() {
+	if !d.store.ready() {
 		return
 	}
 	next, key := *q, d.keys().request()
 	next.Agreed = true
-	d.commit(ActAnswer, dcs.Txn{
-		If:   []dcs.Cond{{Key: key, Modified: d.c.RequestRev}, {Key: d.keys().following(), Modified: d.c.FollowingRev}, d.sessionCond()},
+	d.store.commit(ActAnswer, dcs.Txn{
+		If:   []dcs.Cond{{Key: key, Modified: d.c.RequestRev}, {Key: d.keys().following(), Modified: d.c.FollowingRev}, d.session.unchanged()},
 		Then: []dcs.Op{{Key: key, Value: encode(next)}},
 	})
 }
@@ -252,7 +256,7 @@ func (d storageArbiter) dutyTurning() {
 	lead := d.c.DMS.Holder(LockReformer)
 	switch {
 	case lead == nil || d.gone(lead):
-		d.answer(AnswerFailed, "the leader was lost before all servers were stopped")
+		d.store.answer(AnswerFailed, "the leader was lost before all servers were stopped")
 	case !d.chosen():
 		if d.place() != nil {
 			d.deregister()
@@ -260,7 +264,7 @@ func (d storageArbiter) dutyTurning() {
 	case d.unhalted() == "":
 		d.turn()
 	default:
-		d.endLateTurn(d.m.Since.Add(3 * d.set.SwitchoverLimit))
+		d.endLateTurn(d.since.Add(3 * d.set.SwitchoverLimit))
 	}
 }
 
@@ -270,13 +274,13 @@ func (d storageArbiter) endLateTurn(late Instant) {
 	name := d.unhalted()
 	if name == "" {
 		if d.reached(late) {
-			d.answer(AnswerFailed, "the database did not continue without the other members, so it cannot be shut down cleanly")
+			d.store.answer(AnswerFailed, "the database did not continue without the other members, so it cannot be shut down cleanly")
 		}
 		return
 	}
 	m := d.c.Member(name)
 	if lost := d.c.Request.Kind == RequestFollow && (m == nil || !m.Alive()); lost || d.reached(late) {
-		d.answer(AnswerFailed, fmt.Sprintf("%s has not confirmed that its servers are stopped", name))
+		d.store.answer(AnswerFailed, fmt.Sprintf("%s has not confirmed that its servers are stopped", name))
 	}
 }
 
@@ -286,12 +290,12 @@ func (d storageArbiter) turn() {
 	q, o, k, r := &d.c.Request, &d.in.View.Obs, d.keys(), d.c.Reign
 	follow := q.Kind == RequestFollow
 	if follow && !o.Clean {
-		d.answer(AnswerFailed, "the leader's server did not shut down cleanly, so the end of its WAL is unknown; repeat the request")
+		d.store.answer(AnswerFailed, "the leader's server did not shut down cleanly, so the end of its WAL is unknown; repeat the request")
 		return
 	}
 	l := d.lists()
 	l.remove(d.place())
-	txn := dcs.Txn{If: append(d.grantConds(), dcs.Cond{Key: k.following(), Modified: d.c.FollowingRev})}
+	txn := dcs.Txn{If: append(d.lock.unchanged(), dcs.Cond{Key: k.following(), Modified: d.c.FollowingRev})}
 	if r.Holder == d.in.Self.Name && !r.Released {
 		r.Released, r.End, r.Exact = true, o.LSN, o.Clean
 		txn.Then = append(txn.Then, dcs.Op{Key: k.reign(), Value: encode(r)})
@@ -327,7 +331,7 @@ const followBarrier = "this cluster on shared storage follows another one, which
 func (d storageArbiter) nameCause(next *Reign) {
 	q := &d.c.Request
 	switch {
-	case d.follows():
+	case d.isStandbyCluster():
 		next.Cause = "main standby"
 	case d.c.promoting():
 		next.Cause, next.Actor, next.Why = causeClusterPromoted, q.By, cmp.Or(q.Why, next.Why)
@@ -343,7 +347,7 @@ func (d storageArbiter) againstFounding() string {
 	switch {
 	case !d.in.Self.CanFollow || !d.in.View.Obs.Storage.Dual:
 		return "this member's engine cannot start its server in standby cluster mode, or the server is not configured for that mode"
-	case d.in.View.Obs.SystemID != d.m.Source.Far.SystemID:
+	case d.in.View.Obs.SystemID != d.remote.source.Far.SystemID:
 		return "the storage holds a different database than " + d.in.Self.Source.Cluster + ": copy it from that cluster first"
 	case len(d.c.DMS.Instances) > 0, len(d.c.DSS.Instances) > 0:
 		return "another member has already registered on the storage"

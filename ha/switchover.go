@@ -12,20 +12,20 @@ import (
 // considerRequest either prepares the primary to carry out the pending request, or refuses the
 // request.
 func (d grantArbiter) considerRequest() {
-	m, q := &d.m, &d.c.Request
+	q := &d.c.Request
 	if d.c.RequestRev == 0 {
-		m.forgetRequest()
+		d.handover.forget()
 		return
 	}
-	if q.Term < m.Term {
-		if m.ReignRev == 0 {
+	if q.Term < d.lock.term {
+		if d.lock.promotionRev == 0 {
 			return // the request may have started this term; if so, it is answered when the term is recorded
 		}
-		d.answer(AnswerRefused, "the request was submitted in an earlier term")
+		d.store.answer(AnswerRefused, "the request was submitted in an earlier term")
 		return
 	}
-	progress := d.trackRequest(taskHandOver)
-	if m.requestIsVetoed() {
+	progress := d.handover.track()
+	if d.handover.vetoed() {
 		progress.refuseVetoed()
 		return
 	}
@@ -36,32 +36,13 @@ func (d grantArbiter) considerRequest() {
 	target, reason := switchTarget(d.c, &d.in.View.Obs, *q, d.in.Policy)
 	switch {
 	case reason == ReasonEligible:
-		m.handTo(target)
-		d.prepareHandOver(q)
+		d.handover.setTarget(target)
+		d.handover.prepare(q)
 	case reason.waits():
 		progress.refuseIfExpired(refusal(target, reason))
 	default:
-		d.answer(AnswerRefused, refusal(target, reason))
+		d.store.answer(AnswerRefused, refusal(target, reason))
 	}
-}
-
-// prepareHandOver calls the hook and writes a checkpoint while writes continue.
-func (d grantArbiter) prepareHandOver(q *Request) {
-	m := &d.m
-	if !d.idle(LaneEngine) {
-		return
-	}
-	switch {
-	case q.Kind == RequestFailover:
-	case d.in.Self.HasHook && m.Hooked != HookSwitchover:
-		d.order(Action{Kind: ActHook, Hook: HookSwitchover, Term: m.Term, To: m.HandTo, Limit: d.set.SwitchoverLimit})
-		return
-	case !m.HandReady && d.in.Self.CanCheckpoint:
-		d.order(Action{Kind: ActCheckpoint, Limit: d.set.SwitchoverLimit})
-		return
-	}
-	m.markPrepared()
-	d.again() // the next decision stops the server
 }
 
 // waits reports whether the obstacle is temporary, so that waiting may resolve it.
@@ -140,14 +121,4 @@ func keepsUpWith(o *Observation, name MemberID, allowed Bytes) Reason {
 		}
 	}
 	return ReasonNotStreaming
-}
-
-// shutdownTarget returns the best streaming standby, or "" if there is none. A primary that shuts
-// down hands the leader lock to this standby.
-func (d grantArbiter) shutdownTarget() MemberID {
-	to, reason := switchTarget(d.c, &d.in.View.Obs, Request{Kind: RequestSwitchover}, d.in.Policy)
-	if reason != ReasonEligible {
-		return ""
-	}
-	return to
 }

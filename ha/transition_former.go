@@ -3,6 +3,11 @@
 
 package ha
 
+import (
+	"regexp"
+	"strings"
+)
+
 // currentWording converts a Decision.Why text recorded by an earlier release to the current
 // wording, so that old recordings can still be replayed. Other texts are returned unchanged.
 func currentWording(why string) string {
@@ -70,4 +75,31 @@ var formerWordings = map[string]string{ // read-only
 	"streams from the other cluster, and feeds the others":                  "it streams from the other cluster and is the upstream of the other members",
 	"the manager is closing; at a shared storage another member takes over": "the manager is shutting down; on shared storage another member takes over",
 	"the cluster is promoted by order, and is no standby cluster any more":  "the cluster was promoted on request and is no longer a standby cluster",
+}
+
+// formerProblemCode returns the code of a problem in a Machine from a release that stored only the
+// text. The texts below are those of the releases, and must not follow later changes of wording.
+func formerProblemCode(m *Machine) string {
+	kind, _, found := strings.Cut(m.Problem, ": ")
+	switch {
+	case m.Problem == m.Veto:
+		return problemVeto
+	case !found:
+	case kind == "no election":
+		return problemElection
+	case oneOf(kind, "start", "follow", "rejoin", "detach"):
+		return problemUpstream
+	}
+	return problemOther
+}
+
+var problemCodeField = regexp.MustCompile(`,"problemCode":"\w+"`) // read-only
+
+// withoutNewFields removes Machine.ProblemCode from the JSON of a replayed decision if the recorded
+// one lacks it.
+func withoutNewFields(replayed, recorded []byte) []byte {
+	if problemCodeField.Match(recorded) {
+		return replayed
+	}
+	return problemCodeField.ReplaceAll(replayed, nil)
 }

@@ -150,42 +150,45 @@ type WarningMemory struct {
 	Commits CommitMemory `json:"commits,omitzero"`
 }
 
+// warner raises and clears the warnings of this member.
+type warner struct {
+	*round
+	*WarningMemory
+
+	session *sessionState
+}
+
 // warn raises a warning, or clears it if text is empty. The warning stays until it is cleared.
-func (d *decider) warn(code AlarmCode, text string) {
-	d.m.Warnings.Own = d.m.Warnings.Own.With(code, text)
+func (wr *warner) warn(code AlarmCode, text string) {
+	wr.Own = wr.Own.With(code, text)
 }
 
 // warnSince is like warn for a condition that began at a known instant.
-func (d *decider) warnSince(code AlarmCode, text string, since Instant) {
+func (wr *warner) warnSince(code AlarmCode, text string, since Instant) {
 	w := Warning{Code: code, Text: text}
 	if text != "" {
-		w.Since = time.Unix(0, d.in.View.Wall).Add(since.Sub(d.now))
+		w.Since = time.Unix(0, wr.in.View.Wall).Add(since.Sub(wr.now))
 	}
-	d.m.Warnings.Own = d.m.Warnings.Own.Put(w)
+	wr.Own = wr.Own.Put(w)
 }
 
-// mergeWarnings combines the warnings raised by the engine, by the embedding program and by the
+// merge combines the warnings raised by the engine, by the embedding program and by the
 // manager's own decisions.
-func (d *decider) mergeWarnings() {
-	if d.in.Self.Monitors {
-		d.checkWrites()
-		d.checkForgotten()
-		d.checkOtherManager()
-	}
-	m, v := &d.m.Warnings, &d.in.View
-	all := Warnings{lines: v.Obs.Warnings.lines + v.Warnings.lines + m.Own.lines}
+func (wr *warner) merge() {
+	v := &wr.in.View
+	all := Warnings{lines: v.Obs.Warnings.lines + v.Warnings.lines + wr.Own.lines}
 	if all.IsZero() {
-		m.Active = Warnings{}
+		wr.Active = Warnings{}
 		return
 	}
 	list := all.List()
 	for i := range list {
 		w := &list[i]
-		if old, ok := m.Active.Get(w.Code); ok {
+		if old, ok := wr.Active.Get(w.Code); ok {
 			w.Since = old.Since
 		} else if w.Since.IsZero() {
 			w.Since = time.Unix(0, v.Wall)
 		}
 	}
-	m.Active = warningsOf(list)
+	wr.Active = warningsOf(list)
 }

@@ -47,7 +47,7 @@ func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
 			return 0
 		}
 		found = true
-	case m.State != StatePrimary, now < m.Hush, m.succeeded(), m.othersWrite(now, self, c):
+	case m.State != StatePrimary, now < m.Hush, m.Successor.succeeded(m.OwnAt), m.othersWrite(now, self, c):
 		return 0
 	case m.WritesFor != 0:
 		until = m.OwnAt.Add(m.WritesFor)
@@ -95,17 +95,36 @@ func lastsUntil(sign Instant, lasts time.Duration) Instant {
 	return sign.Add(lasts)
 }
 
+// writeClaim maintains the inputs of WritesUntil.
+type writeClaim struct {
+	*round
+	*writeClaimState
+
+	session session
+	lock    leaderLock
+
+	publisher *publisherState
+}
+
+type writeClaimState struct {
+	holdOff      time.Duration // how long an earlier primary may still claim to take writes
+	holdOffUntil Instant
+	vouchedAt    Instant // when the standbys last confirmed this primary
+	writableAt   Instant
+	successor    SuccessorMemory
+}
+
 // noteVouched records when the standbys last confirmed this primary, according to the latest
 // observation. These confirmations stay valid even if the server fails to answer a later
 // observation, because a busy server occasionally responds late, and a failed health check makes a
 // load balancer close all sessions.
-func (d *decider) noteVouched() {
-	if d.m.State != StatePrimary {
+func (wc *writeClaim) noteVouched() {
+	if wc.state != StatePrimary {
 		return
 	}
-	d.m.VouchedAt = max(d.m.VouchedAt, vouchedAt(&d.in.View))
-	if d.in.View.ObsKnown && d.in.View.Obs.Writable {
-		d.m.AnsweredAt = d.in.View.ObsBegan
+	wc.vouchedAt = max(wc.vouchedAt, vouchedAt(&wc.in.View))
+	if wc.in.View.ObsKnown && wc.in.View.Obs.Writable {
+		wc.writableAt = wc.in.View.ObsBegan
 	}
 }
 
@@ -170,35 +189,35 @@ func drifted(d time.Duration) time.Duration { return d + d*2*MaxDrift/1000 }
 
 // holdOffFor returns how long after the start of a term an earlier primary may still report that it
 // takes writes.
-func (d *decider) holdOffFor(next *Reign) time.Duration {
-	r := &d.c.Reign
+func (wc *writeClaim) holdOffFor(next *Reign) time.Duration {
+	r := &wc.c.Reign
 	if next.Fenced != FenceLockedOut {
 		return r.Hush
 	}
-	old := d.c.Member(r.Holder)
+	old := wc.c.Member(r.Holder)
 	var lasts, short time.Duration
-	for i := range d.c.Members { // includes an earlier primary that does not know that it was outvoted
-		if x := &d.c.Members[i]; x == old || x.Status.Writable {
+	for i := range wc.c.Members { // includes an earlier primary that does not know that it was outvoted
+		if x := &wc.c.Members[i]; x == old || x.Status.Writable {
 			lasts = max(lasts, x.Status.SignLasts)
 			short = max(short, cmp.Or(x.Status.ShortSign, x.Status.SignLasts))
 		}
 	}
-	forced := d.election != nil && d.election.Forced
+	forced := wc.election != nil && wc.election.Forced
 	statesLimit := old != nil && old.Status.WritesFor != 0 && old.Status.Instance == r.Instance
-	if needsPromises(d.c) && statesLimit && !forced {
+	if needsPromises(wc.c) && statesLimit && !forced {
 		return drifted(max(old.Status.WritesFor, short))
 	}
-	return 2 * max(signLasts(&d.set), lasts) // conservative wait, needed for first-release managers and engines that cannot measure a standby's silence
+	return 2 * max(signLasts(&wc.set), lasts) // conservative wait, needed for first-release managers and engines that cannot measure a standby's silence
 }
 
 // writesFor returns the value to publish as MemberStatus.WritesFor.
-func (d *decider) writesFor() time.Duration {
-	o := &d.in.View.Obs
+func (wc *writeClaim) writesFor() time.Duration {
+	o := &wc.in.View.Obs
 	switch {
-	case d.m.State == StateDemoting, d.m.State == StatePrimary && !o.Answers:
-		return d.m.WritesFor
-	case d.m.State == StatePrimary && d.m.Quorum && o.Hears && d.now >= d.m.Hush:
-		return shortSign(&d.set)
+	case wc.state == StateDemoting, wc.state == StatePrimary && !o.Answers:
+		return wc.publisher.writesFor
+	case wc.state == StatePrimary && wc.lock.quorumMode && o.Hears && wc.now >= wc.holdOffUntil:
+		return shortSign(&wc.set)
 	}
 	return 0
 }
@@ -206,12 +225,12 @@ func (d *decider) writesFor() time.Duration {
 // publishedSignLifetime returns the maximum validity period of a confirmation that this member is
 // primary. It considers both the current settings and those that the manager would use after a
 // restart, before it has reached the store.
-func (d *decider) publishedSignLifetime() time.Duration {
-	if !d.set.Durability.Quorum && !d.m.Quorum {
+func (wc *writeClaim) publishedSignLifetime() time.Duration {
+	if !wc.set.Durability.Quorum && !wc.lock.quorumMode {
 		return 0
 	}
-	lasts := signLasts(&d.set)
-	if first := d.in.Self.Defaults.WithDefaults(); first.Durability.Quorum {
+	lasts := signLasts(&wc.set)
+	if first := wc.in.Self.Defaults.WithDefaults(); first.Durability.Quorum {
 		lasts = max(lasts, signLasts(&first))
 	}
 	return lasts
@@ -219,44 +238,44 @@ func (d *decider) publishedSignLifetime() time.Duration {
 
 // publishedShortSign is like publishedSignLifetime, but uses the shorter period that shortSign
 // returns.
-func (d *decider) publishedShortSign() time.Duration {
-	if d.writesFor() == 0 {
+func (wc *writeClaim) publishedShortSign() time.Duration {
+	if wc.writesFor() == 0 {
 		return 0
 	}
-	lasts := shortSign(&d.set)
-	if first := d.in.Self.Defaults.WithDefaults(); first.Durability.Quorum {
+	lasts := shortSign(&wc.set)
+	if first := wc.in.Self.Defaults.WithDefaults(); first.Durability.Quorum {
 		lasts = max(lasts, shortSign(&first))
 	}
 	return lasts
 }
 
-// ownStale returns when this node must next verify in the store that it holds the leader lock. This
+// verifyDue returns when this node must next verify in the store that it holds the leader lock. This
 // is early enough to fall back on replies from the standbys if the store does not respond.
-func (d *decider) ownStale() Instant { return d.m.OwnAt.Add(d.set.SuspectAfter / 3) }
+func (wc *writeClaim) verifyDue() Instant { return wc.lock.verifiedAt.Add(wc.set.SuspectAfter / 3) }
 
 // replyInterval returns how often a primary checks for replies from its standbys while it relies on
 // those replies to confirm its role.
-func (d *decider) replyInterval() time.Duration { return d.set.SuspectAfter / 10 }
+func (wc *writeClaim) replyInterval() time.Duration { return wc.set.SuspectAfter / 10 }
 
 // needsReplies reports whether replies from the standbys are this member's only evidence that it is
 // still primary.
-func (d *decider) needsReplies() bool {
-	if o := &d.in.View.Obs; d.m.State == StateStarting {
-		return o.Writable && o.Hears && d.set.Durability.Quorum
+func (wc *writeClaim) needsReplies() bool {
+	if o := &wc.in.View.Obs; wc.state == StateStarting {
+		return o.Writable && o.Hears && wc.set.Durability.Quorum
 	}
-	return d.m.State == StatePrimary && d.m.WritesFor != 0 && d.reached(d.ownStale().Add(d.replyInterval()))
+	return wc.state == StatePrimary && wc.publisher.writesFor != 0 && wc.reached(wc.verifyDue().Add(wc.replyInterval()))
 }
 
-// keepWrites rereads the leader lock from the store if this node has not recently verified that it
+// maintain rereads the leader lock from the store if this node has not recently verified that it
 // holds the lock.
-func (d grantArbiter) keepWrites() {
-	d.at(d.m.Hush)
-	switch due := d.ownStale(); {
-	case (!d.m.Quorum || (!d.in.View.Obs.Hears && d.m.WritesFor == 0)) && !d.m.succeeded():
-	case d.now < due:
-		d.at(due)
+func (wc *writeClaim) maintain() {
+	wc.wakeAt(wc.holdOffUntil)
+	switch due := wc.verifyDue(); {
+	case (!wc.lock.quorumMode || (!wc.in.View.Obs.Hears && wc.publisher.writesFor == 0)) && !wc.successor.succeeded(wc.lock.verifiedAt):
+	case wc.now < due:
+		wc.wakeAt(due)
 	default:
-		d.confirm()
+		wc.lock.confirm()
 	}
 }
 
@@ -315,3 +334,15 @@ func (n *Node) PrimaryContext(parent context.Context) (context.Context, context.
 		cancel(nil)
 	}
 }
+
+// beginTerm forgets the confirmations of earlier terms, and starts the hold-off.
+func (wc *writeClaim) beginTerm() {
+	wc.vouchedAt, wc.writableAt = 0, 0
+	wc.startHoldOff()
+}
+
+// startHoldOff starts the wait for an earlier primary to stop taking writes.
+func (wc *writeClaim) startHoldOff() { wc.holdOffUntil = max(wc.holdOffUntil, wc.now.Add(wc.holdOff)) }
+
+// planHoldOff sets the length of that wait for the term that this node is about to begin.
+func (wc *writeClaim) planHoldOff(next *Reign) { wc.holdOff = wc.holdOffFor(next) }

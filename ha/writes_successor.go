@@ -30,7 +30,7 @@ type SuccessorMemory struct {
 
 // succeeded reports whether this primary has seen a newer primary. Only information from the store
 // can clear this condition, because losing sight of the successor does not prove that it is gone.
-func (m *Machine) succeeded() bool { return m.Successor.SeenAt > m.OwnAt }
+func (s *SuccessorMemory) succeeded(verifiedAt Instant) bool { return s.SeenAt > verifiedAt }
 
 // unsucceededUntil returns the time until which this primary may rely on its standbys'
 // confirmations without checking again whether it has been replaced. Each confirmation is valid for
@@ -45,51 +45,51 @@ func (m *Machine) unsucceededUntil(self *Self, lasts time.Duration) Instant {
 }
 
 // seekSuccessor starts the next check for a server that has replaced this primary.
-func (d grantArbiter) seekSuccessor() {
-	m, o := &d.m, &d.in.View.Obs
-	mayBeReplaced := m.Quorum && d.now >= m.Deadline()
-	if !mayBeReplaced || !d.in.Self.CanSeek || m.succeeded() || !d.idle(LaneAsk) {
+func (wc *writeClaim) seekSuccessor() {
+	o := &wc.in.View.Obs
+	mayBeReplaced := wc.lock.quorumMode && wc.now >= wc.session.deadline()
+	if !mayBeReplaced || !wc.in.Self.CanSeek || wc.successor.succeeded(wc.lock.verifiedAt) || !wc.idle(LaneAsk) {
 		return
 	}
 	var away []string
-	for i := range d.c.Members {
-		x := &d.c.Members[i]
+	for i := range wc.c.Members {
+		x := &wc.c.Members[i]
 		streams := slices.ContainsFunc(o.Receivers, func(r Receiver) bool {
-			return r.Member == x.Name && r.Streaming && r.Silent < d.set.SuspectAfter
+			return r.Member == x.Name && r.Streaming && r.Silent < wc.set.SuspectAfter
 		})
-		if x.Name != d.in.Self.Name && x.Status.Address != "" && !streams {
+		if x.Name != wc.in.Self.Name && x.Status.Address != "" && !streams {
 			away = append(away, x.Status.Address)
 		}
 	}
 	if len(away) == 0 {
-		m.Successor.ClearAt = max(m.Successor.ClearAt, d.in.View.ObsBegan.Add(-d.set.SuspectAfter))
+		wc.successor.ClearAt = max(wc.successor.ClearAt, wc.in.View.ObsBegan.Add(-wc.set.SuspectAfter))
 		return
 	}
-	if !d.reached(m.Successor.AskAt) {
+	if !wc.reached(wc.successor.AskAt) {
 		return
 	}
-	d.order(Action{Kind: ActSeek, Seek: away, Limit: d.set.StoreLimit})
-	m.Successor.Flight, m.Successor.AskAt = m.Seq, d.now.Add(d.set.Heartbeat)
+	wc.order(Action{Kind: ActSeek, Seek: away, Limit: wc.set.StoreLimit})
+	wc.successor.Flight, wc.successor.AskAt = wc.lastAction, wc.now.Add(wc.set.Heartbeat)
 }
 
 // absorbSuccessor records the result of a check for a newer primary. A writable server on an older
 // timeline is a former primary and does not count. Unreachable servers are ignored, because the
 // primary must continue when the store and one member are lost.
-func (d *decider) absorbSuccessor(o *Outcome) {
-	d.m.Successor.ClearAt = max(d.m.Successor.ClearAt, o.Began)
+func (wc *writeClaim) absorbSuccessor(o *Outcome) {
+	wc.successor.ClearAt = max(wc.successor.ClearAt, o.Began)
 	for _, p := range o.Peers {
-		if !p.Writable || p.SystemID != d.c.Identity.SystemID || p.Timeline <= max(d.in.View.Obs.Timeline, d.c.Reign.Timeline) {
+		if !p.Writable || p.SystemID != wc.c.Identity.SystemID || p.Timeline <= max(wc.in.View.Obs.Timeline, wc.c.Reign.Timeline) {
 			continue
 		}
-		if i := slices.IndexFunc(d.c.Members, func(x Member) bool { return x.Status.Address == p.Address }); i >= 0 {
-			d.m.Successor.Member, d.m.Successor.SeenAt = d.c.Members[i].Name, d.now
+		if i := slices.IndexFunc(wc.c.Members, func(x Member) bool { return x.Status.Address == p.Address }); i >= 0 {
+			wc.successor.Member, wc.successor.SeenAt = wc.c.Members[i].Name, wc.now
 		}
 	}
 }
 
 // successorProblem explains why a primary no longer reports that it takes writes, or returns "".
 func (m *Machine) successorProblem() string {
-	if m.State != StatePrimary || !m.succeeded() {
+	if m.State != StatePrimary || !m.Successor.succeeded(m.OwnAt) {
 		return ""
 	}
 	return "the server of " + string(m.Successor.Member) + " accepts writes on a later timeline: writes that this server still acknowledges may be lost"

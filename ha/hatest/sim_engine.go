@@ -171,7 +171,11 @@ func (m *member) askHook(a *ha.Action) error {
 	if o.NodeHook == nil {
 		return o.Hook(m.name, a.Hook, a.To)
 	}
-	return o.NodeHook(context.Background(), ha.HookInfo{Phase: a.Hook, Cluster: clusterName, Member: m.name, Term: a.Term, To: a.To})
+	info := ha.HookInfo{Phase: a.Hook, Cluster: clusterName, Member: m.name, Term: a.Term, To: a.To}
+	if info.Phase == ha.HookPromote {
+		info.To = info.Member
+	}
+	return o.NodeHook(context.Background(), info)
 }
 
 // perform executes all actions except stops and rejoins.

@@ -131,7 +131,7 @@ func decisions() []string { return []string{"Decide", "MakePlan"} }
 // asked lists the methods that are exempt from the rule that predicates have no side effects.
 func asked() []string {
 	return []string{
-		"decider.reached",            // checking a deadline schedules a wake-up for it
+		"round.reached",              // checking a deadline schedules a wake-up for it
 		"ClusterStatus.ActiveAlarms", // its helpers modify only a local list
 		// These are actions, as their names show, and are part of the API.
 		"Resource.Free", "Resource.Give", "Resource.Seal", "Resource.Transfer",
@@ -215,10 +215,13 @@ func TestConditionsAreReadable(t *testing.T) {
 	t.Run("parentheses", func(t *testing.T) { report(t, layout.Except(mixed, knownMixedConditions())) })
 }
 
-// TestMachineFieldsHaveOwners checks that at most two files assign each field of ha.Machine.
+// TestMachineFieldsHaveOwners checks that only its component assigns each part of a decision's
+// memory, and that at most two files assign each field of ha.Machine. The arbiters of a standby cluster
+// keep their timers in the state of remoteCluster.
 func TestMachineFieldsHaveOwners(t *testing.T) {
 	files, _ := tree(t)
-	report(t, layout.Except(layout.FieldWriters(module, "ha", "Machine", files), knownExtraWriters()))
+	report(t, layout.Except(layout.FieldWriters(module, "ha", "Machine", files), nil))
+	report(t, layout.Owners(module, layout.Components{Dir: "ha", Shared: "round", Whole: "decider", Open: []string{"remoteClusterState.source"}}, files))
 }
 
 func TestRepositoryHasPackageComments(t *testing.T) {

@@ -19,14 +19,18 @@ func cascadeBugs() []Mutation {
 		{
 			Name: "parent chosen before the own tag is known", First: 16, Theme: cascade, Breaks: []string{"C2", "Q4"},
 			Edits: []Edit{{"ha/grant_duty.go",
-				"	case !d.mayAttach():\n	case d.cascades():\n		up = d.parent()\n",
-				"	case d.cascades():\n		up = d.parent()\n	case !d.mayAttach():\n"}},
+				"	case !d.mayAttach():\n	case d.cascades():\n		up = d.cascade.parent()\n",
+				"	case d.cascades():\n		up = d.cascade.parent()\n	case !d.mayAttach():\n"}},
 		},
 		{
 			Name: "former primary follows those that stream from it", First: 31, Theme: cascade, Breaks: []string{"C2"},
 			Edits: []Edit{
-				{"ha/cascade.go", "	case in.feeds(m): // checked first, because the server keeps streaming without its manager\n		return ParentFollows\n", ""},
-				{"ha/grant.go", "m.Start, m.Cascade = d.in.View.Obs.LSN, CascadeMemory{}", "m.Start = d.in.View.Obs.LSN"},
+				{"ha/cascade.go",
+					"	case in.feeds(m): // checked first, because the server keeps streaming without its manager\n		return ParentFollows\n",
+					""},
+				{"ha/grant.go",
+					"		d.cascade.reset()\n",
+					""},
 			},
 		},
 		{
@@ -61,7 +65,9 @@ func cascadeBugs() []Mutation {
 		},
 		{
 			Name: "former primary goes back to its parent from before", First: 721, Theme: int(hatest.ThemeCascade), Breaks: []string{"C2"},
-			Edits: []Edit{{"ha/cascade_parent.go", "in.Current == \"\" && o.Role != RolePrimary {", "in.Current == \"\" {"}},
+			Edits: []Edit{{"ha/cascade_parent.go",
+				"if in.Current == \"\" && o.Role != RolePrimary {",
+				"if in.Current == \"\" {"}},
 		},
 		{
 			Name: "cascade standby never gets another parent", First: 784, Theme: cascade, Breaks: []string{"C6", "recovery"},
@@ -69,15 +75,21 @@ func cascadeBugs() []Mutation {
 		},
 		{
 			Name: "rejected receiver feeds a cascade standby", First: 280, Theme: tail, Breaks: []string{"C6", "recovery"},
-			Edits: []Edit{{"ha/cascade_parent.go", "receives := o.Streaming && !d.streamsNothing()", "receives := o.Streaming"}},
+			Edits: []Edit{{"ha/cascade_parent.go",
+				"receives := o.Streaming && !pc.stream.receivesNothing()",
+				"receives := o.Streaming"}},
 		},
 		{
 			Name: "receiver that is turned away feeds a standby", Theme: tail, Breaks: []string{"C6", "recovery", "Q8"},
-			Edits: []Edit{{"ha/upstream.go", "!o.Streaming || d.streamsNothing() || o.NeedsRestart", "!o.Streaming || o.NeedsRestart"}},
+			Edits: []Edit{{"ha/wal_stream.go",
+				"ws.interruptedSince = ws.observedSince(ws.interruptedSince, !o.Streaming || ws.receivesNothing() || o.NeedsRestart)",
+				"ws.interruptedSince = ws.observedSince(ws.interruptedSince, !o.Streaming || o.NeedsRestart)"}},
 		},
 		{
 			Name: "starved cascade standby waits for ever", First: 280, Theme: tail, Breaks: []string{"C6", "recovery"},
-			Edits: []Edit{{"ha/grant.go", "\t\treturn d.notReceivingTooLong()\n", "		return false\n"}},
+			Edits: []Edit{{"ha/grant.go",
+				"return d.cascade.notReceivingTooLong()",
+				"return false"}},
 		},
 	}
 }

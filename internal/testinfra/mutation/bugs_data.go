@@ -8,11 +8,15 @@ func dataBugs() []Mutation {
 	return []Mutation{
 		{
 			Name: "promotion not compared with the elected position", First: 301, Theme: sync, Breaks: []string{"durability", "verdict", "asynchronous loss"},
-			Edits: []Edit{{"ha/grant_promote.go", "LSN: m.Start, ", ""}},
+			Edits: []Edit{{"ha/promotion.go",
+				"pr.engine.promote(Action{Term: pr.lock.term, Timeline: pr.timeline(), LSN: pr.startLSN, Sync: sync, Limit: longLimit})",
+				"pr.engine.promote(Action{Term: pr.lock.term, Timeline: pr.timeline(), Sync: sync, Limit: longLimit})"}},
 		},
 		{
 			Name: "short member votes with what it can replay", Play: "short-promotion-waits-for-the-confirmed-rows", Breaks: []string{"durability", "verdict"},
-			Edits: []Edit{{"ha/promote_short.go", "st.Timeline, st.LSN = r.Timeline, r.LSN", ""}},
+			Edits: []Edit{{"ha/promote_short.go",
+				"st.Timeline, st.LSN = wp.Timeline, wp.LSN",
+				""}},
 		},
 		{
 			Name: "timeline of a short promotion wins the next election", Play: "short-promotion-begins-a-void-timeline", Breaks: []string{"durability", "verdict"},
@@ -20,15 +24,21 @@ func dataBugs() []Mutation {
 		},
 		{
 			Name: "founder that was overtaken keeps its database", Theme: every, Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/grant.go", "o.Data == DataPresent && o.Unserved && !o.Writable", "false && o.Writable"}},
+			Edits: []Edit{{"ha/data_classifier.go",
+				"unserved := o.Data == DataPresent && o.Unserved && !o.Writable",
+				"unserved := false && o.Writable"}},
 		},
 		{
 			Name: "served data of another database thrown away", First: 18, Theme: every, Breaks: []string{"identity"},
-			Edits: []Edit{{"ha/grant.go", "o.Data == DataPresent && o.Unserved && !o.Writable", "o.Data == DataPresent && !o.Writable"}},
+			Edits: []Edit{{"ha/data_classifier.go",
+				"unserved := o.Data == DataPresent && o.Unserved && !o.Writable",
+				"unserved := o.Data == DataPresent && !o.Writable"}},
 		},
 		{
 			Name: "data not compared with the identity on record", Theme: every, Breaks: []string{"identity"},
-			Edits: []Edit{{"ha/grant.go", "	return id != \"\" && o.SystemID != \"\" && o.SystemID != id", "	return id == \"?\" && o.SystemID != id"}},
+			Edits: []Edit{{"ha/observer.go",
+				"return id != \"\" && o.SystemID != \"\" && o.SystemID != id",
+				"return id == \"?\" && o.SystemID != id"}},
 		},
 		{
 			Name: "last primary counted although it was not seen", First: 18, Theme: sync, Breaks: []string{"durability", "Q5", "verdict"},
@@ -36,11 +46,15 @@ func dataBugs() []Mutation {
 		},
 		{
 			Name: "hand-over on record without the end of the log", First: 485, Theme: hand, Mode: "lease", Breaks: []string{"switchover"},
-			Edits: []Edit{{"ha/grant_promote.go", "	case d.election.Loss.Kind != LossSafe:\n		return causeFailover\n", ""}},
+			Edits: []Edit{{"ha/candidacy.go",
+				"	case cd.election.Loss.Kind != LossSafe:\n		return causeFailover\n",
+				""}},
 		},
 		{
 			Name: "data thrown away by order while rules count on it", First: 372, Theme: ops, Breaks: []string{"reinit"},
-			Edits: []Edit{{"ha/frame_member_requests.go", "Order.Force || (me.Known && me.Status.Reinit && vouched(d.c, me.Name))", "Order.Force || d.c.Revision > 0"}},
+			Edits: []Edit{{"ha/member_job.go",
+				"return me.Order.Force || (me.Known && me.Status.Reinit && vouched(jb.c, me.Name))",
+				"return me.Order.Force || jb.c.Revision > 0"}},
 		},
 		{
 			Name: "last copy thrown away because no rule counts on it", Play: "reinit-keeps-the-last-copy", Breaks: []string{"reinit"},
@@ -52,15 +66,21 @@ func dataBugs() []Mutation {
 		},
 		{
 			Name: "log that a forced failover gave up is still lagged", Play: "log-that-was-given-up-is-not-lagged", Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/grant_take.go", "		r.Last = min(r.Last, r.Start) //", "		//"}},
+			Edits: []Edit{{"ha/grant_take.go",
+				"r.Last = min(r.Last, r.Start)",
+				""}},
 		},
 		{
 			Name: "synchronous set believed because the server shows it", First: 279, Theme: sync, Breaks: []string{"Q1", "durability", "verdict"},
-			Edits: []Edit{{"ha/decide.go", "d.m.SyncDoubt = true // until it is done", ""}},
+			Edits: []Edit{{"ha/sync_keeper.go",
+				"sk.requestedAsync, sk.setUncertain = k == 0, true",
+				"sk.requestedAsync = k == 0"}},
 		},
 		{
 			Name: "server without an upstream taken for one that has detached", First: 505, Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q3", "durability"},
-			Edits: []Edit{{"ha/frame_store.go", "return d.m.Detached && o.Running &&", "return o.Running &&"}},
+			Edits: []Edit{{"ha/engine_control.go",
+				"return ec.detached && o.Running && o.Role == RoleStandby && hasNoUpstream",
+				"return o.Running && o.Role == RoleStandby && hasNoUpstream"}},
 		},
 	}
 }

@@ -8,7 +8,7 @@ import "github.com/gausskit/gausskit/ha/hatest"
 // dcfBugs are bugs in managing a database that elects its own leader, and in recovering from a lost
 // majority.
 // long: a table of edits.
-func dcfBugs() []Mutation {
+func dcfBugs() []Mutation { // long: a table
 	const (
 		theme = int(hatest.ThemeDCF)
 		group = "ha/group_elect.go"
@@ -37,8 +37,12 @@ func dcfBugs() []Mutation {
 		{
 			Name: "survivor with less log", First: 20, Theme: theme, Breaks: []string{"G2", "survivor"},
 			Edits: []Edit{
-				{order, "case further != \"\" && !r.Force:", "case false:"},
-				{"ha/plan_group.go", "further != \"\" && !o.Force", "further == \"nobody\" && !o.Force"},
+				{order,
+					"case further != \"\" && !r.Force:",
+					"case false:"},
+				{"ha/plan_group.go",
+					"if further := furtherThan(c, s.Name, s.Status.Timeline, s.Status.Group.Index); further != \"\" && !o.Force {",
+					"if further := furtherThan(c, s.Name, s.Status.Timeline, s.Status.Group.Index); further == \"nobody\" && !o.Force {"},
 			},
 		},
 		{
@@ -47,7 +51,9 @@ func dcfBugs() []Mutation {
 		},
 		{
 			Name: "rebuilt without a copy", Theme: theme, Breaks: []string{"G3"},
-			Edits: []Edit{{group, "whole := (turn || d.m.Job.Copying", "whole := (d.m.Job.Copying"}},
+			Edits: []Edit{{group,
+				"whole := (turn || d.job.Copying || g.Starved) && !d.data.replaceable()",
+				"whole := (d.job.Copying || g.Starved) && !d.data.replaceable()"}},
 		},
 		{
 			Name: "normal mode before a majority is healthy", First: 909, Theme: theme, Breaks: []string{"G4"},
@@ -55,7 +61,9 @@ func dcfBugs() []Mutation {
 		},
 		{
 			Name: "majority decides before it has all log", Theme: theme, Breaks: []string{"G4"},
-			Edits: []Edit{{alone, "case d.majorityHas(&r, r.Mark) && d.storeReady():", "case d.storeReady():"}},
+			Edits: []Edit{{alone,
+				"case d.majorityHas(&r, r.Mark) && d.store.ready():",
+				"case d.store.ready():"}},
 		},
 		{
 			Name: "majority without the survivor while it decides alone", Theme: theme, Breaks: []string{"G4"},
@@ -63,19 +71,27 @@ func dcfBugs() []Mutation {
 		},
 		{
 			Name: "record cleared before normal mode", Theme: theme, Breaks: []string{"G5"},
-			Edits: []Edit{{alone, "r.Step, r.Mark, r.Turn = MinorityReturn, 0, \"\"\n	d.commitMinority(&r, nil)", "r.Step = MinorityReturn\n	d.commitMinority(nil, nil)"}},
+			Edits: []Edit{{alone,
+				"	r.Step, r.Mark, r.Turn = MinorityReturn, 0, \"\"\n	d.commitMinority(&r, nil)\n",
+				"	r.Step = MinorityReturn\n	d.commitMinority(nil, nil)\n"}},
 		},
 		{
 			Name: "record cleared before all were copied", Theme: theme, Breaks: []string{"G5"},
-			Edits: []Edit{{alone, "m.Name != r.Survivor && !slices.Contains(r.Rebuilt, m.Name) {\n			d.passTurn", "m.Alive() && m.Name != r.Survivor && !slices.Contains(r.Rebuilt, m.Name) {\n			d.passTurn"}},
+			Edits: []Edit{{alone,
+				"if m := &d.c.Members[i]; m.Name != r.Survivor && !slices.Contains(r.Rebuilt, m.Name) {",
+				"if m := &d.c.Members[i]; m.Alive() && m.Name != r.Survivor && !slices.Contains(r.Rebuilt, m.Name) {"}},
 		},
 		{
 			Name: "calling off forgets whom the order replaced", First: 688, Theme: theme, Breaks: []string{"G5"},
-			Edits: []Edit{{order, "d.commitMinority(r.Before, &Answer", "d.commitMinority(nil, &Answer"}},
+			Edits: []Edit{{order,
+				"d.commitMinority(r.Before, &Answer{ID: r.ID, Code: AnswerFailed, Why: why, Term: d.c.Reign.Term, Primary: d.c.Grant.Holder})",
+				"d.commitMinority(nil, &Answer{ID: r.ID, Code: AnswerFailed, Why: why, Term: d.c.Reign.Term, Primary: d.c.Grant.Holder})"}},
 		},
 		{
 			Name: "calling off forgets who is still to be copied", First: 9101164, Theme: theme, Breaks: []string{"G3"},
-			Edits: []Edit{{"ha/plan_group.go", "c.MinorityRev != 0 && old.Step != MinorityHold {", "c.MinorityRev != 0 && old.alone() {"}},
+			Edits: []Edit{{"ha/plan_group.go",
+				"if c.MinorityRev != 0 && old.Step != MinorityHold {",
+				"if c.MinorityRev != 0 && old.alone() {"}},
 		},
 		{
 			Name: "older election follows a newer one on record", First: 29, Theme: theme, Breaks: []string{"reign"},
@@ -87,11 +103,15 @@ func dcfBugs() []Mutation {
 		},
 		{
 			Name: "promotion because nobody holds the grant", Theme: theme, Breaks: []string{"G0"},
-			Edits: []Edit{{group, "		d.considerLead()\n", "		d.considerLead()\n		if d.c.GrantRev == 0 && d.engineReady() {\n			d.order(Action{Kind: ActPromote, Term: d.c.Reign.Term + 1, Limit: d.set.PromoteLimit})\n		}\n"}},
+			Edits: []Edit{{group,
+				"		d.considerLead()\n",
+				"		d.considerLead()\n		if d.c.GrantRev == 0 && d.engine.ready() {\n			d.engine.promote(Action{Term: d.c.Reign.Term + 1, Limit: d.set.PromoteLimit})\n		}\n"}},
 		},
 		{
 			Name: "survivor that may count as gone decides alone", First: 1676, Theme: theme, Breaks: []string{"G2"},
-			Edits: []Edit{{alone, "if d.held() || !d.leaseSure() || !d.engineReady() {\n		return\n	}\n	if m.ToNormal", "if d.held() || !d.engineReady() {\n		return\n	}\n	if m.ToNormal"}},
+			Edits: []Edit{{alone,
+				"if d.held() || !d.leaseSure() || !d.engine.ready() {",
+				"if d.held() || !d.engine.ready() {"}},
 		},
 		{
 			Name: "switchover while one decides alone", First: 253, Theme: theme, Breaks: []string{"G1"},
@@ -107,7 +127,9 @@ func dcfBugs() []Mutation {
 		},
 		{
 			Name: "group changed before that is on record", Theme: theme, Breaks: []string{"G7"},
-			Edits: []Edit{{nodes, "	case !r.Asked:\n		m.ChangeMine", "	case !r.Asked && false:\n		m.ChangeMine"}},
+			Edits: []Edit{{nodes,
+				"		}\n	case !r.Asked:\n",
+				"		}\n	case !r.Asked && false:\n"}},
 		},
 		{
 			Name: "group changed before a majority has the last change", First: 357, Theme: theme, Breaks: []string{"G7"},
@@ -115,7 +137,9 @@ func dcfBugs() []Mutation {
 		},
 		{
 			Name: "node leaves the group while its server runs", Theme: theme, Breaks: []string{"G7"},
-			Edits: []Edit{{nodes, "	case r.stopped(d.c): // the member stops its server first", "	default:"}},
+			Edits: []Edit{{nodes,
+				"case r.stopped(d.c): // the member stops its server first",
+				"default:"}},
 		},
 		{
 			Name: "change of the group takes the majority away", Theme: theme, Breaks: []string{"G7"},
@@ -131,7 +155,9 @@ func dcfBugs() []Mutation {
 		},
 		{
 			Name: "node leaves while another ceases to take log", Play: "G7-member-stays-when-another-takes-no-log", Breaks: []string{"recovery"},
-			Edits: []Edit{{nodes, "return ch.Kind == NodeRole || (d.m.Group.ChangeFrom != 0 && d.changeConfirmed(ch))", "return true"}},
+			Edits: []Edit{{nodes,
+				"return ch.Kind == NodeRole || (d.groupMemory.ChangeFrom != 0 && d.changeConfirmed(ch))",
+				"return true"}},
 		},
 		{
 			Name: "one that cannot be spared asks for a copy for ever", Play: "G8-each-has-its-turn-to-ask-for-a-copy", Breaks: []string{"recovery"},
@@ -139,7 +165,9 @@ func dcfBugs() []Mutation {
 		},
 		{
 			Name: "group asked by what was found before a restart", First: 9200765, Theme: theme, Breaks: []string{"recovery"},
-			Edits: []Edit{{nodes, "case r.Agreed && !m.ChangeSure && !r.Again &&", "case r.Agreed && !m.ChangeSure && !r.Again && false &&"}},
+			Edits: []Edit{{nodes,
+				"case r.Agreed && !m.ChangeSure && !r.Again && d.now >= m.ChangeAt:",
+				"case r.Agreed && !m.ChangeSure && !r.Again && false && d.now >= m.ChangeAt:"}},
 		},
 		{
 			Name: "survivor leads on in a term that was another's", Play: "reign-survivor-leads-anew-in-a-newer-term", Breaks: []string{"recovery"},
@@ -147,26 +175,38 @@ func dcfBugs() []Mutation {
 		},
 		{
 			Name: "late order of minority mode comes when the majority decides", First: 4006400, Theme: theme, Breaks: []string{"G1"},
-			Edits: []Edit{{alone, "case d.m.Group.Normal != r.ID:", "case false:"}},
+			Edits: []Edit{{alone,
+				"case d.groupMemory.Normal != r.ID:",
+				"case false:"}},
 		},
 		{
 			Name: "member that leads waits for a leader to copy", First: 4013572, Theme: theme, Breaks: []string{"recovery"},
-			Edits: []Edit{{group, "case d.myTurn() && d.m.Stopped:", "case d.myTurn():"}},
+			Edits: []Edit{{group,
+				"case d.myTurn() && d.stopper.stopped:",
+				"case d.myTurn():"}},
 		},
 		{
 			Name: "log that the first majority needs is replaced", First: 4022606, Theme: theme, Breaks: []string{"G4"},
-			Edits: []Edit{{aside, "(d.reinitDue() && !d.counted()) || ", "d.reinitDue() || "}},
+			Edits: []Edit{{aside,
+				"return ((d.job.reinitDue() && !d.counted()) || d.receivesNoWAL()) && d.reached(d.groupMemory.CopyAt)",
+				"return (d.job.reinitDue() || d.receivesNoWAL()) && d.reached(d.groupMemory.CopyAt)"}},
 		},
 		{
 			Name: "survivor kept down because it was to leave", First: 5018309, Theme: theme, Breaks: []string{"recovery"},
 			Edits: []Edit{
-				{"ha/plan_group.go", "case keptOut(c, m.Name):", "case false:"},
-				{nodes, "d.c.alone() && d.c.Minority.Survivor != d.in.Self.Name", "d.c.alone()"},
+				{nodes,
+					"otherSurvives := d.c.alone() && d.c.Minority.Survivor != d.in.Self.Name",
+					"otherSurvives := d.c.alone()"},
+				{"ha/plan_group.go",
+					"case keptOut(c, m.Name):",
+					"case false:"},
 			},
 		},
 		{
 			Name: "whole data replaced while nobody vouches for the rest", Theme: theme, Breaks: []string{"G8"},
-			Edits: []Edit{{aside, " && d.spareable(d.m.Group.Mark)", ""}},
+			Edits: []Edit{{aside,
+				"return d.groupMemory.Mark != \"\" && d.stopper.stopped && !d.in.View.Obs.Running && d.spareable(d.groupMemory.Mark)",
+				"return d.groupMemory.Mark != \"\" && d.stopper.stopped && !d.in.View.Obs.Running"}},
 		},
 	}
 }

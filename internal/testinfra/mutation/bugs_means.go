@@ -6,7 +6,7 @@ package mutation
 import "github.com/gausskit/gausskit/ha/hatest"
 
 // meansBugs are bugs in the use of the watchdog, the probes and the fencing device.
-func meansBugs() []Mutation {
+func meansBugs() []Mutation { // long: a table
 	const (
 		lease = int(hatest.ThemeLease)
 		every = int(hatest.ThemeAny)
@@ -18,31 +18,45 @@ func meansBugs() []Mutation {
 	return []Mutation{
 		{
 			Name: "watchdog fed as long as the node runs", Theme: lease, Mode: "lease", Breaks: []string{"W1", "R1"},
-			Edits: []Edit{{"ha/frame_guard.go", "d.feed(d.boundByLease())", "d.feed(false)"}},
+			Edits: []Edit{{"ha/watchdog.go",
+				"wd.feed(wd.boundByLease())",
+				"wd.feed(false)"}},
 		},
 		{
 			Name: "watchdog fires after the lease", Theme: lease, Mode: "lease", Breaks: []string{"W1", "R1"},
-			Edits: []Edit{{"ha/frame_guard.go", "limit = min(limit, latest.Sub(d.now))", "limit = m.GuardSpan"}},
+			Edits: []Edit{{"ha/watchdog.go",
+				"limit = min(limit, latest.Sub(wd.now))",
+				"limit = wd.timeout"}},
 		},
 		{
 			Name: "watchdog fed for a lease that the grant does not hang on", Theme: lease, Breaks: []string{"W1", "R1"},
-			Edits: []Edit{{"ha/decide.go", "case m.Lease == 0 && m.State == StateDemoting && !m.Stopped:", "case m.Lease == 0 && m.State == StateStopped:"}},
+			Edits: []Edit{{"ha/session.go",
+				"case ss.lease == 0 && ss.state == StateDemoting && !ss.stopper.stopped:",
+				"case ss.lease == 0 && ss.state == StateStopped:"}},
 		},
 		{
 			Name: "promotion does not wait for the watchdog", Theme: grant, Breaks: []string{"W2"},
-			Edits: []Edit{{"ha/grant_promote.go", "	if !d.guarded() {\n		return\n	}\n	switch {", "	switch {"}},
+			Edits: []Edit{{"ha/promotion.go",
+				"	if !pr.watchdog.allowsWrites() {\n		return\n	}\n",
+				""}},
 		},
 		{
 			Name: "promotion in lease mode without a watchdog", First: 18, Theme: grant, Mode: "lease", Breaks: []string{"W2"},
-			Edits: []Edit{{"ha/frame_guard.go", "r.Quorum && !r.Released && r.Term == m.Term", "r.Term == m.Term"}},
+			Edits: []Edit{{"ha/watchdog.go",
+				"ownQuorumTerm := r.Quorum && !r.Released && r.Term == wd.lock.term && r.Holder == wd.in.Self.Name",
+				"ownQuorumTerm := r.Term == wd.lock.term && r.Holder == wd.in.Self.Name"}},
 		},
 		{
 			Name: "watchdog that may be disarmed relied on", Play: "W2-no-promotion-while-the-watchdog-may-be-disarmed", Breaks: []string{"W2"},
-			Edits: []Edit{{"ha/frame_guard.go", "return m.Guard == GuardArmed && !m.GuardDoubt", "return m.Guard == GuardArmed"}},
+			Edits: []Edit{{"ha/watchdog.go",
+				"return s.device == GuardArmed && !s.disarmUnanswered",
+				"return s.device == GuardArmed"}},
 		},
 		{
 			Name: "watchdog disarmed before the server is stopped", Theme: every, Breaks: []string{"W2"},
-			Edits: []Edit{{"ha/frame_guard.go", "		return !d.m.Stopped\n	}\n	return false\n}\n\n// guarded", "		return false\n	}\n	return false\n}\n\n// guarded"}},
+			Edits: []Edit{{"ha/watchdog.go",
+				"return !wd.stopper.stopped",
+				"return false"}},
 		},
 		{
 			Name: "grant taken against a probe's veto", First: 19, Theme: every, Breaks: []string{"P1"},
@@ -54,11 +68,15 @@ func meansBugs() []Mutation {
 		},
 		{
 			Name: "primary gives the grant to nobody for a probe", First: 444, Theme: hand, Breaks: []string{"P2"},
-			Edits: []Edit{{"ha/election_fitness.go", "&& !d.c.Paused() && d.hasSuccessor()", "&& !d.c.Paused()"}},
+			Edits: []Edit{{"ha/election_fitness.go",
+				"return d.watchdog.missing() || (d.in.View.Health.Lost != \"\" && !d.c.Paused() && d.hasSuccessor())",
+				"return d.watchdog.missing() || (d.in.View.Health.Lost != \"\" && !d.c.Paused())"}},
 		},
 		{
 			Name: "primary releases the grant for a probe to an ineligible member", First: 262, Theme: every, Breaks: []string{"P2"},
-			Edits: []Edit{{"ha/election_fitness.go", "d.couldFixPosition(m) && m.couldLead(d.c) && ", "d.couldFixPosition(m) && "}},
+			Edits: []Edit{{"ha/election_fitness.go",
+				"if otherStandby && d.couldFixPosition(m) && m.couldLead(d.c) && keepsUpWith(view, m.Name, d.set.MaxLag) == ReasonEligible {",
+				"if otherStandby && d.couldFixPosition(m) && keepsUpWith(view, m.Name, d.set.MaxLag) == ReasonEligible {"}},
 		},
 		{
 			Name: "server elected that says that it could not become primary", Theme: every, Breaks: []string{"P1"},
@@ -70,11 +88,15 @@ func meansBugs() []Mutation {
 		},
 		{
 			Name: "standby doubts when either view of the primary is dead", Theme: cut, Mode: "quorum", Breaks: []string{"V1"},
-			Edits: []Edit{{"ha/grant_quorum.go", "max(d.m.Heard, min(d.m.Seen, d.m.Heard.Add(d.set.HangLimit)))", "min(d.m.Heard, d.m.Seen)"}},
+			Edits: []Edit{{"ha/failure_detector.go",
+				"return max(fd.heardAt, min(fd.answeredAt, fd.heardAt.Add(fd.set.HangLimit)))",
+				"return min(fd.heardAt, fd.answeredAt)"}},
 		},
 		{
 			Name: "answer of the primary's server believed for ever", First: 19, Theme: cut, Mode: "quorum", Breaks: []string{"V2"},
-			Edits: []Edit{{"ha/grant_quorum.go", "max(d.m.Heard, min(d.m.Seen, d.m.Heard.Add(d.set.HangLimit)))", "max(d.m.Heard, d.m.Seen)"}},
+			Edits: []Edit{{"ha/failure_detector.go",
+				"return max(fd.heardAt, min(fd.answeredAt, fd.heardAt.Add(fd.set.HangLimit)))",
+				"return max(fd.heardAt, fd.answeredAt)"}},
 		},
 		{
 			Name: "standby does not wait for a server that is being brought back", Theme: every, Mode: "quorum", Breaks: []string{"N6"},
@@ -98,7 +120,9 @@ func meansBugs() []Mutation {
 		},
 		{
 			Name: "promotion below the fencing level", First: 74, Theme: every, Breaks: []string{"L1"},
-			Edits: []Edit{{"ha/fence.go", "	case d.fenceLevel() < d.set.Fencing:\n", "	case d.fenceLevel() > FenceStopped:\n"}},
+			Edits: []Edit{{"ha/fence.go",
+				"case pr.fenceLevel() < pr.set.Fencing:",
+				"case pr.fenceLevel() > FenceStopped:"}},
 		},
 	}
 }
@@ -109,22 +133,32 @@ func refusalBugs() []Mutation {
 	return []Mutation{
 		{
 			Name: "primary with a full disk keeps the grant", Play: "P2-primary-with-a-full-disk-hands-over", Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/election_fitness.go", "return d.unguarded() || (d.in.View.Health.Lost != \"\" &&", "return d.unguarded() || (d.in.View.Health.Lost != \"\" && !d.in.View.Obs.Writable &&"}},
+			Edits: []Edit{{"ha/election_fitness.go",
+				"return d.watchdog.missing() || (d.in.View.Health.Lost != \"\" && !d.c.Paused() && d.hasSuccessor())",
+				"return d.watchdog.missing() || (d.in.View.Health.Lost != \"\" && !d.in.View.Obs.Writable && !d.c.Paused() && d.hasSuccessor())"}},
 		},
 		{
 			Name: "server that cannot be looked at taken for stopped", Theme: every, Mode: "lease", Breaks: []string{"R1"},
 			Edits: []Edit{
-				{"ha/grant_stop.go", "	if d.fresh() && m.Stopped {\n		if o.Running {", "	m.Stopped = m.Stopped || !d.in.View.ObsKnown\n	if d.fresh() && m.Stopped {\n		if o.Running {"},
-				{"ha/grant_stop.go", "m.SessionRev != 0 && d.fresh() {", "m.SessionRev != 0 && (d.fresh() || !d.in.View.ObsKnown) {"},
+				{"ha/grant_stop.go",
+					"	o := &d.in.View.Obs\n	if d.server.fresh() && d.stopper.stopped {\n",
+					"	o := &d.in.View.Obs\n	d.stopper.stopped = d.stopper.stopped || !d.in.View.ObsKnown\n	if d.server.fresh() && d.stopper.stopped {\n"},
+				{"ha/grant_stop.go",
+					"if d.lock.mayBeHeld() && d.store.ready() && d.session.revision != 0 && d.server.fresh() {",
+					"if d.lock.mayBeHeld() && d.store.ready() && d.session.revision != 0 && (d.server.fresh() || !d.in.View.ObsKnown) {"},
 			},
 		},
 		{
 			Name: "refusal of the manager's session taken for silence", First: 215, Theme: every, Breaks: []string{"N8"},
-			Edits: []Edit{{"ha/frame_learn.go", "o.Closed || (o.Running && !o.Answers &&", "o.Closed || (o.Running && (!o.Answers || o.Problem != \"\") &&"}},
+			Edits: []Edit{{"ha/observer.go",
+				"silent := o.Closed || (o.Running && !o.Answers && !ob.recovering())",
+				"silent := o.Closed || (o.Running && (!o.Answers || o.Problem != \"\") && !ob.recovering())"}},
 		},
 		{
 			Name: "standby that reads its WAL is started again", Play: "standby-that-reads-its-log-is-left-alone", Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/grant.go", "return max(d.m.DrySince, d.m.ReadAt, d.refusedAt())", "return max(d.m.DrySince, d.refusedAt())"}},
+			Edits: []Edit{{"ha/wal_stream.go",
+				"return max(ws.interruptedSince, ws.busyAt, ws.detector.refusedAt())",
+				"return max(ws.interruptedSince, ws.detector.refusedAt())"}},
 		},
 		{
 			Name: "records of a backup are taken for news", Play: "store-is-restored-from-a-backup", Breaks: []string{"recovery"},
@@ -132,19 +166,27 @@ func refusalBugs() []Mutation {
 		},
 		{
 			Name: "grant of a backup is taken back", Play: "store-is-restored-while-its-primary-is-down", Breaks: []string{"durability"},
-			Edits: []Edit{{"ha/grant_start.go", " || (!o.Writable && (d.c.outdated() || turnedStandby))", " || (false && turnedStandby)"}},
+			Edits: []Edit{{"ha/grant_start.go",
+				"return d.c.unknownTimeline(o.SystemID, o.Timeline) || (!o.Writable && (d.c.outdated() || turnedStandby))",
+				"return d.c.unknownTimeline(o.SystemID, o.Timeline) || (false && turnedStandby)"}},
 		},
 		{
 			Name: "server stopped that would not start again", Play: "server-that-would-not-start-again-is-not-stopped", Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/frame_member_requests.go", "	case m.Job.Why != \"\":\n		d.reply(me, AnswerRefused, m.Job.Why)\n", ""}},
+			Edits: []Edit{{"ha/member_job.go",
+				"	case jb.Why != \"\":\n		jb.reply(me, AnswerRefused, jb.Why)\n",
+				""}},
 		},
 		{
 			Name: "standby doubts a primary that turns it away", Theme: every, Mode: "quorum", Breaks: []string{"N7"},
-			Edits: []Edit{{"ha/grant_quorum.go", "!d.set.AskPrimary && !d.holderServes():", "!d.set.AskPrimary:"}},
+			Edits: []Edit{{"ha/failure_detector.go",
+				"case fd.answeredTerm != fd.c.Reign.Term, !fd.set.AskPrimary && !fd.holderServes():",
+				"case fd.answeredTerm != fd.c.Reign.Term, !fd.set.AskPrimary:"}},
 		},
 		{
 			Name: "refusal of a server that cannot write believed", First: 72, Theme: every, Mode: "quorum", Breaks: []string{"V2"},
-			Edits: []Edit{{"ha/grant_quorum.go", "healthy := s.Health.Lost == \"\" && s.Health.Unfit == \"\"", "healthy := true"}},
+			Edits: []Edit{{"ha/round.go",
+				"healthy := s.Health.Lost == \"\" && s.Health.Unfit == \"\"",
+				"healthy := true"}},
 		},
 	}
 }

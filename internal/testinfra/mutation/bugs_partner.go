@@ -16,15 +16,21 @@ func partnerBugs() []Mutation {
 	return []Mutation{
 		{
 			Name: "old site comes back writable beside a promoted one", Play: back, Breaks: []string{"F6"},
-			Edits: []Edit{{look, "	return d.rival() && !d.writable()", "	return d.rival() && d.writable()"}},
+			Edits: []Edit{{look,
+				"return rc.rival() && !rc.server.writable() && rc.state != StatePrimary",
+				"return rc.rival() && rc.server.writable() && rc.state != StatePrimary"}},
 		},
 		{
 			Name: "primary goes on that sees a promoted site", Play: cut, Breaks: []string{"F6"},
-			Edits: []Edit{{"ha/grant.go", "	case d.unfit():\n		return TriggerUnfit\n	case d.rival() && !d.c.Paused():\n", "	case d.unfit():\n		return TriggerUnfit\n	case d.rival() && d.c.Paused():\n"}},
+			Edits: []Edit{{"ha/grant.go",
+				"		return TriggerUnfit\n	case d.remote.rival() && !d.c.Paused():\n",
+				"		return TriggerUnfit\n	case d.remote.rival() && d.c.Paused():\n"}},
 		},
 		{
 			Name: "any server of the partner that accepts writes supersedes the cluster", Theme: theme, Breaks: []string{"F6"},
-			Edits: []Edit{{look, " && s.Best.Timeline > d.c.ownTimelines()", ""}},
+			Edits: []Edit{{look,
+				"promotedLater := s.Best.Writable && s.Best.Timeline > rc.c.ownTimelines()",
+				"promotedLater := s.Best.Writable"}},
 		},
 		{
 			Name: "promoted site is not seen whose primary is not on record", First: 5100002683, Theme: theme, Breaks: []string{"F6"},
@@ -40,7 +46,9 @@ func partnerBugs() []Mutation {
 		},
 		{
 			Name: "superseded cluster throws its data away before anybody has decided", Play: back, Breaks: []string{"F6"},
-			Edits: []Edit{{look, "Source: Source{Cluster: d.c.Partner.Cluster}, Rival:", "Source: d.c.Partner.Source, Rival:"}},
+			Edits: []Edit{{look,
+				"Source: Source{Cluster: d.c.Partner.Cluster}, Rival: d.remote.source.Best, End: max(o.LSN, r.End), Timeline: o.Timeline,",
+				"Source: d.c.Partner.Source, Rival: d.remote.source.Best, End: max(o.LSN, r.End), Timeline: o.Timeline,"}},
 		},
 	}
 }

@@ -15,7 +15,9 @@ func recoveryBugs() []Mutation {
 		},
 		{
 			Name: "standby founds a cluster in an empty store", Play: "empty-store-is-not-founded-by-a-standby", Breaks: []string{"durability"},
-			Edits: []Edit{{"ha/frame_store.go", "	d.awaitPrimaryData(&txn, systemID)\n", ""}},
+			Edits: []Edit{{"ha/grant_duty.go",
+				"	d.recovery.awaitPrimaryData(&txn, systemID)\n",
+				""}},
 		},
 		{
 			Name: "primary on a stale snapshot is accepted", Play: "stale-primary-in-a-restored-store-gives-way", Breaks: []string{"durability"},
@@ -26,7 +28,9 @@ func recoveryBugs() []Mutation {
 		},
 		{
 			Name: "no records are saved before the first term", First: 9300007953, Theme: int(hatest.ThemeOf(9300007953)), Breaks: []string{"durability"},
-			Edits: []Edit{{"ha/recovery_refill.go", "me != nil && c.founded() &&", "me != nil && c.Reign.Term != 0 &&"}},
+			Edits: []Edit{{"ha/recovery_refill.go",
+				"worthSaving := me != nil && c.founded() && !c.recovering()",
+				"worthSaving := me != nil && c.Reign.Term != 0 && !c.recovering()"}},
 		},
 		{
 			Name: "statuses after a refill refute newer records", First: 9300004454, Theme: int(hatest.ThemeOf(9300004454)), Breaks: []string{"recovery"},
@@ -34,11 +38,15 @@ func recoveryBugs() []Mutation {
 		},
 		{
 			Name: "read of an empty store confirms the leader lock", First: 9300006796, Theme: int(hatest.ThemeOf(9300006796)), Breaks: []string{"R3"},
-			Edits: []Edit{{"ha/frame_learn.go", "d.c.Revision >= o.Revision && ", ""}},
+			Edits: []Edit{{"ha/leader_lock.go",
+				"lk.reread = lk.c.Revision >= o.Revision && lk.held() && lk.recordedAsMine() && lk.c.Grant.Term == lk.term",
+				"lk.reread = lk.held() && lk.recordedAsMine() && lk.c.Grant.Term == lk.term"}},
 		},
 		{
 			Name: "standby with stale records offers to be a parent", First: 8300082004, Theme: int(hatest.ThemeCascade), Breaks: []string{"C2"},
-			Edits: []Edit{{"ha/frame_status.go", " && !d.aheadOfRecords()", ""}},
+			Edits: []Edit{{"ha/decide_status.go",
+				"st.Streaming = st.Streaming && !d.aheadOfRecords()",
+				"st.Streaming = st.Streaming"}},
 		},
 		{
 			Name: "empty store is taken for news", First: 34, Theme: every, Breaks: []string{"recovery", "durability", "R1", "R2", "Q1"},

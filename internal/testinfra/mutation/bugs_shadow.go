@@ -7,22 +7,25 @@ import "github.com/gausskit/gausskit/ha/hatest"
 
 // shadowBugs are bugs in running alongside another manager and in taking over from it.
 func shadowBugs() []Mutation {
-	const (
-		theme   = int(hatest.ThemeShadow)
-		suppose = "	switch {\n	case a.Kind == ActObserve:\n"
-	)
+	const theme = int(hatest.ThemeShadow)
 	return []Mutation{
 		{
 			Name: "shadow takes the grant", Theme: theme, Breaks: []string{"S1"},
-			Edits: []Edit{{"ha/shadow_decide.go", suppose, "	if a.Kind == ActAcquire && d.idle(LaneStore) {\n		d.order(*a)\n	}\n" + suppose}},
+			Edits: []Edit{{"ha/shadow_decide.go",
+				"func (d shadowArbiter) suppose(w *Machine, a *Action, o *Observation, c *Cluster, end *ending) {\n",
+				"func (d shadowArbiter) suppose(w *Machine, a *Action, o *Observation, c *Cluster, end *ending) {\n	if a.Kind == ActAcquire && d.idle(LaneStore) {\n		d.order(*a)\n	}\n"}},
 		},
 		{
 			Name: "shadow starts its server", Theme: theme, Breaks: []string{"S1"},
-			Edits: []Edit{{"ha/shadow_decide.go", suppose, "	if a.Kind == ActStart && d.idle(LaneEngine) {\n		d.order(*a)\n	}\n" + suppose}},
+			Edits: []Edit{{"ha/shadow_decide.go",
+				"func (d shadowArbiter) suppose(w *Machine, a *Action, o *Observation, c *Cluster, end *ending) {\n",
+				"func (d shadowArbiter) suppose(w *Machine, a *Action, o *Observation, c *Cluster, end *ending) {\n	if a.Kind == ActStart && d.idle(LaneEngine) {\n		d.order(*a)\n	}\n"}},
 		},
 		{
 			Name: "shadow promotes its server", Theme: theme, Breaks: []string{"S1"},
-			Edits: []Edit{{"ha/shadow_decide.go", suppose, "	if a.Kind == ActAcquire && d.idle(LaneEngine) {\n		d.order(Action{Kind: ActPromote, Term: 1, Limit: d.set.PromoteLimit})\n	}\n" + suppose}},
+			Edits: []Edit{{"ha/shadow_decide.go",
+				"func (d shadowArbiter) suppose(w *Machine, a *Action, o *Observation, c *Cluster, end *ending) {\n",
+				"func (d shadowArbiter) suppose(w *Machine, a *Action, o *Observation, c *Cluster, end *ending) {\n	if a.Kind == ActAcquire && d.idle(LaneEngine) {\n		d.engine.promote(Action{Term: 1, Limit: d.set.PromoteLimit})\n	}\n"}},
 		},
 		{
 			Name: "all act on the order to take over", Theme: theme, Breaks: []string{"S1", "S2"},
@@ -30,15 +33,21 @@ func shadowBugs() []Mutation {
 		},
 		{
 			Name: "take-over stops a server that has no grant yet", Theme: theme, Breaks: []string{"S1", "S2"},
-			Edits: []Edit{{"ha/grant_start.go", "	case d.adopting():\n		return d.inAdopting()\n", "	case d.adopting() && !d.mayWrite():\n		return d.inAdopting()\n	case d.adopting() && !d.grantMine():\n		return TriggerWritable\n"}},
+			Edits: []Edit{{"ha/grant_start.go",
+				"	case d.adopting():\n		return d.inAdopting()\n",
+				"	case d.adopting() && !d.server.mayWrite():\n		return d.inAdopting()\n	case d.adopting() && !d.lock.recordedAsMine():\n		return TriggerWritable\n"}},
 		},
 		{
 			Name: "take-over restarts the primary", Theme: theme, Breaks: []string{"R3", "S4"},
-			Edits: []Edit{{"ha/grant_promote.go", "	if is := d.fencing(); is != fencingDone {", "	if m.Adopted != 0 && d.engineReady() {\n		d.order(Action{Kind: ActStart, Mode: StartPrimary, Term: m.Term, Limit: d.set.PromoteLimit})\n		return\n	}\n	if is := d.fencing(); is != fencingDone {"}},
+			Edits: []Edit{{"ha/promotion.go",
+				"			pr.order(Action{Kind: ActHook, Hook: HookPromote, Term: pr.lock.term, Limit: pr.set.SwitchoverLimit})\n		}\n		return\n",
+				"			pr.order(Action{Kind: ActHook, Hook: HookPromote, Term: pr.lock.term, Limit: pr.set.SwitchoverLimit})\n		}\n		return\n	}\n	if pr.syncSet.adoptedAt != 0 && pr.engine.ready() {\n		pr.engine.start(Action{Mode: StartPrimary, Term: pr.lock.term, Limit: pr.set.PromoteLimit})\n		return\n"}},
 		},
 		{
 			Name: "take-over while two servers accept writes", First: 224, Theme: theme, Breaks: []string{"S3"},
-			Edits: []Edit{{"ha/shadow_takeover.go", "		case leads(m), m.Alive() && m.Shadow.Saw == t.ID && m.Shadow.Writes:\n", "		case false:\n"}},
+			Edits: []Edit{{"ha/shadow_takeover.go",
+				"case leads(m), m.Alive() && m.Shadow.Saw == t.ID && m.Shadow.Writes:",
+				"case false:"}},
 		},
 		{
 			Name: "take-over on what others saw before the order", Theme: theme, Breaks: []string{"S3"},

@@ -16,37 +16,50 @@ func sourceBugs() []Mutation {
 	return []Mutation{
 		{
 			Name: "main standby promoted without an order", Theme: theme, Breaks: []string{"F1"},
-			Edits: []Edit{{core, "	case !d.follows() && d.grantMine():\n", "	case d.grantMine():\n"}},
+			Edits: []Edit{{core,
+				"case !d.isStandbyCluster() && d.lock.recordedAsMine():",
+				"case d.lock.recordedAsMine():"}},
 		},
 		{
 			Name: "cluster promoted while the source accepts writes", Play: "F2-wrong-word-about-the-source-is-noticed", Breaks: []string{"F2"},
-			Edits: []Edit{{main, "\tcase s.Best.Writable:\n\t\td.refuseForWrites(sourceAcceptsWrites(", "\tcase s.Best.Writable && s.Best.Address == \"\":\n\t\td.refuseForWrites(sourceAcceptsWrites("}},
+			Edits: []Edit{{main,
+				"	case q.Force:\n	case s.Best.Writable:\n",
+				"	case q.Force:\n	case s.Best.Writable && s.Best.Address == \"\":\n"}},
 		},
 		{
 			Name: "cluster follows another before its log is closed", First: 1170, Theme: theme, Breaks: []string{"F2"},
-			Edits: []Edit{{"ha/grant_take.go", "if d.becomesStandbyCluster() && r.Exact {", "if d.becomesStandbyCluster() {"}},
+			Edits: []Edit{{"ha/grant_take.go",
+				"if d.handover.becomesStandbyCluster(d.round) && r.Exact {",
+				"if d.handover.becomesStandbyCluster(d.round) {"}},
 		},
 		{
 			Name: "cluster promoted before all log is there", Theme: theme, Breaks: []string{"F3"},
-			Edits: []Edit{
-				{main, "	case o.LSN < need:\n", "	case o.LSN < need && need == 0:\n"},
-				{main, "	case far.Timeline == o.Timeline && far.LSN > o.LSN:\n", "	case far.LSN > o.LSN && need == 0:\n"},
-			},
+			Edits: []Edit{{main,
+				"	case o.LSN < need:\n		return fmt.Sprintf(\"the WAL ends at %s but must reach %s\", o.LSN, need)\n	case far.Timeline == o.Timeline && far.LSN > o.LSN:\n",
+				"	case o.LSN < need && need == 0:\n		return fmt.Sprintf(\"the WAL ends at %s but must reach %s\", o.LSN, need)\n	case far.LSN > o.LSN && need == 0:\n"}},
 		},
 		{
 			Name: "source that ended before this cluster's own log taken for a part of it", First: 7800003591, Theme: int(hatest.ThemeOf(7800003591)), Breaks: []string{"F3"},
-			Edits: []Edit{{main, "	case d.c.Following.forked(q.UpTo, o.Timeline):\n", "	case d.c.Following.forked(0, o.Timeline):\n"}},
+			Edits: []Edit{{main,
+				"case d.c.Following.forked(q.UpTo, o.Timeline):",
+				"case d.c.Following.forked(0, o.Timeline):"}},
 		},
 		{
 			Name: "logs compared by their lengths alone", Play: "F3-shorter-log-of-a-source-that-failed-over", Breaks: []string{"F3"},
 			Edits: []Edit{
-				{main, "	case far.Timeline > o.Timeline:\n", "	case far.Timeline > o.Timeline && far.Address == \"\":\n"},
-				{main, "	case q.UpTo != 0 && need.Behind(o.LSN) > logPage:\n", "	case q.UpTo != 0 && need == 0:\n"},
+				{main,
+					"case far.Timeline > o.Timeline:",
+					"case far.Timeline > o.Timeline && far.Address == \"\":"},
+				{main,
+					"case q.UpTo != 0 && need.Behind(o.LSN) > logPage:",
+					"case q.UpTo != 0 && need == 0:"},
 			},
 		},
 		{
 			Name: "receiver that is turned away by the source taken for one that streams", Play: "F3-end-of-log-that-was-given-up-is-not-asked-for", Breaks: []string{"recovery"},
-			Edits: []Edit{{main, " && !otherHistory(o, s):\n", ":\n"}},
+			Edits: []Edit{{main,
+				"case o.Recovering, o.Streaming && (o.LSN != s.StillLSN || o.LSN >= s.Best.LSN) && !otherHistory(o, s):",
+				"case o.Recovering, o.Streaming && (o.LSN != s.StillLSN || o.LSN >= s.Best.LSN):"}},
 		},
 		{
 			Name: "promoted cluster forgets who has all log", Play: "F3-promoted-by-a-member-that-alone-has-the-log", Breaks: []string{"F3"},
@@ -54,15 +67,21 @@ func sourceBugs() []Mutation {
 		},
 		{
 			Name: "all members stream from the other cluster", Theme: theme, Breaks: []string{"F4"},
-			Edits: []Edit{{core, "	return d.upstream(d.leader())\n", "	return sourceArbiter{d}.sourceServer(d.c.Following.Addresses[0])\n"}},
+			Edits: []Edit{{core,
+				"return d.upstreamOf(d.lock.leader())",
+				"return sourceArbiter{d}.sourceServer(d.c.Following.Addresses[0])"}},
 		},
 		{
 			Name: "members rewound while the authoritative WAL is unknown", First: 1268, Theme: theme, Breaks: []string{"F5"},
-			Edits: []Edit{{core, "\treturn !whole || (lead.Status.Streaming && lead.Status.Source.Writable)\n", "	return !whole || lead.Status.Streaming\n"}},
+			Edits: []Edit{{"ha/data_classifier.go",
+				"return !whole || (lead.Status.Streaming && lead.Status.Source.Writable)",
+				"return !whole || lead.Status.Streaming"}},
 		},
 		{
 			Name: "main standby rewound while the authoritative WAL is unknown", First: 21, Theme: theme, Breaks: []string{"F5"},
-			Edits: []Edit{{main, "	case !d.attachTo().Writable || o.Data", "	case s.Best.Address == \"\" || o.Data"}},
+			Edits: []Edit{{main,
+				"case !d.remote.attachTo().Writable || o.Data != DataPresent:",
+				"case s.Best.Address == \"\" || o.Data != DataPresent:"}},
 		},
 	}
 }

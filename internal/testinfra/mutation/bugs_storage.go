@@ -7,7 +7,7 @@ import "github.com/gausskit/gausskit/ha/hatest"
 
 // storageBugs returns bugs in managing members on shared storage, including the instance lists and
 // locks that the CM agents report to the servers.
-func storageBugs() []Mutation {
+func storageBugs() []Mutation { // long: a table
 	const (
 		theme   = int(hatest.ThemeStorage)
 		own     = "ha/storage.go"
@@ -25,11 +25,15 @@ func storageBugs() []Mutation {
 		},
 		{
 			Name: "fencing that failed counts", First: 19, Theme: theme, Breaks: []string{"M4", "M7"},
-			Edits: []Edit{{own, "		if o.Result == ResultDone {\n			s.Proof = s.Fence", "		if o.Result != ResultUncertain {\n			s.Proof = s.Fence"}},
+			Edits: []Edit{{own,
+				"if o.Result == ResultDone {",
+				"if o.Result != ResultUncertain {"}},
 		},
 		{
 			Name: "host is fenced before that is on record", Theme: theme, Breaks: []string{"M2"},
-			Edits: []Edit{{others, "	case !x.Fencing:\n", "	case !x.Fencing && s.Proof == x.Since:\n"}},
+			Edits: []Edit{{others,
+				"case !x.Fencing:",
+				"case !x.Fencing && s.Proof == x.Since:"}},
 		},
 		{
 			Name: "member is dropped whose node is back", Theme: theme, Breaks: []string{"M1"},
@@ -39,8 +43,12 @@ func storageBugs() []Mutation {
 			Name: "who is being fenced learns that it has the lock", Theme: theme, Breaks: []string{"M4", "M7"},
 			Play: "M4-who-is-being-fenced-does-not-learn-that-it-has-the-lock",
 			Edits: []Edit{
-				{records, "return x != nil && x.Fencing", "return x != nil && x.Fencing && lock == \"\""},
-				{others, "l.put(x.Name, x.ID-DMSOffset, ResourceOffline, x.Member, true)", "l.put(x.Name, x.ID-DMSOffset, ResourceOnline, x.Member, true)"}, // an offline member also delays reforms
+				{others,
+					"if err := l.put(x.Name, x.ID-DMSOffset, ResourceOffline, x.Member, true); err == nil {",
+					"if err := l.put(x.Name, x.ID-DMSOffset, ResourceOnline, x.Member, true); err == nil {"},
+				{records,
+					"return x != nil && x.Fencing",
+					"return x != nil && x.Fencing && lock == \"\""}, // an offline member also delays reforms
 			},
 		},
 		{
@@ -49,19 +57,27 @@ func storageBugs() []Mutation {
 		},
 		{
 			Name: "lists do not stand on each other", Theme: theme, Breaks: []string{"M3"},
-			Edits: []Edit{{others, "{Key: k.Resource(ResourceDMS), Modified: d.c.DMSRev},\n	}\n	if d.c.DSSRev", "{Key: k.settings(), Modified: d.c.SettingsRev},\n	}\n	if d.c.DSSRev"}},
+			Edits: []Edit{{others,
+				"{Key: k.Resource(ResourceDSS), Modified: d.c.DSSRev}, {Key: k.Resource(ResourceDMS), Modified: d.c.DMSRev},",
+				"{Key: k.Resource(ResourceDSS), Modified: d.c.DSSRev}, {Key: k.settings(), Modified: d.c.SettingsRev},"}},
 		},
 		{
 			Name: "primary of the database reigns without its lock", First: 3482, Theme: theme, Breaks: []string{"M4"},
-			Edits: []Edit{{own, "d.serverResponds() && o.Writable && d.chosen()", "d.serverResponds() && o.Writable"}},
+			Edits: []Edit{{own,
+				"return d.server.responds() && o.Writable && d.chosen()",
+				"return d.server.responds() && o.Writable"}},
 		},
 		{
 			Name: "lock is taken during a pause", Theme: theme, Breaks: []string{"M4"},
-			Edits: []Edit{{others, "if d.c.Paused() || !d.leaseSure()", "if !d.leaseSure()"}},
+			Edits: []Edit{{others,
+				"if d.c.Paused() || !d.leaseSure() || d.inDowntime() {",
+				"if !d.leaseSure() || d.inDowntime() {"}},
 		},
 		{
 			Name: "server is started again in its old place", Theme: theme, Breaks: []string{"M5"},
-			Edits: []Edit{{own, "		s.Mine, s.Begun, s.Answered = 0, false, false\n", "		s.Begun, s.Answered = false, false\n"}},
+			Edits: []Edit{{own,
+				"s.Mine, s.Begun, s.Answered = 0, false, false",
+				"s.Begun, s.Answered = false, false"}},
 		},
 		{
 			Name: "server is started in whatever place there is", Theme: theme, Breaks: []string{"M5"},
@@ -69,24 +85,38 @@ func storageBugs() []Mutation {
 		},
 		{
 			Name: "server is started while an earlier start may go on", Theme: theme, Breaks: []string{"M5"},
-			Edits: []Edit{{own, "	if !m.Stopped {\n		s.Begun = false", "	if !m.Stopped && (o.Running || !d.fresh()) {\n		s.Begun = false"}},
+			Edits: []Edit{{own,
+				"if !d.stopper.stopped {",
+				"if !d.stopper.stopped && (o.Running || !d.server.fresh()) {"}},
 		},
 		{
 			Name: "server is started by a node that may count as gone", First: 17, Theme: theme, Breaks: []string{"M5"},
-			Edits: []Edit{{own, "case d.mustNotStartServer(), !d.leaseSure(), !d.engineReady():", "case d.mustNotStartServer(), !d.engineReady():"}},
+			Edits: []Edit{{own,
+				"case d.engine.mustNotStartServer(), !d.leaseSure(), !d.engine.ready():",
+				"case d.engine.mustNotStartServer(), !d.engine.ready():"}},
 		},
 		{
 			Name: "member signs off while its server runs", Theme: theme, Breaks: []string{"M1"},
-			Edits: []Edit{{own, "	if !m.Stopped && !d.otherDatabase() {\n		d.stop(true)\n		return\n	}\n	limit", "	if !m.Stopped && !d.otherDatabase() && d.place() == nil {\n		d.stop(true)\n		return\n	}\n	limit"},
-				{own, "if d.fresh() && !d.in.View.Obs.Running {\n\t\t\td.deregister()", "if d.fresh() {\n\t\t\td.deregister()"}},
+			Edits: []Edit{
+				{own,
+					"if !d.stopper.stopped && !d.server.otherDatabase() {",
+					"if !d.stopper.stopped && !d.server.otherDatabase() && d.place() == nil {"},
+				{own,
+					"if d.server.fresh() && !d.in.View.Obs.Running {",
+					"if d.server.fresh() {"},
+			},
 		},
 		{
 			Name: "fenced server is left as it is", First: 69, Theme: theme, Breaks: []string{"recovery"},
-			Edits: []Edit{{own, "if d.fresh() && (!o.Running || o.Storage.fenced()) {", "if d.fresh() && !o.Running {"}},
+			Edits: []Edit{{own,
+				"if d.server.fresh() && (!o.Running || o.Storage.fenced()) {",
+				"if d.server.fresh() && !o.Running {"}},
 		},
 		{
 			Name: "standby asks to lead because it can", Theme: theme, Breaks: []string{"M0"},
-			Edits: []Edit{{own, "		d.considerLead()\n", "		d.considerLead()\n		if d.c.GrantRev == 0 && d.engineReady() {\n			d.order(Action{Kind: ActPromote, Term: d.c.Reign.Term + 1, Limit: d.set.PromoteLimit})\n		}\n"}},
+			Edits: []Edit{{own,
+				"		d.considerLead()\n",
+				"		d.considerLead()\n		if d.c.GrantRev == 0 && d.engine.ready() {\n			d.engine.promote(Action{Term: d.c.Reign.Term + 1, Limit: d.set.PromoteLimit})\n		}\n"}},
 		},
 	}
 }
@@ -104,17 +134,25 @@ func reformBugs() []Mutation {
 		{
 			Name: "silence counts before the first answer", Theme: theme, Breaks: []string{"M6"},
 			Edits: []Edit{
-				{reforms, "	if !s.Answered {\n", "	if !s.Answered && limit == 0 {\n"},
-				{reforms, "if !s.Answered || s.Chosen != 0 || since", "if s.Answered && since"},
+				{reforms,
+					"if !s.Answered {",
+					"if !s.Answered && limit == 0 {"},
+				{reforms,
+					"if !s.Answered || s.Chosen != 0 || since < s.Stirred.Add(d.reformLimit()) {",
+					"if s.Answered && since < s.Stirred.Add(d.reformLimit()) {"},
 			},
 		},
 		{
 			Name: "one reform is all that a server waits for", First: 180, Theme: theme, Breaks: []string{"M6"},
-			Edits: []Edit{{reforms, "	if d.m.Storage.Answered {\n		end = end.Add", "	if false {\n		end = end.Add"}},
+			Edits: []Edit{{reforms,
+				"if d.storageMemory.Answered {",
+				"if false {"}},
 		},
 		{
 			Name: "reform has no more time than an answer", Theme: theme, Breaks: []string{"M6"},
-			Edits: []Edit{{reforms, "return d.set.PromoteLimit << ", "return d.set.HangLimit / 2 << "}},
+			Edits: []Edit{{reforms,
+				"return d.set.PromoteLimit << min(max(d.storageMemory.Starts-1, 0), 4)",
+				"return d.set.HangLimit / 2 << min(max(d.storageMemory.Starts-1, 0), 4)"}},
 		},
 		{
 			Name: "reforms wait for members that are starting", Theme: theme, Breaks: []string{"M6"},
@@ -122,11 +160,15 @@ func reformBugs() []Mutation {
 		},
 		{
 			Name: "who is starting drops nobody", Theme: theme, Breaks: []string{"recovery"}, Play: "M6-primary-dies-while-the-only-other-member-starts",
-			Edits: []Edit{{own, "\tlost := d.blockingMember()\n", "	lost := (*ResourceInstance)(nil)\n"}},
+			Edits: []Edit{{own,
+				"lost := d.blockingMember()",
+				"lost := (*ResourceInstance)(nil)"}},
 		},
 		{
 			Name: "list is founded with a member on it", Theme: theme, Breaks: []string{"M3"},
-			Edits: []Edit{{others, "	if d.c.DSSRev == 0 || d.c.DMSRev == 0 {\n", "	if d.c.DSSRev < 0 {\n"}},
+			Edits: []Edit{{reforms,
+				"if d.c.DSSRev == 0 || d.c.DMSRev == 0 {",
+				"if d.c.DSSRev < 0 {"}},
 		},
 	}
 }
@@ -144,21 +186,29 @@ func turnBugs() []Mutation {
 		},
 		{
 			Name: "server of a standby cluster is started as one of a primary cluster", Theme: theme, Breaks: []string{"F8"},
-			Edits: []Edit{{"ha/storage.go", "Following: d.follows(), ", ""}},
+			Edits: []Edit{{"ha/storage.go",
+				"d.engine.start(Action{Mode: StartStandby, Following: d.isStandbyCluster(), Limit: d.set.PromoteLimit})",
+				"d.engine.start(Action{Mode: StartStandby, Limit: d.set.PromoteLimit})"}},
 		},
 		{
 			Name: "site with a storage comes back and accepts writes beside its partner", Theme: theme, Breaks: []string{"F7"},
-			Play:  "F7-lost-site-with-a-storage-comes-back-and-stays-without-writes",
-			Edits: []Edit{{"ha/storage.go", "	case first && m.Source.Best.Writable:\n", "	case false:\n"}},
+			Play: "F7-lost-site-with-a-storage-comes-back-and-stays-without-writes",
+			Edits: []Edit{{"ha/storage.go",
+				"case first && d.remote.source.Best.Writable:",
+				"case false:"}},
 		},
 		{
 			Name: "server of a primary cluster is started on a storage that another tool lets follow one", Theme: theme, Breaks: []string{"F8"},
-			Play:  "F8-storage-that-another-tool-lets-follow-is-left-alone",
-			Edits: []Edit{{turn, "!d.follows() && !d.c.Reign.Main &&", "false &&"}},
+			Play: "F8-storage-that-another-tool-lets-follow-is-left-alone",
+			Edits: []Edit{{turn,
+				"return !d.isStandbyCluster() && !d.c.Reign.Main && d.in.View.Obs.Storage.follows()",
+				"return false && d.in.View.Obs.Storage.follows()"}},
 		},
 		{
 			Name: "shared storage follows another before its log is closed", First: 429, Theme: theme, Breaks: []string{"F2"},
-			Edits: []Edit{{turn, "	if follow && !o.Clean {\n", "	if follow && !o.Clean && o.Running {\n"}},
+			Edits: []Edit{{turn,
+				"if follow && !o.Clean {",
+				"if follow && !o.Clean && o.Running {"}},
 		},
 	}
 }

@@ -18,8 +18,8 @@ func TestWaysLeadToThePromotion(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
-		"failover\tgrant_promote.go\tgrantArbiter.dutyPromoting\n", "failover: ",
-		"switchover\tadmin.go\t*Admin.Switchover\n", "switchover\tgrant_promote.go\tgrantArbiter.dutyPromoting\n", "switchover: ",
+		"failover\tpromotion.go\t*promotion.advance\n", "failover: ",
+		"switchover\tadmin.go\t*Admin.Switchover\n", "switchover\tpromotion.go\t*promotion.advance\n", "switchover: ",
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("the output lacks %q:\n%s", want, out.String())

@@ -30,12 +30,12 @@ func (c *Cluster) qualifies(name MemberID) bool {
 	return m != nil && m.Status.QualifiedNames
 }
 
-// syncConfigured reports whether the engine has configured the primary, and whether the primary's
+// configured reports whether the engine has configured the primary, and whether the primary's
 // synchronous set lists each member under the name that the member uses.
-func (d *decider) syncConfigured() bool {
-	o, supported := &d.in.View.Obs, d.c.qualifies(d.in.Self.Name)
+func (sk *syncKeeper) configured() bool {
+	o, supported := &sk.in.View.Obs, sk.c.qualifies(sk.in.Self.Name)
 	for _, name := range o.Sync.Members {
-		if slices.Contains(o.Sync.Qualified, name) != (supported && d.c.qualifies(name)) {
+		if slices.Contains(o.Sync.Qualified, name) != (supported && sk.c.qualifies(name)) {
 			return false
 		}
 	}
@@ -56,25 +56,25 @@ func receiverTimeoutTooLong(o *Observation, want time.Duration) bool {
 
 // bypassed reports whether the primary may have acknowledged commits that no recorded synchronous
 // rule covers. A take-over records the existing synchronous set separately.
-func (d *decider) bypassed() bool {
-	o := &d.in.View.Obs
-	return o.Unconfirmed || (d.m.Adopted == 0 && !hasRule(d.c.Rules, ruleOf(d.in.Self.Name, o.Sync)))
+func (sk *syncKeeper) bypassed() bool {
+	o := &sk.in.View.Obs
+	return o.Unconfirmed || (sk.adoptedAt == 0 && !hasRule(sk.c.Rules, ruleOf(sk.in.Self.Name, o.Sync)))
 }
 
 // recordUnconfirmed stores an asynchronous rule (K is 0) in addition to the rule for the active set,
 // and drops older rules as dropRules does. The asynchronous rule goes first, because a restart in
 // place uses the last rule in the list.
-func (d grantArbiter) recordUnconfirmed() {
-	o, alone := &d.in.View.Obs, SyncRule{Primary: d.in.Self.Name}
-	want := []SyncRule{alone, ruleOf(d.in.Self.Name, o.Sync)}
+func (sk *syncKeeper) recordUnconfirmed() {
+	o, alone := &sk.in.View.Obs, SyncRule{Primary: sk.in.Self.Name}
+	want := []SyncRule{alone, ruleOf(sk.in.Self.Name, o.Sync)}
 	switch {
-	case !hasRule(d.c.Rules, alone):
-		d.commitRules(append([]SyncRule{alone}, d.c.Rules...))
-	case slices.EqualFunc(d.c.Rules, want, SyncRule.equal):
-		d.m.SyncLSN = 0
-	case d.m.SyncLSN == 0:
-		d.m.SyncLSN = o.LSN
-	case covered(o.Sync, o.Receivers, d.m.SyncLSN):
-		d.commitRules(want)
+	case !hasRule(sk.c.Rules, alone):
+		sk.commitRules(append([]SyncRule{alone}, sk.c.Rules...))
+	case slices.EqualFunc(sk.c.Rules, want, SyncRule.equal):
+		sk.changeLSN = 0
+	case sk.changeLSN == 0:
+		sk.changeLSN = o.LSN
+	case covered(o.Sync, o.Receivers, sk.changeLSN):
+		sk.commitRules(want)
 	}
 }

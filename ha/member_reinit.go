@@ -22,46 +22,12 @@ type DataMover interface {
 // cause. A reinit that gets this error fails instead of retrying.
 var ErrCannotCopy = errors.New("ha: engine: cannot replace the data")
 
-// considerReinit handles a reinit while the manager is starting. The manager stays in that state for
-// as long as it cannot read the data.
-func (d *decider) considerReinit() {
-	me := d.c.Member(d.in.Self.Name)
-	if me == nil || !me.given() || me.Order.Kind != OrderReinit || me.Order.Instance != d.in.Self.Instance {
-		return
-	}
-	d.considerJob()
-}
-
-// forcesReinit reports whether a request may replace data that is not the cluster's.
-func (d *decider) forcesReinit(q *MemberOrder) bool {
-	forced := q.Kind == OrderReinit && q.Force
-	return forced && d.in.Self.CanSetAside && d.set.Arbitration == ArbitrationGrant && !d.in.View.Obs.Running
-}
-
-// replacesForeign reports whether a forced reinit is replacing data that does not belong to the
-// cluster.
-func (d *decider) replacesForeign() bool {
-	return d.discardsData() && d.forcesReinit(&d.c.Member(d.in.Self.Name).Order)
-}
-
-// absorbRejoin updates a reinit job with the outcome of a rejoin.
-func (j *Job) absorbRejoin(o *Outcome) {
-	switch {
-	case !j.Copying:
-	case o.Result == ResultDone:
-		j.Step = JobDone
-	case o.Result == ResultRefused && o.Fault == FaultOther:
-		j.Why = o.Detail
-	}
-	j.Copying = false
-}
-
 // foreignRefusal says why a request to a fenced member is refused. It is empty for a
 // forced reinit that can be carried out.
 func foreignRefusal(c *Cluster, m *Member, o *Order) string {
 	why := refusal(m.Name, ReasonForeign)
 	switch {
-	case o.Kind != OrderReinit || c.Settings.Arbitration != ArbitrationGrant:
+	case o.Kind != OrderReinit || c.Settings.Arbitration.databaseElects():
 		return why
 	case m.Status.Running:
 		return why + ", and a server is running on it; stop that server first"

@@ -138,19 +138,29 @@ func (c *Cluster) claimOf(m *Member) string {
 	return m.Session.Claim
 }
 
+// pledgeKeeper requests pledges on a primary, and gives them on the other members.
+type pledgeKeeper struct {
+	*round
+	*PledgeMemory
+
+	server  observer
+	session session
+	lock    leaderLock
+}
+
 // successors returns the list that this primary wants to store.
-func (d *decider) successors() *FailSafe {
-	all, _ := d.c.successors()
+func (pk *pledgeKeeper) successors() *FailSafe {
+	all, _ := pk.c.successors()
 	if all == nil {
 		return nil
 	}
-	return &FailSafe{For: Duration(d.m.LeaseTTL), Successors: all}
+	return &FailSafe{For: Duration(pk.session.ttl), Successors: all}
 }
 
 // listChanges reports whether the stored list needs an update. The list is frozen while this
 // primary depends on pledges.
-func (d *decider) listChanges() bool {
-	return (d.set.FailSafe || d.c.Reign.FailSafe != nil) && !d.runsOnPledges() && !d.successors().equal(d.c.Reign.FailSafe)
+func (pk *pledgeKeeper) listChanges() bool {
+	return (pk.set.FailSafe || pk.c.Reign.FailSafe != nil) && !pk.runsOnPledges() && !pk.successors().equal(pk.c.Reign.FailSafe)
 }
 
 func (f *FailSafe) equal(o *FailSafe) bool {
@@ -162,21 +172,20 @@ func (f *FailSafe) equal(o *FailSafe) bool {
 
 // putList adds the list of successors to a term record that is about to be written. The primary
 // must assume that this list may be in effect until it reads a newer record.
-func (d *decider) putList(r *Reign) {
-	if !d.listChanges() {
+func (pk *pledgeKeeper) putList(r *Reign) {
+	if !pk.listChanges() {
 		return
 	}
-	m := &d.m.Pledge
-	r.name(d.successors())
-	m.Ends = 0 // Ends applied to the old list; the lease, which lasts longer, still protects the primary
-	if m.AskedOn != d.c.ReignRev {
-		m.Asked, m.AskedNone, m.AskedOn = nil, false, d.c.ReignRev
+	r.name(pk.successors())
+	pk.Ends = 0 // Ends applied to the old list; the lease, which lasts longer, still protects the primary
+	if pk.AskedOn != pk.c.ReignRev {
+		pk.Asked, pk.AskedNone, pk.AskedOn = nil, false, pk.c.ReignRev
 	}
 	if r.FailSafe == nil {
-		m.AskedNone = true
+		pk.AskedNone = true
 		return
 	}
-	m.Asked = append(slices.Clip(m.Asked), *r.FailSafe)
+	pk.Asked = append(slices.Clip(pk.Asked), *r.FailSafe)
 }
 
 // name sets the list of members that may take the grant after this term. If f is nil, any member
@@ -187,75 +196,66 @@ func (r *Reign) name(f *FailSafe) {
 	}
 }
 
-// myReign reports whether the record is for this node's own term, and the term has not ended.
-func (d *decider) myReign() bool {
-	r := &d.c.Reign
-	return r.Term == d.m.Term && r.Holder == d.in.Self.Name && r.Instance == d.in.Self.Instance && !r.Released
-}
-
 // mayRunOnPledges reports whether the records allow this primary to run without its lease.
-func (d *decider) mayRunOnPledges() bool {
-	m := &d.m.Pledge
-	ending := m.AskedNone && m.AskedOn == d.c.ReignRev // a write that ends fail-safe mode may still take effect
-	leasePrimary := d.m.State == StatePrimary && !d.m.Quorum
-	return leasePrimary && d.c.Reign.FailSafe != nil && d.myReign() && !ending
+func (pk *pledgeKeeper) mayRunOnPledges() bool {
+	ending := pk.AskedNone && pk.AskedOn == pk.c.ReignRev // a write that ends fail-safe mode may still take effect
+	leasePrimary := pk.state == StatePrimary && !pk.lock.quorumMode
+	return leasePrimary && pk.c.Reign.FailSafe != nil && pk.lock.ownTerm() && !ending
 }
 
 // needed invokes the callback with the name and data directory of every member whose pledge this
 // primary needs. These are the members that are or may be on the list of successors, and those that
 // joined after the list was written.
-func (d *decider) needed(each func(Successor) bool) {
-	m, list := &d.m.Pledge, d.c.Reign.FailSafe.Successors
+func (pk *pledgeKeeper) needed(each func(Successor) bool) {
+	list := pk.c.Reign.FailSafe.Successors
 	for _, s := range list {
-		if s.Member != d.in.Self.Name && !each(s) {
+		if s.Member != pk.in.Self.Name && !each(s) {
 			return
 		}
 	}
-	if m.AskedOn == d.c.ReignRev {
-		for i := range m.Asked {
-			for _, s := range m.Asked[i].Successors {
-				if s.Member != d.in.Self.Name && !slices.Contains(list, s) && !each(s) {
+	if pk.AskedOn == pk.c.ReignRev {
+		for i := range pk.Asked {
+			for _, s := range pk.Asked[i].Successors {
+				if s.Member != pk.in.Self.Name && !slices.Contains(list, s) && !each(s) {
 					return
 				}
 			}
 		}
 	}
-	for i := range d.c.Members {
-		x := &d.c.Members[i]
-		if s := (Successor{x.Name, d.c.claimOf(x)}); x.Name != d.in.Self.Name && !slices.Contains(list, s) && !each(s) {
+	for i := range pk.c.Members {
+		x := &pk.c.Members[i]
+		if s := (Successor{x.Name, pk.c.claimOf(x)}); x.Name != pk.in.Self.Name && !slices.Contains(list, s) && !each(s) {
 			return
 		}
 	}
 }
 
-// pledgeSpan returns how long a pledge is valid. The result never exceeds the lease's TTL, because
+// validity returns how long a pledge is valid. The result never exceeds the lease's TTL, because
 // the safety margin is sized for that TTL. It also never exceeds the time that a restarted manager
 // waits for its earlier pledges to expire.
-func (d *decider) pledgeSpan() time.Duration {
-	m := &d.m.Pledge
-	span := min(time.Duration(d.c.Reign.FailSafe.For), d.m.LeaseTTL)
-	if m.AskedOn == d.c.ReignRev {
-		for i := range m.Asked {
-			span = min(span, time.Duration(m.Asked[i].For))
+func (pk *pledgeKeeper) validity() time.Duration {
+	span := min(time.Duration(pk.c.Reign.FailSafe.For), pk.session.ttl)
+	if pk.AskedOn == pk.c.ReignRev {
+		for i := range pk.Asked {
+			span = min(span, time.Duration(pk.Asked[i].For))
 		}
 	}
 	return span
 }
 
-// learnPledges computes the time until which this primary holds all pledges that it needs. A member
+// learn computes the time until which this primary holds all pledges that it needs. A member
 // that joins later does not shorten that time: only the primary changes the list of successors, and
 // it makes no changes while it depends on pledges.
-func (d *decider) learnPledges() {
-	m := &d.m.Pledge
-	if d.m.State != StatePrimary || d.m.Quorum {
+func (pk *pledgeKeeper) learn() {
+	if pk.state != StatePrimary || pk.lock.quorumMode {
 		return
 	}
-	if d.now >= d.renewalLate() && d.mayRunOnPledges() {
-		span := d.pledgeSpan()
-		ends := d.now.Add(span)
-		d.needed(func(s Successor) bool {
+	if pk.now >= pk.renewalLate() && pk.mayRunOnPledges() {
+		span := pk.validity()
+		ends := pk.now.Add(span)
+		pk.needed(func(s Successor) bool {
 			var bound Instant
-			for _, p := range m.Got {
+			for _, p := range pk.Got {
 				if p.Successor == s {
 					bound = max(bound, p.Asked.Add(min(p.For, span)))
 				}
@@ -263,66 +263,53 @@ func (d *decider) learnPledges() {
 			ends = min(ends, bound)
 			return bound != 0
 		})
-		m.Ends = max(m.Ends, ends)
+		pk.Ends = max(pk.Ends, ends)
 	}
-	gone := d.m.Lease == 0 || (d.c.Revision >= d.m.GrantRev && d.c.GrantRev == 0)
+	gone := pk.session.lease == 0 || (pk.c.Revision >= pk.lock.revision && pk.c.GrantRev == 0)
 	// If the lease was revoked early, the watchdog may be set to fire only after the pledges expire
 	// (W1).
-	fedBeyond := d.in.Self.HasWatchdog && m.Ends < d.m.leaseEnds()
-	if gone && !fedBeyond && d.now < m.Ends.Add(-d.m.LeaseMargin) {
-		m.Unleased = true
+	fedBeyond := pk.in.Self.HasWatchdog && pk.Ends < pk.session.leaseEnds()
+	if gone && !fedBeyond && pk.now < pk.Ends.Add(-pk.session.margin) {
+		pk.Unleased = true
 	}
 }
 
 // renewalLate returns the time at which the lease renewal is overdue and pledges should be
 // requested. If there is no lease to renew, it returns the current time.
-func (d *decider) renewalLate() Instant {
-	if d.m.Pledge.Unleased || d.m.Lease == 0 {
-		return d.now
+func (pk *pledgeKeeper) renewalLate() Instant {
+	if pk.Unleased || pk.session.lease == 0 {
+		return pk.now
 	}
-	return d.m.LeaseSent.Add(d.heartbeat() + d.renewLimit()/4)
-}
-
-// leaseEnds returns the earliest time at which the lease, and with it the right to accept writes,
-// can expire.
-func (m *Machine) leaseEnds() Instant { return m.LeaseSent.Add(m.LeaseTTL) }
-
-// rightEnds returns when the right to accept writes expires, under the lease or under pledges.
-func (m *Machine) rightEnds() Instant {
-	if m.Pledge.Unleased {
-		return m.Pledge.Ends
-	}
-	return max(m.leaseEnds(), m.Pledge.Ends)
+	return pk.session.renewedAt.Add(pk.session.heartbeat() + pk.session.renewLimit()/4)
 }
 
 // runsOnPledges reports whether this primary, or its watchdog, depends on pledges instead of the
 // lease.
-func (d *decider) runsOnPledges() bool {
-	return d.m.State == StatePrimary && (d.m.Pledge.Unleased || d.m.Pledge.Ends > d.m.leaseEnds())
+func (pk *pledgeKeeper) runsOnPledges() bool {
+	return pk.state == StatePrimary && (pk.Unleased || pk.Ends > pk.session.leaseEnds())
 }
 
-// askPledges requests pledges repeatedly while the renewal of the lease is overdue.
-func (d *decider) askPledges() {
-	m := &d.m.Pledge
-	if !d.mayRunOnPledges() || d.in.View.Closing || !d.idle(LaneAsk) {
+// request requests pledges repeatedly while the renewal of the lease is overdue.
+func (pk *pledgeKeeper) request() {
+	if !pk.mayRunOnPledges() || pk.in.View.Closing || !pk.idle(LaneAsk) {
 		return
 	}
-	if !d.reached(max(m.AskAt, d.renewalLate())) {
+	if !pk.reached(max(pk.AskAt, pk.renewalLate())) {
 		return
 	}
-	span, r := Duration(d.pledgeSpan()), &d.c.Reign
+	span, r := Duration(pk.validity()), &pk.c.Reign
 	var ask []PledgeRequest
-	d.needed(func(s Successor) bool {
-		to := PledgeRequest{Cluster: d.in.Self.Cluster, Member: s.Member, Claim: s.Claim, Holder: r.Holder, Instance: r.Instance, Term: r.Term, For: span}
-		if x := d.c.Member(s.Member); x != nil {
+	pk.needed(func(s Successor) bool {
+		to := PledgeRequest{Cluster: pk.in.Self.Cluster, Member: s.Member, Claim: s.Claim, Holder: r.Holder, Instance: r.Instance, Term: r.Term, For: span}
+		if x := pk.c.Member(s.Member); x != nil {
 			to.Address = x.Status.Peer
 		}
 		ask = append(ask, to)
 		return true
 	})
 	if len(ask) > 0 {
-		m.AskedFor = time.Duration(span)
-		d.order(Action{Kind: ActPledge, Term: r.Term, Ask: ask, Limit: d.renewLimit()})
+		pk.AskedFor = time.Duration(span)
+		pk.order(Action{Kind: ActPledge, Term: r.Term, Ask: ask, Limit: pk.session.renewLimit()})
 	}
 }
 
@@ -330,55 +317,39 @@ func (d *decider) askPledges() {
 // be called on the primary or on any other member.
 func reliesOnPledges(now Instant, m *Machine, v *View) bool {
 	if m.State == StatePrimary {
-		return m.Pledge.Unleased || (now >= m.leaseEnds().Add(-m.LeaseMargin) && now < m.Pledge.Ends)
+		return m.Pledge.Unleased || (now >= m.writeRight().leaseEnds.Add(-m.LeaseMargin) && now < m.Pledge.Ends)
 	}
 	return v.Cluster.Reign.FailSafe != nil && now < m.Pledge.Until && (v.Cluster.GrantRev == 0 || v.StoreProblem != "")
 }
 
-// absorbPledges records the pledges received, each valid from the time of the request.
-func (d *decider) absorbPledges(o *Outcome) {
-	m := &d.m.Pledge
-	got := make([]Pledge, 0, len(m.Got)+len(o.Pledged))
-	for _, p := range m.Got {
+// absorb records the pledges received, each valid from the time of the request.
+func (pk *pledgeKeeper) absorb(o *Outcome) {
+	got := make([]Pledge, 0, len(pk.Got)+len(o.Pledged))
+	for _, p := range pk.Got {
 		if !slices.Contains(o.Pledged, p.Successor) {
 			got = append(got, p)
 		}
 	}
 	for _, s := range o.Pledged {
-		got = append(got, Pledge{Successor: s, Asked: o.Began, For: m.AskedFor})
+		got = append(got, Pledge{Successor: s, Asked: o.Began, For: pk.AskedFor})
 	}
-	m.Got = got
-	if m.AskAt, m.Why = o.Began.Add(d.heartbeat()), ""; o.Result != ResultDone {
-		m.AskAt, m.Why = d.now.Add(d.renewLimit()/4), o.Detail
+	pk.Got = got
+	if pk.AskAt, pk.Why = o.Began.Add(pk.session.heartbeat()), ""; o.Result != ResultDone {
+		pk.AskAt, pk.Why = pk.now.Add(pk.session.renewLimit()/4), o.Detail
 	}
 }
 
-// pledged reports whether another member may be relying on this one not to become primary. That is
-// the case if this member has given a pledge, or may have given one before its manager restarted.
-// The last primary is exempt from the wait after a restart.
-func (d *decider) pledged() bool {
-	r := &d.c.Reign
-	if r.FailSafe == nil {
-		return false
-	}
-	until := d.m.Pledge.Until
-	if r.Holder != d.in.Self.Name || !r.Promoted {
-		until = max(until, Instant(r.FailSafe.For))
-	}
-	return !d.reached(until)
-}
-
-// answerPledge answers a primary's request for a pledge.
-func (d *decider) answerPledge(q *PledgeRequest) *PledgeAnswer {
-	if why := d.pledgeRefusal(q); why != "" {
+// answer answers a primary's request for a pledge.
+func (pk *pledgeKeeper) answer(q *PledgeRequest) *PledgeAnswer {
+	if why := pk.refusal(q); why != "" {
 		return &PledgeAnswer{Why: why}
 	}
-	d.m.Pledge.Until = max(d.m.Pledge.Until, d.now.Add(time.Duration(q.For)))
+	pk.Until = max(pk.Until, pk.now.Add(time.Duration(q.For)))
 	return &PledgeAnswer{Pledged: true}
 }
 
-func (d *decider) pledgeRefusal(q *PledgeRequest) string {
-	r, s := &d.c.Reign, d.in.Self
+func (pk *pledgeKeeper) refusal(q *PledgeRequest) string {
+	r, s := &pk.c.Reign, pk.in.Self
 	switch {
 	case q.Cluster != s.Cluster || q.Member != s.Name:
 		return "this is " + string(s.Name) + " of " + s.Cluster
@@ -388,18 +359,32 @@ func (d *decider) pledgeRefusal(q *PledgeRequest) string {
 		return "the requested period is too long"
 	case r.Term > q.Term, r.Term == q.Term && (r.Released || r.Holder != q.Holder || r.Instance != q.Instance):
 		return "term " + q.Term.String() + " of " + string(q.Holder) + " has ended"
-	case d.in.View.Closing, d.in.View.Leaving:
+	case pk.in.View.Closing, pk.in.View.Leaving:
 		return "its manager is shutting down"
-	case d.c.GrantRev == 0 && d.c.RequestRev != 0 && d.c.Request.Kind != RequestFollow:
+	case pk.c.GrantRev == 0 && pk.c.RequestRev != 0 && pk.c.Request.Kind != RequestFollow:
 		return "an operator has requested another primary"
-	case d.m.GrantRev != 0, d.grantMine(), d.inProgress(ActAcquire):
+	case pk.lock.revision != 0, pk.lock.recordedAsMine(), pk.inProgress(ActAcquire):
 		return "it is acquiring the leader lock itself"
-	case !d.in.View.ObsKnown, d.mayWrite():
+	case !pk.in.View.ObsKnown, pk.server.mayWrite():
 		return "its server may accept writes"
 	}
-	switch d.m.State {
+	switch pk.state {
 	case StateStarting, StateStandby, StateRebuilding, StateFenced:
 		return ""
 	}
-	return "it is " + d.m.State.String()
+	return "it is " + pk.state.String()
 }
+
+// enter discards the pledges that the next state does not need.
+func (pk *pledgeKeeper) enter(s State) {
+	switch s {
+	case StateDemoting: // keep the other members' pledges until the server is stopped
+	case StatePrimary: // the pledges that this member gave earlier are no longer needed
+		*pk.PledgeMemory = PledgeMemory{}
+	default:
+		*pk.PledgeMemory = PledgeMemory{Until: pk.Until}
+	}
+}
+
+// noteLeased records that the grant is bound to a lease again.
+func (pk *pledgeKeeper) noteLeased() { pk.Unleased = false }

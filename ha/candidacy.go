@@ -1,0 +1,302 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import "github.com/gausskit/gausskit/ha/dcs"
+
+// candidacy is this member's part in an election: when the election opens, who wins, and whether
+// the winner may proceed.
+type candidacy struct {
+	*round
+	*candidacyState
+
+	store    storeWriter
+	lock     leaderLock
+	detector failureDetector
+
+	session   *sessionState
+	engine    *engineControlState
+	hook      *hookCallerState
+	publisher *publisherState
+}
+
+type candidacyState struct {
+	openSince   Instant      // 0 while there is a primary
+	term        Term         // the term that the election assigns
+	operatorRev dcs.Revision // revision of the latest pause, request or approval
+}
+
+// learn opens the election when the primary role is vacant, and closes it otherwise; see open.
+func (cd *candidacy) learn() {
+	order := max(cd.c.PauseRev, cd.c.RequestRev, cd.c.ApprovalRev) // the latest operator action
+	switch {
+	case !cd.vacant():
+		cd.openSince, cd.term = 0, cd.c.Reign.Term+1
+		if cd.c.GrantRev != 0 {
+			// A successful engine action would clear it too, but none runs if the former primary has won.
+			cd.clearProblemOf(problemElection)
+		}
+	case cd.openSince == 0 || cd.term != cd.c.Reign.Term+1 || cd.operatorRev != order:
+		// Also restart the wait when a pause ends or a request or approval arrives, because the
+		// other members only then begin to report their final positions.
+		cd.openSince, cd.term, cd.operatorRev = cd.now, cd.c.Reign.Term+1, order
+	}
+}
+
+// vacant reports whether an election may be held.
+func (cd *candidacy) vacant() bool {
+	if cd.staysOut() {
+		return false
+	}
+	if needsPromises(cd.c) && cd.lock.blockedByPledge() {
+		return false // E2: after a take-over, a term in quorum mode can have a list of successors
+	}
+	if needsPromises(cd.c) {
+		return canOutvote(cd.c) && (cd.detector.suspects() || cd.cascades())
+	}
+	return cd.c.GrantRev == 0 && (cd.c.Reign.Holder == cd.in.Self.Name || oldPrimaryStopped(cd.c)) && !cd.lock.blockedByPledge()
+}
+
+// open reports whether an election is possible and allowed.
+func (cd *candidacy) open() bool {
+	hasRecords := cd.in.View.Cluster != nil && cd.session.revision != 0 && cd.session.recordsLoaded
+	return hasRecords && cd.c.Identity.SystemID != "" && cd.openSince != 0 && !cd.pausedOut()
+}
+
+// over reports whether the election has ended without this member taking the grant.
+func (cd *candidacy) over() bool {
+	if needsPromises(cd.c) {
+		return cd.openSince == 0 || cd.timedOut()
+	}
+	return cd.c.GrantRev != 0
+}
+
+// timedOut reports whether an election to replace a quorum-mode primary has timed out. The
+// timeout exists because the primary may be healthy and need its standbys to reconnect. If the
+// primary has stepped down, the election continues until it succeeds.
+func (cd *candidacy) timedOut() bool {
+	if !needsPromises(cd.c) || cd.openSince == 0 || holderGivesUp(cd.c) {
+		return false
+	}
+	return cd.reached(cd.openSince.Add(cd.set.ElectionWait + 8*cd.set.StoreLimit))
+}
+
+// excluded reports whether this member may no longer take part in the election.
+func (cd *candidacy) excluded() bool { return cd.pausedOut() || cd.staysOut() }
+
+// pausedOut reports whether a pause keeps this member out of an election. The last holder may take
+// the grant back, because that changes no role. A request submitted during the pause needs the
+// positions of all members. A stopped cluster holds no election.
+func (cd *candidacy) pausedOut() bool {
+	return cd.c.Pause.Stopped || (cd.c.Paused() && !cd.changeRequested() && cd.c.Reign.Holder != cd.in.Self.Name)
+}
+
+// mayLead reports whether this member may take the grant during a pause. If there is a request, the
+// member must be its target. Otherwise the member must be the last holder.
+func (cd *candidacy) mayLead() bool {
+	me, r, q := cd.in.Self.Name, &cd.c.Reign, &cd.c.Request
+	switch {
+	case !cd.c.Paused():
+		return true
+	case cd.c.RequestRev != 0 && (q.To == "" || q.To == me):
+		return true
+	case cd.changeRequested():
+		return r.Released && r.To == me
+	}
+	return r.Holder == me
+}
+
+func (cd *candidacy) elector() elector {
+	e := elector{c: cd.c, set: cd.set, policy: cd.in.Policy, freeFrom: cd.openSince, free: cd.now.Sub(cd.openSince), wall: cd.in.View.Wall}
+	if e.policy == nil {
+		e.policy = DefaultPolicy
+	}
+	if cd.c.RequestRev != 0 && cd.c.Request.Kind == RequestFailover {
+		e.to, e.force = cd.c.Request.To, cd.c.Request.Force
+	}
+	return e
+}
+
+// won reports whether the election has chosen this member, and its final WAL position (its
+// promise) is in the store.
+func (cd *candidacy) won() bool {
+	return cd.election.Hold == HoldNone && cd.election.Chosen == cd.in.Self.Name && cd.publisher.published.Final == cd.term
+}
+
+// reportHold reports why the election does not proceed, or clears the problem if it does.
+func (cd *candidacy) reportHold() {
+	code, text := problemElection, cd.holdProblem(cd.election.Hold)
+	if cd.hook.veto != "" {
+		code, text = problemVeto, cd.hook.veto
+	}
+	cd.setCodedProblem(code, text)
+}
+
+// holdProblem returns the problem to report for an election that is on hold. The first election of
+// a new cluster has no candidate until the founding member has published its status; that wait is
+// not reported as a problem.
+func (cd *candidacy) holdProblem(h Hold) string {
+	first := cd.in.Self.Monitors && cd.c.Reign.Term == 0
+	if first && h == HoldNoCandidate && !cd.reached(cd.openSince.Add(cd.set.RejoinAfter)) {
+		return ""
+	}
+	if h == HoldOutdated && cd.c.contested() {
+		return noElection + "an operator must choose which data to keep; see the alarm " + string(AlarmStoreRecovery)
+	}
+	return h.problem()
+}
+
+// giveUpRequest rejects a failover request that cannot be executed: its target is still not
+// eligible after the waiting period.
+func (cd *candidacy) giveUpRequest(e elector) {
+	if e.free < e.reserveFor() {
+		cd.wakeAt(cd.openSince.Add(e.reserveFor()))
+		return
+	}
+	why := "no member may be promoted"
+	for _, v := range cd.election.Verdicts {
+		if v.Member == cd.c.Request.To {
+			why = string(v.Member) + ": " + v.Reason.Description()
+		}
+	}
+	cd.store.answer(AnswerRefused, why)
+}
+
+// cause briefly describes why the next term begins. A handover implies that the new holder has all
+// acknowledged writes. If the election cannot prove this, the change is recorded as a failover,
+// even if a handover was requested. If the last grant holder was never promoted, reaching the end
+// of its WAL is not proof, because the primary before it may have written more.
+func (cd *candidacy) cause() string {
+	r := &cd.c.Reign
+	switch {
+	case r.Term == 0:
+		return "first primary"
+	case cd.election.Loss.Kind != LossSafe:
+		return causeFailover
+	case cd.c.Pause.Starting && !cd.changeRequested():
+		return "cluster started"
+	case cd.c.RequestRev != 0 && cd.c.Request.Cause != "" && r.To == cd.in.Self.Name:
+		return cd.c.Request.Cause
+	case cd.c.RequestRev != 0 && (r.To == cd.in.Self.Name || cd.c.Request.Kind == RequestFailover):
+		return cd.c.Request.Kind.String()
+	case r.To == cd.in.Self.Name, r.Released && r.Exact && !r.Failed:
+		return "handed over"
+	}
+	return causeFailover
+}
+
+// causeFailover is the cause of a term that began without a prepared handover, after a failure or
+// on request.
+const causeFailover = "failover"
+
+// requireSameVotes makes a transaction fail if a member's status has changed since the election.
+func (cd *candidacy) requireSameVotes(txn *dcs.Txn) {
+	if cd.election == nil {
+		return
+	}
+	k, against := cd.keys(), needsPromises(cd.c)
+	for i := range cd.c.Members {
+		m := &cd.c.Members[i]
+		if against && m.Status.Final != cd.c.Reign.Term+1 && m.Name != cd.c.Reign.Holder {
+			continue // the election does not rely on this member's promise, and its status may change often
+		}
+		if m.Name != cd.in.Self.Name {
+			txn.If = append(txn.If, dcs.Cond{Key: k.member(m.Name), Modified: m.StatusRev})
+		}
+	}
+}
+
+// lastFailure returns the failure that ended the latest term according to the records, or FailureNone
+// after a planned release.
+func (cd *candidacy) lastFailure() Failure {
+	r := &cd.c.Reign
+	switch old := cd.c.Member(r.Holder); {
+	case r.Term == 0:
+		return FailureNone
+	case r.Released && r.Failed:
+		return FailurePromotion
+	case r.Released:
+		return r.Failure
+	case needsPromises(cd.c) && old != nil && old.Alive():
+		return FailureHang // the primary's manager is running, but the standbys receive nothing
+	}
+	return FailureNode
+}
+
+// changesPrimary reports whether taking the grant would replace a failed primary without an
+// operator's request. The last holder may take the grant back, because that changes no role.
+func (cd *candidacy) changesPrimary() bool {
+	return cd.c.Reign.Holder != cd.in.Self.Name && !cd.changeRequested() && cd.lastFailure() != FailureNone
+}
+
+// automatic reports whether taking the grant would be an automatic failover.
+func (cd *candidacy) automatic() bool { return cd.changesPrimary() && !cd.c.Approved() }
+
+// mayFailOver reports whether this member, the best candidate, may take the grant now. An automatic
+// failover may need approval. If the failover would exceed the failover limit, the member pauses
+// the cluster instead.
+func (cd *candidacy) mayFailOver() bool {
+	if !cd.automatic() {
+		return true
+	}
+	n, _ := recentFailovers(cd.c.Failovers, cd.in.View.Wall, cd.set.FailoverWindow)
+	return !cd.set.Approve && (cd.set.FailoverLimit < 0 || n < cd.set.FailoverLimit || cd.c.Paused())
+}
+
+// holdBack handles a failover that may not proceed. It reports that approval is needed or, if the
+// failover limit has been reached, pauses the cluster.
+func (cd *candidacy) holdBack() {
+	if !cd.set.Approve {
+		_, oldest := recentFailovers(cd.c.Failovers, cd.in.View.Wall, cd.set.FailoverWindow)
+		cd.pauseCluster(oldest)
+		return
+	}
+	cd.election.Hold = HoldApproval
+	if cd.engine.failures == 0 {
+		cd.setCodedProblem(problemElection, HoldApproval.problem())
+	}
+}
+
+// pauseCluster pauses the cluster until the oldest failover no longer counts toward the failover
+// limit. The transaction fails if any record that it depends on has changed.
+func (cd *candidacy) pauseCluster(oldest int64) {
+	if !cd.store.ready() {
+		return
+	}
+	k := cd.keys()
+	cd.store.commit(ActPause, dcs.Txn{
+		If: []dcs.Cond{
+			{Key: k.pause(), Modified: cd.c.PauseRev}, {Key: k.reign(), Modified: cd.c.ReignRev},
+			{Key: k.failovers(), Modified: cd.c.FailoversRev}, {Key: k.request(), Modified: cd.c.RequestRev},
+		},
+		Then: []dcs.Op{{Key: k.pause(), Value: encode(Pause{
+			Reason: flapReason(cd.c.Failovers, cd.in.View.Wall, cd.set.FailoverWindow), By: string(cd.in.Self.Name), Wall: cd.in.View.Wall,
+			Until: oldest + int64(cd.set.FailoverWindow), Automatic: true,
+		})}},
+	})
+}
+
+// logFailover adds a failover log entry to the transaction that takes the grant. It also makes the
+// transaction conditional on the records that allowed the failover: the limit, the approval, and
+// this member's downtime.
+func (cd *candidacy) logFailover(txn *dcs.Txn, next *Reign) {
+	if cd.election == nil {
+		return
+	}
+	k, failure := cd.keys(), cd.lastFailure()
+	if me := cd.c.Member(cd.in.Self.Name); me != nil {
+		txn.If = append(txn.If, dcs.Cond{Key: k.downtime(me.Name), Modified: me.DowntimeRev})
+	}
+	if cd.automatic() {
+		txn.If = append(txn.If, dcs.Cond{Key: k.settings(), Modified: cd.c.SettingsRev}, dcs.Cond{Key: k.request()})
+	}
+	if failure == FailureNone {
+		return
+	}
+	log := remember(cd.c.Failovers, Failover{
+		Term: next.Term, From: cd.c.Reign.Holder, To: next.Holder, Failure: failure, Automatic: cd.automatic(), Wall: next.Wall,
+	})
+	txn.If = append(txn.If, dcs.Cond{Key: k.failovers(), Modified: cd.c.FailoversRev})
+	txn.Then = append(txn.Then, dcs.Op{Key: k.failovers(), Value: encode(log)})
+}

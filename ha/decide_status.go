@@ -1,0 +1,217 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import (
+	"cmp"
+	"time"
+)
+
+// This file builds the status that a node publishes for its member. The decider fills in the fields
+// that all arbitration modes share, and each mode's arbiter adds the rest.
+
+// status builds the status that this node publishes for its member.
+func (d *decider) status() MemberStatus {
+	s := d.in.Self
+	st := MemberStatus{
+		Instance: s.Instance, Address: s.Address, Tags: s.Tags, State: d.state, Problem: d.problem,
+		Guarded: d.watchdog.armed(), HasGuard: s.HasWatchdog, Health: d.in.View.Health, Peer: s.Peer, WritesFor: d.writes.writesFor(), SignLasts: d.writes.publishedSignLifetime(),
+		ShortSign: d.writes.publishedShortSign(),
+		Warnings:  d.warnings.Active,
+	}
+	st.QualifiedNames = s.CanQualify
+	st.ManagerVersion, st.EmbeddedStore = s.Version, s.EmbeddedStore
+	st.CanHalt, st.DataCheck = s.CanHalt, d.in.View.Obs.DataCheck
+	st.Reached = d.wal.unshownReached()
+	st.Saves, st.Forked = s.CanSave, d.c.onFork(d.savedRecords())
+	if !d.in.View.ObsKnown {
+		d.addModeStatus(&st)
+		return st
+	}
+	d.addServerStatus(&st)
+	d.addModeStatus(&st)
+	st.Problem = cmp.Or(st.Problem, d.watchdog.lastError)
+	return st
+}
+
+// addServerStatus adds what the latest observation shows.
+func (d *decider) addServerStatus(st *MemberStatus) {
+	o, s := &d.in.View.Obs, d.in.Self
+	if o.Storage != nil {
+		st.Storage = *o.Storage
+	}
+	st.Role, st.Data, st.Running, st.Writable = o.Role, o.Data, o.Running, o.Writable
+	st.Streaming, st.Upstream, st.SystemID = o.Streaming, o.Upstream, o.SystemID
+	st.PendingRestart, st.Reinit, st.Restarting = o.PendingRestart, d.jobStatus.discardsData(), d.jobStatus.restarting()
+	st.Capacity, st.Configured = o.Capacity, o.Configured
+	st.LogicalSlots, st.Admits, st.ForeignTimeline = o.LogicalSlots, o.Admits, o.ForeignTimeline
+	st.Timeline, st.LSN, st.Applied, st.Unfit = o.Timeline, o.LSN, o.Applied, o.Unfit
+	st.Untaken = o.Untaken
+	st.Backups = o.Backups
+	st.ServerProduct, st.ServerVersion = o.ServerProduct, o.ServerVersion
+	st.Backlog, st.Usage, st.Copy = o.Backlog, o.Usage, o.Copy
+	d.wal.voteAsElected(st)
+	if st.Short = d.wal.short(); st.Short != 0 && confirming(d.c.Rules) && !st.ShortVotes {
+		st.Problem = cmp.Or(st.Problem, shortProblem(st.Short))
+	}
+	if st.Problem == "" {
+		st.Problem = cmp.Or(serverProblem(&d.flights[LaneEngine], o), s.problem(o))
+	}
+	if st.Problem == "" && st.Unfit != "" {
+		st.Problem = cannotLead + st.Unfit
+	}
+	st.Unfit = cmp.Or(st.Unfit, o.DataCheck.Unfit) // not a Problem, because the check has its own alarms
+	if d.state == StateStandby && !s.Tags.Cascade {
+		st.Lags = d.stream.lags()
+	}
+	if s.Tags.Cascade {
+		m := d.cascade.CascadeMemory
+		st.Parent, st.ParentWhy, st.ParentSince = m.Parent, m.Why, m.Wall
+		st.Problem = cmp.Or(st.Problem, onlyCascadeLeft(d.c, s.Name, &s.Tags))
+	}
+}
+
+// status adds the state of replication and this member's vote in an election.
+func (d grantArbiter) status(st *MemberStatus) {
+	if !d.in.View.ObsKnown {
+		return
+	}
+	d.addStopStatus(st)
+	d.addReplicationStatus(st)
+	if d.positionIsFinal() {
+		st.Final = d.candidacy.term
+		if d.set.MaxLagTime > 0 {
+			st.LagTime = d.stream.lagTime()
+		}
+	}
+}
+
+// addReplicationStatus adds a primary's replication state, or a standby's assessment of its primary.
+func (d grantArbiter) addReplicationStatus(st *MemberStatus) {
+	o := &d.in.View.Obs
+	st.WaitFor, st.Dry = d.worthWaiting(), d.stream.interruptedTooLong()
+	st.Streaming = st.Streaming && !d.aheadOfRecords()
+	if d.state == StatePrimary && o.Writable {
+		st.Narrow = d.set.Durability.Spread && syncMembersOf(d.c, d.in.Self.Name, d.syncSet.copies()).away == ""
+		st.SyncK, st.Degraded, st.DegradedSince = o.Sync.K, d.syncSet.degraded, d.syncSet.degradedWall
+	}
+	if d.state == StatePrimary {
+		st.Source = d.remote.partnerStatus()
+	}
+	if d.detector.suspects() {
+		st.Suspect = d.c.Reign.Term
+	}
+}
+
+// positionIsFinal reports whether this member can promise that its WAL will not grow under the old
+// primary. Elections compare only positions that carry this promise.
+func (d grantArbiter) positionIsFinal() bool {
+	o := &d.in.View.Obs
+	if d.state != StateElecting || d.candidacy.openSince == 0 {
+		return false
+	}
+	observedSinceVacancy := d.server.fresh() && d.in.View.ObsBegan >= d.candidacy.openSince
+	if !observedSinceVacancy || o.Writable || !o.knowsEndOfWAL() {
+		return false
+	}
+	return d.engine.isDetached() && !d.myself().abstains(d.c) && d.wal.knowsWhatItConfirmed()
+}
+
+// myself returns this member's record, updated with the node's current knowledge.
+func (d *decider) myself() *Member {
+	m, o := Member{Name: d.in.Self.Name}, &d.in.View.Obs
+	if me := d.c.Member(d.in.Self.Name); me != nil {
+		m = *me
+	}
+	s := &m.Status
+	s.Tags, s.State, s.Health, s.Unfit = d.in.Self.Tags, d.state, d.in.View.Health, cmp.Or(o.Unfit, o.DataCheck.Unfit)
+	s.Data, s.Running, s.LSN, s.Timeline, s.Untaken = o.Data, o.Running, o.LSN, o.Timeline, o.Untaken
+	return &m
+}
+
+// observationInterval returns the observation interval: one heartbeat, or less while a change must be
+// detected sooner.
+func (d *decider) observationInterval() time.Duration {
+	const soon, usual = 20 * time.Millisecond, 200 * time.Millisecond
+	r, every := &d.c.Reign, d.commits.observeInterval(d.set.Heartbeat)
+	if w, ok := d.detector.pollInterval(); ok {
+		every = min(every, w)
+	}
+	if g := d.set.Durability.Degrade; g != 0 && d.state == StatePrimary {
+		every = min(every, max(g/10, usual)) // poll often enough to notice promptly when too few standbys keep up
+	}
+	if d.writes.needsReplies() {
+		every = min(every, d.writes.replyInterval())
+	}
+	// Observe a switchover target more often, because writes are blocked until it has received the
+	// remaining WAL.
+	isTarget := d.state == StateElecting && d.candidacy.openSince != 0 && r.Released && r.To == d.in.Self.Name
+	awaitsWAL := isTarget && d.in.View.Obs.LSN < r.End && d.now < d.candidacy.openSince.Add(d.set.ElectionWait)
+	switch {
+	case awaitsWAL, d.state == StatePrimary && d.syncSet.adoptedAt != 0:
+		return min(every, soon)
+	case !d.inTransition():
+		return every
+	}
+	// The processes of a killed server usually disappear within milliseconds, and only then can the
+	// server be started again. Poll quickly at first, then back off.
+	since := max(d.server.downSince, d.server.silentSince)
+	serves := d.set.Arbitration.managersElect() && (d.state == StatePrimary || d.state == StateStandby)
+	if since == 0 || !serves || !d.idle(LaneEngine) { // an engine action is followed by an observation anyway
+		return min(every, usual)
+	}
+	return min(every, max(d.now.Sub(since)/4, soon), usual)
+}
+
+// inTransition reports whether the server is changing state and should be observed more often.
+func (d *decider) inTransition() bool {
+	o := &d.in.View.Obs
+	switch d.state {
+	case StateStarting:
+		return d.startup.unobservedSince != 0
+	case StateElecting, StatePromoting:
+		return true
+	case StateStandby:
+		return (d.lock.leader() != nil && !o.Streaming) || d.owesIndex()
+	case StateMinority, StateHeld, StateJoining:
+		return true
+	case StateMainStandby:
+		return (!o.Streaming && d.remote.attachTo().Address != "") || d.handover.requestID != ""
+	case StatePrimary:
+		changesSync := d.syncSet.changeLSN != 0 || len(d.c.Rules) > 1
+		return !o.responds() || d.handover.requestID != "" || changesSync
+	}
+	return false
+}
+
+// syncRecords opens the session, reloads the records when needed, and publishes the status.
+func (d *decider) syncRecords() {
+	if !d.idle(LaneStore) || d.session.lease == 0 {
+		return
+	}
+	if d.now < d.store.retryAt {
+		d.wakeAt(d.store.retryAt)
+		return
+	}
+	switch {
+	case d.store.stale() || (d.session.revision != 0 && !d.session.recordsLoaded):
+		d.order(Action{Kind: ActLoad, Limit: d.set.StoreLimit})
+	case d.session.revision == 0:
+		d.session.open()
+	case d.recovery.mustRefill(): // publishing would hide that the records are old
+	default:
+		d.publisher.publish(d.status(), d.owesIndex())
+		d.publishMode()
+	}
+}
+
+// checkAlarms updates the warnings that this member publishes.
+func (d *decider) checkAlarms() {
+	if d.in.Self.Monitors {
+		d.commits.check()
+		d.warnings.checkForgotten()
+		d.warnings.checkOtherManager()
+	}
+	d.warnings.merge()
+}
