@@ -50,6 +50,9 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 		return err
 	}
 	spaces, err := e.reserveTablespaces(ctx, up)
+	if spec.Copy && errors.Is(err, ErrForeignData) {
+		return fmt.Errorf("%w: %w", ha.ErrCannotCopy, err)
+	}
 	if err != nil {
 		return err
 	}

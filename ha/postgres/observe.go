@@ -389,6 +389,11 @@ func (e *Engine) observeFiles(ctx context.Context, o *ha.Observation) error {
 		o.Role = role
 		errs = append(errs, err)
 	}
+	if o.Data == ha.DataPresent && !o.Running {
+		if err := e.dir.CheckTablespaces(); err != nil {
+			o.Unfit, o.Warnings = "one of its tablespaces is missing", o.Warnings.With(ha.AlarmFilesMissing, err.Error())
+		}
+	}
 	d, err := e.conf.ReadRole()
 	errs = append(errs, err)
 	if o.Role == ha.RoleStandby {

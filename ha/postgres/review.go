@@ -224,7 +224,7 @@ func (e *Engine) Review(ctx context.Context, parameters map[string]string, rules
 		switch _, given := parameters[name]; {
 		case given && loaded && contexts[name] == "":
 			v.add("Parameters", "%s is not a parameter of the extension %s%s", name, extension, suggestion(name, contexts))
-		case e.conf.AutoSetting(name) != "":
+		case e.conf.AlteredByUser(name):
 			overridden = append(overridden, name)
 		case contexts[name] == "postmaster":
 			restart = append(restart, name)

@@ -66,6 +66,9 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 		}
 		e.log.Info("the server exited while the manager was adopting it", zap.Error(err))
 	}
+	if err := e.dir.CheckTablespaces(); err != nil {
+		return err
+	}
 	if spec.Mode == ha.StartPrimary || spec.Upstream.Address == "" {
 		if err := e.targetReached(ctx); err != nil {
 			return err

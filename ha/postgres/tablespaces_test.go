@@ -134,3 +134,50 @@ func TestBinariesMatchTheDataVersion(t *testing.T) {
 	must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
 	standby.streams(ctx, t)
 }
+
+// stoppedWithTablespace returns a stopped member that has a table in a tablespace, and its directory.
+func stoppedWithTablespace(ctx context.Context, t *testing.T) (*member, string) {
+	base := tempDir(t)
+	m, space := newCopy(t, base, "m1"), filepath.Join(base, "space")
+	m.start(ctx, t)
+	m.makeSpace(t, space)
+	m.exec(ctx, t, "CREATE TABLESPACE s LOCATION '"+space+"'", "CREATE TABLE cold TABLESPACE s AS SELECT 1")
+	must(t, m.engine.Stop(ctx, ha.StopFast))
+	return m, space
+}
+
+func TestServerDoesNotStartWithoutItsTablespace(t *testing.T) {
+	needPostgres(t)
+	ctx := testContext(t)
+	m, space := stoppedWithTablespace(ctx, t)
+	must(t, os.Rename(space, space+".unmounted"))
+	m.makeSpace(t, space)
+	for _, mode := range []ha.StartMode{ha.StartPrimary, ha.StartStandby} {
+		if err := m.engine.Start(ctx, ha.StartSpec{Mode: mode, Term: 1}); err == nil || !strings.Contains(err.Error(), space) {
+			t.Fatalf("Start(%v) = %v, want an error that names %s", mode, err, space)
+		}
+	}
+	o := m.observe(ctx, t)
+	if _, raised := o.Warnings.Get(ha.AlarmFilesMissing); !raised || o.Unfit == "" {
+		t.Errorf("the warnings are %v and Unfit is %q, want %s and a reason", o.Warnings, o.Unfit, ha.AlarmFilesMissing)
+	}
+	must(t, os.Remove(space))
+	must(t, os.Rename(space+".unmounted", space))
+	m.start(ctx, t)
+	if got := m.ask(ctx, t, "SELECT count(*)::text FROM cold"); got != "1" {
+		t.Errorf("the table has %s rows after the volume has returned, want 1", got)
+	}
+}
+
+func TestDataThatIsSetAsideKeepsItsTablespace(t *testing.T) {
+	needPostgres(t)
+	ctx := testContext(t)
+	m, space := stoppedWithTablespace(ctx, t)
+	must(t, m.engine.SetAside(ctx))
+	if left, err := os.ReadDir(space); err != nil || len(left) > 0 {
+		t.Errorf("the tablespace directory contains %v (%v), want it empty for the copy", left, err)
+	}
+	if kept, _ := filepath.Glob(filepath.Join(m.cfg.DataDir+".run", "replaced-*/pg_tblspc/*/PG_*/*/*")); len(kept) == 0 {
+		t.Error("the data that was set aside has no file in its tablespace, want the table's")
+	}
+}

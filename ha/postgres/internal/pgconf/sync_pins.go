@@ -67,6 +67,13 @@ func withPins(text, names, level string) string {
 	return text
 }
 
+// AlteredByUser reports whether postgresql.auto.conf has a value for a setting that the engine did
+// not write.
+func (cf *Files) AlteredByUser(name string) bool {
+	value := cf.AutoSetting(name)
+	return value != "" && (name != SyncCommit || value != pinnedOn)
+}
+
 // PinSync writes the settings that make commits wait to postgresql.auto.conf.
 func (cf *Files) PinSync(names string) error {
 	old, err := cf.dir.ReadFile(cf.dir.Path(AutoFile))
