@@ -60,6 +60,17 @@ func nextStep(self control.Node, failures int, r *control.Report) (step, string)
 	return stepJoin, obsolete
 }
 
+// leftBehind reports whether this voter does not work, although it reaches a leader that has a
+// majority without it. That state is permanent if the node has committed entries that the leader
+// lacks, as after the other nodes were restored from a snapshot too recent for sawRestore.
+func leftBehind(self *control.Node, r *control.Report) bool {
+	leader := r.Node(r.Leader)
+	if leader == nil || leader.StoreID != self.StoreID || r.Healthy <= r.Voters/2 {
+		return false
+	}
+	return self.Role == control.RoleFollower && !self.Healthy
+}
+
 // stepWithoutData chooses the next step for a node without data. It creates a store only if it is
 // known that no peer has data.
 func stepWithoutData(self control.Node, r *control.Report) (step, string) {

@@ -80,6 +80,28 @@ func TestNextStep(t *testing.T) {
 	}
 }
 
+func TestOnlyAVoterBesideAWorkingMajorityIsLeftBehind(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(self, b, leader *control.Node)
+		want   bool
+	}{
+		"the others work":           {func(_, _, _ *control.Node) {}, true},
+		"this node works":           {func(a, _, _ *control.Node) { a.Healthy = true }, false},
+		"the leader is unreachable": {func(_, _, c *control.Node) { down(c) }, false},
+		"the majority needs it":     {func(_, b, _ *control.Node) { down(b) }, false},
+		"it is a learner":           {func(a, _, _ *control.Node) { a.Role = control.RoleLearner }, false},
+		"it has another store":      {func(a, _, _ *control.Node) { a.StoreID = "other" }, false},
+	} {
+		nodes := healthyNodes(3)
+		nodes[0].Healthy = false
+		c.change(&nodes[0], &nodes[1], &nodes[2])
+		report := control.Assess(nodes)
+		if got := leftBehind(&nodes[0], &report); got != c.want {
+			t.Errorf("%s: leftBehind = %t, want %t", name, got, c.want)
+		}
+	}
+}
+
 // TestStoreIsCreatedOnce tries every combination of empty, unreachable and existing nodes.
 func TestStoreIsCreatedOnce(t *testing.T) {
 	const n, combinations = 4, 3 * 3 * 3 * 3

@@ -26,6 +26,8 @@ const (
 	saveInterval    = 10 * time.Second
 	// forceInterval is the minimum time between defragmentations of a store that stays full.
 	forceInterval = 30 * time.Second
+	// followTimeout is how long a voter may fail to follow a leader before it copies the store again.
+	followTimeout = 30 * time.Second
 	// keptRevisions is how many revisions a compaction retains, so that watches can resume.
 	keptRevisions = 1000
 	// maxLog is the size at which the log is rotated.
@@ -61,9 +63,17 @@ func (n *node) checkHealth(ctx context.Context, s *etcdserver.EtcdServer) {
 
 // maintain does the periodic work of a running node until ctx ends.
 func (n *node) maintain(ctx context.Context, s *etcdserver.EtcdServer) {
-	for saved := time.Now(); ctx.Err() == nil; {
+	for saved, followed := time.Now(), time.Now(); ctx.Err() == nil; {
 		report := n.inspect(ctx)
 		self := n.status()
+		if !leftBehind(&self, &report) {
+			followed = time.Now()
+		} else if time.Since(followed) >= followTimeout {
+			n.stuck.Store(true)
+			n.log.Warn("restarting to rejoin the store", zap.String("reason", "this node cannot follow the leader "+report.Leader))
+			n.exit()
+			return
+		}
 		if next, reason := nextStep(self, 0, &report); next != stepRun && self.HasData {
 			n.log.Warn("restarting to rejoin the store", zap.String("reason", reason))
 			n.exit()

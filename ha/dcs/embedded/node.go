@@ -16,6 +16,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.etcd.io/etcd/client/pkg/v3/transport"
@@ -51,6 +52,8 @@ type node struct {
 	admittedAt time.Time
 
 	forcedAt time.Time // time of the last defragmentation of a full store; owned by maintain
+
+	stuck atomic.Bool // the node exits because it cannot follow the leader with its data
 
 	saving sync.Mutex // serializes writes of the identity
 
@@ -120,7 +123,11 @@ func (n *node) run(ctx context.Context) error {
 	case <-ctx.Done():
 		n.log.Info("stopping")
 		n.setStopping(true)
-		_ = n.save(func(id *identity) { id.Failures = 0 }) // best effort: the directory may be gone
+		failures := 0
+		if n.stuck.Load() {
+			failures = maxFailures
+		}
+		_ = n.save(func(id *identity) { id.Failures = failures }) // best effort: the directory may be gone
 		// Avoid e.Close, which waits several seconds for the clients' watches to end.
 		s.Stop()
 	}

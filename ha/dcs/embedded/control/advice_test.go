@@ -21,6 +21,10 @@ func TestAdviceWithoutALeader(t *testing.T) {
 		"a full disk and a restored host": {
 			func(n []control.Node) { n[1].DiskFull, n[2].Obsolete = true, true }, "free disk space on m2", recoverStore,
 		},
+		"a restore in place that skipped a host": {
+			func(n []control.Node) { n[1].HasData, n[2].HasData = false, false }, "run gausskit set-aside on m1 too", "missing members",
+		},
+		"an undo that skipped a host": {func(n []control.Node) { n[1].StoreID = "restored" }, "set-aside --undo", "delete"},
 		"a second host with the leader's name": {
 			func(n []control.Node) {
 				n[0].Healthy, n[1].Healthy = true, true

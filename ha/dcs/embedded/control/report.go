@@ -4,6 +4,7 @@
 package control
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -152,7 +153,7 @@ func Assess(nodes []Node) Report {
 		switch {
 		case works:
 		case n == nil || n.Role == RoleUnreachable:
-			add("store node %s is unreachable: start its member, or run gausskit remove %[1]s if it is gone for good", m.Name)
+			add("store node %s is unreachable: start its member and check its disk space, or run gausskit remove %[1]s if it is gone for good", m.Name)
 		case !n.HasData && n.Host != m.Host && r.Leader == "" && newest.Healthy:
 			add("the store has its node %s at %s, but the peers of this host list it at %s: two hosts may have the same name", m.Name, m.Host, n.Host)
 		case r.Leader != "" || n.DiskFull:
@@ -161,7 +162,8 @@ func Assess(nodes []Node) Report {
 	}
 	for _, n := range nodes {
 		if n.HasData && n.Epoch == newest.Epoch && n.StoreID != newest.StoreID {
-			add("%s and %s belong to different stores: stop the member that was started by mistake and delete its store directory", n.Name, newest.Name)
+			add("%s and %s belong to different stores: if you have undone a restore in place, run gausskit set-aside --undo on the remaining host; "+
+				"otherwise stop the member that was started by mistake, and run gausskit set-aside there", n.Name, newest.Name)
 		}
 		if n.Quota > 0 && n.Size > n.Quota/5*4 {
 			add("store node %s uses %d of %d MiB", n.Name, n.Size>>20, n.Quota>>20)
@@ -176,28 +178,34 @@ func Assess(nodes []Node) Report {
 // leaderProblem explains why no leader was found. It suggests a recovery only if nothing shows that
 // the majority can return.
 func (r *Report) leaderProblem() string {
-	var full, obsolete []string
-	answering, majority := 0, r.Voters/2+1
+	var full, obsolete, empty, kept []string
+	majority := r.Voters/2 + 1
 	for _, m := range r.Members {
 		switch n := r.Node(m.Name); {
-		case m.Learner || n == nil || !n.HasData:
+		case m.Learner || n == nil || n.Role == RoleUnreachable:
+		case !n.HasData:
+			empty = append(empty, m.Name)
 		case n.DiskFull:
 			full = append(full, m.Name)
 		case n.Obsolete || n.ID != m.ID:
 			obsolete = append(obsolete, m.Name)
 		default:
-			answering++
+			kept = append(kept, m.Name)
 		}
 	}
 	lacks := fmt.Sprintf("the store has no leader and needs %d of its %d voters: ", majority, r.Voters)
 	switch {
 	case r.Healthy >= majority:
 		return "the store has a majority, but this host cannot reach its leader: check the peers in the member file"
-	case len(full) > 0 && answering+len(full) >= majority:
+	case len(full) > 0 && len(kept)+len(full) >= majority:
 		return lacks + "free disk space on " + strings.Join(full, ", ")
 	case r.Voters-len(obsolete) < majority:
 		return lacks + fmt.Sprintf("the store directories of %s were restored from older copies or are damaged, "+
 			"so no leader can be elected; run gausskit store recover", strings.Join(obsolete, ", "))
+	case r.Voters-len(obsolete)-len(empty) < majority:
+		return lacks + fmt.Sprintf("the store directories of %s are empty. If their volumes are not mounted, mount them. "+
+			"For a restore in place, stop the members and run gausskit set-aside on %s too. If the directories are lost, run gausskit store recover",
+			strings.Join(empty, ", "), cmp.Or(strings.Join(kept, ", "), "the other hosts"))
 	}
 	return lacks + "start the missing members, or run gausskit store recover if they are gone for good"
 }
