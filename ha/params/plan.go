@@ -257,7 +257,10 @@ func (p *Plan) addRisks(r *Record, s *ha.ClusterStatus) {
 	for _, name := range changedNames(r.Current, p.After) {
 		on, isBool := guc.Bool(p.After.Parameters[name])
 		risk(isBool && !on && (name == "fsync" || name == "full_page_writes"), "without %s, a power loss can corrupt the database", name)
-		risk(isBool && !on && name == "synchronous_commit" && s.Settings.Durability.K > 0, "synchronous_commit stays on, because the cluster replicates synchronously")
+		risk(on && (name == "zero_damaged_pages" || name == "ignore_checksum_failure" || name == "ignore_invalid_pages"), "%s hides damage, and can destroy the rows in a damaged page", name)
+		risk(on && name == "data_sync_retry", "with %s, a failed write to the disk can corrupt the database", name)
+		weak := (isBool && !on) || slices.Contains([]string{"local", "remote_write"}, strings.ToLower(p.After.Parameters[name]))
+		risk(weak && name == "synchronous_commit" && s.Settings.Durability.K > 0, "synchronous_commit stays on, because the cluster replicates synchronously")
 		risk(on && name == "default_transaction_read_only", "applications cannot write while %s is on", name)
 	}
 }
