@@ -174,17 +174,17 @@ type Durability struct {
 
 // durabilityText is the text form of Durability.
 type durabilityText struct {
-	K       int    `json:"k"`
-	Quorum  bool   `json:"quorum,omitempty"`
-	Degrade string `json:"degrade,omitempty"`
-	Spread  bool   `json:"spread,omitempty"`
+	K       int          `json:"k"`
+	Quorum  bool         `json:"quorum,omitempty"`
+	Degrade durationText `json:"degrade,omitempty"`
+	Spread  bool         `json:"spread,omitempty"`
 }
 
 // MarshalJSON writes Degrade as a duration string such as "30s".
 func (d Durability) MarshalJSON() ([]byte, error) {
 	t := durabilityText{K: d.K, Quorum: d.Quorum, Spread: d.Spread}
 	if d.Degrade != 0 {
-		t.Degrade = d.Degrade.String()
+		t.Degrade = durationText(d.Degrade.String())
 	}
 	return json.Marshal(t)
 }
@@ -200,7 +200,7 @@ func (d *Durability) UnmarshalJSON(text []byte) error {
 	out := Durability{K: t.K, Quorum: t.Quorum, Spread: t.Spread}
 	if t.Degrade != "" {
 		var err error
-		if out.Degrade, err = time.ParseDuration(t.Degrade); err != nil {
+		if out.Degrade, err = time.ParseDuration(string(t.Degrade)); err != nil {
 			return fmt.Errorf("degrade: %w", err)
 		}
 	}

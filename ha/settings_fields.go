@@ -104,15 +104,25 @@ func durationSetting(name string, at func(*Settings) *time.Duration, word ...tim
 		return at(s).String()
 	}
 	f.read = func(s *Settings, text []byte) error {
-		var word string
+		var word durationText
 		if json.Unmarshal(text, &word) != nil {
 			return fmt.Errorf("want a duration such as \"5s\", not %s", text)
 		}
 		var err error
-		*at(s), err = time.ParseDuration(word)
+		*at(s), err = time.ParseDuration(string(word))
 		return err
 	}
 	return f
+}
+
+// durationText is a duration as users write it. Zero needs no unit, so YAML passes it as a number.
+type durationText string
+
+func (t *durationText) UnmarshalJSON(text []byte) error {
+	if string(text) == "0" {
+		text = []byte(`"0"`)
+	}
+	return json.Unmarshal(text, (*string)(t))
 }
 
 // settingKey is the name of a field in JSON.

@@ -293,3 +293,13 @@ func ExampleSettings_Bound() {
 	fmt.Println(b.Detect, "+", b.Decide, "+", b.Promote, "=", b.Total())
 	// Output: 4.5s + 2.9s + 5s = 12.4s
 }
+
+func TestZeroDurationNeedsNoUnit(t *testing.T) {
+	var s ha.Settings
+	if err := json.Unmarshal([]byte(`{"ttl": 0, "durability": {"k": 1, "degrade": 0}}`), &s); err != nil || s.Durability.K != 1 {
+		t.Errorf("the settings are %+v (%v), want k 1 and no error", s, err)
+	}
+	if err := json.Unmarshal([]byte(`{"durability": {"k": 1, "degrade": 5}}`), &s); err == nil {
+		t.Error("degrade: 5 was accepted, want an error about the missing unit")
+	}
+}
