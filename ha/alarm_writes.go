@@ -291,7 +291,7 @@ func (s *ClusterStatus) writeAlarms(l *alarmList) {
 	case s.Term == 0 && len(s.Members) == 0:
 		l.add(AlarmNoCluster, "the store has no cluster %q", s.Cluster)
 	case s.Missing != nil:
-		l.add(AlarmDataMissing, "%s: there is no primary: %s", writesBlocked, s.Missing).Since = s.noPrimarySince()
+		l.add(AlarmDataMissing, "%s: there is no primary: %s%s", writesBlocked, s.Missing, s.otherDatabase()).Since = s.noPrimarySince()
 	case s.starting():
 		l.add(AlarmStarting, "the cluster is starting for the first time and does not accept writes yet")
 	case s.Primary == "" && !s.servedByStandbys():
@@ -394,7 +394,32 @@ func (s *ClusterStatus) noPrimaryCause() string {
 	case s.Pause != nil:
 		return last + "; automatic failover is paused: run gausskit resume or gausskit failover"
 	}
-	return last + s.electionProblem()
+	return last + s.electionProblem() + s.lostWAL()
+}
+
+// otherDatabase returns a clause about a member that has a database, although not the cluster's.
+func (s *ClusterStatus) otherDatabase() string {
+	for i := range s.Members {
+		if m := &s.Members[i]; m.Alive && m.Status.Data == DataPresent {
+			return fmt.Sprintf("; %s has a different database, so if a major upgrade is in progress, run gausskit upgrade --status first", m.Name)
+		}
+	}
+	return ""
+}
+
+// lostWAL returns a clause about the members that cannot vote because they have lost WAL.
+func (s *ClusterStatus) lostWAL() string {
+	var names []string
+	for i := range s.Members {
+		if m := &s.Members[i]; m.Alive && m.Status.Short != 0 {
+			names = append(names, string(m.Name))
+		}
+	}
+	if names == nil {
+		return ""
+	}
+	return fmt.Sprintf("; WAL was lost on %s, as after a restore from a snapshot; run gausskit failover with the member that has the most WAL, "+
+		"and add --force only if that is refused while all members are running", strings.Join(names, ", "))
 }
 
 // electionProblem returns the election problem that a member has reported, worded as a clause. It

@@ -74,6 +74,10 @@ type Config struct {
 	// CheckData, if not nil, is called after each observation and returns what is known about the
 	// integrity of the data. It must not wait for a check. Package ha/member sets it.
 	CheckData func(Observation) DataCheck
+	// CheckSource, if not nil, is called before a rejoin rewinds or replaces existing data. It
+	// describes damage that the data would receive from the given member, or returns "" if there is
+	// none. An error means that the result is unknown. Package ha/member sets it.
+	CheckSource func(ctx context.Context, source MemberID) (damage string, err error)
 
 	// Pledges is used to request fail-safe pledges from the other managers while the store is
 	// unreachable. ManagerAddress is this manager's address, in the format that the other managers'

@@ -214,7 +214,7 @@ func judge(o *Outcome, err error) {
 	case errors.Is(err, dcs.ErrLeaseNotFound):
 		o.Fault = FaultLeaseGone
 	case errors.Is(err, ErrWouldNotStart), errors.Is(err, ErrCannotCopy):
-		o.Result = ResultRefused
+		o.Result, o.Detail = ResultRefused, holdText(err)
 	case errors.Is(err, ErrNeedsRejoin):
 		o.Result, o.Fault = ResultRefused, FaultNeedsRejoin
 	case errors.Is(err, dcs.ErrUnavailable), errors.Is(err, dcs.ErrDenied), errors.Is(err, dcs.ErrClosed):

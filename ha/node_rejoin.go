@@ -12,6 +12,8 @@ import (
 	"slices"
 	"time"
 
+	"go.uber.org/zap"
+
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
@@ -34,10 +36,15 @@ type reviewer struct {
 	term    Term // the term in which the rejoin began
 	protect bool
 	copy    bool // the data is replaced on request
+
+	upstream    Upstream
+	checkSource func(context.Context, MemberID) (string, error)
+	log         *zap.Logger
 }
 
 func (n *Node) rejoin(ctx context.Context, a Action, with runResources) error {
 	r := &reviewer{keys: n.keys, member: n.cfg.Name, store: with.store, engine: with.hands, term: a.Term, protect: a.Protect, copy: a.Copy}
+	r.upstream, r.checkSource, r.log = a.Upstream, n.cfg.CheckSource, n.log
 	return with.hands.Rejoin(ctx, RejoinSpec{Upstream: a.Upstream, Term: a.Term, Copy: a.Copy, GivenUp: a.GivenUp, Reviewer: r})
 }
 
@@ -77,7 +84,7 @@ func (r *reviewer) Review(ctx context.Context, saved SavedWAL) error {
 	}
 	why := ""
 	if c.elects() && !r.copy {
-		why = refutation(history, &saved)
+		why = cmp.Or(refutation(history, &saved), overlooked(history, &saved))
 	}
 	if r.protect {
 		why = cmp.Or(why, holdReason(history, &saved))
@@ -165,6 +172,9 @@ func (k Keys) withSavedWAL(ctx context.Context, store dcs.Store, terms []TermEnt
 func holdText(err error) string {
 	if hold := (*holdError)(nil); errors.As(err, &hold) {
 		return hold.Error()
+	}
+	if damaged, ok := errors.AsType[*sourceError](err); ok {
+		return damaged.Error()
 	}
 	return err.Error()
 }

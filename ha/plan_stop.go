@@ -218,6 +218,9 @@ func (s *ClusterStatus) startingCause() string {
 	if m := s.member(s.Reign.Holder); m == nil || !m.Alive {
 		return fmt.Sprintf("; the cluster is starting and waits for %s: start its manager, or run gausskit failover", s.Reign.Holder)
 	}
+	if lost := s.lostWAL(); lost != "" {
+		return "; the cluster is starting" + lost
+	}
 	if problem := s.electionProblem(); problem != "" {
 		return "; the cluster is starting" + problem + "; run gausskit resume to let any member be elected"
 	}

@@ -66,7 +66,7 @@ func (c *Cluster) conflictAlarm() string {
 		}
 	}
 	return fmt.Sprintf("the members hold two different histories, because hosts or the store were restored from a snapshot; "+
-		"both may have acknowledged writes. No primary is chosen until you run either %s, or %s. The other side saves its WAL and is then overwritten",
+		"both may have acknowledged writes, so compare their rows. No primary is chosen until you run either %s, or %s. The other side saves its WAL and is then overwritten",
 		describeSide(others), describeSide(forked))
 }
 

@@ -141,6 +141,20 @@ func refutation(history []TermEntry, s *SavedWAL) string {
 	return ""
 }
 
+// overlooked returns why no election can have considered the saved commits, or "". Asynchronous
+// replication accepts the loss of a failover, but not that of starting the wrong member first.
+func overlooked(history []TermEntry, s *SavedWAL) string {
+	terms, _ := replacing(history, s)
+	switch {
+	case s.Commits == 0, len(history) == 0, len(terms) > 0 && terms[0].lossAccepted():
+	case len(terms) > 0 && terms[0].Term == 1:
+		return fmt.Sprintf("%s became the first primary without a comparison with its data", terms[0].Holder)
+	case s.Timeline > history[len(history)-1].Timeline && !history[len(history)-1].lossAccepted():
+		return "its timeline is later than any in the cluster's history"
+	}
+	return ""
+}
+
 // heldBack reports whether a member keeps data that diverged from the primary's on another timeline.
 // A forced failover can choose that data, and the other members can then be rewound to it.
 func (m *Member) heldBack(c *Cluster) bool {

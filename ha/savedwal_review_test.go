@@ -59,6 +59,47 @@ func TestWhenSavedWALHoldsARejoin(t *testing.T) {
 	}
 }
 
+func TestCommitsThatNoElectionConsideredHoldARejoinWithAnySettings(t *testing.T) {
+	first, lossy := promotionEntry(1, 0, 3, 100, LossSafe), promotionEntry(2, 3, 4, 300, LossUnknown)
+	forced := first
+	forced.Forced = true
+	for name, c := range map[string]struct {
+		history []TermEntry
+		saved   SavedWAL
+		held    bool
+	}{
+		"asynchronous failover":            {[]TermEntry{first, lossy}, SavedWAL{Commits: 3, Timeline: 3, ForkTimeline: 3}, false},
+		"the wrong member started first":   {[]TermEntry{first}, SavedWAL{Commits: 3, Timeline: 3, ForkTimeline: 2}, true},
+		"a failover has followed":          {[]TermEntry{first, lossy}, SavedWAL{Commits: 3, Timeline: 3, ForkTimeline: 2}, true},
+		"a timeline that the store lacks":  {[]TermEntry{first}, SavedWAL{Commits: 3, Timeline: 5, ForkTimeline: 3}, true},
+		"an operator chose the first term": {[]TermEntry{forced}, SavedWAL{Commits: 3, Timeline: 5, ForkTimeline: 2}, false},
+		"no commits":                       {[]TermEntry{first}, SavedWAL{Timeline: 3, ForkTimeline: 2}, false},
+	} {
+		if got := overlooked(c.history, &c.saved); (got != "") != c.held {
+			t.Errorf("%s: the reason to hold is %q, want held = %t", name, got, c.held)
+		}
+	}
+}
+
+func TestForceAcceptsOnlyKnownDamageOfTheSource(t *testing.T) {
+	for name, c := range map[string]struct {
+		source                            DataCheckState
+		requested, force, needed, awaited bool
+	}{
+		"automatic rejoin":          {source: DataCheckPassed, needed: true},
+		"reinit":                    {source: DataCheckPassed, requested: true, needed: true, awaited: true},
+		"forced reinit":             {source: DataCheckPassed, requested: true, force: true, needed: true},
+		"forced, with known damage": {source: DataCheckFailed, requested: true, force: true},
+		"source of an old release":  {requested: true},
+	} {
+		cluster := &Cluster{Members: []Member{{Name: "m1"}, {Name: "m2"}}}
+		cluster.Members[0].Status.DataCheck.State, cluster.Members[1].Order.Force = c.source, c.force
+		if needed, awaited := planSourceCheck(cluster, "m2", "m1", c.requested); needed != c.needed || awaited != c.awaited {
+			t.Errorf("%s: the check is needed: %t, awaited: %t; want %t and %t", name, needed, awaited, c.needed, c.awaited)
+		}
+	}
+}
+
 func TestForkPointFromHistory(t *testing.T) {
 	history := []TermEntry{promotionEntry(1, 0, 2, 10, LossSafe), promotionEntry(2, 2, 3, 100, LossSafe), promotionEntry(4, 3, 5, 900, LossSafe)}
 	for timeline, want := range map[uint32]LSN{2: 100, 3: 900, 4: 0, 5: 0, 1: 0} {

@@ -132,7 +132,7 @@ func start(ctx, adoptCtx context.Context, cfg Config) (_ *Member, err error) {
 	m.address = node.ManagerAddress
 	node.Hook = hook(m.Config) // picks up reloads
 	checker := m.newDataChecker(store)
-	node.CheckData = checker.State
+	node.CheckData, node.CheckSource = checker.State, checker.CheckSource
 	if m.node, err = m.startNode(ctx, node); err != nil {
 		return nil, err
 	}

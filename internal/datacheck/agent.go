@@ -136,6 +136,7 @@ func (a *Agent) Run(ctx context.Context, primary func() ha.MemberID) {
 	defer workers.Wait()
 	workers.Go(func() { a.runChecks(ctx) })
 	workers.Go(func() { a.watch(ctx, nil, a.reviewer(primary)) })
+	workers.Go(func() { a.watch(ctx, nil, a.answerInquiries) })
 	a.watch(ctx, a.changed, a.publisher(primary))
 }
 

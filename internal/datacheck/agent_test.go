@@ -38,6 +38,7 @@ type member struct {
 	*cluster
 	name    ha.MemberID
 	dir     string
+	agent   *datacheck.Agent
 	stop    func()
 	obs     ha.Observation
 	state   ha.DataCheck
@@ -95,6 +96,7 @@ func (m *member) check(_ context.Context, only []datacheck.Object) (r datacheck.
 // start runs an agent, and observes the server as a manager would.
 func (m *member) start() {
 	agent := datacheck.New(datacheck.Config{Cluster: "c", Member: m.name, RunDir: m.dir, Store: m.store, Check: m.check, Logger: zap.NewNop()})
+	m.agent = agent
 	ctx, cancel := context.WithCancel(m.Context())
 	var workers sync.WaitGroup
 	workers.Go(func() {

@@ -12,5 +12,6 @@
 // A damaged member is not promoted and does not confirm commits. That helps only if other members are
 // intact, and a standby inherits the damage of the primary that it was copied from. Members therefore
 // publish their damaged relations in the store, and the primary checks its own copy of them. The
-// function judge derives a member's standing from those records.
+// function judge derives a member's standing from those records. Before a copy or a rewind changes a
+// member's data, its source is checked too; see [Agent.CheckSource].
 package datacheck

@@ -32,6 +32,8 @@ type Finding struct {
 	Cause string `json:"cause"`
 	// Needs is what a check must include to find this damage again.
 	Needs Methods `json:"needs,omitzero"`
+	// Rebuildable is true if only indexes of the relation are damaged.
+	Rebuildable bool `json:"rebuildable,omitempty"`
 }
 
 // Methods are the parts of a full check that do not always run.
@@ -76,9 +78,12 @@ func (v Verdict) applyTo(known []Finding) []Finding {
 	})
 	for _, f := range v.Findings {
 		if i := slices.Index(objectsOf(known), f.Object); i >= 0 {
+			if known[i].Rebuildable && !f.Rebuildable {
+				known[i].Cause, known[i].Rebuildable = shorten(f.Cause, maxCause), false
+			}
 			known[i].Needs = known[i].Needs.union(f.Needs)
 		} else if len(known) < maxFindings {
-			known = append(known, Finding{f.Object, shorten(f.Cause, maxCause), f.Needs})
+			known = append(known, Finding{f.Object, shorten(f.Cause, maxCause), f.Needs, f.Rebuildable})
 		}
 	}
 	return known

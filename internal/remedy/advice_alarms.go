@@ -41,7 +41,9 @@ var alarmAdvice = []advice{ // read-only
 			"there is no primary: no member has the cluster's database 7312…: check that the data volumes are mounted; to restore a backup or start over, stop the managers and run …",
 			"there is no primary: no running member has the cluster's database 7312…: start the managers of m3, which may have it",
 		},
-		do: "Start the members that the alarm names, and check that the data volumes are mounted. If the data is permanently gone, or you are " +
+		do: "Start the members that the alarm names, and check that the data volumes are mounted. If the primary was lost during a major " +
+			"upgrade, the standbys still have the old database: see [recover from a " +
+			"failure](../operate/upgrade-database.md#undo-an-upgrade-or-recover-from-a-failure). If no member has the data, or you are " +
 			"[restoring a backup in place](../operate/backup.md#restore-in-place), stop the managers and [delete the old cluster's " +
 			"records](store-recovery.md#start-over): with the embedded store, run `gausskit set-aside` on every host; with an external etcd, " +
 			"run `gausskit forget`.",
@@ -136,8 +138,8 @@ var alarmAdvice = []advice{ // read-only
 	},
 	{
 		code:     "server-down",
-		messages: []string{"m2: its server is not running"},
-		do:       "Read the server's log and the manager's log on MEMBER. During a pause the manager does not start the server.",
+		messages: []string{"m2: its server is not running", "m2: its server is not running, because its data is not the cluster's; …"},
+		do:       "Read the server's log and the manager's log on MEMBER. During a pause the manager does not start the server. To replace data that is not the cluster's, run `gausskit reinit --force MEMBER`, which keeps the old files.",
 	},
 	{
 		code: "not-streaming",
@@ -297,8 +299,8 @@ var alarmAdvice = []advice{ // read-only
 	},
 	{
 		code:     "files-missing",
-		messages: []string{"tablespace files are missing: …"},
-		do: "If the tablespace's file system is not mounted, mount it. Otherwise, on a standby, run `gausskit reinit MEMBER`. If it is the only " +
+		messages: []string{"the tablespace in /mnt/cold is missing; mount its volume …", "tablespace files are missing: …"},
+		do: "If the tablespace's file system is not mounted, mount it; a PostgreSQL server stays stopped until then. Otherwise, on a standby, run `gausskit reinit MEMBER`. If it is the only " +
 			"synchronous standby, add `--force`; writes then wait for the copy. If the alarm is on the primary, first switch over to a healthy " +
 			"standby. **Do not reinitialize the healthy standby**, because a copy from the damaged primary would lack the same files. If every " +
 			"member lacks the files, restore the tables from a backup or drop them. See [Tablespaces](../opengauss/setup.md#tablespaces).",
@@ -323,7 +325,8 @@ var alarmAdvice = []advice{ // read-only
 			"them](saved-wal.md#inspect-saved-wal) and reapply the ones that you need on the primary. Then run `gausskit reinit m2`, which " +
 			"discards them and copies the primary's data. Add `--force` if no other standby is streaming. If the member has the data that you " +
 			"need, as after [other hosts were restored from snapshots](store-recovery.md#hosts-are-restored-from-snapshots), run `gausskit " +
-			"failover --force m2` instead. That discards what the primary wrote since the two diverged.",
+			"failover --force m2` instead. That discards what the primary wrote since the two diverged. If the alarm says that the primary is " +
+			"damaged, see [The check before a copy](../operate/verify.md#the-check-before-a-copy).",
 	},
 	{
 		code:     "no-cluster",
@@ -349,7 +352,8 @@ var alarmAdvice = []advice{ // read-only
 		messages: []string{},
 		do: "Start the managers that the alarm names, with the same `store.endpoints`. If one is permanently lost, make sure that its server is " +
 			"not running and run `gausskit failover --force MEMBER`, which can lose writes. In a DCF group or on shared storage, run `gausskit " +
-			"remove MEMBER` instead.",
+			"remove MEMBER` instead. If the alarm names two histories, [compare them and export the rows that you " +
+			"need](store-recovery.md#hosts-are-restored-from-snapshots) before you choose.",
 	},
 	{
 		code:     "database-replaced",

@@ -66,6 +66,22 @@ func Validate(cfg ha.WALSaving, dataDir string, report func(field, format string
 // Preserve saves the WAL that the upstream lacks, logs the result and submits it to the reviewer,
 // which may be nil. If Preserve returns nil, the data may be rewound or replaced.
 func (s Store) Preserve(ctx context.Context, t Tail, reviewer ha.WALReviewer) error {
+	if err := s.saveAndSubmit(ctx, t, reviewer); err != nil {
+		return err
+	}
+	if checker, ok := reviewer.(upstreamChecker); ok {
+		return checker.CheckUpstream(ctx)
+	}
+	return nil
+}
+
+// upstreamChecker is a reviewer that also refuses to replace data by that of a damaged upstream.
+// The reviewer of an [ha.Node] is one.
+type upstreamChecker interface {
+	CheckUpstream(ctx context.Context) error
+}
+
+func (s Store) saveAndSubmit(ctx context.Context, t Tail, reviewer ha.WALReviewer) error {
 	saved, segments, found, err := t.examine(ctx)
 	if err != nil || !found {
 		return err

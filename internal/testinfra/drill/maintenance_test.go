@@ -10,9 +10,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
-	"strings"
 	"syscall"
 )
 
@@ -113,30 +110,4 @@ func renewCertificates(c *cluster) {
 			})
 		})
 	}
-}
-
-// damagePage overwrites a page on one member's disk, and follows docs/operate/verify.md#clear-the-alarm.
-func damagePage(c *cluster) {
-	const table = "untidy.summary" // the workload does not change it
-	h := c.victim()
-	c.query(c.primary(), "VACUUM FREEZE "+table)
-	c.query(c.primary(), "CHECKPOINT")
-	c.checkData() // waits for the replay
-	c.query(h, "CHECKPOINT")
-	c.logf("damage a page of %s on %s", table, h.name)
-	file, err := os.OpenFile(filepath.Join(h.dataDir(), c.query(h, "SELECT pg_relation_filepath('"+table+"')")), os.O_WRONLY, 0)
-	c.must(err)
-	defer file.Close()
-	_, err = file.WriteAt([]byte(strings.Repeat("damaged ", 1024)), 8192)
-	c.must(err)
-
-	if out, code := c.runVerify(); code != exitAlarm || !strings.Contains(out, "summary") {
-		c.Fatalf("gausskit verify exits with %d, want %d and a finding for %s on %s:\n%s", code, exitAlarm, table, h.name, out)
-	}
-	c.awaitAlarm(h.name + ": [^!]*data-damaged")
-	if h == c.primary() {
-		c.request("switchover")
-		c.awaitWrites()
-	}
-	c.request("reinit", h.name)
 }

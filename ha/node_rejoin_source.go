@@ -1,0 +1,79 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"go.uber.org/zap"
+)
+
+// sourceCheckTimeout is how long an automatic or forced rejoin waits for the check of its upstream. After
+// that, a standby from an unchecked source is better than none.
+const sourceCheckTimeout = 30 * time.Second
+
+// CheckUpstream returns nil if the member's data may be rewound to the upstream's or replaced by it.
+// The engines of this module call it before they change existing data.
+func (r *reviewer) CheckUpstream(ctx context.Context) error {
+	if r.checkSource == nil || r.upstream.As != "" { // another cluster has its own store
+		return nil
+	}
+	limited, cancel := context.WithTimeout(ctx, sourceCheckTimeout)
+	defer cancel()
+	source, damage := r.upstream.Member, ""
+	needed, awaited := true, r.copy
+	c, err := r.keys.loadState(limited, r.store)
+	if err == nil {
+		needed, awaited = planSourceCheck(c, r.member, source, r.copy)
+	}
+	if awaited {
+		limited = ctx
+	}
+	if needed && err == nil {
+		damage, err = r.checkSource(limited, source)
+	}
+	switch {
+	case damage != "":
+		return &sourceError{member: r.member, source: source, damage: damage, requested: r.copy}
+	case err != nil && (awaited || ctx.Err() != nil):
+		return fmt.Errorf("cannot check the data of %s before copying it: %w", source, err)
+	case err != nil:
+		r.log.Warn("cannot check the upstream's data; rejoining anyway", zap.String("upstream", string(source)), zap.Error(err))
+	}
+	return nil
+}
+
+// planSourceCheck reports whether a rejoin checks its source, and whether it must have a result.
+// Force accepts only damage that is already known, and that the plan has therefore shown: in a
+// cluster of two, every reinit is forced.
+func planSourceCheck(c *Cluster, member, source MemberID, requested bool) (needed, awaited bool) {
+	me, other := c.Member(member), c.Member(source)
+	if other == nil || other.Status.DataCheck.State == "" { // its manager runs no checks
+		return false, false
+	}
+	forced := requested && me != nil && me.Order.Force
+	return !forced || other.Status.DataCheck.State != DataCheckFailed, requested && !forced
+}
+
+// sourceError refuses a rejoin from a damaged upstream. A reinit fails with it, and an automatic
+// rejoin is held.
+type sourceError struct {
+	member, source MemberID
+	damage         string
+	requested      bool
+}
+
+func (e *sourceError) Error() string {
+	return fmt.Sprintf("keeps its data, which may be the only intact copy, because %[2]s is damaged; "+
+		"switch over to an intact member, or copy the damage with \"gausskit reinit --force %[1]s\": %[3]s", e.member, e.source, e.damage)
+}
+
+func (e *sourceError) Unwrap() error {
+	if e.requested {
+		return ErrCannotCopy
+	}
+	return ErrDataAtRisk
+}

@@ -1,0 +1,138 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package datacheck
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
+)
+
+// A copy or a rewind gives a member the damage of its source, and destroys what may be the only
+// intact copy. The member therefore asks the source's agent for a check first.
+
+// inquiry is a member's request for a check of its source, and then the answer.
+type inquiry struct {
+	Source   ha.MemberID `json:"source"`
+	Answered bool        `json:"answered,omitempty"`
+	Damage   []Finding   `json:"damage,omitempty"`  // tables only; an index can be rebuilt
+	Failure  string      `json:"failure,omitempty"` // why the check could not run
+}
+
+func (k keys) inquiry(m ha.MemberID) string { return k.all() + "inquiries/" + string(m) }
+
+// CheckSource has another member check its data, and waits for the result until ctx is done. It
+// describes a damaged table of that member that is not known to be damaged here too, and returns ""
+// if there is none. It implements ha.Config.CheckSource.
+func (a *Agent) CheckSource(ctx context.Context, source ha.MemberID) (damage string, err error) {
+	answer, err := a.inquire(ctx, source)
+	if err != nil {
+		return "", err
+	}
+	own := objectsOf(a.damagedTables())
+	for _, f := range answer.Damage {
+		if !slices.Contains(own, f.Object) {
+			return shorten(f.String(), 200), nil
+		}
+	}
+	if answer.Failure != "" {
+		return "", errors.New(answer.Failure)
+	}
+	return "", nil
+}
+
+// inquire writes an inquiry and waits for its answer. The record expires if this manager crashes.
+func (a *Agent) inquire(ctx context.Context, source ha.MemberID) (inquiry, error) {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	key, store := a.keys.inquiry(a.cfg.Member), a.cfg.Store
+	value, err := json.Marshal(inquiry{Source: source})
+	if err != nil {
+		return inquiry{}, err
+	}
+	lease, err := store.Grant(ctx, checkTimeout)
+	if err != nil {
+		return inquiry{}, err
+	}
+	defer func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+		defer cancel()
+		_ = store.Revoke(ctx, lease) // otherwise the lease expires
+	}()
+	written, err := store.Commit(ctx, dcs.Txn{Then: []dcs.Op{{Key: key, Value: value, Lease: lease}}})
+	if err != nil {
+		return inquiry{}, err
+	}
+	for u := range store.Watch(ctx, key) {
+		if errors.Is(u.Err, dcs.ErrWentBack) {
+			return inquiry{}, u.Err
+		}
+		if u.Err != nil || u.Snapshot.Revision < written {
+			continue
+		}
+		var answer inquiry
+		if e, _ := u.Snapshot.Get(key); json.Unmarshal(e.Value, &answer) != nil {
+			return inquiry{}, errors.New("the request is no longer in the store")
+		}
+		if answer.Answered {
+			return answer, nil
+		}
+	}
+	if ctx.Err() == nil {
+		return inquiry{}, dcs.ErrClosed
+	}
+	return inquiry{}, fmt.Errorf("its manager did not answer: %w", context.Cause(ctx))
+}
+
+// answerInquiries is the step that checks this member's data for the members that want to copy it.
+func (a *Agent) answerInquiries(ctx context.Context, s dcs.Snapshot) (again bool) {
+	var answer []byte
+	for _, e := range s.Entries {
+		var q inquiry
+		if !strings.HasPrefix(e.Key, a.keys.inquiry("")) || json.Unmarshal(e.Value, &q) != nil {
+			continue
+		}
+		if q.Source != a.cfg.Member || q.Answered {
+			continue
+		}
+		if answer == nil {
+			answer, _ = json.Marshal(a.inspect(ctx)) // strings and booleans always encode
+		}
+		write, cancel := context.WithTimeout(ctx, storeTimeout)
+		_, err := a.cfg.Store.Commit(write, dcs.Txn{If: []dcs.Cond{{Key: e.Key, Modified: e.Modified}}, Then: []dcs.Op{{Key: e.Key, Value: answer, Lease: e.Lease}}})
+		cancel()
+		again = again || (err != nil && !errors.Is(err, dcs.ErrConflict))
+	}
+	return again
+}
+
+// inspect runs the quick check, and returns the answer to an inquiry. It includes earlier findings,
+// which a sample can miss.
+func (a *Agent) inspect(ctx context.Context) inquiry {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	m := readMark(a.cfg.RunDir)
+	report, err := a.cfg.Check(ctx, nil)
+	if len(report.Findings) > 0 {
+		a.record(m, Verdict{Findings: report.Findings}, nil)
+	}
+	answer := inquiry{Source: a.cfg.Member, Answered: true, Damage: a.damagedTables()}
+	if err != nil {
+		answer.Failure = shorten(err.Error(), maxCause)
+	}
+	return answer
+}
+
+// damagedTables returns the known damage, except that which is confined to indexes.
+func (a *Agent) damagedTables() []Finding {
+	r, _ := a.snapshot()
+	return slices.DeleteFunc(slices.Clone(r.findingsFor(readMark(a.cfg.RunDir))), func(f Finding) bool { return f.Rebuildable })
+}
