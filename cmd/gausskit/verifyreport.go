@@ -5,6 +5,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -67,9 +68,14 @@ func (p *program) writeVerifyResult(o verify.Options, result verify.Result, elap
 		work = fmt.Sprintf("Sampled %d relations", result.Relations)
 	}
 	var outcomes []string
-	for _, m := range result.Members {
+	damage := result.Damage()
+	for i, m := range result.Members {
 		outcome := p.paint(green, "passed")
-		if m.Damaged {
+		disputed := slices.ContainsFunc(damage, func(f verify.Finding) bool { return f.Undecided && (i == 0 || f.Member == m.Name) })
+		proven := slices.ContainsFunc(damage, func(f verify.Finding) bool { return !f.Undecided && f.Member == m.Name })
+		if disputed && !proven {
+			outcome = p.paint(red, "undecided")
+		} else if m.Damaged {
 			outcome = p.paint(red, "failed")
 		} else if !m.Complete {
 			outcome = p.paint(yellow, "incomplete")

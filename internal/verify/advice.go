@@ -12,10 +12,19 @@ import (
 // discarding a member's data only if the copy that replaces it has passed the full check.
 func advise(r *Result, quick bool) {
 	for i, f := range r.Findings {
-		if f.Damaged() && !f.Rebuildable {
+		switch {
+		case f.Damaged() && !f.Rebuildable:
 			r.Findings[i].Fix = fixFor(r, f, quick)
+		case f.Rebuildable && slices.ContainsFunc(r.Findings, f.hasDamagedTable):
+			r.Findings[i].Fix = "Do not rebuild this index yet, because its table is damaged too. Resolve that finding first."
 		}
 	}
+}
+
+// hasDamagedTable reports whether g is damage of f's table that no damaged index can explain.
+func (f Finding) hasDamagedTable(g Finding) bool {
+	same := g.Member == f.Member && g.Database == f.Database && g.Relation == f.Relation
+	return same && g.Damaged() && !g.Rebuildable && g.Kind != Unreadable
 }
 
 func fixFor(r *Result, f Finding, quick bool) string {
@@ -29,9 +38,8 @@ func fixFor(r *Result, f Finding, quick bool) string {
 	passed := func(m Member) bool { return m.Complete && !m.Damaged }
 	good := slices.IndexFunc(r.Members, passed)
 	spared := slices.IndexFunc(r.Members, func(m Member) bool { return !sameTable(m.Name, false) })
-	viaIndex := f.Kind == Unreadable || f.Kind == MissingFile
 	switch {
-	case viaIndex && sameTable(f.Member, true):
+	case f.Kind == Unreadable && sameTable(f.Member, true):
 		return "Repair the damaged index of this table first, and check again."
 	case f.Undecided:
 		return fmt.Sprintf("No third member shows which copy is right. Compare the data on %[1]s and %[2]s before you change anything. "+

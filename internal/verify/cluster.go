@@ -163,7 +163,7 @@ func (r *run) check(ctx context.Context) error {
 	}
 	for _, name := range r.Tables {
 		if !slices.ContainsFunc(r.result.Tables, func(t Table) bool { return selects(name, t.Relation) }) {
-			return fmt.Errorf("table %s %w; write it as schema.table, with double quotes where SQL needs them, and name the partitions of a partitioned table", name, ErrNotFound)
+			return fmt.Errorf("table %s %w, or is partitioned; write it as schema.table, with double quotes where SQL needs them, and name each partition", name, ErrNotFound)
 		}
 	}
 	return nil

@@ -96,6 +96,9 @@ func describe(err error) string {
 
 // finding describes the error of a check of a relation, or of the database if e is zero.
 func (s *session) finding(e entry, kind Kind, err error) *Finding {
+	if tableFileExists := e.OID != 0 && e.Kind != kindIndex && !s.gauss; tableFileExists && hasCode(err, codeNoFile) {
+		kind = Unreadable // checkFiles has passed, so the query lacks the file of an index or a TOAST table
+	}
 	f := &Finding{Database: s.database, Relation: e.Table, Kind: kind, Detail: describe(err), Fix: fixTable}
 	if e.Name != e.Table {
 		f.Part = e.Name
@@ -115,7 +118,7 @@ func (s *session) finding(e entry, kind Kind, err error) *Finding {
 		f.Detail = "cannot fetch rows through the index: " + f.Detail
 	case e.Kind == kindIndex:
 		f.Fix, f.Rebuildable = "Run REINDEX INDEX "+e.Name+" on the primary. This also replaces the index on the standbys.", true
-	case kind == Unreadable || kind == MissingFile:
+	case kind == Unreadable:
 		f.Fix = "If an index of this table is also reported, repair the index first. " + fixTable
 	}
 	return f
