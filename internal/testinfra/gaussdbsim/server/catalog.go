@@ -12,5 +12,5 @@ func databaseCatalog() view {
 
 // classCatalog is pg_class. It is empty, because the simulator's tables have no pages to check.
 func classCatalog() view {
-	return view{fieldsOf("oid:oid relname relkind relpersistence relisshared:bool"), 0, func(*env, []any) ([][]any, error) { return nil, nil }}
+	return view{fieldsOf("oid:oid relname relkind relpersistence relisshared:bool relpages:int4"), 0, func(*env, []any) ([][]any, error) { return nil, nil }}
 }
