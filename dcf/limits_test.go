@@ -23,7 +23,7 @@ func TestLimitsAreInclusive(t *testing.T) {
 		{"priority", "2147483647", "2147483648"}, {"priority", "0", "-1"},
 	} {
 		if _, err := dcf.Parse(one(tt.key, tt.last)); err != nil {
-			t.Errorf("%s %s: %v", tt.key, tt.last, err)
+			t.Errorf("Parse rejects %s at its limit %s: %v", tt.key, tt.last, err)
 		}
 		if _, err := dcf.Parse(one(tt.key, tt.wrong)); err == nil {
 			t.Errorf("%s %s was accepted", tt.key, tt.wrong)
@@ -76,7 +76,7 @@ func TestBoundaryParametersAreConsistent(t *testing.T) {
 		"dcf_compress_algorithm": "2", "dcf_compress_level": "9",
 	})
 	if found := s.Check(); len(found) > 0 {
-		t.Error(found)
+		t.Errorf("Check() of values at their limits = %v, want no problems", found)
 	}
 }
 
@@ -85,7 +85,7 @@ func TestOneNodeInTwoStreamsMayShareItsAddress(t *testing.T) {
 	c := dcf.ConfigOf(node(1), node(2), node(3), second(node(1)), second(node(2)), second(node(3)))
 	for _, p := range c.Check() {
 		if p.Reason != dcf.ReasonStreamUnused {
-			t.Error(p)
+			t.Errorf("Check() reports %v, want only ReasonStreamUnused", p)
 		}
 	}
 	if got := c.Streams(); len(got) != 2 || got[0] != 1 || got[1] != 2 {

@@ -239,7 +239,7 @@ func TestChanges(t *testing.T) {
 		one[tt.name] = tt.value
 		got := dcf.Changes(old, one)
 		if len(got) != 1 || got[0].Param.Name != tt.name || got[0].New != tt.value || dcf.ApplyOf(got) != tt.want {
-			t.Errorf("%s: %+v", tt.name, got)
+			t.Errorf("Changes after setting %s = %+v, want one change to %q that applies as %v", tt.name, got, tt.value, tt.want)
 		}
 	}
 	if got := dcf.Changes(old, changed); len(got) != 3 || dcf.ApplyOf(got) != dcf.ApplyFirstStart {

@@ -41,7 +41,7 @@ func TestInfoIsReadToTheLastField(t *testing.T) {
 		}
 		for _, s := range c.Streams {
 			if self, ok := s.Node(s.LocalNodeID); len(s.Extra) > 0 || s.LocalNodeID != c.LocalNodeID || s.Term == 0 || !ok || self.Port == 0 {
-				t.Errorf("%s: %+v", name, s)
+				t.Errorf("%s: stream = %+v, want no unknown fields, a term, and local node %v with a port", name, s, c.LocalNodeID)
 			}
 		}
 	}
@@ -62,7 +62,7 @@ func TestStreamInfoErrors(t *testing.T) {
 		"no nodes":      good[:strings.Index(good, `,"nodes"`)] + "}", "cut": good[:len(good)-1],
 	} {
 		if s, err := dcf.ParseStreamInfo(text); !errors.Is(err, dcf.ErrInvalid) {
-			t.Errorf("%s: %v, %v", name, s, err)
+			t.Errorf("%s: ParseStreamInfo = %v, %v; want ErrInvalid", name, s, err)
 		}
 	}
 	s, err := dcf.ParseStreamInfo(strings.Replace(good, `"group":0`, `"group":0,"mood":"fine"`, 1))
@@ -78,7 +78,7 @@ func TestClusterInfoErrors(t *testing.T) {
 	for _, text := range []string{"", "[]", "{}", `{"local_node_id":1}`, `{"local_node_id":1,"stream_list":[{}]}`,
 		`{"local_node_id":"1","stream_list":[]}`, `{"local_node_id":1,"stream_list":[],"more":2}`} {
 		if c, err := dcf.ParseClusterInfo(text); !errors.Is(err, dcf.ErrInvalid) {
-			t.Errorf("%s: %+v, %v", text, c, err)
+			t.Errorf("ParseClusterInfo(%q) = %+v, %v; want ErrInvalid", text, c, err)
 		}
 	}
 }
@@ -86,15 +86,15 @@ func TestClusterInfoErrors(t *testing.T) {
 func TestStatistics(t *testing.T) {
 	list, err := dcf.ParseStatistics(samples(t, "statistics-info.json")["statistics-info.json"])
 	if err != nil || len(list) != 18 || list[0].Name != "DCFWriteCount" || list[17].Name != "MecBuddyMem" || list[0].Known {
-		t.Errorf("%+v, %v", list, err)
+		t.Errorf("ParseStatistics of the sample = %+v, %v; want 18 entries from DCFWriteCount, without a value, to MecBuddyMem", list, err)
 	}
 	list, err = dcf.ParseStatistics(`{"statistics_info":[{"DCFWriteCount":{"value":7,"unit":"default"}},{"SendDelay":{"avg value":1.5,"unit":"ms"}}]}`)
 	if err != nil || len(list) != 2 || !list[0].Known || *list[0].Value != 7 || *list[1].Avg != 1.5 || list[1].Unit != "ms" || list[1].Value != nil {
-		t.Errorf("%+v, %v", list, err)
+		t.Errorf("ParseStatistics = %+v, %v; want a value of 7 and an average of 1.5 ms", list, err)
 	}
 	for _, text := range []string{"", "{}", `{"statistics_info":[{}]}`, `{"statistics_info":[{"a":1}]}`, `{"statistics_info":[{"a":null,"b":null}]}`} {
 		if list, err := dcf.ParseStatistics(text); !errors.Is(err, dcf.ErrInvalid) {
-			t.Errorf("%s: %+v, %v", text, list, err)
+			t.Errorf("ParseStatistics(%q) = %+v, %v; want ErrInvalid", text, list, err)
 		}
 	}
 }

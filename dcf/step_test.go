@@ -147,6 +147,6 @@ func TestChangeJSONMatchesTheLibrary(t *testing.T) {
 		t.Errorf("an addition as a change: %s", got)
 	}
 	if text, err := dcf.StepRemove.MarshalText(); string(text) != "remove" || err != nil || dcf.StepKind(9).String() != "StepKind(9)" {
-		t.Errorf("%s, %v", text, err)
+		t.Errorf("StepRemove.MarshalText() = %q, %v and StepKind(9) prints %q; want \"remove\" and \"StepKind(9)\"", text, err, dcf.StepKind(9))
 	}
 }

@@ -64,7 +64,7 @@ func TestCode(t *testing.T) {
 		{18001, dms.AreaUnknown, "dms: error 18001"},
 	} {
 		if got := tt.code.Error(); got != tt.text || tt.code.Area() != tt.area {
-			t.Errorf("%d: %s, %s", tt.code, got, tt.code.Area())
+			t.Errorf("Code(%d) has text %q and area %s, want %q and %s", tt.code, got, tt.code.Area(), tt.text, tt.area)
 		}
 		if got, err := dms.ParseCode(fmt.Sprint(int(tt.code))); err != nil || got != tt.code {
 			t.Errorf("%d reads as %d, %v", tt.code, got, err)
@@ -84,7 +84,7 @@ func TestCode(t *testing.T) {
 	}
 	for i := range 7 {
 		if text, err := dms.Area(i).MarshalText(); err != nil || string(text) != dms.Area(i).String() {
-			t.Error(i, err)
+			t.Errorf("Area(%d).MarshalText() = %q, %v; want %q", i, text, err, dms.Area(i))
 		}
 	}
 }
@@ -101,10 +101,10 @@ func TestErrorsOfTheLibraryMatchEachOfTheirNumbers(t *testing.T) {
 		t.Errorf("\n got %s\nwant %s", err, want)
 	}
 	if got := dms.ParseError(dms.CodeParamNull, "").Error(); got != "dms: error 10003: a parameter is missing" {
-		t.Error(got)
+		t.Errorf("ParseError(CodeParamNull) without a text = %q, want the standard text of error 10003", got)
 	}
 	if got := dms.ParseError(5, "first\nsecond, of the same").Causes; len(got) != 1 || got[0].Text != "first\nsecond, of the same" {
-		t.Errorf("%+v", got)
+		t.Errorf("causes of a text of two lines = %+v, want one cause with both lines", got)
 	}
 }
 
@@ -112,11 +112,11 @@ func TestServerErrors(t *testing.T) {
 	line := "2025-08-01 10:00:00.123 [unknown] FATAL:  failed to initialize dms, errno: 10006, reason: dms param is invalid, param = total_ctx_cnt"
 	got, ok := dms.ParseServerError(line)
 	if !ok || !errors.Is(got, dms.CodeParamInvalid) || got.Causes[0].Text != "dms param is invalid, param = total_ctx_cnt" {
-		t.Errorf("%v, %v", got, ok)
+		t.Errorf("ParseServerError = %v, %v; want CodeParamInvalid for total_ctx_cnt", got, ok)
 	}
 	for _, line := range []string{"", "failed to initialize dms", "failed to initialize dms, errno: x, reason: y", "reason: "} {
 		if got, ok := dms.ParseServerError(line); ok {
-			t.Errorf("%q: %v", line, got)
+			t.Errorf("ParseServerError(%q) = %v, want no match", line, got)
 		}
 	}
 }

@@ -35,7 +35,7 @@ func TestReadControl(t *testing.T) {
 	got, err := dms.ReadControl(file(control(1, 2, 0)))
 	want := dms.Control{Version: 1, Stable: dms.SetOf(0, 1), Primary: 1, State: dms.ClusterNormal}
 	if err != nil || got != want || !got.IsPrimary(1) || got.IsPrimary(0) {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("control file = %+v, %v; want %+v, with only instance 1 as primary", got, err, want)
 	}
 	page, err := got.MarshalBinary()
 	if err != nil || !bytes.Equal(page, control(1, 2, 0)) {
@@ -55,7 +55,7 @@ func TestOldLayout(t *testing.T) {
 	got, err := dms.ParseControl(page)
 	want := dms.Control{Stable: dms.SetOf(0, 1, 2), Primary: 2, State: dms.ClusterNormal}
 	if err != nil || got != want {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("control file in the old layout = %+v, %v; want %+v", got, err, want)
 	}
 	again, err := got.MarshalBinary()
 	if err != nil || !bytes.Equal(again[:512], page) {
@@ -81,12 +81,12 @@ func TestDamagedControl(t *testing.T) {
 	}
 	for name, page := range map[string][]byte{"empty": make([]byte, dms.ControlSize), "text": bytes.Repeat([]byte("x"), 64)} {
 		if _, err := dms.ParseControl(page); !errors.Is(err, dms.ErrChecksum) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: ParseControl = %v, want ErrChecksum", name, err)
 		}
 	}
 	for name, page := range map[string][]byte{"short": good[:15], "state": control(1, 3, 0), "huge state": control(1, 1<<31, 0), "mode": control(1, 2, 2)} {
 		if got, err := dms.ParseControl(page); !errors.Is(err, dms.ErrFormat) || got != (dms.Control{}) {
-			t.Errorf("%s: %+v, %v", name, got, err)
+			t.Errorf("%s: ParseControl = %+v, %v; want the zero value and ErrFormat", name, got, err)
 		}
 	}
 	later := bytes.Clone(good)
@@ -97,7 +97,7 @@ func TestDamagedControl(t *testing.T) {
 		t.Errorf("layout 2: %+v, %v", c, err)
 	}
 	if err := c.UnmarshalBinary(good); err != nil || c.Primary != 1 {
-		t.Errorf("%+v, %v", c, err)
+		t.Errorf("UnmarshalBinary of a valid page = %+v, %v; want primary 1", c, err)
 	}
 	if _, err := dms.ReadControl(bytes.NewReader(make([]byte, 8192))); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("a file of one page: %v", err)
@@ -126,10 +126,10 @@ func TestBackupIsUsedForADamagedFile(t *testing.T) {
 	} {
 		got, fromBackup, err := dms.ReadControlPair(file(tt.control), file(tt.backup))
 		if (err == nil) != tt.ok || fromBackup != tt.fromBackup || got.Primary != tt.primary {
-			t.Errorf("%s: %+v, %v, %v", tt.name, got, fromBackup, err)
+			t.Errorf("%s: ReadControlPair = %+v, %v, %v; want primary %v, from backup %v, success %v", tt.name, got, fromBackup, err, tt.primary, tt.fromBackup, tt.ok)
 		}
 		if !tt.ok && !errors.Is(err, dms.ErrChecksum) {
-			t.Errorf("%s: %v", tt.name, err)
+			t.Errorf("%s: ReadControlPair = %v, want ErrChecksum", tt.name, err)
 		}
 	}
 }

@@ -27,7 +27,7 @@ func FuzzParse(f *testing.F) {
 		u, err := dms.Parse(text)
 		var problems dms.Problems
 		if (err == nil) != (len(u.Instances) > 0) || err != nil && !errors.As(err, &problems) {
-			t.Fatalf("%v, %v", u, err)
+			t.Fatalf("Parse(%q) = %v, %v; want either instances or Problems", text, u, err)
 		}
 		if err == nil {
 			again, err := dms.Parse(u.String())
@@ -48,7 +48,7 @@ func FuzzParse(f *testing.F) {
 				}
 			}
 			if reading.Offset > len(text) || (reading.Outcome == dms.OutcomeInstances) != (len(reading.Instances) > 0) {
-				t.Errorf("%s: %+v", r, reading)
+				t.Errorf("release %s: ParseServer = %+v, want an offset inside the text, and instances only with OutcomeInstances", r, reading)
 			}
 			if err != nil || found.Err() != nil {
 				continue
@@ -173,11 +173,11 @@ func FuzzSettings(f *testing.F) {
 			switch p.Kind {
 			case dms.KindInt:
 				if n, readErr := s.Int(name, r); (readErr == nil) != (err == nil) || err == nil && (n < p.Min || n > p.Max) {
-					t.Errorf("%s = %q: %d, %v, %v", name, value, n, readErr, err)
+					t.Errorf("%s = %q: Int = %d, %v and Check = %v; want both to fail, or a value in range", name, value, n, readErr, err)
 				}
 			case dms.KindBool:
 				if _, readErr := s.Bool(name, r); (readErr == nil) != (err == nil) {
-					t.Errorf("%s = %q: %v, %v", name, value, readErr, err)
+					t.Errorf("%s = %q: Bool returns %v and Check %v; want both to fail or neither", name, value, readErr, err)
 				}
 			}
 			if err != nil && found.Err() == nil {

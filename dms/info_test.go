@@ -59,7 +59,7 @@ func TestInapplicableFactsAreOmitted(t *testing.T) {
 	info.Promote, info.Demote = 0, 1
 	text, err := json.Marshal(info)
 	if err != nil || !strings.Contains(string(text), `"PROMOTE_ID":"0","DEMOTE_ID":"1"`) {
-		t.Errorf("%s, %v", text, err)
+		t.Errorf("json.Marshal = %s, %v; want PROMOTE_ID 0 and DEMOTE_ID 1", text, err)
 	}
 	info.Promote, info.Demote, info.Current = -1, -1, false
 	info.InStep = 0
@@ -82,7 +82,7 @@ func TestCaptures(t *testing.T) {
 		}
 		got := mustInfo(t, string(text))
 		if !reflect.DeepEqual(got, want) || got.HasReform() {
-			t.Errorf("%s: %+v", name, got)
+			t.Errorf("%s: info = %+v, want %+v without a reform", name, got, want)
 		}
 		back, err := json.Marshal(got)
 		if err != nil || string(back) != strings.TrimSpace(string(text)) {
@@ -99,12 +99,12 @@ func TestInfoFromRows(t *testing.T) {
 	got, err := dms.ParseInfo(facts)
 	want.Extra = []dms.Fact{{Name: "NEW", Value: "x"}}
 	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("info from rows = %+v, %v; want %+v", got, err, want)
 	}
 	// An unknown type from a later version is preserved.
 	text := strings.Replace(switchover, "SWITCHOVER FOR OPENGAUSS", "MOON", 1)
 	if got := mustInfo(t, text); got.Type != dms.ReformUnknown || len(got.Extra) != 1 || got.Extra[0].Value != "MOON" {
-		t.Errorf("%+v", got)
+		t.Errorf("info with an unknown reform type = %+v, want ReformUnknown and MOON in Extra", got)
 	}
 }
 
@@ -120,10 +120,10 @@ func TestBadInfo(t *testing.T) {
 		"elapsed": edit(`"1500"`, `"99999999999999999999"`), "id": edit(`"PROMOTE_ID":"1"`, `"PROMOTE_ID":"01"`),
 	} {
 		if err := json.Unmarshal([]byte(text), &info); err == nil || info.Instance != 7 {
-			t.Errorf("%s: %+v, %v", name, info, err)
+			t.Errorf("%s: json.Unmarshal = %+v, %v; want an error and the value unchanged", name, info, err)
 		}
 		if _, err := dms.ParseInfoJSON([]byte(text)); !errors.Is(err, dms.ErrFormat) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: ParseInfoJSON = %v, want ErrFormat", name, err)
 		}
 	}
 }
@@ -135,33 +135,33 @@ const judgement = "[DMS REFORM]inst_id:1, role:reformer, catalog:centralized, re
 func TestJudgement(t *testing.T) {
 	got, ok, err := dms.ParseJudgement("UTC+0 2025-08-01 10:11:12.345|1234|INFO>" + judgement + "\n")
 	if err != nil || !ok {
-		t.Fatal(ok, err)
+		t.Fatalf("ParseJudgement of a log line = %v, %v; want a match", ok, err)
 	}
 	if got.Instance != 1 || got.Role != dms.RoleReformer || !got.Centralized || got.Type != dms.ReformOpenGaussFailover || len(got.Steps) != 16 ||
 		!slices.Contains(got.Steps, dms.StepFailoverPromote) || slices.ContainsFunc(got.Steps, func(s dms.Step) bool { return !s.IsKnown() || s.IsFailure() }) {
-		t.Errorf("%+v", got)
+		t.Errorf("judgement = %+v, want a centralized failover by reformer 1, with 16 known steps that include the promotion and no failure", got)
 	}
 	if got.String() != judgement {
 		t.Errorf("written as %s", got)
 	}
 	for _, typ := range []dms.ReformType{dms.ReformUnknown, dms.ReformFailover, 99} {
 		if line := (dms.Judgement{Type: typ}).String(); !strings.Contains(line, "reform_type:UNKNOWN TYPE,") {
-			t.Error(line)
+			t.Errorf("Judgement of type %d prints %q, want UNKNOWN TYPE", typ, line)
 		}
 	}
 	// This is the format of an older version.
 	old := strings.Replace(judgement, " full_clean:0, ddl_2phase:0,", "", 1)
 	if got, ok, err := dms.ParseJudgement(old); err != nil || !ok || len(got.Steps) != 16 {
-		t.Errorf("%+v, %v, %v", got, ok, err)
+		t.Errorf("ParseJudgement of the older format = %+v, %v, %v; want 16 steps", got, ok, err)
 	}
 	for _, line := range []string{"", "[DMS REFORM]dms_reform_judgement", "[DMS REFORM]inst_id:1, role:reformer"} {
 		if _, ok, err := dms.ParseJudgement(line); ok || err != nil {
-			t.Errorf("%q: %v, %v", line, ok, err)
+			t.Errorf("ParseJudgement(%q) = %v, %v; want no match and no error", line, ok, err)
 		}
 	}
 	for _, edit := range [][2]string{{"inst_id:1", "inst_id:x"}, {"reformer", "boss"}, {"FAILOVER_OPENGAUSS", "MOON"}, {"full_clean:0", "full_clean:2"}} {
 		if _, ok, err := dms.ParseJudgement(strings.Replace(judgement, edit[0], edit[1], 1)); !ok || !errors.Is(err, dms.ErrFormat) {
-			t.Errorf("%s: %v, %v", edit[1], ok, err)
+			t.Errorf("ParseJudgement with %q = %v, %v; want a match and ErrFormat", edit[1], ok, err)
 		}
 	}
 }
@@ -170,7 +170,7 @@ func TestStepsHaveTheirNumbers(t *testing.T) {
 	seen := map[dms.Step]int{}
 	for n, s := range dms.Steps() {
 		if _, twice := seen[s]; twice || !s.IsKnown() {
-			t.Errorf("%d %s", n, s)
+			t.Errorf("step %d (%s) is unknown or listed twice", n, s)
 		}
 		seen[s] = n
 	}

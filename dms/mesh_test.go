@@ -72,7 +72,7 @@ func TestMeshSettings(t *testing.T) {
 		"ss_dss_data_vg_name": "+data", "ss_dss_xlog_vg_name": "+log", "ssl": "on", "ss_work_thread_count": "64",
 	}
 	if got := nodes[1]; got.Name != "db1" || !maps.Equal(got.Settings, want) {
-		t.Errorf("%+v", got)
+		t.Errorf("second node = %+v, want db1 with %v", got, want)
 	}
 	nodes[0].Settings["ss_log_level"] = "255"
 	if _, shared := nodes[1].Settings["ss_log_level"]; shared {
@@ -114,7 +114,7 @@ func TestMeshListsAllProblems(t *testing.T) {
 		nodes, err := m.Settings(dms.Newest)
 		var problems dms.Problems
 		if !errors.As(err, &problems) || nodes != nil {
-			t.Errorf("%s: %v, %v", tt.name, nodes, err)
+			t.Errorf("%s: Settings = %v, %v; want no nodes and Problems", tt.name, nodes, err)
 			continue
 		}
 		if got := by(problems); got != tt.want {
@@ -169,7 +169,7 @@ func TestRebuildListsContradictions(t *testing.T) {
 			t.Errorf("%s:\n got %s\nwant %s", tt.name, got, tt.want)
 		}
 		if len(back.Members) != 3 {
-			t.Errorf("%s: %+v", tt.name, back)
+			t.Errorf("%s: Rebuild = %+v, want 3 members", tt.name, back)
 		}
 	}
 	if m, found := dms.Rebuild(nil, dms.Newest); len(m.Members) > 0 || len(found) > 0 {

@@ -50,7 +50,7 @@ func TestParamsFitTheirReleases(t *testing.T) {
 			}
 		}
 		if !slices.IsSorted(names) || len(slices.Compact(slices.Clone(names))) != len(names) {
-			t.Errorf("%s: %v", r, names)
+			t.Errorf("release %s: parameters = %v, want them sorted and unique", r, names)
 		}
 	}
 	if _, ok := dms.ParamByName("ss_nonsense", dms.Newest); ok {
@@ -171,11 +171,11 @@ func TestParamCheck(t *testing.T) {
 	} {
 		p, ok := dms.ParamByName(tt.name, dms.Newest)
 		if !ok {
-			t.Fatal(tt.name)
+			t.Fatalf("ParamByName(%q) found no parameter", tt.name)
 		}
 		for good := range strings.FieldsSeq(tt.good) {
 			if err := p.Check(good); err != nil {
-				t.Errorf("%s = %q: %v", tt.name, good, err)
+				t.Errorf("Check rejects %s = %q: %v", tt.name, good, err)
 			}
 		}
 		for bad := range strings.SplitSeq(tt.bad, "|") {
@@ -196,22 +196,22 @@ func TestParamCheck(t *testing.T) {
 func TestSettingsHaveTypes(t *testing.T) {
 	s := with(good(), "ss_recv_msg_pool_size", "1GB", "ss_instance_id", "1")
 	if n, err := s.Bytes("ss_recv_msg_pool_size", dms.Newest); err != nil || n != 1<<30 {
-		t.Error(n, err)
+		t.Errorf("Bytes(ss_recv_msg_pool_size) = %d, %v; want 1 GiB", n, err)
 	}
 	if n, err := s.Bytes("ss_log_max_file_size", dms.Newest); err != nil || n != 10<<20 {
-		t.Error(n, err)
+		t.Errorf("Bytes(ss_log_max_file_size) = %d, %v; want 10 MiB", n, err)
 	}
 	if n, err := s.Int("ss_work_thread_count", dms.Newest); err != nil || n != 32 {
-		t.Error(n, err)
+		t.Errorf("Int(ss_work_thread_count) = %d, %v; want 32", n, err)
 	}
 	if on, err := s.Bool("ss_enable_ssl", dms.Newest); err != nil || !on {
-		t.Error(on, err)
+		t.Errorf("Bool(ss_enable_ssl) = %v, %v; want true", on, err)
 	}
 	if id, err := s.InstanceID(dms.Newest); err != nil || id != 1 {
-		t.Error(id, err)
+		t.Errorf("InstanceID = %v, %v; want 1", id, err)
 	}
 	if u, err := s.URL(dms.Newest); err != nil || len(u.Instances) != 2 || !s.Enabled(dms.Newest) {
-		t.Error(u, err)
+		t.Errorf("URL = %v, %v and Enabled = %v; want 2 instances and true", u, err, s.Enabled(dms.Newest))
 	}
 	if _, err := s.Bytes("ss_work_thread_count", dms.Newest); err == nil {
 		t.Error("a count is a size")
@@ -229,7 +229,7 @@ func TestSettingsHaveTypes(t *testing.T) {
 		t.Error("texts of other names")
 	}
 	if p, _ := dms.ParamByName("ss_fi_net_latency_ms", dms.Newest); p.Max != math.MaxInt32 || p.Build != dms.BuildDebug {
-		t.Errorf("%+v", p)
+		t.Errorf("ss_fi_net_latency_ms = %+v, want maximum MaxInt32 and BuildDebug", p)
 	}
 }
 
@@ -277,12 +277,12 @@ func TestSettingsCheck(t *testing.T) {
 		}
 		for _, p := range found {
 			if p.Error() == "" || !errors.Is(p, dms.ErrInvalid) {
-				t.Errorf("%s: %v", tt.name, p)
+				t.Errorf("%s: problem %v has no text or does not match ErrInvalid", tt.name, p)
 			}
 		}
 	}
 	if got := with(good(), "ss_enable_reform", "on").Check(dms.Newest).Err(); got == nil || !strings.Contains(got.Error(), "known in 3.1.1 to 6.0.0-RC1, not in 7.0.0-RC2") {
-		t.Error(got)
+		t.Errorf("Check of a removed parameter = %v, want the releases that have it", got)
 	}
 	advice := with(good(), "ssl", "off").Check(dms.Newest)
 	if advice.Err() != nil || len(advice.Advice()) != 1 {

@@ -99,7 +99,7 @@ func TestParseReportsAllProblemsWithOffsets(t *testing.T) {
 		u, err := dms.Parse(tt.text)
 		var problems dms.Problems
 		if !errors.As(err, &problems) || !errors.Is(err, dms.ErrInvalid) || len(u.Instances) > 0 {
-			t.Errorf("%s: %v, %v", tt.name, u, err)
+			t.Errorf("%s: Parse = %v, %v; want no instances and Problems that match ErrInvalid", tt.name, u, err)
 			continue
 		}
 		if got := lines(problems); got != tt.want {
@@ -142,7 +142,7 @@ func TestURLAsText(t *testing.T) {
 	}
 	var back dms.URL
 	if err := back.UnmarshalText(text); err != nil || !back.Equal(u) {
-		t.Errorf("%s: %v, %v", text, back, err)
+		t.Errorf("UnmarshalText(%q) = %v, %v; want %v", text, back, err, u)
 	}
 	if err := back.UnmarshalText([]byte("nonsense")); err == nil || !back.Equal(u) {
 		t.Errorf("after an error: %v, %v", back, err)
@@ -154,7 +154,7 @@ func TestURLAsText(t *testing.T) {
 		"id":           dms.URLOf(dms.Instance{ID: -1, Addr: netip.MustParseAddrPort("10.0.0.1:1611")}),
 	} {
 		if got, err := bad.AppendText([]byte("x")); err == nil || string(got) != "x" {
-			t.Errorf("%s: %q, %v", name, got, err)
+			t.Errorf("%s: AppendText = %q, %v; want an error and the buffer unchanged", name, got, err)
 		}
 		if bad.Validate(dms.Newest) == nil {
 			t.Errorf("%s is valid", name)

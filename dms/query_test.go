@@ -89,13 +89,13 @@ func TestNodeReforms(t *testing.T) {
 	}
 	good := []string{"0", "Switchover", at, at, "f", "-", "-", "-1", "-", "join in"}
 	if row, err := q.Row(good); err != nil || row.Type != dms.ReformOpenGaussSwitchover || row.Action != dms.ActionJoined {
-		t.Errorf("%+v, %v", row, err)
+		t.Errorf("Row = %+v, %v; want a switchover with ActionJoined", row, err)
 	}
 	for i, bad := range []string{"x", "", "2025", "now", "yes", "x", "1", "x", "y", "left"} {
 		row := append([]string(nil), good...)
 		row[i] = bad
 		if got, err := q.Row(row); !errors.Is(err, dms.ErrFormat) || !strings.Contains(err.Error(), q.Columns()[i]) || got != (dms.NodeReform{}) {
-			t.Errorf("%s = %q: %+v, %v", q.Columns()[i], bad, got, err)
+			t.Errorf("Row with %s = %q returns %+v, %v; want the zero value and ErrFormat with the column's name", q.Columns()[i], bad, got, err)
 		}
 	}
 	if _, err := q.Rows([][]string{good, good[1:]}); !errors.Is(err, dms.ErrFormat) || !strings.Contains(err.Error(), "row 1") {
@@ -111,11 +111,11 @@ func TestNodeReformsOf510(t *testing.T) {
 	}
 	got, err := q.Row([]string{"0", "Normal reform", "2023-09-01 01:02:03.7 ", "2023-09-01 01:02:04.120 ", "true", "-", "", "-1", "-", "stable"})
 	if err != nil || !got.Start.Equal(time.Date(2023, 9, 1, 1, 2, 3, 7e6, time.UTC)) || got.End.Sub(got.Start) != 1113*time.Millisecond || !got.RedoStart.IsZero() {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("Row of 5.1.0 = %+v, %v; want a start at 01:02:03.007, a duration of 1.113s and no redo", got, err)
 	}
 	for _, bad := range []string{"2023-09-01 01:02:03", "2023-09-01 01:02:03.1000", "x.1"} {
 		if _, err := q.Row([]string{"0", "-", bad, "", "true", "-", "", "-1", "-", "stable"}); !errors.Is(err, dms.ErrFormat) {
-			t.Errorf("%q: %v", bad, err)
+			t.Errorf("Row with time %q = %v, want ErrFormat", bad, err)
 		}
 	}
 }
@@ -127,7 +127,7 @@ func TestOtherRows(t *testing.T) {
 	}
 	holder, err := page.Row([]string{"1", "true", "false", "true", "Share lock", "4294967295", "0", "true"})
 	if want := (dms.PageHolder{Instance: 1, Master: true, Copy: true, Lock: dms.LockShare, MemLSN: 1<<32 - 1, Dirty: true}); err != nil || holder != want {
-		t.Errorf("%+v, %v", holder, err)
+		t.Errorf("page holder = %+v, %v; want %+v", holder, err, want)
 	}
 	if _, err := page.Row([]string{"1", "true", "false", "true", "Share lock", "4294967296", "0", "true"}); !errors.Is(err, dms.ErrFormat) {
 		t.Error(err)
@@ -139,7 +139,7 @@ func TestOtherRows(t *testing.T) {
 	}
 	got, err := demand.Row([]string{"0/2000028", "0/3000000", "1", "2", "3", "4", "true", "ONDEMAND_RECOVERY_REDO", "BUILD_TO_REDO", "PAUSE(for hashmap full)", "5", "6"})
 	if want := (dms.OnDemand{"0/2000028", "0/3000000", 1, 2, 3, 4, true, dms.ClusterOnDemandRedo, dms.BuildToRedo, dms.PauseHashmap, 5, 6}); err != nil || got != want {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("on-demand recovery = %+v, %v; want %+v", got, err, want)
 	}
 
 	cache, err := dms.TxnCacheQuery(dms.Newest)
@@ -148,7 +148,7 @@ func TestOtherRows(t *testing.T) {
 	}
 	counts, err := cache.Row([]string{"1", "2", "-1", "0.5", "12.25", "0.75", "3", "1e-3"})
 	if want := (dms.TxnCache{1, 2, 1<<64 - 1, 0.5, 12.25, 0.75, 3, 0.001}); err != nil || counts != want {
-		t.Errorf("%+v, %v", counts, err)
+		t.Errorf("transaction cache = %+v, %v; want %+v", counts, err, want)
 	}
 	if _, err := cache.Row([]string{"1", "2", "3", "x", "12.25", "0.75", "3", "0"}); !errors.Is(err, dms.ErrFormat) {
 		t.Error(err)
@@ -159,7 +159,7 @@ func TestOtherRows(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, err := io.Row([]string{"1024", "2048", "7"}); err != nil || got != (dms.StorageIO{ReadKB: 1024, WriteKB: 2048, IOs: 7}) {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("storage I/O = %+v, %v; want 1024 kB read and 2048 kB written in 7 operations", got, err)
 	}
 	if _, err := dms.StorageIOQuery(1, dms.Newest); err != nil {
 		t.Error(err)
@@ -175,7 +175,7 @@ func TestOtherRows(t *testing.T) {
 		t.Fatal(err)
 	}
 	if fact, err := info.Row([]string{"DMS_ROLE", "PARTNER"}); err != nil || fact != (dms.Fact{Name: "DMS_ROLE", Value: "PARTNER"}) {
-		t.Errorf("%+v, %v", fact, err)
+		t.Errorf("fact = %+v, %v; want DMS_ROLE PARTNER", fact, err)
 	}
 }
 
@@ -194,13 +194,13 @@ func TestResources(t *testing.T) {
 	}
 	for _, bad := range []string{"", "(", ")", "()", `("a)`, "(a,b)", `(a,0,0,1,3,255,1,0,1,3,2,1234,24,0,1,255,0,2)`} {
 		if _, err := q.Row([]string{bad}); !errors.Is(err, dms.ErrFormat) {
-			t.Errorf("%q: %v", bad, err)
+			t.Errorf("Row(%q) = %v, want ErrFormat", bad, err)
 		}
 	}
 	if _, err := dms.ResourceQuery(0, dms.Newest); !errors.Is(err, dms.ErrInvalid) {
 		t.Error(err)
 	}
 	if text, err := dms.ResourceLock.MarshalText(); err != nil || string(text) != "lock" {
-		t.Errorf("%s, %v", text, err)
+		t.Errorf("ResourceLock.MarshalText() = %q, %v; want \"lock\"", text, err)
 	}
 }

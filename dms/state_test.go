@@ -38,7 +38,7 @@ func roundTrip[E word, P wordPointer[E]](t *testing.T, n int) {
 		v := E(i)
 		text, err := v.MarshalText()
 		if err != nil || string(text) != v.String() || names[v.String()] {
-			t.Errorf("%T(%d) = %q, %q, %v", v, i, v, text, err)
+			t.Errorf("%T(%d) prints %q and marshals to %q, %v; want the same name, used by no other value", v, i, v, text, err)
 		}
 		names[v.String()] = true
 		var back E
@@ -97,12 +97,12 @@ func TestEnumerationsMatchTheLibrary(t *testing.T) {
 			types++
 			got, err := dms.ParseReformType(name)
 			if n, ok := got.Number(); err != nil || !ok || n != number || dms.ReformTypeOf(number) != got {
-				t.Errorf("%s = %d: %v, %v", name, number, got, err)
+				t.Errorf("the library has %s = %d, but ParseReformType returns %v, %v", name, number, got, err)
 			}
 		case strings.HasPrefix(name, "DMS_PHASE_"):
 			phases++
 			if got, err := dms.ParsePhase(name); err != nil || int(got) != number {
-				t.Errorf("%s = %d: %v, %v", name, number, got, err)
+				t.Errorf("the library has %s = %d, but ParsePhase returns %v, %v", name, number, got, err)
 			}
 		}
 	}
@@ -152,7 +152,7 @@ func TestInstanceSet(t *testing.T) {
 		text, err := want.MarshalText()
 		var got dms.InstanceSet
 		if err2 := got.UnmarshalText(text); err != nil || err2 != nil || got != want {
-			t.Errorf("%d: %q, %v, %v, %v", want, text, got, err, err2)
+			t.Errorf("set %d marshals to %q and reads back as %v (errors %v, %v)", want, text, got, err, err2)
 		}
 		if got, err := dms.ParseBitmap(strconv.FormatUint(uint64(want), 10)); err != nil || got != want {
 			t.Errorf("%d as a bitmap: %v, %v", want, got, err)
@@ -160,7 +160,7 @@ func TestInstanceSet(t *testing.T) {
 	}
 	for _, bad := range []string{",", "64", "1,1", "01", "-1", "x", "1,"} {
 		if got, err := dms.ParseInstanceSet(bad); !errors.Is(err, dms.ErrFormat) {
-			t.Errorf("%q: %v, %v", bad, got, err)
+			t.Errorf("ParseInstanceSet(%q) = %v, %v; want ErrFormat", bad, got, err)
 		}
 	}
 	if _, err := dms.ParseBitmap("-1"); !errors.Is(err, dms.ErrFormat) {
@@ -175,7 +175,7 @@ func TestReleases(t *testing.T) {
 		text, err := r.MarshalText()
 		var back dms.Release
 		if err2 := back.UnmarshalText(text); err != nil || err2 != nil || back != r {
-			t.Errorf("%v: %v, %v, %v", r, back, err, err2)
+			t.Errorf("release %v reads back as %v (errors %v, %v)", r, back, err, err2)
 		}
 	}
 	if count != 12 {
@@ -185,11 +185,11 @@ func TestReleases(t *testing.T) {
 		t.Error("3.1.0 has shared storage")
 	}
 	if r, err := dms.ParseRelease("newest"); err != nil || r != dms.Newest {
-		t.Error(r, err)
+		t.Errorf("ParseRelease(\"newest\") = %v, %v; want Newest", r, err)
 	}
 	for _, none := range []dms.Release{13, 99} {
 		if _, err := none.MarshalText(); err == nil || none.String() != fmt.Sprintf("Release(%d)", uint8(none)) {
-			t.Error(none)
+			t.Errorf("invalid release %d prints %q and marshals with error %v; want its number and an error", uint8(none), none, err)
 		}
 	}
 }

@@ -25,7 +25,7 @@ func BenchmarkLintInst(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		if found := c.Lint(now); len(found) > 0 {
-			b.Fatal(found)
+			b.Fatalf("Lint = %v, want no problems", found)
 		}
 	}
 }

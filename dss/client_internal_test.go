@@ -41,13 +41,13 @@ func TestStatusOfTheLibrary(t *testing.T) {
 	b := make([]byte, statusSize)
 	binary.NativeEndian.PutUint32(b, 2)
 	if s, err := parseStatus(b); !errors.Is(err, errors.ErrUnsupported) || s != (Status{}) {
-		t.Errorf("5.0.0: %+v, %v", s, err)
+		t.Errorf("parseStatus of the 5.0.0 layout = %+v, %v; want the zero value and ErrUnsupported", s, err)
 	}
 	copy(b[4:], "open")
 	binary.NativeEndian.PutUint32(b[40:], 1)
 	binary.NativeEndian.PutUint32(b[44:], 3)
 	if s, err := parseStatus(b); err != nil || s.State != InstanceState(2) || s.Instance != 1 || s.Master != 3 || s.Maintenance {
-		t.Errorf("%+v, %v", s, err)
+		t.Errorf("parseStatus = %+v, %v; want state 2, instance 1, master 3 and no maintenance", s, err)
 	}
 	if _, err := parseStatus(b[:statusSize-1]); !errors.Is(err, ErrOutput) {
 		t.Errorf("cut short: %v", err)

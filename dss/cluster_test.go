@@ -20,7 +20,7 @@ func TestVGs(t *testing.T) {
 		v := dss.ParseVGs(name, text)
 		if groups := v.Groups(); v.String() != text || len(v.Lint()) > 0 || len(groups) != 1 || groups[0].Name != "data" || groups[0].ID != 0 ||
 			groups[0].Path != strings.TrimSpace(strings.TrimPrefix(text, "data:")) || groups[0].Line != 1 {
-			t.Errorf("%s: %+v, %v", name, groups, v.Lint())
+			t.Errorf("%s: groups = %+v with problems %v; want the text unchanged, only group data with ID 0 on line 1, and no problems", name, groups, v.Lint())
 		}
 	}
 	many := ""
@@ -64,7 +64,7 @@ func TestVGsAreNotRenumbered(t *testing.T) {
 	}
 	for _, err := range []error{v.Remove("data"), v.Remove("more"), v.Set("a b", "/dev/x"), v.Set("x", ""), v.Set("x", " /dev/x"), v.Set("x", "/dev/"+strings.Repeat("x", 60))} {
 		if !errors.Is(err, dss.ErrInvalid) {
-			t.Errorf("%v", err)
+			t.Errorf("invalid edit = %v, want ErrInvalid", err)
 		}
 	}
 	if g, ok := v.Get("+log"); !ok || g.ID != 1 {
@@ -97,10 +97,10 @@ func TestEditFiles(t *testing.T) {
 	}
 	want := strings.Replace(read(t, "stand/dss_inst.inst0.ini"), "_SHM_KEY=21", "_SHM_KEY=30", 1)
 	if text() != want {
-		t.Errorf("%q", text())
+		t.Errorf("file after the edit = %q, want %q", text(), want)
 	}
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o640 {
-		t.Errorf("%v, %v", info.Mode(), err)
+		t.Errorf("mode after the edit = %v, %v; want 0640", info.Mode(), err)
 	}
 	refused := errors.New("refused")
 	for name, test := range map[string]struct {
@@ -121,7 +121,7 @@ func TestEditFiles(t *testing.T) {
 		before := text()
 		err := dss.EditInst(ctx, path, now, test.change)
 		if !errors.Is(err, test.want) || test.want == nil && err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: EditInst = %v, want %v", name, err, test.want)
 		}
 		if got := text(); strings.TrimSuffix(got, "# by hand\n") != strings.TrimSuffix(before, "# by hand\n") {
 			t.Errorf("%s: the file is %q", name, got)
@@ -135,7 +135,7 @@ func TestEditFiles(t *testing.T) {
 	}
 	h, err := dss.OpenHome(home)
 	if err != nil || len(h.VGs.Groups()) != 2 {
-		t.Errorf("%+v, %v", h, err)
+		t.Errorf("OpenHome = %+v, %v; want 2 volume groups", h, err)
 	}
 	left, err := os.ReadDir(filepath.Join(home, "cfg"))
 	if err != nil || len(left) != 2 {
@@ -225,10 +225,10 @@ func TestEditThroughALink(t *testing.T) {
 	})
 	text, err2 := os.ReadFile(real)
 	if want := "IFILE=more.ini\nINST_ID=0\n_LOG_LEVEL=255\n"; err != nil || err2 != nil || string(text) != want {
-		t.Errorf("%v, %v, %q", err, err2, text)
+		t.Errorf("target of the link = %q (errors %v, %v), want %q", text, err, err2, want)
 	}
 	if info, err := os.Lstat(link); err != nil || info.Mode().Type() != os.ModeSymlink {
-		t.Errorf("%v, %v", info.Mode(), err)
+		t.Errorf("mode of the link after the edit = %v, %v; want a symbolic link", info.Mode(), err)
 	}
 }
 

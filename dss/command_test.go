@@ -108,7 +108,7 @@ func TestCommandsReturnTypedResults(t *testing.T) {
 	must := func(ok bool, err error) {
 		t.Helper()
 		if !ok || err != nil {
-			t.Errorf("%v, %v", ok, err)
+			t.Errorf("result is as expected: %v, error: %v; want true and no error", ok, err)
 		}
 	}
 	status, err := cmd.Status(ctx)
@@ -210,14 +210,14 @@ func TestFailingCommands(t *testing.T) {
 		{"unknown verb", cmd.CleanLocks(ctx), nil, "dss: dsscmd clean_vglock: exit status 1: dsscmd: command(clean_vglock) not found!"},
 	} {
 		if test.err == nil || test.is != nil && !errors.Is(test.err, test.is) || test.text != "" && test.err.Error() != test.text {
-			t.Errorf("%s: %v", test.name, test.err)
+			t.Errorf("%s: error = %v, want one that matches %v with text %q", test.name, test.err, test.is, test.text)
 		}
 		if test.is != dss.ErrUncertain && test.name != "no helper, signal" && errors.Is(test.err, dss.ErrUncertain) {
 			t.Errorf("%s: %v is uncertain", test.name, test.err)
 		}
 	}
 	if l, err := cmd.Latches(ctx, 1); err != nil || l != (dss.Latches{Instance: 1, VG: "data"}) {
-		t.Errorf("%+v, %v", l, err)
+		t.Errorf("Latches = %+v, %v; want instance 1 and volume group data", l, err)
 	}
 	if text := cmd.file("calls"); strings.Contains(text, "s3cr3t") {
 		t.Errorf("calls: %s", text)
@@ -229,7 +229,7 @@ func TestFailedMasterSwitch(t *testing.T) {
 		"switch": "printf 'Switch completed. Current status:\\n  Local instance: 0\\n  Master instance: 1\\n  Server status: open, READONLY\\n'",
 	})
 	if s, err := cmd.Switch(t.Context()); !errors.Is(err, dss.ErrNotMaster) || s.Master != 1 {
-		t.Errorf("%+v, %v", s, err)
+		t.Errorf("Switch = %+v, %v; want master 1 and ErrNotMaster", s, err)
 	}
 }
 
@@ -273,7 +273,7 @@ func TestSecretIsNotEchoed(t *testing.T) {
 		"getcfg": "echo 'Failed to get cfg, name is SSL_PWD_CIPHERTEXT, value is s3cr3t.'\necho ' detail reason [2400] : Invalid DSS parameter: x'\nexit 255",
 	})
 	if _, err := cmd.GetCfg(t.Context(), "SSL_PWD_CIPHERTEXT"); err == nil || strings.Contains(err.Error(), "s3cr3t") {
-		t.Errorf("%v", err)
+		t.Errorf("failed GetCfg = %v, want an error without the secret", err)
 	}
 }
 
@@ -334,7 +334,7 @@ func TestCmdValidation(t *testing.T) {
 			n = len(joined.Unwrap())
 		}
 		if n != test.want {
-			t.Errorf("%+v: %v", test.cmd, err)
+			t.Errorf("Validate of %+v = %v, want %d problems", test.cmd, err, test.want)
 		}
 		if _, got := test.cmd.Status(t.Context()); (got == nil) || err != nil && got.Error() != err.Error() {
 			t.Errorf("Status: %v", got)
@@ -343,6 +343,6 @@ func TestCmdValidation(t *testing.T) {
 	missing := dss.Cmd{Path: "/nonexistent/dsscmd", Home: "/opt/dss"}
 	var failed *dss.CommandError
 	if _, err := missing.Status(t.Context()); !errors.Is(err, fs.ErrNotExist) || !errors.As(err, &failed) || failed.ExitCode != -1 {
-		t.Errorf("%v", err)
+		t.Errorf("Status with a missing program = %v, want ErrNotExist in a *CommandError with exit code -1", err)
 	}
 }

@@ -92,7 +92,7 @@ func TestErrorsMean(t *testing.T) {
 			}
 		}
 		if !strings.HasPrefix(err.Error(), "dss: stat +data/x: ") || strings.Contains(err.Error(), "\n") {
-			t.Errorf("%q", err)
+			t.Errorf("error text = %q, want one line that begins with the operation and the path", err)
 		}
 	}
 }
@@ -100,7 +100,7 @@ func TestErrorsMean(t *testing.T) {
 func TestErrorParts(t *testing.T) {
 	err := dss.NewError("", "", 305, "connect wait for server response timeout\nERR-02418, Failed to connect dss server, errcode: 0, errmsg: Success.")
 	if err.Code != 2418 || len(err.Earlier) != 1 || err.Earlier[0] != (dss.Cause{Code: 305, Text: "connect wait for server response timeout"}) {
-		t.Errorf("%+v", err)
+		t.Errorf("NewError = %+v, want code 2418 with the timeout (305) as its earlier cause", err)
 	}
 	if got, want := err.Error(), "dss: Failed to connect dss server, errcode: 0, errmsg: Success. (2418); before: connect wait for server response timeout (305)"; got != want {
 		t.Errorf("%q, want %q", got, want)
@@ -114,7 +114,7 @@ func TestErrorParts(t *testing.T) {
 	var remote *dss.Error
 	err = dss.NewError("open", "+data/a", 2417, "Failed to process remote, errcode: 2190, errmsg: The file a of +data/a does not exist")
 	if !errors.As(errors.Unwrap(err), &remote) || remote.Code != dss.CodeNotExist || remote.Text != "The file a of +data/a does not exist" {
-		t.Errorf("%+v", remote)
+		t.Errorf("remote error = %+v, want CodeNotExist with the remote text", remote)
 	}
 }
 
@@ -133,7 +133,7 @@ func FuzzError(f *testing.F) {
 	f.Fuzz(func(t *testing.T, code int, text string) {
 		err := dss.NewError("op", "p", dss.Code(code), text)
 		if err.Error() == "" || strings.Contains(err.Error(), "\n") {
-			t.Errorf("%q", err.Error())
+			t.Errorf("Error() = %q, want one non-empty line", err.Error())
 		}
 		_ = errors.Is(err, fs.ErrNotExist)
 	})

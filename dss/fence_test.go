@@ -41,7 +41,7 @@ func TestFence(t *testing.T) {
 	cmd := newStandIn(t, map[string]string{"kickh": kicks, "inq_reg": gone, "inq": clean})
 	fenced, err := cmd.Fence(t.Context(), 1, quick)
 	if err != nil || fenced.Victim != 1 || fenced.Attempts != 1 || fenced.Registration.State != dss.RegNone || len(fenced.Volumes) != 2 {
-		t.Errorf("%+v, %v", fenced, err)
+		t.Errorf("Fence = %+v, %v; want instance 1 unregistered from 2 volumes in one attempt", fenced, err)
 	}
 	check(t, "calls", cmd.calls(), []string{"kickh -i 1", "inq_reg -i 1", "inq -t reg"})
 }
@@ -61,7 +61,7 @@ func TestFenceRetries(t *testing.T) {
 		cmd := newStandIn(t, verbs)
 		fenced, err := cmd.Fence(t.Context(), 1, quick)
 		if err != nil || fenced.Attempts != 3 {
-			t.Errorf("%s: %+v, %v", name, fenced, err)
+			t.Errorf("%s: Fence = %+v, %v; want success in 3 attempts", name, fenced, err)
 		}
 	}
 }
@@ -92,10 +92,10 @@ func TestUnverifiableFence(t *testing.T) {
 		var unfenced *dss.FenceError
 		if !errors.Is(err, dss.ErrNotFenced) || !errors.Is(err, context.Canceled) || !errors.As(err, &unfenced) || unfenced.Victim != 1 ||
 			unfenced.Attempts < 2 || unfenced.Kicked != test.kicked || unfenced.Reason != test.reason {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: Fence = %v, want a canceled *FenceError for instance 1 after at least 2 attempts, with Kicked %v and reason %q", name, err, test.kicked, test.reason)
 		}
 		if err != nil && !strings.HasPrefix(err.Error(), "dss: cannot confirm that the instance is fenced: instance 1, after ") {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: Fence = %v, want a message that says that the fence of instance 1 is unconfirmed", name, err)
 		}
 	}
 }
@@ -145,7 +145,7 @@ func TestFenceGivesUpEarly(t *testing.T) {
 		_, err := c.Fence(t.Context(), victim, quick)
 		var unfenced *dss.FenceError
 		if !errors.Is(err, dss.ErrNotFenced) || !errors.As(err, &unfenced) || unfenced.Attempts > 1 || unfenced.Kicked {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: Fence = %v, want a *FenceError after at most one attempt, without a kick", name, err)
 		}
 	}
 }
@@ -154,7 +154,7 @@ func TestFenceAsCM(t *testing.T) {
 	cmd := newStandIn(t, map[string]string{"kickh": kicks, "inq_reg": gone})
 	fenced, err := cmd.Fence(t.Context(), 1, dss.FenceOptions{EntryVolumesOnly: true})
 	if err != nil || fenced.Volumes != nil {
-		t.Errorf("%+v, %v", fenced, err)
+		t.Errorf("Fence with EntryVolumesOnly = %+v, %v; want success without a list of volumes", fenced, err)
 	}
 	check(t, "calls", cmd.calls(), []string{"kickh -i 1", "inq_reg -i 1"})
 }

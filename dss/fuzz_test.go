@@ -28,7 +28,7 @@ func FuzzInst(f *testing.F) {
 		}
 		for _, p := range c.Lint(now) {
 			if p.Line > strings.Count(text, "\n")+1 || p.Error() == "" {
-				t.Errorf("%+v", p)
+				t.Errorf("problem %+v has no text, or a line outside the file", p)
 			}
 		}
 		before := map[string]string{}
@@ -37,7 +37,7 @@ func FuzzInst(f *testing.F) {
 		}
 		if err := c.Set(name, value); err != nil {
 			if !errors.Is(err, dss.ErrInvalid) || c.String() != text {
-				t.Fatalf("%v, %q", err, c)
+				t.Fatalf("failed Set returns %v and leaves %q, want ErrInvalid and the text unchanged", err, c)
 			}
 			return
 		}
@@ -80,7 +80,7 @@ func FuzzVGs(f *testing.F) {
 		v.Lint()
 		if err := v.Set(name, path); err != nil {
 			if !errors.Is(err, dss.ErrInvalid) || v.String() != text {
-				t.Fatalf("%v, %q", err, v)
+				t.Fatalf("failed Set returns %v and leaves %q, want ErrInvalid and the text unchanged", err, v)
 			}
 			return
 		}
@@ -88,7 +88,7 @@ func FuzzVGs(f *testing.F) {
 		groups := after.Groups()
 		g, ok := after.Get(name)
 		if !ok || g.Path != path || len(groups) < len(before) {
-			t.Fatalf("%q: %+v", v, g)
+			t.Fatalf("after Set the text is %q and the group %+v; want path %q and no group lost", v, g, path)
 		}
 		for i, old := range before {
 			if now := groups[i]; now.Name != old.Name || now.Name != name && now.Path != old.Path {
@@ -108,7 +108,7 @@ func FuzzNodes(f *testing.F) {
 		nodes, err := dss.ParseNodes(text)
 		for _, p := range dss.LintNodes(text) {
 			if p.Offset > len(text) {
-				t.Errorf("%+v", p)
+				t.Errorf("problem %+v has an offset outside the text", p)
 			}
 		}
 		if err != nil {
@@ -119,7 +119,7 @@ func FuzzNodes(f *testing.F) {
 			t.Errorf("%q gives %v, %v", text, nodes, err)
 		}
 		if p, _ := dss.ParamByName("DSS_NODES_LIST", release.V700RC2); len(text) < 1024 && p.Check(text) != nil {
-			t.Errorf("%q: %v", text, p.Check(text))
+			t.Errorf("ParseNodes accepts %q, but the check of DSS_NODES_LIST returns %v", text, p.Check(text))
 		}
 	})
 }
@@ -139,7 +139,7 @@ func FuzzValue(f *testing.F) {
 		if err != nil {
 			var problem dss.Problem
 			if !errors.As(err, &problem) || p.Secret && len(text) > 3 && strings.Contains(err.Error(), text) {
-				t.Errorf("%v", err)
+				t.Errorf("Parse = %v, want a Problem that quotes no secret", err)
 			}
 			return
 		}
@@ -175,21 +175,21 @@ func FuzzOutputs(f *testing.F) {
 			keep(space, err)
 			for _, s := range space {
 				if s.Size < 0 || s.Free < 0 || s.Used < 0 || s.VolumeCount < 0 {
-					t.Errorf("%+v", s)
+					t.Errorf("space %+v has a negative number", s)
 				}
 			}
 			entries, err := dss.ParseEntries(text, m, time.UTC)
 			keep(entries, err)
 			for _, e := range entries {
 				if e.Size < 0 || e.Written < -1 || e.Name == "" {
-					t.Errorf("%+v", e)
+					t.Errorf("entry %+v has a negative size or no name", e)
 				}
 			}
 		}
 		status, err := dss.ParseStatus(text)
 		keep(status, err)
 		if err == nil && (status.Instance < 0 || status.Instance > 63 || status.Master > 63) {
-			t.Errorf("%+v", status)
+			t.Errorf("status %+v has an instance number out of range", status)
 		}
 		reg, err := dss.ParseRegistration(text)
 		keep(reg, err)
@@ -212,7 +212,7 @@ func FuzzOutputs(f *testing.F) {
 		keep(target, err)
 		for _, err := range errs {
 			if !errors.Is(err, dss.ErrOutput) || err.Error() == "" {
-				t.Errorf("%v", err)
+				t.Errorf("parser error = %v, want ErrOutput with a text", err)
 			}
 		}
 		if err := dss.ParseFailure("x", text); err != nil && err.Error() == "" {
@@ -232,7 +232,7 @@ func FuzzStruct(f *testing.F) {
 		s, err := dss.ParseStruct(text)
 		if err != nil {
 			if !errors.Is(err, dss.ErrOutput) {
-				t.Errorf("%v", err)
+				t.Errorf("ParseStruct = %v, want ErrOutput", err)
 			}
 			return
 		}
@@ -245,7 +245,7 @@ func FuzzStruct(f *testing.F) {
 		_, err3 := s.VolumeCtrl()
 		for _, err := range []error{err1, err2, err3} {
 			if err != nil && !errors.Is(err, dss.ErrOutput) {
-				t.Errorf("%v", err)
+				t.Errorf("conversion of the structure = %v, want success or ErrOutput", err)
 			}
 		}
 	})

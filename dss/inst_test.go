@@ -62,7 +62,7 @@ func TestInstOfRealServersHasNoProblems(t *testing.T) {
 			t.Errorf("%s is printed as %q", name, c)
 		}
 		if found := c.Lint(now); len(found) > 0 {
-			t.Errorf("%s: %v", name, found)
+			t.Errorf("%s: Lint = %v, want no problems", name, found)
 		}
 		if id, err := c.InstanceID(); id != i || err != nil {
 			t.Errorf("InstanceID() = %d, %v", id, err)
@@ -180,7 +180,7 @@ func TestValuesOfParameters(t *testing.T) {
 		if errors.As(err, &problem) {
 			got = problem.Reason.String()
 			if problem.Key != test.name {
-				t.Errorf("%s = %q: %+v", test.name, test.text, problem)
+				t.Errorf("%s = %q: problem %+v names another key", test.name, test.text, problem)
 			}
 		}
 		if got != test.want {
@@ -194,7 +194,7 @@ func TestValuesOfParameters(t *testing.T) {
 	for name, want := range map[string]time.Duration{"MES_WAIT_TIMEOUT": 10 * time.Second, "DELAY_CLEAN_INTERVAL": 5 * time.Second,
 		"SSL_PERIOD_DETECTION": 168 * time.Hour, "_LOG_LEVEL": 0} {
 		if v, err := c.Value(name, release.V700RC2); v.Duration() != want || err != nil {
-			t.Errorf("%s: %v, %v", name, v.Duration(), err)
+			t.Errorf("duration of %s = %v, %v; want %v", name, v.Duration(), err, want)
 		}
 	}
 	if v, _ := c.Value("_LOG_FILE_PERMISSIONS", release.V700RC2); v.Int() != 0o600 {
@@ -349,6 +349,6 @@ func TestInstFromWindows(t *testing.T) {
 	}
 	const comment = "\ufeff# groups\r\ndata:/dev/sda\r\n"
 	if found := dss.ParseVGs("f", comment).Lint(); len(found) != 1 || !strings.Contains(found[0].Detail, "byte-order mark") {
-		t.Errorf("%q: %v", comment, found)
+		t.Errorf("Lint of %q = %v, want one problem about the byte-order mark", comment, found)
 	}
 }

@@ -48,15 +48,15 @@ func TestEveryReasonHasAText(t *testing.T) {
 		code, err := r.MarshalText()
 		p := dss.Problem{Reason: r, Offset: -1}
 		if text := p.Error(); err != nil || !strings.HasSuffix(text, " ("+string(code)+")") || strings.HasPrefix(text, "unknown") || strings.HasPrefix(text, " ") {
-			t.Errorf("%d: %q", r, text)
+			t.Errorf("reason %d prints %q, want a description followed by its code", r, text)
 		}
 	}
 	if got := dss.MeasureMiB.String(); got != "M" {
-		t.Errorf("%q", got)
+		t.Errorf("MeasureMiB.String() = %q, want \"M\"", got)
 	}
 	if p, _ := dss.ParamByName("INST_ID", now.Release); p.Kind != dss.KindInt {
-		t.Errorf("%+v", p)
+		t.Errorf("INST_ID = %+v, want KindInt", p)
 	} else if v, err := p.Parse("1"); err != nil || v.Kind() != dss.KindInt {
-		t.Errorf("%+v, %v", v, err)
+		t.Errorf("Parse(\"1\") = %+v, %v; want KindInt", v, err)
 	}
 }

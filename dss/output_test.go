@@ -119,13 +119,13 @@ func TestRecordedOutputs(t *testing.T) {
 			v, has, err := c.parse()
 			switch {
 			case has && c.status == 0 && err != nil:
-				t.Errorf("%s: %v", c, err)
+				t.Errorf("cannot parse the output of %s: %v", c, err)
 			case has && c.status == 0:
 				read++
 			case has && err == nil:
 				t.Errorf("%s failed and gives %+v", c, v)
 			case has && !errors.Is(err, dss.ErrOutput):
-				t.Errorf("%s: %v", c, err)
+				t.Errorf("parsing the output of the failed %s = %v, want ErrOutput", c, err)
 			}
 		}
 	}
@@ -184,7 +184,7 @@ func TestRecordedValues(t *testing.T) {
 	calls := session(t, "two-instance-session.txt")
 	if v, _, err := calls[1].parse(); err != nil || v.(dss.Status) != (dss.Status{Instance: 1, State: dss.StateOpen, Mode: dss.ModeReadOnly}) ||
 		v.(dss.Status).IsMaster() || !v.(dss.Status).IsReady() {
-		t.Errorf("%+v, %v", v, err)
+		t.Errorf("recorded status = %+v, %v; want instance 1, open, read-only, ready and not the master", v, err)
 	}
 }
 
@@ -196,7 +196,7 @@ func TestRecordedStructures(t *testing.T) {
 		}
 		s, err := dss.ParseStruct(c.output)
 		if err != nil {
-			t.Fatalf("%s: %v", c, err)
+			t.Fatalf("ParseStruct of %s: %v", c, err)
 		}
 		structs[s.Name] = s
 		again, err := dss.ParseStruct(s.String())
@@ -225,11 +225,11 @@ func TestRecordedStructures(t *testing.T) {
 		t.Errorf("the wrong structure: %v", err)
 	}
 	if n, err := structs["core_ctrl"].Uint("fs_aux_root.free.last.item"); n != 0 || err != nil {
-		t.Errorf("%d, %v", n, err)
+		t.Errorf("Uint(fs_aux_root.free.last.item) = %d, %v; want 0", n, err)
 	}
 	for _, path := range []string{"nosuch", "fs_block_root", "version.x", "fs_block_root.nosuch"} {
 		if _, err := structs["core_ctrl"].Uint(path); !errors.Is(err, dss.ErrOutput) {
-			t.Errorf("%s: %v", path, err)
+			t.Errorf("Uint(%q) = %v, want ErrOutput", path, err)
 		}
 	}
 }
@@ -262,7 +262,7 @@ func TestRecordedFailures(t *testing.T) {
 			err := dss.ParseFailure(c.args[0], c.output)
 			var got *dss.Error
 			if errors.As(err, &got) != (test.code != 0) || got != nil && got.Code != test.code || test.is != nil && !errors.Is(err, test.is) {
-				t.Errorf("%s: %v", c, err)
+				t.Errorf("ParseFailure of %s = %v, want code %d and a match for %v", c, err, test.code, test.is)
 			}
 		}
 	}
@@ -275,21 +275,21 @@ func TestStatus(t *testing.T) {
 		"noise\nServer status of instance 2 is switch and READONLY.\nMaster id is 1.\nNew is 5.\n":               {Instance: 2, Master: 1, State: dss.StateSwitch, Mode: dss.ModeReadOnly},
 	} {
 		if got, err := dss.ParseStatus(text); err != nil || got != want {
-			t.Errorf("%q: %+v, %v", text, got, err)
+			t.Errorf("ParseStatus(%q) = %+v, %v; want %+v", text, got, err, want)
 		}
 	}
 	for _, text := range []string{"", "Server status is 1.\n", "Server status of instance 2 is open and READONLY.\n", "Master id is 1 .\n",
 		"Server status of instance 64 is open and READONLY.\nMaster id is 1 .\n", "Server status of instance 2 is shut and READONLY.\nMaster id is 1 .\n"} {
 		if got, err := dss.ParseStatus(text); !errors.Is(err, dss.ErrOutput) || got != (dss.Status{}) {
-			t.Errorf("%q: %+v, %v", text, got, err)
+			t.Errorf("ParseStatus(%q) = %+v, %v; want the zero value and ErrOutput", text, got, err)
 		}
 	}
 	other, err := dss.ParseSwitch("Switch completed. Current status:\n  Local instance: 1\n  Master instance: 0\n  Server status: open, READONLY\n")
 	if want := (dss.Status{Instance: 1, Master: 0, State: dss.StateOpen, Mode: dss.ModeReadOnly}); err != nil || other != want || other.IsMaster() {
-		t.Errorf("%+v, %v", other, err)
+		t.Errorf("ParseSwitch = %+v, %v; want %+v, which is not the master", other, err, want)
 	}
 	if got, want := other.String(), "instance 1: open, READONLY, master 0"; got != want {
-		t.Errorf("%q", got)
+		t.Errorf("String() = %q, want %q", got, want)
 	}
 }
 
@@ -299,7 +299,7 @@ func TestColumns(t *testing.T) {
 	entries := func(text string) []dss.Entry {
 		e, err := dss.ParseEntries(text+"Succeed to ls dir info +data.\n", dss.MeasureKiB, time.UTC)
 		if err != nil {
-			t.Errorf("%v", err)
+			t.Errorf("ParseEntries(%q): %v", text, err)
 		}
 		return e
 	}
@@ -311,14 +311,14 @@ func TestColumns(t *testing.T) {
 		"type owner time size written_size name fid node_id new\nd me 2026-01-02 03:04:05 0.0 0.0 f 1 2 3\n":      {Name: "f", Created: at, Initialized: -1, FID: 1, NodeID: 2, HasIDs: true},
 	} {
 		if got := entries(text); len(got) != 1 || got[0] != want {
-			t.Errorf("%q: %+v", text, got)
+			t.Errorf("ParseEntries(%q) = %+v, want only %+v", text, got, want)
 		}
 	}
 	for _, text := range []string{"", "type time size\n", "type time size name\n", "type time size name\n? 2026-01-02 03:04:05 1.0 f\nSucceed to ls\n",
 		"type time size name\n- 2026-01-02 1.0 f\nSucceed to ls\n", "type time size name\n- 2026-01-02 03:04:05 -1.0 f\nSucceed to ls\n",
 		"type time size name\n- 2026-01-02 03:04:05 1e300 f\nSucceed to ls\n"} {
 		if e, err := dss.ParseEntries(text, dss.MeasureKiB, time.UTC); !errors.Is(err, dss.ErrOutput) || e != nil {
-			t.Errorf("%q: %+v, %v", text, e, err)
+			t.Errorf("ParseEntries(%q) = %+v, %v; want nil and ErrOutput", text, e, err)
 		}
 	}
 
@@ -328,34 +328,34 @@ func TestColumns(t *testing.T) {
 	}
 	long := strings.Repeat("v", 20)
 	if got, err := space(long + "3                   1.0 1.0 0.0 0.00"); err != nil || got[0].Name != long || got[0].VolumeCount != 3 {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("space of a name that fills its column = %+v, %v; want the whole name and 3 volumes", got, err)
 	}
 	for _, row := range []string{long + "13 1.0 1.0 0.0 0.00", "x1 1.0 1.0 0.0 0.00", "data 1 1.0 1.0 x 0.00", "data 1 nan 1.0 1.0 0.00", "data 1 inf 1.0 1.0 0.00", "data 1 1.0 1.0 1.0 nan"} {
 		if got, err := space(row); !errors.Is(err, dss.ErrOutput) {
-			t.Errorf("%q: %+v, %v", row, got, err)
+			t.Errorf("space from row %q = %+v, %v; want ErrOutput", row, got, err)
 		}
 	}
 	for _, text := range []string{"", head, "vg_name:a\n", "vg_name:a\nSucceed to display lsvg info.\n", "vg_name:a\n volume_count:x\nSucceed to display lsvg info.\n",
 		"vg_name:a\n volume_count:1\n vg_size:1\n vg_free:1\n vg_used:1\n vg_used_percent:1\nSucceed to display lsvg info.\n"} {
 		if got, err := dss.ParseSpace(text, dss.MeasureBytes); !errors.Is(err, dss.ErrOutput) || got != nil && len(got) == 0 {
-			t.Errorf("%q: %+v, %v", text, got, err)
+			t.Errorf("ParseSpace(%q) = %+v, %v; want ErrOutput", text, got, err)
 		}
 	}
 }
 
 func TestCfgAndBuild(t *testing.T) {
 	if name, value, err := dss.ParseCfg("Succeed to get cfg, name is LOG_HOME, value is (null).\n"); name != "LOG_HOME" || value != "" || err != nil {
-		t.Errorf("%q, %q, %v", name, value, err)
+		t.Errorf("ParseCfg of a null value = %q, %q, %v; want LOG_HOME and an empty value", name, value, err)
 	}
 	if _, value, err := dss.ParseCfg("Succeed to get cfg, name is SSL_CIPHER, value is a. b..\n"); value != "a. b." || err != nil {
-		t.Errorf("%q, %v", value, err)
+		t.Errorf("ParseCfg of a value with dots = %q, %v; want \"a. b.\"", value, err)
 	}
 	if _, _, err := dss.ParseCfg("Failed to get cfg, name is SSL_PWD_CIPHERTEXT, value is s3cr3t.\n"); err == nil || strings.Contains(err.Error(), "s3cr3t") {
-		t.Errorf("%v", err)
+		t.Errorf("ParseCfg of a failure = %v, want an error without the secret", err)
 	}
 	b, err := dss.ParseBuild("dssserver (openGauss 7.0.0-RC2 build 6b30791c) compiled at 2025-09-23 01:02:03 Release (DSSTEST ON)\n")
 	if err != nil || b.Kind != "Release" || !b.Test || b.Product != "openGauss 7.0.0-RC2" || !b.Target(now).TestBuild || b.Target(now).Debug {
-		t.Errorf("%+v, %v", b, err)
+		t.Errorf("ParseBuild = %+v, %v; want a release build of openGauss 7.0.0-RC2 with tests on", b, err)
 	}
 }
 
@@ -368,7 +368,7 @@ func TestRegistrations(t *testing.T) {
 		"The node 0 is registered but no reservation holder, inq_result = 1.\n":                                                         {State: dss.RegPartly, NoHolder: true},
 	} {
 		if got, err := dss.ParseRegistration(text); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%q: %+v, %v", text, got, err)
+			t.Errorf("ParseRegistration(%q) = %+v, %v; want %+v", text, got, err, want)
 		}
 	}
 	for _, text := range []string{"", "Begin to inq reg.\n", "The node 1 is registered, inq_result = 0.\n", "The node 1 is not registered, inq_result = 2.\n",
@@ -376,7 +376,7 @@ func TestRegistrations(t *testing.T) {
 		"The node 1 is registered, inq_result = 2.\nThe node 1 is not registered, inq_result = 0.\n",
 		"The node 0 is registered but no reservation holder, inq_result = 0.\n"} {
 		if got, err := dss.ParseRegistration(text); !errors.Is(err, dss.ErrOutput) {
-			t.Errorf("%q: %+v, %v", text, got, err)
+			t.Errorf("ParseRegistration(%q) = %+v, %v; want ErrOutput", text, got, err)
 		}
 	}
 	const head = "Dev                  Generation           RESKEY               REGKEY              \n"
@@ -385,11 +385,11 @@ func TestRegistrations(t *testing.T) {
 		"/dev/mapper/a-very-long-name 8                    -                    -                   \n/dev/sdc 9 4 -1,70\n" + end)
 	if want := []dss.Reservation{{"/dev/sda", 7, 0, []int64{0, 1}}, {"/dev/mapper/a-very-long-name", 8, -1, nil}, {"/dev/sdc", 9, 4, []int64{-1, 70}}}; err != nil ||
 		!reflect.DeepEqual(got, want) {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("ParseReservations = %+v, %v; want %+v", got, err, want)
 	}
 	for _, text := range []string{"", end, head, head + "/dev/sda 7 0\n" + end, head + "/dev/sda x 0 0\n" + end, "Dev RESKEY\n" + end} {
 		if got, err := dss.ParseReservations(text); !errors.Is(err, dss.ErrOutput) {
-			t.Errorf("%q: %+v, %v", text, got, err)
+			t.Errorf("ParseReservations(%q) = %+v, %v; want ErrOutput", text, got, err)
 		}
 	}
 	lun := func(dev, vendor, model, array, id, wwn string) string {
@@ -399,15 +399,15 @@ func TestRegistrations(t *testing.T) {
 	lunHead := lun("Dev", "Vendor", "Model", "ArraySN", "LUNID", "LUNWWN")
 	luns, err := dss.ParseLUNs(lunHead + lun("/dev/sda", "A VENDOR", "X 100", "210235", "7", "6a1") + lun(long, "V", "", "S", "8", "") + end)
 	if want := []dss.LUN{{"/dev/sda", "A VENDOR", "X 100", "210235", 7, "6a1"}, {long, "V", "", "S", 8, ""}}; err != nil || !reflect.DeepEqual(luns, want) {
-		t.Errorf("%+v, %v", luns, err)
+		t.Errorf("ParseLUNs = %+v, %v; want %+v", luns, err, want)
 	}
 	for _, text := range []string{"", lunHead, lunHead + "/dev/sda a\n" + end} {
 		if got, err := dss.ParseLUNs(text); !errors.Is(err, dss.ErrOutput) {
-			t.Errorf("%q: %+v, %v", text, got, err)
+			t.Errorf("ParseLUNs(%q) = %+v, %v; want ErrOutput", text, got, err)
 		}
 	}
 	latches, err := dss.ParseLatches("Vg data lock remain in inst 1, latch status is 1.\nDisk latch remain in inst 1, latch status is 1.\nSucceed to query inst 1 latch type 0.\n")
 	if want := (dss.Latches{Instance: 1, Disk: true, VG: "data"}); err != nil || latches != want {
-		t.Errorf("%+v, %v", latches, err)
+		t.Errorf("ParseLatches = %+v, %v; want %+v", latches, err, want)
 	}
 }

@@ -66,7 +66,7 @@ func BenchmarkRebuild(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, found := replconn.Rebuild(all); len(found) > 0 {
-			b.Fatal(found)
+			b.Fatalf("Rebuild reports %v, want no conflicts", found)
 		}
 	}
 }

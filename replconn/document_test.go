@@ -34,7 +34,7 @@ func TestDocumentChangesOnlyWhatChanges(t *testing.T) {
 	} {
 		doc, err := replconn.ParseDocument(tt.text)
 		if err != nil {
-			t.Fatalf("%s: %v", tt.name, err)
+			t.Fatalf("%s: ParseDocument: %v", tt.name, err)
 		}
 		v := doc.Value()
 		tt.edit(&v.Channels[0])

@@ -95,14 +95,14 @@ func TestRealValuesRoundTripExactly(t *testing.T) {
 	for text, slot := range realTexts(t) {
 		v, err := replconn.Parse(text)
 		if err != nil {
-			t.Errorf("%s: %v", slot, err)
+			t.Errorf("Parse rejects the real value of %s: %v", slot, err)
 			continue
 		}
 		if got := v.String(); got != text {
 			t.Errorf("%s: canonical form\n got %s\nwant %s", slot, got, text)
 		}
 		if err := v.Validate(); err != nil {
-			t.Errorf("%s: %v", slot, err)
+			t.Errorf("Validate rejects the real value of %s: %v", slot, err)
 		}
 		doc, err := replconn.ParseDocument(text)
 		if err != nil || doc.String() != text || !doc.Value().Equal(v) {
@@ -114,7 +114,7 @@ func TestRealValuesRoundTripExactly(t *testing.T) {
 func TestRealValuesHaveNoFindings(t *testing.T) {
 	for text, slot := range realTexts(t) {
 		if found := replconn.Lint(slot, text); len(found) > 0 {
-			t.Errorf("%s\n%s", text, found)
+			t.Errorf("Lint(%q) has findings, want none:\n%s", text, found)
 		}
 	}
 }
@@ -123,11 +123,11 @@ func TestRealClusterHasNoContradictions(t *testing.T) {
 	for name, all := range map[string][]replconn.MemberSettings{"one": realMembers(t), "dual": dualMembers(t)} {
 		mesh, found := replconn.Rebuild(all)
 		for _, c := range found {
-			t.Errorf("%s: %v", name, c)
+			t.Errorf("%s: Rebuild reports the conflict %v", name, c)
 		}
 		again, err := mesh.Settings()
 		if err != nil {
-			t.Fatalf("%s: %v", name, err)
+			t.Fatalf("%s: Settings of the rebuilt mesh: %v", name, err)
 		}
 		for i := range all {
 			if again[i] != all[i] {

@@ -61,7 +61,7 @@ func canonicalHolds(t testing.TB, v replconn.Value) {
 		t.Fatalf("%+v prints %q, which reads back as %+v, %v", v, text, again, err)
 	}
 	if err := v.Validate(); err != nil {
-		t.Fatalf("%q: %v", text, err)
+		t.Fatalf("Validate rejects the parsed value %q: %v", text, err)
 	}
 	agrees(t, text, v, replconn.ParseServer(text), false)
 	if len(text) < 1024 { // the length limit of gs_ctl

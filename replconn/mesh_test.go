@@ -120,7 +120,7 @@ func TestMeshRejectsInvalidTopologies(t *testing.T) {
 		all, err := m.Settings()
 		var bad *replconn.MeshError
 		if !errors.As(err, &bad) || all != nil {
-			t.Errorf("%s: %v, %v", tt.name, all, err)
+			t.Errorf("%s: Settings() = %v, %v; want nil and a *MeshError", tt.name, all, err)
 			continue
 		}
 		if !slices.ContainsFunc(bad.Conflicts, func(c replconn.Conflict) bool { return c.Kind == tt.kind }) {
@@ -266,7 +266,7 @@ func TestUnreadableMemberIsPlacedByTheOthers(t *testing.T) {
 		got, found := replconn.Rebuild(all)
 		for _, c := range found {
 			if c.Kind != replconn.ConflictInvalid {
-				t.Errorf("%s: %v", tt.name, c)
+				t.Errorf("%s: Rebuild reports %v, want only ConflictInvalid", tt.name, c)
 			}
 		}
 		if len(found) != n {
@@ -356,7 +356,7 @@ func TestRandomMeshRoundTrips(t *testing.T) {
 				}
 				canonicalHolds(t, v)
 				if bad := replconn.Lint(slot, text).Of(replconn.ReaderCareful, replconn.ReaderServer, replconn.ReaderGsCtl, replconn.ReaderFile); len(bad) > 0 {
-					t.Fatalf("%q\n%s", text, bad)
+					t.Fatalf("Lint of the generated value %q has findings, want none:\n%s", text, bad)
 				}
 			}
 		}

@@ -156,7 +156,7 @@ func TestParseReportsEveryProblemWithItsOffset(t *testing.T) {
 			continue
 		}
 		if len(got.Problems) != len(tt.want) {
-			t.Errorf("%s: %v", tt.name, err)
+			t.Errorf("%s: Parse = %v, want %d problems", tt.name, err, len(tt.want))
 			continue
 		}
 		for i := range tt.want {

@@ -97,7 +97,7 @@ func roundTrip[T any](t *testing.T, in T, out *T) {
 		err = json.Unmarshal(data, out)
 	}
 	if err != nil {
-		t.Errorf("%s: %v", data, err)
+		t.Errorf("JSON round trip through %s failed: %v", data, err)
 	}
 }
 

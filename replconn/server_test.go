@@ -180,7 +180,7 @@ func TestSDRMatchesItsOrderOnly(t *testing.T) {
 		"host name":       strings.Replace(eight, "10.0.0.1", "db1", 1),
 	} {
 		if m, ok := replconn.MatchSDR(text); ok {
-			t.Errorf("%s: %+v", name, m)
+			t.Errorf("%s: MatchSDR = %+v, want no match", name, m)
 		}
 	}
 	if _, ok := replconn.MatchSDR(strings.Replace(eight, "10.0.0.1", "2001:db8:1:2:3:4:5:6", 1)); !ok {

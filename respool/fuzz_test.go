@@ -33,7 +33,7 @@ func FuzzLint(f *testing.F) {
 		in.Sites[0].Commands = strings.Split(command, "\n")
 		for _, f := range respool.Lint(in).Findings {
 			if f.Rule < 1 || int(f.Rule) >= len(respool.Rules()) || f.Reason == "" || f.Mend == "" {
-				t.Errorf("%+v", f)
+				t.Errorf("finding %+v lacks a known rule, a reason or a fix", f)
 			}
 		}
 		once, _ := respool.Mend(in)
@@ -60,7 +60,7 @@ func FuzzInitWords(f *testing.F) {
 		for _, f := range respool.Lint(in).Of(24) {
 			expected := name == "" && strings.Contains(f.Reason, "--nodename is missing") || strings.ToLower(name) != name && strings.Contains(f.Reason, "lower case")
 			if !expected {
-				t.Errorf("%s: %s", n.Init, f)
+				t.Errorf("Lint of the valid command %s reports %s", n.Init, f)
 			}
 		}
 	})

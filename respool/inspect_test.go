@@ -74,7 +74,7 @@ func TestLook(t *testing.T) {
 	if n.RunMode != "cluster_standby" || seen.Sites[0].Test == nil || *seen.Sites[0].Test || n.HBA.Text == "" ||
 		data.Size != 8<<30 || data.Owner != n.Facts.User || data.Block || data.Identity == "" || data.Identity == n.Facts.Volumes[root+"/dev/log"].Identity ||
 		time.Since(n.Facts.Clock).Abs() > time.Minute || n.Facts.Ephemeral[0] == 0 {
-		t.Errorf("%+v\n%+v", n, n.Facts)
+		t.Errorf("inspected node lacks its run mode, HBA rules, clock or port range, the build kind, or the size, owner and identity of its data volume:\n%+v\n%+v", n, n.Facts)
 	}
 	r := respool.Lint(seen)
 	var unjudged []string
@@ -86,7 +86,7 @@ func TestLook(t *testing.T) {
 	}
 	for _, f := range r.Errors() {
 		if f.Rule != 2 || !strings.Contains(f.Reason, "not an address of this machine") { // 10.0.0.1 is not a local address
-			t.Errorf("%s", f)
+			t.Errorf("Lint reports %s, want only rule 2 for the foreign address", f)
 		}
 	}
 	if len(r.Of(2)) == 0 {
@@ -167,7 +167,7 @@ func TestLookAtDisks(t *testing.T) {
 		t.Fatal(err)
 	}
 	if v := seen.Sites[0].Nodes[0].Facts.Volumes["/dev/sdb"]; v != (respool.Volume{Exists: true, Identity: "6001405ab", Size: 20 << 30, Owner: "omm", Block: true, Reserves: true, Group: "data"}) {
-		t.Errorf("%+v", v)
+		t.Errorf("/dev/sdb = %+v, want block device 6001405ab of 20 GiB, owned by omm, with reservations and group data", v)
 	}
 	r := respool.Lint(seen)
 	for rule, want := range map[respool.Rule]string{13: "network file system", 14: "dn2: /dss/cfg/dss_vg_conf.ini:1: data: /dev/sdb is device 6001405ff partition 2", 16: "dn2", 27: "dn2: clock: differs by"} {
@@ -177,7 +177,7 @@ func TestLookAtDisks(t *testing.T) {
 	}
 	for _, rule := range []respool.Rule{14, 16, 27} {
 		if text := lines(r.Of(rule)); strings.Contains(text, "dn1:") {
-			t.Errorf("%s", text)
+			t.Errorf("rule %d reports %s, want nothing for dn1", rule, text)
 		}
 	}
 }
@@ -206,7 +206,7 @@ func TestLookThatFails(t *testing.T) {
 			return said("postgres", "port = 1\n"), nil
 		}), in)
 		if err == nil || !strings.Contains(err.Error(), test.want) || test.err != nil && !errors.Is(err, test.err) {
-			t.Errorf("%s: %v", test.name, err)
+			t.Errorf("%s: error = %v, want one with %q that wraps %v", test.name, err, test.want, test.err)
 		}
 		if seen.Sites[0].Nodes[0].Postgres != (respool.File{Path: "/srv/dn0/postgresql.conf", Text: "port = 1\n"}) {
 			t.Errorf("%s: nothing of dn0", test.name)

@@ -20,7 +20,7 @@ func TestCleanClustersHaveNoFinding(t *testing.T) {
 	for name, in := range map[string]respool.Input{"one": input(one), "two": inputs(two)} {
 		r := respool.Lint(in)
 		if len(r.Findings) > 0 {
-			t.Errorf("%s:\n%s", name, lines(r.Findings))
+			t.Errorf("%s: Lint has findings, want none:\n%s", name, lines(r.Findings))
 		}
 		for _, u := range r.Unjudged {
 			t.Errorf("%s: rule %d is not judged: %s", name, u.Rule, u.Needs)

@@ -107,7 +107,7 @@ func TestPrintedPlans(t *testing.T) {
 		for _, shell := range []string{"sh", "bash"} {
 			if path, err := exec.LookPath(shell); err == nil {
 				if out, err := exec.Command(path, "-n", file).CombinedOutput(); err != nil {
-					t.Errorf("%s: %s -n: %v\n%s", name, shell, err, out)
+					t.Errorf("%s: %s rejects the syntax of the script: %v\n%s", name, shell, err, out)
 				}
 			}
 		}
@@ -154,7 +154,7 @@ func TestRunsAndResumes(t *testing.T) {
 func cutEverywhere(t *testing.T, p plan.Plan) {
 	whole := &world{files: memory{}}
 	if err := runner(p, whole, new(plan.MemoryStore)).Run(t.Context()); err != nil {
-		t.Fatalf("%v\n%s", err, whole)
+		t.Fatalf("the uninterrupted run failed: %v\n%s", err, whole)
 	}
 	want := whole.String()
 	// Each call is interrupted once: before, while or after it takes effect. The dual-cluster plan
@@ -257,7 +257,7 @@ func TestUndoLeavesNothing(t *testing.T) {
 			}
 		}
 		if err := r.Run(t.Context()); err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: Run after Undo failed: %v", name, err)
 		}
 	}
 }

@@ -194,11 +194,11 @@ func TestRecipeB(t *testing.T) {
 	old := respool.Input{Release: release.V500, Sites: recipeB(t)}
 	for _, rule := range []respool.Rule{21, 22, 23} {
 		if found := respool.Lint(old).Of(rule); len(found) > 0 {
-			t.Errorf("5.0.0: %s", lines(found))
+			t.Errorf("Lint for 5.0.0 reports %s, want nothing for rule %d", lines(found), rule)
 		}
 	}
 	if found := respool.Lint(old).Of(8); slices.ContainsFunc(found, func(f respool.Finding) bool { return f.Key == "cluster_run_mode" }) {
-		t.Errorf("5.0.0: %s", lines(found))
+		t.Errorf("Lint for 5.0.0 reports %s, want nothing about cluster_run_mode", lines(found))
 	}
 }
 

@@ -74,7 +74,7 @@ func TestShmKeyIsChecked(t *testing.T) {
 			c.Members[i].ShmKey = key
 		}
 		if err := c.Check(); (err == nil) != want || err != nil && !strings.Contains(err.Error(), "1 to 64") {
-			t.Errorf("%d: %v", key, err)
+			t.Errorf("Check with ShmKey %d = %v, want success: %v, or else the range 1 to 64", key, err, want)
 		}
 	}
 }

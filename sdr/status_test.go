@@ -73,7 +73,7 @@ func TestMeasures(t *testing.T) {
 			t.Errorf("unseen: %+v", st)
 		}
 		if got := st.RPO.String(); got != "at least 200 B, 12s" {
-			t.Error(got)
+			t.Errorf("RPO = %q, want \"at least 200 B, 12s\"", got)
 		}
 	})
 }
@@ -184,7 +184,7 @@ func TestWatchEnds(t *testing.T) {
 		began, count := time.Now(), 0
 		for st := range m.Watch(ctx, time.Second) {
 			if count++; st.Primary != "north" {
-				t.Errorf("%+v", st)
+				t.Errorf("Watch reports %+v, want primary north", st)
 			}
 			if count == 3 {
 				cancel()

@@ -190,7 +190,7 @@ func TestStandbySiteCannotTakeOver(t *testing.T) {
 		j := job{make: func(p *process) (sdr.Task, error) { n, s := p.sites(); return make(n, s) }}
 		err := j.runner(t, &process{world: w}).Run(t.Context())
 		if err == nil || !strings.Contains(err.Error(), "south cannot take over: s1: max_connections") || !w.clusters["north"].open {
-			t.Errorf("%s: %v: %s", name, err, w)
+			t.Errorf("%s: Run = %v with sites %s; want a rejection for max_connections, and north still open", name, err, w)
 		}
 	}
 }
@@ -289,7 +289,7 @@ func TestRefusedRisk(t *testing.T) {
 		r := j.runner(t, &process{world: w})
 		r.Confirm = func(context.Context, string) (bool, error) { asked = true; return false, nil }
 		if err := r.Run(t.Context()); asked && (!errors.Is(err, plan.ErrRefused) || w.now() != before) {
-			t.Errorf("%s: %v\n%s", j.name, err, w.now())
+			t.Errorf("%s: Run after a declined risk = %v, want ErrRefused and no change; the sites are\n%s", j.name, err, w.now())
 		}
 		if asks := j.name != "switchover" && j.name != "stop"; asked != asks {
 			t.Errorf("%s: asked: %v", j.name, asked)
@@ -327,7 +327,7 @@ func TestSiteThatIsNotAdmitted(t *testing.T) {
 			err = task.Runner().Run(t.Context())
 		}
 		if err == nil || !strings.Contains(err.Error(), tt.want) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: error = %v, want one with %q", name, err, tt.want)
 		}
 	}
 }

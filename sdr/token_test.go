@@ -28,11 +28,11 @@ func TestToken(t *testing.T) {
 	// Insert line breaks and spaces, as a mail program might.
 	back, err := sdr.ParseToken("\n  " + strings.ReplaceAll(text, " ", "\r\n ") + "\n")
 	if err != nil || !reflect.DeepEqual(back, full) {
-		t.Errorf("%+v: %v", back, err)
+		t.Errorf("ParseToken of a wrapped token = %+v, %v; want %+v", back, err, full)
 	}
 	bare := sdr.Token{State: sdr.State{Cluster: "north", Writable: true}}
 	if back, err = sdr.ParseToken(bare.String()); err != nil || back.State.Role != "" || !back.State.Writable || back.By != "" {
-		t.Errorf("%s: %+v: %v", bare, back, err)
+		t.Errorf("ParseToken(%q) = %+v, %v; want a writable site without a role or an author", bare, back, err)
 	}
 	for i := range text { // every typing mistake is detected
 		slip := text[:i] + "0" + text[i+1:]
@@ -40,12 +40,12 @@ func TestToken(t *testing.T) {
 			slip = text[:i] + "1" + text[i+1:]
 		}
 		if _, err := sdr.ParseToken(slip); !errors.Is(err, sdr.ErrToken) {
-			t.Errorf("%q: %v", slip, err)
+			t.Errorf("ParseToken of the mistyped %q = %v, want ErrToken", slip, err)
 		}
 	}
 	for _, bad := range []string{"", "north", text[:40], strings.Repeat("a ", 1<<20)} {
 		if _, err := sdr.ParseToken(bad); !errors.Is(err, sdr.ErrToken) {
-			t.Errorf("%.40q: %v", bad, err)
+			t.Errorf("ParseToken(%.40q) = %v, want ErrToken", bad, err)
 		}
 	}
 }
@@ -58,7 +58,7 @@ func FuzzParseToken(f *testing.F) {
 			return
 		}
 		if two, err := sdr.ParseToken(one.String()); err != nil || !reflect.DeepEqual(one, two) {
-			t.Errorf("%+v\n%+v\n%v", one, two, err)
+			t.Errorf("token %+v\nreads back as %+v, %v", one, two, err)
 		}
 	})
 }
@@ -90,7 +90,7 @@ func TestSeparateProgramPerSite(t *testing.T) {
 		text, _, _ = strings.Cut(text, ". Has")
 		passed, err := sdr.ParseToken(text)
 		if err != nil {
-			t.Fatalf("%q: %v", question, err)
+			t.Fatalf("ParseToken finds no token in the question %q: %v", question, err)
 		}
 		there, err := sdr.Switchover(passed, s)
 		if err != nil {
@@ -99,7 +99,7 @@ func TestSeparateProgramPerSite(t *testing.T) {
 		return true, there.Runner().Run(t.Context())
 	}
 	if err := r.Run(t.Context()); err != nil || w.now() != jobs()[1].end {
-		t.Fatalf("%v\n%s", err, w.now())
+		t.Fatalf("Run = %v with sites\n%s\nwant\n%s", err, w.now(), jobs()[1].end)
 	}
 
 	// Start a switchover in the opposite direction, which the standby site rejects. Undoing the

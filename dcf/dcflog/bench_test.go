@@ -125,7 +125,7 @@ func benchC(b *testing.B, size int) {
 		strconv.Itoa(b.N), strconv.Itoa(size), strconv.Itoa(window)).Output()
 	var speed float64
 	if _, err2 := fmt.Sscan(string(out), &speed); err != nil || err2 != nil {
-		b.Fatalf("%v: %s", err, out)
+		b.Fatalf("the C benchmark printed %q, %v; want a speed", out, err)
 	}
 	b.ReportMetric(speed, "writes/s")
 }

@@ -112,7 +112,7 @@ func TestMissingLibrary(t *testing.T) {
 	cfg.Library = "/nowhere/libdcf.so"
 	_, err := dcflog.Start(cfg)
 	if clib.Enabled && (err == nil || !strings.Contains(err.Error(), cfg.Library)) || !clib.Enabled && !errors.Is(err, errors.ErrUnsupported) {
-		t.Errorf("%v", err)
+		t.Errorf("Start with the missing library %s = %v, want an error that names it, or ErrUnsupported without cgo", cfg.Library, err)
 	}
 }
 

@@ -193,7 +193,7 @@ func writeSomewhere(t testing.TB, list []*process, text string) *process {
 			return p
 		}
 		if o.Kind != "not leader" && o.Kind != "lost" || time.Now().After(end) {
-			t.Fatalf("%s: %+v", text, o)
+			t.Fatalf("write of %q = %+v, want a leader to accept it before the deadline", text, o)
 		}
 	}
 }
@@ -249,7 +249,7 @@ func TestFrozenFollowers(t *testing.T) {
 	}
 	o := first.write("in between", time.Second)
 	if o.Kind != "uncertain" && o.Kind != "not leader" {
-		t.Errorf("%+v", o)
+		t.Errorf("write with frozen followers = %+v, want \"uncertain\" or \"not leader\"", o)
 	}
 	for _, p := range without(all, first) {
 		p.signal(syscall.SIGCONT)

@@ -50,7 +50,7 @@ func testWriters(t *testing.T, members []*member) {
 				text := fmt.Sprintf("%d/%d", w, i)
 				index, err := write(t.Context(), []byte(text))
 				if err != nil {
-					t.Errorf("%s: %v", text, err)
+					t.Errorf("cannot write %q: %v", text, err)
 					return
 				}
 				mu.Lock()
@@ -217,7 +217,7 @@ func testSettings(t *testing.T, members []*member) {
 	}
 	info, err := m.log().Info()
 	if err != nil || info.ElectionTimeout != 2*time.Second || info.Priority != 0 {
-		t.Errorf("%v, %v", info, err)
+		t.Errorf("Info() = %v, %v; want an election timeout of 2s and priority 0", info, err)
 	}
 	if err := members[0].log().Pause(m.ID(), time.Millisecond); err != nil {
 		t.Error(err)

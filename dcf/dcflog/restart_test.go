@@ -97,7 +97,7 @@ func TestClosed(t *testing.T) {
 		"set": m.Set(dcf.Settings{"dcf_election_timeout": "2"}), "run mode": m.log().SetRunMode(dcf.RunNormal, 0),
 	} {
 		if !errors.Is(err, dcflog.ErrClosed) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s on a closed node = %v, want ErrClosed", name, err)
 		}
 	}
 	if err := m.Close(); err != nil || m.Version() != "" {
@@ -162,7 +162,7 @@ func TestNewNodeFromACopy(t *testing.T) {
 	grown.Nodes = append(grown.Nodes, dcf.Node{ID: 4, Addr: addresses(t, 1)[0], Role: dcf.RoleFollower})
 	steps, problems := dcf.Steps(group, grown)
 	if len(problems) > 0 || len(steps) != 2 {
-		t.Fatalf("%v, %v", steps, problems)
+		t.Fatalf("Steps to add a node = %v, %v; want 2 steps and no problems", steps, problems)
 	}
 	if err := leader.log().ChangeGroup(ctx, steps[0]); err != nil {
 		t.Fatal(err)
@@ -198,17 +198,17 @@ func TestNewNodeFromACopy(t *testing.T) {
 	}
 	info, err := leader.log().Info()
 	if n, ok := info.Node(4); err != nil || !ok || n.Role != dcf.RoleFollower {
-		t.Errorf("%v, %v", info, err)
+		t.Errorf("Info() = %v, %v; want node 4 as a follower", info, err)
 	}
 	back, problems := dcf.Steps(grown, group)
 	if len(problems) > 0 || len(back) != 1 {
-		t.Fatalf("%v, %v", back, problems)
+		t.Fatalf("Steps to remove the node = %v, %v; want 1 step and no problems", back, problems)
 	}
 	if err := leader.log().ChangeGroup(ctx, back[0]); err != nil {
 		t.Fatal(err)
 	}
 	if info, err = leader.log().Info(); err != nil || len(info.Nodes) != 3 {
-		t.Errorf("%v, %v", info, err)
+		t.Errorf("Info() after the removal = %v, %v; want 3 nodes", info, err)
 	}
 }
 
@@ -222,11 +222,11 @@ func TestNewNodeLeaves(t *testing.T) {
 	node := dcf.Node{ID: 4, Addr: addresses(t, 1)[0], Role: dcf.RolePassive}
 	for _, kind := range []dcf.StepKind{dcf.StepAdd, dcf.StepRemove} {
 		if err := leader.log().ChangeGroup(ctx, dcf.Step{Kind: kind, Node: node}); err != nil {
-			t.Fatalf("%v: %v", kind, err)
+			t.Fatalf("ChangeGroup(%v): %v", kind, err)
 		}
 	}
 	if info, err := leader.log().Info(); err != nil || len(info.Nodes) != 3 {
-		t.Errorf("%v, %v", info, err)
+		t.Errorf("Info() after the new node left = %v, %v; want 3 nodes", info, err)
 	}
 	if _, err := leader.log().Write(ctx, []byte("with a majority")); err != nil {
 		t.Error(err)
@@ -257,11 +257,11 @@ func TestOldLibrary(t *testing.T) {
 		"change": m.log().ChangeGroup(t.Context(), dcf.Step{Kind: dcf.StepChange, Node: dcf.Node{ID: 1, Priority: 1}, Priority: true}),
 	} {
 		if !errors.Is(err, errors.ErrUnsupported) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s with an old library = %v, want ErrUnsupported", name, err)
 		}
 	}
 	if role, term, err := m.log().Role(); role != dcf.RoleLeader || term != 0 || err != nil {
-		t.Errorf("%v, %d, %v", role, term, err)
+		t.Errorf("Role() with an old library = %v, %d, %v; want leader and term 0", role, term, err)
 	}
 }
 
@@ -289,7 +289,7 @@ func TestLogLines(t *testing.T) {
 		}
 		if wanted {
 			if l := <-lines; l.File == "" || l.Line == 0 || l.Text == "" || l.Level > dcflog.LogInfo || time.Duration(l.Kind) > 8 {
-				t.Errorf("%+v", l)
+				t.Errorf("log line = %+v, want a file, a line, a text, a level up to info and a known kind", l)
 			}
 		}
 	}

@@ -89,12 +89,12 @@ func TestQueueKeepsItsLimit(t *testing.T) {
 	for i := range uint64(6) {
 		e, ok := q.Take()
 		if has := e.Data != nil; !ok || e.Index != i+1 || has != (i < 2 || i == 5) {
-			t.Errorf("%+v, %v", e, ok)
+			t.Errorf("Take() = %+v, %v; want index %d, with data only at indexes 1, 2 and 6", e, ok, i+1)
 		}
 	}
 	q.Put(7, strings.Repeat("x", 1000)) // a single entry may exceed the limit
 	if e, ok := q.Take(); !ok || len(e.Data) != 1000 {
-		t.Errorf("%+v, %v", e, ok)
+		t.Errorf("Take() = %+v, %v; want the entry of 1000 bytes", e, ok)
 	}
 	q.Put(8, "x")
 	q.Close()

@@ -90,7 +90,7 @@ func TestMemory(t *testing.T) {
 	} {
 		got, err := lib.Memory(x.sizing)
 		if err != nil {
-			t.Errorf("%s: %v", x.name, err)
+			t.Errorf("%s: Memory: %v", x.name, err)
 		} else if got != x.want && lib.Version() == 179 {
 			t.Errorf("%s: %d, want %d", x.name, got, x.want)
 		}
@@ -114,7 +114,7 @@ func TestLayouts(t *testing.T) {
 	for _, v := range []dmsstub.Version{{Number: 180}, {Number: 179, Sizes: 1488}, {Number: 95, Old: true}} {
 		lib := build(t, v)
 		if got, err := lib.Memory(small()); got != 0 || !errors.Is(err, errors.ErrUnsupported) || !strings.Contains(err.Error(), lib.Path()) {
-			t.Errorf("%+v: %d, %v", v, got, err)
+			t.Errorf("Memory with library %+v = %d, %v; want 0 and ErrUnsupported with the library's path", v, got, err)
 		}
 	}
 }
@@ -157,7 +157,7 @@ func TestErrors(t *testing.T) {
 			_, err := lib.Memory(small())
 			var e *dms.Error
 			if !errors.As(err, &e) || len(e.Causes) != 2 || !errors.Is(err, dms.Code(10006)) || !errors.Is(err, dms.Code(10005)) {
-				t.Errorf("%v", err)
+				t.Errorf("Memory = %v, want a *dms.Error with the two causes 10006 and 10005", err)
 			}
 		})
 	}
@@ -169,10 +169,10 @@ func TestOpenRejectsOtherFiles(t *testing.T) {
 		t.Skip("built without cgo")
 	}
 	if _, err := dmsapi.Open("/nowhere/libdms.so"); err == nil || !strings.Contains(err.Error(), "/nowhere/libdms.so") {
-		t.Errorf("%v", err)
+		t.Errorf("Open of a missing file = %v, want an error that names it", err)
 	}
 	if _, err := dmsapi.Open("libm.so.6"); !errors.Is(err, errors.ErrUnsupported) || !strings.Contains(err.Error(), "dms_get_version") {
-		t.Errorf("%v", err)
+		t.Errorf("Open of another library = %v, want ErrUnsupported for dms_get_version", err)
 	}
 }
 
@@ -184,9 +184,9 @@ func TestSizingOf(t *testing.T) {
 	}
 	_, err = dmsapi.SizingOf(dms.Settings{"ss_work_thread_count": "1000", "ss_recv_msg_pool_size": "x"}, dms.Newest, 4<<30)
 	if err == nil || !strings.Contains(err.Error(), "ss_work_thread_count") || !strings.Contains(err.Error(), "ss_recv_msg_pool_size") {
-		t.Errorf("%v", err)
+		t.Errorf("SizingOf with two invalid parameters = %v, want an error that names both", err)
 	}
 	if _, err := dmsapi.SizingOf(nil, dms.Newest, 0); err == nil || !strings.Contains(err.Error(), "Buffers") {
-		t.Errorf("%v", err)
+		t.Errorf("SizingOf without buffers = %v, want an error that names Buffers", err)
 	}
 }

@@ -56,7 +56,7 @@ func BenchmarkCall(b *testing.B) {
 			var ns, best int64
 			_, err2 := fmt.Sscan(string(out), &ns, &best)
 			if err != nil || err2 != nil {
-				b.Fatalf("%v: %s", err, out)
+				b.Fatalf("the C benchmark printed %q, %v; want two durations", out, err)
 			}
 			report(b, call.size, ns, best)
 		})

@@ -130,14 +130,14 @@ func TestReadWriteSeek(t *testing.T) {
 		must[int64](t)(io.Copy(f, strings.NewReader("hello, volume")))
 		must[int64](t)(f.Seek(-6, io.SeekEnd))
 		if b := must[[]byte](t)(io.ReadAll(f)); string(b) != "volume" {
-			t.Errorf("%q", b)
+			t.Errorf("last 6 bytes = %q, want \"volume\"", b)
 		}
 		must[int64](t)(f.Seek(-13, io.SeekCurrent))
 		must[int](t)(io.WriteString(f, "H"))
 		check(t, f.Truncate(ctx, 5))
 		must[int64](t)(f.Seek(0, io.SeekStart))
 		if b := must[[]byte](t)(io.ReadAll(f)); string(b) != "Hello" {
-			t.Errorf("%q", b)
+			t.Errorf("content = %q, want \"Hello\"", b)
 		}
 		for _, whence := range []int{io.SeekStart, 9} {
 			if _, err := f.Seek(-1, whence); !errors.Is(err, fs.ErrInvalid) {
@@ -152,7 +152,7 @@ func TestReadWriteSeek(t *testing.T) {
 			t.Errorf("allocation unit %d", n)
 		}
 		if info := must[fs.FileInfo](t)(f.Stat()).(dss.FileInfo); info.Size() != 20<<20 || info.Allocated() < 20<<20 || info.Mode() != 0o600 {
-			t.Errorf("%v", info)
+			t.Errorf("Stat() = %v, want 20 MiB, all allocated, with mode 0600", info)
 		}
 	})
 }
@@ -283,7 +283,7 @@ func TestInstance(t *testing.T) {
 		ctx := t.Context()
 		s := must[dss.Status](t)(c.Status(ctx))
 		if !s.IsReady() || !s.IsMaster() {
-			t.Errorf("%v", s)
+			t.Errorf("Status = %v, want a ready master", s)
 		}
 		if on := must[bool](t)(c.Maintenance(ctx)); on != s.Maintenance {
 			t.Errorf("maintenance %v, status %v", on, s)
@@ -301,7 +301,7 @@ func TestInstance(t *testing.T) {
 		// No release up to 7.0.0-RC2 supports CallStats.
 		stats, err := c.CallStats(ctx)
 		if !errors.Is(err, errors.ErrUnsupported) && (err != nil || len(stats) != 11 || stats[1].Event != "DSS Pwrite") {
-			t.Errorf("%v, %v", stats, err)
+			t.Errorf("CallStats = %v, %v; want 11 events with DSS Pwrite second, or ErrUnsupported", stats, err)
 		}
 		if !strings.HasPrefix(c.Library(), "5 (libdss.so") {
 			t.Errorf("library %q", c.Library())

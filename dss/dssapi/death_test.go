@@ -89,7 +89,7 @@ func TestFirstCallAfterAServerCrash(t *testing.T) {
 		v := victim{cmd, must[io.WriteCloser](t)(cmd.StdinPipe()), bufio.NewReader(must[io.ReadCloser](t)(cmd.StdoutPipe()))}
 		check(t, cmd.Start())
 		if line, err := v.out.ReadString('\n'); line != "ready\n" {
-			t.Fatalf("%s: %q, %v", name, line, err)
+			t.Fatalf("the process for %s printed %q, %v; want \"ready\"", name, line, err)
 		}
 		victims[name] = v
 	}
@@ -179,7 +179,7 @@ func TestChangesApplyAfterARestart(t *testing.T) {
 		check(t, server.Restart())
 		err := change.do()
 		if err != nil && !errors.Is(err, dss.ErrUncertain) {
-			t.Errorf("%s: %v", change.name, err)
+			t.Errorf("%s after a restart = %v, want success or ErrUncertain", change.name, err)
 		}
 		if _, missing := c.Stat(ctx, change.want); change.want != "" && err == nil && missing != nil {
 			t.Errorf("round %d: %s was acknowledged: %v", round, change.name, missing)

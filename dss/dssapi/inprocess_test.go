@@ -45,7 +45,7 @@ func TestManyGoroutines(t *testing.T) {
 					}
 					p := make([]byte, len(content))
 					if _, err := f.ReadAt(p, int64(n*len(content))); err != nil || !bytes.Equal(p, content) {
-						t.Errorf("%s: %v", path, err)
+						t.Errorf("ReadAt of %s failed or returned other bytes than were written (error %v)", path, err)
 					}
 					missing := fmt.Sprintf("missing_%d_%d", i, n)
 					if _, err := c.Stat(ctx, dir+"/"+missing); err == nil || !strings.Contains(err.Error(), missing+" ") {
@@ -90,7 +90,7 @@ func TestPin(t *testing.T) {
 		}
 		got := make([]byte, 9000)
 		if _, err := f.ReadAt(got, 0); err != nil || !bytes.Equal(got, random(9000)) {
-			t.Errorf("%v", err)
+			t.Errorf("ReadAt failed or returned other bytes than were written (error %v)", err)
 		}
 		ended := make(chan struct{})
 		go func() {
@@ -116,7 +116,7 @@ func TestOlderLibraryLacksOneCall(t *testing.T) {
 	f := must[*dss.File](t)(c.Create(t.Context(), dir+"/f"))
 	defer f.Close()
 	if err := f.Allocate(t.Context(), 0, 1<<20); !errors.Is(err, errors.ErrUnsupported) || !strings.Contains(err.Error(), "dss_fallocate") {
-		t.Errorf("%v", err)
+		t.Errorf("Allocate = %v, want ErrUnsupported for dss_fallocate", err)
 	}
 	check(t, f.Truncate(t.Context(), 1<<20))
 }
@@ -161,7 +161,7 @@ func TestLog(t *testing.T) {
 	c := withHelper(t, cfg)
 	connected := <-lines
 	if connected.Text == "" || connected.Level != dss.LogInfo || !strings.HasSuffix(connected.File, ".c") || connected.Line == 0 {
-		t.Errorf("%+v", connected)
+		t.Errorf("log line = %+v, want a text at level info, with a C file and a line", connected)
 	}
 	server.Kill()
 	for range 2 {

@@ -48,7 +48,7 @@ func testQuirks(t *testing.T, server *dssstub.Server, cfg dss.ClientConfig, file
 	}
 	out, err := run("data").CombinedOutput()
 	if err != nil {
-		t.Fatalf("%v: %s", err, out)
+		t.Fatalf("the C test program failed: %v: %s", err, out)
 	}
 	got := string(out)
 
@@ -67,7 +67,7 @@ func testQuirks(t *testing.T, server *dssstub.Server, cfg dss.ClientConfig, file
 		p.out = bufio.NewReader(must[io.ReadCloser](t)(p.cmd.StdoutPipe()))
 		check(t, p.cmd.Start())
 		if line, err := p.out.ReadString('\n'); line != "ready\n" {
-			t.Fatalf("%s: %q, %v", what, line, err)
+			t.Fatalf("%s: the C test program printed %q, %v; want \"ready\"", what, line, err)
 		}
 		all = append(all, p)
 	}

@@ -297,11 +297,11 @@ func TestStandbyErrorsAreClassified(t *testing.T) {
 	_, err := c.Stat(t.Context(), "+data/no")
 	var e *dss.Error
 	if !errors.As(err, &e) || e.Code != dss.CodeRemote || e.Remote == nil || e.Remote.Code != dss.CodeNotExist || !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("%v", err)
+		t.Errorf("error for a missing file on a standby = %v, want CodeRemote around CodeNotExist, matching fs.ErrNotExist", err)
 	}
 	check(t, c.Mkdir(t.Context(), "+data/d"))
 	if err := c.Mkdir(t.Context(), "+data/d"); !errors.Is(err, fs.ErrExist) {
-		t.Errorf("%v", err)
+		t.Errorf("second Mkdir = %v, want fs.ErrExist", err)
 	}
 	if f, err := c.OpenFile(t.Context(), "+data/f", os.O_RDWR|os.O_CREATE); err != nil {
 		t.Error(err)
@@ -314,7 +314,7 @@ func TestStandbyErrorsAreClassified(t *testing.T) {
 		check(t, f.Close())
 	}
 	if s := must[dss.Status](t)(c.Status(t.Context())); s.IsMaster() || !s.IsReady() {
-		t.Errorf("%v", s)
+		t.Errorf("Status = %v, want a ready standby", s)
 	}
 }
 
@@ -397,7 +397,7 @@ func TestLeakedFilesAreFound(t *testing.T) {
 	err := c.Close()
 	var leak *dss.LeakError
 	if !errors.As(err, &leak) || !slices.Equal(leak.Paths, []string{dir + "/a", dir + "/b"}) {
-		t.Errorf("%v", err)
+		t.Errorf("Close with open files = %v, want a *LeakError for a and b", err)
 	}
 	c = withHelper(t, cfg)
 	check(t, removeAll(t.Context(), c, dir))
@@ -423,7 +423,7 @@ func TestHelperIsKilled(t *testing.T) {
 	for range 3 {
 		killHelper(t, c)
 		if n, err := f.ReadAt(make([]byte, 700), 0); n != 700 {
-			t.Fatalf("%d, %v", n, err)
+			t.Fatalf("ReadAt after the helper was killed = %d, %v; want 700 bytes", n, err)
 		}
 	}
 }

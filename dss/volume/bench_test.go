@@ -61,7 +61,7 @@ func BenchmarkSequentialRead(b *testing.B) {
 					}
 				}
 				if n != size {
-					b.Fatal(n)
+					b.Fatalf("read %d bytes, want %d", n, size)
 				}
 			}
 		}
@@ -88,7 +88,7 @@ func BenchmarkCheck(b *testing.B) {
 	}
 	b.ReportAllocs()
 	for b.Loop() {
-		if _, err := g.Check(b.Context(), func(f Finding) { b.Fatal(f) }); err != nil {
+		if _, err := g.Check(b.Context(), func(f Finding) { b.Fatalf("Check of a sound image reports %v", f) }); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -112,7 +112,7 @@ func BenchmarkWalk(b *testing.B) {
 		n := 0
 		err := fs.WalkDir(g.FS(), ".", func(string, fs.DirEntry, error) error { n++; return nil })
 		if n != 1+20+1000 || err != nil {
-			b.Fatal(n, err)
+			b.Fatalf("WalkDir visited %d entries, %v; want 1021", n, err)
 		}
 	}
 }

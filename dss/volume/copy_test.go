@@ -75,7 +75,7 @@ func TestCopyOut(t *testing.T) {
 	}
 	var out bytes.Buffer
 	if err := g.FS().CopyFile(t.Context(), "current/t2", &out); err != nil || out.String() != "two" {
-		t.Errorf("%q, %v", &out, err)
+		t.Errorf("CopyFile wrote %q, %v; want \"two\"", &out, err)
 	}
 }
 

@@ -119,7 +119,7 @@ func TestBackupIsUsed(t *testing.T) {
 		}
 	}
 	if b, err := fs.ReadFile(g.FS(), "base/1/2/3/deep"); err != nil || string(b) != "down here" {
-		t.Error(string(b), err)
+		t.Errorf("ReadFile with a damaged structure = %q, %v; want \"down here\"", string(b), err)
 	}
 	for _, s := range copies {
 		img := whole.overlay()
@@ -129,14 +129,14 @@ func TestBackupIsUsed(t *testing.T) {
 		g, err := Open(img.sources()...)
 		if s.name == "redo control" { // files can be read without the redo control structure
 			if err != nil || len(g.Findings()) != 1 || g.Findings()[0].Severity != Fault {
-				t.Errorf("%s: %v", s.name, err)
+				t.Errorf("Open with both copies of the %s damaged = %v, want success with one fault", s.name, err)
 			} else if _, err := g.Redo(); !errors.Is(err, ErrCorrupt) {
 				t.Errorf("Redo: %v", err)
 			}
 			continue
 		}
 		if !errors.Is(err, ErrCorrupt) || !strings.Contains(fmt.Sprint(err), s.name) || !strings.Contains(fmt.Sprint(err), "backup of "+s.name) {
-			t.Errorf("%s: %v", s.name, err)
+			t.Errorf("Open with both copies of the %s damaged = %v, want ErrCorrupt that names both", s.name, err)
 		}
 	}
 }
@@ -148,7 +148,7 @@ func TestBackupsThatDifferAreFound(t *testing.T) {
 	list, done := check(t, img.open(t))
 	if len(list) != 2 || done.Warnings != 2 || done.Faults != 0 ||
 		!blames(list[0].Err, 0, offBackup+offCore, "backup of core control", "") || !blames(list[1].Err, 0, offBackup+offRoot, "backup of root block", "checksum") {
-		t.Error(list)
+		t.Errorf("findings = %v, want two warnings, for the backups of the core control and of the root block", list)
 	}
 }
 
@@ -340,7 +340,7 @@ func TestSharedUnitsAreFound(t *testing.T) {
 	img.change(vol, off, sizeSpace, true, func(b []byte) { p64(b, spaceIDs, taken) })
 	list, done := check(t, img.open(t))
 	if len(list) != 1 || !strings.Contains(list[0].String(), "used twice") || done.Unclaimed != 1 {
-		t.Error(list, done)
+		t.Errorf("Check = %v, %+v; want one unit used twice and one unclaimed", list, done)
 	}
 }
 
@@ -405,7 +405,7 @@ func TestReadErrorsHaveLocations(t *testing.T) {
 		t.Fatal(err)
 	}
 	if f := g.Findings(); len(f) != 1 || !errors.Is(f[0].Err, errDefect) || !f[0].Backup {
-		t.Error(f)
+		t.Errorf("Findings() = %v, want one read error for which the backup was used", f)
 	}
 	_, err = fs.ReadFile(g.FS(), "one")
 	var where *ReadError

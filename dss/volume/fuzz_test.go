@@ -95,7 +95,7 @@ func exercise(t *testing.T, sources []Source) {
 		}
 	})
 	if err != nil || done.Faults+done.Warnings != findings {
-		t.Fatal(done, findings, err)
+		t.Fatalf("Check = %+v with %d findings, %v; want the totals to equal the findings", done, findings, err)
 	}
 	trees := []*FS{g.FS()}
 	if r, err := g.RecycleFS(); err == nil {
@@ -185,7 +185,7 @@ func FuzzBatch(f *testing.F) {
 		copy(b[size-batchHead:], head[:batchHead])
 		batch, err := parseBatch(b, Place{})
 		if (batch == nil) != (err != nil) {
-			t.Fatal(batch, err)
+			t.Fatalf("parseBatch = %v, %v; want either a batch or an error", batch, err)
 		}
 		if err == nil && uint32(len(batch.Entries)) != count {
 			t.Fatalf("%d entries of %d", len(batch.Entries), count)

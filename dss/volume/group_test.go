@@ -42,7 +42,7 @@ func TestSampleHasNoFindings(t *testing.T) {
 	g := writeImage(sample()).open(t)
 	list, done := check(t, g)
 	for _, f := range list {
-		t.Error(f)
+		t.Errorf("Check of the sample reports %v", f)
 	}
 	want := Checked{Directories: 8, Files: 6, Links: 3, Deleted: 1, Recycled: 3}
 	want.FreeNodes, want.FreeBlocks, want.Units, want.Unclaimed = done.FreeNodes, done.FreeBlocks, done.Units, 0
@@ -50,7 +50,7 @@ func TestSampleHasNoFindings(t *testing.T) {
 		t.Errorf("checked %+v, want %+v", done, want)
 	}
 	if len(g.Findings()) != 0 {
-		t.Error(g.Findings())
+		t.Errorf("Findings() = %v, want none", g.Findings())
 	}
 }
 
@@ -67,7 +67,7 @@ func TestFSIsAFileSystem(t *testing.T) {
 	}
 	entries, err := fs.ReadDir(recycle, ".")
 	if err != nil || len(entries) != 4 {
-		t.Fatal(entries, err)
+		t.Fatalf("ReadDir of the recycle area = %v, %v; want 4 entries", entries, err)
 	}
 	if err := fstest.TestFS(recycle, entries[0].Name(), entries[1].Name()); err != nil {
 		t.Error(err)

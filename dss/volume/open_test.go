@@ -46,7 +46,7 @@ func TestOpenFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	if b, err := fs.ReadFile(g.FS(), "deepest"); err != nil || string(b) != "down here" {
-		t.Errorf("%q, %v", b, err)
+		t.Errorf("ReadFile(deepest) = %q, %v; want \"down here\"", b, err)
 	}
 	if err := g.Close(); err != nil {
 		t.Error(err)
@@ -56,7 +56,7 @@ func TestOpenFiles(t *testing.T) {
 	}
 	for _, bad := range []string{filepath.Join(dir, "none"), dir, os.DevNull} {
 		if _, err := OpenFiles(paths[0], bad); err == nil || !strings.Contains(err.Error(), bad) {
-			t.Errorf("%s: %v", bad, err)
+			t.Errorf("OpenFiles with %s = %v, want an error that names it", bad, err)
 		}
 	}
 	empty := filepath.Join(dir, "empty")
@@ -96,7 +96,7 @@ func TestOpenGroup(t *testing.T) {
 		t.Fatal(err)
 	}
 	if list, _ := check(t, g); len(list) != 0 {
-		t.Error(list)
+		t.Errorf("Check = %v, want no findings", list)
 	}
 	if err := g.Close(); err != nil {
 		t.Error(err)
@@ -132,7 +132,7 @@ func TestDirectFile(t *testing.T) {
 	}
 	s, closer, err := d.source(name)
 	if err != nil || s.Size != int64(len(want)) {
-		t.Fatal(s.Size, err)
+		t.Fatalf("size of the source = %d, %v; want %d", s.Size, err, len(want))
 	}
 	defer closer.Close()
 	for _, off := range []int{0, 1, directAlign - 1, directAlign, directBuffer - 1, 2*directBuffer + 5, len(want) - 1} {

@@ -190,10 +190,10 @@ func TestLargeFileHasTwoLevels(t *testing.T) {
 		}
 	}
 	if end, err := f.(io.Seeker).Seek(0, io.SeekEnd); end != size || err != nil {
-		t.Error(end, err)
+		t.Errorf("Seek to the end = %d, %v; want %d", end, err, size)
 	}
 	list, done := check(t, g)
 	if len(list) != 0 || done.Unclaimed != 0 {
-		t.Error(list, done)
+		t.Errorf("Check = %v, %+v; want no findings and no unclaimed units", list, done)
 	}
 }

@@ -27,7 +27,7 @@ func TestRealVolume(t *testing.T) {
 	defer g.Close()
 	done, err := g.Check(t.Context(), func(f volume.Finding) {
 		if f.Severity == volume.Fault {
-			t.Error(f)
+			t.Errorf("Check of the real volume reports the fault %v", f)
 		} else {
 			t.Log(f)
 		}

@@ -49,7 +49,7 @@ func TestPendingRedo(t *testing.T) {
 			g := writeImage(spec).open(t)
 			r, err := g.Redo()
 			if err != nil || len(r.Pending) != 1 || r.LSN != test.lsn {
-				t.Fatal(r, err)
+				t.Fatalf("Redo() = %v, %v; want one pending batch and LSN %d", r, err, test.lsn)
 			}
 			b := r.Pending[0]
 			if want := time.Date(2000, 1, 1, 0, 0, 800_000_000, 123_000, time.UTC); b.LSN != testLSN+1 || !b.Time.Equal(want) {
@@ -65,7 +65,7 @@ func TestPendingRedo(t *testing.T) {
 			}
 			list, _ := check(t, g)
 			if len(list) != 1 || list[0].Severity != Warning || !strings.Contains(list[0].String(), "lsn 42 with 5 changes was written but not applied") {
-				t.Error(list)
+				t.Errorf("Check = %v, want one warning about the unapplied batch at LSN 42", list)
 			}
 		})
 	}
@@ -90,7 +90,7 @@ func TestTornRedoIsIgnored(t *testing.T) {
 		img.change(0, off, size, false, edit)
 		r, err := img.open(t).Redo()
 		if err != nil || len(r.Pending) != 0 || r.LSN != testLSN || r.Size != 2*minAU {
-			t.Errorf("%s: %+v, %v", name, r, err)
+			t.Errorf("%s: Redo() = %+v, %v; want no pending batch, and the LSN and size unchanged", name, r, err)
 		}
 	}
 }
@@ -116,10 +116,10 @@ func TestImpossibleRedoIsCorrupt(t *testing.T) {
 		g := img.open(t)
 		_, err := g.Redo()
 		if !blames(err, 0, off, "redo batch", field) {
-			t.Errorf("%s: %v", field, err)
+			t.Errorf("Redo() with an impossible %s = %v, want an error that names the batch and the field", field, err)
 		}
 		if list, _ := check(t, g); len(list) != 1 || list[0].Severity != Fault {
-			t.Errorf("%s: %v", field, list)
+			t.Errorf("Check with an impossible %s = %v, want one fault", field, list)
 		}
 	}
 	for field, put := range map[string]func(b []byte){
@@ -134,10 +134,10 @@ func TestImpossibleRedoIsCorrupt(t *testing.T) {
 		}
 		g := img.open(t)
 		if f := g.Findings(); len(f) != 1 || !blames(f[0].Err, 0, offRedo, "redo control", field) {
-			t.Errorf("%s: %v", field, f)
+			t.Errorf("Findings() with an impossible %s = %v, want one that names the redo control and the field", field, f)
 		}
 		if _, err := g.Redo(); !errors.Is(err, ErrCorrupt) {
-			t.Errorf("%s: %v", field, err)
+			t.Errorf("Redo() with an impossible %s = %v, want ErrCorrupt", field, err)
 		}
 	}
 }

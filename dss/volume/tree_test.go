@@ -44,7 +44,7 @@ func TestBrokenListIsReadFromBothEnds(t *testing.T) {
 		t.Errorf("the damaged file: %v", err)
 	}
 	if b, err := fs.ReadFile(g.FS(), "f8"); err != nil || string(b) != "x" {
-		t.Error(string(b), err)
+		t.Errorf("ReadFile of a file behind the damage = %q, %v; want \"x\"", string(b), err)
 	}
 }
 
@@ -70,7 +70,7 @@ func TestDirectoriesWithTwoParents(t *testing.T) {
 		t.Error(err)
 	}
 	if list, _ := check(t, g); len(list) == 0 || list[0].Path != "+data/a/b" {
-		t.Error(list)
+		t.Errorf("Check = %v, want a first finding for +data/a/b", list)
 	}
 }
 
@@ -105,7 +105,7 @@ func TestLinks(t *testing.T) {
 			t.Errorf("%s: %v, want %v", test.name, err, test.want)
 		}
 		if info, err := fsys.Lstat(test.name); err != nil || info.Mode().Type() != fs.ModeSymlink {
-			t.Errorf("%s: %v", test.name, err)
+			t.Errorf("Lstat(%q) = %v, %v; want a symbolic link", test.name, info, err)
 		}
 	}
 	if _, err := fsys.ReadLink("strange"); !errors.Is(err, ErrCorrupt) {
@@ -116,7 +116,7 @@ func TestLinks(t *testing.T) {
 	}
 	for _, name := range []string{"file", "d/up/f", "top/up/up/root/d/f"} {
 		if b, err := fs.ReadFile(fsys, name); err != nil || string(b) != "found" {
-			t.Errorf("%s: %q, %v", name, b, err)
+			t.Errorf("ReadFile(%q) = %q, %v; want \"found\"", name, b, err)
 		}
 	}
 	list, _ := check(t, g)
@@ -175,7 +175,7 @@ func TestMissingVolume(t *testing.T) {
 		t.Fatal(err)
 	}
 	if v := g.Volumes(); len(v) != 3 || v[2].Device != "" || v[2].Path != "/dev/dss/data2" || v[1].Device != "data1.img" {
-		t.Error(v)
+		t.Errorf("Volumes() = %v, want three, with data1.img second and no device for /dev/dss/data2", v)
 	}
 	_, err = fs.ReadFile(g.FS(), "pg_xlog/000000010000000000000001")
 	var where *ReadError
@@ -184,7 +184,7 @@ func TestMissingVolume(t *testing.T) {
 	}
 	list, done := check(t, g)
 	if len(list) != 1 || !errors.Is(list[0].Err, ErrMissingVolume) || done.Faults != 0 {
-		t.Error(list, done)
+		t.Errorf("Check = %v, %+v; want one ErrMissingVolume and no faults", list, done)
 	}
 }
 
@@ -197,12 +197,12 @@ func TestUsage(t *testing.T) {
 		size, free = size+v.size, free+v.size-img.hwm[i]
 	}
 	if err != nil || u.Size != size || u.Recycled != 3*minAU || u.Free != free+3*minAU || u.Used != size-u.Free {
-		t.Errorf("%+v, %v", u, err)
+		t.Errorf("usage = %+v, %v; want size %d, %d recycled, %d free and the rest used", u, err, size, 3*minAU, free+3*minAU)
 	}
 	info := g.Info()
 	if info.Name != "data" || info.Entry != "/dev/dss/data0" || info.AllocationUnit != minAU || info.Software != 2 || info.Instances != 3 ||
 		info.Created.Unix() != testTime || info.CoreVersion != 94 || info.NextFID != img.fid {
-		t.Errorf("%+v", info)
+		t.Errorf("Info() = %+v, want the values with which the image of group data was written", info)
 	}
 }
 
@@ -213,7 +213,7 @@ func TestRecycleArea(t *testing.T) {
 	}
 	got, err := names(fsys, ".")
 	if err != nil || len(got) != 4 || !strings.HasPrefix(got[0], "cut_sz8388608_1#") || !strings.HasPrefix(got[3], "open#") {
-		t.Fatal(got, err)
+		t.Fatalf("recycle area = %v, %v; want 4 files, from cut_sz8388608_1 to open", got, err)
 	}
 	for i, want := range []string{"tail", "what was in it", "and in the next of that name", "gone"} {
 		b, err := fs.ReadFile(fsys, got[i])
@@ -221,7 +221,7 @@ func TestRecycleArea(t *testing.T) {
 			t.Errorf("%s has %d bytes: all that is allocated counts", got[i], len(b))
 		}
 		if err != nil || !strings.HasPrefix(string(b), want) {
-			t.Errorf("%s: %.40q, %v", got[i], b, err)
+			t.Errorf("ReadFile(%q) = %.40q, %v; want it to begin with %q", got[i], b, err, want)
 		}
 	}
 }
@@ -281,7 +281,7 @@ func TestLargeDirectory(t *testing.T) {
 	n := 0
 	err = fs.WalkDir(g.FS(), ".", func(_ string, _ fs.DirEntry, err error) error { n++; return err })
 	if err != nil || n != 2+maxSmall+100 {
-		t.Error(n, err)
+		t.Errorf("WalkDir visited %d entries, %v; want %d", n, err, 2+maxSmall+100)
 	}
 }
 
@@ -324,11 +324,11 @@ func TestSharedBlocksAreReadOnce(t *testing.T) {
 	list, done := check(t, g)
 	for _, f := range list {
 		if errors.Is(f.Err, errBudget) {
-			t.Fatal(f)
+			t.Fatalf("Check used up its budget of reads: %v", f)
 		}
 	}
 	if done.Faults != 2040+500+1 || done.Directories != 1+1+1+500+500 {
-		t.Errorf("%+v, %v", done, list[len(list)-1])
+		t.Errorf("Check = %+v, with last finding %v; want 2541 faults and 1003 directories", done, list[len(list)-1])
 	}
 }
 
@@ -351,10 +351,10 @@ func TestNodes(t *testing.T) {
 			t.Fatal(err)
 		}
 		if b, err := io.ReadAll(f); err != nil || string(b) != "one byte more than nothing" {
-			t.Errorf("%q, %v", b, err)
+			t.Errorf("content of the node = %q, %v; want \"one byte more than nothing\"", b, err)
 		}
 		if info, err := f.Stat(); err != nil || info.Sys() != n {
-			t.Error(info, err)
+			t.Errorf("Stat() = %v, %v; want the node itself in Sys()", info, err)
 		}
 		for _, err := range g.Entries(n) {
 			if !errors.Is(err, ErrCorrupt) {

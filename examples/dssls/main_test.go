@@ -182,7 +182,7 @@ func TestCopy(t *testing.T) {
 		t.Errorf("exit status %d: %s", code, errs)
 	}
 	if b, err := os.ReadFile(one); err != nil || string(b) != "a dropped table\n" {
-		t.Errorf("%q, %v", b, err)
+		t.Errorf("copied file = %q, %v; want the dropped table", b, err)
 	}
 }
 

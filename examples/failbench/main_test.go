@@ -66,7 +66,7 @@ func runJSON(t *testing.T, args ...string) report {
 	t.Logf("exit status %d\n%s", code, says.String())
 	var r report
 	if err := json.Unmarshal(out.Bytes(), &r); err != nil {
-		t.Fatalf("%v\n%s", err, out.String())
+		t.Fatalf("the report is not valid JSON: %v\n%s", err, out.String())
 	}
 	if good := code == exitGood; good != r.Good || !good {
 		t.Errorf("exit status %d, good %v, problems %v", code, r.Good, r.Problems)

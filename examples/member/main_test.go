@@ -95,7 +95,7 @@ func TestThreeMembers(t *testing.T) {
 		t.Cleanup(func() {
 			_ = cmd.Process.Signal(syscall.SIGTERM) // if the process has already exited, Wait reports its status
 			if err := cmd.Wait(); err != nil || t.Failed() {
-				t.Errorf("%s: %v:\n%s", name, err, said.String())
+				t.Errorf("member %s exited with error %v; its output:\n%s", name, err, said.String())
 			}
 		})
 	}

@@ -16,7 +16,7 @@ import (
 func TestProgram(t *testing.T) {
 	var out bytes.Buffer
 	if err := run(&out, 50); err != nil {
-		t.Fatalf("%v\n%s", err, out.String())
+		t.Fatalf("run failed: %v\n%s", err, out.String())
 	}
 	for _, want := range []string{"ours took m3", "switchover to m3: refused", "50 schedules"} {
 		if !strings.Contains(out.String(), want) {

@@ -359,7 +359,7 @@ func TestTableLockProtectsReads(t *testing.T) {
 						_, err := tx.Exec(ctx, "LOCK TABLE t IN EXCLUSIVE MODE; INSERT INTO t SELECT coalesce(max(n), 0) + 1 FROM t")
 						return err
 					}); err != nil {
-						t.Errorf("%s: %v", level, err)
+						t.Errorf("transaction at level %s failed: %v", level, err)
 					}
 				}
 			})

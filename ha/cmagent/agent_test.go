@@ -366,7 +366,7 @@ func TestRejectedClients(t *testing.T) {
 		id       uint32
 	}{{cmagent.ResourceDMS, 6002}, {cmagent.ResourceDSS, 6001}, {"", 6001}} {
 		if _, err := dial(h.path, x.resource, x.id, 0); !errors.Is(err, errSaidNo) {
-			t.Errorf("%s %d: %v", x.resource, x.id, err)
+			t.Errorf("dial as resource %q, instance %d = %v; want a rejection", x.resource, x.id, err)
 		}
 	}
 	var all []*client
@@ -450,7 +450,7 @@ func TestStaleRequests(t *testing.T) {
 	h := newHost(t, newStore(t), 6001)
 	h.admit(6001, 6002)
 	if code, err := h.group.Lock(t.Context(), cmagent.LockReformer, 6002); code != cmagent.CodeDone {
-		t.Fatal(code, err)
+		t.Fatalf("Lock by 6002 = %v, %v; want CodeDone", code, err)
 	}
 	c, err := dialWith(h.path, cmagent.ResourceDMS, 6001, beat, func(c *client) error {
 		return c.send(160, append([]byte{owner, 0, 0, 0, 0, 0, 0, 0}, name32(cmagent.LockReformer)...))

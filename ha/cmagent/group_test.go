@@ -107,7 +107,7 @@ func TestRepeatedTransfersWriteNothing(t *testing.T) {
 		}
 	}
 	if code, err := g.Lock(t.Context(), cmagent.LockReformer, old); code != cmagent.CodeDone || err != nil {
-		t.Fatal(code, err)
+		t.Fatalf("Lock by the first owner = %v, %v; want CodeDone", code, err)
 	}
 	revision := func() dcs.Revision {
 		t.Helper()
@@ -218,7 +218,7 @@ func TestRecord(t *testing.T) {
 		"locks":     []any{map[string]any{"name": "dss cm lock", "owner": 0.0}},
 	}
 	if !reflect.DeepEqual(got, want) {
-		t.Errorf("%s", snap.Entries[0].Value)
+		t.Errorf("stored record = %s, want %v", snap.Entries[0].Value, want)
 	}
 }
 
@@ -259,20 +259,20 @@ func TestLateTransfer(t *testing.T) {
 			}
 		}
 		if code, err := g.Lock(t.Context(), cmagent.LockReformer, 6001); code != cmagent.CodeDone || err != nil {
-			t.Fatal(code, err)
+			t.Fatalf("Lock by 6001 = %v, %v; want CodeDone", code, err)
 		}
 		if owner, code, err := g.Owner(t.Context(), cmagent.LockReformer); owner != 6001 || code != cmagent.CodeDone || err != nil {
-			t.Fatal(owner, code, err)
+			t.Fatalf("Owner = %v, %v, %v; want 6001 and CodeDone", owner, code, err)
 		}
 		store.hold = true
 		if code, err := g.Transfer(t.Context(), cmagent.LockReformer, 6001, 6002); code != cmagent.CodeTimeout || err == nil {
-			t.Fatal(code, err)
+			t.Fatalf("Transfer while the store holds the write = %v, %v; want CodeTimeout and an error", code, err)
 		}
 		if again {
 			g = group() // simulate a restart of the program
 		}
 		if owner, code, err := g.Owner(t.Context(), cmagent.LockReformer); owner != 6001 || code != cmagent.CodeDone || err != nil {
-			t.Fatal(owner, code, err)
+			t.Fatalf("Owner after the timeout = %v, %v, %v; want 6001 and CodeDone", owner, code, err)
 		}
 		if _, err := store.Store.Commit(t.Context(), store.held[0]); !errors.Is(err, dcs.ErrConflict) {
 			t.Errorf("a transfer came after its owner was told that it has the lock: %v", err)

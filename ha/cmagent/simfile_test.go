@@ -50,7 +50,7 @@ func TestSimFailover(t *testing.T) {
 	}
 	got, err := os.ReadFile(f.Path)
 	if err != nil || string(got) != "# of the tests\nREFORMER_ID=1\nBITMAP_ONLINE = 3\n" {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("file after the failover = %q, %v; want REFORMER_ID 1, BITMAP_ONLINE 3 and the comment kept", got, err)
 	}
 }
 
@@ -72,7 +72,7 @@ func TestSimFileIsRewrittenConcurrently(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, err := os.ReadFile(f.Path); err != nil || string(got) != "REFORMER_ID = 1\nBITMAP_ONLINE = 7\n" {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("file after the change = %q, %v; want REFORMER_ID 1 and BITMAP_ONLINE 7", got, err)
 	}
 	// A file that keeps changing must cause an error, not an endless loop.
 	never := func(s *cmagent.SimState) error {

@@ -42,12 +42,12 @@ func TestMessages(t *testing.T) {
 func TestNames(t *testing.T) {
 	for code, want := range map[cmagent.Code]string{cmagent.CodeNoOwner: "no owner", 7: "code 7"} {
 		if got := code.String(); got != want {
-			t.Errorf("%d: %q", code, got)
+			t.Errorf("Code(%d).String() = %q, want %q", code, got, want)
 		}
 	}
 	for status, want := range map[cmagent.Status]string{cmagent.StatusOffline: "offline", 3: "status 3"} {
 		if got := status.String(); got != want {
-			t.Errorf("%d: %q", status, got)
+			t.Errorf("Status(%d).String() = %q, want %q", status, got, want)
 		}
 	}
 }

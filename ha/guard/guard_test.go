@@ -97,7 +97,7 @@ func newServer(t *testing.T) *server {
 		t.Fatal(err)
 	}
 	if out, err := exec.Command("cp", sleep, program).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+		t.Fatalf("cannot copy the sleep program: %v: %s", err, out)
 	}
 	s.cmd = exec.Command(program, "600")
 	s.cmd.Dir = s.dir
@@ -148,7 +148,7 @@ func (s *server) manage(t *testing.T) manager {
 	}
 	m.in, m.out = in, bufio.NewReader(out)
 	if word, err := m.out.ReadString('\n'); word != "armed\n" {
-		t.Fatalf("%v: %s", err, word)
+		t.Fatalf("the manager printed %q, %v; want \"armed\"", word, err)
 	}
 	return m
 }
@@ -187,7 +187,7 @@ func TestAbandonedServerIsKilledInTime(t *testing.T) {
 	g := s.open(t)
 	began, within, err := arm(g)
 	if err != nil || within != span {
-		t.Fatal(within, err)
+		t.Fatalf("arm = %v, %v; want %v", within, err, span)
 	}
 	if took := s.ends(t).Sub(began); took > span+span/2 || took < span/2 {
 		t.Errorf("ended after %v", took)
@@ -197,7 +197,7 @@ func TestAbandonedServerIsKilledInTime(t *testing.T) {
 	}
 	log, err := os.ReadFile(s.dir + ".run/guard.log")
 	if err != nil || !strings.Contains(string(log), "killing the server in "+s.dir) {
-		t.Errorf("%v: %s", err, log)
+		t.Errorf("guard.log = %q, %v; want a line about killing the server", log, err)
 	}
 }
 

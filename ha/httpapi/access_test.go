@@ -135,7 +135,7 @@ func TestPathErrors(t *testing.T) {
 		} {
 			var e httpapi.Error
 			if got := l.ask("m1", operatorToken, c.method, c.path, "", &e); got != c.status || e.Code != c.code || e.Do == "" {
-				l.Errorf("%s %s: %d, %+v", c.method, c.path, got, e)
+				l.Errorf("%s %s = %d, %+v; want status %d, code %s and advice", c.method, c.path, got, e, c.status, c.code)
 			}
 		}
 	})

@@ -46,7 +46,7 @@ func TestHealthChecks(t *testing.T) {
 		}
 		var h httpapi.HealthAnswer
 		if l.ask(standby, "", http.MethodGet, "/primary", "", &h); h.OK || h.Why != "does not accept writes" || h.Member != standby {
-			l.Errorf("%+v", h)
+			l.Errorf("GET /primary on standby %s = %+v, want not OK because it does not accept writes", standby, h)
 		}
 	})
 }

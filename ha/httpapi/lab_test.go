@@ -169,7 +169,7 @@ func (l *lab) send(to ha.MemberID, r *http.Request, into any) int {
 	l.apis[to].ServeHTTP(w, r)
 	if into != nil {
 		if err := json.Unmarshal(w.Body.Bytes(), into); err != nil {
-			l.Fatalf("%s %s: %d, %v:\n%s", r.Method, r.URL, w.Code, err, w.Body)
+			l.Fatalf("%s %s returned status %d and a body that cannot be decoded: %v:\n%s", r.Method, r.URL, w.Code, err, w.Body)
 		}
 	}
 	return w.Code

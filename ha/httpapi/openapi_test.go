@@ -148,7 +148,7 @@ func TestResponsesMatchTheDescription(t *testing.T) {
 				}
 				schema := response["content"].(object)["application/json"].(object)["schema"].(object)
 				for _, wrong := range unlike(doc, schema, got, "") {
-					l.Errorf("%s %s: %s", method, url, wrong)
+					l.Errorf("response to %s %s differs from the OpenAPI description: %s", method, url, wrong)
 				}
 				asked++
 			}

@@ -26,16 +26,16 @@ func TestSwitchoverByHTTP(t *testing.T) {
 		order := fmt.Sprintf(`{"kind": "switchover", "to": %q, "reason": "new kernel"`, to)
 		var plan ha.Plan
 		if got := l.ask(to, readerToken, http.MethodPost, orders+"/plans", order+"}", &plan); got != http.StatusOK || plan.Refused != "" || plan.Target != to || len(plan.Steps) == 0 {
-			l.Fatalf("%d, %+v", got, plan)
+			l.Fatalf("POST /plans = %d, %+v; want 200 and steps that promote %s", got, plan, to)
 		}
 		var result httpapi.OrderResult
 		got := l.ask(old, operatorToken, http.MethodPost, orders+"/orders", order+fmt.Sprintf(`, "state": %q}`, plan.State), &result)
 		if got != http.StatusOK || !result.Done || result.Answer.Code != ha.AnswerDone || result.Answer.Primary != to {
-			l.Fatalf("%d, %+v", got, result)
+			l.Fatalf("POST /orders = %d, %+v; want 200 and a completed switchover to %s", got, result, to)
 		}
 		var again httpapi.OrderResult
 		if got := l.ask(old, readerToken, http.MethodGet, orders+"/orders/"+result.ID, "", &again); got != http.StatusOK || *again.Answer != *result.Answer {
-			l.Errorf("%d, %+v", got, again)
+			l.Errorf("GET of the completed request = %d, %+v; want 200 and the same answer, %+v", got, again, *result.Answer)
 		}
 		var stale httpapi.Error
 		if got := l.ask(old, operatorToken, http.MethodPost, orders+"/orders", order+fmt.Sprintf(`, "state": %q}`, plan.State), &stale); got != http.StatusConflict || stale.Code != httpapi.CodeStale {
@@ -64,7 +64,7 @@ func TestRejectedRequest(t *testing.T) {
 		var e httpapi.Error
 		got := l.ask(primary, operatorToken, http.MethodPost, orders+"/orders", fmt.Sprintf(`{"kind": "switchover", "to": %q}`, primary), &e)
 		if got != http.StatusConflict || e.Code != httpapi.CodeRefused || !strings.Contains(e.Message, "is the primary") || e.Do == "" || len(e.Verdicts) != 2 {
-			l.Errorf("%d, %+v", got, e)
+			l.Errorf("switchover to the primary = %d, %+v; want 409, CodeRefused with the reason, advice and 2 verdicts", got, e)
 		}
 		if l.log.FilterMessage("operation did not complete").Len() != 1 {
 			l.Error("the refusal is not in the log")
@@ -81,7 +81,7 @@ func TestLongRunningRequest(t *testing.T) {
 		hold := l.hold()
 		got := l.ask(primary, operatorToken, http.MethodPost, orders+"/orders", `{"kind": "switchover"}`, &result)
 		if got != http.StatusAccepted || result.Done || result.ID == "" {
-			l.Fatalf("%d, %+v", got, result)
+			l.Fatalf("blocked switchover = %d, %+v; want 202 and the ID of an unfinished request", got, result)
 		}
 		close(hold)
 		l.eventually("the answer", func() bool {
@@ -101,7 +101,7 @@ func TestSettingsByHTTP(t *testing.T) {
 		}
 		var plan ha.Plan
 		if got := change("?dryRun=true", `{"ttl": "8s"}`, &plan); got != http.StatusOK || fmt.Sprint(plan.Steps) != "[TTL: 5s -> 8s Margin: 1s -> 1.6s Heartbeat: 1.666666666s -> 2.666666666s StoreLimit: 1s -> 1.6s StopLimit: 333.333333ms -> 533.333333ms]" {
-			l.Errorf("%d, %q", got, plan.Steps)
+			l.Errorf("dry run of ttl 8s = %d, %q; want 200 and the changes of TTL and of the four settings derived from it", got, plan.Steps)
 		}
 		if got := change("?reason=slow+network", `{"ttl": "8s", "durability": {"spread": true}}`, nil); got != http.StatusOK {
 			l.Errorf("status %d", got)
@@ -113,7 +113,7 @@ func TestSettingsByHTTP(t *testing.T) {
 		l.ask(m, readerToken, http.MethodGet, orders+"/settings", "", &s)
 		want := ha.Settings{Durability: ha.Durability{K: 1, Quorum: true, Spread: true}, MaxLag: ha.MiB}
 		if s.Given != want || s.InForce != want.WithDefaults() || len(s.Changes) != 2 || s.Changes[0].Why != "slow network" || s.Changes[0].By != "anna" {
-			l.Errorf("%+v", s)
+			l.Errorf("settings = %+v, want %+v and two changes, the first by anna for \"slow network\"", s, want)
 		}
 		for patch, code := range map[string]httpapi.Code{
 			`{"ttl": "1ms"}`: httpapi.CodeRefused, `{"tttl": "8s"}`: httpapi.CodeInvalid, `{"ttl": 8}`: httpapi.CodeInvalid,
@@ -122,7 +122,7 @@ func TestSettingsByHTTP(t *testing.T) {
 		} {
 			var e httpapi.Error
 			if change("", patch, &e); e.Code != code || e.Message == "" || e.Do == "" {
-				l.Errorf("%.40s: %+v", patch, e)
+				l.Errorf("patch %.40s = %+v, want code %s with a message and advice", patch, e, code)
 			}
 		}
 	})
@@ -136,21 +136,21 @@ func TestStatusByHTTP(t *testing.T) {
 		primary := l.status().Primary
 		var s httpapi.Status
 		if got := l.ask(primary, readerToken, http.MethodGet, orders, "", &s); got != http.StatusOK || s.Primary != primary || len(s.Members) != 3 || len(s.Alarms) != 0 || s.Stale != "" {
-			l.Errorf("%d, %+v", got, s)
+			l.Errorf("status = %d, %+v; want 200, primary %s and 3 members, neither alarms nor stale", got, s, primary)
 		}
 		if err := l.store.Close(); err != nil {
 			l.Fatal(err)
 		}
 		if got := l.ask(primary, readerToken, http.MethodGet, orders, "", &s); got != http.StatusOK || s.Primary != primary || s.Stale == "" {
-			l.Errorf("%d, %+v", got, s)
+			l.Errorf("status without the store = %d, %+v; want 200 and primary %s, marked as stale", got, s, primary)
 		}
 		var e httpapi.Error
 		if got := l.ask(primary, readerToken, http.MethodGet, orders+"/history", "", &e); got != http.StatusServiceUnavailable || e.Code != httpapi.CodeUnavailable {
-			l.Errorf("%d, %+v", got, e)
+			l.Errorf("history without the store = %d, %+v; want 503 and CodeUnavailable", got, e)
 		}
 		var raw map[string]json.RawMessage
 		if l.ask(primary, readerToken, http.MethodGet, "/api/v1/clusters", "", &raw); !strings.Contains(string(raw["clusters"]), `"orders"`) {
-			l.Errorf("%s", raw)
+			l.Errorf("GET /api/v1/clusters = %s, want the cluster orders", raw)
 		}
 	})
 }

@@ -41,7 +41,7 @@ func newWire(t *testing.T, h http.Handler, start func(http.Handler) *httptest.Se
 		dump, err := httputil.DumpRequest(r, true)
 		body, berr := io.ReadAll(r.Body)
 		if err != nil || berr != nil {
-			t.Error(err, berr)
+			t.Errorf("cannot record the request: dump: %v, body: %v", err, berr)
 		}
 		r.Body = io.NopCloser(bytes.NewReader(body))
 		answer := httptest.NewRecorder()

@@ -79,7 +79,7 @@ func TestMembersQueryEachOther(t *testing.T) {
 	} {
 		q.Address = c.at
 		if a, err := httpapi.AskMembers(c.token, nil).AskPledge(t.Context(), q); err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), memberToken) {
-			t.Errorf("%s: %+v, %v", c.want, a, err)
+			t.Errorf("AskPledge = %+v, %v; want an error with %q and without the token", a, err, c.want)
 		}
 	}
 	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, http1.URL+"/api/v1/clusters/orders", nil)

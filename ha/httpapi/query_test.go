@@ -18,7 +18,7 @@ func TestDryRunReturnsThePlan(t *testing.T) {
 		var plan ha.Plan
 		got := l.ask(to, operatorToken, http.MethodPost, orders+"/orders?dryRun=true", `{"kind": "switchover", "to": "`+string(to)+`"}`, &plan)
 		if got != http.StatusOK || plan.Target != to || len(plan.Steps) == 0 {
-			l.Errorf("%d, %+v", got, plan)
+			l.Errorf("dry run = %d, %+v; want 200 and steps that promote %s", got, plan, to)
 		}
 		if after := l.status(); after.Term != before.Term || after.Request != nil {
 			l.Errorf("a dry run switched over: %+v", after)

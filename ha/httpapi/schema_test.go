@@ -152,7 +152,7 @@ func (s *schemas) written(t reflect.Type, properties object) {
 		err = json.Unmarshal(text, &has)
 	}
 	if err != nil {
-		s.t.Errorf("%v: %v", t, err)
+		s.t.Errorf("cannot encode %v as a JSON object: %v", t, err)
 	}
 	for name, value := range has {
 		f, found := t.FieldByNameFunc(func(field string) bool { return strings.EqualFold(field, name) })

@@ -87,7 +87,7 @@ func (s *served) events(t *testing.T) <-chan [2]string {
 		t.Fatal(err)
 	}
 	if kind := answer.Header.Get("Content-Type"); answer.StatusCode != http.StatusOK || kind != "text/event-stream" {
-		t.Fatalf("%s, %s", answer.Status, kind)
+		t.Fatalf("event stream has status %s and type %s, want 200 and text/event-stream", answer.Status, kind)
 	}
 	out := make(chan [2]string, 64)
 	go func() {
@@ -160,13 +160,13 @@ func TestEvents(t *testing.T) {
 		case "member":
 			var m ha.LocalStatus
 			if err := json.Unmarshal([]byte(e[1]), &m); err != nil || m.Member != "m1" {
-				t.Errorf("%s, %v", e[1], err)
+				t.Errorf("member event = %s, %v; want member m1", e[1], err)
 			}
 			member = true
 		case "status":
 			var c httpapi.Status
 			if err := json.Unmarshal([]byte(e[1]), &c); err != nil || c.Cluster != "orders" {
-				t.Errorf("%s, %v", e[1], err)
+				t.Errorf("status event = %s, %v; want cluster orders", e[1], err)
 			}
 			if c.Pause != nil {
 				paused = true
@@ -342,6 +342,6 @@ func TestClientCertificate(t *testing.T) {
 	}
 	status, err := s.admin.Status(t.Context())
 	if err != nil || status.Pause == nil || status.Pause.By != "tool" {
-		t.Errorf("%+v, %v", status.Pause, err)
+		t.Errorf("pause = %+v, %v; want one by \"tool\", the name in the certificate", status.Pause, err)
 	}
 }

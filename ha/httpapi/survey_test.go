@@ -65,7 +65,7 @@ func overview(tb testing.TB, api http.Handler) httpapi.Overview {
 	api.ServeHTTP(w, r)
 	var o httpapi.Overview
 	if err := json.Unmarshal(w.Body.Bytes(), &o); err != nil || w.Code != http.StatusOK {
-		tb.Fatalf("%d, %v: %.300s", w.Code, err, w.Body)
+		tb.Fatalf("overview has status %d and decoding error %v, want 200 and none: %.300s", w.Code, err, w.Body)
 	}
 	return o
 }
@@ -90,10 +90,10 @@ func TestManyClusters(t *testing.T) {
 		t.Fatalf("%d clusters, %s", len(all.Clusters), all.Problem)
 	}
 	if b := all.Clusters[0]; b.Cluster != "broken" || !strings.Contains(b.Problem, "broken/state/reign") {
-		t.Errorf("%+v", b)
+		t.Errorf("first cluster = %+v, want \"broken\" with a problem that names its damaged key", b)
 	}
 	if c := all.Clusters[1]; c.Cluster != "c0000" || c.Primary == "" || !c.Writable || c.Members != 3 || c.Alive != 3 || c.Term != 1 || len(c.Alarms) != 0 {
-		t.Errorf("%+v", c)
+		t.Errorf("second cluster = %+v, want c0000, writable in term 1, with 3 live members and no alarms", c)
 	}
 }
 

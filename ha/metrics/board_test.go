@@ -118,7 +118,7 @@ func TestDashboardQueriesReturnData(t *testing.T) {
 		if !strings.HasSuffix(e, "> 0") {
 			await(question)
 		} else if _, err := ask(question); err != nil {
-			t.Errorf("%s: %v", question, err)
+			t.Errorf("query %s failed: %v", question, err)
 		}
 	}
 }

@@ -120,7 +120,7 @@ func onPage(t *testing.T, page string, c prometheus.Collector, known map[string]
 	for d := range descs {
 		m := regexp.MustCompile(`fqName: "(\w+)", help: "([^"]*)"`).FindStringSubmatch(d.String())
 		if m == nil {
-			t.Fatalf("%v", d)
+			t.Fatalf("cannot find the name and help in the description %v", d)
 		}
 		known[m[1]] = true
 		if row := "| `" + m[1] + "` | " + strings.TrimSuffix(m[2], ".") + " |\n"; !strings.Contains(string(text), row) {

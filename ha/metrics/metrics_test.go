@@ -129,7 +129,7 @@ func TestMetrics(t *testing.T) {
 		w := httptest.NewRecorder()
 		metrics.Handler(nodes[answer.Primary]).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 		if page := w.Body.String(); w.Code != http.StatusOK || !strings.Contains(page, "\ngausskit_takes_writes{") || !strings.Contains(page, "\ngo_goroutines ") {
-			t.Errorf("%d:\n%s", w.Code, page)
+			t.Errorf("GET /metrics = %d, want 200 with gausskit_takes_writes and go_goroutines:\n%s", w.Code, page)
 		}
 	})
 }
@@ -155,7 +155,7 @@ func TestMetricsFollowConventions(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, p := range found {
-			t.Errorf("%s: %s", p.Metric, p.Text)
+			t.Errorf("metric %s violates a convention: %s", p.Metric, p.Text)
 		}
 		if len(all) < 25 {
 			t.Errorf("%d metrics", len(all))

@@ -73,7 +73,7 @@ func TestNoPasswordInAnArgumentList(t *testing.T) {
 	must := func(what string, err error) {
 		t.Helper()
 		if err != nil {
-			t.Fatalf("%s: %v", what, err)
+			t.Fatalf("%s failed: %v", what, err)
 		}
 	}
 	must("wipe", errors.Join(c[0].Wipe(), c[1].Wipe()))

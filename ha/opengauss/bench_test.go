@@ -39,7 +39,7 @@ func BenchmarkReadResult(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		if r := opengauss.ReadResult(opengauss.CommandSwitchover, 0, out); r.Outcome != opengauss.TimedOut {
-			b.Fatal(r)
+			b.Fatalf("ReadResult = %v, want TimedOut", r)
 		}
 	}
 }

@@ -33,7 +33,7 @@ func TestFollowersOfTheSwitchoverTarget(t *testing.T) {
 		t.Fatal(err)
 	}
 	if s, err := other.Tool().Query(ctx); err != nil || s.HA.Role != ha.RoleStandby {
-		t.Errorf("%+v, %v", s, err)
+		t.Errorf("Query of the other member = %+v, %v; want a standby", s, err)
 	}
 }
 

@@ -37,7 +37,7 @@ func TestCheckRestart(t *testing.T) {
 		}
 		err := m.engine.CheckRestart(ctx)
 		if errors.Is(err, ha.ErrWouldNotStart) != (want != "") || want != "" && !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", line, err)
+			t.Errorf("CheckRestart with %q = %v, want ErrWouldNotStart with %q (no such error if that is empty)", line, err, want)
 		}
 		if err := m.engine.Stop(ctx, ha.StopFast); err != nil {
 			t.Fatal(err)

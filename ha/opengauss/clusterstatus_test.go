@@ -64,7 +64,7 @@ func TestClusterStatusOfOM(t *testing.T) {
 	d := s.Datanodes
 	if len(d) != 3 || d[1].Port != 26000 || d[1].ID != 6002 || d[1].Role.Role() != ha.RoleCascade || d[1].State != opengauss.StateNeedRepair ||
 		d[1].Detail != "Connecting" || d[2].State != opengauss.StateManuallyStopped || d[2].Role != opengauss.ClusterRoleDown || d[0].Group == d[1].Group {
-		t.Errorf("%+v", d)
+		t.Errorf("datanodes = %+v, want three: the second a connecting cascade standby 6002 on port 26000 in another group, the third stopped", d)
 	}
 	if p := s.Primaries(); len(p) != 1 || p[0].Node != "node1" {
 		t.Errorf("primaries %v", p)
@@ -72,7 +72,7 @@ func TestClusterStatusOfOM(t *testing.T) {
 	const short = "-----------------------------------------------------------------------\n\ncluster_name    : c1\ncluster_state   : Unavailable\nredistributing  : No\n\n-----------------------------------------------------------------------\n"
 	s, err = opengauss.ParseClusterStatus(short)
 	if err != nil || s.Name != "c1" || s.State != opengauss.ClusterStateUnavailable || s.String() != short {
-		t.Errorf("%+v, %v:\n%s", s, err, s)
+		t.Errorf("ParseClusterStatus of the short form = %+v, %v; want c1, unavailable, and the same text printed back:\n%s", s, err, s)
 	}
 }
 

@@ -65,7 +65,7 @@ func TestConfigNamesEveryProblem(t *testing.T) {
 		c := validConfig()
 		spoil(&c)
 		if err := c.Validate(); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v", want, err)
+			t.Errorf("Validate() = %v, want an error with %q", err, want)
 		}
 	}
 	c := validConfig()
@@ -85,7 +85,7 @@ func TestParametersFollowTheRelease(t *testing.T) {
 	_, err := opengauss.New(c)
 	for _, want := range []string{"no_such_parameter: not a parameter of any known release", "cluster_run_mode: not a parameter of release "} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v", want, err)
+			t.Errorf("New = %v, want an error with %q", err, want)
 		}
 	}
 	if err != nil && (strings.Contains(err.Error(), "shared_buffers") || strings.Contains(err.Error(), "pg_stat_statements")) {
@@ -151,7 +151,7 @@ func TestInstallationIsLookedFor(t *testing.T) {
 	home := t.TempDir()
 	for _, bad := range []string{"", "relative", home} {
 		if _, err := opengauss.FindInstallation(bad); !errors.Is(err, opengauss.ErrNoInstallation) {
-			t.Errorf("%q: %v", bad, err)
+			t.Errorf("FindInstallation(%q) = %v, want ErrNoInstallation", bad, err)
 		}
 	}
 	if err := os.Mkdir(filepath.Join(home, "bin"), 0o755); err != nil {
@@ -170,6 +170,6 @@ func TestInstallationIsLookedFor(t *testing.T) {
 	}
 	t.Setenv("GAUSSHOME", home)
 	if in, err := opengauss.FindInstallation(""); err != nil || in.Home != home {
-		t.Error(in, err)
+		t.Errorf("FindInstallation from GAUSSHOME = %v, %v; want home %s", in, err, home)
 	}
 }

@@ -87,7 +87,7 @@ func (g *managed) change(ch ha.GroupChange) error {
 func (g *managed) want(ch ha.GroupChange) {
 	g.t.Helper()
 	if err := g.change(ch); err != nil {
-		g.t.Fatalf("%s %v %v: %v", ch.Member, ch.Kind, ch.Role, err)
+		g.t.Fatalf("group change for %s (%v, role %v) failed: %v", ch.Member, ch.Kind, ch.Role, err)
 	}
 }
 

@@ -30,7 +30,7 @@ func TestGroupIsFounded(t *testing.T) {
 	g := manage(t, c)
 	s, first := g.led("a leader")
 	if s.Reign.Cause != "first primary" || s.Reign.Loss.Kind != ha.LossSafe {
-		t.Errorf("%+v", s.Reign)
+		t.Errorf("reign = %+v, want cause \"first primary\" and LossSafe", s.Reign)
 	}
 	conn, err := g.cluster[first].connect(t.Context())
 	if err != nil {

@@ -116,7 +116,7 @@ func TestDCFGroup(t *testing.T) {
 	first := c.elected(t, 0, 1, 2)
 	g, err := c[first].engine.Group(ctx)
 	if err != nil || g.Leader != c[first].cfg.Member || len(g.Paxos.Info.Nodes) != 3 {
-		t.Errorf("%+v, %v", g, err)
+		t.Errorf("Group = %+v, %v; want leader %s and 3 nodes", g, err, c[first].cfg.Member)
 	}
 	if o, err := c[first].engine.Observe(ctx); err != nil || o.Role != ha.RolePrimary || !o.Writable || o.LSN == 0 {
 		t.Errorf("leader: %+v, %v", o, err)

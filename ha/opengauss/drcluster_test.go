@@ -28,11 +28,11 @@ func TestMainStandbyIsNotOurs(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := opengauss.MayChange(q.HA); q.HA.Role != ha.RoleMainStandby || !errors.Is(err, opengauss.ErrStandbyCluster) || !errors.Is(err, ha.ErrWrongMode) {
-		t.Errorf("%v: %v", q.HA.Role, err)
+		t.Errorf("MayChange in role %v = %v, want a main standby, ErrStandbyCluster and ErrWrongMode", q.HA.Role, err)
 	}
 	for role, want := range map[ha.Role]error{ha.RoleStandby: nil, ha.RoleCascade: nil, ha.RolePending: ha.ErrWrongMode, ha.RoleUnknown: ha.ErrWrongMode} {
 		if err := opengauss.MayChange(opengauss.HAState{Role: role}); !errors.Is(err, want) {
-			t.Errorf("%v: %v", role, err)
+			t.Errorf("MayChange in role %v = %v, want %v", role, err, want)
 		}
 	}
 }
@@ -77,14 +77,14 @@ func TestStandbyClusterIsNotOurs(t *testing.T) {
 	refused := func(what string, err error) {
 		t.Helper()
 		if !errors.Is(err, opengauss.ErrStandbyCluster) || ha.Uncertain(err) || !strings.Contains(err.Error(), "stop disaster recovery") {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s = %v, want a definite ErrStandbyCluster that advises to stop disaster recovery", what, err)
 		}
 	}
 	refused("promote", c[1].engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
 	refused("follow", c[1].engine.Follow(ctx, c[0].Upstream()))
 	refused("detach", c[1].engine.Detach(ctx))
 	if o, err := c[1].engine.Observe(ctx); err != nil || !o.Untaken || o.Unfit == "" {
-		t.Errorf("%+v, %v", o, err)
+		t.Errorf("Observe = %+v, %v; want Untaken and a reason in Unfit", o, err)
 	}
 	if err := c[1].engine.Stop(ctx, ha.StopFast); err != nil {
 		t.Fatal(err)
@@ -93,7 +93,7 @@ func TestStandbyClusterIsNotOurs(t *testing.T) {
 	refused("start as primary", c[1].engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
 	refused("rejoin", c[1].engine.Rejoin(ctx, ha.RejoinSpec{Upstream: c[0].Upstream(), Copy: true}))
 	if o, err := c[1].engine.Observe(ctx); err != nil || o.Running {
-		t.Errorf("%+v, %v", o, err)
+		t.Errorf("Observe after the rejected operations = %+v, %v; want a stopped server", o, err)
 	}
 
 	// If the cluster's records allow it, the member may be adopted, but not as a primary.
@@ -110,7 +110,7 @@ func TestStandbyClusterIsNotOurs(t *testing.T) {
 	if f, err := conf.Open(c[1].path("postgresql.conf")); err != nil {
 		t.Error(err)
 	} else if s, ok := f.Get("stream_cluster_run_mode"); ok {
-		t.Errorf("%+v", s)
+		t.Errorf("postgresql.conf still has %+v, want no stream_cluster_run_mode", s)
 	}
 	// A member that uses storage replication is never adopted.
 	edit(c[1], "cluster_run_mode", "cluster_standby")

@@ -37,7 +37,7 @@ func TestTheGuardHoldsWrites(t *testing.T) {
 	}
 	o, err := c[1].engine.Observe(t.Context())
 	if err != nil || o.Role != ha.RolePrimary || o.Sync.K != 1 || len(o.Sync.Members) != 0 || o.Timeline != 77 {
-		t.Errorf("%+v, %v", o, err)
+		t.Errorf("Observe = %+v, %v; want a primary on timeline 77 that requires 1 standby and names none", o, err)
 	}
 	// The manager adopts the promoted server.
 	if err := c[1].engine.Promote(t.Context(), ha.PromoteSpec{Term: 2}); err != nil {
@@ -128,10 +128,10 @@ func TestConfigurationIsKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	if s, ok := f.Get("checkpoint_timeout"); !ok || s.Value != "7min" {
-		t.Errorf("%+v, %v", s, ok)
+		t.Errorf("checkpoint_timeout = %+v, %v; want 7min", s, ok)
 	}
 	if s, ok := f.Get("application_name"); !ok || s.Value != string(c[0].cfg.Member) {
-		t.Errorf("%+v, %v", s, ok)
+		t.Errorf("application_name = %+v, %v; want %s", s, ok, c[0].cfg.Member)
 	}
 	if err := c[0].engine.Stop(ctx, ha.StopFast); err != nil {
 		t.Fatal(err)
@@ -143,6 +143,6 @@ func TestConfigurationIsKept(t *testing.T) {
 		t.Errorf("start: %v", err)
 	}
 	if o, err := c[0].engine.Observe(ctx); err != nil || o.Running {
-		t.Errorf("%+v, %v", o, err)
+		t.Errorf("Observe after the failed start = %+v, %v; want a stopped server", o, err)
 	}
 }

@@ -20,11 +20,11 @@ func TestConnLockFile(t *testing.T) {
 	only := opengauss.ConnLock{Mode: opengauss.ConnOnly, Host: netip.MustParseAddr("10.0.0.2"), Port: 5433}
 	b, err := only.MarshalBinary()
 	if err != nil || len(b) != 72 {
-		t.Fatal(len(b), err)
+		t.Fatalf("MarshalBinary returned %d bytes, %v; want 72", len(b), err)
 	}
 	want := append([]byte{1, 0, 0, 0}, "10.0.0.2"...)
 	if !bytes.HasPrefix(b, want) || binary.LittleEndian.Uint32(b[68:]) != 5433 {
-		t.Errorf("% x", b)
+		t.Errorf("MarshalBinary = % x, want mode 1, host 10.0.0.2 and port 5433", b)
 	}
 	for _, l := range []opengauss.ConnLock{only, {}, {Mode: opengauss.ConnForbidden}, {Mode: opengauss.ConnOnly, Host: netip.MustParseAddr("fe80::1"), Port: 1}} {
 		b, err := l.MarshalBinary()
@@ -39,7 +39,7 @@ func TestConnLockFile(t *testing.T) {
 		"short": b[:71], "long": append(bytes.Clone(b), 0), "mode": append([]byte{3}, b[1:]...), "host": append([]byte{1, 0, 0, 0}, make([]byte, 68)...),
 	} {
 		if _, err := opengauss.ParseConnLock(bad); !errors.Is(err, opengauss.ErrFormat) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: ParseConnLock = %v, want ErrFormat", name, err)
 		}
 	}
 	if _, err := (opengauss.ConnLock{Mode: opengauss.ConnOnly}).MarshalBinary(); err == nil {
@@ -75,14 +75,14 @@ func TestPIDFile(t *testing.T) {
 	p, err := opengauss.ParsePIDFile(text)
 	want := opengauss.PIDFile{PID: 9244, DataDir: "/opt/omm/data/n1", Started: 1795260117, Port: 26000, SocketDir: "/tmp", ShmKey: 26000001, ShmID: 721030}
 	if err != nil || p != want || p.String() != text {
-		t.Errorf("%+v, %v", p, err)
+		t.Errorf("ParsePIDFile = %+v, %v; want %+v, which prints the same text", p, err, want)
 	}
 	if p, err := opengauss.ParsePIDFile("-12\n"); err != nil || p.PID != -12 {
 		t.Errorf("single user: %+v, %v", p, err)
 	}
 	for _, bad := range []string{"", "x\n", "0\n", "1\n/d\nx\n", "1\n/d\n3\n70000\n", "1\n/d\n3\n1\n/t\n\n26000001\n", "1\n/d\n3\n1\n/t\n\n2 x\n"} {
 		if _, err := opengauss.ParsePIDFile(bad); !errors.Is(err, opengauss.ErrFormat) {
-			t.Errorf("%q: %v", bad, err)
+			t.Errorf("ParsePIDFile(%q) = %v, want ErrFormat", bad, err)
 		}
 	}
 }
@@ -119,7 +119,7 @@ func TestSyncNames(t *testing.T) {
 	}
 	for _, bad := range []string{"*", "ANY x(dn2", "ANY 1(dn1),ANY 1(dn2)", "any 1(dn1)", "0(dn1)", "ANY 3(dn1,dn2)", "dn1,,dn2", "dn1 dn2", `"dn1`, "dn1,DN1", "ANY 1()", ")"} {
 		if got, err := opengauss.ParseSyncNames(bad); !errors.Is(err, opengauss.ErrFormat) {
-			t.Errorf("%q: %v, %v", bad, got, err)
+			t.Errorf("ParseSyncNames(%q) = %v, %v; want ErrFormat", bad, got, err)
 		}
 	}
 }
@@ -189,7 +189,7 @@ func TestReadRecord(t *testing.T) {
 	write("000000010000000000000008", 0x28, 8, 1)
 	for name, at := range map[string]ha.LSN{"too short": 0x8000028, "no place for a record": 0x8000008, "not aligned": 0x8000029} {
 		if _, err := opengauss.ReadRecord(dir, at); !errors.Is(err, opengauss.ErrFormat) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: ReadRecord = %v, want ErrFormat", name, err)
 		}
 	}
 	if _, err := opengauss.ReadRecord(dir, 0x9000028); !errors.Is(err, os.ErrNotExist) {

@@ -43,7 +43,7 @@ func TestInspection(t *testing.T) {
 			return
 		}
 		if time.Now().After(end) {
-			t.Fatalf("%+v, %v", o, err)
+			t.Fatalf("Observe after a minute = %+v, %v; want refused writes and an archive backlog", o, err)
 		}
 	}
 }

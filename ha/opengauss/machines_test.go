@@ -171,7 +171,7 @@ func TestFirstUserOfAnotherName(t *testing.T) {
 		t.Fatal(err)
 	}
 	if o, err := m.engine.Observe(ctx); err != nil || !o.Writable {
-		t.Errorf("%+v, %v", o, err)
+		t.Errorf("Observe = %+v, %v; want a writable server", o, err)
 	}
 	if err := m.engine.AskPeer(ctx, m.Upstream()); err != nil {
 		t.Errorf("ask: %v", err)

@@ -15,7 +15,7 @@ func TestDottedMemberNames(t *testing.T) {
 	set := ha.SyncSet{K: 1, Members: []ha.MemberID{"a.b", "a_b", "southern.m1"}}
 	text, _ := formatSync(set)
 	if got, err := ParseSyncNames(text); err != nil || !slices.Equal(got.Members, set.Members) {
-		t.Errorf("%s: %v, %v", text, got, err)
+		t.Errorf("ParseSyncNames(%q) = %v, %v; want members %v", text, got, err, set.Members)
 	}
 	own, partners := knownAs("southern.m1", ha.Upstream{}), knownAs("m1", ha.Upstream{As: "southern/m1"})
 	if slotCluster(own) == slotCluster(partners) || memberNamed(partners).Validate() == nil || memberNamed("_member_m1") == "m1" {

@@ -24,7 +24,7 @@ func TestNameClash(t *testing.T) {
 		"a name outside the set": {sender("m4", "10.0.0.9"), false},
 	} {
 		if got := nameClash([]Downstream{sender("m2", "10.0.0.2"), x.other}, set); (got != "") != x.clash {
-			t.Errorf("%s: %q", name, got)
+			t.Errorf("%s: nameClash = %q, want a clash: %v", name, got, x.clash)
 		}
 	}
 }

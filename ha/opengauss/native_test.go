@@ -102,7 +102,7 @@ func TestNativeFailover(t *testing.T) {
 	s, err := client.State(ctx)
 	p, perr := client.Position(ctx)
 	if err != nil || perr != nil || s.Role != ha.RolePrimary || p.Term != 41 {
-		t.Errorf("%+v, %+v, %v, %v", s, p, err, perr)
+		t.Errorf("after the failover: state %+v, position %+v (errors %v, %v); want a primary in term 41", s, p, err, perr)
 	}
 	if left := c[1].requests(); len(left) > 0 {
 		t.Errorf("left behind: %v", left)
@@ -132,7 +132,7 @@ func TestNativeSwitchover(t *testing.T) {
 		t.Fatal(err)
 	}
 	if s, err := client.State(ctx); err != nil || s.Role != ha.RolePrimary {
-		t.Errorf("%+v, %v", s, err)
+		t.Errorf("State after the switchover = %+v, %v; want a primary", s, err)
 	}
 	await(t, "the other steps down", func() bool {
 		o, err := c[0].engine.Observe(ctx)
@@ -207,7 +207,7 @@ func TestToolOnAServer(t *testing.T) {
 	tool := c[1].engine.Tool()
 	q, err := tool.Query(ctx)
 	if err != nil || !q.IsLive() || q.HA.Role != ha.RoleStandby || q.Receiver == nil {
-		t.Fatalf("%+v, %v", q, err)
+		t.Fatalf("Query = %+v, %v; want a live standby with a receiver", q, err)
 	}
 	if _, err := tool.Build(ctx, opengauss.BuildOptions{Mode: opengauss.BuildIncremental}); err != nil {
 		t.Errorf("build: %v", err)
@@ -273,7 +273,7 @@ func BenchmarkObserve(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
 				if o, err := c[i].engine.Observe(b.Context()); err != nil || !o.Answers {
-					b.Fatal(o, err)
+					b.Fatalf("Observe = %+v, %v; want a server that responds", o, err)
 				}
 			}
 		})
@@ -303,6 +303,6 @@ func TestNotifyOfAPendingServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	if s, err := client.State(ctx); err != nil || s.Role != ha.RoleStandby {
-		t.Errorf("%+v, %v", s, err)
+		t.Errorf("State after Notify = %+v, %v; want a standby", s, err)
 	}
 }

@@ -31,7 +31,7 @@ func TestSyncInForce(t *testing.T) {
 	} {
 		got, err := opengauss.SyncInForce(c.names, c.mostAvailable, c.commit, c.stream)
 		if !got.Equal(c.want) || (err != nil) != c.isOdd {
-			t.Errorf("%+v: %v, %v", c, got, err)
+			t.Errorf("SyncInForce = %v, %v; want as in case %+v", got, err, c)
 		}
 	}
 }
@@ -51,13 +51,13 @@ func TestReceivers(t *testing.T) {
 	old.State = opengauss.SenderCatchup
 	got := opengauss.ReceiversOf(append([]opengauss.Downstream{build, old}, senders...))
 	if len(got) < 2 || got[0].Member != "dn2" || got[1].Member != "dn3" || !got[0].Streaming || !got[0].Sync || got[0].Flushed == 0 || got[0].Applied == 0 {
-		t.Errorf("%+v", got)
+		t.Errorf("ReceiversOf = %+v, want dn2 (streaming, synchronous, with positions), then dn3", got)
 	}
 	for application, want := range map[string]string{
 		"WalSender to Standby[dn2]": "dn2", "WalSender to Build[a[b]]": "a[b]", "dn2": "dn2", "": "", "WalSender to Standby": "WalSender to Standby",
 	} {
 		if got := opengauss.StandbyName(application); got != want {
-			t.Errorf("%q: %q", application, got)
+			t.Errorf("StandbyName(%q) = %q, want %q", application, got, want)
 		}
 	}
 }

@@ -50,7 +50,7 @@ func TestSetParameters(t *testing.T) {
 		t.Errorf("a setting that takes a restart: %q waits, %v; the one that was left out is %q", waiting, err, value("wal_sender_timeout"))
 	}
 	if o, err := m.engine.Observe(ctx); err != nil || !o.PendingRestart {
-		t.Errorf("%+v, %v", o, err)
+		t.Errorf("Observe = %+v, %v; want PendingRestart", o, err)
 	}
 	before, err := os.ReadFile(m.path("postgresql.conf"))
 	if err != nil {

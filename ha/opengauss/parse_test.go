@@ -44,7 +44,7 @@ func TestQueryOfAPrimary(t *testing.T) {
 func TestQueryOfACascadeStandby(t *testing.T) {
 	q := query(t, "cluster.gs_ctl-query-n4")
 	if q.HA.Role != ha.RoleCascade || len(q.Senders) != 0 || q.Receiver == nil {
-		t.Fatalf("%+v", q)
+		t.Fatalf("query = %+v, want a cascade standby with a receiver and no senders", q)
 	}
 	r := q.Receiver
 	if r.PID != 13058 || r.LocalRole != ha.RoleCascade || r.PeerRole.Role() != ha.RoleStandby || r.State != opengauss.StateNormal ||
@@ -57,30 +57,30 @@ func TestQueryOfAFrozenPrimaryIsNotLive(t *testing.T) {
 	q := query(t, "faults.primary-frozen.gs_ctl-query-n2")
 	if q.IsLive() || q.Source != opengauss.SourceStateFile || q.HA.Role != ha.RolePrimary || q.HA.State != opengauss.StateNormal ||
 		q.HA.Detail != "wait /tmp:26100 timeout expired" || q.IsSync {
-		t.Errorf("%+v", q)
+		t.Errorf("query = %+v, want a normal primary from the state file, not live or synchronous, with the timeout as detail", q)
 	}
 }
 
 func TestQueryOfADivergedStandby(t *testing.T) {
 	q := query(t, "diverged.4.old-primary.gs_ctl-query")
 	if q.HA.State != opengauss.StateNeedRepair || q.HA.Detail.Rebuild() != opengauss.RebuildWAL || !q.HA.NeedsBuild() {
-		t.Errorf("%+v", q.HA)
+		t.Errorf("state of a diverged standby = %+v, want \"Need repair\" with RebuildWAL and NeedsBuild", q.HA)
 	}
 	// A standby whose primary is unreachable also reports "Need repair".
 	if q := query(t, "failover.primary-down.gs_ctl-query-n1"); q.HA.State != opengauss.StateNeedRepair || q.HA.NeedsBuild() {
-		t.Errorf("%+v", q.HA)
+		t.Errorf("state of a standby without a primary = %+v, want \"Need repair\" without NeedsBuild", q.HA)
 	}
 }
 
 func TestQueryOfADCFLeader(t *testing.T) {
 	q := query(t, "dcf.gs_ctl-query-after-member-add")
 	if !q.DCF || q.Paxos == nil || q.Paxos.Info == nil || q.Paxos.Commit != 0x2619D28 {
-		t.Fatalf("%+v", q)
+		t.Fatalf("query = %+v, want DCF information with commit position 0/2619D28", q)
 	}
 	d := q.Paxos.Info
 	if d.Role != dcf.RoleLeader || d.Term != 2 || d.RunMode != dcf.RunNormal || d.ElectionTimeout != 3*time.Second || !d.InMajority ||
 		d.Leader == nil || d.Leader.Port != 27783 || len(d.Nodes) != 4 || d.Nodes[3].Role != dcf.RolePassive || *d.Nodes[3].Match != 0 || *d.Nodes[1].Applied != 30 {
-		t.Errorf("%+v", d)
+		t.Errorf("DCF information = %+v, want the sample's leader in term 2, in a majority, with 4 nodes of which the last is passive", d)
 	}
 	if q := query(t, "dcf.gs_ctl-query-d1-alone"); q.Paxos == nil || q.Paxos.Info != nil {
 		t.Errorf("without DCF running: %+v", q.Paxos)
@@ -100,18 +100,18 @@ func TestQueryAcceptsWhatALaterReleaseMayAdd(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !reflect.DeepEqual(q.HA.Extra, opengauss.Row{{Name: "new_field", Value: "7"}}) || len(q.Log) != 3 || q.HA.State.IsKnown() || q.HA.State != "Waiting for tea" {
-		t.Errorf("%+v", q)
+		t.Errorf("query = %+v, want the unknown field in Extra, the unknown state kept, and 3 log lines", q)
 	}
 }
 
 func TestQueryWithFailedSQL(t *testing.T) {
 	q, err := opengauss.ParseQuery(live + " Senders info:       \n[2026-11-21 11:34:54.192][1][][gs_ctl]: exc_sql failed.\n Receiver info:      \nNo information \n")
 	if err != nil || !reflect.DeepEqual(q.Failed, []opengauss.Section{opengauss.SectionSenders}) || !q.IsLive() {
-		t.Errorf("%+v, %v", q, err)
+		t.Errorf("ParseQuery = %+v, %v; want a live result in which only the senders failed", q, err)
 	}
 	q, err = opengauss.ParseQuery(" HA state:           \nexc_sql failed.\n Senders info:       \nexc_sql failed.\n Receiver info:      \nexc_sql failed.\n")
 	if err != nil || q.IsLive() || q.HA.Role != ha.RoleUnknown || len(q.Failed) != 3 {
-		t.Errorf("%+v, %v", q, err)
+		t.Errorf("ParseQuery = %+v, %v; want 3 failed sections and an unknown role, not live", q, err)
 	}
 }
 
@@ -161,14 +161,14 @@ func TestQueryCutAnywhere(t *testing.T) {
 func TestBuildQuery(t *testing.T) {
 	q, err := opengauss.ParseBuildQuery(read(t, "result/errors.after-failed-full-build.gs_ctl-querybuild.out"))
 	if err != nil || q.State != opengauss.BuildFailed || q.Role != ha.RoleUnknown || q.Channels != 3 || q.Progress != nil {
-		t.Errorf("%+v, %v", q, err)
+		t.Errorf("ParseBuildQuery = %+v, %v; want a failed build with an unknown role, 3 channels and no progress", q, err)
 	}
 	const head = " HA state:\n        local_role                    : Standby\n        static_connections            : 2\n        db_state                      : Building\n        sync_mode                     : Async\n"
 	const body = " Build state:\n        build_mode                    : Full\n        data_synchronized             : 24.59MB\n        estimated_total_data          : 1.50GB\n        process_schedule              : 25%\n        estimated_remaining_time      : 01:02:03\n\n"
 	q, err = opengauss.ParseBuildQuery(head + body)
 	if err != nil || q.Progress == nil || q.Progress.Mode != "Full" || q.Progress.Total.Bytes() != 3<<29 || q.Progress.Percent != 25 ||
 		q.Progress.Remaining != time.Hour+2*time.Minute+3*time.Second || q.String() != head+body {
-		t.Errorf("%+v, %v", q, err)
+		t.Errorf("ParseBuildQuery = %+v, %v; want a full build of 1.5 GiB at 25%% with 1h2m3s left, which prints the same text", q, err)
 	}
 	for name, out := range map[string]string{
 		"cut before progress": head, "cut in progress": head + body[:120], "no such state": strings.Replace(head, "Building", "Brewing", 1),
@@ -236,18 +236,18 @@ func TestControlData(t *testing.T) {
 	shared := "\npg_control data\n\n" + plain + reformText
 	d, err := opengauss.ParseControlData(shared)
 	if err != nil || d.String() != shared || d.Reform == nil || *d.Reform != (dms.Control{Version: 1, Stable: dms.SetOf(0, 1), State: dms.ClusterNormal}) {
-		t.Fatalf("%+v, %v", d, err)
+		t.Fatalf("ParseControlData = %+v, %v; want the same text printed back, and a normal cluster with instances 0 and 1", d, err)
 	}
 	if d.State != opengauss.ControlArchiveRecovery || d.MinRecovery != 0x70198C0 || d.SystemID != 215046882207039440 || d.WALSegmentSize != 16<<20 ||
 		!d.Modified.Equal(time.Date(2026, 11, 21, 11, 34, 56, 0, time.UTC)) {
-		t.Errorf("%+v", d)
+		t.Errorf("control data = %+v, want archive recovery to 0/70198C0, and the sample's system ID, segment size and time", d)
 	}
 	for name, text := range map[string]string{
 		"release 5.0.0": "\nreformer data (last page id 64)\n\nStable instances list:                3\nPrimary instance ID:                  0\n",
 		"release 6.0":   strings.Replace(reformText, "Cluster status", "Recovery instance ID:                 1\nCluster status", 1),
 	} {
 		if d, err := opengauss.ParseControlData("\npg_control data (instance id 0)\n\n" + plain + text); err != nil || d.Reform == nil || d.Reform.Stable != dms.SetOf(0, 1) || d.Reform.State != dms.ClusterNormal || len(d.Extra) > 0 {
-			t.Errorf("%s: %+v, %v", name, d, err)
+			t.Errorf("%s: ParseControlData = %+v, %v; want a normal cluster with instances 0 and 1, and no unknown fields", name, d, err)
 		}
 	}
 	both := "\npg_control data\n\nNew in this part: 1\n" + plain + strings.Replace(reformText, "Primary", "New here, too: 2\nPrimary", 1)
@@ -281,11 +281,11 @@ func TestLSNQuery(t *testing.T) {
 	out := read(t, "result/misc.gs_ctl-query-L.out")
 	q, err := opengauss.ParseLSNQuery(out)
 	if err != nil || q.Max != 0x7037148 || q.Report != "It's not a valid WAL record start at 0/70371E8" || !strings.HasSuffix(out, q.String()) {
-		t.Errorf("%+v, %v", q, err)
+		t.Errorf("ParseLSNQuery = %+v, %v; want maximum 0/7037148, the report for 0/70371E8 and the same text printed back", q, err)
 	}
 	for _, bad := range []string{"", "LSN query result:\n", "LSN query result:\n   MAX_LSN: x/y\n", "LSN query result:\n   MAX_LSN: 0/7"} {
 		if _, err := opengauss.ParseLSNQuery(bad); !errors.Is(err, opengauss.ErrFormat) {
-			t.Errorf("%q: %v", bad, err)
+			t.Errorf("ParseLSNQuery(%q) = %v, want ErrFormat", bad, err)
 		}
 	}
 }
@@ -293,7 +293,7 @@ func TestLSNQuery(t *testing.T) {
 func TestPaxosRefuses(t *testing.T) {
 	if p, err := opengauss.ReadPaxos(opengauss.Row{{Name: "dcf_replication_info", Value: "{}"}}); !errors.Is(err, opengauss.ErrFormat) ||
 		!errors.Is(err, dcf.ErrInvalid) {
-		t.Errorf("%+v, %v", p, err)
+		t.Errorf("ReadPaxos of an empty object = %+v, %v; want ErrFormat and dcf.ErrInvalid", p, err)
 	}
 }
 

@@ -135,7 +135,7 @@ func TestQueryOfRelease1(t *testing.T) {
 2020-07-25 15:58:52  15481 gs_ctl:No information 
 `)
 	if err != nil || q.HA.Role != ha.RoleStandby || len(q.Senders) > 0 || q.Receiver != nil {
-		t.Errorf("%+v, %v", q, err)
+		t.Errorf("ParseQuery = %+v, %v; want a standby without senders or a receiver", q, err)
 	}
 }
 
@@ -143,11 +143,11 @@ func TestGucOnAllNodes(t *testing.T) {
 	const head = "Begin to perform the total nodes: 3.\nPopen count is 3, Popen success count is 3, Popen failure count is 0.\nBegin to perform gs_guc for datanodes.\n"
 	r := opengauss.ReadGuc(0, head+"Command count is 3, Command success count is 3, Command failure count is 0.\n\nTotal instances: 3. Failed instances: 0.\nALL: Success to perform gs_guc!\n\n")
 	if r.Outcome != opengauss.Done || r.Total != 3 || r.Err() != nil {
-		t.Errorf("%+v", r)
+		t.Errorf("ReadGuc = %+v, want Done on 3 instances", r)
 	}
 	r = opengauss.ReadGuc(1, head+"Command count is 3, Command success count is 2, Command failure count is 1.\n\nTotal instances: 3. Failed instances: 1.\nALL: Failure to perform gs_guc!\n\n")
 	if r.Outcome != opengauss.Failed || r.Failed != 1 {
-		t.Errorf("%+v", r)
+		t.Errorf("ReadGuc = %+v, want Failed on 1 instance", r)
 	}
 }
 
@@ -160,7 +160,7 @@ func TestTimesInTheUsersLanguageCostNothingElse(t *testing.T) {
 	stamp := strings.TrimSpace(strings.Split(strings.SplitN(plain, "last modified:", 2)[1], "\n")[0])
 	d, err := opengauss.ParseControlData(strings.ReplaceAll(plain, stamp, "Tue 08 Dec 2026 04:23:38 PM CST"))
 	if err != nil || !d.Modified.IsZero() || d.Checkpoint != want.Checkpoint || len(d.Warnings) == 0 || !strings.Contains(d.Warnings[0], "LC_ALL=C") {
-		t.Errorf("%+v, %v", d, err)
+		t.Errorf("ParseControlData = %+v, %v; want the checkpoint, no modification time, and a warning that advises LC_ALL=C", d, err)
 	}
 }
 
@@ -205,7 +205,7 @@ func TestRefusalsFitWhoRanTheTool(t *testing.T) {
 	} {
 		_, err := opengauss.ParseClusterStatus(text)
 		if !errors.Is(err, opengauss.ErrFormat) || !strings.Contains(err.Error(), "gs_om -t status --detail") {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: ParseClusterStatus = %v, want ErrFormat that names gs_om -t status --detail", name, err)
 		}
 	}
 }

@@ -52,7 +52,7 @@ func TestPendingRestart(t *testing.T) {
 	check := func(what string, want bool) {
 		t.Helper()
 		if o, err := m.engine.Observe(ctx); err != nil || o.PendingRestart != want || o.Problem != "" {
-			t.Errorf("%s: %+v, %v", what, o, err)
+			t.Errorf("%s: Observe = %+v, %v; want PendingRestart %v and no problem", what, o, err, want)
 		}
 	}
 	set := func(name, value string) {

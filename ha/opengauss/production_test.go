@@ -196,7 +196,7 @@ func TestObserveWithBusyThreadPool(t *testing.T) {
 		return errors.Is(m.execute(ctx, "SELECT 1"), context.DeadlineExceeded)
 	})
 	if o, err := m.newEngine().Observe(ctx); err != nil || !o.Answers || !o.Writable {
-		t.Errorf("%+v, %v", o, err)
+		t.Errorf("Observe with a busy thread pool = %+v, %v; want a writable server that responds", o, err)
 	}
 }
 
@@ -212,7 +212,7 @@ func TestChangedChannelsKeepTheStream(t *testing.T) {
 		noError(t, c[0].Write(ctx, key))
 		s, err := c[0].engine.Tool().Query(ctx)
 		if err != nil || len(s.Senders) != 1 {
-			t.Fatalf("%+v, %v", s, err)
+			t.Fatalf("Query = %+v, %v; want 1 sender", s, err)
 		}
 		return s.Senders[0].Channel
 	}
@@ -281,6 +281,6 @@ func TestUnresponsiveStandbyKeepsItsTimeline(t *testing.T) {
 	state[termOffset] = 1
 	noError(t, os.WriteFile(path, state, 0o600))
 	if o, err := m.engine.Observe(ctx); err != nil || o.Answers || o.Timeline != 5 {
-		t.Errorf("%+v, %v", o, err)
+		t.Errorf("Observe = %+v, %v; want an unresponsive server on timeline 5", o, err)
 	}
 }

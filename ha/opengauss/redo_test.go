@@ -50,7 +50,7 @@ func TestRedoOfAStandby(t *testing.T) {
 	r, err := opengauss.ReadRedo(readCSV(t, read(t, "redo/local_redo_stat.standby.csv"))[0])
 	if err != nil || r.Applied.String() != "0/70198C0" || r.Left() != 0 || r.ReadData != (opengauss.RedoWait{Count: 35, Total: 3086 * time.Microsecond}) ||
 		r.CaughtAt.Format(time.DateTime) != "2026-11-21 11:33:55" {
-		t.Errorf("%+v, %v", r, err)
+		t.Errorf("ReadRedo = %+v, %v; want all applied up to 0/70198C0 at 11:33:55, and 35 data reads in 3.086ms", r, err)
 	}
 	r.Received += 100
 	if r.Left() != 100 {
@@ -74,7 +74,7 @@ func TestReadFollower(t *testing.T) {
 		"Primary,Standby,LEADER,FOLLOWER,Normal,0/7000,0/6000,0/5000,0/5000,0/4000,0/4000,0/3000,0/2000,100%,0,10.0.0.1:16683-->10.0.0.2:16683\n")[0]
 	f, err := opengauss.ReadFollower(row)
 	if err != nil || f.PeerNode != dcf.RoleFollower || f.PeerFlush != 0x3000 || f.PeerReplay != 0x2000 || f.Channel.Remote.Port != 16683 {
-		t.Errorf("%+v, %v", f, err)
+		t.Errorf("ReadFollower = %+v, %v; want a follower on port 16683 that flushed 0/3000 and replayed 0/2000", f, err)
 	}
 	if !reflect.DeepEqual(f.Row(), row) {
 		t.Errorf("written back %v\nwant %v", f.Row(), row)
@@ -83,7 +83,7 @@ func TestReadFollower(t *testing.T) {
 		wrong := slices.Clone(row)
 		wrong[field].Value = bad
 		if _, err := opengauss.ReadFollower(wrong); !errors.Is(err, opengauss.ErrFormat) || !strings.Contains(err.Error(), wrong[field].Name) {
-			t.Errorf("%s: %v", bad, err)
+			t.Errorf("ReadFollower with value %q = %v, want ErrFormat that names %s", bad, err, wrong[field].Name)
 		}
 	}
 }
@@ -115,11 +115,11 @@ func TestKeepAndRedo(t *testing.T) {
 	}
 	needs, err := primary.Recoveries(ctx)
 	if err != nil || len(needs) != 1 || needs[0].Needs > limit || needs[0].Channel.Remote.Port == 0 {
-		t.Errorf("%+v, %v", needs, err)
+		t.Errorf("Recoveries = %+v, %v; want one standby with a remote port that needs at most %v", needs, err, limit)
 	}
 	slots, err := primary.Slots(ctx)
 	if err != nil || len(slots) != 1 || !slots[0].Active || slots[0].Kind != "physical" || slots[0].Name != needs[0].Standby {
-		t.Fatalf("%+v, %v", slots, err)
+		t.Fatalf("Slots = %+v, %v; want one active physical slot, named after the standby", slots, err)
 	}
 	name := slots[0].Name
 	if err := primary.DropSlot(ctx, name); err == nil {
@@ -127,7 +127,7 @@ func TestKeepAndRedo(t *testing.T) {
 	}
 	for _, bad := range []string{"", "x'); DROP TABLE rows; --", strings.Repeat("x", 64)} {
 		if err := primary.DropSlot(ctx, bad); err == nil || !strings.Contains(err.Error(), "at most 63") {
-			t.Errorf("%q: %v", bad, err)
+			t.Errorf("DropSlot(%q) = %v, want an error that states the rule for names", bad, err)
 		}
 	}
 	if err := c[1].engine.Stop(ctx, ha.StopFast); err != nil {
@@ -189,7 +189,7 @@ func FuzzReadRow(f *testing.F) {
 			t.Errorf("%v is %+v, read back as %+v, %v", row, once, twice, again)
 		}
 		if err != nil && !errors.Is(err, opengauss.ErrFormat) {
-			t.Errorf("%v: %v", row, err)
+			t.Errorf("reading row %v = %v, want success or ErrFormat", row, err)
 		}
 	})
 }

@@ -36,7 +36,7 @@ func turnAway(t *testing.T, m *member, role ha.Role) (o ha.Observation) {
 	ctx := t.Context()
 	before, err := m.engine.Observe(ctx)
 	if err != nil || !before.Answers || before.Role != role {
-		t.Fatalf("%+v, %v", before, err)
+		t.Fatalf("Observe = %+v, %v; want a server that responds in role %v", before, err, role)
 	}
 	conn, err := m.connect(ctx)
 	if err != nil {
@@ -67,7 +67,7 @@ func turnAway(t *testing.T, m *member, role ha.Role) (o ha.Observation) {
 		}
 		o, err = m.engine.Observe(ctx)
 		if err != nil || !o.Answers || o.Writable != before.Writable || o.Role != role {
-			t.Fatalf("%+v, %v", o, err)
+			t.Fatalf("Observe while logins are rejected = %+v, %v; want a server that responds in role %v, with Writable %v", o, err, role, before.Writable)
 		}
 		return o.Problem != ""
 	})

@@ -43,7 +43,7 @@ func TestCopyReplacesDamagedData(t *testing.T) {
 		"missing WAL":          func() error { return os.RemoveAll(m.path("pg_xlog")) },
 	} {
 		if err := errors.Join(m.engine.Stop(ctx, ha.StopFast), damage(), m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: c[0].Upstream(), Copy: true})); err != nil {
-			t.Fatalf("%s: %v", name, err)
+			t.Fatalf("%s: cannot stop, damage and copy the data: %v", name, err)
 		}
 		m.streams(t)
 	}
@@ -67,7 +67,7 @@ func TestSurplusPermissionsAreRemoved(t *testing.T) {
 	}
 	for name, want := range map[string]os.FileMode{"": 0o700, "global/pg_control": 0o600} {
 		if info, err := os.Stat(m.path(name)); err != nil || info.Mode().Perm() != want {
-			t.Errorf("%s: %v, %v", m.path(name), info.Mode(), err)
+			t.Errorf("mode of %s = %v, %v; want %v", m.path(name), info.Mode(), err, want)
 		}
 	}
 }

@@ -75,14 +75,14 @@ func TestCopySecureFiles(t *testing.T) {
 		path := filepath.Join(dir(to), name)
 		got, err := os.ReadFile(path)
 		if err != nil || string(got) != want {
-			t.Errorf("%s: %q, %v", name, got, err)
+			t.Errorf("copy of %s = %q, %v; want %q", name, got, err, want)
 		}
 		if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
-			t.Errorf("%s: %v, %v", name, info, err)
+			t.Errorf("Stat of %s = %v, %v; want mode 0600", name, info, err)
 		}
 	}
 	if left, err := filepath.Glob(dir(to) + "*"); err != nil || len(left) != 1 {
-		t.Errorf("%v, %v", left, err)
+		t.Errorf("directories after the copy = %v, %v; want one, and no temporary directory", left, err)
 	}
 	if _, err := os.Stat(filepath.Join(dir(to), "old")); !os.IsNotExist(err) {
 		t.Errorf("the old file is there: %v", err)

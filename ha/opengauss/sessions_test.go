@@ -40,7 +40,7 @@ func TestSettingsOfOthersDoNotMatter(t *testing.T) {
 	standby.streams(t)
 	for _, m := range ms {
 		if o, err := m.engine.Observe(ctx); err != nil || !o.Answers || o.Problem != "" || o.Writable != (m == primary) {
-			t.Errorf("%s: %+v, %v", m.cfg.Member, o, err)
+			t.Errorf("%s: Observe = %+v, %v; want a response without a problem, and Writable %v", m.cfg.Member, o, err, m == primary)
 		}
 	}
 	must(primary.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{standby.cfg.Member}}))

@@ -32,7 +32,7 @@ func TestSharedSiteIsLost(t *testing.T) {
 	began := time.Now()
 	answer, err := s.south.admin.PromoteCluster(t.Context(), ha.PromoteClusterSpec{SourceStopped: true, Reason: "the site burns"})
 	if err != nil {
-		t.Fatalf("%+v, %v", answer, err)
+		t.Fatalf("PromoteCluster = %+v, %v; want success", answer, err)
 	}
 	lead = s.south.status("a primary of south", func(s ha.ClusterStatus) bool { return s.Writable }).Primary
 	s.south.hosts[lead].writes("second")

@@ -49,7 +49,7 @@ func controlVolume(t *testing.T) string {
 func TestSystemIDOnVolume(t *testing.T) {
 	name := controlVolume(t)
 	if id, err := opengauss.SystemIDOnVolume(name); err != nil || id != 0x0807060504030201 {
-		t.Errorf("%x, %v", id, err)
+		t.Errorf("SystemIDOnVolume = %x, %v; want 807060504030201", id, err)
 	}
 	if _, err := opengauss.SystemIDOnVolume(name + ".gone"); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("a volume that is not there: %v", err)
@@ -99,7 +99,7 @@ func TestSharedInstance(t *testing.T) {
 			Config: opengauss.Config{DataDir: data}, DSS: dss.Cmd{Path: "/opt/bin/dsscmd", Home: home}, Instance: 1,
 		})
 		if err == nil || !strings.Contains(err.Error(), test.want) || test.want == "" && strings.Contains(err.Error(), "Instance") {
-			t.Errorf("%q, %q: %v", test.inst, test.conf, err)
+			t.Errorf("NewShared with dss_inst.ini %q and postgresql.conf %q = %v; want an error with %q (none about Instance if that is empty)", test.inst, test.conf, err, test.want)
 		}
 	}
 }
@@ -133,7 +133,7 @@ func TestSharedObserveReadsTheDatabase(t *testing.T) {
 	}
 	defer e.Close()
 	if o, err := e.Observe(t.Context()); err != nil || o.SystemID != "578437695752307201" {
-		t.Errorf("%+v, %v", o, err)
+		t.Errorf("Observe = %+v, %v; want system ID 578437695752307201", o, err)
 	}
 }
 
@@ -176,7 +176,7 @@ func TestSharedFollowsWithoutLog(t *testing.T) {
 	e.OfStandbyClusterWithoutLog()
 	o, err := e.Observe(t.Context())
 	if err != nil || o.SystemID != "7" || !o.Storage.Follows || o.Storage.Together != 2 || !strings.Contains(o.Problem, "the end of the log") {
-		t.Errorf("%+v, %+v, %v", o, o.Storage, err)
+		t.Errorf("Observe = %+v with storage %+v, %v; want system 7 following with 2 instances, and a problem about the end of the log", o, o.Storage, err)
 	}
 }
 
@@ -188,7 +188,7 @@ func TestSharedStandbySiteIsNotStarted(t *testing.T) {
 	for _, mode := range []string{"", "ss_disaster_mode = dorado\n", "SS_Disaster_Mode = 'Dorado'\r\n"} {
 		e, inst := dualInstance(t, mode)
 		if _, err := e.SetRunMode(false); err == nil || !strings.Contains(err.Error(), "CLUSTER_RUN_MODE cluster_standby") {
-			t.Errorf("%q: %v", mode, err)
+			t.Errorf("SetRunMode with %q = %v, want an error that names CLUSTER_RUN_MODE cluster_standby", mode, err)
 		}
 		if mode == "" {
 			if _, err := e.SetRunMode(true); err == nil || !strings.Contains(err.Error(), "ss_disaster_mode") {

@@ -227,7 +227,7 @@ func TestNameForAnotherCluster(t *testing.T) {
 	for _, as := range []string{"south/m-1", "south/m-2", strings.Repeat("s", 63) + "/m-1", strings.Repeat("s", 63) + "/m-2"} {
 		name := opengauss.KnownAs("m-1", ha.Upstream{Address: "10.0.0.9:5432", As: as})
 		if !slot.MatchString(name) || name == opengauss.KnownAs(ha.MemberID(name), ha.Upstream{}) || seen[name] {
-			t.Errorf("%s: %q", as, name)
+			t.Errorf("KnownAs for %s = %q, want a valid slot name that differs from all others, including local ones", as, name)
 		}
 		seen[name] = true
 	}

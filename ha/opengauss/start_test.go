@@ -52,7 +52,7 @@ func TestMemberWithoutPeers(t *testing.T) {
 	}
 	o, err := e.Observe(ctx)
 	if err != nil || o.Role != ha.RolePrimary || !o.Writable || o.PendingRestart {
-		t.Errorf("%+v, %v", o, err)
+		t.Errorf("Observe = %+v, %v; want a writable primary without a pending restart", o, err)
 	}
 	if err := e.SetSync(ctx, ha.SyncSet{}); err != nil {
 		t.Error(err)
@@ -112,7 +112,7 @@ func TestStreamReplicationOff(t *testing.T) {
 		t.Fatal(err)
 	}
 	if o, err := e.Observe(ctx); err != nil || !o.Sync.Equal(set) {
-		t.Fatalf("%+v, %v", o, err)
+		t.Fatalf("Observe = %+v, %v; want synchronous set %v", o, err, set)
 	}
 	path := filepath.Join(c[0].cfg.DataDir, "postgresql.conf")
 	if err := conf.Edit(ctx, path, func(f *conf.File) error { return f.Set("enable_stream_replication", "off") }); err != nil {

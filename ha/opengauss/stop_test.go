@@ -38,7 +38,7 @@ func TestOwnSessionsDoNotKeepTheServer(t *testing.T) {
 	err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary})
 	o, oerr := m.engine.Observe(ctx)
 	if err := errors.Join(err, oerr); err != nil || !o.Answers {
-		t.Fatal(o, err)
+		t.Fatalf("Observe = %+v, %v; want a server that responds", o, err)
 	}
 	m.deafen(t)
 	if err := m.engine.Stop(ctx, ha.StopFast); err != nil {

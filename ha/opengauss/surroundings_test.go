@@ -30,7 +30,7 @@ func TestDirectoryThatIsAFileSystem(t *testing.T) {
 		t.Fatal(err)
 	}
 	if o, err := m.engine.Observe(t.Context()); err != nil || o.Data != ha.DataPresent {
-		t.Errorf("%+v, %v", o, err)
+		t.Errorf("Observe after Init = %+v, %v; want DataPresent", o, err)
 	}
 }
 
@@ -47,6 +47,6 @@ func TestEnvironmentIsIgnored(t *testing.T) {
 	}
 	m.engine = m.newEngine()
 	if o, err := m.engine.Observe(t.Context()); err != nil || !o.Writable {
-		t.Errorf("%+v, %v", o, err)
+		t.Errorf("Observe = %+v, %v; want a writable server", o, err)
 	}
 }

@@ -183,7 +183,7 @@ func TestArgumentsThatAreRefused(t *testing.T) {
 		},
 	} {
 		if err := do(); err == nil || ha.Uncertain(err) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: error = %v, want a definite rejection", name, err)
 		}
 	}
 	for _, dir := range []string{"data", "/opt/$x", "/opt/a;b", "/opt/a\nb"} {
@@ -214,7 +214,7 @@ func TestOptionsFollowTheRelease(t *testing.T) {
 		},
 	} {
 		if err := do(); !errors.Is(err, opengauss.ErrUnsupported) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: error = %v, want ErrUnsupported", name, err)
 		}
 	}
 	if len(s.runs) > 0 {
@@ -262,7 +262,7 @@ func TestBuildSparesPrimaries(t *testing.T) {
 		o := full
 		o.Discard = true
 		if r, err := scripted(t, database(t), built, standby).Build(t.Context(), o); err != nil || r.Outcome != opengauss.Done {
-			t.Error(r.Outcome, err)
+			t.Errorf("Build with Discard = %v, %v; want Done", r.Outcome, err)
 		}
 	})
 	t.Run("standby", func(t *testing.T) {
@@ -334,7 +334,7 @@ func TestBuildProgress(t *testing.T) {
 		_, err = tool.Build(t.Context(), opengauss.BuildOptions{Mode: opengauss.BuildFull, Discard: true, KeepStopped: true,
 			Progress: func(p opengauss.BuildProgress) { seen = append(seen, p.Percent) }})
 		if err != nil || !slices.Equal(seen, []int{10, 60}) {
-			t.Errorf("%v, %v", seen, err)
+			t.Errorf("Build reported progress %v, %v; want 10 and 60", seen, err)
 		}
 	})
 }
@@ -344,7 +344,7 @@ func TestStop(t *testing.T) {
 	runs := answer{"status", "result/primary.gs_ctl-status.out", 0, "", nil}
 	ctx := t.Context()
 	if r, err := scripted(t, opt, answer{"stop -D /opt/omm/data/n1 -m fast -t 60", "result/stop.gs_ctl-stop-n2-default.out", 0, "", nil}, gone).Stop(ctx, ha.StopFast, 0); err != nil || r.Outcome != opengauss.Done {
-		t.Error(r.Outcome, err)
+		t.Errorf("Stop = %v, %v; want Done", r.Outcome, err)
 	}
 	if _, err := scripted(t, opt, answer{"stop", "result/stopped.gs_ctl-stop.out", 1, "", nil}, gone).Stop(ctx, ha.StopFast, 0); err != nil {
 		t.Errorf("a stopped server: %v", err)
@@ -361,7 +361,7 @@ func TestCollisionsAreTriedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tool := scripted(t, opt, collision, collision, answer{"query", "query/primary.gs_ctl-query-alone.out", 0, "", nil})
 		if q, err := tool.Query(t.Context()); err != nil || q.HA.Role != ha.RolePrimary {
-			t.Error(q, err)
+			t.Errorf("Query after two collisions = %v, %v; want a primary", q, err)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 70*time.Millisecond)
 		defer cancel()
@@ -388,11 +388,11 @@ func TestGucByTool(t *testing.T) {
 	set := scripted(t, opt, answer{"gs_guc reload -D /opt/omm/data/n1 -c most_available_sync=on -c synchronous_standby_names='ANY 1(dn2,dn3)'", "guc/primary.gs_guc-reload.out", 0, "", nil})
 	r, err := set.GucSet(ctx, true, opengauss.Guc{Name: "most_available_sync", Value: "on"}, opengauss.Guc{Name: "synchronous_standby_names", Value: "ANY 1(dn2,dn3)"})
 	if err != nil || r.Outcome != opengauss.Requested || !r.HasChanged() {
-		t.Error(r, err)
+		t.Errorf("GucSet = %v, %v; want Requested with a change", r, err)
 	}
 	check := scripted(t, opt, answer{"gs_guc check -D /opt/omm/data/n1 -c port", "guc/stopped.gs_guc-check-port.out", 0, "", nil})
 	if r, err := check.GucCheck(ctx, "port"); err != nil || len(r.Values) != 1 || !r.Values[0].IsSet {
-		t.Error(r, err)
+		t.Errorf("GucCheck = %v, %v; want one value that is set", r, err)
 	}
 	unset := scripted(t, opt, answer{"gs_guc set -D /opt/omm/data/n1 -c port", "guc/stopped.gs_guc-set-unknown.out", 1, "", nil})
 	if _, err := unset.GucUnset(ctx, false, "port"); err == nil {
@@ -433,7 +433,7 @@ func TestDCFByTool(t *testing.T) {
 			answer{"setrunmode", "result/misc.gs_ctl-setrunmode-no-dcf.out", 1, "", nil}, opengauss.Refused},
 	} {
 		if r, err := c.do(scripted(t, opt, c.run)); r.Outcome != c.want || (err == nil) != (c.want == opengauss.Done || c.want == opengauss.Requested) {
-			t.Errorf("%s: %v, %v", c.run.holds, r.Outcome, err)
+			t.Errorf("%s: outcome = %v, %v; want %v, with an error unless it is Done or Requested", c.run.holds, r.Outcome, err, c.want)
 		}
 	}
 }
@@ -470,7 +470,7 @@ func TestInitByTool(t *testing.T) {
 			t.Error(err)
 		}
 		if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
-			t.Error(info.Mode(), err)
+			t.Errorf("mode of the password file = %v, %v; want 0600", info.Mode(), err)
 		}
 		password = string(text)
 		return opengauss.Output{}, nil

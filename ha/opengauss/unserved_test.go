@@ -34,7 +34,7 @@ func TestMarkerOfNewDataIsNotBelievedAlone(t *testing.T) {
 			served := func(when string) {
 				t.Helper()
 				if o, err := m.engine.Observe(ctx); err != nil || o.Unserved {
-					t.Errorf("%s: %+v, %v", when, o, err)
+					t.Errorf("%s: Observe = %+v, %v; want Unserved to be false", when, o, err)
 				}
 			}
 			must(c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
@@ -155,6 +155,6 @@ func TestCopyOverDataThatDoesNotStart(t *testing.T) {
 		t.Error("data was replaced that may be another database's")
 	}
 	if o, err := c[1].engine.Observe(ctx); err != nil || o.Data != ha.DataPresent {
-		t.Errorf("%+v, %v", o, err)
+		t.Errorf("Observe after the rejected copy = %+v, %v; want DataPresent", o, err)
 	}
 }

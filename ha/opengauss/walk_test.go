@@ -81,7 +81,7 @@ func readArticle(t *testing.T, name, text string) {
 	if strings.Contains(name, "gs_ctl_query") {
 		q, err := opengauss.ParseQuery(strings.TrimRight(text, "\n") + "\n\n")
 		if err != nil || !q.IsLive() || folded(q.String()) != folded(text) && len(q.Log) == 0 {
-			t.Errorf("%v: %+v", err, q)
+			t.Errorf("ParseQuery = %+v, %v; want a live result that prints the same text", q, err)
 		}
 		return
 	}
@@ -93,7 +93,7 @@ func readArticle(t *testing.T, name, text string) {
 func readControl(t *testing.T, _, text string) {
 	d, err := opengauss.ParseControlData(text)
 	if err != nil || d.String() != text {
-		t.Errorf("%v: %+v", err, d)
+		t.Errorf("ParseControlData = %+v, %v; want a result that prints the same text", d, err)
 	}
 }
 
@@ -131,7 +131,7 @@ func readPositions(t *testing.T, _, text string) {
 		p, err := opengauss.ReadPosition(opengauss.Row{
 			{Name: "received", Value: row.Field("pg_last_xlog_receive_location")}, {Name: "term", Value: term}, {Name: "lsn", Value: lsn}})
 		if err != nil || p.Term != 1 || p.Applied.String() != lsn || (p.Received == 0) != (row.Field("pg_last_xlog_receive_location") == "") {
-			t.Errorf("%+v, %v", p, err)
+			t.Errorf("ReadPosition = %+v, %v; want term 1, applied %s, and a received position only if the row has one", p, err, lsn)
 		}
 	}
 }
@@ -139,6 +139,6 @@ func readPositions(t *testing.T, _, text string) {
 func readPID(t *testing.T, _, text string) {
 	p, err := opengauss.ParsePIDFile(text)
 	if err != nil || p.String() != text {
-		t.Errorf("%+v, %v", p, err)
+		t.Errorf("ParsePIDFile = %+v, %v; want a result that prints %q", p, err, text)
 	}
 }

@@ -39,7 +39,7 @@ func TestWriteProbe(t *testing.T) {
 	ctx := t.Context()
 	p := m.engine.WriteProbe(opengauss.WriteProbeConfig{Slow: limit})
 	if p.Name != "write" || p.Limit <= 0 || p.Uses != 0 {
-		t.Errorf("%+v", p)
+		t.Errorf("WriteProbe = %+v, want the name \"write\", a positive Limit and Uses 0", p)
 	}
 	wantVerdict(t, p, limit, ha.ProbeUnknown, "is not running")
 	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err != nil {

@@ -254,7 +254,7 @@ func TestFailedStart(t *testing.T) {
 		c.servers[1].Kill()
 		c.expect("memory", "1", "1", "1")
 		if r, err := c.Record(c.Context()); err != nil || r.Trial != nil || !strings.Contains(r.Changes[2].Failure, "out of memory") {
-			c.Fatalf("%+v: %v", r, err)
+			c.Fatalf("Record = %+v, %v; want no trial, and \"out of memory\" as the failure of the third change", r, err)
 		}
 		if slices.Contains(slices.Concat(c.servers[0].seen, c.servers[2].seen), "m2") {
 			c.Fatal("the value reached another member")
@@ -299,7 +299,7 @@ func TestLostRecordIsRestored(t *testing.T) {
 			c.startAgent(c.servers[2])
 			c.expect("a", "2", "2", "2")
 			if r, err := c.Record(c.Context()); err != nil || len(r.Changes) != 2 {
-				c.Fatalf("%+v: %v", r, err)
+				c.Fatalf("restored record = %+v, %v; want 2 changes", r, err)
 			}
 		}
 	})
@@ -350,7 +350,7 @@ func TestValuesBelongToTheirDatabase(t *testing.T) {
 			c.servers[0].agent.Run(ctx, withDatabase{c.servers[0].node, step.id})
 			cancel()
 			if r, err := c.Record(c.Context()); err != nil || r.Current.Parameters["a"] != step.want {
-				c.Fatalf("%+v: %+v, %v", step, r, err)
+				c.Fatalf("step %+v: Record = %+v, %v; want a = %q", step, r, err, step.want)
 			}
 		}
 		if text, err := os.ReadFile(filepath.Join(c.dir, "m1.previous")); !strings.Contains(string(text), `{"access":[],"parameters":{"a":"1"}}`) {

@@ -90,7 +90,7 @@ func TestVariations(t *testing.T) {
 		}
 		got := describe(t, s)
 		if !strings.Contains(got, tt.want) || (tt.not != "" && strings.Contains(got, tt.not)) || strings.Contains(got, "secret-of") {
-			t.Errorf("%+v:\n%s", tt, got)
+			t.Errorf("case %+v: want its text, without the excluded text or a secret, in:\n%s", tt, got)
 		}
 	}
 }

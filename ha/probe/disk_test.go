@@ -59,11 +59,11 @@ func TestRealDisk(t *testing.T) {
 	}
 	for range 2 {
 		if v, says := p.Check(t.Context()); v != ha.ProbeHealthy || !strings.Contains(says, "fsync took") {
-			t.Errorf("%v, %s", v, says)
+			t.Errorf("Check = %v, %q; want ProbeHealthy and the time of the fsync", v, says)
 		}
 	}
 	if i, err := os.Stat(filepath.Join(dir, "gausskit.probe")); err != nil || i.Size() != 8<<10 || i.Mode().Perm() != 0o600 {
-		t.Error(i, err)
+		t.Errorf("Stat of the probe file = %v, %v; want 8 KiB with mode 0600", i, err)
 	}
 	if err := os.RemoveAll(filepath.Dir(dir)); err != nil {
 		t.Fatal(err)
@@ -74,7 +74,7 @@ func TestRealDisk(t *testing.T) {
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	if v, _ := p.Check(ended); v != ha.ProbeUnknown {
-		t.Error(v)
+		t.Errorf("Check with a canceled context = %v, want ProbeUnknown", v)
 	}
 }
 

@@ -90,7 +90,7 @@ func FuzzParseLSN(f *testing.F) {
 		}
 		again, err := wal.ParseLSN(l.String())
 		if err != nil || again != l || again.String() != l.String() {
-			t.Fatalf("%q -> %v -> %v, %v", s, l, again, err)
+			t.Fatalf("ParseLSN(%q) = %v, which reads back as %v, %v", s, l, again, err)
 		}
 	})
 }
@@ -106,7 +106,7 @@ func FuzzParseBytes(f *testing.F) {
 		}
 		again, err := wal.ParseBytes(b.String())
 		if err != nil || again != b {
-			t.Fatalf("%q -> %v -> %v, %v", s, b, again, err)
+			t.Fatalf("ParseBytes(%q) = %v, which reads back as %v, %v", s, b, again, err)
 		}
 	})
 }

@@ -227,7 +227,7 @@ func TestNoWayOut(t *testing.T) {
 				}
 				for range 2 {
 					if err := dev.Disarm(t.Context()); err != nil || d.state(t) != "active" {
-						t.Fatal(err, d.state(t))
+						t.Fatalf("Disarm = %v with state %q, want success and a device that stays active", err, d.state(t))
 					}
 				}
 				fed := func() int {
@@ -252,7 +252,7 @@ func TestNoWayOut(t *testing.T) {
 					t.Error("somebody else feeds an armed device")
 				}
 				if err := dev.Close(); err != nil || d.open {
-					t.Error(err, d.open)
+					t.Errorf("Close() = %v with the device open: %v; want it closed", err, d.open)
 				}
 				if err := dev.Feed(t.Context()); !errors.Is(err, watchdog.ErrClosed) {
 					t.Error(err)
@@ -293,7 +293,7 @@ func TestPlainFile(t *testing.T) {
 		t.Errorf("armed a plain file: %v", err)
 	}
 	if text, err := os.ReadFile(path); err != nil || string(text) != "V" {
-		t.Errorf("%q, %v", text, err)
+		t.Errorf("plain file = %q, %v; want only the magic close character V", text, err)
 	}
 	missing := watchdog.NewFake(path+"x", "", watchdog.OpenDevice)
 	if _, err := missing.Arm(t.Context(), 2*time.Second); !errors.Is(err, os.ErrNotExist) {

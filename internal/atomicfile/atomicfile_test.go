@@ -20,12 +20,12 @@ func TestWriteReplaces(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := os.ReadFile(path); err != nil || string(got) != text {
-			t.Errorf("%q, %v", got, err)
+			t.Errorf("content after Write = %q, %v; want %q", got, err, text)
 		}
 	}
 	info, err := os.Stat(path)
 	if err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("%v, %v", info.Mode(), err)
+		t.Errorf("mode after Write = %v, %v; want 0600", info.Mode(), err)
 	}
 	alone(t, dir)
 }
@@ -54,7 +54,7 @@ func TestWriteDoesNotFollowLinks(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, err := os.ReadFile(other); err != nil || string(got) != "keep" {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("target of the link = %q, %v; want \"keep\"", got, err)
 	}
 	alone(t, dir)
 }
@@ -115,7 +115,7 @@ func TestEdit(t *testing.T) {
 				t.Errorf("content %q, %v, want %q", got, err, test.want)
 			}
 			if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o640 {
-				t.Errorf("%v, %v", info.Mode(), err)
+				t.Errorf("mode after Edit = %v, %v; want 0640", info.Mode(), err)
 			}
 			alone(t, dir)
 		})

@@ -16,7 +16,7 @@ func TestLineFilter(t *testing.T) {
 		f := lineFilter{kept: &bytes.Buffer{}, consume: func(line string) bool { return line == "progress" }}
 		for chunk := range slices.Chunk([]byte(output), size) {
 			if n, err := f.Write(chunk); n != len(chunk) || err != nil {
-				t.Fatal(n, err)
+				t.Fatalf("Write = %d, %v; want %d", n, err, len(chunk))
 			}
 		}
 		if got := f.kept.String(); got != "warning\n\nerror" {

@@ -36,7 +36,7 @@ func TestRunInheritsNothing(t *testing.T) {
 	t.Setenv("PGPASSWORD", "secret")
 	out, err := command.Cmd{Path: sh, Args: []string{"-c", "echo $A-$PGPASSWORD; pwd; cat; echo oops >&2"}, Env: []string{"A=b"}, Stdin: []byte("in\n")}.Run(t.Context())
 	if err != nil || string(out.Stdout) != "b-\n/\nin\n" || string(out.Stderr) != "oops\n" {
-		t.Errorf("%q, %q, %v", out.Stdout, out.Stderr, err)
+		t.Errorf("Run printed %q and %q, %v; want only the given variable, directory / and the input, and \"oops\" on stderr", out.Stdout, out.Stderr, err)
 	}
 }
 
@@ -48,7 +48,7 @@ func TestRunReportsTheStatus(t *testing.T) {
 		_, err := command.Cmd{Path: sh, Args: []string{"-c", script}}.Run(t.Context())
 		var exit *command.ExitError
 		if !errors.As(err, &exit) || *exit != want {
-			t.Errorf("%s: %v", script, err)
+			t.Errorf("Run(%q) = %v, want %+v", script, err, want)
 		}
 	}
 	if _, err := (command.Cmd{Path: "/nonexistent"}).Run(t.Context()); !errors.Is(err, os.ErrNotExist) {
@@ -68,7 +68,7 @@ func TestCancelKillsTheProcessGroup(t *testing.T) {
 	pid := awaitPid(t, file)
 	cancel()
 	if err := <-done; !errors.Is(err, context.Canceled) {
-		t.Errorf("%v", err)
+		t.Errorf("canceled Run = %v, want context.Canceled", err)
 	}
 	awaitGone(t, pid)
 }
@@ -137,7 +137,7 @@ func TestProgramThatLeavesAServerBehind(t *testing.T) {
 		script = "setsid sleep 600 & echo $! > " + file + "; " + script
 		out, err := command.Cmd{Path: sh, Args: []string{"-c", script}, Env: []string{"PATH=" + os.Getenv("PATH")}}.Run(t.Context())
 		if (err == nil) != want || string(out.Stdout) != "started\n" {
-			t.Errorf("%s: %q, %v", script, out.Stdout, err)
+			t.Errorf("Run(%q) = %q, %v; want \"started\" and success: %v", script, out.Stdout, err, want)
 		}
 		if err := syscall.Kill(awaitPid(t, file), syscall.SIGKILL); err != nil {
 			t.Error(err)
@@ -161,13 +161,13 @@ func TestDetachedProgramsAreReaped(t *testing.T) {
 		return ended && errors.As(err, &exit)
 	})
 	if exit.Code != 4 {
-		t.Errorf("%v", exit)
+		t.Errorf("Reap = %v, want exit status 4", exit)
 	}
 	if ended, err := command.Reap("sh", pid); !ended || err != nil {
 		t.Errorf("reaped twice: %v, %v", ended, err)
 	}
 	if text, err := os.ReadFile(log.Name()); err != nil || string(text) != "hello\n" {
-		t.Errorf("%q, %v", text, err)
+		t.Errorf("log of the program = %q, %v; want \"hello\"", text, err)
 	}
 }
 

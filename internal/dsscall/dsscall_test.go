@@ -232,7 +232,7 @@ func TestResponsesReachTheirCallers(t *testing.T) {
 					text := fmt.Sprint(i, n)
 					r, err := caller.Call(t.Context(), dsscall.Call{Op: dsscall.OpStat, A: text})
 					if err != nil || !r.Failed || r.Code != 2190 || r.Text != text {
-						t.Errorf("%s: %s: %+v %v", name, text, r, err)
+						t.Errorf("%s: Call(%q) = %+v, %v; want failure 2190 with the same text", name, text, r, err)
 					}
 				}
 			})
@@ -257,7 +257,7 @@ func TestPoolKeepsItsThreads(t *testing.T) {
 	pool := dsscall.NewPool(f, 3, time.Minute)
 	for range 20 {
 		if r, err := pool.Call(t.Context(), dsscall.Call{Op: dsscall.OpStatus}); err != nil || r.N != 7 {
-			t.Fatalf("%+v, %v", r, err)
+			t.Fatalf("Call = %+v, %v; want N = 7", r, err)
 		}
 	}
 	if err := pool.Close(); err != nil {
@@ -345,7 +345,7 @@ func TestStuckHelperIsKilled(t *testing.T) {
 	}
 	<-h.Lost() // after the helper's timeout of one second
 	if _, err := h.Call(t.Context(), dsscall.Call{Op: dsscall.OpStatus}); !errors.Is(err, dsscall.ErrGone) {
-		t.Errorf("%v", err)
+		t.Errorf("Call after the helper was lost = %v, want ErrGone", err)
 	}
 }
 
@@ -361,7 +361,7 @@ func TestNotBegun(t *testing.T) {
 	_, err := h.Call(t.Context(), dsscall.Call{Op: dsscall.OpMkdir})
 	var lost *dsscall.LostError
 	if !errors.Is(err, dsscall.ErrGone) || errors.As(err, &lost) {
-		t.Errorf("%v", err)
+		t.Errorf("Call that never began = %v, want ErrGone and no *LostError", err)
 	}
 }
 
@@ -370,7 +370,7 @@ func TestHelperReportsWhyItExited(t *testing.T) {
 	_, err := h.Call(t.Context(), dsscall.Call{Op: dsscall.OpUnlink})
 	var lost *dsscall.LostError
 	if !errors.As(err, &lost) || !errors.Is(err, dsscall.ErrGone) || !strings.Contains(err.Error(), "exit status 2: panic: planted") || strings.Count(err.Error(), "\n\ngoroutine") != 1 {
-		t.Errorf("%v", err)
+		t.Errorf("Call = %v, want a *LostError that matches ErrGone, with the exit status, the panic and one stack", err)
 	}
 }
 

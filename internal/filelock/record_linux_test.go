@@ -87,7 +87,7 @@ func TestRecordLockIsExclusive(t *testing.T) {
 	}
 	said := make([]byte, len("held\n"))
 	if _, err := io.ReadFull(out, said); err != nil || !strings.HasPrefix(string(said), "held") {
-		t.Fatalf("%q, %v", said, err)
+		t.Fatalf("the lock holder printed %q, %v; want \"held\"", said, err)
 	}
 	third := open(t, path)
 	if err := filelock.TryRecord(third); !errors.Is(err, filelock.ErrHeld) {

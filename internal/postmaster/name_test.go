@@ -18,6 +18,6 @@ func TestStandbyName(t *testing.T) {
 	}
 	a, b := postmaster.StandbyName(long+"/m1", limit), postmaster.StandbyName(long+"/m2", limit)
 	if len(a) != limit || len(b) != limit || a == b || !strings.HasPrefix(long, a[:limit-17]) {
-		t.Errorf("%q, %q", a, b)
+		t.Errorf("StandbyName = %q and %q, want two different names of %d bytes that keep the prefix", a, b, limit)
 	}
 }

@@ -63,7 +63,7 @@ func TestClaim(t *testing.T) {
 	var a, b postmaster.Claim
 	id, err := a.Take(t.Context(), path, atomicfile.Owner{})
 	if err != nil || id == "" {
-		t.Fatalf("%q, %v", id, err)
+		t.Fatalf("Take = %q, %v; want an ID", id, err)
 	}
 	if again, err := a.Take(t.Context(), path, atomicfile.Owner{}); err != nil || again != id {
 		t.Errorf("again %q, %v", again, err)

@@ -32,7 +32,7 @@ func TestList(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if got := problem.Errors([]error{a, b}); !slices.Equal(got, []error{a, b}) {
-		t.Error(got)
+		t.Errorf("Errors = %v, want both errors in order", got)
 	}
 }
 
@@ -94,7 +94,7 @@ func TestOwn(t *testing.T) {
 		t.Errorf("%v of %v", all, shared)
 	}
 	if all := problem.Own([]string{"x"}, nil, func(m string, s map[string]string) { s["b"] = m }); all[0]["b"] != "x" {
-		t.Errorf("%v", all)
+		t.Errorf("Own without shared settings = %v, want b = x", all)
 	}
 }
 

@@ -102,7 +102,7 @@ func TestFailureToSaveIsReported(t *testing.T) {
 		t.Fatal(err)
 	}
 	if saved := preserve(t, store(ha.WALSaving{Dir: file}, "m1"), tail(t, 2)); saved.Commits != 2 || saved.Path != "" || !strings.Contains(saved.Problem, file) {
-		t.Errorf("%+v", saved)
+		t.Errorf("saved WAL = %+v, want 2 commits, no path, and a problem that names %s", saved, file)
 	}
 }
 
@@ -111,6 +111,6 @@ func TestUnknownForkSavesTheNewest(t *testing.T) {
 	unknown.Known.Fork = 0
 	saved := preserve(t, store(ha.WALSaving{Dir: t.TempDir(), MaxSize: waltest.SegmentSize}, "m1"), unknown)
 	if _, err := os.Stat(filepath.Join(saved.Path, "000000010000000000000004")); err != nil || saved.Commits != ha.CommitsUnknown {
-		t.Errorf("%+v: %v", saved, err)
+		t.Errorf("saved WAL = %+v, and Stat of segment 4 returns %v; want that segment and CommitsUnknown", saved, err)
 	}
 }

@@ -47,7 +47,7 @@ func TestStepNumbersIncrease(t *testing.T) {
 			steps := tool.Steps(task)
 			up := slices.IsSortedFunc(steps, func(a, b gssdr.Step) int { return a.Number - b.Number })
 			if len(steps) < 2 || !up {
-				t.Errorf("%s, %s: %v", tool, task, steps)
+				t.Errorf("steps of %s for %s = %v, want at least 2, in increasing order", tool, task, steps)
 			}
 			for _, s := range steps {
 				if back, err := gssdr.ParseStep(s.String()); err != nil || back != s {

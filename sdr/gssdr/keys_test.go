@@ -114,7 +114,7 @@ func TestDamagedKeys(t *testing.T) {
 		"others":    {c, r2, "do not belong together"},
 	} {
 		if _, err := gssdr.ParseKeys(tt.cipher, tt.rand); !errors.Is(err, gssdr.ErrInvalid) || !strings.Contains(err.Error(), tt.want) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: ParseKeys = %v, want ErrInvalid with %q", name, err, tt.want)
 		}
 	}
 	for _, text := range []string{"", "x", knownText[:40], "AAAA"} {

@@ -25,7 +25,7 @@ func TestAnswer(t *testing.T) {
 		text := golden(t, tt.file)
 		got, err := gssdr.ParseAnswer(text)
 		if err != nil || got != tt.want {
-			t.Errorf("%s: %+v, %v", tt.file, got, err)
+			t.Errorf("%s: ParseAnswer = %+v, %v; want %+v", tt.file, got, err, tt.want)
 		}
 		run, err := gssdr.ParseTraceID(tt.run)
 		if err != nil {

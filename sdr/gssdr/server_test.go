@@ -56,7 +56,7 @@ func TestConnectLikeGsSDR(t *testing.T) {
 	before, _, _ := strings.Cut(theirs, " iscascade")
 	got, err := pair().Connect(gssdr.SDR, netip.MustParseAddr("192.168.56.30"), replconn.Settings{}.With(replconn.Own(1), before))
 	if err != nil || got.Get(replconn.Own(1)) != theirs {
-		t.Errorf("%v, %v", got.Map(), err)
+		t.Errorf("Connect = %v, %v; want replconninfo1 = %q", got.Map(), err, theirs)
 	}
 	if _, ok := replconn.MatchSDR(got.Get(replconn.Own(3))); !ok {
 		t.Errorf("gs_sdr cannot read %s", got.Get(replconn.Own(3)))
@@ -101,7 +101,7 @@ func TestConnectRefuses(t *testing.T) {
 	} {
 		got, err := r.Connect(gssdr.SDR, netip.MustParseAddr(tt.self), tt.now)
 		if err == nil || !strings.Contains(err.Error(), tt.want) || got != tt.now {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: Connect = %v, want an error with %q and the settings unchanged", name, err, tt.want)
 		}
 	}
 	if _, err := (gssdr.Relation{}).Connect(gssdr.SDR, netip.Addr{}, replconn.Settings{}); !errors.Is(err, gssdr.ErrInvalid) {
@@ -128,7 +128,7 @@ func TestHBA(t *testing.T) {
 	}
 	for range 2 {
 		if err := r.Admit(h, "dr_user"); err != nil || h.String() != during {
-			t.Fatalf("%v\n%s", err, h)
+			t.Fatalf("Admit = %v with rules\n%s\nwant\n%s", err, h, during)
 		}
 	}
 	if rule, guarded := gssdr.Decides(h); !guarded || rule.Method != "sha256" {
@@ -148,7 +148,7 @@ func TestHBA(t *testing.T) {
 	for range 2 {
 		// The rule for 192.168.0.0/16 must be kept, because the local cluster is in that network too.
 		if err := r.Bar(h, "dr_user", "omm"); err != nil || h.String() != first+reject+trust+another+"host replication all 192.168.0.0/16 sha256\n" {
-			t.Fatalf("%v\n%s", err, h)
+			t.Fatalf("Bar = %v, want only the rules of the relation removed; the rules are\n%s", err, h)
 		}
 	}
 	if err := r.Admit(h, "dr_user"); err != nil || !strings.HasPrefix(h.String(), first+a+b+trust) {

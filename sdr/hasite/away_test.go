@@ -45,7 +45,7 @@ func TestNoRequestToAnUnreachableStore(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		err = steps[0].Do[0].(plan.Call).Do(ctx, func(plan.Advance) {})
 		if !errors.Is(err, sdr.ErrUnseen) || ctx.Err() != nil {
-			t.Errorf("%s: %v", part, err)
+			t.Errorf("%s: first step = %v, want ErrUnseen before the deadline", part, err)
 		}
 		cancel()
 	}

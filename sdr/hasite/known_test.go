@@ -83,7 +83,7 @@ func TestServersAreReplaced(t *testing.T) {
 		l.learns(true)
 		l.learns(false)
 		if st := l.wants("north", "south"); len(st.Sites[0].Known) != 3 || len(st.Sites[0].Unknown(st.Sites[1].State)) != 0 {
-			t.Errorf("%+v", st)
+			t.Errorf("status = %+v, want the first site to know all 3 servers of the second", st)
 		}
 		asked := l.run(sdr.Failover(l.south, sdr.Lost("north")))
 		if len(asked) != 1 {

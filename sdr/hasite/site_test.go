@@ -117,7 +117,7 @@ func (l *lab) run(task sdr.Task, err error) []string {
 				l.Logf("%s: %+v", m.Name, m)
 			}
 		}
-		l.Fatalf("%s: %v", task.Plan.Name, err)
+		l.Fatalf("task %s failed: %v", task.Plan.Name, err)
 	}
 	l.Logf("%s: %v, asked %q", task.Plan.Name, time.Since(began).Round(time.Millisecond), asked)
 	return asked

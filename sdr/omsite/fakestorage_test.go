@@ -477,7 +477,7 @@ func TestDualWithoutTheEndOfTheWAL(t *testing.T) {
 		}
 	}
 	if err := r.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "has replayed the WAL up to") {
-		t.Fatalf("%v", err)
+		t.Fatalf("Run = %v, want an error that says how far the WAL was replayed", err)
 	}
 	w.stop = nil
 	main["/data/"+confFile] = conf

@@ -407,7 +407,7 @@ func TestClusterOfCM(t *testing.T) {
 	r := task.Runner()
 	r.Confirm = func(context.Context, string) (bool, error) { return true, nil }
 	if err := r.Run(t.Context()); !errors.Is(err, plan.ErrBefore) || !strings.Contains(err.Error(), "HasCM") {
-		t.Errorf("%v", err)
+		t.Errorf("Run = %v, want ErrBefore that names HasCM", err)
 	}
 }
 
@@ -423,7 +423,7 @@ func TestRelationOfGsSdr(t *testing.T) {
 	const cabin = "/run/streaming_cabin/"
 	for _, h := range w.hosts {
 		if h.site == "north" && (h.files[cabin+"cluster_conf_record"] != record || h.files[cabin+".hadr_cluster_stat"] != "archive") {
-			t.Errorf("%s: %q %q", h.node.Name, h.files[cabin+"cluster_conf_record"], h.files[cabin+".hadr_cluster_stat"])
+			t.Errorf("%s has record %q and state %q, want %q and \"archive\"", h.node.Name, h.files[cabin+"cluster_conf_record"], h.files[cabin+".hadr_cluster_stat"], record)
 		}
 		maps.DeleteFunc(h.files, func(name, _ string) bool { return strings.Contains(name, recordDir) })
 		h.files[cabin+".streaming_start_primary.step"] = "7_build_dn_instance_step"
@@ -436,11 +436,11 @@ func TestRelationOfGsSdr(t *testing.T) {
 	north, south := w.sites()
 	st, err := north.Look(t.Context())
 	if err != nil || st.Role != sdr.RoleStandby || st.Partner != "south" || w.hosts["n1"].files[cabin+".hadr_cluster_stat"] != "recovery" {
-		t.Errorf("%+v, %v", st, err)
+		t.Errorf("Look at north = %+v, %v; want a standby of south, with \"recovery\" in its state file", st, err)
 	}
 	w.run(func(n, s *Site) (sdr.Task, error) { return sdr.Stop(s, n) })
 	if st, err = south.Look(t.Context()); err != nil || st.Role != sdr.RoleAlone || !st.Writable {
-		t.Errorf("%+v, %v", st, err)
+		t.Errorf("Look at south after Stop = %+v, %v; want a writable site without a partner", st, err)
 	}
 	for name, h := range w.hosts {
 		for file := range h.files {
@@ -469,6 +469,6 @@ func TestReturnCopiesWhatDiffers(t *testing.T) {
 	}
 	north, _ := w.sites()
 	if st, err := north.Look(t.Context()); err != nil || st.Role != sdr.RoleStandby || len(st.Open) > 0 {
-		t.Errorf("%+v, %v", st, err)
+		t.Errorf("Look at north = %+v, %v; want a standby with no open servers", st, err)
 	}
 }

@@ -107,7 +107,7 @@ func newStorageSite(t *testing.T, base, name string, hosts []*hostlab.Host, key 
 func (s *storageSite) must(args ...string) {
 	s.t.Helper()
 	if out, err := exec.Command(args[0], args[1:]...).CombinedOutput(); err != nil {
-		s.t.Fatalf("%v: %v: %s", args, err, out)
+		s.t.Fatalf("command %v failed: %v: %s", args, err, out)
 	}
 }
 
@@ -243,7 +243,7 @@ func (s *storageSite) begins() {
 		}
 		return strings.Count(roles, "Primary|Normal") == 1 && strings.Count(roles, "Standby|Normal") == len(s.nodes)-1
 	}) {
-		s.t.Fatalf("%s: %s", s.pool.Name, roles)
+		s.t.Fatalf("roles in %s after 5 minutes = %s, want one primary and the rest standbys, all normal", s.pool.Name, roles)
 	}
 }
 

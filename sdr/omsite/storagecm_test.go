@@ -256,7 +256,7 @@ func (cm *realCM) free(ctx context.Context, n storageNode, args ...string) {
 	const script = `log=$1; shift; setsid "$@" >>"$log" 2>&1 </dev/null &`
 	r, err := cm.there.Run(context.Background(), n.Host, plan.Command{Env: n.env, Args: append([]string{"sh", "-c", script, "sh", filepath.Join(n.run, args[0]+".log")}, args...)})
 	if err != nil || r.Exit != 0 {
-		cm.t.Errorf("%v: %v %s", args, err, r.Stderr)
+		cm.t.Errorf("command %v failed: %v %s", args, err, r.Stderr)
 	}
 	soon(time.Second, func() bool { return len(cm.pids(n.id, args[0])) > 0 }) // the shell exits before the program appears
 }

@@ -153,7 +153,7 @@ func (w *world) apart() {
 func (w *world) ask(first func(question string), task sdr.Task, err error) {
 	w.t.Helper()
 	if err := w.runner(first, task, err).Run(w.t.Context()); err != nil {
-		w.t.Fatalf("%s: %v", task.Plan.Name, err)
+		w.t.Fatalf("task %s failed: %v", task.Plan.Name, err)
 	}
 }
 

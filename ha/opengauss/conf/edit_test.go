@@ -52,7 +52,7 @@ func TestEdit(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := content(t, path); got != "# mine\nport = 26000\n" {
-		t.Errorf("%q", got)
+		t.Errorf("file after Edit = %q, want the comment kept and port = 26000", got)
 	}
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o640 {
 		t.Errorf("mode %v, %v", info.Mode(), err)
@@ -151,7 +151,7 @@ func TestEditWaitsForTheLock(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := <-done; err != nil || content(t, path) != "a = 3\n" {
-		t.Errorf("%v, %q", err, content(t, path))
+		t.Errorf("Edit after the lock was released = %v with file %q, want success and a = 3", err, content(t, path))
 	}
 }
 
@@ -190,7 +190,7 @@ func TestSave(t *testing.T) {
 		}
 	}
 	if err := errors.Join(g.Set("a", "4"), g.Save(t.Context())); !errors.Is(err, conf.ErrChanged) || content(t, path) != "a = 3\n" {
-		t.Errorf("%v, %q", err, content(t, path))
+		t.Errorf("Save of a stale copy = %v with file %q, want ErrChanged and a = 3", err, content(t, path))
 	}
 }
 

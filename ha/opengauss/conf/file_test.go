@@ -29,7 +29,7 @@ func confFiles(t testing.TB) []string {
 	t.Helper()
 	files, err := filepath.Glob("testdata/*.conf")
 	if err != nil || len(files) < 8 {
-		t.Fatal(files, err)
+		t.Fatalf("sample files = %v, %v; want at least 8", files, err)
 	}
 	return slices.DeleteFunc(files, func(f string) bool { return strings.Contains(f, "hba") })
 }
@@ -63,7 +63,7 @@ func TestSamplesRoundTrip(t *testing.T) {
 		t.Errorf("the last line wins: %+v", s)
 	}
 	if s, _ := f.Get("replconninfo2"); !strings.HasSuffix(s.Value, "remoteservice=26204") {
-		t.Errorf("%+v", s)
+		t.Errorf("replconninfo2 = %+v, want it to end in remoteservice=26204", s)
 	}
 }
 
@@ -106,7 +106,7 @@ func TestScan(t *testing.T) {
 			t.Errorf("%q sets %+v", line, s)
 		}
 		if f.Err() != nil {
-			t.Errorf("%q: %v", line, f.Err())
+			t.Errorf("Parse(%q) reports %v, want no error", line, f.Err())
 		}
 	}
 	for _, line := range []string{"a", "a =", "a = # x", "a = 1 2", "a = 'x", "a = 'x\\", "= 1", "1 = 2", "'a' = 1", "a.b.c = 1", "a. = 1",
@@ -133,7 +133,7 @@ func TestSpell(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if s, ok := f.Get("port"); !ok || s.Value != "5433" || s.Name != "port" {
-		t.Errorf("%+v, %v", s, ok)
+		t.Errorf("Get(\"port\") = %+v, %v; want port = 5433", s, ok)
 	}
 }
 
@@ -231,7 +231,7 @@ func TestIncludes(t *testing.T) {
 		t.Errorf("effective %v", e)
 	}
 	if s, ok := c.Get("B"); !ok || s.File != "/d/sub/more.conf" {
-		t.Errorf("%+v", s)
+		t.Errorf("Get(\"B\") = %+v, want the setting in /d/sub/more.conf", s)
 	}
 	if n := len(slices.Collect(c.Files())); n != 3 {
 		t.Errorf("%d files", n)

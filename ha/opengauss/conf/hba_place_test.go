@@ -15,7 +15,7 @@ func TestSetBefore(t *testing.T) {
 	rule := func(text string) conf.HBARule {
 		r, ok, err := conf.ParseHBARule(text)
 		if !ok || err != nil {
-			t.Fatal(text, err)
+			t.Fatalf("ParseHBARule(%q) found no rule (error %v)", text, err)
 		}
 		return r
 	}

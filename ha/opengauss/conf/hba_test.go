@@ -41,7 +41,7 @@ func rule(t *testing.T, text string) conf.HBARule {
 	t.Helper()
 	r, ok, err := conf.ParseHBARule(text)
 	if err != nil || !ok {
-		t.Fatalf("%q: %v", text, err)
+		t.Fatalf("ParseHBARule(%q) found no rule (error %v)", text, err)
 	}
 	return r
 }
@@ -61,13 +61,13 @@ func TestHBARule(t *testing.T) {
 		"host all all 10.0.0.1/8 scram-sha-256", "host all all 10.0.0.1/8 password", "unix all all trust", "local all all trust map", `local "all all trust`, "local all, trust", ", a b c", "local a ,b all trust", "local a,,b all trust", ",local all all trust", "local a, b , c trust",
 		"local all all trust,md5", "host all all a,b trust", "local " + strings.Repeat("x", 256) + " all trust", `host all all "" trust`} {
 		if r, ok, err := conf.ParseHBARule(bad); err == nil || ok {
-			t.Errorf("%q: %+v", bad, r)
+			t.Errorf("ParseHBARule(%q) = %+v, want an error", bad, r)
 		}
 	}
 	h := conf.ParseHBA("pg_hba.conf", "local all all trust\nhost all\n")
 	var se *conf.SyntaxError
 	if err := h.Err(); !errors.As(err, &se) || se.Line != 2 || !strings.Contains(err.Error(), "before the user") {
-		t.Errorf("%v", err)
+		t.Errorf("Err() = %v, want a *SyntaxError for line 2, which ends before the user", err)
 	}
 }
 
@@ -99,12 +99,12 @@ func TestHBASet(t *testing.T) {
 	}
 	h := conf.ParseHBA("f", text)
 	if n := h.Unset(rule(t, "host all omm 10.0.0.1/32 trust")); n != 1 || !strings.Contains(h.String(), "\n#host all omm 10.0.0.1/32\tmd5") || len(h.Rules()) != 2 {
-		t.Errorf("%d:\n%s", n, h)
+		t.Errorf("Unset = %d, want 1 rule commented out and 2 left:\n%s", n, h)
 	}
 	for _, bad := range []conf.HBARule{{}, {Type: "local", Databases: conf.Words("all"), Users: conf.Words("all"), Method: "trust\nlocal all all trust"},
 		{Type: "local", Databases: conf.Words("all"), Users: conf.Words("all"), Method: "trust", Address: conf.HBAToken{Text: "10.0.0.1/8"}}} {
 		if err := h.Set(bad); !errors.Is(err, conf.ErrInvalid) {
-			t.Errorf("%+v: %v", bad, err)
+			t.Errorf("Set(%+v) = %v, want ErrInvalid", bad, err)
 		}
 	}
 }

@@ -32,7 +32,7 @@ func TestLintChecksValuesBeyondHighAvailability(t *testing.T) {
 	} {
 		found := Lint(loadText(t, line+"\n"), release.V600)
 		if (len(found) > 0) != refused || (refused && found[0].Reason != ReasonValue) {
-			t.Errorf("%s: %v", line, found)
+			t.Errorf("Lint(%q) = %v, want rejected with ReasonValue: %v", line, found, refused)
 		}
 		if newer := Lint(loadText(t, line+"\n"), release.V700); refused && (len(newer) == 0 || newer[0].Reason.IsFatal()) {
 			t.Errorf("%s, for a release that is newer than the tables: %v", line, newer)

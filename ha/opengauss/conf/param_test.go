@@ -51,7 +51,7 @@ func TestParamsMatchARealServer(t *testing.T) {
 			t.Errorf("%s: default %q; the server says %q", name, p.Default, boot)
 		}
 		if err := p.Check(row[1]); err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("Check rejects the server's value of %s: %v", name, err)
 		}
 		if !p.Releases().Has(release.V700RC2) {
 			t.Errorf("%s: the release of the sample does not know it", name)
@@ -80,7 +80,7 @@ func TestTableOfParams(t *testing.T) {
 			t.Errorf("ParamByName(%s) = %+v", p.Name, got)
 		}
 		if (p.Kind == conf.KindEnum) != (p.Values != "") || p.Kind == conf.KindInt && p.Min >= p.Max {
-			t.Errorf("%+v", p)
+			t.Errorf("parameter %+v has values that do not fit its kind, or an empty range", p)
 		}
 		v, err := p.Parse(p.Default)
 		if err != nil {
@@ -99,7 +99,7 @@ func param(t *testing.T, name string) conf.Param {
 	t.Helper()
 	p, ok := conf.ParamByName(name)
 	if !ok {
-		t.Fatal(name)
+		t.Fatalf("ParamByName(%q) found no parameter", name)
 	}
 	return p
 }
@@ -127,27 +127,27 @@ func TestValues(t *testing.T) {
 	}
 	s := conf.Settings{"wal_sender_timeout": "6s", "shared_buffers": "1GB", "hot_standby": "on", "standby_force_recycle_ratio": "0.5", "port": "x"}
 	if v, err := s.Value("WAL_sender_timeout"); err != nil || v.Duration() != 6*time.Second || v.Bytes() != 0 {
-		t.Error(v, err)
+		t.Errorf("Value(WAL_sender_timeout) = %v, %v; want 6s and no size", v, err)
 	}
 	if v, err := s.Value("shared_buffers"); err != nil || v.Bytes() != 1<<30 || v.Duration() != 0 {
-		t.Error(v, err)
+		t.Errorf("Value(shared_buffers) = %v, %v; want 1 GiB and no duration", v, err)
 	}
 	if v, err := s.Value("hot_standby"); err != nil || !v.Bool() {
-		t.Error(v, err)
+		t.Errorf("Value(hot_standby) = %v, %v; want true", v, err)
 	}
 	if v, err := s.Value("standby_force_recycle_ratio"); err != nil || v.Float() != 0.5 {
-		t.Error(v, err)
+		t.Errorf("Value(standby_force_recycle_ratio) = %v, %v; want 0.5", v, err)
 	}
 	if v, err := s.Value("wal_keep_segments"); err != nil || v.Int() != 16 || v.Kind() != conf.KindInt {
 		t.Error("default:", v, err)
 	}
 	for _, name := range []string{"port", "no_such_parameter"} {
 		if _, err := s.Value(name); !errors.Is(err, conf.ErrInvalid) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("Value(%q) = %v, want ErrInvalid", name, err)
 		}
 	}
 	if v, err := param(t, "hadr_max_size_for_xlog_receiver").Parse("2147483647"); err != nil || int64(v.Bytes()) != 2147483647<<10 || v.Float() != math.MaxInt32 {
-		t.Error(v, err)
+		t.Errorf("Parse of the largest size = %v, %v; want 2147483647 kB", v, err)
 	}
 }
 
@@ -161,7 +161,7 @@ func TestValuesThatTheServerRejects(t *testing.T) {
 		{"shared_buffers", "8kb"}, {"dcf_election_timeout", "3s"},
 	} {
 		if v, err := param(t, c[0]).Parse(c[1]); !errors.Is(err, conf.ErrInvalid) || !strings.Contains(err.Error(), c[0]) {
-			t.Errorf("%s = %q: %v, %v", c[0], c[1], v, err)
+			t.Errorf("%s = %q parses as %v, %v; want ErrInvalid with the parameter's name", c[0], c[1], v, err)
 		}
 	}
 }
@@ -199,13 +199,13 @@ func TestKnownNamesMatchAServer(t *testing.T) {
 	}
 	for _, name := range []string{"enable_imcsscan", "htap_wait_xlog_lsn_timeout"} { // present in the published builds
 		if !conf.Known(name).Has(release.V700RC2) || conf.Known(name).Has(release.V602) {
-			t.Errorf("%s: %s", name, conf.Known(name))
+			t.Errorf("Known(%q) = %s, want 7.0.0-RC2 and not 6.0.2", name, conf.Known(name))
 		}
 	}
 	problems := conf.Lint(load(t, "trace_sort = off\ncomm_quota_size = 1MB\n"), release.V600RC1)
 	for _, p := range problems {
 		if p.Reason.IsFatal() {
-			t.Error(p)
+			t.Errorf("Lint reports the fatal problem %v, want none that is fatal", p)
 		}
 	}
 }
@@ -227,7 +227,7 @@ func TestLint(t *testing.T) {
 	for _, p := range got {
 		short = append(short, strings.Join([]string{p.Name, p.Reason.String()}, " "))
 		if p.File != "f" || p.Line == 0 || p.Detail == "" || p.String() == "" {
-			t.Errorf("%+v", p)
+			t.Errorf("problem %+v lacks its file, line or text", p)
 		}
 	}
 	want := []string{"port duplicate", "cluster_run_mode unknown", "no_such unknown", "max_wal_senders value", " syntax", "Port unprotected",
@@ -287,7 +287,7 @@ func TestDiff(t *testing.T) {
 	for _, d := range conf.Diff(members) {
 		got = append(got, d.Name+" "+d.Rule.String())
 		if len(d.Values) != 3 || !strings.Contains(d.Detail, `m2 has "`) || !strings.HasPrefix(d.String(), d.Name) {
-			t.Errorf("%+v", d)
+			t.Errorf("difference = %+v, want 3 values, m2's value in the detail, and a text that begins with the name", d)
 		}
 	}
 	want := []string{"application_name distinct", "dcf_election_timeout equal", "max_locks_per_transaction not-lower", "wal_level equal", "work_mem synced"}
@@ -327,7 +327,7 @@ func TestInvisibleCharactersAreNamed(t *testing.T) {
 	}
 	for _, text := range []string{"application_name = 'Müller\u00a0KG'\n", "port = 5432 # “why”\n", "#\u00a0port = 5432\n"} {
 		if found := conf.Lint(load(t, text), release.V600); slices.ContainsFunc(found, func(p conf.Problem) bool { return p.Reason.IsFatal() }) {
-			t.Errorf("%q: %v", text, found)
+			t.Errorf("Lint(%q) = %v, want no fatal problem", text, found)
 		}
 	}
 }
@@ -346,7 +346,7 @@ func TestInvisibleCharactersInOtherFiles(t *testing.T) {
 	}
 	for _, text := range []string{"\xff\xfep\x00o\x00r\x00t\x00=\x005\x00\n\x00", "\xff\xfe#\x00\n\x00", "p\x00o\x00r\x00t\x00=\x005\x00\n\x00"} {
 		if found := conf.Lint(load(t, text), release.V600); len(found) == 0 || !strings.Contains(found[0].Detail, "UTF-16") {
-			t.Errorf("%q: %v", text, found)
+			t.Errorf("Lint(%q) = %v, want a first problem that names UTF-16", text, found)
 		}
 	}
 }

@@ -52,7 +52,7 @@ func TestVerdictReaderPassesAllElse(t *testing.T) {
 			got, err := io.ReadAll(r)
 			if test.refused {
 				if !errors.Is(err, gausspgx.ErrWrongPassword) || !bytes.Equal(got, encode(request)) {
-					t.Errorf("%s: %q, %v", test.name, got, err)
+					t.Errorf("%s: read %q, %v; want only the request, then ErrWrongPassword", test.name, got, err)
 				}
 				continue
 			}

@@ -174,22 +174,22 @@ func TestErrorDetails(t *testing.T) {
 	var downgrade *gausspgx.DowngradeError
 	err := connect(t.Context(), t, newServer(t, behaviour{method: "md5"}).dsn(), gausspgx.Options{})
 	if !errors.As(err, &downgrade) || downgrade.Method != gausspgx.MethodMD5 || downgrade.User != testUser || len(downgrade.Allowed) != 6 {
-		t.Errorf("%#v", downgrade)
+		t.Errorf("error details = %#v, want method MD5, the user and 6 allowed methods", downgrade)
 	}
 	var cut *gausspgx.CutError
 	err = connect(t.Context(), t, newServer(t, behaviour{cut: "startup"}).dsn(), gausspgx.Options{})
 	if !errors.As(err, &cut) || cut.Err == nil {
-		t.Errorf("%#v", cut)
+		t.Errorf("error details for a cut connection = %#v, want a cause", cut)
 	}
 	var proof *gausspgx.ServerProofError
 	err = connect(t.Context(), t, newServer(t, behaviour{method: "sha256", wrongProof: true}).dsn(), gausspgx.Options{ServerProof: true})
 	if !errors.As(err, &proof) || !proof.Wrong {
-		t.Errorf("%#v", proof)
+		t.Errorf("error details for a wrong server proof = %#v, want Wrong", proof)
 	}
 	var challenge *gausspgx.ChallengeError
 	err = connect(t.Context(), t, newServer(t, behaviour{method: "raw", raw: []byte{0}}).dsn(), gausspgx.Options{})
 	if !errors.As(err, &challenge) || !strings.Contains(challenge.Problem, "1 bytes") {
-		t.Errorf("%#v", challenge)
+		t.Errorf("error details for a short challenge = %#v, want a problem with \"1 bytes\"", challenge)
 	}
 }
 
@@ -203,7 +203,7 @@ func TestServerErrors(t *testing.T) {
 	} {
 		err := connect(t.Context(), t, newServer(t, behaviour{refuse: refuse}).dsn(), gausspgx.Options{})
 		if !hasState(refuse[0])(err) || !strings.Contains(err.Error(), refuse[1]) {
-			t.Errorf("%v: %v", refuse, err)
+			t.Errorf("login rejected with %v returns %v, want that SQLSTATE and text", refuse, err)
 		}
 	}
 	err := connect(t.Context(), t, newServer(t, behaviour{method: "sha256"}).dsn("dbname=nodb"), gausspgx.Options{})
@@ -231,7 +231,7 @@ func TestNotADatabase(t *testing.T) {
 		port := listener.Addr().(*net.TCPAddr).Port
 		err = connect(t.Context(), t, fmt.Sprintf("host=127.0.0.1 port=%d user=u password=p sslmode=disable", port), gausspgx.Options{})
 		if !errors.Is(err, gausspgx.ErrChallenge) {
-			t.Errorf("%q: %v", text, err)
+			t.Errorf("login to a server that sends %q = %v, want ErrChallenge", text, err)
 		}
 		<-done
 		listener.Close()
@@ -342,12 +342,12 @@ func TestRejectionsHaveAdvice(t *testing.T) {
 		err := connect(t.Context(), t, newServer(t, behaviour{refuse: [2]string{c.state, c.text}}).dsn(), gausspgx.Options{})
 		var refused *gausspgx.RefusedError
 		if !errors.As(err, &refused) || !hasState(c.state)(err) || !strings.Contains(err.Error(), c.text) || !strings.Contains(refused.Advice, c.advice) {
-			t.Errorf("%v: %v", c, err)
+			t.Errorf("case %v: login = %v, want a *RefusedError with that SQLSTATE, text and advice", c, err)
 		}
 	}
 	err := connect(t.Context(), t, newServer(t, behaviour{refuse: [2]string{"53300", "Already too many clients"}}).dsn(), gausspgx.Options{})
 	if refused := (*gausspgx.RefusedError)(nil); errors.As(err, &refused) {
-		t.Errorf("%v", err)
+		t.Errorf("login with too many clients = %v, want no *RefusedError", err)
 	}
 	pending, good := newServer(t, behaviour{refuse: [2]string{"57P03", "can not accept connection in pending mode."}}), newServer(t, behaviour{method: "sha256"})
 	cfg, err := pgx.ParseConfig(pending.dsn())

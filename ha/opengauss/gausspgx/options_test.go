@@ -45,7 +45,7 @@ func TestOptionsAreChecked(t *testing.T) {
 		before := cfg.Copy()
 		err = gausspgx.Configure(cfg, test.opts)
 		if (err == nil) != (len(test.want) == 0) {
-			t.Errorf("%q %+v: %v", test.dsn, test.opts, err)
+			t.Errorf("Configure(%q, %+v) = %v, want the problems %q", test.dsn, test.opts, err, test.want)
 		}
 		for _, text := range test.want {
 			if err != nil && !strings.Contains(err.Error(), text) {

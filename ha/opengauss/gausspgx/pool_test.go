@@ -62,7 +62,7 @@ func TestOpenDB(t *testing.T) {
 	defer db.Close()
 	var text string
 	if err := db.QueryRowContext(t.Context(), "select $1::text", "x").Scan(&text); err != nil || text != "x" {
-		t.Errorf("%q, %v", text, err)
+		t.Errorf("query = %q, %v; want \"x\"", text, err)
 	}
 	stmt, err := db.PrepareContext(t.Context(), "select $1::text")
 	if err != nil {
@@ -70,7 +70,7 @@ func TestOpenDB(t *testing.T) {
 	}
 	defer stmt.Close()
 	if err := stmt.QueryRowContext(t.Context(), "y").Scan(&text); err != nil || text != "y" {
-		t.Errorf("%q, %v", text, err)
+		t.Errorf("prepared statement = %q, %v; want \"y\"", text, err)
 	}
 }
 
@@ -78,10 +78,10 @@ func TestPoolConfigErrors(t *testing.T) {
 	for _, dsn := range []string{"host=h password=geheim pool_max_conns=x", "host=h password=geheim more", "host=h password=geheim gauss_auth=x"} {
 		_, err := gausspgx.NewPool(t.Context(), dsn)
 		if err == nil || strings.Contains(err.Error(), "geheim") {
-			t.Errorf("%s: %v", dsn, err)
+			t.Errorf("NewPool(%q) = %v, want an error without the password", dsn, err)
 		}
 		if _, err := gausspgx.OpenDB(dsn); err == nil && !strings.Contains(dsn, "pool_") || err != nil && strings.Contains(err.Error(), "geheim") {
-			t.Errorf("%s: %v", dsn, err)
+			t.Errorf("OpenDB(%q) = %v, want an error without the password (a pool setting may be accepted)", dsn, err)
 		}
 	}
 }

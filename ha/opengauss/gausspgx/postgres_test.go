@@ -230,7 +230,7 @@ func TestPostgreSQL(t *testing.T) {
 			}
 			var n int
 			if err := conn.QueryRow(t.Context(), "select $1::int + 1", 41).Scan(&n); err != nil || n != 42 {
-				t.Errorf("%d, %v", n, err)
+				t.Errorf("41 + 1 = %d, %v; want 42", n, err)
 			}
 			if err := conn.Close(t.Context()); err != nil {
 				t.Error(err)

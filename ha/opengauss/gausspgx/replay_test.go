@@ -203,12 +203,12 @@ func TestCapturedChallenges(t *testing.T) {
 			case !p.fromClient && p.bytes[0] == 'R' && len(p.bytes) >= 80 && p.bytes[8] == 10:
 				c, err := gausspgx.ParseChallenge(p.bytes[5:binary.BigEndian.Uint32(p.bytes[1:])+1], minor)
 				if err != nil {
-					t.Errorf("%s: %v", f.Name(), err)
+					t.Errorf("%s: ParseChallenge: %v", f.Name(), err)
 					continue
 				}
 				minors[minor]++
 				if c.Method != gausspgx.MethodSHA256 || c.Signed != (minor == 0) || (c.Iterations == 10000) != (minor == 51) {
-					t.Errorf("%s: %+v", f.Name(), c)
+					t.Errorf("%s: challenge = %+v for minor version %d; want SHA-256, signed only for 0, and 10000 iterations only for 51", f.Name(), c, minor)
 				}
 				k, err := gausspgx.DeriveKeys(c.Method, password, c.Salt, 10000)
 				if err != nil {

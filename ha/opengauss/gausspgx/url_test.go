@@ -82,7 +82,7 @@ func TestConnectionStringsAreUnderstoodOrRefused(t *testing.T) {
 			continue
 		}
 		if err != nil {
-			t.Errorf("%s: %v", c.text, err)
+			t.Errorf("the valid connection string %s is rejected: %v", c.text, err)
 			continue
 		}
 		if cfg.Host != cmp.Or(c.host, "10.0.0.1") || cfg.Password != c.password || pool.ConnConfig.Password != c.password || len(cfg.Fallbacks) > 1 {
@@ -101,7 +101,7 @@ func TestPasswordCannotChangeTheHost(t *testing.T) {
 		text := "postgres://app:" + password + "@10.0.0.1/orders?sslmode=disable"
 		if cfg, err := gausspgx.ParseConfig(text); err != nil {
 			if strings.Contains(err.Error(), "Qx7") {
-				t.Errorf("%s: %v", text, err)
+				t.Errorf("the error for %s contains part of the password: %v", text, err)
 			}
 		} else if cfg.Host != "10.0.0.1" || cfg.Password != password || cfg.Database != "orders" {
 			t.Errorf("%s: host %q, password %q, database %q", text, cfg.Host, cfg.Password, cfg.Database)

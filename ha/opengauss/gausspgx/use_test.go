@@ -199,7 +199,7 @@ func TestWrongPasswordTriesNoOtherHost(t *testing.T) {
 		h2, p2 := second.hostPort()
 		err := connect(t.Context(), t, first.dsn("host="+h1+","+h2, "port="+p1+","+p2), gausspgx.Options{})
 		if (err == nil) != (test.next == 1) {
-			t.Errorf("%+v: %v", test.first, err)
+			t.Errorf("first host %+v: login = %v, want success: %v", test.first, err, test.next == 1)
 		}
 		if starts, _ := second.seen(); len(starts) != test.next {
 			t.Errorf("%+v: %d connections to the second host, want %d", test.first, len(starts), test.next)

@@ -96,7 +96,7 @@ func FuzzParse(f *testing.F) {
 		r, err := release.Parse(text)
 		if err != nil {
 			if r != release.Unknown || !errors.Is(err, release.ErrUnknown) {
-				t.Errorf("%q: %v, %v", text, r, err)
+				t.Errorf("Parse(%q) = %v, %v; want Unknown and ErrUnknown", text, r, err)
 			}
 			return
 		}

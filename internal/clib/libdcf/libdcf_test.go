@@ -61,7 +61,7 @@ func TestErrorsBelongToTheirCall(t *testing.T) {
 	for op := libdcf.OpRead; op < libdcf.NumOps; op++ {
 		r := l.Do(libdcf.Call{Op: libdcf.OpSetParam, Buf: []byte("NOSUCH\x001\x00")})
 		if r.Ret != -1 || r.Code != 201 || !strings.Contains(r.Text, "NOSUCH") {
-			t.Fatalf("%+v", r)
+			t.Fatalf("setting an unknown parameter = %+v, want -1 and code 201 with its name", r)
 		}
 		if op == libdcf.OpSetApplied || op == libdcf.OpResume { // these succeed before the library is started
 			continue

@@ -98,7 +98,7 @@ func runEnv(t testing.TB, env []string, name string, args ...string) output {
 	err := cmd.Run()
 	var exit *exec.ExitError
 	if err != nil && !errors.As(err, &exit) {
-		t.Fatalf("%s %v: %v\n%s%s", name, args, err, stdout.Bytes(), stderr.Bytes())
+		t.Fatalf("cannot run %s %v: %v\n%s%s", name, args, err, stdout.Bytes(), stderr.Bytes())
 	}
 	return output{stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()}
 }
@@ -185,10 +185,10 @@ func (n *node) cleanup() {
 		return
 	}
 	if i := bytes.Index(b, []byte("DATA RACE")); i >= 0 {
-		n.t.Errorf("%s: %s", n.name, b[i:min(len(b), i+4000)])
+		n.t.Errorf("%s logged a data race: %s", n.name, b[i:min(len(b), i+4000)])
 	}
 	if bytes.Contains(b, []byte("panic:")) || bytes.Contains(b, []byte("PANIC")) {
-		n.t.Errorf("%s: %s", n.name, b)
+		n.t.Errorf("%s logged a panic: %s", n.name, b)
 	}
 	if n.t.Failed() {
 		n.t.Logf("log of %s:\n%s", n.name, b)
@@ -288,7 +288,7 @@ func (n *node) open() *pgx.Conn {
 	n.t.Helper()
 	conn, err := gausspgx.Connect(n.t.Context(), n.dsn())
 	if err != nil {
-		n.t.Fatalf("%s: %v", n.name, err)
+		n.t.Fatalf("cannot connect to %s: %v", n.name, err)
 	}
 	n.t.Cleanup(func() { conn.Close(context.Background()) })
 	return conn
@@ -299,7 +299,7 @@ func (n *node) admin() *pgx.Conn {
 	n.t.Helper()
 	conn, err := gausspgx.Connect(n.t.Context(), fmt.Sprintf("host='%s' port=%d user=%s dbname=postgres sslmode=disable", n.dir, n.port, owner))
 	if err != nil {
-		n.t.Fatalf("%s: %v", n.name, err)
+		n.t.Fatalf("cannot connect to %s as the owner: %v", n.name, err)
 	}
 	n.t.Cleanup(func() { conn.Close(context.Background()) })
 	return conn
@@ -311,7 +311,7 @@ func (n *node) exec(statements ...string) {
 	conn := n.admin()
 	for _, s := range statements {
 		if _, err := conn.Exec(n.t.Context(), s); err != nil {
-			n.t.Fatalf("%s: %s: %v", n.name, s, err)
+			n.t.Fatalf("%s: statement %q failed: %v", n.name, s, err)
 		}
 	}
 	conn.Close(context.Background())
@@ -324,7 +324,7 @@ func (n *node) number(query string) int {
 	defer conn.Close(context.Background())
 	var v int
 	if err := conn.QueryRow(n.t.Context(), query).Scan(&v); err != nil {
-		n.t.Fatalf("%s: %s: %v", n.name, query, err)
+		n.t.Fatalf("%s: query %q failed: %v", n.name, query, err)
 	}
 	return v
 }

@@ -75,7 +75,7 @@ func TestLogLock(t *testing.T) {
 		if out := <-results; out.exit == 1 {
 			busy++
 			if res := opengauss.ReadResult(opengauss.CommandQuery, out.exit, out.text); res.Outcome != opengauss.Busy {
-				t.Errorf("%s: %s", res.Outcome, out.text)
+				t.Errorf("outcome of a failed query = %s, want Busy: %s", res.Outcome, out.text)
 			}
 		}
 	}
@@ -138,7 +138,7 @@ func TestTLS(t *testing.T) {
 	defer conn.Close(t.Context())
 	var one int
 	if err := conn.QueryRow(t.Context(), "select 1").Scan(&one); err != nil || one != 1 {
-		t.Errorf("%d, %v", one, err)
+		t.Errorf("select 1 over TLS = %d, %v; want 1", one, err)
 	}
 }
 

@@ -31,7 +31,7 @@ func TestMainStandby(t *testing.T) {
 	c.mustCtl("restart", "-M", "cascade_standby")
 	c.follows()
 	if q := b.query(); q.HA.Role != ha.RoleMainStandby || q.Receiver.LocalRole != ha.RoleMainStandby || q.Receiver.PeerRole != "Primary" || len(q.Senders) != 1 {
-		t.Errorf("%+v", q)
+		t.Errorf("query = %+v, want a main standby that receives from a primary and has 1 sender", q)
 	}
 	a.exec("insert into t values (1, 'one')")
 	c.eventually("replicated", func() bool { return c.rows() == 1 })

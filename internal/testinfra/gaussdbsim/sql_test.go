@@ -266,7 +266,7 @@ func TestAlterSystem(t *testing.T) {
 	n.exec("alter system set synchronous_commit to 'remote_write'")
 	var v string
 	if err := n.admin().QueryRow(t.Context(), "show synchronous_commit").Scan(&v); err != nil || v != "remote_write" {
-		t.Errorf("%q, %v", v, err)
+		t.Errorf("synchronous_commit = %q, %v; want remote_write", v, err)
 	}
 	_, err := n.open().Exec(t.Context(), "alter system set synchronous_commit to 'on'")
 	wantCode(t, err, "42501")

@@ -165,7 +165,7 @@ func tree(t *testing.T) ([]*layout.File, []layout.Text) {
 func report(t *testing.T, found []layout.Finding) {
 	t.Helper()
 	for _, f := range found {
-		t.Error(f)
+		t.Errorf("layout violation: %v", f)
 	}
 }
 

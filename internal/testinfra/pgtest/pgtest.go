@@ -224,7 +224,7 @@ func (c *Cluster) Hosts() topology.Hosts {
 func (c *Cluster) Run(program string, args ...string) {
 	c.t.Helper()
 	if output, err := c.run(c.t.Context(), program, args...); err != nil {
-		c.t.Fatalf("%s: %v\n%s", plan.Quote(append([]string{program}, args...)...), err, output)
+		c.t.Fatalf("%s failed: %v\n%s", plan.Quote(append([]string{program}, args...)...), err, output)
 	}
 }
 

@@ -18,7 +18,7 @@ func TestSeeds(t *testing.T) {
 	longtest.Skip(t, "some thousand schedules of faults")
 	program := filepath.Join(t.TempDir(), "hasim")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, ".").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+		t.Fatalf("cannot build hasim: %v: %s", err, out)
 	}
 	for _, args := range []string{"-seeds 1600", "-seeds 300 -theme 10", "-seeds 300 -theme 11", "-seeds 300 -theme 12"} {
 		out, err := exec.CommandContext(t.Context(), program, strings.Fields(args)...).CombinedOutput()

@@ -23,7 +23,7 @@ func TestKnownKeys(t *testing.T) {
 	}
 	const value = "/BtRY3fEgWCTjLSodlNwxp/7XFdDtvZk5Y2vUgpdvB0wMTIzNDU2Nzg5Ojs8PT4/AAECAwQFBgcICQoLDA0ODw=="
 	if text, err := hadrkey.Decrypt(c, r, value); err != nil || text != "dr_user|oracle_4U" {
-		t.Errorf("%q, %v", text, err)
+		t.Errorf("Decrypt of the known value = %q, %v; want the user and password", text, err)
 	}
 	r[3]++
 	if _, err := hadrkey.Decrypt(c, r, value); err == nil {
@@ -38,9 +38,9 @@ func TestGenerated(t *testing.T) {
 	}
 	value, err := hadrkey.Encrypt(c, r, "dr_user|oracle_4U")
 	if err != nil || len(value) != 88 {
-		t.Fatalf("%q, %v", value, err)
+		t.Fatalf("Encrypt = %q, %v; want 88 characters", value, err)
 	}
 	if text, err := hadrkey.Decrypt(c, r, value); err != nil || text != "dr_user|oracle_4U" {
-		t.Errorf("%q, %v", text, err)
+		t.Errorf("Decrypt = %q, %v; want the text that was encrypted", text, err)
 	}
 }

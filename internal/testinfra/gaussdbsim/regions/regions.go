@@ -237,7 +237,7 @@ func (c *Cluster) link(m Member, installation string) {
 		}
 	}
 	if err != nil {
-		c.t.Fatalf("%s: %v", installation, err)
+		c.t.Fatalf("cannot link the installation %s: %v", installation, err)
 	}
 }
 
@@ -299,7 +299,7 @@ func (c *Cluster) Try(m Member, name string, args ...string) Output {
 	err := cmd.Run()
 	var exit *exec.ExitError
 	if err != nil && !errors.As(err, &exit) {
-		c.t.Fatalf("%s: %s %v: %v\n%s", c.Name, name, args, err, out.String())
+		c.t.Fatalf("%s: cannot run %s %v: %v\n%s", c.Name, name, args, err, out.String())
 	}
 	return Output{out.String(), cmd.ProcessState.ExitCode()}
 }
@@ -319,7 +319,7 @@ func (c *Cluster) SQL(m Member, text string) string {
 	c.t.Helper()
 	out := c.Ask(m, text)
 	if out.Exit != 0 {
-		c.t.Fatalf("%s: %s: %s: %s", c.Name, m.Name, text, out.Text)
+		c.t.Fatalf("%s: %s: statement %q failed: %s", c.Name, m.Name, text, out.Text)
 	}
 	return out.Text
 }

@@ -20,7 +20,7 @@ func TestParseSyncNames(t *testing.T) {
 	} {
 		groups, err := parseSyncNames(c.text)
 		if (err == nil) != c.ok || len(groups) != c.groups {
-			t.Errorf("%q: %v, %v", c.text, groups, err)
+			t.Errorf("parseSyncNames(%q) = %v, %v; want %d groups and success: %v", c.text, groups, err, c.groups, c.ok)
 		}
 	}
 }
@@ -71,7 +71,7 @@ func TestStoredPasswords(t *testing.T) {
 			t.Errorf("%d: %s, want %s", n, got, want)
 		}
 		if got, err := decodeIterations(want); got != n || err != nil {
-			t.Errorf("%s: %d, %v", want, got, err)
+			t.Errorf("decodeIterations(%q) = %d, %v; want %d", want, got, err, n)
 		}
 	}
 	for kind, length := range map[int]int{0: 35, 1: 244, 2: 209} {

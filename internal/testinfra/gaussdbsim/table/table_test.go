@@ -102,7 +102,7 @@ func TestValues(t *testing.T) {
 	} {
 		v, err := table.ParseValue(c.oid, c.text)
 		if err != nil || table.FormatValue(v) != c.want {
-			t.Errorf("%s %q: %v, %v", table.TypeName(c.oid), c.text, v, err)
+			t.Errorf("ParseValue(%s, %q) = %v, %v; want %q", table.TypeName(c.oid), c.text, v, err, c.want)
 		}
 	}
 	if _, err := table.ParseValue(table.Int4, "3000000000"); err == nil {

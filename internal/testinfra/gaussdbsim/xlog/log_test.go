@@ -53,7 +53,7 @@ func TestReopen(t *testing.T) {
 	}
 	b, next, err := again.Read(xlog.Base, again.Flushed(), 1<<20)
 	if err != nil || next != l.End().LSN {
-		t.Fatal(next, err)
+		t.Fatalf("Read after reopening ends at %v, %v; want %v", next, err, l.End().LSN)
 	}
 	records, err := again.Records(xlog.Base, b)
 	if err != nil || len(records) != 3 || string(records[2].Payload) != "three" {
