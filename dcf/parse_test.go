@@ -108,7 +108,7 @@ func TestRealClustersAreValid(t *testing.T) {
 	}
 }
 
-func TestArticleIsCanonical(t *testing.T) {
+func TestPublishedConfigIsCanonical(t *testing.T) {
 	c := mustParse(t, article(t))
 	if c.Canonical() != article(t) {
 		t.Errorf("canonical form is %s", c.Canonical())
@@ -227,7 +227,7 @@ func element(key, value string) string {
 	return "{" + b.String()[1:] + "}"
 }
 
-func TestParseRefuses(t *testing.T) {
+func TestParseRejectsInvalidText(t *testing.T) {
 	one := func(key, value string) string { return "[" + element(key, value) + "]" }
 	tests := []struct {
 		text   string

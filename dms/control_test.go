@@ -47,8 +47,9 @@ func TestReadControl(t *testing.T) {
 	}
 }
 
-// TestOldLayout parses the page layout of 3.1.1 and 5.0.0: members, primary and checksum.
-func TestOldLayout(t *testing.T) {
+// TestControlFileInTheOldLayout parses the page layout of 3.1.1 and 5.0.0: members, primary and
+// checksum.
+func TestControlFileInTheOldLayout(t *testing.T) {
 	page := make([]byte, 512)
 	page[0], page[8] = 7, 2
 	binary.LittleEndian.PutUint32(page[12:], crc32.Checksum(page[:12], crc32.MakeTable(crc32.Castagnoli)))

@@ -70,8 +70,8 @@ func TestInapplicableFactsAreOmitted(t *testing.T) {
 	}
 }
 
-// TestCaptures parses the output of a library that ran without a database.
-func TestCaptures(t *testing.T) {
+// TestCapturedInfoRoundTrips parses the output of a library that ran without a database.
+func TestCapturedInfoRoundTrips(t *testing.T) {
 	for name, want := range map[string]dms.Info{
 		"testdata/dms_info.current.json": {Role: dms.RoleReformer, Current: true, Promote: -1, Demote: -1},
 		"testdata/dms_info.last.json":    {Role: dms.RolePartner, Promote: -1, Demote: -1},
@@ -108,7 +108,7 @@ func TestInfoFromRows(t *testing.T) {
 	}
 }
 
-func TestBadInfo(t *testing.T) {
+func TestInvalidInfoIsRejected(t *testing.T) {
 	edit := func(old, new string) string { return strings.Replace(switchover, old, new, 1) }
 	info := dms.Info{Instance: 7}
 	for name, text := range map[string]string{
@@ -132,7 +132,7 @@ func TestBadInfo(t *testing.T) {
 const judgement = "[DMS REFORM]inst_id:1, role:reformer, catalog:centralized, reform_type:FAILOVER_OPENGAUSS, full_clean:0, ddl_2phase:0, " +
 	"step:PREPARE-DISCONN-START-DRC_INACCESS-LOCK_INSTANCE-REBUILD-REMASTER-F_PROMOTE-STARTUP-REPAIR-DRC_ACCESS-RECOVERY_OPENGAUSS-PAGE_ACCESS-SUCCESS-DONE-DONE_CHECK"
 
-func TestJudgement(t *testing.T) {
+func TestParseJudgement(t *testing.T) {
 	got, ok, err := dms.ParseJudgement("UTC+0 2025-08-01 10:11:12.345|1234|INFO>" + judgement + "\n")
 	if err != nil || !ok {
 		t.Fatalf("ParseJudgement of a log line = %v, %v; want a match", ok, err)

@@ -120,7 +120,7 @@ func TestNodeReformsOf510(t *testing.T) {
 	}
 }
 
-func TestOtherRows(t *testing.T) {
+func TestRowsOfStatisticsViews(t *testing.T) {
 	page, err := dms.PageHolderQuery("t", 0, 0, dms.Newest)
 	if err != nil {
 		t.Fatal(err)
@@ -179,7 +179,7 @@ func TestOtherRows(t *testing.T) {
 	}
 }
 
-func TestResources(t *testing.T) {
+func TestResourceQueryRows(t *testing.T) {
 	q, err := dms.ResourceQuery(dms.ResourcePage, dms.Newest)
 	if err != nil {
 		t.Fatal(err)

@@ -114,7 +114,7 @@ func TestEnumerationsMatchTheLibrary(t *testing.T) {
 	}
 }
 
-func TestOtherSpellings(t *testing.T) {
+func TestAlternativeSpellingsAreParsed(t *testing.T) {
 	check := func(got fmt.Stringer, err error, want fmt.Stringer) {
 		t.Helper()
 		if err != nil || got != want {

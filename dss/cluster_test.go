@@ -149,9 +149,9 @@ func TestEditFiles(t *testing.T) {
 	}
 }
 
-// TestEditsQueue verifies that a second editor waits for the first, and gives up when its context
-// is done.
-func TestEditsQueue(t *testing.T) {
+// TestSecondEditorWaitsForTheFirst verifies that a second editor waits for the first, and gives up
+// when its context is done.
+func TestSecondEditorWaitsForTheFirst(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "dss_inst.ini")
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
 		t.Fatal(err)

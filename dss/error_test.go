@@ -41,9 +41,9 @@ func TestCodesMatchTheHeader(t *testing.T) {
 	}
 }
 
-// TestErrorsMean verifies that messages recorded from the client library map to the errors that
-// callers test for.
-func TestErrorsMean(t *testing.T) {
+// TestLibraryErrorsMatchSentinels verifies that messages recorded from the client library map to
+// the errors that callers test for.
+func TestLibraryErrorsMatchSentinels(t *testing.T) {
 	all := []error{fs.ErrNotExist, fs.ErrExist, fs.ErrPermission, fs.ErrInvalid, os.ErrDeadlineExceeded, errors.ErrUnsupported,
 		syscall.ENOSPC, syscall.ENOTEMPTY, syscall.EINVAL, syscall.EACCES, syscall.ENOENT, syscall.ECONNREFUSED, syscall.EBUSY,
 		dss.ErrNoVolumeGroup, dss.ErrWrongType, dss.ErrUnreachable, dss.ErrConnectionLost, dss.ErrServerRestarted, dss.ErrNotMaster}
@@ -97,7 +97,7 @@ func TestErrorsMean(t *testing.T) {
 	}
 }
 
-func TestErrorParts(t *testing.T) {
+func TestNewErrorSplitsCauses(t *testing.T) {
 	err := dss.NewError("", "", 305, "connect wait for server response timeout\nERR-02418, Failed to connect dss server, errcode: 0, errmsg: Success.")
 	if err.Code != 2418 || len(err.Earlier) != 1 || err.Earlier[0] != (dss.Cause{Code: 305, Text: "connect wait for server response timeout"}) {
 		t.Errorf("NewError = %+v, want code 2418 with the timeout (305) as its earlier cause", err)

@@ -150,7 +150,7 @@ func TestFenceGivesUpEarly(t *testing.T) {
 	}
 }
 
-func TestFenceAsCM(t *testing.T) {
+func TestFenceOfEntryVolumesOnly(t *testing.T) {
 	cmd := newStandIn(t, map[string]string{"kickh": kicks, "inq_reg": gone})
 	fenced, err := cmd.Fence(t.Context(), 1, dss.FenceOptions{EntryVolumesOnly: true})
 	if err != nil || fenced.Volumes != nil {

@@ -82,10 +82,10 @@ func TestInstOfRealServersHasNoProblems(t *testing.T) {
 	}
 }
 
-// TestPublishedRecipe lints the configuration from a 2023 installation guide. It is invalid for the
-// current release. For the release it was written for, Lint reports only a stray space and the
-// missing cluster manager.
-func TestPublishedRecipe(t *testing.T) {
+// TestLintOfAPublishedGuide lints the configuration from a 2023 installation guide. It is invalid
+// for the current release. For the release it was written for, Lint reports only a stray space and
+// the missing cluster manager.
+func TestLintOfAPublishedGuide(t *testing.T) {
 	text := read(t, "recipe/dss_inst.inst0.ini")
 	c := dss.ParseInst("f", text)
 	check(t, "today", codes(c.Lint(now)), []string{"3:DSS_NODES_LIST:blank", "4:DISK_LOCK_FILE_PATH:renamed-key"})
@@ -202,9 +202,10 @@ func TestValuesOfParameters(t *testing.T) {
 	}
 }
 
-// TestTable checks the invariants of the parameter table: it is sorted, defaults are valid in every
-// release, and each release has as many parameters as its sources define.
-func TestTable(t *testing.T) {
+// TestParameterTableIsConsistent checks the invariants of the parameter table: it is sorted,
+// defaults are valid in every release, and each release has as many parameters as its sources
+// define.
+func TestParameterTableIsConsistent(t *testing.T) {
 	count := map[release.Release]int{release.V311: 35, release.V500: 36, release.V501: 42, release.V503: 42, release.V510: 42,
 		release.V600RC1: 45, release.V600: 46, release.V602: 46, release.V700RC1: 62, release.V700RC2: 66, release.V310: 0}
 	for r := range release.All() {

@@ -293,9 +293,9 @@ func TestStatus(t *testing.T) {
 	}
 }
 
-// TestColumns verifies that unknown columns are ignored. Columns that run together are separated
-// where possible, and are otherwise rejected or flagged.
-func TestColumns(t *testing.T) {
+// TestUnknownAndMergedColumns verifies that unknown columns are ignored. Columns that run together
+// are separated where possible, and are otherwise rejected or flagged.
+func TestUnknownAndMergedColumns(t *testing.T) {
 	entries := func(text string) []dss.Entry {
 		e, err := dss.ParseEntries(text+"Succeed to ls dir info +data.\n", dss.MeasureKiB, time.UTC)
 		if err != nil {
@@ -343,7 +343,7 @@ func TestColumns(t *testing.T) {
 	}
 }
 
-func TestCfgAndBuild(t *testing.T) {
+func TestParseCfgAndParseBuild(t *testing.T) {
 	if name, value, err := dss.ParseCfg("Succeed to get cfg, name is LOG_HOME, value is (null).\n"); name != "LOG_HOME" || value != "" || err != nil {
 		t.Errorf("ParseCfg of a null value = %q, %q, %v; want LOG_HOME and an empty value", name, value, err)
 	}

@@ -56,9 +56,9 @@ func installed(t *testing.T, root string) respool.Input {
 	return respool.Input{Release: release.V700RC2, Sites: []respool.Site{bare}}
 }
 
-// TestLook inspects the local machine. The linter must report the machine's actual problems and
-// leave few rules unevaluated.
-func TestLook(t *testing.T) {
+// TestLookInspectsTheLocalMachine inspects the local machine. The linter must report the machine's
+// actual problems and leave few rules unevaluated.
+func TestLookInspectsTheLocalMachine(t *testing.T) {
 	root := t.TempDir()
 	in := installed(t, root)
 	write(t, root+"/data/dn1/postmaster.opts", `/opt/bin/gaussdb "-D" "`+root+`/data/dn1" "-z" "cluster_standby"`+"\n", 0o600)
@@ -139,9 +139,10 @@ func volumeHeader(group string) string {
 	return string(b)
 }
 
-// TestLookAtDisks covers two hosts that see the same disk, one directly and one through multipath.
-// A third host has a wrong clock and sees a different disk, which belongs to another volume group.
-func TestLookAtDisks(t *testing.T) {
+// TestLookIdentifiesSharedDisks covers two hosts that see the same disk, one directly and one
+// through multipath. A third host has a wrong clock and sees a different disk, which belongs to
+// another volume group.
+func TestLookIdentifiesSharedDisks(t *testing.T) {
 	in := respool.Input{Release: release.V700RC2, Sites: []respool.Site{{Name: "orders"}}}
 	for _, host := range []string{"h0", "h1", "h2"} {
 		in.Sites[0].Nodes = append(in.Sites[0].Nodes, respool.Node{Name: "dn" + host[1:], Host: host, DSSHome: "/dss"})
@@ -182,9 +183,9 @@ func TestLookAtDisks(t *testing.T) {
 	}
 }
 
-// TestLookThatFails verifies that the error names the failed node and that the results from the
-// other nodes are kept.
-func TestLookThatFails(t *testing.T) {
+// TestLookNamesTheFailedNode verifies that the error names the failed node and that the results
+// from the other nodes are kept.
+func TestLookNamesTheFailedNode(t *testing.T) {
 	in := respool.Input{Release: release.V700RC2, Sites: []respool.Site{{Nodes: []respool.Node{
 		{Name: "dn0", Host: "h1", DataDir: "/srv/dn0"}, {Name: "dn1", Host: "h2", DataDir: "/srv/dn1"}}}}}
 	for _, test := range []struct {

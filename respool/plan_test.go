@@ -187,9 +187,9 @@ func cutEverywhere(t *testing.T, p plan.Plan) {
 	}
 }
 
-// TestCopyAgain verifies that a standby cluster that has already been built can be rebuilt from a
-// new copy.
-func TestCopyAgain(t *testing.T) {
+// TestStandbyClusterIsRebuilt verifies that a standby cluster that has already been built can be
+// rebuilt from a new copy.
+func TestStandbyClusterIsRebuilt(t *testing.T) {
 	d := managedPair("/srv/x")
 	first, err := d.Plan()
 	again, err2 := d.CopyPlan()
@@ -215,8 +215,8 @@ func TestCopyAgain(t *testing.T) {
 	}
 }
 
-// TestAgentComesFirst verifies that no server starts before the CM agent's socket exists.
-func TestAgentComesFirst(t *testing.T) {
+// TestServersWaitForTheAgent verifies that no server starts before the CM agent's socket exists.
+func TestServersWaitForTheAgent(t *testing.T) {
 	c := small("/srv/x")
 	c.Manager.Socket = "/srv/x/app/bin/agent.socket"
 	p, err := c.Plan()

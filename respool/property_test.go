@@ -169,8 +169,9 @@ func TestGeneratedPairsHaveNoFinding(t *testing.T) {
 	}
 }
 
-// TestCheckRefuses verifies that an invalid description is rejected with the name of the field.
-func TestCheckRefuses(t *testing.T) {
+// TestCheckRejectsInvalidClusters verifies that an invalid description is rejected with the name of
+// the field.
+func TestCheckRejectsInvalidClusters(t *testing.T) {
 	tests := map[string]func(*respool.Cluster){
 		"Name":                                   func(c *respool.Cluster) { c.Name = "" },
 		"Release":                                func(c *respool.Cluster) { c.Release = release.V300 },

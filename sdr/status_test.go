@@ -39,9 +39,9 @@ func pair() (n, s *told) {
 		&told{State: sdr.State{Cluster: "south", Partner: "north", Role: sdr.RoleStandby, End: 1000, Applied: 1000}}
 }
 
-// TestMeasures verifies that a standby's time lag is measured to within one polling interval, and
-// that a missed target raises an alarm.
-func TestMeasures(t *testing.T) {
+// TestLagIsMeasuredAndRaisesAnAlarm verifies that a standby's time lag is measured to within one
+// polling interval, and that a missed target raises an alarm.
+func TestLagIsMeasuredAndRaisesAnAlarm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, s := pair()
 		m := &sdr.Monitor{A: n, B: s, Targets: sdr.Targets{RPO: 5 * time.Second, RTO: 20 * time.Second}}
@@ -126,8 +126,9 @@ func TestWhatAFailoverLoses(t *testing.T) {
 	})
 }
 
-// TestLongTracks verifies that a large lag is measured correctly, with bounded memory.
-func TestLongTracks(t *testing.T) {
+// TestLargeLagNeedsBoundedMemory verifies that a large lag is measured correctly, with bounded
+// memory.
+func TestLargeLagNeedsBoundedMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, s := pair()
 		m := &sdr.Monitor{A: n, B: s}
@@ -143,7 +144,7 @@ func TestLongTracks(t *testing.T) {
 	})
 }
 
-func TestContradictions(t *testing.T) {
+func TestContradictionsAreReported(t *testing.T) {
 	for _, c := range []struct {
 		what string
 		with func(n, s *told)
@@ -173,9 +174,9 @@ func TestContradictions(t *testing.T) {
 	}
 }
 
-// TestWatchEnds verifies that Watch stops when its context is canceled, and delivers the first
-// status immediately.
-func TestWatchEnds(t *testing.T) {
+// TestWatchStopsWhenCanceled verifies that Watch stops when its context is canceled, and delivers
+// the first status immediately.
+func TestWatchStopsWhenCanceled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, s := pair()
 		ctx, cancel := context.WithCancel(t.Context())

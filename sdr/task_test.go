@@ -281,8 +281,8 @@ func TestOneTaskAtATime(t *testing.T) {
 	}
 }
 
-// TestRefusedRisk verifies that nothing changes without confirmation.
-func TestRefusedRisk(t *testing.T) {
+// TestDeclinedRiskChangesNothing verifies that nothing changes without confirmation.
+func TestDeclinedRiskChangesNothing(t *testing.T) {
 	for _, j := range jobs() {
 		w := j.begin(t)
 		before, asked := w.now(), false

@@ -28,9 +28,9 @@ func valid() dcflog.Config {
 	}
 }
 
-// TestConfigRefuses verifies that the error names the invalid field and that the library is not
-// loaded.
-func TestConfigRefuses(t *testing.T) {
+// TestInvalidConfigIsRejected verifies that the error names the invalid field and that the library
+// is not loaded.
+func TestInvalidConfigIsRejected(t *testing.T) {
 	open := filepath.Join(t.TempDir(), "open.pem")
 	if err := os.WriteFile(open, nil, 0o644); err != nil {
 		t.Fatal(err)

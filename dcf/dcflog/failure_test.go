@@ -236,10 +236,10 @@ func (p *process) awaitText(t testing.TB, text string) []dcflog.Entry {
 	}
 }
 
-// TestFrozenFollowers writes to a leader whose followers are frozen. The write must fail with
-// ErrUncertain or ErrNotLeader. After ErrUncertain, the entry may be committed at most once. After
-// ErrNotLeader, it must never be committed.
-func TestFrozenFollowers(t *testing.T) {
+// TestWriteFailsWithFrozenFollowers writes to a leader whose followers are frozen. The write must
+// fail with ErrUncertain or ErrNotLeader. After ErrUncertain, the entry may be committed at most
+// once. After ErrNotLeader, it must never be committed.
+func TestWriteFailsWithFrozenFollowers(t *testing.T) {
 	longtest.Skip(t, "waits for elections")
 	all := processes(t, groupOf(t, 3))
 	launchAll(t, all)

@@ -15,11 +15,11 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
-// TestLateAnswers abandons requests to a frozen leader. The library numbers requests from 0 to 255
-// and can mistake a late response for the response to a later request. Even then, an entry that is
-// in the log must not be reported as lost, and Barrier must return an index that covers all
-// previously acknowledged entries.
-func TestLateAnswers(t *testing.T) {
+// TestLateResponsesAreNotMisattributed abandons requests to a frozen leader. The library numbers
+// requests from 0 to 255 and can mistake a late response for the response to a later request. Even
+// then, an entry that is in the log must not be reported as lost, and Barrier must return an index
+// that covers all previously acknowledged entries.
+func TestLateResponsesAreNotMisattributed(t *testing.T) {
 	longtest.Skip(t, "waits for elections")
 	list := processes(t, groupOf(t, 3))
 	launchAll(t, list)

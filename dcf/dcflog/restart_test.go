@@ -76,8 +76,9 @@ func TestRestart(t *testing.T) {
 	}
 }
 
-// TestClosed verifies that closing a node unblocks all waiting calls and makes later calls fail.
-func TestClosed(t *testing.T) {
+// TestCloseUnblocksAndFailsCalls verifies that closing a node unblocks all waiting calls and makes
+// later calls fail.
+func TestCloseUnblocksAndFailsCalls(t *testing.T) {
 	longtest.Skip(t, "waits for elections")
 	m := start(t, configOf(t, groupOf(t, 3), 1)) // without the other nodes, nothing is ever committed
 	ended := make(chan error, 3)
@@ -105,8 +106,8 @@ func TestClosed(t *testing.T) {
 	}
 }
 
-// TestStartRefused verifies that Start returns the library's error.
-func TestStartRefused(t *testing.T) {
+// TestStartReturnsTheLibraryError verifies that Start returns the library's error.
+func TestStartReturnsTheLibraryError(t *testing.T) {
 	longtest.Skip(t, "waits for elections")
 	cfg := configOf(t, groupOf(t, 1), 1)
 	m := start(t, cfg)

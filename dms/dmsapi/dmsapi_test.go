@@ -97,10 +97,10 @@ func TestMemory(t *testing.T) {
 	}
 }
 
-// TestLayouts verifies that the layout is detected by probing the library, because two releases
-// with different layouts both report version 179. An unknown layout must yield an error, not a
-// guessed result.
-func TestLayouts(t *testing.T) {
+// TestLayoutIsDetectedByProbing verifies that the layout is detected by probing the library,
+// because two releases with different layouts both report version 179. An unknown layout must yield
+// an error, not a guessed result.
+func TestLayoutIsDetectedByProbing(t *testing.T) {
 	want, err := build(t, dmsstub.Version{}).Memory(small())
 	if err != nil {
 		t.Fatal(err)
@@ -119,7 +119,7 @@ func TestLayouts(t *testing.T) {
 	}
 }
 
-func TestWrongSizings(t *testing.T) {
+func TestInvalidSizingsAreRejected(t *testing.T) {
 	lib := library(t)
 	for _, x := range []struct {
 		sizing dmsapi.Sizing
@@ -147,9 +147,9 @@ func TestWrongSizings(t *testing.T) {
 	}
 }
 
-// TestErrors verifies that each error includes all of its messages, even with concurrent calls from
-// many threads.
-func TestErrors(t *testing.T) {
+// TestErrorsKeepAllTheirCauses verifies that each error includes all of its messages, even with
+// concurrent calls from many threads.
+func TestErrorsKeepAllTheirCauses(t *testing.T) {
 	lib := build(t, dmsstub.Version{Fails: true})
 	var workers sync.WaitGroup
 	for range 64 {

@@ -278,7 +278,7 @@ func TestRenameCopyRemove(t *testing.T) {
 	})
 }
 
-func TestInstance(t *testing.T) {
+func TestInstanceStatusAndSettings(t *testing.T) {
 	bothWays(t, func(t *testing.T, c *dss.Client, _ string) {
 		ctx := t.Context()
 		s := must[dss.Status](t)(c.Status(ctx))

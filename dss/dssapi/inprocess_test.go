@@ -24,8 +24,9 @@ func openInProcess(ctx context.Context, cfg dss.ClientConfig) (*dss.Client, erro
 	return dss.OpenInProcess(ctx, dssapi.Load, cfg)
 }
 
-// TestManyGoroutines verifies that each of many concurrent threads receives its own error.
-func TestManyGoroutines(t *testing.T) {
+// TestConcurrentCallsGetTheirOwnErrors verifies that each of many concurrent threads receives its
+// own error.
+func TestConcurrentCallsGetTheirOwnErrors(t *testing.T) {
 	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
 		var workers sync.WaitGroup
 		for i := range 64 {

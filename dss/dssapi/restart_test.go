@@ -219,7 +219,7 @@ func TestInterruptedChangesAreUncertain(t *testing.T) {
 	must[dss.Status](t)(c.Status(t.Context()))
 }
 
-func TestDeadlines(t *testing.T) {
+func TestCallsRespectDeadlines(t *testing.T) {
 	server, cfg := newServer(t)
 	cfg.Timeout, cfg.Threads = 2*time.Second, 2 // enough for a busy machine with a sanitizer
 	c := withHelper(t, cfg)
@@ -414,7 +414,7 @@ func killHelper(t testing.TB, c *dss.Client) {
 	waitFor(t, func() bool { return c.HelperPID() != pid })
 }
 
-func TestHelperIsKilled(t *testing.T) {
+func TestReadSurvivesAKilledHelper(t *testing.T) {
 	c := withHelper(t, config(t))
 	dir := newDir(t, c)
 	create(t, c, dir+"/f", random(700))
@@ -428,9 +428,9 @@ func TestHelperIsKilled(t *testing.T) {
 	}
 }
 
-// TestManyFirstCalls makes a helper's threads open their first connections concurrently. The
-// library does not support that and would crash if it were called directly.
-func TestManyFirstCalls(t *testing.T) {
+// TestConcurrentFirstCallsSucceed makes a helper's threads open their first connections
+// concurrently. The library does not support that and would crash if it were called directly.
+func TestConcurrentFirstCallsSucceed(t *testing.T) {
 	cfg := config(t)
 	cfg.Threads = 8
 	c := withHelper(t, cfg)

@@ -142,9 +142,9 @@ func TestImpossibleRedoIsCorrupt(t *testing.T) {
 	}
 }
 
-// TestBatchSum uses checksums derived directly from the definition. For each word, the sum is
-// multiplied by the prime and then XORed with the word. Words are big-endian.
-func TestBatchSum(t *testing.T) {
+// TestRedoBatchChecksum uses checksums derived directly from the definition. For each word, the sum
+// is multiplied by the prime and then XORed with the word. Words are big-endian.
+func TestRedoBatchChecksum(t *testing.T) {
 	seed, prime := uint32(0x811c9dc5), uint32(0x01000193)
 	one := seed*prime ^ 0x61626364
 	for in, want := range map[string]uint32{

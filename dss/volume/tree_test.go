@@ -74,7 +74,7 @@ func TestDirectoriesWithTwoParents(t *testing.T) {
 	}
 }
 
-func TestLinks(t *testing.T) {
+func TestSymbolicLinksAreResolved(t *testing.T) {
 	g := writeImage(groupSpec{name: "data", volumes: []int64{60}, tree: []item{
 		dir("d", file("f", "found"), link("up", "+data/top"), link("self", "+data/d/self"), link("root", "+data")),
 		link("top", "+data/d"),
@@ -332,7 +332,7 @@ func TestSharedBlocksAreReadOnce(t *testing.T) {
 	}
 }
 
-func TestNodes(t *testing.T) {
+func TestOpenNode(t *testing.T) {
 	g := writeImage(sample()).open(t)
 	var got []string
 	for n, err := range g.Entries(g.Root()) {
@@ -369,8 +369,8 @@ func TestNodes(t *testing.T) {
 	}
 }
 
-// TestWords verifies that values without a name print as numbers.
-func TestWords(t *testing.T) {
+// TestUnnamedValuesPrintAsNumbers verifies that values without a name print as numbers.
+func TestUnnamedValuesPrintAsNumbers(t *testing.T) {
 	for got, want := range map[string]string{
 		NodeType(9).String():    "NodeType(9)",
 		RedoType(99).String():   "RedoType(99)",

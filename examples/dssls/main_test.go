@@ -110,9 +110,9 @@ func TestListings(t *testing.T) {
 	}
 }
 
-// TestDamage verifies that a corrupted byte in the block of base/1 is reported with its volume,
-// offset and structure.
-func TestDamage(t *testing.T) {
+// TestDamageIsReportedWithItsLocation verifies that a corrupted byte in the block of base/1 is
+// reported with its volume, offset and structure.
+func TestDamageIsReportedWithItsLocation(t *testing.T) {
 	volumes := images(t)
 	flip(t, volumes[0], 512+20)         // core control, which has a backup copy
 	flip(t, volumes[1], 4<<20+4*512+20) // the fifth node

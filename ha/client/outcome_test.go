@@ -165,7 +165,7 @@ func TestReplacedTokenTable(t *testing.T) {
 	}
 }
 
-func TestSecondRoleIsToldTheGrant(t *testing.T) {
+func TestMissingPrivilegeSuggestsAGrant(t *testing.T) {
 	l, ctx := newLab(t), t.Context()
 	l.primary.SQL(`CREATE ROLE "second role" LOGIN PASSWORD 'x'`, "GRANT ALL ON t TO PUBLIC")
 	l.must(<-l.insert(ctx, l.open(client.Options{}), 1))
@@ -180,7 +180,7 @@ func TestSecondRoleIsToldTheGrant(t *testing.T) {
 	l.must(<-l.insert(ctx, db, 2))
 }
 
-func TestManagersInTheWrongOrder(t *testing.T) {
+func TestMisorderedManagersAreReported(t *testing.T) {
 	l := newLab(t)
 	db := l.open(client.Options{Wait: time.Second, Managers: []string{l.managers[1].URL, l.managers[0].URL}})
 	testkit.Eventually(t, func() error {

@@ -273,9 +273,9 @@ func TestStoreIsUnreachable(t *testing.T) {
 	expect(t, b, owner, 0, cmagent.CodeDone, 6001)
 }
 
-// TestLeaving verifies that an expelled member is fenced first, and then loses its membership and
-// its lock in a single step.
-func TestLeaving(t *testing.T) {
+// TestExpelFencesBeforeRemoval verifies that an expelled member is fenced first, and then loses its
+// membership and its lock in a single step.
+func TestExpelFencesBeforeRemoval(t *testing.T) {
 	store := newStore(t)
 	one, two := newHost(t, store, 6001), newHost(t, store, 6002)
 	one.admit(6001, 6002)
@@ -463,9 +463,9 @@ func TestStaleRequests(t *testing.T) {
 	expect(t, c, owner, 0, cmagent.CodeDone, 6002)
 }
 
-// TestLateQuestions stalls the agent for longer than the request timeout. The delayed request must
-// get no response and have no effect.
-func TestLateQuestions(t *testing.T) {
+// TestExpiredRequestsAreIgnored stalls the agent for longer than the request timeout. The delayed
+// request must get no response and have no effect.
+func TestExpiredRequestsAreIgnored(t *testing.T) {
 	h := newHost(t, newStore(t), 6001)
 	h.admit(6001)
 	h.stop()

@@ -18,9 +18,10 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// TestRandomChanges changes one group from many hosts. Every state that is read must satisfy the
-// invariants, and a version must never identify two different lists, even if the record is deleted.
-func TestRandomChanges(t *testing.T) {
+// TestRandomChangesKeepInvariants changes one group from many hosts. Every state that is read must
+// satisfy the invariants, and a version must never identify two different lists, even if the record
+// is deleted.
+func TestRandomChangesKeepInvariants(t *testing.T) {
 	store := newStore(t)
 	lists := make(chan cmagent.State, 10000)
 	var group errgroup.Group
@@ -161,7 +162,7 @@ func TestInvalidRecordsAreRejected(t *testing.T) {
 	}
 }
 
-func TestLimits(t *testing.T) {
+func TestGroupLimitsAreEnforced(t *testing.T) {
 	g, err := cmagent.NewGroup(newStore(t), "c", "dss")
 	if err != nil {
 		t.Fatal(err)
@@ -190,8 +191,8 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// TestRecord checks the stored format, which other programs and later releases read.
-func TestRecord(t *testing.T) {
+// TestStoredRecordFormat checks the stored format, which other programs and later releases read.
+func TestStoredRecordFormat(t *testing.T) {
 	store := newStore(t)
 	g, err := cmagent.NewGroup(store, "c", "dss")
 	if err != nil {
@@ -239,10 +240,10 @@ func (s *lateStore) Commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, erro
 	return s.Store.Commit(ctx, txn)
 }
 
-// TestLateTransfer covers a transfer whose outcome is unknown. Once the owner is told that it still
-// holds the lock, the delayed transfer must not take effect. This also applies to a transfer
-// requested before the program restarted.
-func TestLateTransfer(t *testing.T) {
+// TestDelayedTransferHasNoEffect covers a transfer whose outcome is unknown. Once the owner is told
+// that it still holds the lock, the delayed transfer must not take effect. This also applies to a
+// transfer requested before the program restarted.
+func TestDelayedTransferHasNoEffect(t *testing.T) {
 	for _, again := range []bool{false, true} {
 		store := &lateStore{Store: newStore(t)}
 		group := func() *cmagent.Group {

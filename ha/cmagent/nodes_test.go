@@ -214,10 +214,10 @@ func (*server) Follow(context.Context, ha.Upstream) error   { return errNever }
 func (*server) Detach(context.Context) error                { return errNever }
 func (*server) Rejoin(context.Context, ha.RejoinSpec) error { return errNever }
 
-// TestNodesAndAgents checks that there are never two primaries during startup, a switchover, and a
-// failover after the primary's host loses its store connection. The nodes write the cluster state,
-// and each server reads it only through its agent's socket.
-func TestNodesAndAgents(t *testing.T) {
+// TestAgentsNeverShowTwoPrimaries checks that there are never two primaries during startup, a
+// switchover, and a failover after the primary's host loses its store connection. The nodes write
+// the cluster state, and each server reads it only through its agent's socket.
+func TestAgentsNeverShowTwoPrimaries(t *testing.T) {
 	shared := newStore(t)
 	volume := &array{knows: map[int]bool{}}
 	hosts := map[ha.MemberID]*testkit.Severed{}

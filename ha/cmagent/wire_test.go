@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha/cmagent"
 )
 
-// TestMessages compares messages with the layouts of cm_msg.h.
-func TestMessages(t *testing.T) {
+// TestMessageLayoutsMatchCM compares messages with the layouts of cm_msg.h.
+func TestMessageLayoutsMatchCM(t *testing.T) {
 	s := &cmagent.State{Version: 0x0102030405, Instances: []cmagent.Instance{
 		{Node: 1, CMInstance: 20001, ID: 6001, Member: true, Status: cmagent.StatusOnline},
 		{Node: 2, CMInstance: 20002, ID: 6002, Status: cmagent.StatusOffline},
@@ -39,7 +39,7 @@ func TestMessages(t *testing.T) {
 	}
 }
 
-func TestNames(t *testing.T) {
+func TestCodeAndStatusNames(t *testing.T) {
 	for code, want := range map[cmagent.Code]string{cmagent.CodeNoOwner: "no owner", 7: "code 7"} {
 		if got := code.String(); got != want {
 			t.Errorf("Code(%d).String() = %q, want %q", code, got, want)

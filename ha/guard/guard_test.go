@@ -229,9 +229,9 @@ func TestFrozenManager(t *testing.T) {
 	_ = manager.Wait()
 }
 
-// TestGuardIsDelayed delays the guard so that it reads the manager's feed request only after the
-// deadline. The guard must still stop the server, and the manager must get an error.
-func TestGuardIsDelayed(t *testing.T) {
+// TestDelayedGuardStillStopsTheServer delays the guard so that it reads the manager's feed request
+// only after the deadline. The guard must still stop the server, and the manager must get an error.
+func TestDelayedGuardStillStopsTheServer(t *testing.T) {
 	longtest.Skip(t, "waits for guards to expire")
 	s := newServer(t)
 	g := s.open(t)
@@ -304,10 +304,10 @@ func TestDisarmedGuardExits(t *testing.T) {
 	s.lives(t)
 }
 
-// TestLastManagerDecides kills a manager right after it asks the guard to arm. The guard starts
+// TestNewestManagerRequestWins kills a manager right after it asks the guard to arm. The guard starts
 // slowly and receives that request together with a request from the next manager. The newer request
 // must win.
-func TestLastManagerDecides(t *testing.T) {
+func TestNewestManagerRequestWins(t *testing.T) {
 	longtest.Skip(t, "waits for guards to expire")
 	for range 10 {
 		s := newServer(t)

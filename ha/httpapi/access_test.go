@@ -41,8 +41,8 @@ func (q request) make() *http.Request {
 	return r
 }
 
-// TestAccess checks which clients may read and which may make changes.
-func TestAccess(t *testing.T) {
+// TestReadAndWriteAuthorization checks which clients may read and which may make changes.
+func TestReadAndWriteAuthorization(t *testing.T) {
 	const read, order = http.MethodGet, http.MethodPost
 	bearer := func(token string) map[string]string { return map[string]string{"Authorization": "Bearer " + token} }
 	for _, open := range []bool{false, true} {
@@ -162,8 +162,9 @@ func TestRequestRateLimit(t *testing.T) {
 	})
 }
 
-// TestConfig verifies that all configuration errors are reported at once, without secrets.
-func TestConfig(t *testing.T) {
+// TestConfigReportsAllProblems verifies that all configuration errors are reported at once, without
+// secrets.
+func TestConfigReportsAllProblems(t *testing.T) {
 	_, err := httpapi.New(httpapi.Config{
 		Clients: []httpapi.Client{{}, {Name: "a", Token: "short-secret"}, {Name: "a", Token: "with a blank in it"}, {Name: "b\n", Certificate: "x"}, {Name: "c", Certificate: "x"}},
 		Hosts:   []string{"a:1"}, OrderWait: -1,

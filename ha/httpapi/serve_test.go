@@ -110,9 +110,9 @@ func (s *served) events(t *testing.T) <-chan [2]string {
 	return out
 }
 
-// TestReplace verifies that a replacement handler serves the existing connections, and that open
-// streams end.
-func TestReplace(t *testing.T) {
+// TestReplacedHandlerKeepsConnections verifies that a replacement handler serves the existing
+// connections, and that open streams end.
+func TestReplacedHandlerKeepsConnections(t *testing.T) {
 	s := serve(t, nil, httpapi.Client{Name: "anna", Token: operatorToken})
 	ask := func(token string) int {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, s.url+"/api/v1/member", nil)

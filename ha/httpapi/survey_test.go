@@ -70,9 +70,9 @@ func overview(tb testing.TB, api http.Handler) httpapi.Overview {
 	return o
 }
 
-// TestManyClusters verifies that all clusters in a store are listed after a few requests, and that
-// a removed cluster disappears.
-func TestManyClusters(t *testing.T) {
+// TestOverviewListsAllClusters verifies that all clusters in a store are listed after a few
+// requests, and that a removed cluster disappears.
+func TestOverviewListsAllClusters(t *testing.T) {
 	store := manyClusters(t, 30)
 	if _, err := store.Commit(t.Context(), dcs.Txn{Then: []dcs.Op{{Key: "broken/state/reign", Value: []byte("{")}, {Key: "Another Program/x", Value: []byte("x")}}}); err != nil {
 		t.Fatal(err)

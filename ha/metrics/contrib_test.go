@@ -85,8 +85,8 @@ func expressions(t *testing.T) []string {
 	return all
 }
 
-// TestBoard verifies that Prometheus can parse every dashboard query.
-func TestBoard(t *testing.T) {
+// TestDashboardQueriesParse verifies that Prometheus can parse every dashboard query.
+func TestDashboardQueriesParse(t *testing.T) {
 	type rule struct {
 		Record string `json:"record"`
 		Expr   string `json:"expr"`

@@ -40,8 +40,9 @@ func siteValues(t *testing.T, latest func() (sdr.Status, bool)) map[string]float
 	return out
 }
 
-// TestSites verifies that unknown values are omitted instead of being reported as zero.
-func TestSites(t *testing.T) {
+// TestUnknownSiteValuesAreOmitted verifies that unknown values are omitted instead of being
+// reported as zero.
+func TestUnknownSiteValuesAreOmitted(t *testing.T) {
 	s := sdr.Status{
 		At: time.Now(), Primary: "north", Standby: "south", Alarms: []string{"a"}, Task: &sdr.TaskStatus{},
 		Sites: [2]sdr.Seen{{State: sdr.State{Cluster: "north", Writable: true, End: 4096}}, {State: sdr.State{Cluster: "south"}}},

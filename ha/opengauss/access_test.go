@@ -15,10 +15,10 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestAccess verifies that client authentication rules are applied at startup, can be changed while
-// the server runs, and keep their order. Rules that are removed from the configuration are deleted,
-// even if the manager was restarted in between.
-func TestAccess(t *testing.T) {
+// TestAccessRulesFollowTheConfig verifies that client authentication rules are applied at startup,
+// can be changed while the server runs, and keep their order. Rules that are removed from the
+// configuration are deleted, even if the manager was restarted in between.
+func TestAccessRulesFollowTheConfig(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	m := newMembers(t, 1)[0]
 	ctx := t.Context()

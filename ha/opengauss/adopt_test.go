@@ -15,9 +15,9 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestAdoptedStandbyKeepsTimeForHeartbeats verifies that the receiver timeout is not lowered below
+// TestReceiverTimeoutAllowsHeartbeats verifies that the receiver timeout is not lowered below
 // the heartbeat interval, which would disconnect the standby every few seconds.
-func TestAdoptedStandbyKeepsTimeForHeartbeats(t *testing.T) {
+func TestReceiverTimeoutAllowsHeartbeats(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	ctx, c := t.Context(), newMembers(t, 2)
 	m, up := c[1], c[0].Upstream()

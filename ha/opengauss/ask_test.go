@@ -156,9 +156,9 @@ func TestAskPeerThatRefuses(t *testing.T) {
 	}
 }
 
-// TestAskPeerThatIsMute verifies that a server that accepts connections but never responds ties up
-// only one connection at a time, and only until the timeout.
-func TestAskPeerThatIsMute(t *testing.T) {
+// TestAskPeerThatNeverResponds verifies that a server that accepts connections but never responds
+// ties up only one connection at a time, and only until the timeout.
+func TestAskPeerThatNeverResponds(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	m := newMembers(t, 1)[0]
 	mute := testkit.NewMute(t)

@@ -37,9 +37,10 @@ func TestFollowersOfTheSwitchoverTarget(t *testing.T) {
 	}
 }
 
-// TestWrongKindOfStandbyShows covers a change of the upstream's role, which requires a restart of
-// the standby. The observation must show an empty address, so that the manager calls Follow again.
-func TestWrongKindOfStandbyShows(t *testing.T) {
+// TestWrongKindOfStandbyIsObserved covers a change of the upstream's role, which requires a restart
+// of the standby. The observation must show an empty address, so that the manager calls Follow
+// again.
+func TestWrongKindOfStandbyIsObserved(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 3)
 	ctx := t.Context()
@@ -80,10 +81,10 @@ func TestWrongKindOfStandbyShows(t *testing.T) {
 	await(t, "a standby", streams)
 }
 
-// TestCopyOfACascadeStandbyStaysAtHome verifies that a cascade standby is copied from its own
+// TestCascadeIsCopiedFromItsOwnCluster verifies that a cascade standby is copied from its own
 // cluster. When asked to build from a standby, gs_ctl would use the other cluster if it found that
 // one first.
-func TestCopyOfACascadeStandbyStaysAtHome(t *testing.T) {
+func TestCascadeIsCopiedFromItsOwnCluster(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 4)
 	ctx := t.Context()

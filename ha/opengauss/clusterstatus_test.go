@@ -120,7 +120,7 @@ func TestClusterStatusInEveryLayout(t *testing.T) {
 	}
 }
 
-func TestClusterStatusRefuses(t *testing.T) {
+func TestInvalidClusterStatusIsRejected(t *testing.T) {
 	for name, text := range map[string]string{
 		"nothing":      "",
 		"no state":     strings.Replace(omStatus, "cluster_state   : Degraded\n", "", 1),

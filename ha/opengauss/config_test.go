@@ -146,7 +146,7 @@ func peers(n int) (list []opengauss.Peer) {
 	return list
 }
 
-func TestInstallationIsLookedFor(t *testing.T) {
+func TestFindInstallation(t *testing.T) {
 	t.Setenv("GAUSSHOME", "")
 	home := t.TempDir()
 	for _, bad := range []string{"", "relative", home} {

@@ -14,9 +14,10 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestGroupIsFounded verifies that the managers of three empty members create a single DCF group
-// and a single database, without manual steps. A client starts writing as soon as the table exists.
-func TestGroupIsFounded(t *testing.T) {
+// TestEmptyMembersCreateOneGroup verifies that the managers of three empty members create a single
+// DCF group and a single database, without manual steps. A client starts writing as soon as the
+// table exists.
+func TestEmptyMembersCreateOneGroup(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := configureGroup(t, 3)
 	for _, m := range c {

@@ -153,11 +153,11 @@ func (w *writer) more(t *testing.T, what string) {
 	awaitGroup(t, what, func() bool { return w.count() > before+2 })
 }
 
-// TestGroupUnderNodes runs a DCF group of real processes, each managed by an ha.Node, through
+// TestDCFGroupManagedByNodes runs a DCF group of real processes, each managed by an ha.Node, through
 // everything that package ha handles: a killed leader, a switchover, loss of the majority, minority
 // mode and normal mode. A client writes throughout, and every acknowledged row must exist at the
 // end.
-func TestGroupUnderNodes(t *testing.T) {
+func TestDCFGroupManagedByNodes(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	g := manage(t, newGroup(t, 3))
 	ctx := t.Context()

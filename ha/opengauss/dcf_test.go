@@ -234,7 +234,7 @@ func TestDCFMembers(t *testing.T) {
 	}
 }
 
-func TestDCFIsAskedForByConfig(t *testing.T) {
+func TestDCFOperationsNeedDCFConfig(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	e := newMembers(t, 1)[0].engine
 	if _, err := e.Group(context.Background()); err == nil {
@@ -245,9 +245,9 @@ func TestDCFIsAskedForByConfig(t *testing.T) {
 	}
 }
 
-// TestDCFSingle verifies that the engine rejects a single-node group, both before and after a
-// database is created. openGauss never promotes the only node of a group.
-func TestDCFSingle(t *testing.T) {
+// TestSingleNodeGroupIsRejected verifies that the engine rejects a single-node group, both before
+// and after a database is created. openGauss never promotes the only node of a group.
+func TestSingleNodeGroupIsRejected(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	m := newGroup(t, 1)[0]
 	const why = "its DCF group has only one node"

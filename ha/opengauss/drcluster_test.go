@@ -20,9 +20,9 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestMainStandbyIsNotOurs verifies that the engine neither promotes a main standby nor changes its
-// upstream. Only the disaster recovery tool may do that.
-func TestMainStandbyIsNotOurs(t *testing.T) {
+// TestMainStandbyMayNotBeChanged verifies that the engine neither promotes a main standby nor
+// changes its upstream. Only the disaster recovery tool may do that.
+func TestMainStandbyMayNotBeChanged(t *testing.T) {
 	q, err := opengauss.ParseQuery(read(t, "article/gs_ctl_query_dual_standby_cluster_main_standby.txt") + "\n\n")
 	if err != nil {
 		t.Fatal(err)
@@ -37,10 +37,10 @@ func TestMainStandbyIsNotOurs(t *testing.T) {
 	}
 }
 
-// TestStandbyClusterIsNotOurs verifies that a member of a disaster recovery standby cluster is
-// neither started nor promoted. A member of the primary cluster keeps its channels to the other
+// TestForeignStandbyClusterIsRejected verifies that a member of a disaster recovery standby cluster
+// is neither started nor promoted. A member of the primary cluster keeps its channels to the other
 // cluster, even across a build.
-func TestStandbyClusterIsNotOurs(t *testing.T) {
+func TestForeignStandbyClusterIsRejected(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 2)
 	channels := make([]string, len(c)) // each server listens on the port of its own channel

@@ -78,8 +78,8 @@ func TestPromotionCarriesTheTimeline(t *testing.T) {
 	}
 }
 
-// TestRejoinSparesForeignData verifies that the data of another database system is not replaced.
-func TestRejoinSparesForeignData(t *testing.T) {
+// TestRejoinPreservesForeignData verifies that the data of another database system is not replaced.
+func TestRejoinPreservesForeignData(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 2)
 	ctx := t.Context()

@@ -44,9 +44,9 @@ func newMachines(t testing.TB, change func(*opengauss.Config)) cluster {
 	return c
 }
 
-// TestMembersOnMachinesOfTheirOwn creates, copies, queries, promotes and rewinds members that have
+// TestMembersWithSeparateAddresses creates, copies, queries, promotes and rewinds members that have
 // separate addresses. The last member then follows a standby.
-func TestMembersOnMachinesOfTheirOwn(t *testing.T) {
+func TestMembersWithSeparateAddresses(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMachines(t, nil)
 	ctx := t.Context()
@@ -144,9 +144,9 @@ func inForce(ctx context.Context, m *member, name string) (value string, err err
 	return value, conn.QueryRow(ctx, "SELECT setting FROM pg_settings WHERE name = $1", name).Scan(&value)
 }
 
-// TestFirstUserOfAnotherName covers a database whose initial user differs from the operating system
-// user, as created by earlier versions. The engine must run it with that user's password.
-func TestFirstUserOfAnotherName(t *testing.T) {
+// TestInitialUserDiffersFromOSUser covers a database whose initial user differs from the operating
+// system user, as created by earlier versions. The engine must run it with that user's password.
+func TestInitialUserDiffersFromOSUser(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	m := newMembers(t, 1)[0]
 	ctx := t.Context()

@@ -5,9 +5,9 @@ package opengauss
 
 import "testing"
 
-// TestShortNapIsAdded verifies that withShortNap preserves the existing options in ustore_attr,
-// including an explicit sleep time.
-func TestShortNapIsAdded(t *testing.T) {
+// TestWithShortNapPreservesOptions verifies that withShortNap preserves the existing options in
+// ustore_attr, including an explicit sleep time.
+func TestWithShortNapPreservesOptions(t *testing.T) {
 	for value, want := range map[string]string{
 		"":                               "ustats_tracker_naptime=1",
 		" ; ":                            "ustats_tracker_naptime=1",

@@ -143,9 +143,9 @@ func TestNativeSwitchover(t *testing.T) {
 	}
 }
 
-// TestNativeRefusesWhatTheServerDrops verifies that Native rejects a switchover on a standby
+// TestNativeSwitchoverNeedsAnUpstream verifies that Native rejects a switchover on a standby
 // without an upstream. The server itself would silently ignore the request.
-func TestNativeRefusesWhatTheServerDrops(t *testing.T) {
+func TestNativeSwitchoverNeedsAnUpstream(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 1)
 	ctx := t.Context()

@@ -115,7 +115,7 @@ func TestQueryWithFailedSQL(t *testing.T) {
 	}
 }
 
-func TestQueryRefuses(t *testing.T) {
+func TestInvalidQueryOutputIsRejected(t *testing.T) {
 	tail := " Senders info:       \nNo information \n Receiver info:      \nNo information \n"
 	for name, out := range map[string]string{
 		"nothing":                 "",
@@ -139,9 +139,9 @@ func TestQueryRefuses(t *testing.T) {
 	}
 }
 
-// TestQueryCutAnywhere truncates the output of "gs_ctl query" and verifies that the parser never
-// silently returns a wrong result.
-func TestQueryCutAnywhere(t *testing.T) {
+// TestTruncatedQueryIsNeverMisread truncates the output of "gs_ctl query" and verifies that the
+// parser never silently returns a wrong result.
+func TestTruncatedQueryIsNeverMisread(t *testing.T) {
 	for _, name := range []string{"cluster.gs_ctl-query-n1", "cluster.gs_ctl-query-n2", "cluster.gs_ctl-query-n4", "dcf.gs_ctl-query-d1"} {
 		out := read(t, "query/"+name+".out")
 		whole := query(t, name)
@@ -290,7 +290,7 @@ func TestLSNQuery(t *testing.T) {
 	}
 }
 
-func TestPaxosRefuses(t *testing.T) {
+func TestReadPaxosRejectsEmptyInfo(t *testing.T) {
 	if p, err := opengauss.ReadPaxos(opengauss.Row{{Name: "dcf_replication_info", Value: "{}"}}); !errors.Is(err, opengauss.ErrFormat) ||
 		!errors.Is(err, dcf.ErrInvalid) {
 		t.Errorf("ReadPaxos of an empty object = %+v, %v; want ErrFormat and dcf.ErrInvalid", p, err)

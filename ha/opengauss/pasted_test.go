@@ -57,7 +57,7 @@ func pasted(text string) map[string]string {
 	}
 }
 
-func TestWhiteSpaceCarriesNoMeaning(t *testing.T) {
+func TestParsersIgnoreWhiteSpace(t *testing.T) {
 	for _, name := range []string{"cluster.gs_ctl-query-n1", "cluster.gs_ctl-query-n2", "cluster.gs_ctl-query-n4", "dcf.gs_ctl-query-d1"} {
 		want := query(t, name)
 		want.Log = nil
@@ -151,7 +151,7 @@ func TestGucOnAllNodes(t *testing.T) {
 	}
 }
 
-func TestTimesInTheUsersLanguageCostNothingElse(t *testing.T) {
+func TestControlDataWithLocalizedTimes(t *testing.T) {
 	plain := read(t, "control/primary.pg_controldata.out")
 	want, err := opengauss.ParseControlData(plain)
 	if err != nil {
@@ -166,7 +166,7 @@ func TestTimesInTheUsersLanguageCostNothingElse(t *testing.T) {
 
 const clusterHead = "[   Cluster State   ]\n\ncluster_state   : Normal\nredistributing  : No\ncurrent_az      : AZ_ALL\n\n[  Datanode State   ]\n\n"
 
-func TestClusterStatusAsItIsPrinted(t *testing.T) {
+func TestClusterStatusWithWrappedLines(t *testing.T) {
 	s, err := opengauss.ParseClusterStatus(clusterHead + `    nodenode_ip         port      instance     state
 ---------------------------------------------------------------
 1  db1 10.0.0.1        15400      6001 /srv/dn   P Primary Normal
@@ -194,9 +194,9 @@ node             node_ip         instance        state
 	}
 }
 
-// TestRefusalsFitWhoRanTheTool verifies that each error names the command that prints the supported
-// format.
-func TestRefusalsFitWhoRanTheTool(t *testing.T) {
+// TestFormatErrorsNameTheRightCommand verifies that each error names the command that prints the
+// supported format.
+func TestFormatErrorsNameTheRightCommand(t *testing.T) {
 	for name, text := range map[string]string{
 		"gs_om -t status --all":          "cluster_state             : Normal\nredistributing            : No\n\nnode                      : 1\nnode_name                 : node1\ninstance_state            : Primary\n",
 		"ptk without the cluster's name": clusterHead + "  id  |    ip    | port  | user | instance | db_role | state\n",

@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// TestWaitingSettings uses pg_settings rows in the form that a 7.0 server returns.
-func TestWaitingSettings(t *testing.T) {
+// TestSettingsThatAwaitARestart uses pg_settings rows in the form that a 7.0 server returns.
+func TestSettingsThatAwaitARestart(t *testing.T) {
 	row := func(name, setting, unit, vartype, source, boot string) opengauss.Row {
 		return opengauss.Row{{Name: "name", Value: name}, {Name: "setting", Value: setting}, {Name: "unit", Value: unit},
 			{Name: "vartype", Value: vartype}, {Name: "source", Value: source}, {Name: "boot_val", Value: boot}}

@@ -53,10 +53,10 @@ func (m *member) streams(t testing.TB) {
 	})
 }
 
-// TestDetachMeetsNoStartingReceiver verifies that the connection lock is requested only while no
+// TestDetachWaitsForAStartingReceiver verifies that the connection lock is requested only while no
 // receiver is starting, whether the upstream is running or down. If the lock terminates a starting
 // receiver, the standby cannot connect to any upstream for several seconds.
-func TestDetachMeetsNoStartingReceiver(t *testing.T) {
+func TestDetachWaitsForAStartingReceiver(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	const rounds = 10
 	c := newMembers(t, 2)
@@ -90,9 +90,9 @@ func TestDetachMeetsNoStartingReceiver(t *testing.T) {
 	}
 }
 
-// TestVerdictsAreAboutTheirUpstream verifies that a standby that needs a build to follow one
+// TestNewUpstreamClearsNeedForBuild verifies that a standby that needs a build to follow one
 // upstream stops reporting that need after it switches to another upstream.
-func TestVerdictsAreAboutTheirUpstream(t *testing.T) {
+func TestNewUpstreamClearsNeedForBuild(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 3)
 	c.pair(t)
@@ -210,9 +210,9 @@ func TestEndOfTheStreamIsReported(t *testing.T) {
 	}
 }
 
-// TestRejoinOfADyingServerEnds verifies that Rejoin returns if the standby dies or hangs while it
+// TestRejoinReturnsIfTheServerDies verifies that Rejoin returns if the standby dies or hangs while it
 // waits for its upstream. The server cannot be restarted while Rejoin is blocked.
-func TestRejoinOfADyingServerEnds(t *testing.T) {
+func TestRejoinReturnsIfTheServerDies(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	for name, harm := range map[string]func(*member) error{"killed": (*member).Kill, "hung": (*member).Freeze} {
 		t.Run(name, func(t *testing.T) {

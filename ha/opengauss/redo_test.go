@@ -88,8 +88,9 @@ func TestReadFollower(t *testing.T) {
 	}
 }
 
-// TestKeepAndRedo queries running servers, and drops the slot of a standby that no longer exists.
-func TestKeepAndRedo(t *testing.T) {
+// TestRecoveryQueriesAndSlotRemoval queries running servers, and drops the slot of a standby that
+// no longer exists.
+func TestRecoveryQueriesAndSlotRemoval(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 2)
 	c.pair(t)

@@ -13,9 +13,9 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestRefusalIsAnAnswer makes a server reject its manager's connections. The server must still be
-// reported as responsive, with its previous role.
-func TestRefusalIsAnAnswer(t *testing.T) {
+// TestRejectedLoginCountsAsResponse makes a server reject its manager's connections. The server
+// must still be reported as responsive, with its previous role.
+func TestRejectedLoginCountsAsResponse(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 2)
 	c.pair(t)

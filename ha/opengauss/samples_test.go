@@ -168,8 +168,9 @@ func TestQueryArticles(t *testing.T) {
 	}
 }
 
-// TestPolls parses the output that members returned during role changes, copies and crashes.
-func TestPolls(t *testing.T) {
+// TestPolledQuerySamplesRoundTrip parses the output that members returned during role changes,
+// copies and crashes.
+func TestPolledQuerySamplesRoundTrip(t *testing.T) {
 	kinds := map[string]int{}
 	for i, part := range strings.Split(read(t, "polls.txt"), "@@ ")[1:] {
 		source, out, _ := strings.Cut(part, "\n")

@@ -10,9 +10,9 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestSettingsOfOthersDoNotMatter verifies that settings intended for user sessions do not break
+// TestUserSettingsDoNotAffectTheEngine verifies that settings intended for user sessions do not break
 // the engine's SQL statements or change their meaning.
-func TestSettingsOfOthersDoNotMatter(t *testing.T) {
+func TestUserSettingsDoNotAffectTheEngine(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	ctx := t.Context()
 	ms := newMembers(t, 2)

@@ -167,10 +167,10 @@ func dualInstance(t *testing.T, mode string) (*opengauss.SharedEngine, string) {
 	return e, inst
 }
 
-// TestSharedFollowsWithoutLog verifies that the engine recognizes a standby cluster's storage even
-// if the end of its WAL cannot be read. Otherwise it would be mistaken for the storage of a primary
-// cluster.
-func TestSharedFollowsWithoutLog(t *testing.T) {
+// TestStandbyStorageWithUnreadableWAL verifies that the engine recognizes a standby cluster's
+// storage even if the end of its WAL cannot be read. Otherwise it would be mistaken for the storage
+// of a primary cluster.
+func TestStandbyStorageWithUnreadableWAL(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	e, _ := dualInstance(t, "ss_disaster_mode = stream\n")
 	e.OfStandbyClusterWithoutLog()

@@ -12,9 +12,9 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestPatienceIsTheReceivers verifies that Patience maps to wal_receiver_timeout. The server pings
-// a silent upstream after half of that timeout and disconnects when it expires.
-func TestPatienceIsTheReceivers(t *testing.T) {
+// TestPatienceSetsTheReceiverTimeout verifies that Patience maps to wal_receiver_timeout. The
+// server pings a silent upstream after half of that timeout and disconnects when it expires.
+func TestPatienceSetsTheReceiverTimeout(t *testing.T) {
 	for patience, want := range map[time.Duration]string{0: "6000ms", time.Second: "1000ms", 10 * time.Second: "10000ms", time.Millisecond: "100ms"} {
 		if got := opengauss.Silence(ha.Upstream{Patience: patience}); got != want {
 			t.Errorf("patience %v: %s, want %s", patience, got, want)
@@ -22,9 +22,9 @@ func TestPatienceIsTheReceivers(t *testing.T) {
 	}
 }
 
-// TestImpatientStandbyStreams verifies that a standby with the minimum timeout stays connected to
-// an idle, healthy upstream.
-func TestImpatientStandbyStreams(t *testing.T) {
+// TestMinimumTimeoutKeepsAnIdleStream verifies that a standby with the minimum timeout stays
+// connected to an idle, healthy upstream.
+func TestMinimumTimeoutKeepsAnIdleStream(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 2)
 	c.pair(t)

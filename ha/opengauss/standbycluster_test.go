@@ -373,10 +373,10 @@ func TestFormerSourceFollows(t *testing.T) {
 	}
 }
 
-// TestLogOfALostSource covers the loss of the source's primary when only a standby of the source
-// has the last acknowledged rows. The main standby must fetch them before it is promoted, which
-// requires it to run as a cascade standby.
-func TestLogOfALostSource(t *testing.T) {
+// TestLastWALIsFetchedFromASourceStandby covers the loss of the source's primary when only a
+// standby of the source has the last acknowledged rows. The main standby must fetch them before it
+// is promoted, which requires it to run as a cascade standby.
+func TestLastWALIsFetchedFromASourceStandby(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	a, b := newSites(t, [2]string{"up", "down"}, [2]int{2, 2})
 	a.start("m-1")

@@ -28,9 +28,9 @@ func (m *member) deafen(t *testing.T) {
 	}
 }
 
-// TestOwnSessionsDoNotKeepTheServer verifies that a clean shutdown completes even if the server
+// TestOwnSessionsDoNotBlockShutdown verifies that a clean shutdown completes even if the server
 // waits for the sessions that the engine keeps open.
-func TestOwnSessionsDoNotKeepTheServer(t *testing.T) {
+func TestOwnSessionsDoNotBlockShutdown(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	m := newMembers(t, 2)[0]
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
@@ -46,9 +46,9 @@ func TestOwnSessionsDoNotKeepTheServer(t *testing.T) {
 	}
 }
 
-// TestSessionDoesNotKeepAStandbyFromARestart verifies that an application's session does not block
+// TestSessionDoesNotBlockStandbyRestart verifies that an application's session does not block
 // a required restart of a standby.
-func TestSessionDoesNotKeepAStandbyFromARestart(t *testing.T) {
+func TestSessionDoesNotBlockStandbyRestart(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	c := newMembers(t, 2)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*limit)

@@ -75,9 +75,9 @@ func scripted(t *testing.T, dir string, answers ...answer) *opengauss.Tool {
 
 const opt = "/opt/omm/data/n1"
 
-// TestTheRoleDecides verifies that a command's output and exit code are checked against the
-// server's role afterwards.
-func TestTheRoleDecides(t *testing.T) {
+// TestOutcomeIsCheckedAgainstTheRole verifies that a command's output and exit code are checked
+// against the server's role afterwards.
+func TestOutcomeIsCheckedAgainstTheRole(t *testing.T) {
 	const (
 		primary = "query/failover.after.gs_ctl-query-n1.out"
 		standby = "query/failover.primary-down.gs_ctl-query-n1.out"
@@ -222,9 +222,9 @@ func TestOptionsFollowTheRelease(t *testing.T) {
 	}
 }
 
-// TestBuildSparesPrimaries verifies that Build refuses to overwrite a primary, whether it is
+// TestBuildNeverOverwritesAPrimary verifies that Build refuses to overwrite a primary, whether it is
 // running or stopped. gs_ctl would destroy the data of a stopped primary.
-func TestBuildSparesPrimaries(t *testing.T) {
+func TestBuildNeverOverwritesAPrimary(t *testing.T) {
 	database := func(t *testing.T) string {
 		dir := t.TempDir()
 		if err := os.MkdirAll(filepath.Join(dir, "global"), 0o700); err != nil {
@@ -371,7 +371,7 @@ func TestCollisionsAreTriedAgain(t *testing.T) {
 	})
 }
 
-func TestEndedContexts(t *testing.T) {
+func TestToolWithCanceledContexts(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	tool := scripted(t, opt, answer{"reload", "", 0, "", context.Canceled})
 	if _, err := tool.Reload(ctx); !ha.Uncertain(err) {

@@ -14,10 +14,10 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestMarkerOfNewDataIsNotBelievedAlone verifies that a stale unservedMarker file does not let the
+// TestNewDataMarkerIsNotTrustedAlone verifies that a stale unservedMarker file does not let the
 // engine discard a database that clients could have used. The marker can reappear if the machine
 // crashes before its removal is durable, or remain if the server is started manually.
-func TestMarkerOfNewDataIsNotBelievedAlone(t *testing.T) {
+func TestNewDataMarkerIsNotTrustedAlone(t *testing.T) {
 	longtest.Skip(t, "starts servers, and gs_ctl polls once per second")
 	for name, how := range map[string]ha.StopMode{"stopped in order": ha.StopFast, "killed": ha.StopKill} {
 		t.Run(name, func(t *testing.T) {

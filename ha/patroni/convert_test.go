@@ -52,11 +52,11 @@ func describe(t testing.TB, s patroni.Source) string {
 	return string(text)
 }
 
-func TestSample(t *testing.T) {
+func TestSampleConvertsToTheGoldenFile(t *testing.T) {
 	testkit.Golden(t, *update, "testdata/member.txt", describe(t, sample(t, "")))
 }
 
-func TestVariations(t *testing.T) {
+func TestConversionOfEachSetting(t *testing.T) {
 	for _, tt := range []struct{ local, dynamic, want, not string }{
 		{dynamic: "{synchronous_mode: quorum, synchronous_mode_strict: on, synchronous_node_count: 2}", want: "k: 2", not: "degrade"},
 		{dynamic: "ttl: 30", local: "synchronous_mode: true", want: "only from the dynamic", not: " k: "},

@@ -18,7 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha/probe"
 )
 
-func TestVerdicts(t *testing.T) {
+func TestDiskProbeVerdicts(t *testing.T) {
 	cfg := probe.DiskConfig{Dir: "/d", Slow: time.Second, Dead: 5 * time.Second, SuspectFree: 10, DeadFree: 1}
 	cases := []struct {
 		takes time.Duration

@@ -124,7 +124,7 @@ func (l *lab) awaitMetric(name string, want float64) {
 	}
 }
 
-func TestHoldsForwardsAndCuts(t *testing.T) {
+func TestConnectionsAreHeldForwardedAndClosed(t *testing.T) {
 	l := newLab(t, proxy.Config{})
 	held, data := l.dial(route.Write), make([]byte, 1<<20)
 	rand.Read(data)

@@ -205,8 +205,8 @@ func TestFailedArm(t *testing.T) {
 	}
 }
 
-// TestLeftByAnEarlierRun covers a device that a crashed program left running.
-func TestLeftByAnEarlierRun(t *testing.T) {
+// TestDeviceOfACrashedRunIsDisarmed covers a device that a crashed program left running.
+func TestDeviceOfACrashedRunIsDisarmed(t *testing.T) {
 	d, dev := newDog(t)
 	d.say("active")
 	if err := dev.Disarm(t.Context()); err != nil || d.state(t) != "inactive" || d.opened != 1 {
@@ -214,9 +214,9 @@ func TestLeftByAnEarlierRun(t *testing.T) {
 	}
 }
 
-// TestNoWayOut verifies that a device that cannot be stopped is fed until it is armed again or
-// abandoned.
-func TestNoWayOut(t *testing.T) {
+// TestUnstoppableDeviceIsFed verifies that a device that cannot be stopped is fed until it is armed
+// again or abandoned.
+func TestUnstoppableDeviceIsFed(t *testing.T) {
 	for name, silent := range map[string]bool{"said": false, "not said": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -278,9 +278,9 @@ func TestNew(t *testing.T) {
 	}
 }
 
-// TestPlainFile verifies that real ioctl requests on a regular file fail with a clear error, and
-// that the "magic close" character is written to the file.
-func TestPlainFile(t *testing.T) {
+// TestRegularFileIsRejected verifies that real ioctl requests on a regular file fail with a clear
+// error, and that the "magic close" character is written to the file.
+func TestRegularFileIsRejected(t *testing.T) {
 	if !watchdog.Supported {
 		t.Skip("no devices on this system")
 	}

@@ -349,9 +349,9 @@ func TestStuckHelperIsKilled(t *testing.T) {
 	}
 }
 
-// TestNotBegun verifies that a call is reported as not started if the helper exits before accepting
-// it. Such a call is safe to retry even if it modifies data.
-func TestNotBegun(t *testing.T) {
+// TestUnacceptedCallIsNotUncertain verifies that a call is reported as not started if the helper
+// exits before accepting it. Such a call is safe to retry even if it modifies data.
+func TestUnacceptedCallIsNotUncertain(t *testing.T) {
 	h := startHelper(t, 1, time.Minute)
 	if _, err := h.Call(t.Context(), dsscall.Call{Op: dsscall.OpStatus}); err != nil {
 		t.Fatal(err)

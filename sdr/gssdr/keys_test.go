@@ -47,7 +47,7 @@ func login(t testing.TB, name, password string) gssdr.Login {
 	return l
 }
 
-func TestKnownLogin(t *testing.T) {
+func TestLoginMatchesAKnownVector(t *testing.T) {
 	k := knownKeys(t)
 	l, err := k.Open(knownText + "\n")
 	if err != nil || l.Name != "dr_user" || l.Password() != "oracle_4U" {
@@ -59,10 +59,10 @@ func TestKnownLogin(t *testing.T) {
 	}
 }
 
-// TestRealLogin uses encrypted logins from a real server whose key files are not available. The
-// values must have the same length and format as the output of Seal, and Open must report that they
-// were encrypted with different keys.
-func TestRealLogin(t *testing.T) {
+// TestRealLoginHasTheFormatOfSeal uses encrypted logins from a real server whose key files are not
+// available. The values must have the same length and format as the output of Seal, and Open must
+// report that they were encrypted with different keys.
+func TestRealLoginHasTheFormatOfSeal(t *testing.T) {
 	k := knownKeys(t)
 	for _, text := range []string{
 		"Y5prjHyAP25Vm8+bCtbwICHIZ8TuXu6hBevb2ckufTD5vijBBNKXIVe6sHInop8W6AaaZB5LtEK41rrVCrl1+Q==",

@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// TestAnswer parses the output of gs_sdr on both clusters of a relation.
-func TestAnswer(t *testing.T) {
+// TestParseAnswer parses the output of gs_sdr on both clusters of a relation.
+func TestParseAnswer(t *testing.T) {
 	for _, tt := range []struct {
 		file, run string
 		want      gssdr.Answer
@@ -62,8 +62,9 @@ result:
 	}
 }
 
-// TestSeen checks the tool's output for a cluster whose status file is outdated.
-func TestSeen(t *testing.T) {
+// TestAnswerWithAnOutdatedStatusFile checks the tool's output for a cluster whose status file is
+// outdated.
+func TestAnswerWithAnOutdatedStatusFile(t *testing.T) {
 	for _, tt := range []struct {
 		seen gssdr.Seen
 		want string

@@ -104,8 +104,8 @@ func TestFilesSavedByEditors(t *testing.T) {
 	}
 }
 
-// TestAllAtOnce verifies that one run reports every problem of a file.
-func TestAllAtOnce(t *testing.T) {
+// TestAllProblemsAreReported verifies that one run reports every problem of a file.
+func TestAllProblemsAreReported(t *testing.T) {
 	for name, tt := range map[string]struct {
 		parse func(string, []byte) (gssdr.Relation, error)
 		text  string

@@ -14,10 +14,10 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// TestConnectMakesTheMesh verifies, for each server and each tool, that Connect turns the settings
+// TestConnectMatchesTheMesh verifies, for each server and each tool, that Connect turns the settings
 // of a newly installed cluster into the settings that Mesh describes. It also verifies that
 // Disconnect removes the added settings.
-func TestConnectMakesTheMesh(t *testing.T) {
+func TestConnectMatchesTheMesh(t *testing.T) {
 	for _, tool := range []gssdr.Tool{gssdr.SDR, gssdr.DDR} {
 		for local := 1; local <= 4; local++ {
 			r := relation(local, 8-local)
@@ -83,7 +83,7 @@ func TestConnectKeepsUnknownFields(t *testing.T) {
 	}
 }
 
-func TestConnectRefuses(t *testing.T) {
+func TestConnectRejectsInvalidInput(t *testing.T) {
 	r := relation(1, 7)
 	full := replconn.Settings{}
 	for i, n := range relation(2, 2).Remote.Nodes {

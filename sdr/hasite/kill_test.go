@@ -104,10 +104,10 @@ func (l *lab) tryOne(at int, task sdr.Task, err error) bool {
 	return err != nil
 }
 
-// TestKilledOverClusters kills each task at each crash point while clients write. Another program
-// then resumes or undoes the task. The two sites must never accept writes at the same time, and a
-// switchover must lose nothing.
-func TestKilledOverClusters(t *testing.T) {
+// TestKilledTasksAreResumedOrUndone kills each task at each crash point while clients write.
+// Another program then resumes or undoes the task. The two sites must never accept writes at the
+// same time, and a switchover must lose nothing.
+func TestKilledTasksAreResumedOrUndone(t *testing.T) {
 	step, most := 1, 100
 	if testing.Short() {
 		step, most = 9, 12 // test only two crash points

@@ -217,9 +217,9 @@ func (l *lab) wants(primary, standby string) sdr.Status {
 	return st
 }
 
-// TestLife runs through the lifecycle of a disaster recovery setup while clients write: start,
-// switchover in both directions, failover, return and stop.
-func TestLife(t *testing.T) {
+// TestDisasterRecoveryLifecycle runs through the lifecycle of a disaster recovery setup while
+// clients write: start, switchover in both directions, failover, return and stop.
+func TestDisasterRecoveryLifecycle(t *testing.T) {
 	l := newLab(t)
 	if asked := l.run(sdr.Start(l.north, l.south)); len(asked) != 0 {
 		t.Errorf("a copy of the other site has nothing to lose, and was asked %q", asked)
@@ -293,8 +293,9 @@ func TestStartReplacesData(t *testing.T) {
 	l.has(l.south, w.end())
 }
 
-// TestForget verifies that a task's records in the store are removed with the cluster.
-func TestForget(t *testing.T) {
+// TestForgetRemovesTaskRecords verifies that a task's records in the store are removed with the
+// cluster.
+func TestForgetRemovesTaskRecords(t *testing.T) {
 	l := newLab(t)
 	l.run(sdr.Start(l.north, l.south))
 	for _, n := range l.south.nodes {

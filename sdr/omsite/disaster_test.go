@@ -180,10 +180,10 @@ func TestFailoverToCMWithoutAMajority(t *testing.T) {
 	})
 }
 
-// TestMachineLostAfterTheQuestion covers a machine that becomes unreachable after the operator has
+// TestMachineLostAfterConfirmation covers a machine that becomes unreachable after the operator has
 // confirmed a failover. The confirmation did not cover the risk that the server on that machine
 // keeps running.
-func TestMachineLostAfterTheQuestion(t *testing.T) {
+func TestMachineLostAfterConfirmation(t *testing.T) {
 	onKinds(t, siteKinds, func(t *testing.T, w *fake) {
 		r := w.runner(failover)
 		r.Confirm = func(context.Context, string) (bool, error) {
@@ -199,8 +199,8 @@ func TestMachineLostAfterTheQuestion(t *testing.T) {
 	})
 }
 
-// TestQuestionWarnsOfCM checks for the warning that CM restarts an unfenced site automatically.
-func TestQuestionWarnsOfCM(t *testing.T) {
+// TestConfirmationWarnsOfCM checks for the warning that CM restarts an unfenced site automatically.
+func TestConfirmationWarnsOfCM(t *testing.T) {
 	t.Parallel()
 	onManaged(t, func(t *testing.T, w *fake) {
 		r, asked := w.runner(failoverLost), ""

@@ -21,7 +21,7 @@ import (
 )
 
 // fake simulates openGauss machines in memory, for tests that kill a process at each of hundreds of
-// commands. It behaves like the simulated servers on which TestRoundTrip runs the same tasks.
+// commands. It behaves like the simulated servers on which TestRelationLifecycle runs the same tasks.
 // Replication is instantaneous.
 type fake struct {
 	t     *testing.T

@@ -184,7 +184,7 @@ func (w *fake) missing() (n int) {
 	return len(w.acked)
 }
 
-var everyCommand = flag.Bool("every-command", false, "TestKilled and TestTakenBack try each command of a task, not one of so many")
+var everyCommand = flag.Bool("every-command", false, "TestKilledTasksResume and TestFailedTasksAreUndone try each command of a task, not one of so many")
 
 // simulate runs a test on a copy of the fake hosts, with a simulated clock. Lock renewals count as
 // commands, so with a real clock a slow machine would number the commands differently.
@@ -196,9 +196,9 @@ func (w *fake) simulate(t *testing.T, test func(*testing.T, *fake)) {
 	})
 }
 
-// TestKilled kills the process before and after each command of each task, and resumes in another
-// process. The result must equal that of an uninterrupted run.
-func TestKilled(t *testing.T) {
+// TestKilledTasksResume kills the process before and after each command of each task, and resumes
+// in another process. The result must equal that of an uninterrupted run.
+func TestKilledTasksResume(t *testing.T) {
 	t.Parallel()
 	begin := newFake(t)
 	related := begin.copy(t)
@@ -295,9 +295,10 @@ func TestKilled(t *testing.T) {
 	}
 }
 
-// TestTakenBack makes each command fail once and then undoes the task, which must restore both
-// clusters. If a site has already taken over, the undo is rejected and resuming succeeds.
-func TestTakenBack(t *testing.T) {
+// TestFailedTasksAreUndone makes each command fail once and then undoes the task, which must
+// restore both clusters. If a site has already taken over, the undo is rejected and resuming
+// succeeds.
+func TestFailedTasksAreUndone(t *testing.T) {
 	t.Parallel()
 	begin := newFake(t)
 	related := begin.copy(t)
@@ -393,8 +394,9 @@ func TestTakenBack(t *testing.T) {
 	}
 }
 
-// TestClusterOfCM verifies that a missing HasCM setting is reported before any server is stopped.
-func TestClusterOfCM(t *testing.T) {
+// TestMissingHasCMIsReported verifies that a missing HasCM setting is reported before any server is
+// stopped.
+func TestMissingHasCMIsReported(t *testing.T) {
 	t.Parallel()
 	w := newFake(t)
 	north, south := w.sites()
@@ -411,9 +413,10 @@ func TestClusterOfCM(t *testing.T) {
 	}
 }
 
-// TestRelationOfGsSdr verifies that a relation that exists only in gs_sdr's files is detected,
-// continued and ended. The files left afterwards must match those that the tool would leave.
-func TestRelationOfGsSdr(t *testing.T) {
+// TestRelationOfGsSdrIsContinued verifies that a relation that exists only in gs_sdr's files is
+// detected, continued and ended. The files left afterwards must match those that the tool would
+// leave.
+func TestRelationOfGsSdrIsContinued(t *testing.T) {
 	t.Parallel()
 	w := newFake(t)
 	w.cm = map[string]*fakeCM{"north": newCM(), "south": newCM()}

@@ -5,9 +5,9 @@ package omsite
 
 import "testing"
 
-// TestCovers reflects the behaviour of real servers: a main standby that listens only on 127.0.0.13
-// cannot connect to itself at 0.0.0.0.
-func TestCovers(t *testing.T) {
+// TestListenAddressesCoverTheBindAddress reflects the behaviour of real servers: a main standby
+// that listens only on 127.0.0.13 cannot connect to itself at 0.0.0.0.
+func TestListenAddressesCoverTheBindAddress(t *testing.T) {
 	for _, x := range []struct {
 		listens, address string
 		want             bool

@@ -96,8 +96,8 @@ func (w *world) servers() (all []server) {
 	return all
 }
 
-// TestRoundTrip runs through the lifecycle of a relation while a client writes.
-func TestRoundTrip(t *testing.T) {
+// TestRelationLifecycle runs through the lifecycle of a relation while a client writes.
+func TestRelationLifecycle(t *testing.T) {
 	longtest.Skip(t, "openGauss's tools run some thousand times")
 	t.Parallel()
 	w := newWorld(t)

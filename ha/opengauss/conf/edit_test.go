@@ -81,8 +81,8 @@ func TestEditFollowsALink(t *testing.T) {
 	}
 }
 
-// TestNothingIsWritten verifies that a rejected edit leaves the file unchanged.
-func TestNothingIsWritten(t *testing.T) {
+// TestRejectedEditChangesNothing verifies that a rejected edit leaves the file unchanged.
+func TestRejectedEditChangesNothing(t *testing.T) {
 	mine := errors.New("mine")
 	for _, c := range []struct {
 		name   string

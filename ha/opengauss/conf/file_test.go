@@ -67,8 +67,8 @@ func TestSamplesRoundTrip(t *testing.T) {
 	}
 }
 
-// TestScan verifies that lines are scanned as in guc-file.l.
-func TestScan(t *testing.T) {
+// TestLinesAreScannedLikeTheServer verifies that lines are scanned as in guc-file.l.
+func TestLinesAreScannedLikeTheServer(t *testing.T) {
 	for line, want := range map[string]string{
 		"a = 1":                    "1",
 		"a=1":                      "1",
@@ -174,7 +174,7 @@ func TestSet(t *testing.T) {
 	}
 }
 
-func TestSetRefuses(t *testing.T) {
+func TestSetRejectsInvalidSettings(t *testing.T) {
 	const text = "a = 1\n"
 	for _, c := range []struct{ name, value string }{
 		{"", "1"}, {"a b", "1"}, {"a=", "1"}, {"#a", "1"}, {"1a", "1"}, {"a.b.c", "1"}, {"include", "x"}, {"Include_If_Exists", "x"},

@@ -104,7 +104,7 @@ func param(t *testing.T, name string) conf.Param {
 	return p
 }
 
-func TestValues(t *testing.T) {
+func TestValuesAreParsedWithUnits(t *testing.T) {
 	for _, c := range []struct {
 		name, text, want string
 		n                int64

@@ -14,10 +14,10 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 )
 
-// TestVerdictReaderPassesAllElse verifies that everything except a password rejection reaches pgx
+// TestVerdictReaderPassesOtherData verifies that everything except a password rejection reaches pgx
 // byte for byte, however it is split into reads. A read error that follows the data must also reach
 // pgx.
-func TestVerdictReaderPassesAllElse(t *testing.T) {
+func TestVerdictReaderPassesOtherData(t *testing.T) {
 	encode := func(messages ...pgproto3.BackendMessage) []byte {
 		var out []byte
 		for _, m := range messages {

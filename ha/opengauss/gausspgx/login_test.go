@@ -75,9 +75,9 @@ func TestLogin(t *testing.T) {
 	}
 }
 
-// TestFourErrors verifies the guarantee in the package documentation: each kind of failure can be
-// distinguished by sentinel and by type, and no error contains a secret.
-func TestFourErrors(t *testing.T) {
+// TestLoginErrorsAreDistinguishable verifies the guarantee in the package documentation: each kind
+// of failure can be distinguished by sentinel and by type, and no error contains a secret.
+func TestLoginErrorsAreDistinguishable(t *testing.T) {
 	proof := gausspgx.Options{ServerProof: true}
 	sentinels := []error{gausspgx.ErrWrongPassword, gausspgx.ErrServerProof, gausspgx.ErrDowngrade, gausspgx.ErrCut,
 		gausspgx.ErrChallenge, gausspgx.ErrNoPassword}
@@ -212,8 +212,8 @@ func TestServerErrors(t *testing.T) {
 	}
 }
 
-// TestNotADatabase connects to servers that speak other protocols.
-func TestNotADatabase(t *testing.T) {
+// TestOtherProtocolsAreRejected connects to servers that speak other protocols.
+func TestOtherProtocolsAreRejected(t *testing.T) {
 	for _, text := range []string{"HTTP/1.1 400 Bad Request\r\n\r\n", "Ecould not fork new process\n\x00", "R\x00\x00\x00\x01", "Z\x00\x00\x00\x05I", "S\x00\x00\x00\x06a\x00"} {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
@@ -238,7 +238,7 @@ func TestNotADatabase(t *testing.T) {
 	}
 }
 
-func TestContext(t *testing.T) {
+func TestLoginRespectsTheContext(t *testing.T) {
 	for _, where := range []string{"startup", "verdict"} {
 		t.Run("cancelled at "+where, func(t *testing.T) {
 			s := newServer(t, behaviour{method: "sha256", hang: where})

@@ -89,8 +89,8 @@ func startupParams(packet []byte) map[string]string {
 	return m
 }
 
-// TestReplay logs in against captures of a real openGauss 7.0 server.
-func TestReplay(t *testing.T) {
+// TestLoginAgainstCaptures logs in against captures of a real openGauss 7.0 server.
+func TestLoginAgainstCaptures(t *testing.T) {
 	tests := []struct {
 		file   string
 		opts   gausspgx.Options

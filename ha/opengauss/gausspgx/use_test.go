@@ -22,8 +22,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 )
 
-// TestUse exercises pgx's features after a login, with and without TLS.
-func TestUse(t *testing.T) {
+// TestPgxWorksAfterLogin exercises pgx's features after a login, with and without TLS.
+func TestPgxWorksAfterLogin(t *testing.T) {
 	for _, tls := range []bool{false, true} {
 		s := newServer(t, behaviour{method: "sha256", tls: tls})
 		conn, err := gausspgx.Connect(t.Context(), s.dsn())
@@ -265,9 +265,9 @@ func TestHooksAreKept(t *testing.T) {
 	}
 }
 
-// TestNothingIsLost verifies that data sent along with the server's last startup message, and data
-// sent later, reach pgx in order.
-func TestNothingIsLost(t *testing.T) {
+// TestDataAfterStartupReachesPgx verifies that data sent along with the server's last startup
+// message, and data sent later, reach pgx in order.
+func TestDataAfterStartupReachesPgx(t *testing.T) {
 	cfg := config(t, "host=h user=u password=p")
 	notice := func(text string) string {
 		return string([]byte{'N', 0, 0, 0, byte(4 + 1 + len(text) + 2)}) + "M" + text + "\x00\x00"

@@ -60,7 +60,7 @@ func unhex(tb testing.TB, s string) []byte {
 	return b
 }
 
-func TestVectors(t *testing.T) {
+func TestKeysMatchKnownVectors(t *testing.T) {
 	for _, v := range vectors {
 		t.Run(v.name, func(t *testing.T) {
 			token := [4]byte(unhex(t, v.token))

@@ -52,8 +52,9 @@ func TestReplication(t *testing.T) {
 	b.follows()
 }
 
-// TestCrash kills the primary between commits and verifies that all acknowledged rows survive.
-func TestCrash(t *testing.T) {
+// TestCommitsSurviveACrash kills the primary between commits and verifies that all acknowledged
+// rows survive.
+func TestCommitsSurviveACrash(t *testing.T) {
 	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	a := newNodes(t, 1)[0]
@@ -324,10 +325,10 @@ func TestSynchronousCommit(t *testing.T) {
 	}
 }
 
-// TestLocks tests disable_conn, which restricts the servers that a standby may connect to. A
+// TestDisableConn tests disable_conn, which restricts the servers that a standby may connect to. A
 // standby rejects the call while it is streaming. The test therefore first forces a disconnect by
 // specifying an upstream that matches no replication channel.
-func TestLocks(t *testing.T) {
+func TestDisableConn(t *testing.T) {
 	longtest.Skip(t, "gs_ctl polls once per second")
 	t.Parallel()
 	nodes := cluster(t, 2)

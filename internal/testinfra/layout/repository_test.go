@@ -169,8 +169,8 @@ func report(t *testing.T, found []layout.Finding) {
 	}
 }
 
-// TestHabits runs the rules that check one file at a time.
-func TestHabits(t *testing.T) {
+// TestFilesFollowTheCodingRules runs the rules that check one file at a time.
+func TestFilesFollowTheCodingRules(t *testing.T) {
 	files, texts := tree(t)
 	rules := []struct {
 		name  string
@@ -229,8 +229,9 @@ func TestRepositoryHasPackageComments(t *testing.T) {
 	report(t, layout.PackageComments(files))
 }
 
-// TestPagesNameWhatIsThere checks the documentation's references to tests, files and headings.
-func TestPagesNameWhatIsThere(t *testing.T) {
+// TestDocumentationReferencesExist checks the documentation's references to tests, files and
+// headings.
+func TestDocumentationReferencesExist(t *testing.T) {
 	report(t, layout.References(tree(t)))
 }
 
@@ -283,9 +284,9 @@ func TestDecisionsArePure(t *testing.T) {
 	report(t, layout.PureFrom(module, "ha", files, decisions()...))
 }
 
-// TestQuestionsChangeNothing checks that predicates have no side effects, so the order of operands
-// in a condition does not matter.
-func TestQuestionsChangeNothing(t *testing.T) {
+// TestPredicatesHaveNoSideEffects checks that predicates have no side effects, so the order of
+// operands in a condition does not matter.
+func TestPredicatesHaveNoSideEffects(t *testing.T) {
 	files, _ := tree(t)
 	report(t, layout.Questions(module, "ha", files, asked()...))
 }

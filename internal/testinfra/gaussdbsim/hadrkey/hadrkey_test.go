@@ -31,7 +31,7 @@ func TestKnownKeys(t *testing.T) {
 	}
 }
 
-func TestGenerated(t *testing.T) {
+func TestGeneratedKeysRoundTrip(t *testing.T) {
 	c, r, err := hadrkey.Generate()
 	if err != nil {
 		t.Fatal(err)

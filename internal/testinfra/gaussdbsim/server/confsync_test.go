@@ -42,9 +42,9 @@ func TestMergeConf(t *testing.T) {
 	}
 }
 
-// TestMemberOwn verifies that the server and package conf agree on which parameters are
-// member-specific.
-func TestMemberOwn(t *testing.T) {
+// TestMemberParametersMatchPackageConf verifies that the server and package conf agree on which
+// parameters are member-specific.
+func TestMemberParametersMatchPackageConf(t *testing.T) {
 	own := map[string]bool{}
 	for _, name := range memberOwn {
 		own[name] = true
