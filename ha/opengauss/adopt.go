@@ -20,7 +20,7 @@ import (
 // IsUnmanaged reports whether the data directory's configuration shows that no engine has ever run
 // its server. It returns false if that cannot be determined.
 func (e *Engine) IsUnmanaged() bool {
-	c, err := conf.Load(e.path(confFile))
+	c, err := conf.Load(e.conf.Path())
 	if err != nil {
 		return false
 	}
@@ -35,7 +35,7 @@ func (e *Engine) IsUnmanaged() bool {
 // one of its settings with the engine's default. It returns a description of that setting, or "" if
 // there is none.
 func (e *Engine) AdoptionConflict() string {
-	c, err := conf.Load(e.path(confFile))
+	c, err := conf.Load(e.conf.Path())
 	if err != nil {
 		return ""
 	}
@@ -68,12 +68,12 @@ func (e *Engine) dialSocket(ctx context.Context, network, path string) (net.Conn
 	if file, err := readPIDFile(e.cfg.DataDir); err == nil && file.SocketDir != "" && file.Port == e.cfg.Port {
 		dir := file.SocketDir
 		if !filepath.IsAbs(dir) {
-			dir = e.path(dir)
+			dir = e.dir.Path(dir)
 		}
 		path = filepath.Join(dir, filepath.Base(path))
 	}
-	if e.owner.Set {
-		return dialAs(ctx, e.owner.UID, path)
+	if e.dir.Owner.Set {
+		return dialAs(ctx, e.dir.Owner.UID, path)
 	}
 	var d net.Dialer
 	return d.DialContext(ctx, network, path)
@@ -89,7 +89,7 @@ func (e *Engine) loginProblem(srv server, err error) string {
 	case port != 0 && port != e.cfg.Port:
 		return fmt.Sprintf("the server runs on port %d, but the member's address has port %d", port, e.cfg.Port)
 	case refusesUser(err):
-		return fmt.Sprintf("the server rejects the manager's login; it needs the rule \"local all %s trust\" in pg_hba.conf: %v", e.userName, err)
+		return fmt.Sprintf("the server rejects the manager's login; it needs the rule \"local all %s trust\" in pg_hba.conf: %v", e.dir.UserName, err)
 	case starting, stopping:
 		return ""
 	}
@@ -100,7 +100,7 @@ func (e *Engine) loginProblem(srv server, err error) string {
 // user. A failure is only logged, because members replicate without that user.
 func (e *Engine) ensureUser(ctx context.Context) {
 	name := e.user()
-	if name == e.userName {
+	if name == e.dir.UserName {
 		return
 	}
 	found, err := e.client.rows(ctx, "SELECT rolname FROM pg_roles WHERE rolname = '"+name+"'")

@@ -43,8 +43,8 @@ func (e *Engine) askRoleBehind(ctx context.Context, up ha.Upstream, last ha.Role
 
 // lastRoleBehind returns the role that was last used to follow an upstream.
 func (e *Engine) lastRoleBehind(up ha.Upstream) ha.Role {
-	if _, ok := e.isMarked(cascadeMarker); ok {
-		if last, err := e.readUpstream(); err == nil && last.Address == up.Address {
+	if _, ok := e.dir.IsMarked(cascadeMarker); ok {
+		if last, err := e.dir.ReadUpstream(); err == nil && last.Address == up.Address {
 			return ha.RoleCascade
 		}
 	}
@@ -58,9 +58,9 @@ const cascadeMarker = "cascade"
 // rememberRole saves a standby's role, in case the upstream is unreachable at the next start.
 func (e *Engine) rememberRole(role ha.Role) error {
 	if role == ha.RoleCascade {
-		return e.mark(cascadeMarker, "receives from a standby")
+		return e.dir.Mark(cascadeMarker, "receives from a standby")
 	}
-	return e.unmark(cascadeMarker)
+	return e.dir.Unmark(cascadeMarker)
 }
 
 // askWhether reports whether another member is a streaming standby. A standby that is not streaming

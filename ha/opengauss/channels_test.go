@@ -13,6 +13,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/replconn"
 )
 
@@ -55,7 +56,7 @@ func TestPlaceChannels(t *testing.T) {
 			cross: channelSet{c(11)}, wantCross: channelSet{c(11)},
 		},
 	} {
-		old, values, f := map[string]string{}, map[string]string{}, conf.Parse(confFile, "")
+		old, values, f := map[string]string{}, map[string]string{}, conf.Parse(gsdata.ConfFile, "")
 		tc.oldOwn.store(old, ownChannel)
 		tc.oldCross.store(old, crossPrefix)
 		for name, value := range old {
@@ -135,23 +136,5 @@ func TestUnmodifiedFor(t *testing.T) {
 	}
 	if got := unmodifiedFor(dir, time.Hour); got != time.Hour {
 		t.Errorf("an old file: %v", got)
-	}
-}
-
-func TestDatabaseFiles(t *testing.T) {
-	links := t.TempDir()
-	for _, name := range []string{"PG_9.2_201611171_dn_1/7/100", "PG_9.2_201611171_dn_1/7/101_compress", "PG_9.2_201611171_x_dn_1/7/102", "PG_9.2_201611171_dn_1/8/103"} {
-		if err := os.MkdirAll(filepath.Join(links, "16384", name), 0o700); err != nil {
-			t.Fatal(err)
-		}
-	}
-	files := &databaseFiles{links: links, node: "dn_1", database: "7"}
-	for file, want := range map[string]bool{"100": true, "101": true, "102": false, "103": false} {
-		if files.has("16384", file) != want {
-			t.Errorf("file %s: want %t", file, want)
-		}
-	}
-	if files.has("16385", "100") || files.err != nil {
-		t.Errorf("a tablespace without a link has a file, or the lookup failed: %v", files.err)
 	}
 }

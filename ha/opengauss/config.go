@@ -20,6 +20,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/restore"
@@ -237,7 +238,7 @@ func (c Config) Validate() error {
 		v.add("Password", "contains a newline or NUL byte")
 	}
 	c.validateParameters(v)
-	if _, err := parseAccess(c.Access); err != nil {
+	if _, err := gsconf.ParseAccess(c.Access); err != nil {
 		v.add("Access", "%w", err)
 	}
 	return errors.Join(v.list...)

@@ -8,13 +8,16 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/netip"
+	"os"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/internal/enum"
 )
 
@@ -271,4 +274,25 @@ func (c *Client) forbid(ctx context.Context, between func(context.Context), wake
 func isNotRedone(err error) bool {
 	var answer *pgconn.PgError
 	return errors.As(err, &answer) && strings.Contains(answer.Message, "could not add lock when DN is not redo all xlog")
+}
+
+// writeLock writes the connection lock of a stopped server.
+func writeLock(dir *gsdata.Dir, l ConnLock) error {
+	b, err := l.MarshalBinary()
+	if err != nil {
+		return err
+	}
+	return dir.Write(dir.Path(ConnLockFile), b)
+}
+
+// readLock reads the connection lock. Without the file, the server may stream from any upstream.
+func readLock(dir *gsdata.Dir) (ConnLock, error) {
+	b, err := os.ReadFile(dir.Path(ConnLockFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return ConnLock{}, nil
+	}
+	if err != nil {
+		return ConnLock{}, err
+	}
+	return ParseConnLock(b)
 }

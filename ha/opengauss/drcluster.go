@@ -35,14 +35,14 @@ const streamMode = "stream_cluster_run_mode"
 // standby cluster, unless the member may be adopted. Channels to the other cluster do not count,
 // because members of the primary cluster have them too.
 func (e *Engine) refuseStandbyCluster(up ha.Upstream) error {
-	c, err := conf.Load(e.path(confFile))
+	c, err := conf.Load(e.conf.Path())
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && c == nil:
 		return nil
 	case c == nil:
 		return err
 	}
-	if name, s := standbyMode(c); name != "" && !(up.TakeOver && name == streamMode && s.File == e.path(confFile)) {
+	if name, s := standbyMode(c); name != "" && !(up.TakeOver && name == streamMode && s.File == e.conf.Path()) {
 		return fmt.Errorf("%w: %s:%d sets %s = %s. Such a cluster is operated with \"gausskit sdr\". To use a manager, stop disaster recovery and remove that line, "+
 			"or configure the managed cluster to follow the other one (ha.Config.Source, ha.Admin.FollowCluster)", ErrStandbyCluster, s.File, s.Line, name, s.Value)
 	}
@@ -65,7 +65,7 @@ func (e *Engine) ofOtherTool(s HAState) (bool, error) {
 	if s.Role == ha.RoleMainStandby {
 		return true, nil
 	}
-	c, err := conf.Load(e.path(confFile))
+	c, err := conf.Load(e.conf.Path())
 	if c == nil {
 		return false, err
 	}

@@ -17,8 +17,9 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/archive"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
-	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/postmaster"
 	"github.com/gausskit/gausskit/internal/restore"
@@ -31,16 +32,16 @@ import (
 // What package ha calls a timeline is openGauss's term. The server does not use timelines, and
 // writes its term into every WAL record.
 type Engine struct {
-	cfg      Config
-	params   atomic.Pointer[map[string]string] // see parameters
-	access   atomic.Pointer[[]string]          // see accessRules
-	logical  atomic.Pointer[logicalSlots]
-	in       Installation
-	release  release.Release
-	mayKnow  bool             // the server may know unlisted parameters; see findRelease
-	owner    atomicfile.Owner // owner of the files that the engine writes
-	userName string
-	log      *zap.Logger
+	cfg     Config
+	params  atomic.Pointer[map[string]string] // see parameters
+	access  atomic.Pointer[[]string]          // see accessRules
+	logical atomic.Pointer[logicalSlots]
+	in      Installation
+	release release.Release
+	mayKnow bool // the server may know unlisted parameters; see findRelease
+	dir     *gsdata.Dir
+	conf    *gsconf.Files
+	log     *zap.Logger
 
 	tool   *Tool
 	native *Native
@@ -109,8 +110,10 @@ func New(cfg Config) (*Engine, error) {
 	e := &Engine{cfg: cfg, ops: postmaster.NewGate(), asker: newAsker(), patience: sessionsEnd}
 	e.params.Store(&cfg.Parameters)
 	e.access.Store(&cfg.Access)
-	e.server.Record = e.runPath(serverRecord)
 	e.log = cfg.Logger.With(zap.String("member", string(cfg.Member)))
+	e.dir = &gsdata.Dir{DataDir: cfg.DataDir, RunDir: cfg.RunDir, Log: e.log}
+	e.conf = &gsconf.Files{Dir: e.dir}
+	e.server.Record = e.dir.RunPath(serverRecord)
 	e.background, e.end = context.WithCancel(context.Background())
 	e.stream = postmaster.NewStream(e.background, &e.workers)
 	if err := e.install(); err != nil {
@@ -162,14 +165,14 @@ func (e *Engine) connectTools() error {
 	if e.tool, err = NewTool(ToolConfig{DataDir: e.cfg.DataDir, Run: e.in.Run, Release: e.release}); err != nil {
 		return err
 	}
-	e.native, err = NewNative(e.cfg.DataDir, e.client, e.release, e.owner)
+	e.native, err = NewNative(e.cfg.DataDir, e.client, e.release, e.dir.Owner)
 	return err
 }
 
 // findUser determines the user that runs the server.
 func (e *Engine) findUser() error {
 	a, err := engine.FindAccount(e.cfg.OSUser, "openGauss", "omm", "nobody")
-	e.userName, e.in.User, e.owner = a.Name, a.User, a.Owner
+	e.dir.UserName, e.in.User, e.dir.Owner = a.Name, a.User, a.Owner
 	e.restore = restore.Job{Restore: e.cfg.Restore, DataDir: e.cfg.DataDir, RunDir: e.cfg.RunDir, Account: a, Log: e.log, Format: walfile.OpenGauss}
 	e.archive = archive.Keeper{DataDir: e.cfg.DataDir, RunDir: e.cfg.RunDir, Account: a, Log: e.log, Settings: e.archiveSettings}
 	return err
@@ -186,7 +189,7 @@ func (e *Engine) ServerRelease() release.Release { return e.release }
 
 // LogFile is the path of the file that the server writes its output to before it
 // opens its own log.
-func (e *Engine) LogFile() string { return e.runPath(logName) }
+func (e *Engine) LogFile() string { return e.dir.RunPath(logName) }
 
 // Tool returns the tools for this data directory, for operations that the engine does not perform
 // itself. Do not use them to change a server that a running manager controls.

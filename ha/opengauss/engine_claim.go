@@ -15,7 +15,7 @@ const claimName = "claim"
 // Claim locks the file "claim" in the run directory. The file is outside the data directory so that
 // a copy of the data does not include it.
 func (e *Engine) Claim(ctx context.Context) (string, error) {
-	id, err := engine.Claim(ctx, &e.claim, e.runPath(claimName), e.owner)
+	id, err := engine.Claim(ctx, &e.claim, e.dir.RunPath(claimName), e.dir.Owner)
 	return id, e.failed("claim", err)
 }
 
@@ -24,23 +24,23 @@ func (e *Engine) Release() error { return e.failed("release", e.claim.Release())
 
 // KeepNote implements ha.NoteKeeper, with the file "note" in the run directory.
 func (e *Engine) KeepNote(ctx context.Context, text string) error {
-	return e.failed("keep note", e.note.Keep(ctx, e.workers.Go, e.runPath(engine.NoteName), text, e.owner))
+	return e.failed("keep note", e.note.Keep(ctx, e.workers.Go, e.dir.RunPath(engine.NoteName), text, e.dir.Owner))
 }
 
 // KeptNote implements ha.NoteKeeper.
 func (e *Engine) KeptNote(ctx context.Context) (string, error) {
-	text, err := engine.ReadNote(ctx, e.runPath(engine.NoteName))
+	text, err := engine.ReadNote(ctx, e.dir.RunPath(engine.NoteName))
 	return text, e.failed("read note", err)
 }
 
 // SaveRecords implements ha.RecordSaver, with the file "records.json" in the run directory.
 func (e *Engine) SaveRecords(ctx context.Context, text string) error {
-	return e.failed("save records", e.records.Keep(ctx, e.workers.Go, e.runPath(engine.RecordsName), text, e.owner))
+	return e.failed("save records", e.records.Keep(ctx, e.workers.Go, e.dir.RunPath(engine.RecordsName), text, e.dir.Owner))
 }
 
 // SavedRecords implements ha.RecordSaver.
 func (e *Engine) SavedRecords(ctx context.Context) (string, error) {
-	text, err := engine.ReadNote(ctx, e.runPath(engine.RecordsName))
+	text, err := engine.ReadNote(ctx, e.dir.RunPath(engine.RecordsName))
 	return text, e.failed("read saved records", err)
 }
 

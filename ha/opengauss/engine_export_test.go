@@ -11,6 +11,7 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
@@ -75,7 +76,7 @@ func (e *Engine) ApplicationName(up ha.Upstream) string { return e.applicationNa
 
 // RememberNodeName saves the node name in a marker file, as the tablespace check does on a real
 // server.
-func (e *Engine) RememberNodeName(name string) error { return e.mark(nodeMarker, name) }
+func (e *Engine) RememberNodeName(name string) error { return e.dir.Mark(gsdata.NodeMarker, name) }
 
 // ConfigureStart writes postgresql.conf as the engine does before it starts the server.
 func (e *Engine) ConfigureStart(ctx context.Context) error {

@@ -9,7 +9,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,14 +17,13 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/internal/datacheck"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/growth"
 )
 
 const (
-	initMark = "initialisation"
 	// initQuiet is how long gs_initdb may go without writing to the data directory before it is
 	// considered hung.
 	initQuiet = 10 * time.Minute
@@ -43,7 +41,7 @@ func (e *Engine) Init(ctx context.Context) error {
 }
 
 func (e *Engine) init(ctx context.Context) error {
-	state, err := e.dataState()
+	state, err := e.dir.State()
 	if err != nil {
 		return err
 	}
@@ -59,38 +57,33 @@ func (e *Engine) init(ctx context.Context) error {
 	if err := engine.ClearMount(e.cfg.DataDir); err != nil {
 		return err
 	}
-	if err := e.makeDir(e.cfg.DataDir); err != nil {
+	if err := e.dir.MakeDir(e.cfg.DataDir); err != nil {
 		return err
 	}
-	if e.owner.Set {
-		if err := os.Chown(e.cfg.DataDir, e.owner.UID, e.owner.GID); err != nil {
-			return err
-		}
-	}
-	if err := os.Chmod(e.cfg.DataDir, 0o700); err != nil {
+	if err := e.dir.MakePrivate(); err != nil {
 		return err
 	}
-	if err := errors.Join(e.mark(brokenMarker, initMark), e.aboutToServe(), e.recordParameters(nil)); err != nil {
+	if err := errors.Join(e.dir.Mark(gsdata.BrokenMarker, gsdata.InitMark), e.dir.AboutToServe(), e.conf.RecordParameters(nil)); err != nil {
 		return err
 	}
 	e.log.Info("initializing a new database", zap.String("data", e.cfg.DataDir)) // it can take minutes, with no other log output
 	if err := e.fill(ctx); err != nil {
-		if cerr := emptyDir(e.cfg.DataDir); cerr != nil {
+		if cerr := e.dir.Empty(); cerr != nil {
 			return fmt.Errorf("%w (cleanup also failed: %w)", err, cerr)
 		}
-		return errors.Join(err, e.unmark(brokenMarker))
+		return errors.Join(err, e.dir.Unmark(gsdata.BrokenMarker))
 	}
 	if err := e.markUnserved(ctx); err != nil {
 		return err
 	}
 	e.log.Info("initialized a new database", zap.String("data", e.cfg.DataDir))
-	return errors.Join(e.unmark(builtMarker), e.unmark(brokenMarker))
+	return errors.Join(e.dir.Unmark(gsdata.BuiltMarker), e.dir.Unmark(gsdata.BrokenMarker))
 }
 
 // fill creates the database in the empty data directory.
 func (e *Engine) fill(ctx context.Context) error {
 	if e.restore.Wanted() {
-		if err := datacheck.Mark(e.cfg.RunDir, e.owner, datacheck.Restore); err != nil {
+		if err := datacheck.Mark(e.cfg.RunDir, e.dir.Owner, datacheck.Restore); err != nil {
 			return err
 		}
 		return e.restore.Do(ctx, e.recoverBackup)
@@ -99,16 +92,16 @@ func (e *Engine) fill(ctx context.Context) error {
 	if password == "" {
 		// gs_initdb requires a password with three kinds of characters.
 		password = Secret("Gk_" + rand.Text())
-		if err := atomicfile.Write(e.runPath(passName), []byte(string(password)+"\n"), 0o600, e.owner); err != nil {
+		if err := e.dir.Write(e.dir.RunPath(passName), []byte(string(password)+"\n")); err != nil {
 			return err
 		}
 	}
 	// gs_initdb may take minutes on a busy machine, but it writes continuously.
 	made, stop := growth.Watch(ctx, e.cfg.DataDir, initQuiet, nil)
 	err := e.tool.Init(made, InitOptions{
-		Node: nodeName, User: e.userName, Password: password, DCF: e.cfg.DCF, Options: withEncoding(e.cfg.InitOptions), owner: e.owner,
+		Node: nodeName, User: e.dir.UserName, Password: password, DCF: e.cfg.DCF, Options: withEncoding(e.cfg.InitOptions), owner: e.dir.Owner,
 	})
-	if err == nil && e.user() != e.userName {
+	if err == nil && e.user() != e.dir.UserName {
 		err = e.createUser(made)
 	}
 	if err == nil && e.cfg.Setup != nil {

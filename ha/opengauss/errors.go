@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
@@ -20,14 +21,14 @@ var (
 	ErrPasswordArgument = errors.New("opengauss: the password would be visible in the process list")
 	// ErrForeignData means that the directory contains data that must not be touched: files that
 	// are not a database, or another cluster's database.
-	ErrForeignData = errors.New("opengauss: the data directory contains foreign data")
+	ErrForeignData = gsdata.ErrForeignData // read-only
 	// ErrPortInUse means that another program is listening on one of the member's ports.
 	ErrPortInUse = errors.New("opengauss: port is in use")
 	// errNoPassword means that other members cannot be queried, because no password is configured.
 	errNoPassword = errors.New("opengauss: no password is configured")
 	// ErrPermission means that the owner or mode of a file or directory prevents the server from
 	// working.
-	ErrPermission = errors.New("opengauss: wrong owner or permissions")
+	ErrPermission = gsdata.ErrPermission // read-only
 )
 
 // uncertain marks a non-nil err as the error of an action that may have happened.

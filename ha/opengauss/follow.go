@@ -12,7 +12,6 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
@@ -55,7 +54,7 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 		return nil // the group determines the replication topology
 	}
 	if up.Address == "" { // detaching needs no channel
-		if err := e.rememberUpstream(up); err != nil {
+		if err := e.dir.RememberUpstream(up); err != nil {
 			return err
 		}
 		return e.detach(ctx)
@@ -86,7 +85,7 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 
 // turnTo points a running standby at an upstream.
 func (e *Engine) turnTo(ctx context.Context, up ha.Upstream, lock ConnLock) error {
-	if err := errors.Join(e.rememberUpstream(up), e.aboutToServe()); err != nil {
+	if err := errors.Join(e.dir.RememberUpstream(up), e.dir.AboutToServe()); err != nil {
 		return err
 	}
 	if err := e.reconfigure(ctx, duty{upstream: up, sync: guardNames}); err != nil {
@@ -115,27 +114,16 @@ func (e *Engine) turnTo(ctx context.Context, up ha.Upstream, lock ConnLock) erro
 //     that name, and a reload does not change it (guc.cpp: set_config_option). This happens if
 //     another program started the standby.
 func (e *Engine) mustForget(ctx context.Context, s HAState, want ConnLock, up ha.Upstream) string {
-	if name, known := e.calledItself(); known && name != e.applicationName(up) {
+	if name, known := e.conf.ApplicationName(); known && name != e.applicationName(up) {
 		return "it connects to its upstream under the name " + name
 	}
-	if _, ok := e.isMarked(promotionMarker); ok {
+	if _, ok := e.dir.IsMarked(promotionMarker); ok {
 		return "a promotion was requested"
 	}
 	if got, err := e.client.ConnLock(ctx); s.NeedsBuild() && (err != nil || got.ConnLock != want) {
 		return "its status refers to another upstream: " + string(s.Detail)
 	}
 	return ""
-}
-
-// calledItself returns the application name that the server was started with. It reads the
-// configuration file, because the engine restarts the server whenever it changes that name.
-func (e *Engine) calledItself() (name string, known bool) {
-	f, err := conf.Open(e.path(confFile))
-	if err != nil {
-		return "", false
-	}
-	s, _ := f.Get("application_name")
-	return s.Value, true
 }
 
 // wake wakes the server's recovery thread. Without an upstream, that thread checks for one only

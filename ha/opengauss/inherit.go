@@ -18,7 +18,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
-	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 )
 
 // A build omits postgresql.conf (basebackup.cpp: sendDir), and configuration sync, which would
@@ -29,15 +30,15 @@ import (
 // inherit creates the configuration of a member that has none, or whose file contains only what the
 // engine writes. If the upstream does not report its settings, the member is still created.
 func (e *Engine) inherit(ctx context.Context, up ha.Upstream) error {
-	text, err := os.ReadFile(e.path(confFile))
+	text, err := os.ReadFile(e.conf.Path())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	missing := err != nil
-	if !missing && !e.isBare(conf.Parse(confFile, string(text))) {
+	if !missing && !e.isBare(conf.Parse(gsdata.ConfFile, string(text))) {
 		return nil
 	}
-	f, sampled := e.sampleConf()
+	f, sampled := gsconf.Sample(e.in.Home)
 	theirs, err := e.settingsOf(ctx, up)
 	if err == nil {
 		err = errors.Join(e.adopt(f, theirs), e.adoptOriginals(ctx, up, f))
@@ -51,12 +52,12 @@ func (e *Engine) inherit(ctx context.Context, up ha.Upstream) error {
 	case err != nil:
 		e.log.Warn("cannot read the upstream's configuration; using the server's defaults and the configured parameters",
 			zap.String("upstream", string(up.Member)), zap.Error(err))
-		f = conf.Parse(confFile, "pgxc_node_name = '"+nodeName+"'\n")
+		f = conf.Parse(gsdata.ConfFile, "pgxc_node_name = '"+nodeName+"'\n")
 	}
-	if err := e.recordParameters(nil); err != nil { // the record describes the former file
+	if err := e.conf.RecordParameters(nil); err != nil { // the record describes the former file
 		return err
 	}
-	return atomicfile.Write(e.path(confFile), []byte(f.String()), 0o600, e.owner)
+	return e.dir.Write(e.conf.Path(), []byte(f.String()))
 }
 
 // isBare reports whether a file has nothing but what the engine writes.
@@ -67,31 +68,14 @@ func (e *Engine) isBare(f *conf.File) bool {
 	}
 	for s := range f.Settings() {
 		_, ours := written[s.Name]
-		if ours || isManaged(s.Name) || strings.HasPrefix(s.Name, originalPrefix) {
+		if ours || isManaged(s.Name) || strings.HasPrefix(s.Name, gsconf.OriginalPrefix) {
 			continue
 		}
-		if s.Name != nodeParameter && s.Name != pruneParameter {
+		if s.Name != gsconf.NodeParameter && s.Name != pruneParameter {
 			return false
 		}
 	}
 	return true
-}
-
-// sampleConf returns the sample file that gs_initdb starts from. Only the comments are of interest:
-// the returned file sets no parameter. The names are the parameters that the sample had set.
-func (e *Engine) sampleConf() (f *conf.File, names []string) {
-	text, err := os.ReadFile(filepath.Join(e.in.Home, "share", "postgresql", "postgresql.conf.sample"))
-	if err != nil {
-		text = nil
-	}
-	f = conf.Parse(confFile, string(text))
-	for s := range f.Settings() {
-		names = append(names, s.Name)
-	}
-	for _, name := range names {
-		f.Unset(name)
-	}
-	return f, names
 }
 
 // adoptExtensionSettings copies the named parameters that belong to extensions, which pg_settings
@@ -166,7 +150,7 @@ func (e *Engine) settingsOf(ctx context.Context, up ha.Upstream) ([]Guc, error) 
 // server of this release from starting.
 func (e *Engine) adopt(f *conf.File, theirs []Guc) error {
 	for _, s := range theirs {
-		if belongsToMember(s) || isManaged(s.Name) || !e.knows(s.Name) || strings.HasPrefix(s.Name, originalPrefix) {
+		if belongsToMember(s) || isManaged(s.Name) || !e.knows(s.Name) || strings.HasPrefix(s.Name, gsconf.OriginalPrefix) {
 			continue
 		}
 		if err := f.Set(s.Name, s.Value); err != nil {
@@ -188,4 +172,28 @@ func belongsToMember(s Guc) bool {
 		return false
 	}
 	return conf.IsMemberOwn(s.Name) || slices.Contains(ownPlaces[:], s.Name)
+}
+
+// adoptOriginals replaces the inherited values of the configured parameters with those that the
+// upstream had before they were configured. All members then return to the same value.
+func (e *Engine) adoptOriginals(ctx context.Context, up ha.Upstream, f *conf.File) error {
+	for name, value := range e.parameters() {
+		inherited, ok := f.Get(name)
+		if !ok || name == gsconf.NodeParameter || strings.Contains(name, ".") {
+			continue
+		}
+		original := ""
+		if rows, err := e.queryUpstream(ctx, up, "SHOW "+gsconf.OriginalPrefix+name); err == nil { // fails if the upstream has no such line
+			original = rows[0][0].Value
+		}
+		switch {
+		case original == gsconf.NoOriginal, original == "" && sameSetting(name, inherited.Value, value):
+			f.Unset(name)
+		case original != "":
+			if err := f.Set(name, original); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }

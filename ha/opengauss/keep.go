@@ -114,7 +114,7 @@ func (e *Engine) restoreSettings(ctx context.Context) error {
 		return err
 	}
 	e.log.Info("the managed configuration was overwritten; restoring it")
-	err = conf.Edit(ctx, e.path(confFile), func(f *conf.File) error {
+	err = conf.Edit(ctx, e.conf.Path(), func(f *conf.File) error {
 		if err := f.Set("unix_socket_directory", e.cfg.RunDir); err != nil {
 			return err
 		}

@@ -32,11 +32,11 @@ const defaultUser = "gausskit"
 func (e *Engine) user() string {
 	switch {
 	case e.cfg.Password == "":
-		return e.userName
+		return e.dir.UserName
 	case e.cfg.User != "":
 		return e.cfg.User
 	case isLoopback(e.cfg.Host):
-		return e.userName
+		return e.dir.UserName
 	}
 	return defaultUser
 }
@@ -98,14 +98,14 @@ func (e *Engine) ownLogins() (*logins, error) {
 		l.ways = append(l.ways, cfg)
 		return err
 	}
-	if err := add(e.cfg.RunDir, e.userName); err != nil {
+	if err := add(e.cfg.RunDir, e.dir.UserName); err != nil {
 		return nil, err
 	}
 	l.ways[0].DialFunc = e.dialSocket
 	if e.cfg.Password == "" {
 		return l, nil
 	}
-	if e.user() != e.userName {
+	if e.user() != e.dir.UserName {
 		if err := add(e.cfg.RunDir, e.user()); err != nil {
 			return nil, err
 		}

@@ -51,7 +51,7 @@ func (e *Engine) observeUnmanaged(o *ha.Observation) {
 		return
 	}
 	o.Upstream = ""
-	name, _ := e.calledItself()
+	name, _ := e.conf.ApplicationName()
 	if alias := memberNamed(name); alias != e.cfg.Member && alias.Validate() == nil {
 		o.Alias = alias
 	}

@@ -42,7 +42,7 @@ func (e *Engine) shortenNap(ctx context.Context) error {
 	if !e.knows(napParam) {
 		return nil
 	}
-	return conf.Edit(ctx, e.path(confFile), func(f *conf.File) error {
+	return conf.Edit(ctx, e.conf.Path(), func(f *conf.File) error {
 		old, _ := f.Get(napParam)
 		if value := withShortNap(old.Value); value != old.Value {
 			return f.Set(napParam, value)

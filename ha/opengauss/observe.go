@@ -26,7 +26,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	ctx, cancel := context.WithTimeout(ctx, observeLimit)
 	defer cancel()
 	defer e.restore.Report(&o, e.parameters())
-	state, derr := e.dataState()
+	state, derr := e.dir.State()
 	o.Data, o.Admits, o.Copy = state, e.admits(), e.copied.Progress()
 	srv, err := e.find()
 	if err != nil {
@@ -245,7 +245,7 @@ func (e *Engine) observeStandby(ctx context.Context, s HAState, p Position, o *h
 	if lockUnknown || lock.Mode == ConnAny {
 		// The server reports the lock only if it has a channel, and it does not read the file until
 		// a receiver has connected.
-		if lock.ConnLock, err = e.readLock(); err != nil {
+		if lock.ConnLock, err = readLock(e.dir); err != nil {
 			return err
 		}
 	}
@@ -272,12 +272,12 @@ func (e *Engine) observeStandby(ctx context.Context, s HAState, p Position, o *h
 // observeFiles adds the state found in the files of a server that does not respond.
 func (e *Engine) observeFiles(ctx context.Context, o *ha.Observation) error {
 	var errs []error
-	if o.Data == ha.DataPresent && o.Running && e.wroteSince(stateFile) { // an older file describes the previous server process
+	if o.Data == ha.DataPresent && o.Running && e.dir.WrittenSinceStart(stateFile) { // an older file describes the previous server process
 		s, err := readStateFile(e.cfg.DataDir)
 		errs = append(errs, err)
 		o.Role, o.Timeline = s.Mode.Role(), uint32(s.Term)
 	}
-	lock, err := e.readLock()
+	lock, err := readLock(e.dir)
 	errs = append(errs, err)
 	d, err := e.readControl(ctx)
 	if err != nil {

@@ -6,11 +6,8 @@ package opengauss
 import (
 	"context"
 	"errors"
-	"io/fs"
 	"maps"
-	"os"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 
@@ -18,7 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
-	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
@@ -57,7 +54,7 @@ func (e *Engine) SetParameters(ctx context.Context, parameters map[string]string
 }
 
 func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]string, error) {
-	state, err := e.dataState()
+	state, err := e.dir.State()
 	if err != nil {
 		return nil, err
 	}
@@ -108,43 +105,15 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 	return waiting, err
 }
 
-// parametersRecord is a file in the run directory. It lists the parameters that the engine has
-// written, so that the next engine can remove those that are no longer configured.
-const parametersRecord = "parameters"
-
-// writtenParameters returns the names in parametersRecord.
-func (e *Engine) writtenParameters() ([]string, error) {
-	text, err := os.ReadFile(e.runPath(parametersRecord))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	return strings.Fields(string(text)), nil
-}
-
-func (e *Engine) recordParameters(parameters map[string]string) error {
-	return e.recordNames(slices.Sorted(maps.Keys(parameters)))
-}
-
-func (e *Engine) recordNames(names []string) error {
-	if len(names) == 0 {
-		return atomicfile.Remove(e.runPath(parametersRecord))
-	}
-	if err := e.makeDir(e.cfg.RunDir); err != nil {
-		return err
-	}
-	text := strings.Join(names, "\n") + "\n"
-	return atomicfile.Write(e.runPath(parametersRecord), []byte(text), 0o600, e.owner)
-}
-
 // writeParameters writes the parameters to the file and makes them the engine's. It returns a function
 // that reverses this.
 func (e *Engine) writeParameters(ctx context.Context, next map[string]string) (undo func() error, err error) {
-	written, err := e.writtenParameters()
+	written, err := e.conf.WrittenParameters()
 	if err != nil {
 		return nil, err
 	}
 	var before string
-	err = conf.Edit(ctx, e.path(confFile), func(f *conf.File) error {
+	err = conf.Edit(ctx, e.conf.Path(), func(f *conf.File) error {
 		before = f.String()
 		return e.editParameters(f, next, written)
 	})
@@ -157,12 +126,12 @@ func (e *Engine) writeParameters(ctx context.Context, next map[string]string) (u
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 		defer cancel()
 		e.params.Store(old)
-		return errors.Join(e.recordNames(written), conf.Edit(ctx, e.path(confFile), func(f *conf.File) error {
+		return errors.Join(e.conf.RecordNames(written), conf.Edit(ctx, e.conf.Path(), func(f *conf.File) error {
 			*f = *conf.Parse(f.Name(), before)
 			return nil
 		}))
 	}
-	if err := e.recordParameters(next); err != nil {
+	if err := e.conf.RecordParameters(next); err != nil {
 		return nil, errors.Join(err, undo())
 	}
 	return undo, nil
@@ -175,8 +144,8 @@ func (e *Engine) editParameters(f *conf.File, next map[string]string, written []
 	if err != nil {
 		return err
 	}
-	endOverrides(f, want, written)
-	beginOverrides(f, next, written)
+	gsconf.EndOverrides(f, want, written)
+	gsconf.BeginOverrides(f, next, written)
 	for _, name := range slices.Sorted(maps.Keys(want)) {
 		f.Spell(name)
 		if is, ok := f.Get(name); ok && sameSetting(name, is.Value, want[name]) {
@@ -186,19 +155,9 @@ func (e *Engine) editParameters(f *conf.File, next map[string]string, written []
 			return err
 		}
 	}
-	c, err := withIncludes(f)
+	c, err := gsconf.WithIncludes(f)
 	if err != nil {
 		return err
 	}
 	return e.judge(c)
-}
-
-// withIncludes loads the configuration that would result if the file were saved.
-func withIncludes(f *conf.File) (*conf.Config, error) {
-	return conf.LoadFunc(f.Name(), func(path string) ([]byte, error) {
-		if path == f.Name() {
-			return []byte(f.String()), nil
-		}
-		return os.ReadFile(path)
-	})
 }

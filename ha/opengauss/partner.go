@@ -17,6 +17,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/internal/postmaster"
 	"github.com/gausskit/gausskit/replconn"
 )
@@ -30,7 +32,7 @@ const revokedMarker = "revoked"
 
 // admittedServers returns the servers of the other cluster whose access is not revoked.
 func (e *Engine) admittedServers() []Peer {
-	text, _ := e.isMarked(revokedMarker)
+	text, _ := e.dir.IsMarked(revokedMarker)
 	revoked := strings.Fields(text)
 	return slices.DeleteFunc(e.otherCluster(), func(p Peer) bool { return slices.Contains(revoked, p.address()) })
 }
@@ -60,7 +62,7 @@ func (e *Engine) admits() string {
 func (e *Engine) revoke(ctx context.Context, addresses []string) error {
 	revoked := slices.DeleteFunc(slices.Clone(e.cfg.OtherCluster), func(a string) bool { return !slices.Contains(addresses, a) })
 	next := strings.Join(revoked, " ")
-	before, _ := e.isMarked(revokedMarker)
+	before, _ := e.dir.IsMarked(revokedMarker)
 	if next == before {
 		return nil
 	}
@@ -69,11 +71,11 @@ func (e *Engine) revoke(ctx context.Context, addresses []string) error {
 		return nil // a long operation is in progress
 	}
 	defer leave()
-	if err := e.mark(revokedMarker, next); err != nil {
+	if err := e.dir.Mark(revokedMarker, next); err != nil {
 		return err
 	}
 	if err := e.writeCrossAccess(ctx); err != nil {
-		return errors.Join(err, e.mark(revokedMarker, before))
+		return errors.Join(err, e.dir.Mark(revokedMarker, before))
 	}
 	if next == "" {
 		e.log.Info("restored the other cluster's access to this server")
@@ -89,7 +91,7 @@ func (e *Engine) writeCrossAccess(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = conf.Edit(ctx, e.path(confFile), func(f *conf.File) error {
+	err = conf.Edit(ctx, e.conf.Path(), func(f *conf.File) error {
 		channels := maps.Clone(channels)
 		if cross, managed := channelsInMap(channels, crossPrefix); managed {
 			cross = placeCross(channelsInFile(f, crossPrefix), cross, channelsInFile(f, ownChannel))
@@ -121,7 +123,7 @@ func (e *Engine) closeCrossChannels(ctx context.Context, hosts []string) error {
 		return nil
 	}
 	stale := func(c replconn.Channel) bool { return slices.Contains(hosts, c.Remote.Host.String()) }
-	return conf.Edit(ctx, e.path(confFile), func(f *conf.File) error {
+	return conf.Edit(ctx, e.conf.Path(), func(f *conf.File) error {
 		var names []string
 		for s := range f.Settings() {
 			if !strings.HasPrefix(s.Name, crossPrefix) {
@@ -154,22 +156,22 @@ func (e *Engine) copiesOtherCluster(mode BuildMode) bool {
 // servers' tablespaces apart.
 func (e *Engine) takeNodeName(ctx context.Context, up ha.Upstream) error {
 	p, err := e.cfg.peerAt(up)
-	if _, configured := e.parameters()[nodeParameter]; err != nil || configured || p.Host == e.cfg.Host {
+	if _, configured := e.parameters()[gsconf.NodeParameter]; err != nil || configured || p.Host == e.cfg.Host {
 		return err
 	}
-	rows, err := e.queryUpstream(ctx, up, "SHOW "+nodeParameter)
+	rows, err := e.queryUpstream(ctx, up, "SHOW "+gsconf.NodeParameter)
 	if err != nil {
 		return nil // a copy needs the name only if there are tablespaces, and a failed copy is retried
 	}
-	return conf.Edit(ctx, e.path(confFile), func(f *conf.File) error {
-		old, _ := f.Get(nodeParameter)
+	return conf.Edit(ctx, e.conf.Path(), func(f *conf.File) error {
+		old, _ := f.Get(gsconf.NodeParameter)
 		if old.Value == rows[0][0].Value {
 			return nil
 		}
 		// gs_ctl removes only the directories that have the new name.
-		links, _ := os.ReadDir(e.path(tablespaceLinks))
+		links, _ := os.ReadDir(e.dir.Path(gsdata.TablespaceLinks))
 		for _, link := range links {
-			location := filepath.Join(e.path(tablespaceLinks), link.Name())
+			location := filepath.Join(e.dir.Path(gsdata.TablespaceLinks), link.Name())
 			dirs, _ := os.ReadDir(location)
 			for _, dir := range dirs {
 				if parts := strings.SplitN(dir.Name(), "_", 4); len(parts) < 4 || parts[0] != "PG" || parts[3] != old.Value {
@@ -180,7 +182,7 @@ func (e *Engine) takeNodeName(ctx context.Context, up ha.Upstream) error {
 				}
 			}
 		}
-		return f.Set(nodeParameter, rows[0][0].Value)
+		return f.Set(gsconf.NodeParameter, rows[0][0].Value)
 	})
 }
 
@@ -207,12 +209,12 @@ func (e *Engine) unusedCrossSlots(ctx context.Context, slots []Slot, spec ha.Slo
 		clusters = append(clusters, spec.Partner+".")
 	}
 	slots = slices.DeleteFunc(slices.Clone(slots), func(s Slot) bool { return s.Kind != "physical" || slotCluster(s.Name) == "" })
-	owners, err := e.slotOwners(clusters)
+	owners, err := e.dir.SlotOwners(clusters)
 	if err != nil {
 		return nil, err
 	}
 	if slices.ContainsFunc(slots, func(s Slot) bool { return s.Active && !slices.Contains(owners, slotCluster(s.Name)) }) {
-		if owners, err = e.slotOwners(e.streamingClusters(ctx)); err != nil {
+		if owners, err = e.dir.SlotOwners(e.streamingClusters(ctx)); err != nil {
 			return nil, err
 		}
 	}

@@ -62,7 +62,7 @@ func (e *Engine) pendingRestart(ctx context.Context, pid int) ([]string, error) 
 	if k.pid == pid && k.files != nil && k.unchanged() {
 		return k.names, k.err
 	}
-	main := e.path(confFile)
+	main := e.conf.Path()
 	files := map[string]os.FileInfo{main: fileInfo(main)} // stat the file before reading it
 	c, broken := conf.Load(main)
 	if c == nil {

@@ -12,10 +12,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
-
-const pidFileName = "postmaster.pid"
 
 // PIDFile is the content of postmaster.pid, one value per line (miscinit.cpp: CreateLockFile,
 // AddToDataDirLockFile). The server writes the first lines before it opens its sockets and the rest
@@ -42,7 +41,7 @@ func ParsePIDFile(text string) (PIDFile, error) {
 		return ""
 	}
 	bad := func(i int, want string) (PIDFile, error) {
-		return PIDFile{}, fmt.Errorf("%w: %s: line %d is %q, want %s", ErrFormat, pidFileName, i+1, line(i), want)
+		return PIDFile{}, fmt.Errorf("%w: %s: line %d is %q, want %s", ErrFormat, gsdata.PIDFile, i+1, line(i), want)
 	}
 	pid, err := strconv.ParseInt(line(0), 10, 32)
 	if err != nil || pid == 0 {
@@ -117,7 +116,7 @@ func findServer(dataDir string) (server, error) {
 		case postmaster.Here:
 			return server{pid: file.PID, file: file}, nil
 		case postmaster.Unseen:
-			return server{}, fmt.Errorf("process %d of %s: %w", file.PID, pidFileName, postmaster.ErrUnseen)
+			return server{}, fmt.Errorf("process %d of %s: %w", file.PID, gsdata.PIDFile, postmaster.ErrUnseen)
 		}
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, ErrFormat) { // the file may be partly written
@@ -128,7 +127,7 @@ func findServer(dataDir string) (server, error) {
 }
 
 func readPIDFile(dataDir string) (PIDFile, error) {
-	text, err := os.ReadFile(filepath.Join(dataDir, pidFileName))
+	text, err := os.ReadFile(filepath.Join(dataDir, gsdata.PIDFile))
 	if err != nil {
 		return PIDFile{}, err
 	}

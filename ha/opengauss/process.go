@@ -13,7 +13,6 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
 // errAstray means that the server is running, but its directory has moved.
@@ -55,12 +54,12 @@ func (e *Engine) remember(pid int) {
 		return // the next search for the server reports the error
 	}
 	defer func() {
-		if err := e.volume().Remember(); err != nil {
+		if err := e.dir.Volume().Remember(); err != nil {
 			e.log.Warn("cannot record the location of the data directory", zap.Error(err))
 		}
 	}()
 	err = e.server.Remember(dir, pid, func(path, text string) error {
-		return errors.Join(e.makeDir(e.cfg.RunDir), atomicfile.Write(path, []byte(text), 0o600, e.owner))
+		return errors.Join(e.dir.MakeDir(e.cfg.RunDir), e.dir.Write(path, []byte(text)))
 	})
 	if err != nil {
 		e.log.Warn("cannot record which server is running", zap.Error(err))

@@ -44,7 +44,7 @@ func (e *Engine) promote(ctx context.Context, spec ha.PromoteSpec) error {
 	}
 	term := max(ha.Term(spec.Timeline), p.Term+1)
 	if e.cfg.DCF {
-		if err := e.aboutToServe(); err != nil {
+		if err := e.dir.AboutToServe(); err != nil {
 			return err
 		}
 		return e.native.Switchover(ctx, term, false)
@@ -55,14 +55,14 @@ func (e *Engine) promote(ctx context.Context, spec ha.PromoteSpec) error {
 	if err := errors.Join(mayChange(s), e.refuseStandbyCluster(ha.Upstream{})); err != nil {
 		return err
 	}
-	if err := checkReplayable(ctx, e.path(walDir), p.Applied, max(spec.LSN, p.Received)); err != nil {
+	if err := checkReplayable(ctx, e.dir.Path(walDir), p.Applied, max(spec.LSN, p.Received)); err != nil {
 		return err
 	}
 	names, err := formatSync(spec.Sync)
 	if err != nil {
 		return err
 	}
-	if err := e.aboutToServe(); err != nil {
+	if err := e.dir.AboutToServe(); err != nil {
 		return err
 	}
 	if err := e.reconfigure(ctx, duty{sync: names}); err != nil {
@@ -77,7 +77,7 @@ func (e *Engine) promote(ctx context.Context, spec ha.PromoteSpec) error {
 		err = e.native.Failover(ctx, term)
 	}
 	if err != nil {
-		return errors.Join(err, e.mark(promotionMarker, strconv.FormatUint(uint64(term), 10)))
+		return errors.Join(err, e.dir.Mark(promotionMarker, strconv.FormatUint(uint64(term), 10)))
 	}
 	e.syncSure.Store(0)
 	// Release the connection lock, as CM does. The lock does not affect a primary, but would

@@ -80,7 +80,7 @@ func (e *Engine) watchStream(pid int, o *ha.Observation) {
 // silent.
 func (e *Engine) silenceBefore() time.Duration {
 	allowed, err := time.ParseDuration(e.keep.wanted())
-	up, uerr := e.readUpstream()
+	up, uerr := e.dir.ReadUpstream()
 	if err != nil || uerr != nil || up.Address == "" {
 		return 0
 	}
@@ -89,7 +89,7 @@ func (e *Engine) silenceBefore() time.Duration {
 	if postmaster.Speaks(ctx, up.Address) {
 		return 0
 	}
-	return unmodifiedFor(e.path(walDir), allowed)
+	return unmodifiedFor(e.dir.Path(walDir), allowed)
 }
 
 // unmodifiedFor returns the time since a file in dir was last written, but at most limit.

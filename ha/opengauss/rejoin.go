@@ -52,7 +52,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	if err := e.discardInterruptedInit(ctx); err != nil {
 		return err
 	}
-	state, err := e.dataState()
+	state, err := e.dir.State()
 	if err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	case state == ha.DataBroken:
 		return e.copyUnless(ctx, spec, errors.New("an earlier build was interrupted"))
 	}
-	if err := e.usable(); err != nil {
+	if err := e.dir.CheckUsable(); err != nil {
 		return err
 	}
 	if err := e.refuseStandbyCluster(spec.Upstream); err != nil {

@@ -11,8 +11,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
-	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/datacheck"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/replconn"
@@ -34,7 +34,7 @@ func (e *Engine) copy(ctx context.Context, spec ha.RejoinSpec, why error) error 
 // member's pg_hba.conf. A member without existing data gets the other cluster's rules, because
 // otherwise no client would be admitted.
 func (e *Engine) buildMode(ctx context.Context, up ha.Upstream, mode BuildMode) (BuildMode, error) {
-	ours, err := engine.Exists(e.path(hbaFile))
+	ours, err := engine.Exists(e.dir.Path(gsdata.HBAFile))
 	if err != nil {
 		return mode, err
 	}
@@ -56,7 +56,7 @@ func (e *Engine) buildMode(ctx context.Context, up ha.Upstream, mode BuildMode) 
 
 // build rebuilds the data of a stopped server and starts it.
 func (e *Engine) build(ctx context.Context, up ha.Upstream, mode BuildMode) error {
-	if err := e.makeDir(e.cfg.DataDir); err != nil {
+	if err := e.dir.MakeDir(e.cfg.DataDir); err != nil {
 		return err
 	}
 	mode, err := e.buildMode(ctx, up, mode)
@@ -64,10 +64,10 @@ func (e *Engine) build(ctx context.Context, up ha.Upstream, mode BuildMode) erro
 		return err
 	}
 	e.keepUnarchived(ctx)
-	if err := errors.Join(e.aboutToServe(), e.mark(brokenMarker, "build "+mode.String()+" from "+up.Address)); err != nil {
+	if err := errors.Join(e.dir.AboutToServe(), e.dir.Mark(gsdata.BrokenMarker, "build "+mode.String()+" from "+up.Address)); err != nil {
 		return err
 	}
-	if err := e.unmark(nodeMarker); err != nil { // gs_ctl uses the name in postgresql.conf
+	if err := e.dir.Unmark(gsdata.NodeMarker); err != nil { // gs_ctl uses the name in postgresql.conf
 		return err
 	}
 	if err := e.prepareBuild(ctx, up); err != nil {
@@ -92,14 +92,14 @@ func (e *Engine) build(ctx context.Context, up ha.Upstream, mode BuildMode) erro
 	op := datacheck.Rewind
 	if mode != BuildIncremental && mode != BuildCrossClusterIncremental {
 		op = datacheck.Copy
-		if err := e.unmark(missingMarker); err != nil {
+		if err := e.dir.Unmark(gsdata.MissingMarker); err != nil {
 			return uncertain(err)
 		}
 	}
-	if err := datacheck.Mark(e.cfg.RunDir, e.owner, op); err != nil {
+	if err := datacheck.Mark(e.cfg.RunDir, e.dir.Owner, op); err != nil {
 		return uncertain(err)
 	}
-	if err := errors.Join(e.rememberSystem(ctx), e.mark(builtMarker, mode.String()), e.unmark(brokenMarker)); err != nil {
+	if err := errors.Join(e.rememberSystem(ctx), e.dir.Mark(gsdata.BuiltMarker, mode.String()), e.dir.Unmark(gsdata.BrokenMarker)); err != nil {
 		return uncertain(err)
 	}
 	return uncertain(e.launch(ctx, duty{upstream: up, sync: guardNames}, ha.StartStandby))
@@ -115,10 +115,10 @@ func (e *Engine) runBuild(ctx context.Context, o BuildOptions) error {
 	if r.output == "" {
 		return err
 	}
-	if werr := atomicfile.Write(e.runPath(buildLog), []byte(r.output), 0o600, e.owner); werr != nil {
+	if werr := e.dir.Write(e.dir.RunPath(buildLog), []byte(r.output)); werr != nil {
 		e.log.Warn("cannot save the output of gs_ctl build", zap.Error(werr))
 	} else if err != nil {
-		return fmt.Errorf("%w (its output is in %s)", err, e.runPath(buildLog))
+		return fmt.Errorf("%w (its output is in %s)", err, e.dir.RunPath(buildLog))
 	}
 	return err
 }
@@ -144,35 +144,13 @@ func (e *Engine) channelTo(up ha.Upstream) (*replconn.Channel, error) {
 	return &replconn.Channel{Local: local, Remote: remote}, err
 }
 
-// paxosFiles hold the index of a DCF group. gs_initdb creates them. gs_ctl writes to them at the
-// end of a build, and fails if they are missing (backup.cpp: UpdatePaxosIndexFile).
-var paxosFiles = [...]string{"paxosindex", "paxosindex.backup"} // read-only
-
 // prepareBuild writes the files that gs_ctl reads, and the member-specific files that a build
 // omits. gs_ctl rejects a configuration with an include.
 func (e *Engine) prepareBuild(ctx context.Context, up ha.Upstream) error {
 	if err := e.inherit(ctx, up); err != nil {
 		return err
 	}
-	for _, name := range paxosFiles {
-		if found, err := engine.Exists(e.path(name)); err != nil {
-			return err
-		} else if e.cfg.DCF && !found {
-			if err := atomicfile.Write(e.path(name), nil, 0o600, e.owner); err != nil {
-				return err
-			}
-		}
-	}
-	// gs_ctl replaces the file with the primary's, unless the build fails midway.
-	if found, err := engine.Exists(e.path(hbaFile)); err != nil {
-		return err
-	} else if !found {
-		if err := atomicfile.Write(e.path(hbaFile), []byte("local all all trust\n"), 0o600, e.owner); err != nil {
-			return err
-		}
-	}
-	// gs_ctl's markers from an interrupted build prevent package conf from editing.
-	if err := atomicfile.Remove(e.path(buildMarker)); err != nil {
+	if err := e.dir.PrepareBuild(e.cfg.DCF); err != nil {
 		return err
 	}
 	_, err := e.configure(ctx, duty{upstream: up, sync: guardNames, only: true})

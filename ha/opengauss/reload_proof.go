@@ -18,7 +18,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
-	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
@@ -36,11 +37,11 @@ type parameterChange struct {
 // planParameters returns what the parameters would change, or an error if the server would not start
 // with them. It changes nothing.
 func (e *Engine) planParameters(ctx context.Context, next map[string]string) (c parameterChange, err error) {
-	written, err := e.writtenParameters()
+	written, err := e.conf.WrittenParameters()
 	if err != nil {
 		return c, err
 	}
-	old, err := conf.Open(e.path(confFile))
+	old, err := conf.Open(e.conf.Path())
 	if err != nil {
 		return c, err
 	}
@@ -65,7 +66,7 @@ func (e *Engine) planParameters(ctx context.Context, next map[string]string) (c 
 // checkNextStart returns [ha.ErrWouldNotStart] if the gaussdb program rejects the file that Start would
 // write.
 func (e *Engine) checkNextStart(ctx context.Context) error {
-	f, err := conf.Open(e.path(confFile))
+	f, err := conf.Open(e.conf.Path())
 	if err != nil {
 		return err
 	}
@@ -82,7 +83,7 @@ func (e *Engine) checkNextStart(ctx context.Context) error {
 	if fault == "" {
 		return nil
 	}
-	if plain, err := e.parseFault(ctx, conf.Parse(confFile, "")); err != nil || plain != "" {
+	if plain, err := e.parseFault(ctx, conf.Parse(gsdata.ConfFile, "")); err != nil || plain != "" {
 		return nil // the file is not the cause
 	}
 	return fmt.Errorf("%w: %s", ha.ErrWouldNotStart, fault)
@@ -99,7 +100,7 @@ func changedValues(old, next *conf.File) map[string]string {
 	for _, s := range slices.Concat(slices.Collect(old.Settings()), slices.Collect(next.Settings())) {
 		a, inOld := old.Get(s.Name)
 		b, inNext := next.Get(s.Name)
-		if name := strings.ToLower(s.Name); !strings.HasPrefix(name, originalPrefix) && (inOld != inNext || !sameSetting(name, a.Value, b.Value)) {
+		if name := strings.ToLower(s.Name); !strings.HasPrefix(name, gsconf.OriginalPrefix) && (inOld != inNext || !sameSetting(name, a.Value, b.Value)) {
 			changed[name] = b.Value
 		}
 	}
@@ -116,7 +117,7 @@ func (e *Engine) parseFault(ctx context.Context, f *conf.File) (fault string, er
 	lines := slices.Collect(strings.Lines(f.String()))
 	for s := range f.Settings() {
 		if is, _ := s.IsInclude(); is && !filepath.IsAbs(s.Value) {
-			path, err := conf.Quote(e.path(s.Value))
+			path, err := conf.Quote(e.dir.Path(s.Value))
 			if err != nil {
 				return "", err
 			}
@@ -130,11 +131,11 @@ func (e *Engine) parseFault(ctx context.Context, f *conf.File) (fault string, er
 		return "", err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	if err := atomicfile.Write(filepath.Join(dir, confFile), []byte(strings.Join(lines, "")), 0o600, e.owner); err != nil {
+	if err := e.dir.Write(filepath.Join(dir, gsdata.ConfFile), []byte(strings.Join(lines, ""))); err != nil {
 		return "", err
 	}
-	if e.owner.Set {
-		if err := os.Chown(dir, e.owner.UID, e.owner.GID); err != nil {
+	if e.dir.Owner.Set {
+		if err := os.Chown(dir, e.dir.Owner.UID, e.dir.Owner.GID); err != nil {
 			return "", err
 		}
 	}

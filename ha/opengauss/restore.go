@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/restore"
 )
@@ -27,7 +28,7 @@ func (e *Engine) recoverBackup(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = conf.Edit(ctx, e.path(confFile), func(f *conf.File) error {
+	err = conf.Edit(ctx, e.conf.Path(), func(f *conf.File) error {
 		// These settings name the source's archive, directories and address, or its kind of cluster.
 		for _, name := range []string{"archive_command", "archive_dest", "data_directory", "hba_file", "ident_file", "external_pid_file",
 			"log_directory", "audit_directory", "local_bind_address", "enable_dcf", streamMode} {
@@ -43,22 +44,22 @@ func (e *Engine) recoverBackup(ctx context.Context) error {
 	}
 	// openGauss cannot run without listening on an address, so clients are kept out by an access rule.
 	const rules = "restore.hba"
-	if err := e.mark(rules, "local all all reject"); err != nil {
+	if err := e.dir.Mark(rules, "local all all reject"); err != nil {
 		return err
 	}
 	// One parse worker turns extreme RTO off, so that the ordinary recovery loop checks the target.
-	args := []string{"-D", e.cfg.DataDir, "-c", "hba_file=" + e.runPath(rules), "-c", "recovery_parse_workers=1", "-c", "recovery_min_apply_delay=0"}
+	args := []string{"-D", e.cfg.DataDir, "-c", "hba_file=" + e.dir.RunPath(rules), "-c", "recovery_parse_workers=1", "-c", "recovery_min_apply_delay=0"}
 	if err := e.restore.Recover(ctx, e.in.cmd(Program{Name: serverProgram, Args: args}), plan); err != nil {
 		return err
 	}
-	return errors.Join(atomicfile.Remove(e.path("recovery.done")), e.unmark(rules), e.adoptRestored(ctx))
+	return errors.Join(atomicfile.Remove(e.dir.Path("recovery.done")), e.dir.Unmark(rules), e.adoptRestored(ctx))
 }
 
 // writeRecovery writes recovery.conf. gs_probackup has already created that file, with its own
 // restore_command and target.
 func (e *Engine) writeRecovery() (restore.Recovery, error) {
 	var found map[string]string
-	if c, err := conf.Load(e.path(recoveryFile)); err == nil {
+	if c, err := conf.Load(e.dir.Path(recoveryFile)); err == nil {
 		found = c.Effective()
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -68,7 +69,7 @@ func (e *Engine) writeRecovery() (restore.Recovery, error) {
 	for _, name := range slices.Sorted(maps.Keys(plan)) {
 		text = fmt.Appendf(text, "%s = '%s'\n", name, quote.Replace(plan[name]))
 	}
-	return plan, atomicfile.Write(e.path(recoveryFile), text, 0o600, e.owner)
+	return plan, e.dir.Write(e.dir.Path(recoveryFile), text)
 }
 
 // adoptRestored gives the engines' user this cluster's password, and disables subscriptions,
@@ -77,7 +78,7 @@ func (e *Engine) adoptRestored(ctx context.Context) error {
 	cmd := e.in.cmd(Program{Name: serverProgram, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "synchronous_commit=local",
 		"-c", "password_reuse_time=0", "-c", "password_reuse_max=0", "postgres"}})
 	cmd.Stdin = []byte("UPDATE pg_catalog.pg_subscription SET subenabled = false;\n")
-	if e.user() != e.userName {
+	if e.user() != e.dir.UserName {
 		cmd.Stdin = fmt.Appendf(cmd.Stdin, "CREATE USER %s SYSADMIN PASSWORD '%s';\nALTER USER %[1]s PASSWORD '%[2]s';\n",
 			e.user(), strings.ReplaceAll(string(e.cfg.Password), "'", "''"))
 	}
@@ -99,13 +100,13 @@ func (e *Engine) adoptRestored(ctx context.Context) error {
 
 // discardInterruptedInit empties the data directory after an interrupted Init.
 func (e *Engine) discardInterruptedInit(ctx context.Context) error {
-	if why, _ := e.isMarked(brokenMarker); why != initMark {
+	if why, _ := e.dir.IsMarked(gsdata.BrokenMarker); why != gsdata.InitMark {
 		return nil
 	}
 	if err := e.restore.AwaitOrphans(ctx); err != nil {
 		return err
 	}
-	return emptyDir(e.cfg.DataDir)
+	return e.dir.Empty()
 }
 
 // isolatedValues is like ownValues, but omits the archive settings that a restored database must

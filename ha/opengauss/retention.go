@@ -118,7 +118,7 @@ func (e *Engine) keepChannelFlags(ctx context.Context, keep []ha.MemberID, slots
 		}
 		return flagChannels(channelsInFile(f, ownChannel), channelsInFile(f, crossPrefix), use)
 	}
-	if f, err := conf.Open(e.path(confFile)); err != nil || len(changesIn(f)) == 0 {
+	if f, err := conf.Open(e.conf.Path()); err != nil || len(changesIn(f)) == 0 {
 		return err
 	}
 	return e.do(ctx, "flag channels", func(ctx context.Context) error {
@@ -126,7 +126,7 @@ func (e *Engine) keepChannelFlags(ctx context.Context, keep []ha.MemberID, slots
 			return nil
 		}
 		var changes map[string]string
-		err := conf.Edit(ctx, e.path(confFile), func(f *conf.File) error {
+		err := conf.Edit(ctx, e.conf.Path(), func(f *conf.File) error {
 			changes = changesIn(f)
 			for name, value := range changes {
 				if err := f.Set(name, value); err != nil {
@@ -168,7 +168,7 @@ func (e *Engine) standbyUse(keep []ha.MemberID, slots []Slot, senders []Downstre
 // retentionWarning returns a warning if a primary retains more than the normal amount of WAL
 // because it lacks senders, and "" otherwise. The end argument is the end of the primary's WAL.
 func (e *Engine) retentionWarning(ctx context.Context, end ha.LSN, normal ha.Bytes) (string, error) {
-	held := oldestSegment(e.path(walDir), end).Behind(end)
+	held := oldestSegment(e.dir.Path(walDir), end).Behind(end)
 	if held <= normal {
 		return "", nil
 	}
@@ -183,7 +183,7 @@ func (e *Engine) retentionWarning(ctx context.Context, end ha.LSN, normal ha.Byt
 	if err != nil {
 		return "", err
 	}
-	f, err := conf.Open(e.path(confFile))
+	f, err := conf.Open(e.conf.Path())
 	if err != nil {
 		return "", err
 	}

@@ -13,6 +13,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 )
 
 // Review validates parameters and pg_hba.conf rules as replacements for the current ones, without
@@ -31,7 +33,7 @@ func (e *Engine) Review(ctx context.Context, parameters map[string]string, rules
 	if err := e.lintParameters(parameters); err != nil || len(changed) == 0 {
 		return nil, err
 	}
-	if state, _ := e.dataState(); state == ha.DataPresent { // otherwise the file is yet to be written
+	if state, _ := e.dir.State(); state == ha.DataPresent { // otherwise the file is yet to be written
 		if _, err := e.planParameters(ctx, parameters); err != nil {
 			v.add("Parameters", "%w", err)
 		}
@@ -70,7 +72,7 @@ func (e *Engine) lintParameters(parameters map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(parameters)) {
 		text.WriteString(name + " = '" + strings.NewReplacer(`'`, `''`, `\`, `\\`).Replace(parameters[name]) + "'\n")
 	}
-	c, err := conf.LoadFunc(confFile, func(string) ([]byte, error) { return []byte(text.String()), nil })
+	c, err := conf.LoadFunc(gsdata.ConfFile, func(string) ([]byte, error) { return []byte(text.String()), nil })
 	if err != nil {
 		return err
 	}
@@ -86,7 +88,7 @@ func (e *Engine) lintParameters(parameters map[string]string) error {
 // reviewRules rejects new rules that could replace or hide the rules that the managers and
 // replication depend on.
 func (e *Engine) reviewRules(v *problems, texts []string) {
-	rules, err := parseAccess(texts)
+	rules, err := gsconf.ParseAccess(texts)
 	if err != nil {
 		v.add("Access", "%w", err)
 		return
@@ -95,7 +97,7 @@ func (e *Engine) reviewRules(v *problems, texts []string) {
 		return slices.ContainsFunc(tokens, func(t conf.HBAToken) bool { return slices.Contains(names, t.Text) })
 	}
 	for i, r := range rules {
-		internal := mentions(r.Users, e.userName, e.user())
+		internal := mentions(r.Users, e.dir.UserName, e.user())
 		everyone := mentions(r.Users, "all") && (r.Type == "local" || mentions(r.Databases, "replication"))
 		if (internal || everyone) && !slices.Contains(e.accessRules(), texts[i]) {
 			v.add("Access", "%q: could lock out the managers or replication; name only the users of your applications", texts[i])

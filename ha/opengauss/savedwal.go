@@ -20,7 +20,7 @@ const walDir = "pg_xlog"
 
 // SavedWAL lists the WAL that Rejoin has saved; see Config.SavedWAL.
 func (e *Engine) SavedWAL(context.Context) ([]ha.SavedWAL, error) {
-	sets, err := savedwal.New(e.cfg.SavedWAL, e.cfg.Member, e.cfg.RunDir, e.owner, e.log).List()
+	sets, err := savedwal.New(e.cfg.SavedWAL, e.cfg.Member, e.cfg.RunDir, e.dir.Owner, e.log).List()
 	return sets, e.failed("list saved WAL of", err)
 }
 
@@ -28,7 +28,7 @@ func (e *Engine) SavedWAL(context.Context) ([]ha.SavedWAL, error) {
 // build may then replace the data.
 func (e *Engine) haltAndSave(ctx context.Context, spec ha.RejoinSpec) error {
 	// If a build was interrupted, the WAL was already saved before that build changed the data.
-	if state, err := e.dataState(); err != nil || state != ha.DataPresent || e.unserved(ctx) {
+	if state, err := e.dir.State(); err != nil || state != ha.DataPresent || e.unserved(ctx) {
 		return e.halt(ctx)
 	}
 	o, err := e.Observe(ctx)
@@ -52,12 +52,12 @@ func (e *Engine) haltAndSave(ctx context.Context, spec ha.RejoinSpec) error {
 	if t.Known.Fork != 0 {
 		t.Known.ForkTimeline = o.Timeline
 	}
-	if t.Dir, err = walfile.Open(e.path(walDir), walfile.OpenGauss); err != nil {
+	if t.Dir, err = walfile.Open(e.dir.Path(walDir), walfile.OpenGauss); err != nil {
 		t.Known.Problem = err.Error()
 	} else {
 		t.Log = t.Dir.Log(1, nil)
 	}
-	return savedwal.New(e.cfg.SavedWAL, e.cfg.Member, e.cfg.RunDir, e.owner, e.log).Preserve(ctx, t, spec.Reviewer)
+	return savedwal.New(e.cfg.SavedWAL, e.cfg.Member, e.cfg.RunDir, e.dir.Owner, e.log).Preserve(ctx, t, spec.Reviewer)
 }
 
 // forkPoint returns the position up to which the upstream has this member's WAL, or 0 if that is

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
 	"github.com/gausskit/gausskit/replconn"
 )
 
@@ -170,20 +170,20 @@ func (e *Engine) configure(ctx context.Context, d duty) (changed map[string]stri
 	if err != nil {
 		return nil, err
 	}
-	written, err := e.writtenParameters()
+	written, err := e.conf.WrittenParameters()
 	if err != nil {
 		return nil, err
 	}
-	if name := e.tablespaceNodeName(); d.starts && name != "" && want[nodeParameter] == "" {
-		want[nodeParameter] = name
+	if name := e.dir.TablespaceNodeName(); d.starts && name != "" && want[gsconf.NodeParameter] == "" {
+		want[gsconf.NodeParameter] = name
 	}
 	var timeout string
 	edit := func(f *conf.File) error {
 		changed = map[string]string{}
 		if d.starts { // on a running server, SetParameters removes dropped parameters and reloads
-			endOverrides(f, want, written)
+			gsconf.EndOverrides(f, want, written)
 		}
-		beginOverrides(f, e.parameters(), written)
+		gsconf.BeginOverrides(f, e.parameters(), written)
 		want := maps.Clone(want)
 		placeChannels(f, want, d)
 		if own, _ := channelsInMap(want, ownChannel); own.hasHeartbeat() {
@@ -208,24 +208,19 @@ func (e *Engine) configure(ctx context.Context, d duty) (changed map[string]stri
 		return nil
 	}
 	e.assumed.wrote(d.sync)
-	if err := conf.Edit(ctx, e.path(confFile), edit); err != nil {
+	if err := conf.Edit(ctx, e.conf.Path(), edit); err != nil {
 		return nil, err
 	}
 	e.keep.configured(d, timeout)
 	if d.starts {
-		return changed, e.recordParameters(e.parameters())
+		return changed, e.conf.RecordParameters(e.parameters())
 	}
 	return changed, nil
 }
 
-const (
-	confFile = "postgresql.conf"
-	hbaFile  = "pg_hba.conf"
-)
-
 // lint rejects a configuration with which the server would not start.
 func (e *Engine) lint() error {
-	c, err := conf.Load(e.path(confFile))
+	c, err := conf.Load(e.conf.Path())
 	if c == nil || err != nil {
 		return err
 	}
@@ -237,7 +232,7 @@ func (e *Engine) lint() error {
 // appear only later in a start, such as insufficient memory, are not found.
 func (e *Engine) CheckRestart(ctx context.Context) error {
 	return e.do(ctx, "check restart", func(ctx context.Context) error {
-		c, err := conf.Load(e.path(confFile))
+		c, err := conf.Load(e.conf.Path())
 		if c == nil || err != nil {
 			return err
 		}
@@ -295,17 +290,11 @@ func (e *Engine) upstreamOf(l ConnLock) (ha.MemberID, string) {
 	if m := e.cfg.memberAt(address); m != "" {
 		return m, address
 	}
-	if up, err := e.readUpstream(); err == nil && up.Address == address {
+	if up, err := e.dir.ReadUpstream(); err == nil && up.Address == address {
 		return up.Member, address
 	}
 	return "", address
 }
-
-// path returns the path of a file in the data directory.
-func (e *Engine) path(name string) string { return filepath.Join(e.cfg.DataDir, name) }
-
-// runPath returns the path of a file in the run directory.
-func (e *Engine) runPath(name string) string { return filepath.Join(e.cfg.RunDir, name) }
 
 // needsRestart reports whether a change to a parameter takes effect only at the next start.
 func needsRestart(name string) bool {

@@ -279,7 +279,7 @@ func (e *SharedEngine) dataState() (ha.DataState, error) {
 	case err != nil:
 		return ha.DataUnknown, err
 	}
-	ok, err := engine.Exists(e.db.path("PG_VERSION"))
+	ok, err := engine.Exists(e.db.dir.Path("PG_VERSION"))
 	switch {
 	case err != nil:
 		return ha.DataUnknown, err

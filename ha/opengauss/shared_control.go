@@ -69,7 +69,7 @@ func (e *SharedEngine) readStored() (c storedControl, err error) {
 
 // openGroup opens the volume group named by the first of these parameters that is set.
 func (e *SharedEngine) openGroup(params ...string) (*volume.Group, error) {
-	c, err := conf.Load(e.db.path(confFile))
+	c, err := conf.Load(e.db.conf.Path())
 	if c == nil {
 		return nil, err
 	}
@@ -90,7 +90,7 @@ func (e *SharedEngine) openGroup(params ...string) (*volume.Group, error) {
 		}
 		return volume.OpenGroup(g.Path)
 	}
-	return nil, fmt.Errorf("%s does not set %s", e.db.path(confFile), params[0])
+	return nil, fmt.Errorf("%s does not set %s", e.db.conf.Path(), params[0])
 }
 
 // readSystemID reads the system identifier of the database on the storage.

@@ -44,7 +44,7 @@ const (
 
 // dualMode reads the mode from postgresql.conf.
 func (e *SharedEngine) dualMode() (dualMode, error) {
-	c, err := conf.Load(e.db.path(confFile))
+	c, err := conf.Load(e.db.conf.Path())
 	if c == nil {
 		return dualNone, err
 	}
@@ -81,7 +81,7 @@ func (e *SharedEngine) setRunMode(following bool) (runMode, error) {
 	mode := runPrimary
 	switch {
 	case dual == dualNone && following:
-		return "", fmt.Errorf("%s does not set %s: the server would start as a member of a primary cluster", e.db.path(confFile), dms.ParamDisasterMode)
+		return "", fmt.Errorf("%s does not set %s: the server would start as a member of a primary cluster", e.db.conf.Path(), dms.ParamDisasterMode)
 	case dual == dualNone:
 		mode = runAlone
 	case following:
@@ -104,7 +104,7 @@ func (e *SharedEngine) tellDSS(copied bool) error {
 	if err != nil {
 		return fmt.Errorf("dssserver configuration: %w", err)
 	}
-	mark := e.db.runPath(followsFile)
+	mark := e.db.dir.RunPath(followsFile)
 	ours, err := engine.Exists(mark)
 	if err != nil {
 		return err
@@ -139,7 +139,7 @@ func (e *SharedEngine) markFollowing(mark string, there bool) error {
 	if there {
 		return nil
 	}
-	if err := e.db.makeDir(e.db.cfg.RunDir); err != nil {
+	if err := e.db.dir.MakeDir(e.db.cfg.RunDir); err != nil {
 		return err
 	}
 	return atomicfile.Write(mark, nil, 0o600, atomicfile.Owner{})

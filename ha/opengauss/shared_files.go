@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/dms"
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 )
 
 // checkInstance compares the instance number with the configuration of the two servers. The host is
@@ -32,7 +33,7 @@ func (cfg SharedConfig) checkInstance() error {
 	if id != cfg.Instance {
 		return fmt.Errorf("opengauss: Instance %d: %s has INST_ID %d", cfg.Instance, inst.Name(), id)
 	}
-	file := filepath.Join(cfg.Config.DataDir, confFile)
+	file := filepath.Join(cfg.Config.DataDir, gsdata.ConfFile)
 	c, err := conf.Load(file)
 	if c == nil {
 		if errors.Is(err, fs.ErrNotExist) {

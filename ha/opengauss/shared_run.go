@@ -68,13 +68,13 @@ func (e *SharedEngine) start(ctx context.Context, following bool) error {
 // CM's library, which opens its log first and does not create the parents of the log directory.
 // Both also need CM's agent: without it, dssserver waits forever and gaussdb exits immediately.
 func (e *SharedEngine) prepare() error {
-	if err := e.db.makeDir(e.db.cfg.RunDir); err != nil {
+	if err := e.db.dir.MakeDir(e.db.cfg.RunDir); err != nil {
 		return err
 	}
 	env := e.environment()
 	log := valueOf(env, "GAUSSLOG")
 	for _, dir := range []string{log, filepath.Join(log, "cm"), filepath.Join(log, "cm", "cm_client")} {
-		if err := e.db.makeDir(dir); err != nil {
+		if err := e.db.dir.MakeDir(dir); err != nil {
 			return fmt.Errorf("cannot prepare the log of the CM client library: %w", err)
 		}
 	}
@@ -165,7 +165,7 @@ func (e *SharedEngine) startDatabase(ctx context.Context, mode runMode) error {
 // environment returns the servers' environment. It tells them where to find dssserver, the socket,
 // and the agent and log that CM's library uses.
 func (e *SharedEngine) environment() []string {
-	env := append(e.db.in.environment(), "DSS_HOME="+e.cfg.DSS.Home, "GAUSSLOG="+e.db.runPath("log"), "PGHOST="+e.db.cfg.RunDir)
+	env := append(e.db.in.environment(), "DSS_HOME="+e.cfg.DSS.Home, "GAUSSLOG="+e.db.dir.RunPath("log"), "PGHOST="+e.db.cfg.RunDir)
 	return append(env, e.cfg.DSS.Env...)
 }
 
@@ -174,7 +174,7 @@ func (e *SharedEngine) command(path string, args ...string) command.Cmd {
 }
 
 func (e *SharedEngine) logFile(name string) (*os.File, error) {
-	return os.OpenFile(e.db.runPath(name), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	return os.OpenFile(e.db.dir.RunPath(name), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 }
 
 // Stop stops gaussdb and then dssserver, and returns when no process of either remains. It cancels

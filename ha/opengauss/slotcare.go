@@ -5,26 +5,16 @@ package opengauss
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
 var _ ha.SlotKeeper = (*Engine)(nil)
-
-// slotOwnersFile is a file in the run directory that lists the names of all current and former
-// members. A standby's slot is named after the standby, so only this list distinguishes a removed
-// member's slot from another program's. It also lists the other clusters; see slotCluster.
-const slotOwnersFile = "slot-owners"
 
 // KeepSlots implements [ha.SlotKeeper]. It drops an idle physical slot if the current or former
 // member that owns the slot does not stream from this server. It also removes anything that was
@@ -37,7 +27,7 @@ func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 	for _, m := range spec.Members {
 		members = append(members, serverName(m))
 	}
-	owners, err := e.slotOwners(members)
+	owners, err := e.dir.SlotOwners(members)
 	if err == nil {
 		err = e.revoke(ctx, spec.Revoked)
 	}
@@ -74,24 +64,4 @@ func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 		e.log.Info("dropped a replication slot that is no longer needed", zap.String("slot", s.Name))
 	}
 	return nil
-}
-
-// slotOwners adds names to slotOwnersFile and returns all names in it.
-func (e *Engine) slotOwners(names []string) ([]string, error) {
-	path := e.runPath(slotOwnersFile)
-	text, err := os.ReadFile(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	owners := strings.Fields(string(text))
-	known := len(owners)
-	for _, name := range names {
-		if !slices.Contains(owners, name) {
-			owners = append(owners, name)
-		}
-	}
-	if len(owners) == known {
-		return owners, nil
-	}
-	return owners, atomicfile.Write(path, []byte(strings.Join(owners, "\n")+"\n"), 0o600, e.owner)
 }

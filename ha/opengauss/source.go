@@ -66,7 +66,7 @@ func slotName(as string, most int) string {
 // the slot would retain WAL.
 func (e *Engine) applicationName(up ha.Upstream) string {
 	if up.As != "" {
-		if name, _ := e.calledItself(); name == slotName(up.As, longestSlot) {
+		if name, _ := e.conf.ApplicationName(); name == slotName(up.As, longestSlot) {
 			return name
 		}
 	}

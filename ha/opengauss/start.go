@@ -14,6 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/engine"
@@ -44,7 +45,7 @@ func (e *Engine) Start(ctx context.Context, spec ha.StartSpec) error {
 }
 
 func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
-	if err := e.usable(); err != nil {
+	if err := e.dir.CheckUsable(); err != nil {
 		return err
 	}
 	if spec.Mode == ha.StartPrimary {
@@ -134,7 +135,7 @@ func (e *Engine) takeOver(ctx context.Context, spec ha.StartSpec) error {
 	case standby != (spec.Mode == ha.StartStandby):
 		return ha.ErrWrongMode
 	case !standby:
-		if err := e.aboutToServe(); err != nil {
+		if err := e.dir.AboutToServe(); err != nil {
 			return err
 		}
 		return e.setSync(ctx, spec.Sync)
@@ -183,12 +184,12 @@ func (e *Engine) launch(ctx context.Context, d duty, mode ha.StartMode) error {
 	if err := e.portsFree(ctx); err != nil {
 		return err
 	}
-	log, begin, err := engine.OpenLog(e.LogFile(), e.owner)
+	log, begin, err := engine.OpenLog(e.LogFile(), e.dir.Owner)
 	if err != nil {
 		return err
 	}
 	defer log.Close()
-	lock, err := lockCtl(e.cfg.DataDir, e.owner, CommandStart)
+	lock, err := lockCtl(e.cfg.DataDir, e.dir.Owner, CommandStart)
 	if err != nil {
 		return err
 	}
@@ -214,7 +215,7 @@ func (e *Engine) launch(ctx context.Context, d duty, mode ha.StartMode) error {
 		e.crashes.Started(begin)
 	}
 	e.relock(ctx, d.upstream, mode)
-	return errors.Join(e.unmark(builtMarker), e.unmark(promotionMarker))
+	return errors.Join(e.dir.Unmark(gsdata.BuiltMarker), e.dir.Unmark(promotionMarker))
 }
 
 // relock sets a standby's connection lock again. At startup, the server's WAL receiver connects to
@@ -235,7 +236,7 @@ func (e *Engine) relock(ctx context.Context, up ha.Upstream, mode ha.StartMode) 
 
 // prepare writes the files that a server reads at startup.
 func (e *Engine) prepare(ctx context.Context, d duty, mode ha.StartMode) error {
-	if err := e.makeDir(e.cfg.RunDir); err != nil {
+	if err := e.dir.MakeDir(e.cfg.RunDir); err != nil {
 		return err
 	}
 	if err := clearRequests(e.cfg.DataDir); err != nil {
@@ -248,10 +249,10 @@ func (e *Engine) prepare(ctx context.Context, d duty, mode ha.StartMode) error {
 	if mode == ha.StartPrimary || e.cfg.DCF {
 		lock = ConnLock{} // the lock would outlast the standby role
 	}
-	if err := e.writeLock(lock); err != nil {
+	if err := writeLock(e.dir, lock); err != nil {
 		return err
 	}
-	if err := e.rememberUpstream(d.upstream); err != nil {
+	if err := e.dir.RememberUpstream(d.upstream); err != nil {
 		return err
 	}
 	d.starts = true
@@ -287,18 +288,11 @@ func (e *Engine) awaitUp(ctx context.Context, logBegin int64, mode ha.StartMode)
 // the running server, because a killed server can also leave the state "in archive recovery" behind.
 func (e *Engine) recovering(ctx context.Context) bool {
 	srv, err := findServer(e.cfg.DataDir)
-	if err != nil || srv.pid == 0 || !e.wroteSince(controlFile) {
+	if err != nil || srv.pid == 0 || !e.dir.WrittenSinceStart(gsdata.ControlFile) {
 		return false
 	}
 	d, err := e.readControl(ctx)
 	return err == nil && (d.State == ControlArchiveRecovery || d.State == ControlCrashRecovery)
-}
-
-// wroteSince reports whether the running server has written a file in the data directory, that is,
-// whether the file is newer than the pid file.
-func (e *Engine) wroteSince(name string) bool {
-	file, started := fileInfo(e.path(name)), fileInfo(e.path(pidFileName))
-	return file != nil && started != nil && file.ModTime().After(started.ModTime())
 }
 
 // startFailure explains why the server exited, quoting its log.
@@ -368,10 +362,10 @@ func (e *Engine) clear() {
 	e.reap()
 	errs := []error{clearRequests(e.cfg.DataDir)}
 	if file, err := readPIDFile(e.cfg.DataDir); err == nil && file.PID > 0 {
-		errs = append(errs, atomicfile.Remove(e.path(pidFileName)))
+		errs = append(errs, atomicfile.Remove(e.dir.Path(gsdata.PIDFile)))
 	}
 	for _, port := range []int{e.cfg.Port, e.cfg.Port + 1} {
-		errs = append(errs, atomicfile.Remove(e.runPath(".s.PGSQL."+strconv.Itoa(port)+".lock")))
+		errs = append(errs, atomicfile.Remove(e.dir.RunPath(".s.PGSQL."+strconv.Itoa(port)+".lock")))
 	}
 	if err := errors.Join(errs...); err != nil {
 		e.log.Warn("cannot remove the lock files of the previous server process", zap.Error(err))

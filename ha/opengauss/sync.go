@@ -71,7 +71,7 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	}
 	loose := set.K > 0 && (before.K == 0 || unknown)
 	if loose {
-		if err := e.mark(looseMarker, names); err != nil {
+		if err := e.dir.Mark(looseMarker, names); err != nil {
 			return err
 		}
 	}
@@ -95,11 +95,11 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 			return uncertain(err)
 		}
 	}
-	if _, ok := e.isMarked(looseMarker); ok && set.K > 0 {
+	if _, ok := e.dir.IsMarked(looseMarker); ok && set.K > 0 {
 		if err := e.awaitStatements(ctx); err != nil {
 			return err
 		}
-		if err := e.unmark(looseMarker); err != nil {
+		if err := e.dir.Unmark(looseMarker); err != nil {
 			return uncertain(err)
 		}
 	}

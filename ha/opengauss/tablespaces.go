@@ -7,9 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -20,6 +17,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 )
 
 // A server stores a tablespace in a directory named PG_9.2_<catalog version>_<pgxc_node_name>. If
@@ -28,66 +27,34 @@ import (
 // if the build uses a connection string or copies from another cluster (backup.cpp:
 // replace_node_name, RenameTblspcDir).
 
-const (
-	tablespaceLinks = "pg_tblspc"
-	nodeParameter   = "pgxc_node_name"
-)
-
-// hasTablespaces reports whether the data has a tablespace besides the built-in ones.
-func (e *Engine) hasTablespaces() bool {
-	links, err := os.ReadDir(e.path(tablespaceLinks))
-	return len(links) > 0 || (err != nil && !errors.Is(err, fs.ErrNotExist))
-}
-
-// nodeMarker is a file in the run directory that holds the pgxc_node_name that the server last ran
-// with. Configuration sync from an adopted primary overwrites that setting on a standby. Without
-// the saved name, the standby could not find its tablespaces after a restart.
-const nodeMarker = "node-name"
-
-// tablespaceNodeName returns the node name saved in nodeMarker if a tablespace directory uses that
-// name. Otherwise it returns "".
-func (e *Engine) tablespaceNodeName() string {
-	name, _ := e.isMarked(nodeMarker)
-	dirs, _ := fs.Glob(os.DirFS(e.path(tablespaceLinks)), "*/PG_*") // the pattern is valid
-	if slices.ContainsFunc(dirs, func(dir string) bool { return isDirOfNode(filepath.Base(dir), name) }) {
-		return name
-	}
-	return ""
-}
-
-func isDirOfNode(dir, node string) bool {
-	parts := strings.SplitN(dir, "_", 4)
-	return len(parts) == 4 && parts[3] == node
-}
-
 // compareNodeNames returns an error unless the upstream is known to have the same pgxc_node_name as
 // this member.
 func (e *Engine) compareNodeNames(ctx context.Context, up ha.Upstream) error {
-	f, err := conf.Open(e.path(confFile))
+	f, err := conf.Open(e.conf.Path())
 	if err != nil {
 		return err
 	}
-	own, _ := f.Get(nodeParameter)
+	own, _ := f.Get(gsconf.NodeParameter)
 	name := own.Value
-	if stored := e.tablespaceNodeName(); stored != "" && stored != name {
-		return fmt.Errorf("its %s changes from %s to %s", nodeParameter, stored, name)
+	if stored := e.dir.TablespaceNodeName(); stored != "" && stored != name {
+		return fmt.Errorf("its %s changes from %s to %s", gsconf.NodeParameter, stored, name)
 	}
-	if configured, ok := e.parameters()[nodeParameter]; ok && configured != name {
-		return fmt.Errorf("its %s changes from %s to %s", nodeParameter, name, configured)
+	if configured, ok := e.parameters()[gsconf.NodeParameter]; ok && configured != name {
+		return fmt.Errorf("its %s changes from %s to %s", gsconf.NodeParameter, name, configured)
 	}
-	rows, err := e.queryUpstream(ctx, up, "SHOW "+nodeParameter)
+	rows, err := e.queryUpstream(ctx, up, "SHOW "+gsconf.NodeParameter)
 	switch {
 	case err != nil:
-		return fmt.Errorf("the upstream's %s is unknown: %w", nodeParameter, err)
+		return fmt.Errorf("the upstream's %s is unknown: %w", gsconf.NodeParameter, err)
 	case rows[0][0].Value != name:
-		return fmt.Errorf("its %s is %s, but the upstream's is %s", nodeParameter, name, rows[0][0].Value)
+		return fmt.Errorf("its %s is %s, but the upstream's is %s", gsconf.NodeParameter, name, rows[0][0].Value)
 	}
 	return nil
 }
 
 // checkRewindable returns an error if an incremental build could lose the files of tablespaces.
 func (e *Engine) checkRewindable(ctx context.Context, up ha.Upstream) error {
-	if !e.hasTablespaces() {
+	if !e.dir.HasTablespaces() {
 		// This member may have dropped a tablespace after its WAL diverged. If the query fails, the
 		// check for missing files covers that case.
 		const builtIn = 2
@@ -101,11 +68,6 @@ func (e *Engine) checkRewindable(ctx context.Context, up ha.Upstream) error {
 	return nil
 }
 
-// missingMarker is a file in the run directory that describes missing tablespace files. While it
-// exists, the member is not eligible for promotion, even after a restart. It is removed when a
-// later check passes or the data is copied again.
-const missingMarker = "missing-files"
-
 // fileCheck schedules the check for relations whose tablespace files are missing.
 type fileCheck struct {
 	mu      sync.Mutex
@@ -117,7 +79,7 @@ type fileCheck struct {
 // observeTablespaces reports missing files, and starts a check in the background if one is due.
 func (e *Engine) observeTablespaces(pid int, o *ha.Observation) {
 	const interval, retry, timeout = 10 * time.Minute, 10 * time.Second, 5 * time.Minute
-	text, marked := e.isMarked(missingMarker)
+	text, marked := e.dir.IsMarked(gsdata.MissingMarker)
 	if marked {
 		o.Warnings = o.Warnings.With(ha.AlarmFilesMissing, text)
 		if !o.Writable && o.Unfit == "" {
@@ -131,7 +93,7 @@ func (e *Engine) observeTablespaces(pid int, o *ha.Observation) {
 		return
 	}
 	c.pid, c.next = pid, time.Now().Add(retry)
-	if !marked && !e.hasTablespaces() {
+	if !marked && !e.dir.HasTablespaces() {
 		return
 	}
 	c.running = true
@@ -150,7 +112,7 @@ func (e *Engine) observeTablespaces(pid int, o *ha.Observation) {
 	})
 }
 
-// checkTablespaces updates missingMarker. A file counts as missing only if two passes agree,
+// checkTablespaces updates gsdata.MissingMarker. A file counts as missing only if two passes agree,
 // because a relation can be dropped or rewritten during a pass.
 func (e *Engine) checkTablespaces(ctx context.Context, pid int) (complete bool, err error) {
 	const between, maxNamed = 2 * time.Second, 3
@@ -169,13 +131,13 @@ func (e *Engine) checkTablespaces(ctx context.Context, pid int) (complete bool, 
 	case len(missing) == 0 && err != nil:
 		return false, err
 	case len(missing) == 0:
-		return true, e.unmark(missingMarker)
+		return true, e.dir.Unmark(gsdata.MissingMarker)
 	}
 	text := "tablespace files are missing: " + strings.Join(missing, ", ")
-	if old, _ := e.isMarked(missingMarker); old == text {
+	if old, _ := e.dir.IsMarked(gsdata.MissingMarker); old == text {
 		return false, nil
 	}
-	return false, e.mark(missingMarker, text)
+	return false, e.dir.Mark(gsdata.MissingMarker, text)
 }
 
 // relationFiles lists the permanent relations and partitions that have a file of their own
@@ -194,7 +156,7 @@ const relationFiles = `SELECT * FROM (
 // missingFiles lists the relations whose files are missing from their tablespaces. If it returns an
 // error, the list covers only some of the databases.
 func (e *Engine) missingFiles(ctx context.Context) (missing []string, err error) {
-	all, err := e.askDatabase(ctx, "postgres", "SHOW "+nodeParameter+"; SELECT oid, datname, dattablespace FROM pg_database WHERE datallowconn")
+	all, err := e.askDatabase(ctx, "postgres", "SHOW "+gsconf.NodeParameter+"; SELECT oid, datname, dattablespace FROM pg_database WHERE datallowconn")
 	if err != nil {
 		return nil, err
 	}
@@ -203,24 +165,24 @@ func (e *Engine) missingFiles(ctx context.Context) (missing []string, err error)
 	}
 	var errs []error
 	node := all[0][0][0].Value
-	if old, _ := e.isMarked(nodeMarker); old != node {
-		errs = append(errs, e.mark(nodeMarker, node))
+	if old, _ := e.dir.IsMarked(gsdata.NodeMarker); old != node {
+		errs = append(errs, e.dir.Mark(gsdata.NodeMarker, node))
 	}
 	for _, db := range all[1] {
-		files := &databaseFiles{links: e.path(tablespaceLinks), node: node, database: db.Field("oid")}
+		files := e.dir.DatabaseFiles(node, db.Field("oid"))
 		name, home := db.Field("datname"), db.Field("dattablespace")
-		if home != "1663" && !files.has(home, "PG_VERSION") { // the server rejects connections to such a database
+		if home != "1663" && !files.Has(home, "PG_VERSION") { // the server rejects connections to such a database
 			missing = append(missing, "database "+name)
 			continue
 		}
 		relations, err := e.askDatabase(ctx, name, fmt.Sprintf(relationFiles, home))
-		files.listed = nil // list the files after the query, to include those of new relations
+		files.Refresh() // list the files after the query, to include those of new relations
 		for _, r := range slices.Concat(relations...) {
-			if !files.has(r.Field("space"), r.Field("relfilenode")) {
+			if !files.Has(r.Field("space"), r.Field("relfilenode")) {
 				missing = append(missing, fmt.Sprintf("%s in database %s (file %s)", r.Field("relname"), name, r.Field("relfilenode")))
 			}
 		}
-		errs = append(errs, err, files.err)
+		errs = append(errs, err, files.Err())
 	}
 	return missing, errors.Join(errs...)
 }
@@ -236,48 +198,4 @@ func (e *Engine) askDatabase(ctx context.Context, database, sql string) ([][]Row
 	}
 	defer conn.Close(ctx)
 	return ask(ctx, conn, sql)
-}
-
-// databaseFiles looks up one database's files in tablespaces.
-type databaseFiles struct {
-	links, node, database string
-
-	listed map[string]map[string]bool // file names by tablespace; nil for an unreadable tablespace
-	err    error
-}
-
-// has reports whether a relation has a file. It also returns true if that cannot be determined.
-func (d *databaseFiles) has(tablespace, file string) bool {
-	names, ok := d.listed[tablespace]
-	if !ok {
-		var err error
-		if names, err = d.list(tablespace); err != nil {
-			d.err = err
-		}
-		if d.listed == nil {
-			d.listed = map[string]map[string]bool{}
-		}
-		d.listed[tablespace] = names
-	}
-	return names == nil || names[file] || names[file+"_compress"]
-}
-
-func (d *databaseFiles) list(tablespace string) (map[string]bool, error) {
-	names := map[string]bool{}
-	root := filepath.Join(d.links, tablespace)
-	dirs, err := os.ReadDir(root)
-	for _, dir := range dirs {
-		if !isDirOfNode(dir.Name(), d.node) {
-			continue
-		}
-		var files []os.DirEntry
-		files, err = os.ReadDir(filepath.Join(root, dir.Name(), d.database))
-		for _, file := range files {
-			names[file.Name()] = true
-		}
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	return names, nil
 }

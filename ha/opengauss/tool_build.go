@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/replconn"
 )
@@ -82,16 +83,12 @@ func (t *Tool) Build(ctx context.Context, o BuildOptions) (Result, error) {
 		r, err = t.become(ctx, CommandBuild, []ha.Role{o.As}, args...)
 	}
 	stop()
-	if _, serr := os.Lstat(filepath.Join(t.dataDir, buildMarker)); err == nil && serr == nil {
-		r.Outcome, r.Line = Failed, "the data is incomplete: "+buildMarker+" still exists"
+	if _, serr := os.Lstat(filepath.Join(t.dataDir, gsdata.BuildMarker)); err == nil && serr == nil {
+		r.Outcome, r.Line = Failed, "the data is incomplete: "+gsdata.BuildMarker+" still exists"
 		err = r.Err()
 	}
 	return r, err
 }
-
-// buildMarker exists in the data directory during an unfinished build (backup.cpp, pg_rewind.cpp),
-// and prevents the server from starting.
-const buildMarker = "build_completed.start"
 
 func (t *Tool) buildArguments(o BuildOptions) ([]string, error) {
 	word, ok := buildWords[o.Mode]
@@ -152,7 +149,7 @@ func (t *Tool) buildArguments(o BuildOptions) ([]string, error) {
 // refusePrimary returns ErrWouldDestroy if the data belongs to a running or stopped primary, or if
 // that cannot be determined.
 func (t *Tool) refusePrimary(ctx context.Context) error {
-	if _, err := os.Lstat(filepath.Join(t.dataDir, buildMarker)); err == nil {
+	if _, err := os.Lstat(filepath.Join(t.dataDir, gsdata.BuildMarker)); err == nil {
 		return nil // the data is already unusable
 	}
 	if q, err := t.Query(ctx); err == nil && q.HA.Role == ha.RolePrimary {
@@ -160,7 +157,7 @@ func (t *Tool) refusePrimary(ctx context.Context) error {
 	} else if err == nil && q.IsLive() {
 		return nil
 	}
-	if _, err := os.Lstat(filepath.Join(t.dataDir, controlFile)); errors.Is(err, os.ErrNotExist) {
+	if _, err := os.Lstat(filepath.Join(t.dataDir, gsdata.ControlFile)); errors.Is(err, os.ErrNotExist) {
 		return nil // no database
 	}
 	d, err := t.ControlData(ctx)
@@ -172,8 +169,6 @@ func (t *Tool) refusePrimary(ctx context.Context) error {
 	}
 	return nil
 }
-
-const controlFile = "global/pg_control"
 
 // isStandby reports whether the data was last used by a standby.
 func (s ControlState) isStandby() bool {

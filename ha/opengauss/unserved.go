@@ -13,14 +13,9 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/internal/engine"
 )
-
-// unservedMarker is a file in the run directory that marks a new, unused database. Init creates the
-// file, and it is removed before anything can write to the database. The marker is outside the data
-// directory, which builds and operators copy as a whole.
-const unservedMarker = "unserved"
 
 // markUnserved marks the database as new and unused. Init calls it before marking the data as
 // complete.
@@ -33,13 +28,13 @@ func (e *Engine) markUnserved(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return e.mark(unservedMarker, text)
+	return e.dir.Mark(gsdata.UnservedMarker, text)
 }
 
 // unserved reports whether the database is known to be unmodified since Init. It returns false on
 // any read error.
 func (e *Engine) unserved(ctx context.Context) bool {
-	b, ok := engine.ReadBirth(e.runPath(unservedMarker))
+	b, ok := engine.ReadBirth(e.dir.RunPath(gsdata.UnservedMarker))
 	if !ok {
 		return false
 	}
@@ -60,22 +55,18 @@ func (d ControlData) bornAs(b engine.Birth) bool {
 	return false
 }
 
-// aboutToServe permanently removes unservedMarker. It is called before a client or an upstream can
-// modify the database.
-func (e *Engine) aboutToServe() error { return e.unmark(unservedMarker) }
-
-// aboutToLaunch removes unservedMarker before the server starts, unless the server starts as a
+// aboutToLaunch removes gsdata.UnservedMarker before the server starts, unless it starts as a
 // detached standby with data unchanged since Init. With DCF the marker is always removed, because
 // the server can be elected as soon as it runs.
 func (e *Engine) aboutToLaunch(ctx context.Context, d duty, mode ha.StartMode) error {
-	if _, err := os.Lstat(e.runPath(unservedMarker)); errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Lstat(e.dir.RunPath(gsdata.UnservedMarker)); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if mode == ha.StartStandby && d.upstream.Address == "" && !e.cfg.DCF && e.unserved(ctx) {
 		return nil
 	}
 	e.log.Info("marking the new database as in use", zap.String("data", e.cfg.DataDir))
-	return e.aboutToServe()
+	return e.dir.AboutToServe()
 }
 
 // spare detaches a standby and marks its newly created database as unused again. It is called after
@@ -88,10 +79,6 @@ func (e *Engine) spare(ctx context.Context) error {
 	return e.markUnserved(ctx)
 }
 
-// systemMarker is a file that stores this member's system identifier once it is known to match the
-// upstream's. Streaming from an upstream or being copied from it proves that the databases match.
-const systemMarker = "system"
-
 // rememberSystem records the data's system identifier, once that is known to match the upstream's
 // identifier.
 func (e *Engine) rememberSystem(ctx context.Context) error {
@@ -99,10 +86,10 @@ func (e *Engine) rememberSystem(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if old, ok := e.isMarked(systemMarker); ok && old == id {
+	if old, ok := e.dir.IsMarked(gsdata.SystemMarker); ok && old == id {
 		return nil
 	}
-	return atomicfile.Write(e.runPath(systemMarker), []byte(id+"\n"), 0o600, e.owner)
+	return e.dir.Write(e.dir.RunPath(gsdata.SystemMarker), []byte(id+"\n"))
 }
 
 // knowSystem calls rememberSystem in the background for a streaming standby, once per server
@@ -127,7 +114,7 @@ func (e *Engine) hasSystem(ctx context.Context, systemID string) bool {
 // isKnownSystem reports whether the data, even if damaged, has the system identifier that was last
 // confirmed to match an upstream's.
 func (e *Engine) isKnownSystem(ctx context.Context) bool {
-	known, ok := e.isMarked(systemMarker)
+	known, ok := e.dir.IsMarked(gsdata.SystemMarker)
 	id, err := e.systemID(ctx)
 	return ok && err == nil && id == known
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestNewDataMarkerIsNotTrustedAlone verifies that a stale unservedMarker file does not let the
+// TestNewDataMarkerIsNotTrustedAlone verifies that a stale marker file does not let the
 // engine discard a database that clients could have used. The marker can reappear if the machine
 // crashes before its removal is durable, or remain if the server is started manually.
 func TestNewDataMarkerIsNotTrustedAlone(t *testing.T) {

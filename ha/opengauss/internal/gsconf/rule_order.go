@@ -1,17 +1,20 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-package opengauss
+package gsconf
 
 import (
 	"slices"
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/internal/hba"
 )
 
-func setLines(h *conf.HBA, lines []string) { *h = *conf.ParseHBA(hbaFile, strings.Join(lines, "")) }
+func setLines(h *conf.HBA, lines []string) {
+	*h = *conf.ParseHBA(gsdata.HBAFile, strings.Join(lines, ""))
+}
 
 // replaceRules comments out the existing lines that apply another method to the same connections as
 // one of the client rules, and writes that rule in their place. restoreRules brings the lines back.
@@ -26,7 +29,7 @@ func replaceRules(h *conf.HBA, clients []conf.HBARule) {
 			continue // the engine's own line, which it rewrites
 		}
 		for _, rule := range clients {
-			if conf.ParseHBA(hbaFile, line).Unset(rule) > 0 {
+			if conf.ParseHBA(gsdata.HBAFile, line).Unset(rule) > 0 {
 				lines[i] = rule.String() + "\n" + replacedPrefix + line
 				break
 			}
@@ -47,7 +50,7 @@ func restoreRules(h *conf.HBA) {
 // rules that they would hide. A rule for the initial user takes their place, because openGauss's tools
 // depend on it. Other existing rules keep their position: moving a client rule above them could admit
 // users that they reject.
-func (e *Engine) lowerDefaultRules(h *conf.HBA, clients []conf.HBARule) {
+func (c *Files) lowerDefaultRules(h *conf.HBA, clients []conf.HBARule) {
 	lines := slices.Collect(strings.Lines(h.String()))
 	for i := 0; i < len(lines); i++ {
 		standard, ok := hba.Parse(lines[i])
@@ -65,7 +68,7 @@ func (e *Engine) lowerDefaultRules(h *conf.HBA, clients []conf.HBARule) {
 		if last == 0 {
 			continue
 		}
-		own.Users = conf.Words(e.userName)
+		own.Users = conf.Words(c.Dir.UserName)
 		lines[last] = strings.TrimSuffix(lines[last], "\n") + "\n"
 		lines = slices.Insert(lines, last+1, lines[i])
 		if lines[i] = own.String() + "\n"; slices.Contains(lines[:i], lines[i]) {

@@ -1,18 +1,20 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-package opengauss
+package gsconf
 
 import (
-	"context"
 	"maps"
 	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 )
+
+// NodeParameter is the parameter that holds the node name, on which tablespaces depend.
+const NodeParameter = "pgxc_node_name"
 
 // openGauss keeps all settings in one file, which its tools edit too. To set a configured parameter,
 // the engine comments out the existing lines with a prefix, and appends a marked line of its own. It
@@ -21,10 +23,11 @@ import (
 const (
 	replacedPrefix = "#gausskit-replaced# "
 	overrideMark   = "\t# set by gausskit"
-	// originalPrefix begins the name of a custom parameter that shows the replaced value to a new
+	// OriginalPrefix begins the name of a custom parameter that shows the replaced value to a new
 	// member, which can read its upstream's settings only over SQL.
-	originalPrefix = "gausskit.original_"
-	noOriginal     = "none"
+	OriginalPrefix = "gausskit.original_"
+	// NoOriginal is the value of such a parameter if no value was replaced, or it may not be shown.
+	NoOriginal = "none"
 )
 
 // plainValue matches the values that any user may see: numbers and Booleans.
@@ -32,7 +35,7 @@ var plainValue = regexp.MustCompile(`(?i)^(-?[0-9.]+ ?[a-z]{0,3}|on|off|true|fal
 
 // nameIn returns the lower-case name of the parameter that a line sets, or "".
 func nameIn(line string) string {
-	for s := range conf.Parse(confFile, line).Settings() {
+	for s := range conf.Parse(gsdata.ConfFile, line).Settings() {
 		return strings.ToLower(s.Name)
 	}
 	return ""
@@ -46,7 +49,7 @@ func overrideIn(line string) string {
 	if !strings.HasSuffix(strings.TrimRight(line, "\r\n"), overrideMark) {
 		return ""
 	}
-	return strings.TrimPrefix(nameIn(strings.TrimPrefix(line, "#")), originalPrefix)
+	return strings.TrimPrefix(nameIn(strings.TrimPrefix(line, "#")), OriginalPrefix)
 }
 
 // overridden returns the parameters for which a file has marked lines.
@@ -59,16 +62,16 @@ func overridden(f *conf.File) (names []string) {
 	return names
 }
 
-// beginOverrides prepares a file so that setting the parameters preserves their existing lines. It
+// BeginOverrides prepares a file so that setting the parameters preserves their existing lines. It
 // changes no value. The parameters named in written already have the engine's values; an earlier
 // release wrote them without a mark.
-func beginOverrides(f *conf.File, parameters map[string]string, written []string) {
-	known := slices.Concat(overridden(f), written, []string{nodeParameter})
+func BeginOverrides(f *conf.File, parameters map[string]string, written []string) {
+	known := slices.Concat(overridden(f), written, []string{NodeParameter})
 	for _, name := range slices.Sorted(maps.Keys(parameters)) {
 		if slices.ContainsFunc(known, func(k string) bool { return strings.EqualFold(k, name) }) {
 			continue
 		}
-		lines, own, original := slices.Collect(strings.Lines(f.String())), "#"+name+" = 0", noOriginal // File.Set reuses a commented-out line
+		lines, own, original := slices.Collect(strings.Lines(f.String())), "#"+name+" = 0", NoOriginal // File.Set reuses a commented-out line
 		for s := range f.Settings() {
 			if !strings.EqualFold(s.Name, name) {
 				continue
@@ -77,7 +80,7 @@ func beginOverrides(f *conf.File, parameters map[string]string, written []string
 			if value, err := conf.Quote(s.Value); err == nil {
 				own = name + " = " + value
 			}
-			if original = noOriginal; plainValue.MatchString(s.Value) {
+			if original = NoOriginal; plainValue.MatchString(s.Value) {
 				original = s.Value
 			}
 		}
@@ -86,7 +89,7 @@ func beginOverrides(f *conf.File, parameters map[string]string, written []string
 			text += "\n"
 		}
 		if !strings.Contains(name, ".") {
-			text += originalPrefix + name + " = '" + original + "'" + overrideMark + "\n"
+			text += OriginalPrefix + name + " = '" + original + "'" + overrideMark + "\n"
 		}
 		*f = *conf.Parse(f.Name(), text+own+overrideMark+"\n")
 	}
@@ -108,10 +111,10 @@ func endOverride(f *conf.File, name string) {
 	*f = *conf.Parse(f.Name(), text.String())
 }
 
-// endOverrides ends the overrides of the parameters that are marked in the file or named in written,
+// EndOverrides ends the overrides of the parameters that are marked in the file or named in written,
 // unless they are wanted. It keeps the node name, because tablespaces depend on that name.
-func endOverrides(f *conf.File, want map[string]string, written []string) {
-	kept := append(slices.Collect(maps.Keys(want)), nodeParameter)
+func EndOverrides(f *conf.File, want map[string]string, written []string) {
+	kept := append(slices.Collect(maps.Keys(want)), NodeParameter)
 	names := slices.Concat(overridden(f), written)
 	for i, name := range names {
 		same := func(other string) bool { return strings.EqualFold(other, name) }
@@ -119,28 +122,4 @@ func endOverrides(f *conf.File, want map[string]string, written []string) {
 			endOverride(f, name)
 		}
 	}
-}
-
-// adoptOriginals replaces the inherited values of the configured parameters with those that the
-// upstream had before they were configured. All members then return to the same value.
-func (e *Engine) adoptOriginals(ctx context.Context, up ha.Upstream, f *conf.File) error {
-	for name, value := range e.parameters() {
-		inherited, ok := f.Get(name)
-		if !ok || name == nodeParameter || strings.Contains(name, ".") {
-			continue
-		}
-		original := ""
-		if rows, err := e.queryUpstream(ctx, up, "SHOW "+originalPrefix+name); err == nil { // fails if the upstream has no such line
-			original = rows[0][0].Value
-		}
-		switch {
-		case original == noOriginal, original == "" && sameSetting(name, inherited.Value, value):
-			f.Unset(name)
-		case original != "":
-			if err := f.Set(name, original); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }

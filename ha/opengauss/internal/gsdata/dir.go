@@ -1,0 +1,82 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package gsdata
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/engine"
+)
+
+// Files in the data directory.
+const (
+	ConfFile        = "postgresql.conf"
+	HBAFile         = "pg_hba.conf"
+	ControlFile     = "global/pg_control"
+	PIDFile         = "postmaster.pid"
+	TablespaceLinks = "pg_tblspc"
+	// BuildMarker exists during an unfinished build (backup.cpp, pg_rewind.cpp), and prevents the
+	// server from starting.
+	BuildMarker = "build_completed.start"
+)
+
+// Dir is a data directory, its run directory, and the account that owns both.
+type Dir struct {
+	DataDir, RunDir string
+	UserName        string           // name of the account that runs the server
+	Owner           atomicfile.Owner // owner of created files
+	Log             *zap.Logger
+}
+
+// Path returns the path of a file in the data directory.
+func (d *Dir) Path(name string) string { return filepath.Join(d.DataDir, name) }
+
+// RunPath returns the path of a file in the run directory.
+func (d *Dir) RunPath(name string) string { return filepath.Join(d.RunDir, name) }
+
+// MakeDir creates a directory that only the server's user can access.
+func (d *Dir) MakeDir(dir string) error { return engine.MakeDir(dir, d.Owner) }
+
+// MakePrivate makes the existing data directory private to the server's user.
+func (d *Dir) MakePrivate() error {
+	if d.Owner.Set {
+		if err := os.Chown(d.DataDir, d.Owner.UID, d.Owner.GID); err != nil {
+			return err
+		}
+	}
+	return os.Chmod(d.DataDir, 0o700)
+}
+
+// Write atomically replaces the file at path with one that only the server's user can access.
+func (d *Dir) Write(path string, content []byte) error {
+	return atomicfile.Write(path, content, 0o600, d.Owner)
+}
+
+// Empty removes the contents of the data directory, but not the directory itself.
+func (d *Dir) Empty() error {
+	entries, err := os.ReadDir(d.DataDir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	for _, entry := range entries {
+		if entry.Name() != engine.LostFound {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(d.DataDir, entry.Name())))
+		}
+	}
+	return err
+}
+
+// WrittenSinceStart reports whether the running server has written a file in the data directory,
+// that is, whether the file is newer than the pid file.
+func (d *Dir) WrittenSinceStart(name string) bool {
+	file, fileErr := os.Stat(d.Path(name))
+	started, pidErr := os.Stat(d.Path(PIDFile))
+	return fileErr == nil && pidErr == nil && file.ModTime().After(started.ModTime())
+}

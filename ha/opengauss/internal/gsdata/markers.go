@@ -1,0 +1,62 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package gsdata
+
+import (
+	"os"
+	"strings"
+
+	"github.com/gausskit/gausskit/internal/atomicfile"
+)
+
+// BrokenMarker is a file in the run directory that exists while the data directory is being
+// created, rewound or copied.
+const BrokenMarker = "incomplete"
+
+// InitMark is the content of BrokenMarker while a new database is being created.
+const InitMark = "initialisation"
+
+// BuiltMarker is a file in the run directory that exists from the end of a build until the first
+// start. During that time, the control file is still a copy of the primary's.
+const BuiltMarker = "built"
+
+// UnservedMarker is a file in the run directory that marks a new, unused database. Init creates the
+// file, and it is removed before anything can write to the database. The marker is outside the data
+// directory, which builds and operators copy as a whole.
+const UnservedMarker = "unserved"
+
+// SystemMarker is a file that stores this member's system identifier once it is known to match the
+// upstream's. Streaming from an upstream or being copied from it proves that the databases match.
+const SystemMarker = "system"
+
+// NodeMarker is a file in the run directory that holds the pgxc_node_name that the server last ran
+// with. Configuration sync from an adopted primary overwrites that setting on a standby. Without
+// the saved name, the standby could not find its tablespaces after a restart.
+const NodeMarker = "node-name"
+
+// MissingMarker is a file in the run directory that describes missing tablespace files. While it
+// exists, the member is not eligible for promotion, even after a restart. It is removed when a
+// later check passes or the data is copied again.
+const MissingMarker = "missing-files"
+
+// Mark writes a marker file with one line of content, and creates the run directory if needed.
+func (d *Dir) Mark(name, why string) error {
+	if err := d.MakeDir(d.RunDir); err != nil {
+		return err
+	}
+	return d.Write(d.RunPath(name), []byte(why+"\n"))
+}
+
+// Unmark removes a marker file, if it exists.
+func (d *Dir) Unmark(name string) error { return atomicfile.Remove(d.RunPath(name)) }
+
+// IsMarked returns the content of a marker file. ok is false if it does not exist.
+func (d *Dir) IsMarked(name string) (why string, ok bool) {
+	text, err := os.ReadFile(d.RunPath(name))
+	return strings.TrimSpace(string(text)), err == nil
+}
+
+// AboutToServe permanently removes UnservedMarker. It is called before a client or an upstream can
+// modify the database.
+func (d *Dir) AboutToServe() error { return d.Unmark(UnservedMarker) }

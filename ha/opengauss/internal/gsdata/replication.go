@@ -1,0 +1,65 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package gsdata
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+// upstreamFile is a file in the run directory that describes the last upstream.
+const upstreamFile = "upstream.json"
+
+// RememberUpstream saves an upstream's name, because the server stores only its address.
+func (d *Dir) RememberUpstream(up ha.Upstream) error {
+	text, err := json.Marshal(up)
+	if err != nil {
+		return err
+	}
+	if err := d.MakeDir(d.RunDir); err != nil {
+		return err
+	}
+	return d.Write(d.RunPath(upstreamFile), append(text, '\n'))
+}
+
+// ReadUpstream returns the upstream that RememberUpstream saved.
+func (d *Dir) ReadUpstream() (up ha.Upstream, err error) {
+	text, err := os.ReadFile(d.RunPath(upstreamFile))
+	if err != nil {
+		return up, err
+	}
+	return up, json.Unmarshal(text, &up)
+}
+
+// slotOwnersFile is a file in the run directory that lists the names of all current and former
+// members. A standby's slot is named after the standby, so only this list distinguishes a removed
+// member's slot from another program's. It also lists the other clusters; see slotCluster in
+// package opengauss.
+const slotOwnersFile = "slot-owners"
+
+// SlotOwners adds names to slotOwnersFile and returns all names in it.
+func (d *Dir) SlotOwners(names []string) ([]string, error) {
+	path := d.RunPath(slotOwnersFile)
+	text, err := os.ReadFile(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	owners := strings.Fields(string(text))
+	known := len(owners)
+	for _, name := range names {
+		if !slices.Contains(owners, name) {
+			owners = append(owners, name)
+		}
+	}
+	if len(owners) == known {
+		return owners, nil
+	}
+	return owners, d.Write(path, []byte(strings.Join(owners, "\n")+"\n"))
+}
