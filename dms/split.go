@@ -3,7 +3,11 @@
 
 package dms
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/gausskit/gausskit/internal/problem"
+)
 
 // maxName is how many bytes of a name the server keeps (NAMEDATALEN - 1).
 const maxName = 63
@@ -33,7 +37,7 @@ func names(text string, separator byte) (list []name, ok bool) {
 		if !ok {
 			return nil, false
 		}
-		n.text = clip(n.text)
+		n.text = problem.Clip(n.text, maxName)
 		i = skipSpace(text, i)
 		if i < len(text) && text[i] != separator {
 			return nil, false
@@ -106,16 +110,4 @@ func lowerASCII(s string) string {
 		}
 	}
 	return s
-}
-
-// clip truncates a name to the server's limit at a character boundary.
-func clip(s string) string {
-	if len(s) <= maxName {
-		return s
-	}
-	n := maxName
-	for n > 0 && s[n]&0xC0 == 0x80 {
-		n--
-	}
-	return s[:n]
 }

@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // ErrNotFenced is matched by every [FenceError]. It means that the instance may still be able to
@@ -98,8 +100,6 @@ func (c Cmd) Fence(ctx context.Context, victim int, opts FenceOptions) (Fenced, 
 	if interval <= 0 {
 		interval = DefaultFenceInterval
 	}
-	pause := time.NewTimer(interval)
-	defer pause.Stop()
 	for {
 		before := f.err
 		if f.attempt(ctx) {
@@ -114,11 +114,8 @@ func (c Cmd) Fence(ctx context.Context, victim int, opts FenceOptions) (Fenced, 
 		if err := f.permanent(); err != nil {
 			return Fenced{}, f.fail(err)
 		}
-		pause.Reset(interval)
-		select {
-		case <-ctx.Done():
+		if !wait.For(ctx, interval) {
 			return Fenced{}, f.fail(context.Cause(ctx))
-		case <-pause.C:
 		}
 	}
 }

@@ -8,7 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"sync"
-	"unicode/utf8"
+
+	"github.com/gausskit/gausskit/internal/problem"
 )
 
 // Reader identifies a program or component that has its own way of parsing values.
@@ -77,7 +78,7 @@ func PollCM(text string) (p Poll, missing string, ok bool) {
 	if i := strings.IndexByte(text, 0); i >= 0 {
 		text = text[:i]
 	}
-	next := pollWords(clip(text))
+	next := pollWords(problem.Clip(text, pollWindow))
 	if p.Host, ok = pollField(next(), KeyLocalHost); !ok {
 		return Poll{}, KeyLocalHost, false
 	}
@@ -88,18 +89,6 @@ func PollCM(text string) (p Poll, missing string, ok bool) {
 		return Poll{}, KeyLocalPort, false
 	}
 	return p, "", true
-}
-
-// clip truncates text to at most pollWindow bytes without splitting a character.
-func clip(text string) string {
-	if len(text) <= pollWindow {
-		return text
-	}
-	n := pollWindow
-	for n > 0 && !utf8.RuneStart(text[n]) {
-		n--
-	}
-	return text[:n]
 }
 
 // pollWords returns a function that yields the next space-separated word of text on each call, like

@@ -13,6 +13,7 @@ import (
 	"github.com/gausskit/gausskit/dms"
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/problem"
 )
 
 // linter is one run of all rules.
@@ -262,13 +263,8 @@ func (l *linter) withFacts(nodes []*nodeView, what string, has func(Facts) bool)
 	return l.with(nodes, what, func(n *nodeView) bool { return n.Facts != nil && has(*n.Facts) })
 }
 
-func quoteShort(s string) string {
-	const limit = 80
-	if len(s) > limit {
-		return strconv.Quote(s[:limit]) + "..."
-	}
-	return strconv.Quote(s)
-}
+// quoteShort quotes s, truncated to fit in a finding.
+func quoteShort(s string) string { return problem.Quote(s, 80) }
 
 // node returns the node with the given name, or nil.
 func (s *siteView) node(name string) *nodeView {

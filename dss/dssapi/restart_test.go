@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/dss"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestProgramOutlivesKilledServers kills and restarts the server ten times while 64 goroutines
@@ -59,7 +60,7 @@ func TestProgramOutlivesKilledServers(t *testing.T) {
 		progress(t, &finished, int64(64))
 		server.Kill()
 		before := cutOff.Load() + refused.Load()
-		waitFor(t, func() bool { return cutOff.Load()+refused.Load() > before })
+		testkit.Await(t, time.Minute, "a call to fail on the killed server", func() bool { return cutOff.Load()+refused.Load() > before })
 		check(t, server.Restart())
 		if round == 5 {
 			runtime.GC()
@@ -81,20 +82,7 @@ func TestProgramOutlivesKilledServers(t *testing.T) {
 func progress(t *testing.T, count *atomic.Int64, n int64) {
 	t.Helper()
 	from := count.Load()
-	waitFor(t, func() bool { return count.Load() >= from+n })
-}
-
-func waitFor(t testing.TB, condition func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(60 * time.Second)
-	tick := time.NewTicker(time.Millisecond)
-	defer tick.Stop()
-	for !condition() {
-		if time.Now().After(deadline) {
-			t.Fatal("it did not happen within 60 s")
-		}
-		<-tick.C
-	}
+	testkit.Await(t, time.Minute, "more calls to succeed", func() bool { return count.Load() >= from+n })
 }
 
 // writer writes numbered blocks to an open file and tracks which ones were acknowledged.
@@ -187,7 +175,7 @@ func nextSecond(t *testing.T, c *dss.Client) {
 		return must[dss.FileInfo](t)(c.Stat(t.Context(), "+data/late")).Created()
 	}
 	first := now()
-	waitFor(t, func() bool { return now().After(first) })
+	testkit.Await(t, time.Minute, "the server's clock to advance", func() bool { return now().After(first) })
 }
 
 // TestInterruptedChangesAreUncertain kills the server while requests are in progress.
@@ -246,7 +234,7 @@ func TestCallsRespectDeadlines(t *testing.T) {
 		t.Errorf("read from the volume: %d, %v", n, err)
 	}
 	check(t, server.Thaw())
-	waitFor(t, func() bool {
+	testkit.Await(t, time.Minute, "the delayed request to complete", func() bool {
 		_, err := c.Stat(ctx, "+data/x")
 		return err == nil // the delayed request completed and its thread is free again
 	})
@@ -280,7 +268,7 @@ func TestStuckHelpersAreReplaced(t *testing.T) {
 	c := withHelper(t, cfg)
 	check(t, server.Freeze())
 	tries := 0
-	waitFor(t, func() bool {
+	testkit.Await(t, time.Minute, "a call to find the server unreachable", func() bool {
 		_, err := c.Stat(t.Context(), "+data")
 		// The next helper finds the server unresponsive. Some releases of the real library keep
 		// waiting for a server that has accepted the connection.
@@ -288,7 +276,7 @@ func TestStuckHelpersAreReplaced(t *testing.T) {
 		return errors.Is(err, dss.ErrUnreachable) || shared.real.Program != "" && tries == 3 && err != nil
 	})
 	check(t, server.Thaw())
-	waitFor(t, func() bool { _, err := c.Stat(t.Context(), "+data"); return err == nil })
+	testkit.Await(t, time.Minute, "the thawed server to respond", func() bool { _, err := c.Stat(t.Context(), "+data"); return err == nil })
 }
 
 func TestStandbyErrorsAreClassified(t *testing.T) {
@@ -369,7 +357,7 @@ func TestCloseLeaksNothing(t *testing.T) {
 				round()
 			}
 			// The connection of an exited thread is closed after a short delay.
-			waitFor(t, func() bool { d2, p2, _, m2 := settle(); return d2 <= d && p2 <= p && m2 <= m })
+			testkit.Await(t, time.Minute, "the resources to be released", func() bool { d2, p2, _, m2 := settle(); return d2 <= d && p2 <= p && m2 <= m })
 		})
 	}
 }
@@ -411,7 +399,7 @@ func killHelper(t testing.TB, c *dss.Client) {
 		t.Fatal("there is no helper")
 	}
 	check(t, syscall.Kill(pid, syscall.SIGKILL))
-	waitFor(t, func() bool { return c.HelperPID() != pid })
+	testkit.Await(t, time.Minute, "a new helper", func() bool { return c.HelperPID() != pid })
 }
 
 func TestReadSurvivesAKilledHelper(t *testing.T) {

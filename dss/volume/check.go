@@ -9,6 +9,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // Checked holds the statistics of a [Group.Check].
@@ -45,25 +47,13 @@ func (g *Group) Check(ctx context.Context, report func(Finding)) (Checked, error
 		done, err := g.check(ctx, l.add)
 		now, errNow := g.reopen()
 		quiet := errNow != nil || now.snapshot() == g.snapshot() && !now.isChanging()
-		if err != nil || done.Faults == 0 || l.dropped > 0 || quiet || pause > 2*time.Second || !wait(ctx, pause) {
+		if err != nil || done.Faults == 0 || l.dropped > 0 || quiet || pause > 2*time.Second || !wait.For(ctx, pause) {
 			for _, f := range l.found {
 				report(f)
 			}
 			return done, err
 		}
 		g, before = now, l.faults()
-	}
-}
-
-// wait waits for d. It returns false if ctx is done first.
-func wait(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }
 

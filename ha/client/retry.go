@@ -17,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/ha/route"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // SQLSTATE codes and classes.
@@ -100,9 +101,7 @@ func (c *Cluster) retry(ctx context.Context, attempt func() error) error {
 		}
 		// The pause grows with the length of the outage, so it delays recovery only by a fraction of
 		// that length.
-		select {
-		case <-time.After(rand.N(min(2*time.Millisecond+failing/8, longestPause))):
-		case <-ctx.Done():
+		if !wait.For(ctx, rand.N(min(2*time.Millisecond+failing/8, longestPause))) {
 			return fmt.Errorf("client: %w; last error: %w", ctx.Err(), failure.error)
 		}
 	}

@@ -19,6 +19,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/internal/enum"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // ConnMode restricts the upstreams from which a standby may stream.
@@ -264,7 +265,7 @@ func (c *Client) forbid(ctx context.Context, between func(context.Context), wake
 				return err
 			}
 		}
-		if !pauseFor(ctx, look) {
+		if !wait.For(ctx, look) {
 			return ended(ctx, "the server to replay the WAL that it has received")
 		}
 	}

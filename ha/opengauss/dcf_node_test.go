@@ -15,6 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // groupLimit is the timeout of every wait in these tests. A real server can take a minute to start
@@ -107,7 +108,7 @@ func (g *managed) index(m ha.MemberID) int {
 // awaitGroup is like await, with groupLimit as the timeout.
 func awaitGroup(t testing.TB, what string, ok func() bool) {
 	t.Helper()
-	awaitWithin(t, groupLimit, what, ok)
+	testkit.Await(t, groupLimit, what, ok)
 }
 
 // writer writes rows to the current leader and records which ones were acknowledged.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // usesExtremeRTO reports whether the server replays WAL with extreme RTO. It returns false if the
@@ -49,7 +50,7 @@ func (c *Client) forbidExtremeRTO(ctx context.Context) error {
 		if err := c.disableConn(ctx, ConnLock{Mode: ConnForbidden}); err == nil || ctx.Err() != nil || !isNotRedone(err) {
 			return err
 		}
-		if !pauseFor(ctx, interval) {
+		if !wait.For(ctx, interval) {
 			return ended(ctx, "the server to replay the WAL that it has received")
 		}
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // A build omits postgresql.conf (basebackup.cpp: sendDir), and configuration sync, which would
@@ -119,7 +120,7 @@ func (e *Engine) queryUpstream(ctx context.Context, up ha.Upstream, sql string) 
 		if err == nil {
 			break
 		}
-		if refusesSession(err) || isStatementError(err) || !pauseFor(ctx, again) {
+		if refusesSession(err) || isStatementError(err) || !wait.For(ctx, again) {
 			return nil, err
 		}
 	}

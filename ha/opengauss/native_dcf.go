@@ -16,6 +16,7 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // int32LE encodes a number in the server's byte order.
@@ -212,7 +213,7 @@ func (n *Native) changeGroup(ctx context.Context, r groupRequest) error {
 	if done || err != nil {
 		return err
 	}
-	if !pauseFor(ctx, r.after) {
+	if !wait.For(ctx, r.after) {
 		return ended(ctx, "the nodes to discover each other")
 	}
 	request := func() error {

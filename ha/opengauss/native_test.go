@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // native returns the clients that send requests to a member's server.
@@ -60,21 +61,7 @@ func (c cluster) pair(t testing.TB) {
 // await waits until ok returns true.
 func await(t testing.TB, what string, ok func() bool) {
 	t.Helper()
-	awaitWithin(t, limit, what, ok)
-}
-
-func awaitWithin(t testing.TB, limit time.Duration, what string, ok func() bool) {
-	t.Helper()
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	late := time.After(limit)
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-late:
-			t.Fatalf("%s: not within %v", what, limit)
-		}
-	}
+	testkit.Await(t, limit, what, ok)
 }
 
 // requests lists the request files that remain in a data directory.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // receiverThread is the name of the thread that receives WAL, in all releases
@@ -128,7 +129,7 @@ func (e *Engine) hurry(ctx context.Context) {
 		return
 	}
 	var since time.Time // when a receiver appeared; zero until then
-	for began := time.Now(); time.Since(began) < most && pauseFor(ctx, between); {
+	for began := time.Now(); time.Since(began) < most && wait.For(ctx, between); {
 		switch has, known := hasReceiver(srv.pid); {
 		case has && since.IsZero():
 			since = time.Now()
@@ -167,7 +168,7 @@ func (e *Engine) betweenReceivers(ctx context.Context) {
 		case has && time.Since(since) > settled:
 			return
 		}
-		if !pauseFor(ctx, look) {
+		if !wait.For(ctx, look) {
 			return
 		}
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // A reload only logs an invalid value, with which the next start fails. The tables of package conf
@@ -181,7 +182,7 @@ func (e *Engine) proveReload(ctx context.Context, pid int, change parameterChang
 			}
 			asked = time.Now()
 		}
-		if !pauseFor(ctx, interval) {
+		if !wait.For(ctx, interval) {
 			return ended(ctx, "the server to reload its configuration")
 		}
 		now, err := e.runningSettings(ctx)

@@ -19,6 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsconf"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // A server stores a tablespace in a directory named PG_9.2_<catalog version>_<pgxc_node_name>. If
@@ -117,7 +118,7 @@ func (e *Engine) observeTablespaces(pid int, o *ha.Observation) {
 func (e *Engine) checkTablespaces(ctx context.Context, pid int) (complete bool, err error) {
 	const between, maxNamed = 2 * time.Second, 3
 	missing, err := e.missingFiles(ctx)
-	if len(missing) > 0 && pauseFor(ctx, between) {
+	if len(missing) > 0 && wait.For(ctx, between) {
 		first := missing
 		missing, err = e.missingFiles(ctx)
 		missing = slices.DeleteFunc(missing, func(name string) bool { return !slices.Contains(first, name) })

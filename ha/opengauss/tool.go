@@ -15,6 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // Tool runs openGauss's programs for one data directory: gs_ctl, gs_guc, gs_initdb and
@@ -118,21 +119,9 @@ func (t *Tool) ctl(ctx context.Context, c Command, args ...string) (Output, erro
 		if out.Exit != 1 || !strings.Contains(out.Stdout, collision) {
 			return out, nil
 		}
-		if !pauseFor(ctx, pause) {
+		if !wait.For(ctx, pause) {
 			return out, &CommandError{Command: c, ExitCode: out.Exit, Outcome: Busy, Line: collision}
 		}
-	}
-}
-
-// pauseFor waits for d, and returns false if ctx is done first.
-func pauseFor(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
 	}
 }
 

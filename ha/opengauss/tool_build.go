@@ -16,6 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/internal/gsdata"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
+	"github.com/gausskit/gausskit/internal/wait"
 	"github.com/gausskit/gausskit/replconn"
 )
 
@@ -187,7 +188,7 @@ func (t *Tool) follow(ctx context.Context, report func(BuildProgress)) (stop fun
 		defer close(done)
 		const every = 500 * time.Millisecond
 		var last BuildProgress
-		for pauseFor(ctx, every) {
+		for wait.For(ctx, every) {
 			s, err := readStateFile(t.dataDir)
 			if err != nil {
 				continue // the file is being replaced, or was removed with the directory's contents

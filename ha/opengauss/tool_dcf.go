@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/dcf"
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // DCFMember is a node to add to a DCF group. gs_ctl supports only stream 1, and adds every node as
@@ -65,7 +66,7 @@ func (t *Tool) RemoveMember(ctx context.Context, id int) (Result, error) {
 	if err := checkNode(id); err != nil {
 		return Result{Command: CommandMember}, err
 	}
-	if !pauseFor(ctx, groupSettles) {
+	if !wait.For(ctx, groupSettles) {
 		return Result{Command: CommandMember, ExitCode: -1}, ended(ctx, "the nodes to discover each other")
 	}
 	return t.do(ctx, CommandMember, "-O", "remove", "-u", strconv.Itoa(id))

@@ -18,7 +18,10 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/command"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
+
+const timeout = 20 * time.Second
 
 const sh = "/bin/sh"
 
@@ -92,7 +95,7 @@ func TestProgramsDieWithTheirParent(t *testing.T) {
 	if err := syscall.Kill(parent, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	poll(t, func() bool {
+	testkit.Await(t, timeout, "the killed parent to exit", func() bool {
 		ended, err := command.Reap("test", parent)
 		var exit *command.ExitError
 		return ended && errors.As(err, &exit) && exit.Signal == "killed"
@@ -156,7 +159,7 @@ func TestDetachedProgramsAreReaped(t *testing.T) {
 		t.Fatal(err)
 	}
 	var exit *command.ExitError
-	poll(t, func() bool {
+	testkit.Await(t, timeout, "the detached program to exit", func() bool {
 		ended, err := command.Reap("sh", pid)
 		return ended && errors.As(err, &exit)
 	})
@@ -171,23 +174,9 @@ func TestDetachedProgramsAreReaped(t *testing.T) {
 	}
 }
 
-func poll(t *testing.T, ok func() bool) {
-	t.Helper()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	late := time.After(20 * time.Second)
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-late:
-			t.Fatal("not in time")
-		}
-	}
-}
-
 func awaitPid(t *testing.T, file string) (pid int) {
 	t.Helper()
-	poll(t, func() bool {
+	testkit.Await(t, timeout, "the PID file", func() bool {
 		text, err := os.ReadFile(file)
 		if err != nil || !strings.HasSuffix(string(text), "\n") {
 			return false
@@ -201,7 +190,7 @@ func awaitPid(t *testing.T, file string) (pid int) {
 // awaitGone waits until a process no longer exists or is a zombie.
 func awaitGone(t *testing.T, pid int) {
 	t.Helper()
-	poll(t, func() bool {
+	testkit.Await(t, timeout, "the process to exit", func() bool {
 		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 		return err != nil || strings.Contains(string(stat), ") Z ")
 	})

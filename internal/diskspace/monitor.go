@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // Monitor measures a member's volumes periodically, and exports the latest values as metrics.
@@ -42,9 +44,7 @@ func (m *Monitor) Run(ctx context.Context, interval time.Duration, measured func
 		case <-ctx.Done():
 			return
 		}
-		select {
-		case <-time.After(interval):
-		case <-ctx.Done():
+		if !wait.For(ctx, interval) {
 			return
 		}
 	}

@@ -15,6 +15,8 @@ import (
 	"fmt"
 	"os"
 	"time"
+
+	"github.com/gausskit/gausskit/internal/wait"
 )
 
 // ErrHeld means that the file is already locked.
@@ -23,25 +25,20 @@ var ErrHeld = errors.New("file is locked")
 // Wait takes the flock(2) lock, retrying while the file is locked. If ctx is done first, the error
 // wraps both ErrHeld and context.Cause(ctx). Wait always tries at least once, even if ctx is
 // already done.
-func Wait(ctx context.Context, f *os.File) error { return wait(ctx, f, Try) }
+func Wait(ctx context.Context, f *os.File) error { return retry(ctx, f, Try) }
 
 // WaitRecord is like Wait for the fcntl(2) lock. The file must be open for writing.
-func WaitRecord(ctx context.Context, f *os.File) error { return wait(ctx, f, TryRecord) }
+func WaitRecord(ctx context.Context, f *os.File) error { return retry(ctx, f, TryRecord) }
 
-func wait(ctx context.Context, f *os.File, try func(*os.File) error) error {
+func retry(ctx context.Context, f *os.File, try func(*os.File) error) error {
 	const pause = 20 * time.Millisecond
-	timer := time.NewTimer(pause)
-	defer timer.Stop()
 	for {
 		err := try(f)
 		if !errors.Is(err, ErrHeld) {
 			return err
 		}
-		timer.Reset(pause)
-		select {
-		case <-ctx.Done():
+		if !wait.For(ctx, pause) {
 			return fmt.Errorf("%w: %w", ErrHeld, context.Cause(ctx))
-		case <-timer.C:
 		}
 	}
 }

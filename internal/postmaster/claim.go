@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/filelock"
 )
 
 // ErrHeld means that another process holds the lock.
@@ -72,12 +73,12 @@ func lockFile(f *os.File, owner atomicfile.Owner) (string, error) {
 			return "", err
 		}
 	}
-	err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
-	if errors.Is(err, syscall.EWOULDBLOCK) {
+	err := filelock.Try(f)
+	if errors.Is(err, filelock.ErrHeld) {
 		return "", fmt.Errorf("%w (lock on %s)", ErrHeld, f.Name())
 	}
 	if err != nil {
-		return "", fmt.Errorf("lock %s: %w", f.Name(), err)
+		return "", err
 	}
 	word, err := claimWord(f)
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/sdr"
 )
 
@@ -24,7 +25,7 @@ func (l *lab) replace(c *cluster) {
 		next := ha.MemberID(fmt.Sprintf("%s-new-%d", c.Name(), i+1))
 		c.names, c.nodes = append(c.names, next), append(c.nodes, nil)
 		l.again(c, next)
-		l.until("a copy on "+string(next), func() bool {
+		testkit.Await(l, time.Minute, "a copy on "+string(next), func() bool {
 			st, err := c.admin.Status(l.Context())
 			return err == nil && slices.ContainsFunc(st.Members, func(m ha.MemberReport) bool { return m.Name == next && m.Status.Streaming })
 		})
@@ -45,18 +46,6 @@ func (l *lab) replace(c *cluster) {
 		c.names, c.nodes = c.names[1:], c.nodes[1:]
 		if err := c.admin.Remove(l.Context(), name, true); err != nil {
 			l.Fatal(err)
-		}
-	}
-}
-
-func (l *lab) until(what string, is func() bool) {
-	l.Helper()
-	late := time.After(time.Minute)
-	for !is() {
-		select {
-		case <-late:
-			l.Fatalf("no %s", what)
-		case <-time.After(10 * time.Millisecond):
 		}
 	}
 }

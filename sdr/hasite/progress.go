@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/wait"
 	"github.com/gausskit/gausskit/plan"
 )
 
@@ -179,12 +180,7 @@ func (p *progress) Save(ctx context.Context, now plan.Progress) error {
 		if !errors.Is(err, dcs.ErrUnavailable) || ctx.Err() != nil {
 			break // otherwise retry: repeating the write is safe, because it does not change the lock record
 		}
-		pause := time.NewTimer(time.Second)
-		select {
-		case <-ctx.Done():
-			pause.Stop()
-		case <-pause.C:
-		}
+		wait.For(ctx, time.Second)
 	}
 	if errors.Is(err, dcs.ErrConflict) {
 		return fmt.Errorf("%w: the lock has expired", plan.ErrBusy)

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gausskit/gausskit/internal/wait"
 	"github.com/gausskit/gausskit/plan"
 )
 
@@ -55,11 +56,7 @@ func (s *Site) build(ctx context.Context, n *Node, report func(plan.Advance), ar
 		if err == nil {
 			s.reportProgress(ctx, n, report)
 		}
-		pause := time.NewTimer(s.poll())
-		select {
-		case <-pause.C:
-		case <-ctx.Done():
-			pause.Stop()
+		if !wait.For(ctx, s.poll()) {
 			return context.Cause(ctx) // the build continues
 		}
 	}

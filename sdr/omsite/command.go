@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gausskit/gausskit/internal/wait"
 	"github.com/gausskit/gausskit/plan"
 )
 
@@ -200,11 +201,7 @@ func (s *Site) until(ctx context.Context, holds func(context.Context) (why strin
 		if missing == nil || ctx.Err() == nil { // ignore a poll that the timeout interrupted
 			missing = err
 		}
-		pause := time.NewTimer(s.poll())
-		select {
-		case <-pause.C:
-		case <-ctx.Done():
-			pause.Stop()
+		if !wait.For(ctx, s.poll()) {
 			return fmt.Errorf("%w: %w", context.Cause(ctx), missing)
 		}
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/regions"
 	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/respool"
 	"github.com/gausskit/gausskit/sdr"
@@ -236,7 +237,7 @@ func (s *storageSite) begins() {
 	s.cm = newRealCM(s)
 	s.cm.ctl(s.t.Context(), "start")
 	roles := ""
-	if !soon(5*time.Minute, func() bool {
+	if !testkit.Poll(5*time.Minute, func() bool {
 		roles = ""
 		for i := range s.nodes {
 			roles += s.ask(i, "select local_role, db_state from pg_stat_get_stream_replications()").Text + " "

@@ -21,6 +21,7 @@ import (
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/ha/cmagent"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/plan"
 )
 
@@ -258,22 +259,7 @@ func (cm *realCM) free(ctx context.Context, n storageNode, args ...string) {
 	if err != nil || r.Exit != 0 {
 		cm.t.Errorf("command %v failed: %v %s", args, err, r.Stderr)
 	}
-	soon(time.Second, func() bool { return len(cm.pids(n.id, args[0])) > 0 }) // the shell exits before the program appears
-}
-
-// soon waits for a condition, and reports whether it was met.
-func soon(limit time.Duration, holds func() bool) bool {
-	const pause = 20 * time.Millisecond
-	tick, end := time.NewTicker(pause), time.After(limit)
-	defer tick.Stop()
-	for !holds() {
-		select {
-		case <-tick.C:
-		case <-end:
-			return false
-		}
-	}
-	return true
+	testkit.Poll(time.Second, func() bool { return len(cm.pids(n.id, args[0])) > 0 }) // the shell exits before the program appears
 }
 
 func (cm *realCM) stop(ctx context.Context) {
@@ -320,7 +306,7 @@ func (cm *realCM) pids(i int, program string) (all []int) {
 // kill kills a node's servers and waits for them to exit.
 func (cm *realCM) kill(i int, programs ...string) {
 	for _, p := range programs {
-		if !soon(time.Minute, func() bool {
+		if !testkit.Poll(time.Minute, func() bool {
 			pids := cm.pids(i, p)
 			for _, pid := range pids {
 				if err := syscall.Kill(pid, syscall.SIGKILL); err != nil && !errors.Is(err, syscall.ESRCH) {

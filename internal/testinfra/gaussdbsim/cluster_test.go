@@ -24,6 +24,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/internal/freeport"
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // home is the installation that all tests share.
@@ -257,14 +258,8 @@ func (n *node) query() opengauss.Query {
 // eventually waits for a condition that depends on another process.
 func (n *node) eventually(what string, cond func() bool) {
 	n.t.Helper()
-	deadline := time.Now().Add(90 * time.Second) // a passing test never reaches this deadline
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for !cond() {
-		if time.Now().After(deadline) {
-			n.t.Fatalf("%s: not %s in time\n%s", n.name, what, n.ctl("query").text)
-		}
-		<-tick.C
+	if !testkit.Poll(90*time.Second, cond) {
+		n.t.Fatalf("%s: timed out waiting until %s\n%s", n.name, what, n.ctl("query").text)
 	}
 }
 
